@@ -1,0 +1,33 @@
+// SQLSTATE codes: the kind of a SQL error. Programs branch on the code, never on the message.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "weir/base/error.h"
+
+namespace weir {
+
+enum class SqlState : uint16_t {
+  kNone = 0,
+#define WEIR_SQL_STATE(name, code) name,
+#include "weir/base/sql_states.def"
+#undef WEIR_SQL_STATE
+};
+
+// The fields of an error message, as the PostgreSQL protocol sends them.
+struct SqlDetail {
+  std::string summary;      // the message without the quoted line and the hint
+  std::string hint = {};    // how to fix it
+  uint32_t position = 0;    // in the statement text, in characters, from 1; 0: none
+  std::string object = {};  // the relation that is missing or exists already
+};
+
+// The five characters: "42P01". kNone is "XX000".
+std::string_view code_of(SqlState state);
+
+// The error's SQLSTATE. For an error without one, such as a broker's, the nearest to its ErrorCode.
+SqlState sql_state_of(const Error& error);
+
+}  // namespace weir
