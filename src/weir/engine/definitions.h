@@ -23,6 +23,7 @@ struct PartDefinition {
   std::variant<streams::ViewDefinition, alert::Definition, streams::SinkDefinition> what;
 
   const streams::PlanPtr& plan() const;
+  bool is_alert() const { return std::holds_alternative<alert::Definition>(what); }
 };
 
 // Everything that the statements in force define.

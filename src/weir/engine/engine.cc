@@ -1,20 +1,17 @@
-// The engine's life and what readers ask; how statements change it is in change.cc.
 #include "weir/engine/engine.h"
 
 #include <algorithm>
 
 #include <fmt/format.h>
 
-#include "weir/engine/state.h"
+#include "weir/engine/ddl_executor.h"
+#include "weir/engine/query_service.h"
 
 namespace weir::engine {
 namespace {
 
-constexpr size_t kObjectsFileBytesMax = 64 << 20;
 // How often it looks whether what was built beside older objects has caught up with them.
 constexpr Duration kReplacementCheck = 200ms;
-// How long a reader waits to hear that another node has the view.
-constexpr Duration kReaderAsksMax = 3s;
 
 // The URL of a webhook may be all that it takes to use it.
 void hide_addresses(alert::Firing& firing, const Sight& sight) {
@@ -26,47 +23,63 @@ void hide_addresses(alert::Firing& firing, const Sight& sight) {
 
 }  // namespace
 
+struct Engine::State {
+  State(runtime::Environment& env, client::Cluster& cluster, EngineOptions options) : context{env, cluster, std::move(options)} {}
+
+  EngineContext context;
+  ObjectStore store{context};
+  Privileges privileges{context, store};
+  ClusterNames names{context, store, privileges};
+  JobManager jobs{context, store};
+  QueryService queries{context, store, privileges, names, jobs};
+  DdlExecutor ddl{context, store, privileges, names, jobs};
+};
+
 Engine::Engine(runtime::Environment& env, client::Cluster& cluster, EngineOptions options)
     : state_(std::make_unique<State>(env, cluster, std::move(options))) {}
 
 Engine::~Engine() = default;
 
 Task<Result<void>> Engine::open() {
-  State& state = *state_;
-  const Result<runtime::DirEntry> there = co_await state.env.disk.stat(state.options.dir);
-  if (!there && there.error().code() == ErrorCode::kNotFound) co_return Result<void>();  // made with the first object
-  WEIR_CO_CHECK(co_await state.take_directory());
-  const std::string path = state.objects_path();
-  const Result<Bytes> bytes = co_await runtime::read_file(state.env.disk, path, kObjectsFileBytesMax);
-  if (!bytes && bytes.error().code() != ErrorCode::kNotFound) co_return fail(bytes.error());
-  if (bytes) {
-    Result<ObjectsFile> file = parse_objects_file(as_text(*bytes));
-    if (!file) co_return fail(file.error().within(path));
-    Result<Objects> objects = Objects::of(std::move(*file));
-    if (!objects) co_return fail(objects.error().within(path));
-    state.objects = std::move(*objects);
-  }
-  co_return co_await state.start_stored_jobs();
+  WEIR_CO_TRY(const bool exists, co_await state_->store.open());
+  if (!exists) co_return Result<void>();
+  std::map<uint64_t, Error> unauthorized = co_await state_->privileges.unauthorized_jobs();
+  co_return co_await state_->jobs.start_stored(std::move(unauthorized));
 }
 
 Task<Result<void>> Engine::run(runtime::StopToken stop) {
   State& state = *state_;
-  runtime::Executor& executor = state.env.executor;
-  while (co_await runtime::sleep_until(executor, executor.now() + kReplacementCheck, stop)) {
-    co_await state.finish_replacements();
-    co_await state.announce_when_due(stop);
-    co_await state.check_owners(stop);
-  }
-  co_await state.stop_all();
+  runtime::Executor& executor = state.context.env.executor;
+  while (co_await runtime::sleep_until(executor, executor.now() + kReplacementCheck, stop)) co_await state.ddl.maintain(stop);
+  co_await state.ddl.close();
+  state.context.stop.request_stop();
+  co_await state.queries.close();
+  co_await state.jobs.stop_all();
   co_return Result<void>();
+}
+
+Task<Result<std::vector<StatementResult>>> Engine::execute(std::string sql, std::string unit, auth::Caller who) {
+  WEIR_CO_TRY(const Questions questions, co_await state_->queries.questions_of(sql, &who));
+  if (!questions.asked.empty()) co_return co_await state_->queries.answer_all(&questions);
+  co_return co_await state_->ddl.execute(std::move(sql), std::move(unit), &who);
+}
+
+Task<Result<FetchedRows>> Engine::ask(std::string sql, bool is_tidy, Duration patience, auth::Caller who) {
+  return state_->queries.ask(std::move(sql), is_tidy, patience, std::move(who));
+}
+Task<Result<FetchedRows>> Engine::fetch(uint64_t cursor, Duration patience) { return state_->queries.fetch(cursor, patience); }
+Task<void> Engine::close_cursor(uint64_t cursor) { return state_->queries.close_cursor(cursor); }
+
+Task<Result<Described>> Engine::describe(std::string sql, std::vector<columnar::Type> parameters, auth::Caller who) {
+  return state_->queries.describe(std::move(sql), std::move(parameters), std::move(who));
 }
 
 std::vector<ObjectStatus> Engine::objects() const {
   std::vector<ObjectStatus> found;
-  for (const ObjectEntry& entry : state_->objects.file.objects) {
+  for (const ObjectEntry& entry : state_->store.objects().file.objects) {
     ObjectStatus& status = found.emplace_back(
         ObjectStatus{.kind = entry.kind, .name = entry.name, .unit = entry.unit, .sql = entry.sql, .owner = entry.owner});
-    const RunningJob* const job = state_->serving(entry.name);
+    const RunningJob* const job = state_->jobs.serving(entry.name);
     if (job == nullptr) continue;
     status.job = job->status(entry.name);
     if (const streams::View* const view = job->view(entry.name)) status.rows = view->rows();
@@ -78,19 +91,19 @@ std::vector<ObjectStatus> Engine::objects() const {
 
 Task<std::vector<ObjectStatus>> Engine::objects_for(auth::Caller who) {
   State& state = *state_;
-  if (!state.is_limited(who)) co_return objects();
-  const Sight sight = co_await state.sight_of(&who);
-  const sql::Catalog part = sight.part_of(state.objects.catalog);
+  if (!state.privileges.is_limited(who)) co_return objects();
+  const Sight sight = co_await state.privileges.sight_of(&who);
+  const sql::Catalog part = sight.part_of(state.store.objects().catalog);
   std::vector<ObjectStatus> found = objects();
   std::erase_if(found, [&](const ObjectStatus& one) { return !part.all().contains(one.name); });
   for (ObjectStatus& one : found) {
     one.sql = part.find(one.name)->text;
-    if (!sight.reaches_below(*state.objects.catalog.find(one.name), state.objects.catalog)) one.hide_sources();
+    if (!sight.reaches_below(*state.store.objects().catalog.find(one.name), state.store.objects().catalog)) one.hide_sources();
   }
   co_return found;
 }
 
-void Engine::set_nodes(std::set<BrokerId> nodes) { state_->neighbours.set_nodes(std::move(nodes)); }
+void Engine::set_nodes(std::set<BrokerId> nodes) { state_->names.set_nodes(std::move(nodes)); }
 
 Task<Result<ViewRows>> Engine::read(ReadQuery query, auth::Caller who) {
   std::vector<ReadQuery> one;
@@ -103,22 +116,21 @@ Task<std::vector<Result<ViewRows>>> Engine::read_all(std::vector<ReadQuery> quer
   State& state = *state_;
   std::optional<sql::Catalog> known;
   std::vector<Result<void>> allowed(queries.size());
-  if (state.is_limited(who)) {
-    known = co_await state.catalog_for(&who);
+  if (state.privileges.is_limited(who)) {
+    known = co_await state.privileges.catalog_for(&who);
     for (size_t i = 0; i < queries.size(); ++i) {
       if (known->find(queries[i].view) != nullptr)
-        allowed[i] = co_await state.require(&who, reading_needs(queries[i].view, state.objects.catalog));
+        allowed[i] = co_await state.privileges.require(&who, reading_needs(queries[i].view, state.store.objects().catalog));
     }
   }
   std::vector<Result<ViewRows>> found;
   for (size_t i = 0; i < queries.size(); ++i)
-    found.push_back(allowed[i] ? read_here(queries[i], known ? *known : state.objects.catalog) : fail(allowed[i].error()));
+    found.push_back(allowed[i] ? read_here(queries[i], known ? *known : state.store.objects().catalog)
+                               : fail(allowed[i].error()));
   const auto is_missing = [](const Result<ViewRows>& rows) { return !rows && rows.error().code() == ErrorCode::kNotFound; };
-  if (!state.neighbours.has_any() || std::ranges::none_of(found, is_missing)) co_return found;
-  const client::Patience patience{Deadline::at(state.env.executor.now() + kReaderAsksMax), state.stop.token()};
-  const Result<void> looked = co_await state.neighbours.look(patience);
-  const auto directions = co_await state.directions_for(&who);
-  for (size_t i = 0; looked && i < queries.size(); ++i) {
+  if (!state.names.has_other_nodes() || std::ranges::none_of(found, is_missing)) co_return found;
+  const auto directions = co_await state.names.directions_for(&who);
+  for (size_t i = 0; i < queries.size(); ++i) {
     const auto elsewhere = directions.find(queries[i].view);
     if (is_missing(found[i]) && elsewhere != directions.end()) found[i] = fail(ErrorCode::kNotFound, elsewhere->second);
   }
@@ -132,7 +144,7 @@ Result<ViewRows> Engine::read_here(const ReadQuery& query, const sql::Catalog& k
     return fail(ErrorCode::kNotFound, fmt::format("there is no view \"{}\"{}", query.view,
                                                   nearest.empty() ? "" : fmt::format("; nearest: \"{}\"", nearest)));
   }
-  const RunningJob* const job = state_->serving(query.view);
+  const RunningJob* const job = state_->jobs.serving(query.view);
   const streams::View* const view = job == nullptr ? nullptr : job->view(query.view);
   if (view == nullptr) {
     if (object->kind == sql::ObjectKind::kMaterializedView)
@@ -167,19 +179,20 @@ Result<ViewRows> Engine::read_here(const ReadQuery& query, const sql::Catalog& k
 
 Task<Result<uint64_t>> Engine::changed(uint64_t change, Deadline deadline, runtime::StopToken stop) {
   State& state = *state_;
-  while (state.news.change <= change) WEIR_CO_CHECK(co_await state.news.waiting.wait(state.env.executor, deadline, stop));
-  co_return state.news.change;
+  while (state.context.news.change <= change)
+    WEIR_CO_CHECK(co_await state.context.news.waiting.wait(state.context.env.executor, deadline, stop));
+  co_return state.context.news.change;
 }
 
 Task<std::vector<alert::Firing>> Engine::firings(std::string alert, size_t limit, auth::Caller who) {
   State& state = *state_;
   std::vector<std::string> names;
-  for (const ObjectEntry& entry : state.objects.file.objects) {
+  for (const ObjectEntry& entry : state.store.objects().file.objects) {
     if (entry.kind == "alert" && (alert.empty() || entry.name == alert)) names.push_back(entry.name);
   }
   std::vector<alert::Firing> found;
-  for (const std::string& name : co_await state.allowed(&who, auth::Right::kRead, std::move(names))) {
-    const RunningJob* const job = state.serving(name);
+  for (const std::string& name : co_await state.privileges.allowed(&who, auth::Right::kRead, std::move(names))) {
+    const RunningJob* const job = state.jobs.serving(name);
     const alert::AlertPart* const part = job == nullptr ? nullptr : job->alert(name);
     if (part == nullptr) continue;
     std::vector<alert::Firing> some = part->firings(limit);
@@ -189,8 +202,8 @@ Task<std::vector<alert::Firing>> Engine::firings(std::string alert, size_t limit
     return std::pair(b.appeared, b.id) < std::pair(a.appeared, a.id);
   });
   if (found.size() > limit) found.resize(limit);
-  if (state.is_limited(who)) {
-    const Sight sight = co_await state.sight_of(&who);
+  if (state.privileges.is_limited(who)) {
+    const Sight sight = co_await state.privileges.sight_of(&who);
     for (alert::Firing& firing : found) hide_addresses(firing, sight);
   }
   co_return found;
@@ -203,21 +216,21 @@ Task<Result<alert::Firing>> Engine::firing(uint64_t id, auth::Caller who) {
   };
   std::optional<alert::Firing> found;
   std::string name;
-  for (const ObjectEntry& entry : state.objects.file.objects) {
-    const RunningJob* const job = state.serving(entry.name);
+  for (const ObjectEntry& entry : state.store.objects().file.objects) {
+    const RunningJob* const job = state.jobs.serving(entry.name);
     const alert::AlertPart* const part = job == nullptr ? nullptr : job->alert(entry.name);
     if (part != nullptr && !found) found = part->firing(id);
     if (found && name.empty()) name = entry.name;
   }
   if (!found) co_return missing();
-  const Definitions& definitions = state.objects.definitions;
+  const Definitions& definitions = state.store.objects().definitions;
   const std::vector<streams::SourceDefinition> sources = definitions.sources_of({definitions.for_job(name, {})});
   if (!sources.empty()) found->topic = sources.front().topic;
-  if (!state.is_limited(who)) co_return std::move(*found);
-  const Names readable = co_await state.allowed(&who, auth::Right::kRead, {name, found->topic});
+  if (!state.privileges.is_limited(who)) co_return std::move(*found);
+  const Names readable = co_await state.privileges.allowed(&who, auth::Right::kRead, {name, found->topic});
   if (!readable.contains(name)) co_return missing();
   if (!readable.contains(found->topic)) found->topic.clear();
-  const Sight sight = co_await state.sight_of(&who);
+  const Sight sight = co_await state.privileges.sight_of(&who);
   hide_addresses(*found, sight);
   co_return std::move(*found);
 }

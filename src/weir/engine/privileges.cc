@@ -1,17 +1,15 @@
-// What callers and the owners of objects may: asked of the node's rules, and held against what there is.
+#include "weir/engine/privileges.h"
+
 #include <algorithm>
 
 #include <fmt/format.h>
 
-#include "weir/engine/state.h"
 #include "weir/sql/statements.h"
 
 namespace weir::engine {
 namespace {
 
-constexpr Duration kOwnerCheck = 1s;
 constexpr Duration kTopicLookMax = 30s;
-constexpr std::string_view kSilentPause = "paused: its owner lacks a right";  // for who may not see what it reads
 
 auth::Caller owner_of(const ObjectEntry& entry) {
   const size_t colon = std::min(entry.owner.find(':'), entry.owner.size() - 1);
@@ -56,11 +54,11 @@ bool is_same_user(Uuid then, std::optional<Uuid> now) {
   return now && (now->is_zero() || then == *now || then == auth::kUserElsewhere);
 }
 
-Task<Names> Engine::State::allowed(const auth::Caller* who, auth::Right right, std::vector<std::string> names) {
+Task<Names> Privileges::allowed(const auth::Caller* who, auth::Right right, std::vector<std::string> names) {
   if (!is_limited(*who) || names.empty()) co_return Names(names.begin(), names.end());
   std::vector<Need> needs;
   for (const std::string& name : names) needs.push_back({right, name});
-  const std::vector<bool> may = co_await options.rules->may(*who, std::move(needs));
+  const std::vector<bool> may = co_await context_.options.rules->may(*who, std::move(needs));
   Names found;
   for (size_t i = 0; i < names.size(); ++i) {
     if (may[i]) found.insert(std::move(names[i]));
@@ -68,32 +66,33 @@ Task<Names> Engine::State::allowed(const auth::Caller* who, auth::Right right, s
   co_return found;
 }
 
-Task<Result<void>> Engine::State::require(const auth::Caller* who, std::vector<Need> needs) {
+Task<Result<void>> Privileges::require(const auth::Caller* who, std::vector<Need> needs) {
   if (!is_limited(*who) || needs.empty()) co_return Result<void>();
-  const std::vector<bool> may = co_await options.rules->may(*who, needs);
+  const std::vector<bool> may = co_await context_.options.rules->may(*who, needs);
   const auto missing = std::ranges::find(may, false);
   if (missing == may.end()) co_return Result<void>();
   co_return fail(refusal(*who, needs[static_cast<size_t>(missing - may.begin())]));
 }
 
-Task<Sight> Engine::State::sight_of(const auth::Caller* who) {
+Task<Sight> Privileges::sight_of(const auth::Caller* who) {
   Sight sight;
   std::vector<std::string> alerts;
   const std::string name = who->who.text();
   std::optional<Uuid> id;
-  if (is_limited(*who) && std::ranges::find(objects.file.objects, name, &ObjectEntry::owner) != objects.file.objects.end())
-    id = co_await options.rules->user_id(who->who);
-  for (const ObjectEntry& entry : objects.file.objects) {
+  if (is_limited(*who) &&
+      std::ranges::find(store_.objects().file.objects, name, &ObjectEntry::owner) != store_.objects().file.objects.end())
+    id = co_await context_.options.rules->user_id(who->who);
+  for (const ObjectEntry& entry : store_.objects().file.objects) {
     if (entry.owner == name && is_same_user(entry.user, id)) sight.own.insert(entry.name);
     if (entry.kind == "alert") alerts.push_back(entry.name);
   }
   sight.trusted = co_await allowed(who, auth::Right::kAlter, std::move(alerts));
-  sight.known = co_await allowed(who, auth::Right::kDescribe, names_in(objects.catalog));
+  sight.known = co_await allowed(who, auth::Right::kDescribe, names_in(store_.objects().catalog));
   co_return sight;
 }
 
-Task<sql::Catalog> Engine::State::catalog_for(const auth::Caller* who) {
-  sql::Catalog catalog = objects.catalog;
+Task<sql::Catalog> Privileges::catalog_for(const auth::Caller* who) {
+  sql::Catalog catalog = store_.objects().catalog;
   if (is_limited(*who)) {
     const Sight sight = co_await sight_of(who);
     catalog = sight.part_of(catalog);
@@ -102,96 +101,84 @@ Task<sql::Catalog> Engine::State::catalog_for(const auth::Caller* who) {
   co_return catalog;
 }
 
-Task<std::string> Engine::State::told(const sql::Answer* answer, const auth::Caller* who) {
-  const RunningJob* const job = answer->about.empty() ? nullptr : serving(answer->about);
-  if (job == nullptr || !job->is_paused()) co_return answer->text;
-  std::string why = job->status().failure->message();
-  const Sight sight = co_await sight_of(who);
-  const sql::ObjectPtr object = objects.catalog.find(answer->about);
-  const bool may_know = object != nullptr && sight.reaches_below(*object, objects.catalog);
-  if (!may_know) why = kSilentPause;
-  co_return fmt::format("-- {}\n{}", why, answer->text);
-}
-
-Task<Result<Owners>> Engine::State::owners_after(const std::vector<sql::Prepared>* prepared, const auth::Caller* who) {
+Task<Result<Owners>> Privileges::owners_after(const std::vector<sql::Prepared>* prepared, const auth::Caller* who) {
   Owners owners;
   owners.author.host = who->host;
   if (!who->is_owner) owners.author.name = who->who.text();
   if (is_limited(*who)) {
-    const std::optional<Uuid> id = co_await options.rules->user_id(who->who);
+    const std::optional<Uuid> id = co_await context_.options.rules->user_id(who->who);
     owners.author.user = id.value_or(kZeroUuid);  // he was removed a moment ago: nobody has that id
   }
   for (const sql::Prepared& one : *prepared) {
     const auto* const change = std::get_if<sql::ChangeOwner>(&one.what);
     if (change == nullptr) continue;
-    WEIR_CO_TRY(Heir heir, co_await heir_of(change, who, &owners.author));
+    WEIR_CO_TRY(NewOwner heir, co_await heir_of(change, who, &owners.author));
     owners.heirs.push_back(std::move(heir));
   }
   co_return owners;
 }
 
 // What somebody owns runs with his rights: who could give his own to others could do what they may.
-Task<Result<Heir>> Engine::State::heir_of(const sql::ChangeOwner* change, const auth::Caller* who, const Owner* caller) {
-  if (options.rules == nullptr) {
+Task<Result<NewOwner>> Privileges::heir_of(const sql::ChangeOwner* change, const auth::Caller* who, const Owner* caller) {
+  if (context_.options.rules == nullptr) {
     co_return fail(ErrorCode::kInvalidArgument, "nothing has an owner here: this node asks nobody who he is");
   }
   const bool is_his = change->to.empty() || (!who->is_owner && change->to == who->who.name);
   const bool is_about_others = !is_his || !change->from.empty();
   if (is_about_others && is_limited(*who)) {
-    const bool may = co_await options.rules->may_alter_cluster(*who);
+    const bool may = co_await context_.options.rules->may_alter_cluster(*who);
     if (!may) {
       co_return fail(
           ErrorCode::kTopicAuthorizationFailed,
           fmt::format("permission denied: {} may not alter the cluster, as it takes to decide what others own", who->who.text()));
     }
   }
-  Heir found{.owner = *caller, .losers = {}};
+  NewOwner found{.owner = *caller, .losers = {}};
   for (const std::string& name : change->from) {
     const auth::Principal user{.name = name};
-    Loser loser{.name = name.empty() ? caller->name : user.text(), .today = caller->user};
-    if (!name.empty()) loser.today = co_await options.rules->user_id(user);
+    OldOwner loser{.name = name.empty() ? caller->name : user.text(), .today = caller->user};
+    if (!name.empty()) loser.today = co_await context_.options.rules->user_id(user);
     found.losers.push_back(std::move(loser));
   }
   if (is_his) co_return found;
   const auth::Principal heir{.name = change->to};
-  const std::optional<Uuid> id = co_await options.rules->user_id(heir);
+  const std::optional<Uuid> id = co_await context_.options.rules->user_id(heir);
   if (!id) co_return fail(ErrorCode::kInvalidArgument, fmt::format("there is no user \"{}\": see weir user list", change->to));
   found.owner = {.name = heir.text(), .host = "", .user = *id};
   co_return found;
 }
 
 // Refused in the same words whether the topic is there or not: who may not see it does not learn it here.
-Task<Result<void>> Engine::State::check_topics(const std::vector<sql::Prepared>* prepared, const auth::Caller* who) {
+Task<Result<void>> Privileges::check_topics(const std::vector<sql::Prepared>* prepared, const auth::Caller* who) {
   for (const sql::Prepared& one : *prepared) {
     const sql::ObjectPtr object = sql::object_of(one);
     const bool has_topic =
         object != nullptr && (object->kind == sql::ObjectKind::kTable || object->kind == sql::ObjectKind::kSink);
     if (!has_topic || one.is_skipped) continue;
-    const client::Patience patience{Deadline::at(env.executor.now() + kTopicLookMax), stop.token()};
-    WEIR_CO_TRY(const std::vector<client::TopicPtr> there, co_await cluster.refresh({object->topic}, patience));
+    const client::Patience patience = context_.patience(kTopicLookMax);
+    WEIR_CO_TRY(const std::vector<client::TopicPtr> there, co_await context_.cluster.refresh({object->topic}, patience));
     const Names may = co_await allowed(who, there.empty() ? auth::Right::kCreate : auth::Right::kDescribe, {object->topic});
     if (may.empty()) co_return fail(refusal(*who, {auth::Right::kCreate, object->topic}));
   }
   co_return Result<void>();
 }
 
-// Nothing is changed meanwhile: see one_change.
-Task<std::map<uint64_t, Error>> Engine::State::unlawful_jobs() {
+Task<std::map<uint64_t, Error>> Privileges::unauthorized_jobs() {
   std::map<uint64_t, Error> found;
-  if (options.rules == nullptr) co_return found;
+  if (context_.options.rules == nullptr) co_return found;
   DutiesByOwner duties;
   std::map<uint64_t, Names> done;
-  for (const ObjectEntry& entry : objects.file.objects) {
-    if (entry.job != 0) add_duties(objects, entry, entry.job, done[entry.job], duties);
+  for (const ObjectEntry& entry : store_.objects().file.objects) {
+    if (entry.job != 0) add_duties(store_.objects(), entry, entry.job, done[entry.job], duties);
   }
   const auto pause = [&](uint64_t id, std::string_view why) {
     found.emplace(id, Error(ErrorCode::kTopicAuthorizationFailed, fmt::format("paused: {}", why)));
   };
   for (const auto& [owner, his] : duties) {
     const auth::Caller caller = owner_of(*his.first);
-    const std::optional<Uuid> today = co_await options.rules->user_id(caller.who);
+    const std::optional<Uuid> today = co_await context_.options.rules->user_id(caller.who);
     const bool is_there = is_same_user(his.first->user, today);
-    const std::vector<bool> may = co_await options.rules->may(caller, his.needs);
+    const std::vector<bool> may = co_await context_.options.rules->may(caller, his.needs);
     for (size_t i = 0; i < may.size(); ++i) {
       if (!is_there) {
         pause(his.jobs[i],
@@ -204,29 +191,6 @@ Task<std::map<uint64_t, Error>> Engine::State::unlawful_jobs() {
     }
   }
   co_return found;
-}
-
-Task<void> Engine::State::check_owners(runtime::StopToken stopping) {
-  if (options.rules == nullptr || env.executor.now() < next_owner_check || !one_change.try_acquire()) co_return;
-  const std::map<uint64_t, Error> unlawful = co_await unlawful_jobs();
-  std::vector<uint64_t> free;
-  for (const auto& [id, job] : jobs) {
-    const auto why = unlawful.find(id);
-    // One that only serves until its successor has caught up stays as it is.
-    const bool is_wanted = std::ranges::find(objects.file.objects, id, &ObjectEntry::job) != objects.file.objects.end();
-    if (why == unlawful.end() && job->is_paused() && is_wanted) free.push_back(id);
-    if (why == unlawful.end() || job->is_paused()) continue;
-    env.log.warning("{}: {}", job->parts().front().name, why->second.message());
-    co_await job->pause(why->second);
-    news.note();
-  }
-  for (const uint64_t id : free) {
-    if (stopping.stop_requested()) break;
-    co_await restart_job(id, jobs.at(id)->parts());
-    news.note();
-  }
-  next_owner_check = env.executor.now() + kOwnerCheck;
-  one_change.release();
 }
 
 }  // namespace weir::engine

@@ -1,10 +1,10 @@
-// Queries that are asked once.
+#include "weir/engine/query_service.h"
+
 #include <algorithm>
 
 #include <fmt/format.h>
 
 #include "weir/engine/query_run.h"
-#include "weir/engine/state.h"
 #include "weir/engine/view_reading.h"
 #include "weir/sql/steps.h"
 #include "weir/sql/syntax.h"
@@ -71,11 +71,11 @@ columnar::Schema text_columns(std::string_view tag) {
   return {{{tag == "EXPLAIN" ? "QUERY PLAN" : "answer", {.kind = columnar::TypeKind::kText}}}};
 }
 
-Task<Result<Described>> Engine::describe(std::string sql, std::vector<columnar::Type> parameters, auth::Caller who) {
-  sql::Catalog catalog = co_await state_->catalog_for(&who);
-  WEIR_CO_CHECK(co_await state_->add_topics(sql::outline_of(sql).topics, &catalog, &who));
+Task<Result<Described>> QueryService::describe(std::string sql, std::vector<columnar::Type> parameters, auth::Caller who) {
+  sql::Catalog catalog = co_await privileges_.catalog_for(&who);
+  WEIR_CO_CHECK(co_await add_topics(sql::outline_of(sql).topics, &catalog, &who));
   Described described{.columns = std::nullopt, .parameters = std::move(parameters)};
-  WEIR_CO_TRY(const std::vector<sql::Prepared> prepared, co_await state_->prepare(sql, &catalog, &who, &described.parameters));
+  WEIR_CO_TRY(const std::vector<sql::Prepared> prepared, co_await names_.prepare(sql, &catalog, &who, &described.parameters));
   for (columnar::Type& type : described.parameters) {
     if (type.kind == columnar::TypeKind::kUnknown) type.kind = columnar::TypeKind::kText;
   }
@@ -89,19 +89,19 @@ Task<Result<Described>> Engine::describe(std::string sql, std::vector<columnar::
   co_return described;
 }
 
-Task<Result<std::vector<streams::SourceDefinition>>> Engine::State::add_topics(std::vector<std::string> relations,
-                                                                               sql::Catalog* catalog, const auth::Caller* who) {
+Task<Result<std::vector<streams::SourceDefinition>>> QueryService::add_topics(std::vector<std::string> relations,
+                                                                              sql::Catalog* catalog, const auth::Caller* who) {
   std::vector<streams::SourceDefinition> topics;
   for (const std::string& relation : relations) {
     if (catalog->find(relation) != nullptr) continue;
     const std::string topic = relation.substr(sql::kTopicsSchema.size());
     WEIR_CO_CHECK(co_await check_topic(topic, who));
-    if (const streams::SourceDefinition* const declared = objects.definitions.source_of_topic(topic)) {
+    if (const streams::SourceDefinition* const declared = store_.objects().definitions.source_of_topic(topic)) {
       topics.push_back(*declared);
       topics.back().name = relation;
     } else {
-      Result<streams::SourceDefinition> found = co_await topic_columns.find(topic);
-      if (!found && found.error().code() == ErrorCode::kUnknownTopicOrPartition && is_limited(*who))
+      Result<streams::SourceDefinition> found = co_await topic_columns_.find(topic);
+      if (!found && found.error().code() == ErrorCode::kUnknownTopicOrPartition && privileges_.is_limited(*who))
         co_return fail(co_await no_such_topic(topic, who));
       if (!found) co_return fail(found.error());
       topics.push_back(std::move(*found));
@@ -112,46 +112,47 @@ Task<Result<std::vector<streams::SourceDefinition>>> Engine::State::add_topics(s
 }
 
 // Before anything of the topic is looked at. One that `who` may not see is answered as one that does not exist.
-Task<Result<void>> Engine::State::check_topic(std::string topic, const auth::Caller* who) {
-  if (!is_limited(*who)) co_return Result<void>();
-  const Names known = co_await allowed(who, auth::Right::kDescribe, {topic});
+Task<Result<void>> QueryService::check_topic(std::string topic, const auth::Caller* who) {
+  if (!privileges_.is_limited(*who)) co_return Result<void>();
+  const Names known = co_await privileges_.allowed(who, auth::Right::kDescribe, {topic});
   if (known.empty()) co_return fail(co_await no_such_topic(topic, who));
-  co_return co_await require(who, {{auth::Right::kRead, topic}});
+  co_return co_await privileges_.require(who, {{auth::Right::kRead, topic}});
 }
 
-Task<Error> Engine::State::no_such_topic(std::string topic, const auth::Caller* who) {
-  const client::Patience patience{Deadline::at(env.executor.now() + kTopicNamesMax), stop.token()};
-  const Result<std::vector<client::TopicPtr>> topics = co_await cluster.all_topics(patience);
+Task<Error> QueryService::no_such_topic(std::string topic, const auth::Caller* who) {
+  const client::Patience patience = context_.patience(kTopicNamesMax);
+  const Result<std::vector<client::TopicPtr>> topics = co_await context_.cluster.all_topics(patience);
   if (!topics) co_return topics.error();
   std::vector<std::string> names;
   for (const client::TopicPtr& one : *topics) names.push_back(one->name);
-  const Names known = co_await allowed(who, auth::Right::kDescribe, std::move(names));
+  const Names known = co_await privileges_.allowed(who, auth::Right::kDescribe, std::move(names));
   co_return TopicColumns::missing(topic, {known.begin(), known.end()});
 }
 
-Task<Result<Questions>> Engine::State::questions_of(std::string sql, const auth::Caller* who) {
+Task<Result<Questions>> QueryService::questions_of(std::string sql, const auth::Caller* who) {
   Questions questions;
   const sql::Outline outline = sql::outline_of(sql);
   if (!outline.asks) co_return questions;
-  sql::Catalog catalog = co_await catalog_for(who);
+  sql::Catalog catalog = co_await privileges_.catalog_for(who);
   WEIR_CO_TRY(questions.topics, co_await add_topics(outline.topics, &catalog, who));
-  WEIR_CO_TRY(questions.asked, co_await prepare(sql, &catalog, who, nullptr, env.clock.wall_ms() * 1000));
-  if (is_limited(*who)) {
-    sql::Catalog all = objects.catalog;
+  WEIR_CO_TRY(questions.asked, co_await names_.prepare(sql, &catalog, who, nullptr, context_.env.clock.wall_ms() * 1000));
+  if (privileges_.is_limited(*who)) {
+    sql::Catalog all = store_.objects().catalog;
     for (const streams::SourceDefinition& topic : questions.topics) all.add(object_of(topic));
-    WEIR_CO_CHECK(co_await require(who, needs_of(questions.asked, all)));
+    WEIR_CO_CHECK(co_await privileges_.require(who, needs_of(questions.asked, all)));
   }
   const auto asks = [](const sql::Prepared& one) {
     return std::holds_alternative<sql::SelectRows>(one.what) || std::holds_alternative<sql::InsertRows>(one.what) ||
            std::holds_alternative<sql::Answer>(one.what);
   };
-  if (is_limited(*who) || !who->who.is_anonymous()) questions.known = std::make_shared<const sql::Catalog>(std::move(catalog));
+  if (privileges_.is_limited(*who) || !who->who.is_anonymous())
+    questions.known = std::make_shared<const sql::Catalog>(std::move(catalog));
   if (std::ranges::all_of(questions.asked, asks)) co_return questions;
   co_return fail(ErrorCode::kInvalidArgument,
                  "a text either makes and drops objects, or reads and writes rows: send the two apart");
 }
 
-Task<Result<std::vector<StatementResult>>> Engine::State::answer_all(const Questions* questions) {
+Task<Result<std::vector<StatementResult>>> QueryService::answer_all(const Questions* questions) {
   std::vector<StatementResult> answers;
   for (const sql::Prepared& asked : questions->asked) {
     StatementResult& result = answers.emplace_back(StatementResult{.tag = asked.tag, .text = ""});
@@ -160,7 +161,7 @@ Task<Result<std::vector<StatementResult>>> Engine::State::answer_all(const Quest
       continue;
     }
     if (const auto* const rows = std::get_if<sql::InsertRows>(&asked.what)) {
-      WEIR_CO_TRY(result, co_await write_rows(rows, questions));
+      WEIR_CO_TRY(result, co_await writer_.write_rows(rows, questions));
       continue;
     }
     WEIR_CO_TRY(ViewRows rows, co_await answer(&std::get<sql::SelectRows>(asked.what), questions));
@@ -170,13 +171,13 @@ Task<Result<std::vector<StatementResult>>> Engine::State::answer_all(const Quest
   co_return answers;
 }
 
-Task<Result<ViewRows>> Engine::State::answer(const sql::SelectRows* question, const Questions* questions) {
-  QueryRun query(env, *question, {.memory_max = options.memory_max});
+Task<Result<ViewRows>> QueryService::answer(const sql::SelectRows* question, const Questions* questions) {
+  QueryRun query(context_.env, *question, {.memory_max = context_.options.memory_max});
   WEIR_CO_CHECK(co_await run(&query, question, questions));
   co_return all_rows(query);
 }
 
-Task<Result<void>> Engine::State::run(QueryRun* query, const sql::SelectRows* question, const Questions* questions) {
+Task<Result<void>> QueryService::run(QueryRun* query, const sql::SelectRows* question, const Questions* questions) {
   std::vector<streams::SourceDefinition> sources;
   for (size_t input = 0; input < query->inputs().size(); ++input) {
     const std::string& name = query->inputs()[input];
@@ -184,37 +185,38 @@ Task<Result<void>> Engine::State::run(QueryRun* query, const sql::SelectRows* qu
     if (topic != questions->topics.end()) {
       sources.push_back(*topic);
     } else if (sql::system_table(name) != nullptr) {
-      for (const columnar::Batch& rows : sql::rows_of_system_table(name, questions->known ? *questions->known : objects.catalog))
+      for (const columnar::Batch& rows :
+           sql::rows_of_system_table(name, questions->known ? *questions->known : store_.objects().catalog))
         WEIR_CO_CHECK(co_await query->feed(input, &rows));
-    } else if (!is_as_planned(*question->plan, name, objects.catalog)) {
+    } else if (!is_as_planned(*question->plan, name, store_.objects().catalog)) {
       co_return fail(ErrorCode::kNotFound, fmt::format("relation \"{}\" does not exist any more", name));
-    } else if (const streams::SourceDefinition* const source = objects.definitions.source(name)) {
+    } else if (const streams::SourceDefinition* const source = store_.objects().definitions.source(name)) {
       sources.push_back(*source);
     } else {
       WEIR_CO_TRY(const streams::View* const view, co_await view_with(name, leaf_of(*question->plan, name)->schema));
-      if (serving(name)->is_paused()) query->warn(fmt::format("\"{}\" is paused: SHOW CREATE says why", name));
+      if (jobs_.serving(name)->is_paused()) query->warn(fmt::format("\"{}\" is paused: SHOW CREATE says why", name));
       WEIR_CO_CHECK(co_await feed_view(view, question, query, input));
     }
   }
-  if (!sources.empty()) WEIR_CO_CHECK(co_await query->read(&cluster, std::move(sources)));
+  if (!sources.empty()) WEIR_CO_CHECK(co_await query->read(&context_.cluster, std::move(sources)));
   co_return co_await query->finish();
 }
 
 // While a view that was replaced is built anew, the old one serves; with other columns it cannot.
-Task<Result<const streams::View*>> Engine::State::view_with(std::string name, columnar::SchemaPtr columns) {
-  const Deadline patience = Deadline::at(env.executor.now() + kSuccessorMax);
+Task<Result<const streams::View*>> QueryService::view_with(std::string name, columnar::SchemaPtr columns) {
+  const Deadline patience = Deadline::at(context_.env.executor.now() + kSuccessorMax);
   for (;;) {
-    const RunningJob* const job = serving(name);
+    const RunningJob* const job = jobs_.serving(name);
     const streams::View* const view = job == nullptr ? nullptr : job->view(name);
     if (view == nullptr) co_return fail(ErrorCode::kUnavailable, fmt::format("view \"{}\" is starting", name));
     if (view->schema() == *columns) co_return view;
-    if (!co_await news.waiting.wait(env.executor, patience, stop.token()))
+    if (!co_await context_.news.waiting.wait(context_.env.executor, patience, context_.stop.token()))
       co_return fail(ErrorCode::kUnavailable, fmt::format("view \"{}\" is being built with other columns: ask again soon", name));
   }
 }
 
-Task<Result<void>> Engine::State::feed_view(const streams::View* view, const sql::SelectRows* question, QueryRun* run,
-                                            size_t input) {
+Task<Result<void>> QueryService::feed_view(const streams::View* view, const sql::SelectRows* question, QueryRun* run,
+                                           size_t input) {
   // Taken in one step: the job may change the view, or go, while the query works.
   const std::vector<std::vector<columnar::Value>> rows = view->read(read_of(*question, run->inputs()[input]));
   columnar::BatchBuilder builder(std::make_shared<const columnar::Schema>(view->schema()));
@@ -228,14 +230,14 @@ Task<Result<void>> Engine::State::feed_view(const streams::View* view, const sql
   co_return Result<void>();
 }
 
-Task<void> Engine::State::run_cursor(State* self, Cursor* cursor) {
+Task<void> QueryService::run_cursor(QueryService* self, Cursor* cursor) {
   const Questions& questions = cursor->questions();
   cursor->end(co_await self->run(&cursor->query(), &std::get<sql::SelectRows>(questions.asked.front().what), &questions));
 }
 
-Task<Result<FetchedRows>> Engine::State::fetch(uint64_t id, Duration patience) {
-  const auto found = cursors.find(id);
-  if (found == cursors.end()) co_return fail(ErrorCode::kNotFound, "the query is over");
+Task<Result<FetchedRows>> QueryService::fetch(uint64_t id, Duration patience) {
+  const auto found = cursors_.find(id);
+  if (found == cursors_.end()) co_return fail(ErrorCode::kNotFound, "the query is over");
   Result<FoundRows> rows = co_await found->second->fetch(patience);
   const bool is_over = !rows || rows->is_over;
   if (is_over) co_await close_cursor(id);
@@ -243,39 +245,39 @@ Task<Result<FetchedRows>> Engine::State::fetch(uint64_t id, Duration patience) {
   co_return FetchedRows{std::move(*rows), is_over ? 0 : id};
 }
 
-Task<void> Engine::State::close_cursor(uint64_t id) {
-  const auto found = cursors.find(id);
-  if (found == cursors.end()) co_return;
+Task<void> QueryService::close_cursor(uint64_t id) {
+  const auto found = cursors_.find(id);
+  if (found == cursors_.end()) co_return;
   const std::unique_ptr<Cursor> cursor = std::move(found->second);
-  cursors.erase(found);
+  cursors_.erase(found);
   co_await cursor->close();
 }
 
-Task<Result<FetchedRows>> Engine::ask(std::string sql, bool is_tidy, Duration patience, auth::Caller who) {
+Task<Result<FetchedRows>> QueryService::ask(std::string sql, bool is_tidy, Duration patience, auth::Caller who) {
   constexpr size_t kCursorsMax = 10'000;
   constexpr size_t kReadyBytesMax = size_t{16} << 20;
-  State& state = *state_;
-  if (state.cursors.size() >= kCursorsMax)
+  if (cursors_.size() >= kCursorsMax)
     co_return fail(ErrorCode::kUnavailable, fmt::format("{} queries are open already", kCursorsMax));
-  WEIR_CO_TRY(Questions questions, co_await state.questions_of(sql, &who));
+  WEIR_CO_TRY(Questions questions, co_await questions_of(sql, &who));
   if (questions.asked.empty()) {  // it cannot be read, or changes something
-    sql::Catalog catalog = co_await state.catalog_for(&who);
-    WEIR_CO_CHECK(co_await state.prepare(sql, &catalog, &who));
+    sql::Catalog catalog = co_await privileges_.catalog_for(&who);
+    WEIR_CO_CHECK(co_await names_.prepare(sql, &catalog, &who));
   }
   if (questions.asked.size() != 1 || !std::holds_alternative<sql::SelectRows>(questions.asked.front().what))
     co_return fail(ErrorCode::kInvalidArgument, "this is no query");
-  const QueryOptions options{.memory_max = state.options.memory_max, .ready_max = kReadyBytesMax, .is_tidy = is_tidy};
-  uint64_t id = 0;                                                                   // nobody guesses that of another
-  while (id == 0 || state.cursors.contains(id)) id = state.env.random.word() >> 11;  // whole in JSON, too
+  const QueryOptions options{.memory_max = context_.options.memory_max, .ready_max = kReadyBytesMax, .is_tidy = is_tidy};
+  uint64_t id = 0;                                                                 // nobody guesses that of another
+  while (id == 0 || cursors_.contains(id)) id = context_.env.random.word() >> 11;  // whole in JSON, too
   Cursor* const cursor =
-      state.cursors.emplace(id, std::make_unique<Cursor>(state.env, std::move(questions), options)).first->second.get();
-  state.queries.spawn(&State::run_cursor, &state, cursor);
-  co_return co_await state.fetch(id, patience);
+      cursors_.emplace(id, std::make_unique<Cursor>(context_.env, std::move(questions), options)).first->second.get();
+  queries_.spawn(&QueryService::run_cursor, this, cursor);
+  co_return co_await fetch(id, patience);
 }
 
-Task<Result<FetchedRows>> Engine::fetch(uint64_t cursor, Duration patience) {
-  co_return co_await state_->fetch(cursor, patience);
+Task<void> QueryService::close() {
+  while (!cursors_.empty()) co_await close_cursor(cursors_.begin()->first);
+  (void)co_await queries_.join();
+  co_await writer_.close();
 }
-Task<void> Engine::close_cursor(uint64_t cursor) { co_await state_->close_cursor(cursor); }
 
 }  // namespace weir::engine

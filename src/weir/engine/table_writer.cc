@@ -1,10 +1,10 @@
-// INSERT, UPDATE, DELETE: rows become records of their table's topic, once all of them are known to be right.
+#include "weir/engine/table_writer.h"
+
 #include <algorithm>
 
 #include <fmt/format.h>
 
 #include "weir/client/produce.h"
-#include "weir/engine/state.h"
 #include "weir/record/builder.h"
 #include "weir/streams/row_record.h"
 
@@ -71,13 +71,14 @@ Task<Result<void>> check_sizes(client::Cluster* cluster, std::string topic, cons
 
 }  // namespace
 
-Task<Result<void>> Engine::State::write_records(std::string topic, std::vector<RowRecord> records) {
-  if (producer == nullptr) {
-    producer = std::make_unique<client::Producer>(
-        cluster, client::ProducerOptions{.linger = 0ms, .batch_bytes = kInsertBatchBytes, .delivery_timeout = kStoreTimeMax});
+Task<Result<void>> TableWriter::write_records(std::string topic, std::vector<RowRecord> records) {
+  if (producer_ == nullptr) {
+    producer_ = std::make_unique<client::Producer>(
+        context_.cluster,
+        client::ProducerOptions{.linger = 0ms, .batch_bytes = kInsertBatchBytes, .delivery_timeout = kStoreTimeMax});
   }
-  const client::Patience patience{Deadline::at(env.executor.now() + 2 * kStoreTimeMax), stop.token()};
-  WEIR_CO_CHECK(co_await check_sizes(&cluster, topic, &records, patience));
+  const client::Patience patience = context_.patience(2 * kStoreTimeMax);
+  WEIR_CO_CHECK(co_await check_sizes(&context_.cluster, topic, &records, patience));
   std::vector<client::Delivery> deliveries;
   Result<void> outcome;
   for (const RowRecord& record : records) {
@@ -86,7 +87,7 @@ Task<Result<void>> Engine::State::write_records(std::string topic, std::vector<R
                                 .key = record.key ? std::optional(as_bytes(*record.key)) : std::nullopt,
                                 .value = record.value ? std::optional(as_bytes(*record.value)) : std::nullopt,
                                 .headers = {}};
-    Result<client::Delivery> sent = co_await producer->send(out, patience);
+    Result<client::Delivery> sent = co_await producer_->send(out, patience);
     if (!sent) {
       outcome = fail(sent.error());
       break;
@@ -95,7 +96,7 @@ Task<Result<void>> Engine::State::write_records(std::string topic, std::vector<R
   }
   size_t stored = 0;
   for (client::Delivery& delivery : deliveries) {
-    const Result<client::Stored> one = co_await delivery.wait(env.executor, patience);
+    const Result<client::Stored> one = co_await delivery.wait(context_.env.executor, patience);
     if (one) ++stored;
     if (!one && outcome) outcome = fail(one.error());
   }
@@ -103,25 +104,25 @@ Task<Result<void>> Engine::State::write_records(std::string topic, std::vector<R
   co_return fail(outcome.error().within(fmt::format("{} of {} rows were stored", stored, records.size())));
 }
 
-Task<Result<StatementResult>> Engine::State::write_rows(const sql::InsertRows* insert, const Questions* questions) {
+Task<Result<StatementResult>> TableWriter::write_rows(const sql::InsertRows* insert, const Questions* questions) {
   using Kind = sql::InsertRows::Kind;
   const int64_t share = insert->kind == Kind::kInsert ? 1 : kInsertsMax;
-  WEIR_CO_CHECK(co_await writing.acquire(env.executor, share, Deadline::never(), stop.token()));
+  WEIR_CO_CHECK(co_await writing_.acquire(context_.env.executor, share, Deadline::never(), context_.stop.token()));
   const Result<uint64_t> written = co_await write_rows_now(insert, questions);
-  writing.release(share);
+  writing_.release(share);
   if (!written) co_return fail(written.error());
   const std::string_view tag = insert->kind == Kind::kInsert ? "INSERT 0" : insert->kind == Kind::kUpdate ? "UPDATE" : "DELETE";
   co_return StatementResult{.tag = fmt::format("{} {}", tag, *written), .text = ""};
 }
 
-Task<Result<uint64_t>> Engine::State::write_rows_now(const sql::InsertRows* insert, const Questions* questions) {
+Task<Result<uint64_t>> TableWriter::write_rows_now(const sql::InsertRows* insert, const Questions* questions) {
   std::vector<Row> rows = insert->rows;
   if (insert->query) {
-    WEIR_CO_TRY(const ViewRows found, co_await answer(&*insert->query, questions));
+    WEIR_CO_TRY(const ViewRows found, co_await finder_.answer(&*insert->query, questions));
     WEIR_CO_TRY(rows, rows_for(*insert, found));
     WEIR_CO_CHECK(check_required(*insert, rows));
   }
-  const streams::SourceDefinition* const table = objects.definitions.source(insert->table->name);
+  const streams::SourceDefinition* const table = store_.objects().definitions.source(insert->table->name);
   // Somebody else may have dropped it, or made another one.
   if (table == nullptr || *table->schema != *insert->table->plan->schema || table->topic != insert->table->topic)
     co_return fail(ErrorCode::kNotFound, fmt::format("table \"{}\" does not exist any more", insert->table->name));
@@ -133,6 +134,10 @@ Task<Result<uint64_t>> Engine::State::write_rows_now(const sql::InsertRows* inse
   }
   WEIR_CO_CHECK(co_await write_records(table->topic, std::move(records)));
   co_return rows.size();
+}
+
+Task<void> TableWriter::close() {
+  if (producer_ != nullptr) co_await producer_->close();
 }
 
 }  // namespace weir::engine

@@ -1,0 +1,38 @@
+// The engine's directory and the objects that are stored in it.
+//
+// Owner       Engine, on its shard.
+// Invariants  - objects() is always what the file `objects` holds; the file is replaced by a rename
+//             - the directory is created with the first object
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "weir/engine/context.h"
+#include "weir/engine/objects.h"
+
+namespace weir::engine {
+
+class ObjectStore {
+ public:
+  explicit ObjectStore(EngineContext& context) : context_(context) {}
+
+  // Locks the directory and loads the objects. False: the directory does not exist. Errors: kLocked, kDiskError, kMalformedFile.
+  Task<Result<bool>> open();
+  // Creates the directory if necessary, and locks it. Errors: kLocked, those of the disk.
+  Task<Result<void>> take_directory();
+  // Stores `next` and makes it current. After an error the objects are unchanged.
+  Task<Result<void>> commit(Objects next);
+
+  // References into it are valid until the next commit(): do not keep them across a co_await.
+  const Objects& objects() const { return objects_; }
+
+ private:
+  std::string path() const { return context_.options.dir + "/objects"; }
+
+  EngineContext& context_;
+  std::unique_ptr<runtime::FileLock> lock_;
+  Objects objects_;
+};
+
+}  // namespace weir::engine

@@ -1,0 +1,64 @@
+// Ad hoc queries, their cursors, and statements that write rows.
+//
+// Owner    Engine, on its shard. close() before it is destroyed.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "weir/engine/cluster_names.h"
+#include "weir/engine/cursor.h"
+#include "weir/engine/job_manager.h"
+#include "weir/engine/table_writer.h"
+#include "weir/engine/topic_columns.h"
+
+namespace weir::engine {
+
+class QueryService final : private RowFinder {
+ public:
+  QueryService(EngineContext& context, const ObjectStore& store, Privileges& privileges, ClusterNames& names,
+               const JobManager& jobs)
+      : context_(context), store_(store), privileges_(privileges), names_(names), jobs_(jobs) {}
+
+  // No statements: the text is DDL. Errors: those of sql::prepare; the text mixes queries and DDL.
+  Task<Result<Questions>> questions_of(std::string sql, const auth::Caller* who);
+  Task<Result<std::vector<StatementResult>>> answer_all(const Questions* questions);
+
+  // These four are described in engine.h.
+  Task<Result<Described>> describe(std::string sql, std::vector<columnar::Type> parameters, auth::Caller who);
+  Task<Result<FetchedRows>> ask(std::string sql, bool is_tidy, Duration patience, auth::Caller who);
+  Task<Result<FetchedRows>> fetch(uint64_t id, Duration patience);
+  Task<void> close_cursor(uint64_t id);
+
+  // Ends all queries.
+  Task<void> close();
+
+ private:
+  // Adds the topics to `catalog`. Errors also: kTopicAuthorizationFailed.
+  Task<Result<std::vector<streams::SourceDefinition>>> add_topics(std::vector<std::string> relations, sql::Catalog* catalog,
+                                                                  const auth::Caller* who);
+  Task<Result<void>> check_topic(std::string topic, const auth::Caller* who);
+  // With the nearest name that the caller may describe.
+  Task<Error> no_such_topic(std::string topic, const auth::Caller* who);
+  Task<Result<ViewRows>> answer(const sql::SelectRows* question, const Questions* questions) override;
+  // Feeds `query` all inputs of `question`, which is one of `questions`.
+  Task<Result<void>> run(QueryRun* query, const sql::SelectRows* question, const Questions* questions);
+  static Task<void> run_cursor(QueryService* self, Cursor* cursor);
+  // The serving view, once it has these columns. Read it before the next co_await. Errors: kUnavailable.
+  Task<Result<const streams::View*>> view_with(std::string name, columnar::SchemaPtr columns);
+  Task<Result<void>> feed_view(const streams::View* view, const sql::SelectRows* question, QueryRun* run, size_t input);
+
+  EngineContext& context_;
+  const ObjectStore& store_;
+  Privileges& privileges_;
+  ClusterNames& names_;
+  const JobManager& jobs_;
+  TopicColumns topic_columns_{context_.env, context_.cluster};
+  TableWriter writer_{context_, store_, *this};
+  std::map<uint64_t, std::unique_ptr<Cursor>> cursors_;
+  runtime::TaskGroup queries_{context_.env.executor};
+};
+
+}  // namespace weir::engine

@@ -1,0 +1,56 @@
+// INSERT, UPDATE and DELETE: writes rows as records to their table's topic, after all of them have been validated.
+//
+// Owner    QueryService, on the engine's shard.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "weir/client/producer.h"
+#include "weir/engine/object_store.h"
+#include "weir/engine/questions.h"
+#include "weir/runtime/semaphore.h"
+
+namespace weir::engine {
+
+// A row of a table on its way to the topic.
+struct RowRecord {
+  std::optional<std::string> key;
+  std::optional<std::string> value;  // none: a tombstone
+};
+
+// Runs the query of a statement that writes rows.
+class RowFinder {
+ public:
+  virtual Task<Result<ViewRows>> answer(const sql::SelectRows* question, const Questions* questions) = 0;
+
+ protected:
+  ~RowFinder() = default;
+};
+
+class TableWriter {
+ public:
+  TableWriter(EngineContext& context, const ObjectStore& store, RowFinder& finder)
+      : context_(context), store_(store), finder_(finder) {}
+
+  // UPDATE and DELETE run alone, so that only other programs can change a row between their read and their write.
+  Task<Result<StatementResult>> write_rows(const sql::InsertRows* insert, const Questions* questions);
+  Task<void> close();
+
+ private:
+  static constexpr int64_t kInsertsMax = 1000;  // concurrently
+
+  Task<Result<uint64_t>> write_rows_now(const sql::InsertRows* insert, const Questions* questions);
+  // Resolves when all are stored. Errors: the broker's for the first that is not, with the number that are.
+  Task<Result<void>> write_records(std::string topic, std::vector<RowRecord> records);
+
+  EngineContext& context_;
+  const ObjectStore& store_;
+  RowFinder& finder_;
+  std::unique_ptr<client::Producer> producer_;  // created with the first row
+  runtime::Semaphore writing_{kInsertsMax};
+};
+
+}  // namespace weir::engine
