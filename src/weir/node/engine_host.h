@@ -8,6 +8,7 @@
 
 #include "weir/client/cluster.h"
 #include "weir/engine/engine.h"
+#include "weir/engine/session_registry.h"
 #include "weir/runtime/event.h"
 #include "weir/runtime/shard.h"
 #include "weir/tls/settings.h"
@@ -40,6 +41,8 @@ class EngineHost {
   auto call(Fn fn) {
     return runtime::call(here_, there_, std::move(fn));
   }
+  // The clients of the engine. Unlike the engine, it belongs to `here`.
+  engine::SessionRegistry& sessions() { return sessions_; }
   // As the engine counts time.
   Deadline deadline_in(Duration within) const { return Deadline::at(environment_.executor.now() + within); }
 
@@ -52,6 +55,7 @@ class EngineHost {
   runtime::Shard& here_;
   runtime::Shard& there_;
   runtime::Environment& environment_;
+  engine::SessionRegistry sessions_;
   std::unique_ptr<Inside> inside_;
   engine::Engine* engine_ = nullptr;  // while it serves
   runtime::Event has_started_;        // or will not

@@ -33,6 +33,7 @@ class SqlDoor final : public Component, public pgwire::Doorkeeper {
   bool can_encrypt() const override;
   std::unique_ptr<runtime::Stream> encrypt(std::unique_ptr<runtime::Stream> plain) override;
   std::unique_ptr<pgwire::Asker> asker(auth::Caller caller) override;
+  engine::SessionRegistry& sessions() override { return engine_->sessions(); }
 
  private:
   static Task<void> run(SqlDoor* self) { co_await self->server_.serve(); }

@@ -1,6 +1,7 @@
 // What came of a statement, as messages.
 #include <fmt/format.h>
 
+#include "weir/base/sql_state.h"
 #include "weir/pgwire/session.h"
 
 namespace weir::pgwire {
@@ -23,9 +24,9 @@ Task<Result<void>> Session::answer(Outcome* outcome, const std::vector<Form>* fo
       if (outcome->left) --*outcome->left;
       WEIR_CO_CHECK(co_await send(false));
     }
-    if (!rows->warning().empty()) out_.report("WARNING", "01000", Error(ErrorCode::kNone, rows->warning()));
+    if (!rows->warning().empty()) out_.warning(rows->warning(), SqlState::kWarning);
   }
-  if (!outcome->warning.empty()) out_.report("WARNING", "01000", Error(ErrorCode::kNone, outcome->warning));
+  if (!outcome->warning.empty()) out_.warning(outcome->warning, SqlState::kWarning);
   const size_t place = outcome->tag.find("{}");
   out_.complete(place == std::string::npos ? outcome->tag : fmt::format("{}{}", outcome->tag.substr(0, place), sent));
   co_return Result<void>();
@@ -52,7 +53,7 @@ Task<Result<void>> Session::copy(Outcome* outcome) {
     WEIR_CO_CHECK(co_await send(false));
   }
   out_.copy_ends();
-  if (!rows.warning().empty()) out_.report("WARNING", "01000", Error(ErrorCode::kNone, rows.warning()));
+  if (!rows.warning().empty()) out_.warning(rows.warning(), SqlState::kWarning);
   out_.complete(fmt::format("COPY {}", rows.count()));
   co_return Result<void>();
 }

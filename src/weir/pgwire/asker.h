@@ -8,6 +8,7 @@
 
 #include "weir/auth/gate.h"
 #include "weir/engine/engine.h"
+#include "weir/engine/session_registry.h"
 #include "weir/runtime/network.h"
 
 namespace weir::pgwire {
@@ -38,6 +39,7 @@ class Doorkeeper {
   // The rest of `plain` with TLS.
   virtual std::unique_ptr<runtime::Stream> encrypt(std::unique_ptr<runtime::Stream> plain) = 0;
   virtual std::unique_ptr<Asker> asker(auth::Caller caller) = 0;
+  virtual engine::SessionRegistry& sessions() = 0;
 };
 
 }  // namespace weir::pgwire

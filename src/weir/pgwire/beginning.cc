@@ -2,8 +2,9 @@
 #include <fmt/format.h>
 
 #include "weir/auth/token_login.h"
+#include "weir/base/sql_state.h"
 #include "weir/pgwire/login.h"
-#include "weir/pgwire/session.h"
+#include "weir/pgwire/startup.h"
 
 namespace weir::pgwire {
 namespace {
@@ -17,22 +18,34 @@ bool is_this_machine(std::string_view address) { return address == "::1" || addr
 
 }  // namespace
 
-Task<void> Session::limit_beginning(Session* session, runtime::StopToken over) {
-  runtime::Executor& executor = session->server_.environment_.executor;
-  if (co_await runtime::sleep_until(executor, executor.now() + Server::kLoginMax, over)) session->close();
+Task<void> Startup::limit_beginning(Startup* startup, runtime::StopToken over) {
+  runtime::Executor& executor = startup->server_.environment_.executor;
+  if (co_await runtime::sleep_until(executor, executor.now() + Server::kLoginMax, over)) startup->close();
 }
 
-Task<Result<void>> Session::refuse_for_good(std::string_view code, ErrorCode reason, std::string sentence) {
-  const Error error(reason, std::move(sentence));
-  out_.report("FATAL", code, error);
-  (void)co_await send();
+Task<Result<void>> Startup::refuse_for_good(SqlState state, ErrorCode reason, std::string sentence) {
+  const Error error = Error(reason, std::move(sentence)).with(state);
+  out_.report("FATAL", error);
+  (void)co_await connection_.send();
   co_return fail(error);
 }
 
+Task<std::optional<SessionStart>> Startup::run() {
+  runtime::StopSource has_begun;
+  runtime::TaskGroup limit(server_.environment_.executor);
+  limit.spawn(&Startup::limit_beginning, this, has_begun.token());
+  const bool is_in = co_await begin();
+  is_stranger_ = false;
+  has_begun.request_stop();
+  (void)co_await limit.join();
+  if (!is_in) co_return std::nullopt;
+  co_return std::move(start_);
+}
+
 // False: the connection was not one for queries, or has ended.
-Task<bool> Session::begin() {
+Task<bool> Startup::begin() {
   for (bool may_encrypt = true, may_gss = true;;) {
-    const Result<Message> startup = co_await read_message(false);
+    const Result<Message> startup = co_await connection_.read(false, kStartupBytesMax);
     if (!startup) co_return false;
     Reader reader(startup->fields);
     const int32_t code = reader.i32();
@@ -43,13 +56,13 @@ Task<bool> Session::begin() {
     if (code == kGssCode && std::exchange(may_gss, false)) {
       const std::byte no{'N'};
       const ByteView part(&no, 1);
-      if (!co_await stream_->write_all({&part, 1})) co_return false;
+      if (!co_await connection_.stream().write_all({&part, 1})) co_return false;
       continue;
     }
     if (code == kCancelCode) {
       const int32_t process = reader.i32();
       const int32_t secret = reader.i32();
-      if (!reader.failed()) server_.cancel(process, secret);
+      if (!reader.failed()) server_.doorkeeper_.sessions().cancel(process, secret);
       co_return false;
     }
     const Result<void> greeted = co_await greet(&*startup);
@@ -57,32 +70,32 @@ Task<bool> Session::begin() {
   }
 }
 
-Task<Result<void>> Session::encrypt() {
+Task<Result<void>> Startup::encrypt() {
   // What came before the answer came without TLS, and may be from somebody else than what follows.
-  if (read_ < in_.size()) {
-    const Result<void> refused =
-        co_await refuse_for_good("08P01", ErrorCode::kInvalidRequest, "received unencrypted data after SSL request");
+  if (!connection_.unread().empty()) {
+    const Result<void> refused = co_await refuse_for_good(SqlState::kProtocolViolation, ErrorCode::kInvalidRequest,
+                                                          "received unencrypted data after SSL request");
     co_return refused;
   }
   const bool can = !is_of_owner_ && server_.doorkeeper_.can_encrypt();
   const auto answer = static_cast<std::byte>(can ? 'S' : 'N');
   const ByteView part(&answer, 1);
-  WEIR_CO_CHECK(co_await stream_->write_all({&part, 1}));
-  if (can) stream_ = server_.doorkeeper_.encrypt(std::move(stream_));
+  WEIR_CO_CHECK(co_await connection_.stream().write_all({&part, 1}));
+  if (can) connection_.wrap_stream([&](auto plain) { return server_.doorkeeper_.encrypt(std::move(plain)); });
   co_return Result<void>();
 }
 
-Task<Result<void>> Session::greet(const Message* startup) {
+Task<Result<void>> Startup::greet(const Message* startup) {
   Reader reader(startup->fields);
   const int32_t version = reader.i32();
   if (version >> 16 != 3) {
-    const Result<void> refused =
-        co_await refuse_for_good("08P01", ErrorCode::kUnsupportedVersion,
-                                 fmt::format("protocol {}.{} is not spoken here, 3.0 is", version >> 16, version & 0xFFFF));
+    const Result<void> refused = co_await refuse_for_good(
+        SqlState::kFeatureNotSupported, ErrorCode::kUnsupportedVersion,
+        fmt::format("unsupported frontend protocol {}.{}: server supports 3.0", version >> 16, version & 0xFFFF));
     co_return refused;
   }
   if (server_.sessions_.size() > Server::kConnectionsMax) {
-    const Result<void> refused = co_await refuse_for_good("53300", ErrorCode::kUnavailable,
+    const Result<void> refused = co_await refuse_for_good(SqlState::kTooManyConnections, ErrorCode::kUnavailable,
                                                           fmt::format("there are {} sessions already", Server::kConnectionsMax));
     co_return refused;
   }
@@ -92,45 +105,42 @@ Task<Result<void>> Session::greet(const Message* startup) {
     const std::string_view name = read_text(reader);
     if (name.empty() || reader.failed()) break;
     const std::string_view value = read_text(reader);
-    if (name == "application_name" || name == "statement_timeout") settings_.set(name, std::string(value));
     if (name == "user") user = value;
-    if (name.starts_with("_pq_.")) unknown.push_back(name);
+    if (name.starts_with("_pq_."))
+      unknown.push_back(name);
+    else
+      start_.parameters.emplace_back(name, value);
   }
-  if (version > kVersion3 || !unknown.empty()) out_.negotiate(0, unknown);
-  WEIR_CO_CHECK(co_await let_in(&user));
-  out_.authenticated();
-  for (const auto& [name, value] : settings_.all()) {
-    if (Settings::is_reported(name)) out_.parameter(Settings::shown_name(name), value);
-  }
-  out_.key(process_, secret_);
-  out_.ready(transaction_);
-  co_return co_await send();
+  if (version > kVersion3 || !unknown.empty()) out_.negotiate(kVersion3, unknown);
+  co_return co_await let_in(&user);
 }
 
-Task<Result<void>> Session::let_in(std::string* user) {
+Task<Result<void>> Startup::let_in(std::string* user) {
   const auth::Gate* const gate = server_.doorkeeper_.gate();
-  auth::Caller caller{.who = {}, .host = stream_->peer().host, .is_owner = is_of_owner_};
-  if (gate == nullptr) {
-    if (!user->empty()) settings_.set("session_authorization", *user);
-  } else {
+  auth::Caller caller{.who = {}, .host = connection_.stream().peer().host, .is_owner = is_of_owner_};
+  if (gate != nullptr) {
     if (user->empty()) {
       const Result<void> refused =
-          co_await refuse_for_good("28000", ErrorCode::kInvalidRequest, "no PostgreSQL user name specified in startup packet");
+          co_await refuse_for_good(SqlState::kInvalidAuthorizationSpecification, ErrorCode::kInvalidRequest,
+                                   "no PostgreSQL user name specified in startup packet");
       co_return refused;
     }
     if (!is_of_owner_) WEIR_CO_CHECK(co_await log_in(gate, user));
     caller.who.name = *user;
-    settings_.set_user(*user, is_of_owner_ || gate->may_on_cluster(caller, auth::Right::kAlter));
+    start_.is_authenticated = true;
+    start_.is_superuser = is_of_owner_ || gate->may_on_cluster(caller, auth::Right::kAlter);
   }
-  calls_.set_asker(server_.doorkeeper_.asker(std::move(caller)));
+  start_.caller = std::move(caller);
+  start_.user = *user;
+  start_.client_port = connection_.stream().peer().port;
   co_return Result<void>();
 }
 
-Task<Result<void>> Session::log_in(const auth::Gate* gate, std::string* user) {
-  const std::string address = stream_->peer().host;
-  if (!stream_->is_encrypted() && !is_this_machine(address)) {
+Task<Result<void>> Startup::log_in(const auth::Gate* gate, std::string* user) {
+  const std::string address = connection_.stream().peer().host;
+  if (!connection_.stream().is_encrypted() && !is_this_machine(address)) {
     const Result<void> refused = co_await refuse_for_good(
-        "28000", ErrorCode::kInvalidRequest,
+        SqlState::kInvalidAuthorizationSpecification, ErrorCode::kInvalidRequest,
         "no encryption: from another machine passwords are taken over TLS only\nconnect with sslmode=verify-full");
     co_return refused;
   }
@@ -138,7 +148,8 @@ Task<Result<void>> Session::log_in(const auth::Gate* gate, std::string* user) {
   const std::string named = *user;
   // Who hangs up and comes again waits for the rest.
   const MonoTime free_at = server_.guesses_.free_at(address, named);
-  if (free_at > environment.executor.now()) (void)co_await runtime::sleep_until(environment.executor, free_at, closing_.token());
+  if (free_at > environment.executor.now())
+    (void)co_await runtime::sleep_until(environment.executor, free_at, connection_.closing());
   const bool has_token = auth::comes_with_token(*gate, named);
   Result<bool> is_in = false;
   if (has_token) {
@@ -153,27 +164,29 @@ Task<Result<void>> Session::log_in(const auth::Gate* gate, std::string* user) {
     co_return Result<void>();
   }
   const MonoTime now = environment.executor.now();
-  (void)co_await runtime::sleep_until(environment.executor, now + server_.guesses_.failed(address, named, now), closing_.token());
+  (void)co_await runtime::sleep_until(environment.executor, now + server_.guesses_.failed(address, named, now),
+                                      connection_.closing());
   const Result<void> refused =
-      co_await refuse_for_good("28P01", ErrorCode::kSaslAuthenticationFailed,
+      co_await refuse_for_good(SqlState::kInvalidPassword, ErrorCode::kSaslAuthenticationFailed,
                                has_token ? "the token is not taken here, or has ended"
                                          : fmt::format("password authentication failed for user \"{}\"", named));
   co_return refused;
 }
 
-Task<Result<bool>> Session::ask_password(const auth::Gate* gate, const std::string* user) {
+Task<Result<bool>> Startup::ask_password(const auth::Gate* gate, const std::string* user) {
   Bytes nonce(auth::kNonceBytes);
   server_.environment_.random.fill(nonce);
-  Login login(gate->credentials(), *user, stream_->channel_binding(), auth::base64_of(nonce));
+  Login login(gate->credentials(), *user, connection_.stream().channel_binding(), auth::base64_of(nonce));
   out_.ask_login(login.mechanisms());
   for (;;) {
-    WEIR_CO_CHECK(co_await send());
-    WEIR_CO_TRY(const Message message, co_await read_message(true));
+    WEIR_CO_CHECK(co_await connection_.send());
+    WEIR_CO_TRY(const Message message, co_await connection_.read(true, kStartupBytesMax));
     const bool is_login = message.type == static_cast<char>(Request::kPassword);
     const Result<Login::Step> step =
         is_login ? login.take(message.fields) : fail(ErrorCode::kInvalidRequest, "expected a SASL response");
     if (!step && step.error().code() != ErrorCode::kSaslAuthenticationFailed) {
-      const Result<void> refused = co_await refuse_for_good("08P01", step.error().code(), step.error().message());
+      const Result<void> refused =
+          co_await refuse_for_good(SqlState::kProtocolViolation, step.error().code(), step.error().message());
       co_return fail(refused.error());
     }
     if (!step) co_return false;
@@ -186,15 +199,15 @@ Task<Result<bool>> Session::ask_password(const auth::Gate* gate, const std::stri
 
 // As databases of clouds do it: PostgreSQL's clients have no other place for a token that all of them know. What a token allows
 // is over when it ends, but not the session that it began.
-Task<Result<bool>> Session::ask_token(auth::BearerTokens* provider, std::string* user) {
+Task<Result<bool>> Startup::ask_token(auth::BearerTokens* provider, std::string* user) {
   out_.ask_clear_password();
-  WEIR_CO_CHECK(co_await send());
-  login_bytes_max_ = kTokenBytesMax;
-  WEIR_CO_TRY(const Message message, co_await read_message(true));
+  WEIR_CO_CHECK(co_await connection_.send());
+  WEIR_CO_TRY(const Message message, co_await connection_.read(true, kTokenBytesMax));
   Reader reader(message.fields);
   const std::string token(read_text(reader));
   if (message.type != static_cast<char>(Request::kPassword) || reader.failed()) {
-    const Result<void> refused = co_await refuse_for_good("08P01", ErrorCode::kInvalidRequest, "expected a password");
+    const Result<void> refused =
+        co_await refuse_for_good(SqlState::kProtocolViolation, ErrorCode::kInvalidRequest, "expected a password");
     co_return fail(refused.error());
   }
   auto bearer = co_await auth::check_token(*provider, token, server_.environment_.clock.wall_ms());

@@ -55,7 +55,7 @@ Task<Result<void>> Session::extended(const Message* message) {
     case Request::kExecute: outcome = co_await execute(&fields); break;
     default: outcome = fail(ErrorCode::kInvalidArgument, fmt::format("message '{}' is not known here", message->type)); break;
   }
-  if (is_lost_) co_return outcome;
+  if (connection_.is_lost()) co_return outcome;
   if (!outcome) {
     refuse(outcome.error());
     skips_until_sync_ = true;
@@ -181,7 +181,7 @@ Task<Result<void>> Session::execute(Reader* fields) {
   if (fields->failed()) co_return malformed("Execute");
   const auto found = portals_.find(name);
   if (found == portals_.end()) co_return missing("portal", name);
-  calls_.begin(settings_.statement_timeout());
+  calls_.begin(settings_.timeout("statement_timeout"));
   if (!found->second.outcomes) {
     const std::string text = found->second.text;
     const std::vector<ScriptStatement> statements = statements_of(text);

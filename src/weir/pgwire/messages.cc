@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "weir/base/sql_state.h"
+
 namespace weir::pgwire {
 
 std::string_view read_text(Reader& reader) {
@@ -69,9 +71,9 @@ void Answers::ready(Transaction transaction) {
   out_.i8(static_cast<char>(transaction));
   end();
 }
-void Answers::negotiate(int32_t minor, std::span<const std::string_view> unknown) {
+void Answers::negotiate(int32_t version, std::span<const std::string_view> unknown) {
   begin('v');
-  out_.i32(minor);
+  out_.i32(version);
   out_.i32(static_cast<int32_t>(unknown.size()));
   for (const std::string_view option : unknown) text(option);
   end();
@@ -134,7 +136,7 @@ void Answers::complete(std::string_view tag) {
   end();
 }
 
-void Answers::report(std::string_view severity, std::string_view code, const Error& error) {
+void Answers::report(std::string_view severity, const Error& error) {
   const std::string whole = error.message().empty() ? std::string(name_of(error.code())) : error.message();
   const size_t line = whole.find('\n');
   begin('E');
@@ -145,12 +147,14 @@ void Answers::report(std::string_view severity, std::string_view code, const Err
   };
   field('S', severity);
   field('V', severity);
-  field('C', code);
+  field('C', code_of(sql_state_of(error)));
   field('M', std::string_view(whole).substr(0, line));
   if (line != std::string::npos) field('D', std::string_view(whole).substr(line + 1));  // the place, with a caret
   out_.i8(0);
   end();
 }
+
+void Answers::warning(std::string_view message, SqlState state) { report("WARNING", Error(state, std::string(message))); }
 
 void Answers::bare(char type) {
   begin(type);

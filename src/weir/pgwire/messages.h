@@ -44,7 +44,8 @@ class Answers {
   void parameter(std::string_view name, std::string_view value);
   void key(int32_t process, int32_t secret);
   void ready(Transaction transaction);
-  void negotiate(int32_t minor, std::span<const std::string_view> unknown);
+  // `version`: the whole protocol version, major and minor.
+  void negotiate(int32_t version, std::span<const std::string_view> unknown);
   void columns(const columnar::Schema& schema, std::span<const Form> forms);
   void row(const columnar::Batch& batch, uint32_t row, std::span<const Form> forms);
   // COPY: how many columns there are, lines of text, the end.
@@ -53,8 +54,9 @@ class Answers {
   void copy_ends() { bare('c'); }
   void parameters(std::span<const Oid> types);
   void complete(std::string_view tag);
-  // `severity`: ERROR, FATAL or NOTICE.
-  void report(std::string_view severity, std::string_view code, const Error& error);
+  // `severity`: ERROR or FATAL.
+  void report(std::string_view severity, const Error& error);
+  void warning(std::string_view message, SqlState state);
   // Messages without fields: ParseComplete '1', BindComplete '2', CloseComplete '3', NoData 'n', EmptyQueryResponse 'I',
   // PortalSuspended 's'.
   void bare(char type);

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/sql_state.h"
 #include "weir/pgwire/session.h"
 #include "weir/pgwire/sqlstate.h"
 
@@ -27,7 +28,7 @@ std::shared_ptr<RowReader> rows_of_text(const engine::StatementResult& result) {
 }  // namespace
 
 void Session::refuse(const Error& error) {
-  out_.report("ERROR", sqlstate_of(error), error);
+  out_.report("ERROR", error.sql_state() == SqlState::kNone ? error.with(sqlstate_of(error)) : error);
   if (transaction_ == Transaction::kOpen) transaction_ = Transaction::kFailed;
 }
 
@@ -47,7 +48,7 @@ Task<Result<void>> Session::query(std::string text) {
     const std::vector<Form> as_text;
     for (size_t next = 0; answered && next < outcomes->size(); ++next)
       answered = co_await answer(&(*outcomes)[next], &as_text, true, UINT64_MAX);
-    if (is_lost_) co_return answered;
+    if (connection_.is_lost()) co_return answered;
     if (!answered) refuse(answered.error());
     goes_on = answered.has_value();
   }
@@ -60,7 +61,7 @@ Task<Result<Session::Outcomes>> Session::run(const ScriptStatement* statement) {
   const bool ends = first == "rollback" || first == "abort" || first == "commit" || first == "end";
   if (transaction_ == Transaction::kFailed && !ends)
     co_return fail(Error(ErrorCode::kInvalidRequest, std::string(kFailedSentence)));
-  calls_.begin(settings_.statement_timeout());
+  calls_.begin(settings_.timeout("statement_timeout"));
   Outcomes outcomes;
   switch (statement->kind) {
     case StatementKind::kWrite:

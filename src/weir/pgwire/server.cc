@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "weir/pgwire/session.h"
+#include "weir/pgwire/startup.h"
 
 namespace weir::pgwire {
 
@@ -58,7 +59,7 @@ Task<void> Server::accept(Server* server, const Opening* opening) {
 Task<void> Server::watch_users(Server* server, const auth::Gate* gate) {
   runtime::Executor& executor = server->environment_.executor;
   while (co_await runtime::sleep_until(executor, executor.now() + kUserCheck, server->stopping_.token())) {
-    for (const auto& [process, session] : server->sessions_) {
+    for (const auto& [number, session] : server->sessions_) {
       if (!session->may_stay(gate->credentials())) session->close();
     }
   }
@@ -67,27 +68,29 @@ Task<void> Server::watch_users(Server* server, const auth::Gate* gate) {
 void Server::request_stop() {
   stopping_.request_stop();
   for (const auto& opening : openings_) opening->listener->close();
-  for (const auto& [process, session] : sessions_) session->close();
+  for (const auto& [number, session] : sessions_) session->close();
 }
 
 Task<void> Server::serve_session(Server* server, std::unique_ptr<runtime::Stream> stream, bool is_of_owner) {
-  const int32_t process = ++server->last_process_;
-  Session session(*server, std::move(stream), process, is_of_owner);
+  const uint64_t number = ++server->last_connection_;
+  Connection connection(server->environment_.executor, std::move(stream));
+  Startup startup(*server, connection, is_of_owner);
   server->make_room_for_strangers();
-  server->sessions_.emplace(process, &session);
-  if (!server->stopping_.stop_requested()) co_await session.serve();
-  server->sessions_.erase(process);
+  server->sessions_.emplace(number, &startup);
+  std::optional<SessionStart> start;
+  if (!server->stopping_.stop_requested()) start = co_await startup.run();
+  if (start) {
+    Doorkeeper& doorkeeper = server->doorkeeper_;
+    Session session(server->environment_, connection, *start, doorkeeper.asker(start->caller), doorkeeper.sessions());
+    co_await session.serve();
+  }
+  server->sessions_.erase(number);
 }
 
 void Server::make_room_for_strangers() {
   const auto is_stranger = [](const auto& one) { return one.second->is_stranger(); };
   if (static_cast<size_t>(std::ranges::count_if(sessions_, is_stranger)) < kStrangersMax) return;
   std::ranges::find_if(sessions_, is_stranger)->second->close();  // the oldest: numbers grow
-}
-
-void Server::cancel(int32_t process, int32_t secret) {
-  const auto found = sessions_.find(process);
-  if (found != sessions_.end() && found->second->secret() == secret) found->second->cancel();
 }
 
 }  // namespace weir::pgwire

@@ -19,7 +19,7 @@
 
 namespace weir::pgwire {
 
-class Session;
+class Startup;
 
 class Server {
  public:
@@ -42,7 +42,7 @@ class Server {
   void request_stop();
 
  private:
-  friend class Session;
+  friend class Startup;
   struct Opening {
     std::unique_ptr<runtime::Listener> listener;
     bool is_of_owner = false;
@@ -52,16 +52,14 @@ class Server {
   void make_room_for_strangers();
   // Closes the sessions of users who are gone, or have another password.
   static Task<void> watch_users(Server* server, const auth::Gate* gate);
-  // A client asks on a connection of its own to end what another one has asked.
-  void cancel(int32_t process, int32_t secret);
 
   runtime::Environment& environment_;
   Doorkeeper& doorkeeper_;
   std::vector<std::unique_ptr<Opening>> openings_;  // the first is for everybody
   Guesses guesses_;
   runtime::TaskGroup serving_;
-  std::map<int32_t, Session*> sessions_;  // by the number that clients know them by
-  int32_t last_process_ = 0;
+  std::map<uint64_t, Startup*> sessions_;  // every open connection, oldest first
+  uint64_t last_connection_ = 0;
   runtime::StopSource stopping_;
 };
 

@@ -22,6 +22,7 @@ class ShutDoor final : public Doorkeeper, public auth::Gate, public auth::Creden
   bool can_encrypt() const override { return false; }
   std::unique_ptr<runtime::Stream> encrypt(std::unique_ptr<runtime::Stream> plain) override { return plain; }
   std::unique_ptr<Asker> asker(auth::Caller) override { return nullptr; }
+  engine::SessionRegistry& sessions() override { return sessions_; }
 
   bool asks() const override { return true; }
   const auth::Credentials& credentials() const override { return *this; }
@@ -33,6 +34,9 @@ class ShutDoor final : public Doorkeeper, public auth::Gate, public auth::Creden
   std::optional<auth::ScramKeys> scram_keys(auth::Hash, std::string_view) const override { return std::nullopt; }
   std::optional<auth::Secret> plain_password(std::string_view) const override { return std::nullopt; }
   Bytes server_secret() const override { return to_bytes("secret"); }
+
+ private:
+  engine::SessionRegistry sessions_;
 };
 
 Bytes startup(int32_t code, std::string_view fields = {}) {

@@ -1,95 +1,66 @@
 #include "weir/pgwire/session.h"
 
-#include <algorithm>
-
-#include <fmt/format.h>
+#include "weir/base/sql_state.h"
 
 namespace weir::pgwire {
 namespace {
 
 constexpr size_t kMessageBytesMax = 64u << 20;
-constexpr size_t kReadBytes = 16u << 10;
 
 }  // namespace
 
-Session::Session(Server& server, std::unique_ptr<runtime::Stream> stream, int32_t process, bool is_of_owner)
-    : server_(server),
-      stream_(std::move(stream)),
-      is_of_owner_(is_of_owner),
-      process_(process),
-      secret_(static_cast<int32_t>(server.environment_.random.word())),
-      calls_(server.environment_) {}
-
-void Session::close() {
-  closing_.request_stop();
-  cancel();
-  stream_->close();
+Session::Session(runtime::Environment& environment, Connection& connection, SessionStart start, std::unique_ptr<Asker> asker,
+                 engine::SessionRegistry& registry)
+    : environment_(environment),
+      connection_(connection),
+      out_(connection.out()),
+      start_(std::move(start)),
+      entry_(registry, {.user = start_.user}, static_cast<int32_t>(environment.random.word()),
+             [this](sql::SessionSignal) { calls_.cancel(); }),
+      calls_(environment) {
+  calls_.set_asker(std::move(asker));
 }
 
-Task<Result<void>> Session::fill(size_t bytes) {
-  if (read_ > 0) in_.erase(in_.begin(), in_.begin() + static_cast<ptrdiff_t>(std::exchange(read_, 0)));
-  while (in_.size() < bytes) {
-    const size_t before = in_.size();
-    in_.resize(std::max(bytes, before + kReadBytes));
-    const Result<size_t> count = co_await stream_->read_some(MutableBytes(in_).subspan(before));
-    in_.resize(before + count.value_or(0));
-    if (!count) co_return fail(count.error());
-    if (*count == 0) co_return fail(ErrorCode::kConnectionClosed);
+Result<void> Session::greet() {
+  out_.authenticated();
+  WEIR_TRY(const std::vector<std::string> warnings, settings_.start(start_));
+  for (const std::string& warning : warnings) out_.warning(warning, SqlState::kWarning);
+  for (const auto& [name, value] : settings_.all()) {
+    if (Settings::is_reported(name)) out_.parameter(Settings::shown_name(name), value);
   }
-  co_return Result<void>();
+  out_.key(entry_.activity().pid, entry_.secret());
+  out_.ready(transaction_);
+  return {};
 }
 
-Task<Result<Session::Message>> Session::read_message(bool has_type) {
-  const size_t head = has_type ? 5 : 4;
-  if (in_.size() - read_ < head) WEIR_CO_CHECK(co_await fill(head));
-  Message message;
-  Reader reader(ByteView(in_).subspan(read_));
-  if (has_type) message.type = static_cast<char>(reader.i8());
-  const int32_t length = reader.i32();
-  const size_t most = !is_stranger_ ? kMessageBytesMax : login_bytes_max_;
-  if (length < 4 || static_cast<size_t>(length) > most) {
-    co_return fail(ErrorCode::kMalformedFrame, fmt::format("a message of {} bytes is none of PostgreSQL's protocol", length));
-  }
-  const size_t size = static_cast<size_t>(length) - 4;
-  if (in_.size() - read_ < head + size) WEIR_CO_CHECK(co_await fill(head + size));
-  const ByteView fields = ByteView(in_).subspan(read_ + head, size);
-  message.fields.assign(fields.begin(), fields.end());
-  read_ += head + size;
-  co_return message;
-}
-
-Task<Result<void>> Session::send(bool is_last) {
-  constexpr size_t kSendBytes = 64u << 10;
-  if (out_.size() == 0 || (!is_last && out_.size() < kSendBytes)) co_return Result<void>();
-  const Bytes bytes = out_.take();
-  const ByteView part(bytes);
-  const Result<void> sent = co_await stream_->write_all({&part, 1});
-  is_lost_ = !sent;
-  if (!is_last) co_await runtime::yield(server_.environment_.executor);  // others of this shard want their turn
-  co_return sent;
+Task<void> Session::watch(Session* session, Task<bool> input_ends) {
+  runtime::Executor& executor = session->environment_.executor;
+  // A client may send its last statement and disconnect at once: a short statement still completes.
+  const bool is_orderly = co_await std::move(input_ends);
+  if (is_orderly) (void)co_await runtime::sleep_until(executor, executor.now() + 1s, session->connection_.closing());
+  session->connection_.close();
+  session->calls_.cancel();
 }
 
 Task<void> Session::serve() {
-  runtime::StopSource has_begun;
-  runtime::TaskGroup limit(server_.environment_.executor);
-  limit.spawn(&Session::limit_beginning, this, has_begun.token());
-  bool goes_on = co_await begin();
-  is_stranger_ = false;
-  has_begun.request_stop();
-  (void)co_await limit.join();
-  while (goes_on) {
-    const Result<Message> message = co_await read_message(true);
+  runtime::TaskGroup watching(environment_.executor);
+  watching.spawn(&Session::watch, this, connection_.watch());
+  const Result<void> greeted = greet();
+  if (!greeted) out_.report("FATAL", greeted.error());
+  const Result<void> sent = co_await send();
+  for (bool goes_on = greeted && sent; goes_on;) {
+    const Result<Message> message = co_await connection_.read(true, kMessageBytesMax);
     if (!message && message.error().code() == ErrorCode::kMalformedFrame) {
-      out_.report("FATAL", "08P01", message.error());
+      out_.report("FATAL", message.error().with(SqlState::kProtocolViolation));
       (void)co_await send();
     }
-    goes_on = message && message->type != static_cast<char>(Request::kTerminate);
-    if (!goes_on) break;
+    if (!message || message->type == static_cast<char>(Request::kTerminate)) break;
     const Result<void> handled = co_await handle(&*message);
     goes_on = handled.has_value();
   }
-  stream_->close();
+  connection_.close();
   portals_.clear();
+  (void)co_await watching.join();
   co_await calls_.join();
 }
 

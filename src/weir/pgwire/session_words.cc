@@ -34,27 +34,19 @@ Result<std::shared_ptr<RowReader>> rows_of_setting(const Settings& settings, std
   return std::make_shared<RowReader>(std::make_shared<const columnar::Schema>(std::move(columns)), rows, "");
 }
 
-// SET ROLE name, SET SESSION AUTHORIZATION name: who logged in stays who he is.
-bool becomes_another(const std::vector<std::string>& words, std::string_view user) {
-  const auto is_at = [&](size_t place, std::string_view word) { return place < words.size() && words[place] == word; };
-  const bool is_about_user =
-      is_at(1, "role") || is_at(1, "session_authorization") || is_at(2, "role") || is_at(2, "authorization");
-  const std::string& name = words.back();
-  return !user.empty() && is_about_user && name != user && name != "none" && name != "default";
-}
-
 }  // namespace
 
 // SET [SESSION | LOCAL] name {TO | =} value. What is set about transactions has no name.
-void Session::set(const std::vector<std::string>& words) {
+Result<std::string> Session::set(const std::vector<std::string>& words) {
   size_t at = 1;
   if (at < words.size() && (words[at] == "session" || words[at] == "local")) ++at;
-  if (at >= words.size() || words[at] == "characteristics" || words[at] == "transaction") return;
+  if (at >= words.size() || words[at] == "characteristics" || words[at] == "transaction") return "";
   std::string name = words[at++];
   if (name == "time" && at < words.size() && words[at] == "zone") {
     name = "timezone";
     ++at;
   }
+  if (name == "authorization") name = "session_authorization";
   while (at + 1 < words.size() && words[at] == ".") {
     name += "." + words[at + 1];
     at += 2;
@@ -62,12 +54,7 @@ void Session::set(const std::vector<std::string>& words) {
   if (at < words.size() && (words[at] == "to" || words[at] == "=")) ++at;
   std::string value;
   for (; at < words.size(); ++at) value += words[at] == "," ? ", " : words[at];
-  // Times are told in UTC, texts in UTF-8, whatever is asked: each says so itself.
-  if (name == "timezone" || name == "client_encoding" || name == "datestyle") return;
-  if (value == "default")
-    settings_.reset(name);
-  else
-    settings_.set(name, value);
+  return settings_.set(name, value == "default" ? std::nullopt : std::optional<std::string_view>(value));
 }
 
 // Clients keep a copy of what they are told.
@@ -79,6 +66,7 @@ void Session::tell_changes(const Settings& before) {
 
 void Session::end_transaction() {
   transaction_ = Transaction::kNone;
+  settings_.end_transaction();
   std::erase_if(portals_, [](const auto& portal) { return !portal.second.is_held; });
 }
 
@@ -86,16 +74,18 @@ Result<Session::Outcome> Session::run_session_words(const std::vector<std::strin
   const std::string& first = words.front();
   const auto done = [](std::string tag) { return Outcome{.tag = std::move(tag), .rows = nullptr}; };
   const auto has = [&](std::string_view word) { return std::ranges::find(words, word) != words.end(); };
-  if (first == "set" && becomes_another(words, settings_.user()))
-    return fail(ErrorCode::kTopicAuthorizationFailed, fmt::format("permission denied to become \"{}\"", words.back()));
   if (first == "set" || first == "reset") {
     const Settings before = settings_;
+    Result<std::string> warning = "";
     if (first == "set")
-      set(words);
+      warning = set(words);
+    else if (words.back() == "all")
+      settings_.reset_all();
     else
-      settings_.reset(words.size() > 1 ? words[1] : "all");
+      warning = settings_.set(words.back(), std::nullopt);
+    if (!warning) return fail(warning.error());
     tell_changes(before);
-    return done(upper(first));
+    return Outcome{.tag = upper(first), .rows = nullptr, .warning = std::move(*warning)};
   }
   if (first == "show") {
     WEIR_TRY(std::shared_ptr<RowReader> rows, rows_of_setting(settings_, words.size() > 1 ? words[1] : ""));

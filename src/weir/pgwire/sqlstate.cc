@@ -2,60 +2,62 @@
 
 #include <algorithm>
 
+#include "weir/base/sql_state.h"
+
 namespace weir::pgwire {
 namespace {
 
 struct StateRow {
   std::string_view words;  // of the sentence, whose parts in quotes are left out; the first row that fits counts
-  std::string_view state;
+  SqlState state;
 };
 constexpr StateRow kStates[] = {
-    {"current transaction is aborted", "25P02"},
-    {"can only be used in transaction blocks", "25P01"},
+    {"current transaction is aborted", SqlState::kInFailedSqlTransaction},
+    {"can only be used in transaction blocks", SqlState::kNoActiveSqlTransaction},
     // what is not there
-    {"relation does not exist", "42P01"},
-    {"missing FROM-clause entry", "42P01"},
-    {"view does not exist", "42P01"},
-    {"source does not exist", "42P01"},
-    {"table does not exist", "42P01"},
-    {"column does not exist", "42703"},
-    {"prepared statement does not exist", "26000"},
-    {"cursor does not exist", "34000"},
-    {"portal does not exist", "34000"},
-    {"savepoint does not exist", "3B001"},
-    {"there is no parameter", "42P02"},
-    {"there are no parameters", "42P02"},
+    {"relation does not exist", SqlState::kUndefinedTable},
+    {"missing FROM-clause entry", SqlState::kUndefinedTable},
+    {"view does not exist", SqlState::kUndefinedTable},
+    {"source does not exist", SqlState::kUndefinedTable},
+    {"table does not exist", SqlState::kUndefinedTable},
+    {"column does not exist", SqlState::kUndefinedColumn},
+    {"prepared statement does not exist", SqlState::kInvalidSqlStatementName},
+    {"cursor does not exist", SqlState::kInvalidCursorName},
+    {"portal does not exist", SqlState::kInvalidCursorName},
+    {"savepoint does not exist", SqlState::kInvalidSavepointSpecification},
+    {"there is no parameter", SqlState::kUndefinedParameter},
+    {"there are no parameters", SqlState::kUndefinedParameter},
     // what is there already, or twice
-    {"cursor already exists", "42P03"},
-    {"prepared statement already exists", "42P05"},
-    {"there is a column", "42701"},
-    {"there is a", "42P07"},
-    {"belongs to node", "42P01"},
-    {"is ambiguous", "42702"},
+    {"cursor already exists", SqlState::kDuplicateCursor},
+    {"prepared statement already exists", SqlState::kDuplicatePreparedStatement},
+    {"there is a column", SqlState::kDuplicateColumn},
+    {"there is a", SqlState::kDuplicateTable},
+    {"belongs to node", SqlState::kUndefinedTable},
+    {"is ambiguous", SqlState::kAmbiguousColumn},
     // values
-    {"invalid input syntax for type date", "22007"},
-    {"invalid input syntax for type timestamp", "22007"},
-    {"invalid input syntax for type interval", "22007"},
-    {"invalid input syntax", "22P02"},
-    {"malformed array literal", "22P02"},
-    {"date/time field value out of range", "22008"},
-    {"out of range", "22003"},
-    {"numeric field overflow", "22003"},
-    {"division by zero", "22012"},
-    {"cannot take square root", "2201F"},
-    {"cannot take logarithm", "2201E"},
-    {"invalid regular expression", "2201B"},
-    {"LIMIT must not be negative", "2201W"},
-    {"OFFSET must not be negative", "2201X"},
-    {"more than one row returned by a subquery", "21000"},
+    {"invalid input syntax for type date", SqlState::kInvalidDatetimeFormat},
+    {"invalid input syntax for type timestamp", SqlState::kInvalidDatetimeFormat},
+    {"invalid input syntax for type interval", SqlState::kInvalidDatetimeFormat},
+    {"invalid input syntax", SqlState::kInvalidTextRepresentation},
+    {"malformed array literal", SqlState::kInvalidTextRepresentation},
+    {"date/time field value out of range", SqlState::kDatetimeFieldOverflow},
+    {"out of range", SqlState::kNumericValueOutOfRange},
+    {"numeric field overflow", SqlState::kNumericValueOutOfRange},
+    {"division by zero", SqlState::kDivisionByZero},
+    {"cannot take square root", SqlState::kInvalidArgumentForPowerFunction},
+    {"cannot take logarithm", SqlState::kInvalidArgumentForLogarithm},
+    {"invalid regular expression", SqlState::kInvalidRegularExpression},
+    {"LIMIT must not be negative", SqlState::kInvalidRowCountInLimitClause},
+    {"OFFSET must not be negative", SqlState::kInvalidRowCountInResultOffsetClause},
+    {"more than one row returned by a subquery", SqlState::kCardinalityViolation},
     // queries
-    {"must appear in the GROUP BY clause", "42803"},
-    {"aggregate functions are not allowed", "42803"},
-    {"aggregates cannot stand", "42803"},
-    {"view reads", "2BP01"},
-    {"alert reads", "2BP01"},
-    {"cannot cast type", "42846"},
-    {"is not there yet", "0A000"},
+    {"must appear in the GROUP BY clause", SqlState::kGroupingError},
+    {"aggregate functions are not allowed", SqlState::kGroupingError},
+    {"aggregates cannot stand", SqlState::kGroupingError},
+    {"view reads", SqlState::kDependentObjectsStillExist},
+    {"alert reads", SqlState::kDependentObjectsStillExist},
+    {"cannot cast type", SqlState::kCannotCoerce},
+    {"is not there yet", SqlState::kFeatureNotSupported},
 };
 
 // "column "a" does not exist" as "column does not exist".
@@ -70,18 +72,18 @@ std::string without_names(std::string_view sentence) {
 
 }  // namespace
 
-std::string_view sqlstate_of(const Error& error) {
+SqlState sqlstate_of(const Error& error) {
   switch (error.code()) {
-    case ErrorCode::kCancelled: return "57014";
-    case ErrorCode::kUnavailable: return "57P03";
-    case ErrorCode::kOutputTooLarge: return "53200";
-    case ErrorCode::kUnsupportedFeature: return "0A000";
-    case ErrorCode::kUnknownTopicOrPartition: return "42P01";
-    case ErrorCode::kTopicAuthorizationFailed: return "42501";
+    case ErrorCode::kCancelled: return SqlState::kQueryCanceled;
+    case ErrorCode::kUnavailable: return SqlState::kCannotConnectNow;
+    case ErrorCode::kOutputTooLarge: return SqlState::kOutOfMemory;
+    case ErrorCode::kUnsupportedFeature: return SqlState::kFeatureNotSupported;
+    case ErrorCode::kUnknownTopicOrPartition: return SqlState::kUndefinedTable;
+    case ErrorCode::kTopicAuthorizationFailed: return SqlState::kInsufficientPrivilege;
     case ErrorCode::kInvalidArgument:
     case ErrorCode::kInvalidRequest:
     case ErrorCode::kNotFound: break;
-    default: return "XX000";
+    default: return SqlState::kInternalError;
   }
   const std::string_view message = error.message();
   const std::string sentence = without_names(message.substr(0, message.find('\n')));
@@ -89,8 +91,10 @@ std::string_view sqlstate_of(const Error& error) {
   const auto row = std::ranges::find_if(kStates, fits);
   if (row != std::end(kStates)) return row->state;
   const bool is_missing = sentence.contains("does not exist") || sentence.contains("unrecognized configuration parameter");
-  if (is_missing) return sentence.starts_with("function") || sentence.starts_with("operator") ? "42883" : "42704";
-  return "42601";
+  if (is_missing)
+    return sentence.starts_with("function") || sentence.starts_with("operator") ? SqlState::kUndefinedFunction
+                                                                                : SqlState::kUndefinedObject;
+  return SqlState::kSyntaxError;
 }
 
 }  // namespace weir::pgwire

@@ -10,6 +10,6 @@
 namespace weir::pgwire {
 
 // Sentences of errors are PostgreSQL's wherever it has one: they say which it is.
-std::string_view sqlstate_of(const Error& error);
+SqlState sqlstate_of(const Error& error);
 
 }  // namespace weir::pgwire

@@ -2,10 +2,14 @@
 
 #include <gtest/gtest.h>
 
+#include "weir/base/sql_state.h"
+
 namespace weir::pgwire {
 namespace {
 
-std::string_view state_of(std::string sentence) { return sqlstate_of(Error(ErrorCode::kInvalidArgument, std::move(sentence))); }
+std::string_view state_of(std::string sentence) {
+  return code_of(sqlstate_of(Error(ErrorCode::kInvalidArgument, std::move(sentence))));
+}
 
 // Property: drivers raise the exception that belongs to a mistake. Fails when a name that is missing counts as an error of
 // syntax.

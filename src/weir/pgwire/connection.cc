@@ -1,0 +1,95 @@
+#include "weir/pgwire/connection.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+namespace weir::pgwire {
+namespace {
+
+constexpr size_t kReadBytes = 16u << 10;
+constexpr size_t kSendBytes = 64u << 10;
+constexpr size_t kReadAheadMax = 1u << 20;
+
+}  // namespace
+
+Connection::Connection(runtime::Executor& executor, std::unique_ptr<runtime::Stream> stream, Bytes unread)
+    : executor_(executor), stream_(std::move(stream)), chunk_(kReadBytes), in_(std::move(unread)) {}
+
+void Connection::close() {
+  closing_.request_stop();
+  stream_->close();
+}
+
+Task<Result<bool>> Connection::receive() {
+  WEIR_CO_TRY(const size_t count, co_await stream_->read_some(chunk_));
+  if (read_ >= unread().size()) {  // moves each byte at most once on average
+    in_.erase(in_.begin(), in_.begin() + static_cast<ptrdiff_t>(std::exchange(read_, 0)));
+    if (in_.empty() && in_.capacity() > kReadAheadMax) in_.shrink_to_fit();
+  }
+  in_.insert(in_.end(), chunk_.begin(), chunk_.begin() + static_cast<ptrdiff_t>(count));
+  co_return count > 0;
+}
+
+Task<bool> Connection::read_ahead() {
+  Result<bool> received = true;
+  while (received.value_or(false) && !closing_.stop_requested()) {
+    if (unread().size() >= std::max(wanted_, kReadAheadMax)) {
+      (void)co_await consumed_.wait(executor_, Deadline::never(), closing_.token());
+      continue;
+    }
+    received = co_await receive();
+    if (unread().size() >= wanted_) received_.notify_all();
+  }
+  has_ended_ = true;
+  received_.notify_all();
+  co_return received.has_value() && !closing_.stop_requested();
+}
+
+Task<Result<void>> Connection::fill(size_t bytes, Deadline deadline) {
+  wanted_ = bytes;
+  consumed_.notify_all();
+  while (unread().size() < bytes) {
+    if (has_ended_) co_return fail(ErrorCode::kConnectionClosed);
+    if (is_watched_) {
+      WEIR_CO_CHECK(co_await received_.wait(executor_, deadline));
+      continue;
+    }
+    WEIR_CO_TRY(const bool is_open, co_await receive());
+    if (!is_open) co_return fail(ErrorCode::kConnectionClosed);
+  }
+  wanted_ = 0;
+  co_return Result<void>();
+}
+
+Task<Result<Message>> Connection::read(bool has_type, size_t bytes_max, Deadline deadline) {
+  if (closing_.stop_requested()) co_return fail(ErrorCode::kConnectionClosed);
+  const size_t head = has_type ? 5 : 4;
+  if (unread().size() < head) WEIR_CO_CHECK(co_await fill(head, deadline));
+  Message message;
+  Reader reader(unread());
+  if (has_type) message.type = static_cast<char>(reader.i8());
+  const int32_t length = reader.i32();
+  if (length < 4 || static_cast<size_t>(length) > bytes_max)
+    co_return fail(ErrorCode::kMalformedFrame,
+                   fmt::format("invalid message length {}: the limit is {} bytes", length, bytes_max));
+  const size_t size = static_cast<size_t>(length) - 4;
+  if (unread().size() < head + size) WEIR_CO_CHECK(co_await fill(head + size, Deadline::never()));
+  const ByteView fields = unread().subspan(head, size);
+  message.fields.assign(fields.begin(), fields.end());
+  read_ += head + size;
+  consumed_.notify_all();
+  co_return message;
+}
+
+Task<Result<void>> Connection::send(bool is_last) {
+  if (out_.size() == 0 || (!is_last && out_.size() < kSendBytes)) co_return Result<void>();
+  const Bytes bytes = out_.take();
+  const ByteView part(bytes);
+  const Result<void> sent = co_await stream_->write_all({&part, 1});
+  is_lost_ = !sent;
+  if (!is_last) co_await runtime::yield(executor_);  // lets the other sessions of this shard run
+  co_return sent;
+}
+
+}  // namespace weir::pgwire

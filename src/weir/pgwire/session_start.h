@@ -1,0 +1,22 @@
+// What the startup phase hands to a session: the authenticated user and the parameters of the startup message. A plain value.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "weir/auth/gate.h"
+
+namespace weir::pgwire {
+
+struct SessionStart {
+  auth::Caller caller;            // without a name when the node does not require authentication
+  std::string user;               // the authenticated user, or else the name that the client gave
+  bool is_authenticated = false;  // the node requires authentication
+  bool is_superuser = true;       // may alter the cluster
+  uint16_t client_port = 0;
+  std::vector<std::pair<std::string, std::string>> parameters = {};  // in the client's order, without protocol options
+};
+
+}  // namespace weir::pgwire

@@ -1,0 +1,57 @@
+// The startup phase of a connection: TLS, protocol negotiation, authentication, or a CancelRequest. It ends before
+// AuthenticationOk, which Session sends together with whatever is left in Connection::out().
+//
+// Owner    Server.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "weir/auth/proof.h"
+#include "weir/pgwire/connection.h"
+#include "weir/pgwire/server.h"
+#include "weir/pgwire/session_start.h"
+
+namespace weir::pgwire {
+
+class Startup {
+ public:
+  static constexpr size_t kStartupBytesMax = 10'000;   // as in PostgreSQL; of messages of a login, too
+  static constexpr size_t kTokenBytesMax = 64 * 1024;  // of the one with a provider's token
+
+  // `is_of_owner`: of the socket that only the owner of this process reaches.
+  Startup(Server& server, Connection& connection, bool is_of_owner)
+      : server_(server), connection_(connection), out_(connection.out()), is_of_owner_(is_of_owner) {}
+
+  // Nothing: the connection is not for queries, was rejected, or has ended. Takes at most Server::kLoginMax.
+  Task<std::optional<SessionStart>> run();
+  void close() { connection_.close(); }
+  // False: the user's password has changed since the login, or the user was deleted.
+  bool may_stay(const auth::Credentials& credentials) const { return !proof_ || proof_->still_holds(credentials); }
+  // It has not logged in yet, and may be closed to make room for others.
+  bool is_stranger() const { return is_stranger_ && !connection_.closing().stop_requested(); }
+
+ private:
+  static Task<void> limit_beginning(Startup* startup, runtime::StopToken over);
+  Task<bool> begin();
+  Task<Result<void>> encrypt();
+  Task<Result<void>> greet(const Message* startup);
+  Task<Result<void>> let_in(std::string* user);
+  // `user` becomes the subject of the token, where there is one.
+  Task<Result<void>> log_in(const auth::Gate* gate, std::string* user);
+  // False: the credentials are wrong.
+  Task<Result<bool>> ask_password(const auth::Gate* gate, const std::string* user);
+  Task<Result<bool>> ask_token(auth::BearerTokens* provider, std::string* user);
+  // Sends a FATAL error and returns it.
+  Task<Result<void>> refuse_for_good(SqlState state, ErrorCode reason, std::string sentence);
+
+  Server& server_;
+  Connection& connection_;
+  Answers& out_;
+  const bool is_of_owner_;
+  bool is_stranger_ = true;
+  std::optional<auth::Proof> proof_;  // none: no password was required
+  SessionStart start_;
+};
+
+}  // namespace weir::pgwire
