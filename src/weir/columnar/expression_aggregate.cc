@@ -86,7 +86,7 @@ Result<Aggregate> make_aggregate(std::string_view name, ExpressionPtr argument, 
   if (name == "min" || name == "max") {
     if (!has_order(type.kind)) return no_such_aggregate(name, type);
     const AggregateKind kind = name == "min" ? AggregateKind::kMin : AggregateKind::kMax;
-    return Aggregate{kind, std::move(argument), is_distinct, std::move(filter), {type.kind}};
+    return Aggregate{kind, std::move(argument), is_distinct, std::move(filter), plain(type)};
   }
   for (const AggregateRow& row : kAggregates) {
     if (row.name == name && row.argument == type.kind) {

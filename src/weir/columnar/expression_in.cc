@@ -128,17 +128,18 @@ Result<ExpressionPtr> make_in(std::string_view, std::vector<ExpressionPtr> argum
   const bool has_list =
       std::all_of(arguments.begin() + 1, arguments.end(), [](const auto& a) { return a->literal() != nullptr; });
   const auto type = common_type("IN", arguments);
-  if (!has_list || !type || type->kind == TypeKind::kJsonb || arguments.front()->literal() != nullptr)
-    return make_any_equal(arguments);
+  const bool is_searchable = type && type->kind != TypeKind::kJsonb && type->kind != TypeKind::kArray;
+  if (!has_list || !is_searchable || arguments.front()->literal() != nullptr) return make_any_equal(arguments);
   std::vector<Value> list;
   bool has_null = false;
   for (ExpressionPtr& argument : arguments) {
     WEIR_TRY(argument, make_cast(std::move(argument), {type->kind}, true));
     if (&argument == &arguments.front()) continue;
-    if (argument->literal()->is_null()) {
+    WEIR_TRY(Value value, constant(*argument));  // the cast may fail
+    if (value.is_null()) {
       has_null = true;
     } else {
-      list.push_back(*argument->literal());
+      list.push_back(std::move(value));
     }
   }
   if (list.empty()) return make_literal({{TypeKind::kBoolean}, {}});
@@ -153,7 +154,7 @@ Result<ExpressionPtr> make_nullif(std::string_view, std::vector<ExpressionPtr> a
   WEIR_TRY(const Type type, common_type("NULLIF", arguments));
   const Type first = arguments[0]->type();
   if (!(is_integer(first.kind) && is_integer(type.kind)) && first.kind != type.kind) {
-    WEIR_TRY(arguments[0], make_cast(std::move(arguments[0]), {type.kind}, true));
+    WEIR_TRY(arguments[0], make_cast(std::move(arguments[0]), plain(type), true));
   }
   WEIR_TRY(ExpressionPtr equal, make_call("=", arguments));
   return make_case({{std::move(equal), make_literal({arguments[0]->type(), {}})}}, arguments[0]);

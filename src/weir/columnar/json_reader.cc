@@ -176,6 +176,7 @@ bool JsonReader::State::add_value(std::string_view value, ColumnBuilder& column)
     return true;
   }
   const bool is_nested = value.front() == '{' || value.front() == '[';
+  if (is_nested && column.type().kind == TypeKind::kArray) return detail::add_json_array(column, value, unit);
   if (is_nested || column.type().kind == TypeKind::kJsonb) return detail::add_json_text(column, value);
   if (value.front() != '"') return detail::add_json_token(column, value, unit);
   std::string_view characters = value.substr(1, value.size() - 2);

@@ -4,7 +4,9 @@
 #include <cmath>
 #include <limits>
 
+#include "weir/columnar/array.h"
 #include "weir/columnar/calendar.h"
+#include "weir/columnar/json_parts.h"
 #include "weir/columnar/json_text.h"
 #include "weir/columnar/power_of_ten.h"
 #include "weir/columnar/time_text.h"
@@ -164,10 +166,35 @@ bool add_json_token(ColumnBuilder& into, std::string_view token, EpochUnit unit)
 }
 
 bool add_json_text(ColumnBuilder& into, std::string_view json) {
-  if (!is_text_like(into.type().kind)) return false;
+  if (into.type().kind != TypeKind::kText && into.type().kind != TypeKind::kJsonb) return false;
   const auto text = jsonb_text(json);
   if (text) into.add_text(into.type().kind == TypeKind::kText ? json : *text);
   return text.has_value();
+}
+
+bool add_json_array(ColumnBuilder& into, std::string_view json, EpochUnit unit) {
+  const auto checked = json.front() == '[' ? jsonb_text(json) : std::nullopt;
+  if (!checked) return false;
+  ColumnBuilder elements(element_of(into.type()));
+  std::string characters;
+  for (JsonItems items(*checked); items.next();) {
+    const std::string_view value = items.value();
+    bool fits = true;
+    if (value == "null") {
+      elements.add_null();
+    } else if (!is_json_scalar(value) || elements.type().kind == TypeKind::kJsonb) {
+      fits = add_json_text(elements, value);
+    } else if (value.front() == '"') {
+      characters.clear();
+      append_json_characters(characters, value);
+      fits = add_json_string(elements, characters);
+    } else {
+      fits = add_json_token(elements, value, unit);
+    }
+    if (!fits) return false;
+  }
+  into.add_text(array_from(*elements.finish()));
+  return true;
 }
 
 }  // namespace weir::columnar::detail

@@ -15,5 +15,7 @@ bool add_json_string(ColumnBuilder& into, std::string_view characters);
 bool add_json_token(ColumnBuilder& into, std::string_view token, EpochUnit unit);
 // Any value as it is written; for text and jsonb only.
 bool add_json_text(ColumnBuilder& into, std::string_view json);
+// A JSON array as it is written, for an array column: each element must be a value of the element type, or null.
+bool add_json_array(ColumnBuilder& into, std::string_view json, EpochUnit unit);
 
 }  // namespace weir::columnar::detail

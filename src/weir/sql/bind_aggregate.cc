@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "weir/sql/binder.h"
+#include "weir/sql/columns.h"
 
 namespace weir::sql {
 
@@ -123,18 +124,41 @@ Result<ExpressionPtr> Binder::composed(const Term& term) {
   WEIR_TRY(ExpressionPtr value, bind(*term.operands[0]));
   if (name == "any_value") return add_aggregate(term, columnar::make_aggregate("min", std::move(value), false, nullptr));
   WEIR_TRY(std::vector<SortKey> by, order(term.order));
-  if (name == "string_agg") {
-    if (value->type().kind != TypeKind::kText) {
-      WEIR_TRY(value, columnar::make_cast(std::move(value), {TypeKind::kText}));
-    }
-    WEIR_TRY(ExpressionPtr between, bind(*term.operands[1]));
-    WEIR_TRY(ExpressionPtr all, collected(term, std::move(value), std::move(by), false));
-    return call(term, term.words[0].at, "array_to_string", {std::move(all), std::move(between)});
-  }
+  if (name == "string_agg") return string_aggregate(term, std::move(value), std::move(by));
   WEIR_TRY(ExpressionPtr all, collected(term, std::move(value), std::move(by), true));
   if (name == "array_agg") return all;
   if (name.starts_with("bit_")) return call(term, term.words[0].at, name, {std::move(all)});
   return call(term, term.words[0].at, "to_jsonb", {std::move(all)});
+}
+
+Result<ExpressionPtr> Binder::string_aggregate(const Term& term, ExpressionPtr value, std::vector<SortKey> order) {
+  const auto apply = [&](std::string_view function, std::vector<ExpressionPtr> arguments) {
+    return call(term, term.words[0].at, function, std::move(arguments));
+  };
+  if (value->type().kind != TypeKind::kText) {
+    WEIR_TRY(value, columnar::make_cast(std::move(value), {TypeKind::kText}));
+  }
+  WEIR_TRY(ExpressionPtr separator, bind(*term.operands[1]));
+  if (columns_read(*separator).empty()) {
+    WEIR_TRY(ExpressionPtr all, collected(term, std::move(value), std::move(order), false));
+    return apply("array_to_string", {std::move(all), std::move(separator)});
+  }
+  // Each row has its own separator, which precedes its value. The first row's separator is cut off the result.
+  const ExpressionPtr empty = columnar::make_literal({{TypeKind::kText}, std::string()});
+  WEIR_CHECK(apply("length", {separator}));  // it must be a string
+  WEIR_TRY(separator, apply("coalesce", {std::move(separator), empty}));
+  order.push_back({value, {}});
+  order.push_back({separator, {}});
+  WEIR_TRY(ExpressionPtr piece, apply("||", {separator, value}));
+  WEIR_TRY(ExpressionPtr pieces, collected(term, std::move(piece), order, false));
+  WEIR_TRY(ExpressionPtr has_value, apply("is not null", {value}));
+  WEIR_TRY(ExpressionPtr length, apply("length", {separator}));
+  WEIR_TRY(length, columnar::make_case({{std::move(has_value), std::move(length)}}, nullptr));
+  WEIR_TRY(ExpressionPtr lengths, collected(term, std::move(length), std::move(order), false));
+  WEIR_TRY(ExpressionPtr whole, apply("array_to_string", {std::move(pieces), empty}));
+  WEIR_TRY(ExpressionPtr cut, apply("[]", {std::move(lengths), number(1)}));
+  WEIR_TRY(ExpressionPtr start, apply("+", {std::move(cut), number(1)}));
+  return apply("substr", {std::move(whole), std::move(start)});
 }
 
 // Names and values in the same order, whatever their types.
@@ -225,6 +249,7 @@ Result<ExpressionPtr> Binder::percentile(const Term& term) {
   WEIR_TRY(ExpressionPtr all, collected(term, std::move(value), std::move(by), false));
   std::vector<ExpressionPtr> arguments = {std::move(all)};
   if (wanted == 1) {
+    in_aggregate_ = false;  // the fraction is one value for the group: it may read grouped columns only
     WEIR_TRY(ExpressionPtr part, bind(*term.operands[0]));
     arguments.push_back(std::move(part));
   }

@@ -111,6 +111,7 @@ class Binder {
   // An aggregate in terms of others.
   Result<ExpressionPtr> composed(const Term& term);
   Result<ExpressionPtr> collected(const Term& term, ExpressionPtr value, std::vector<columnar::SortKey> order, bool has_nulls);
+  Result<ExpressionPtr> string_aggregate(const Term& term, ExpressionPtr value, std::vector<columnar::SortKey> order);
   Result<ExpressionPtr> variance(const Term& term);
   Result<ExpressionPtr> percentile(const Term& term);
   Result<ExpressionPtr> of_pairs(const Term& term);

@@ -44,8 +44,8 @@ columnar::SchemaPtr part_of(const Schema& schema, const std::vector<size_t>& kep
 }
 
 Thinner thinned_map(const PlanNode& map, std::vector<bool> wanted) {
-  // Rows that only count still need a column.
-  if (std::ranges::find(wanted, true) == wanted.end()) {
+  // Rows that only count still need a column, unless they never had one: a query without FROM.
+  if (!wanted.empty() && std::ranges::find(wanted, true) == wanted.end()) {
     const std::vector<size_t> asked = map.condition == nullptr ? std::vector<size_t>{} : columns_read(*map.condition);
     const auto is_asked = [&](const ExpressionPtr& column) { return !asked.empty() && as_column(*column) == asked[0]; };
     const auto cheapest = std::ranges::find_if(map.columns, is_asked);

@@ -11,6 +11,15 @@ namespace weir::sql {
 
 using columnar::TypeKind;
 
+namespace {
+
+bool has_set_returning_call(const TermPtr& term) {
+  if (term->kind == Term::Kind::kCall && gives_rows(term->words[0].text)) return true;
+  return std::ranges::any_of(term->operands, has_set_returning_call);
+}
+
+}  // namespace
+
 ExpressionPtr Stage::later(const columnar::Type& type, std::string text, Slot slot) const {
   return columnar::make_later(type, std::move(text), std::move(slot));
 }
@@ -47,7 +56,8 @@ Result<ExpressionPtr> Stage::nested(const Term& term, Binder& binder, bool is_co
   if (term.kind != Term::Kind::kExists && nested.query.shown != 1) {
     return text.refuse(term.at, "subquery must return only one column", fmt::format("it has {}", nested.query.shown));
   }
-  const columnar::Type column = nested.query.plan->schema->fields[0].type;
+  // EXISTS (SELECT FROM ...) has no column.
+  const columnar::Type column = nested.query.shown == 0 ? columnar::Type{} : nested.query.plan->schema->fields[0].type;
   if (term.kind == Term::Kind::kQuery && column.kind == TypeKind::kArray && !nested.query.is_single) {
     return text.refuse(term.at, "a query as a value cannot give an array of a row", "write ARRAY(SELECT ...), or an aggregate");
   }
@@ -67,7 +77,13 @@ Result<ExpressionPtr> Stage::nested(const Term& term, Binder& binder, bool is_co
 
 // Both sides as = takes them.
 Result<void> Stage::bind_in(const Term& term, Binder& binder, Nested& nested) const {
+  const size_t later_steps = windows_.size() + arrays_.size();
   WEIR_TRY(ExpressionPtr value, binder.part(*term.operands[0]));
+  if (windows_.size() + arrays_.size() != later_steps) {  // they are computed after the subqueries
+    return planner_.text().refuse(term.operands[0]->at,
+                                  "window functions and set-returning functions are not supported before IN (SELECT ...)",
+                                  "compute the value in a subquery in FROM");
+  }
   const columnar::Schema& schema = *nested.query.plan->schema;
   if (value->type().kind == TypeKind::kUnknown) {
     WEIR_TRY(value, columnar::make_cast(std::move(value), columnar::plain(schema.fields[0].type)));
@@ -86,6 +102,10 @@ Result<ExpressionPtr> Stage::rows_of(const Term& term, ExpressionPtr array, Bind
     return planner_.text().refuse(term.words[0].at,
                                   fmt::format("{} gives several rows, which cannot be in {}", term.words[0].text, place_),
                                   "put it behind FROM");
+  }
+  if (std::ranges::any_of(term.operands, has_set_returning_call)) {
+    return planner_.text().refuse(term.words[0].at, "nested set-returning functions are not supported",
+                                  "move the inner function to FROM");
   }
   if (array->type().kind != TypeKind::kArray) return array;
   const columnar::Type element = element_of(array->type());

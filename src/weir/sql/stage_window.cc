@@ -57,7 +57,9 @@ Result<int64_t> number_of(const SourceText& text, const Term& term) {
   const Result<columnar::Value> value = whole ? columnar::constant(**whole) : fail(whole.error());
   if (!value) return text.refuse(term.at, value.error());
   if (value->is_null()) return text.refuse(term.at, "a number of rows is expected here");
-  return std::get<int64_t>(value->is);
+  // No partition is as large as this, and positions that far away are computed without overflow.
+  constexpr int64_t kRowsMax = INT64_MAX / 2;
+  return std::clamp(std::get<int64_t>(value->is), -kRowsMax, kRowsMax);
 }
 
 }  // namespace
@@ -71,6 +73,8 @@ Result<ExpressionPtr> Stage::over_window(const Term& term, Binder& binder) {
   }
   if (windows_.size() == kWindowsMax)
     return text.refuse(term.at, fmt::format("there are more than {} window functions", kWindowsMax));
+  const size_t windows_before = windows_.size();
+  const size_t arrays_before = arrays_.size();
   Window window{.slot = std::make_shared<ExpressionPtr>()};
   for (const TermPtr& by : term.over->partition) {
     WEIR_TRY(ExpressionPtr key, binder.part(*by));
@@ -78,6 +82,12 @@ Result<ExpressionPtr> Stage::over_window(const Term& term, Binder& binder) {
   }
   WEIR_TRY(window.order, binder.order(term.over->order));
   WEIR_CHECK(bind_function(term, binder, window));
+  if (windows_.size() != windows_before)
+    return text.refuse(term.at, "window function calls cannot be nested", "compute the inner one in a subquery in FROM");
+  if (arrays_.size() != arrays_before) {
+    return text.refuse(term.at, "window function calls cannot contain set-returning function calls",
+                       "move the set-returning function to FROM");
+  }
   const columnar::Type type = window.function.type;
   std::string name = fmt::format("{} over {}", window.function.name, planner_.fresh_name("window"));
   ExpressionPtr value = later(type, std::move(name), window.slot);

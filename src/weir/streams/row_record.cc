@@ -85,7 +85,8 @@ std::string record_value(const columnar::Schema& schema, std::span<const Value> 
 std::string record_key(const columnar::Schema& schema, std::span<const Value> row, std::span<const size_t> key) {
   if (key.size() == 1 && !row[key.front()].is_null()) {
     const Value& value = row[key.front()];
-    if (const auto* const text = std::get_if<std::string>(&value.is)) return *text;
+    const auto* const text = std::get_if<std::string>(&value.is);
+    if (text != nullptr && value.type.kind != TypeKind::kArray) return *text;
     std::string json = columnar::json_of(value);
     return json.starts_with('"') ? json.substr(1, json.size() - 2) : json;
   }
