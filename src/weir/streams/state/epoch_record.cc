@@ -12,7 +12,9 @@ namespace weir::streams {
 
 namespace {
 
-enum class FrameKind : uint8_t { kCatalogue = 1, kEpoch = 2 };
+enum class FrameKind : uint8_t { kCatalogue = 1, kEpochOfFormat1 = 2, kEpoch = 3 };
+
+bool is_epoch(FrameKind kind) { return kind == FrameKind::kEpoch || kind == FrameKind::kEpochOfFormat1; }
 
 void put_text(Writer& out, std::string_view text) {
   out.unsigned_varint(static_cast<uint32_t>(text.size()));
@@ -67,9 +69,9 @@ std::unexpected<Error> malformed(const char* what) {
 
 Result<void> read_catalogue(Reader& in, FrameVisitor& visitor) {
   const auto format = in.integer<uint8_t>();
-  if (format != kEpochLogFormat) {
+  if (format < kEpochLogFormatMin || format > kEpochLogFormat) {
     return fail(ErrorCode::kUnsupportedFeature,
-                fmt::format("its format is {}: this version of Weir reads {}", format, kEpochLogFormat));
+                fmt::format("its format is {}: this version of Weir reads {} to {}", format, kEpochLogFormatMin, kEpochLogFormat));
   }
   Catalogue catalogue;
   catalogue.epoch = static_cast<uint64_t>(in.varlong());
@@ -87,12 +89,15 @@ Result<void> read_catalogue(Reader& in, FrameVisitor& visitor) {
   return visitor.catalogue(std::move(catalogue));
 }
 
-EpochHead get_head(Reader& in) {
+EpochHead get_head(Reader& in, FrameKind kind) {
   EpochHead head;
   head.epoch = static_cast<uint64_t>(in.varlong());
   head.durable = head.epoch - static_cast<uint64_t>(in.varlong());
   head.now = in.i64();
   head.watermark = in.i64();
+  if (kind != FrameKind::kEpochOfFormat1) {
+    for (uint32_t left = in.unsigned_varint(); left > 0 && !in.failed(); --left) head.source_watermarks.push_back(in.i64());
+  }
   for (uint32_t left = in.unsigned_varint(); left > 0 && !in.failed(); --left) head.positions.push_back(get_position(in));
   for (uint32_t left = in.unsigned_varint(); left > 0 && !in.failed(); --left) {
     const size_t part = in.unsigned_varint();
@@ -144,6 +149,8 @@ EpochWriter::EpochWriter(const EpochHead& head) {
   out_.varlong(static_cast<int64_t>(head.epoch - head.durable));
   out_.i64(head.now);
   out_.i64(head.watermark);
+  out_.unsigned_varint(static_cast<uint32_t>(head.source_watermarks.size()));
+  for (const TimestampUs watermark : head.source_watermarks) out_.i64(watermark);
   out_.unsigned_varint(static_cast<uint32_t>(head.positions.size()));
   for (const StoredPosition& position : head.positions) put_position(out_, position);
   out_.unsigned_varint(static_cast<uint32_t>(head.stopped.size()));
@@ -184,8 +191,8 @@ Result<void> read_frame(ByteView body, FrameVisitor& visitor) {
   Reader in(body);
   const auto kind = static_cast<FrameKind>(in.integer<uint8_t>());
   if (kind == FrameKind::kCatalogue) return read_catalogue(in, visitor);
-  if (kind != FrameKind::kEpoch) return malformed("an unknown kind");
-  EpochHead head = get_head(in);
+  if (!is_epoch(kind)) return malformed("an unknown kind");
+  EpochHead head = get_head(in, kind);
   if (in.failed()) return malformed("a broken head");
   WEIR_CHECK(visitor.epoch(std::move(head)));
   read_tables(in, visitor);
@@ -199,7 +206,7 @@ Result<void> read_frame(ByteView body, FrameVisitor& visitor) {
 
 std::optional<EpochNumbers> numbers_of(ByteView body) {
   Reader in(body);
-  if (static_cast<FrameKind>(in.integer<uint8_t>()) != FrameKind::kEpoch) return std::nullopt;
+  if (!is_epoch(static_cast<FrameKind>(in.integer<uint8_t>()))) return std::nullopt;
   const int64_t epoch = in.varlong();
   const int64_t behind = in.varlong();
   if (in.failed() || behind < 0 || behind > epoch) return std::nullopt;

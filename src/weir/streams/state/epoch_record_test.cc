@@ -7,6 +7,8 @@
 
 #include <fmt/format.h>
 
+#include "weir/streams/state/replay.h"
+
 namespace weir::streams {
 namespace {
 
@@ -17,6 +19,7 @@ Catalogue example_catalogue() { return {0, {{"events", "shop"}}, {{"counts", "co
 Bytes example_log() {
   EpochHead head{.epoch = 1, .now = kExampleTime, .watermark = kExampleTime, .positions = {}, .stopped = {}};
   head.positions.push_back({{0, Uuid{1, 2}, PartitionIndex(0), Offset(3), LeaderEpoch(0)}, kExampleTime});
+  head.source_watermarks = {kExampleTime};
   EpochWriter record(head);
   record.begin_table(0);
   record.row("a", "3");
@@ -84,6 +87,39 @@ TEST(EpochRecord, documented_example) {
   }
   EXPECT_TRUE(rest.empty());
   EXPECT_EQ(listing.text, "catalogue 0 1 groups; epoch 1 0 next 3; 0 a=3; 0 b=gone; image 0; ");
+}
+
+// Property: the single watermark of a log in format 1 holds for each of its sources, and the log continues in format 2, where
+// watermarks follow their sources by name. Fails when an old log is rejected, or watermarks are matched by number.
+TEST(EpochRecord, watermarks_of_both_formats_are_restored) {
+  constexpr std::string_view kExampleInFormat1 =
+      "00000000000000265f17e60c01010001066576656e74730473686f700106636f756e747305636f756e74010667726f757073"
+      "000000000000003eb335900f02020200060a24181e400000060a24181e400001000000000000000001000000000000000200"
+      "06008080f281838985060001026102330262000000010000";
+  Bytes old;
+  for (size_t at = 0; at < kExampleInFormat1.size(); at += 2)
+    old.push_back(static_cast<std::byte>(std::stoi(std::string(kExampleInFormat1.substr(at, 2)), nullptr, 16)));
+  Catalogue wanted = example_catalogue();
+  wanted.sources = {{"mails", "mail"}, {"events", "shop"}};
+  Table groups("groups", Table::Order::kHashed);
+  const std::vector<Table*> tables = {&groups};
+  Replay replay(wanted, tables);
+  const auto apply = [&](ByteView rest) {
+    while (const std::optional<ByteView> body = frame_body(rest)) {
+      ASSERT_TRUE(replay.apply(*body));
+      rest = rest.subspan(kFrameHeadBytes + body->size());
+    }
+    EXPECT_TRUE(rest.empty());
+  };
+  apply(old);
+  EXPECT_EQ(groups.find("a"), "3");
+  EXPECT_EQ(replay.source_watermarks(), (std::vector<TimestampUs>{kNoTime, kExampleTime}));
+
+  Catalogue next = example_catalogue();
+  next.sources.push_back({"mails", "mail"});
+  apply(encode(next));
+  apply(EpochWriter({.epoch = 2, .watermark = 5, .positions = {}, .stopped = {}, .source_watermarks = {7, 9}}).finish());
+  EXPECT_EQ(replay.source_watermarks(), (std::vector<TimestampUs>{9, 7}));
 }
 
 // Property: a body that no writer made is refused, wherever it is cut: a checksum may be right by accident, or by a mistake.

@@ -66,6 +66,7 @@ class Recovery {
                         .now = replay_.now(),
                         .positions = replay_.positions(),
                         .stopped = replay_.stopped(),
+                        .source_watermarks = replay_.source_watermarks(),
                         .files = files_,
                         .size_bytes = size_bytes_,
                         .images = replay_.images()};

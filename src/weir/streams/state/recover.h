@@ -22,6 +22,7 @@ struct Recovered {
   TimestampUs now = 0;                    // when it ended
   std::vector<StoredPosition> positions;  // sources are numbered as in the catalogue that was asked for
   std::vector<StoppedPart> stopped;       // so are parts
+  std::vector<TimestampUs> source_watermarks = {};  // by source
   // Where the log goes on.
   std::vector<uint64_t> files;  // numbers, ascending, without a gap
   uint64_t size_bytes = 0;      // of the last one

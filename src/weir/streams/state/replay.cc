@@ -49,6 +49,7 @@ Result<void> Replay::epoch(EpochHead head) {
   if (announced_) use_announced();
   epoch_ = head.epoch;
   watermark_ = head.watermark;
+  source_watermarks_ = std::move(head.source_watermarks);
   now_ = head.now;
   for (const StoredPosition& stored : head.positions) positions_[{stored.position.source, stored.position.partition}] = stored;
   for (StoppedPart& part : head.stopped) stopped_[part.part] = std::move(part.reason);
@@ -97,6 +98,19 @@ std::vector<StoppedPart> Replay::stopped() const {
     if (same != wanted_.parts.end()) stopped.push_back({static_cast<size_t>(same - wanted_.parts.begin()), reason});
   }
   return stopped;
+}
+
+std::vector<TimestampUs> Replay::source_watermarks() const {
+  std::vector<TimestampUs> watermarks;
+  for (const Catalogue::Source& source : wanted_.sources) {
+    const auto stored = std::ranges::find(catalogue_.sources, source.name, &Catalogue::Source::name);
+    const auto number = static_cast<size_t>(stored - catalogue_.sources.begin());
+    if (stored == catalogue_.sources.end())
+      watermarks.push_back(kNoTime);
+    else
+      watermarks.push_back(number < source_watermarks_.size() ? source_watermarks_[number] : watermark_);
+  }
+  return watermarks;
 }
 
 Result<void> Replay::check() const {

@@ -27,6 +27,8 @@ class Replay final : public FrameVisitor {
   // In the numbers of `wanted`. Sources and parts that are not wanted any more are left out.
   std::vector<StoredPosition> positions() const;
   std::vector<StoppedPart> stopped() const;
+  // One for each source of `wanted`; kNoTime for a source that the log does not have.
+  std::vector<TimestampUs> source_watermarks() const;
   // Errors: kInvalidArgument when the last catalogue does not fit what is wanted.
   Result<void> check() const;
 
@@ -44,6 +46,7 @@ class Replay final : public FrameVisitor {
   std::vector<Table*> numbered_;        // by its numbers; null: not wanted any more
   uint64_t epoch_ = 0;
   TimestampUs watermark_ = kNoTime;
+  std::vector<TimestampUs> source_watermarks_;  // in the numbers of the last catalogue
   TimestampUs now_ = 0;
   size_t images_ = 0;
   std::map<std::pair<size_t, PartitionIndex>, StoredPosition> positions_;  // in the numbers of the last catalogue
