@@ -12,6 +12,12 @@ void PartitionClock::advance(TimestampUs time) {
   late_before_ = time < kNoTime + delay_us_ ? kNoTime + 1 : std::max(time - delay_us_, kNoTime + 1);
 }
 
+void PartitionClock::row_ahead(TimestampUs stamp) {
+  // Without any earlier row, 0 makes every timestamp count at once.
+  if (ahead_since_ == kNoTime) ahead_since_ = newest_ == kNoTime ? 0 : stamp;
+  if (ahead_since_ == 0 || stamp - ahead_since_ > kAheadToleranceUs) row(stamp);
+}
+
 void PartitionClock::end_heard(std::optional<MonoTime> heard) {
   if (!heard) return read();
   if (!end_since_) end_since_ = heard;

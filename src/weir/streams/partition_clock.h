@@ -4,6 +4,8 @@
 // Rules    - a partition's clock is the newest event time read from it, less what its source allows records to be late
 //          - a row is late when it is older than its own partition's clock: that depends on the log alone, not on how fast or in
 //            what order partitions are read
+//          - an event time more than kAheadToleranceUs after its record's timestamp does not move the clock. If a partition has
+//            only such records, their timestamps move it instead: a producer whose clock is always fast must not stop time
 //          - the watermark is the least clock of the partitions that are not idle, and never goes back
 //          - a partition is idle when brokers have said for `idle_after` that nothing lies behind our position. One that is
 //          unread,
@@ -22,6 +24,8 @@ namespace weir::streams {
 
 class PartitionClock {
  public:
+  static constexpr int64_t kAheadToleranceUs = 10'000'000;
+
   explicit PartitionClock(int64_t delay_us) : delay_us_(delay_us) {}
 
   // A row with this event time was read. True when it is late.
@@ -29,6 +33,12 @@ class PartitionClock {
     if (time < late_before_) return true;
     if (time > newest_) advance(time);
     return false;
+  }
+  // The same for a row whose record has the timestamp `stamp`, which is not negative.
+  void stamped_row(TimestampUs time, TimestampUs stamp) {
+    if (time > stamp + kAheadToleranceUs) return row_ahead(stamp);
+    ahead_since_ = kNoTime;
+    row(time);
   }
   // Brokers said at `heard` that nothing lies behind what was read; none: something does, or they have not said.
   void end_heard(std::optional<MonoTime> heard);
@@ -42,11 +52,13 @@ class PartitionClock {
  private:
   friend class PartitionClocks;
   void advance(TimestampUs time);
+  void row_ahead(TimestampUs stamp);
   bool is_idle(Duration after) const { return end_since_ && end_heard_ - *end_since_ >= after; }
 
   int64_t delay_us_;
   TimestampUs newest_ = kNoTime;
   TimestampUs late_before_ = kNoTime;
+  TimestampUs ahead_since_ = kNoTime;  // all records from this timestamp on were ahead
   std::optional<MonoTime> end_since_;
   MonoTime end_heard_;
 };

@@ -63,6 +63,32 @@ TEST(PartitionClocks, the_least_clock_is_the_watermark) {
   EXPECT_EQ(clocks.advance(), 145 * kSecond) << "it never goes back";
 }
 
+// Property: one fast clock among correct ones does not move the watermark, old event times do, and a partition with only fast
+// clocks follows its record timestamps. Fails when an event time is trusted blindly, or time stops for good.
+TEST(PartitionClocks, event_times_ahead_of_their_records_are_not_trusted) {
+  constexpr TimestampUs kNow = 1'700'000'000 * kSecond;
+  constexpr int64_t kTolerance = PartitionClock::kAheadToleranceUs;
+  constexpr int64_t kFast = 1800 * kSecond;
+  PartitionClock clock(0);
+  clock.stamped_row(5 * kSecond, kNow);
+  EXPECT_EQ(clock.time(), 5 * kSecond) << "a replay of old events";
+  clock.stamped_row(kNow + kFast, kNow);
+  EXPECT_EQ(clock.time(), 5 * kSecond);
+  clock.stamped_row(kNow + kTolerance, kNow);
+  EXPECT_EQ(clock.time(), kNow + kTolerance);
+
+  const TimestampUs later = kNow + 100 * kSecond;
+  clock.stamped_row(later + kFast, later);
+  clock.stamped_row(later + kTolerance + kFast, later + kTolerance);
+  EXPECT_EQ(clock.time(), kNow + kTolerance);
+  clock.stamped_row(later + 2 * kTolerance + kFast, later + 2 * kTolerance);
+  EXPECT_EQ(clock.time(), later + 2 * kTolerance);
+
+  PartitionClock only_fast(0);
+  only_fast.stamped_row(kNow + kFast, kNow);
+  EXPECT_EQ(only_fast.time(), kNow);
+}
+
 // Property: a window closes within its delay and 1.5 s although no event comes, with one partition never written and one silent.
 // Fails when an idle partition holds the watermark, or the last event of all does.
 TEST(PartitionClocks, silence_closes_windows) {

@@ -141,8 +141,10 @@ void SourceRows::tell_time(const Batch& batch, const Run& run, uint32_t end, Par
                          definition_.schema->fields[*definition_.time_column].name, columnar::iso_text(time),
                          columnar::iso_text(stamps.get<TimestampUs>(row))));
       bad.push_back(row);
-    } else {
+    } else if (stamps.is_null(row)) {
       clock.row(time);
+    } else {
+      clock.stamped_row(time, stamps.get<TimestampUs>(row));
     }
   }
 }
