@@ -16,6 +16,14 @@ std::string value_of(const std::vector<client::ConfigEntry>& configs, std::strin
   return found == configs.end() ? "" : found->value.value_or("");
 }
 
+bool has_unlimited_retention(const std::vector<client::ConfigEntry>& configs) {
+  return value_of(configs, "retention.ms") == "-1" && value_of(configs, "retention.bytes") == "-1";
+}
+
+bool deletes_records(const std::vector<client::ConfigEntry>& configs) {
+  return value_of(configs, "cleanup.policy").contains("delete") && !has_unlimited_retention(configs);
+}
+
 Task<Result<void>> check_there(client::Admin* admin, client::Cluster* cluster, const RowTopic* wanted,
                                client::Patience patience) {
   WEIR_CO_TRY(const std::vector<client::TopicPtr> found, co_await cluster->refresh({wanted->name}, patience));
@@ -29,8 +37,7 @@ Task<Result<void>> check_there(client::Admin* admin, client::Cluster* cluster, c
   const auto configs = co_await admin->describe_configs({client::ResourceType::kTopic, wanted->name}, patience);
   if (!configs) co_return Result<void>();  // who may not see them may still write
   const bool is_compacted = value_of(*configs, "cleanup.policy").contains("compact");
-  const bool keeps_all = value_of(*configs, "retention.ms") == "-1" && value_of(*configs, "retention.bytes") == "-1";
-  if (is_compacted || keeps_all) co_return Result<void>();
+  if (is_compacted || has_unlimited_retention(*configs)) co_return Result<void>();
   co_return fail(
       ErrorCode::kInvalidArgument,
       fmt::format("topic \"{0}\" deletes records when they are old, and rows would go with them. Let it keep the newest of each "
@@ -44,10 +51,35 @@ Task<Result<void>> ensure_topic(client::Cluster* cluster, RowTopic wanted, clien
   client::Admin admin(*cluster);
   client::NewTopic topic{.name = wanted.name, .partitions = wanted.partitions, .configs = {}};
   if (wanted.has_key) topic.configs.emplace_back("cleanup.policy", "compact");
+  if (!wanted.has_key && wanted.keeps_all_rows)
+    topic.configs = {{"cleanup.policy", "delete"}, {"retention.ms", "-1"}, {"retention.bytes", "-1"}};
   const auto made = co_await admin.create_topic(std::move(topic), false, patience);
   if (made) co_return Result<void>();
   if (made.error().code() != ErrorCode::kTopicAlreadyExists) co_return fail(made.error());
   co_return co_await check_there(&admin, cluster, &wanted, patience);
+}
+
+Task<std::string> retention_warning(client::Cluster* cluster, RowTopic topic, client::Patience patience) {
+  if (!topic.keeps_all_rows) co_return "";
+  client::Admin admin(*cluster);
+  const auto configs = co_await admin.describe_configs({client::ResourceType::kTopic, topic.name}, patience);
+  if (!configs || !deletes_records(*configs)) co_return "";
+  co_return fmt::format(
+      "the table loses rows when retention deletes records of topic \"{0}\". To keep them: weir topic alter {0} {1}", topic.name,
+      topic.has_key ? "--config cleanup.policy=compact" : "--config retention.ms=-1 --config retention.bytes=-1");
+}
+
+Task<Result<bool>> disable_default_retention(client::Cluster* cluster, std::string topic, client::Patience patience) {
+  client::Admin admin(*cluster);
+  const client::Resource resource{client::ResourceType::kTopic, std::move(topic)};
+  WEIR_CO_TRY(const std::vector<client::ConfigEntry> configs, co_await admin.describe_configs(resource, patience));
+  const auto is_chosen = [](const client::ConfigEntry& entry) {
+    return entry.source == client::ConfigSource::kTopic && (entry.name == "retention.ms" || entry.name == "retention.bytes");
+  };
+  if (!deletes_records(configs) || std::ranges::any_of(configs, is_chosen)) co_return false;
+  std::vector<client::ConfigChange> changes = {{"retention.ms", "-1"}, {"retention.bytes", "-1"}};
+  WEIR_CO_CHECK(co_await admin.alter_configs(resource, std::move(changes), patience));
+  co_return true;
 }
 
 }  // namespace weir::engine

@@ -18,4 +18,12 @@ struct RowTopic {
 
 runtime::Task<Result<void>> ensure_topic(client::Cluster* cluster, RowTopic wanted, client::Patience patience);
 
+// For a table's topic: a warning with the command that fixes it, if retention deletes rows. Empty if it does not, or if the
+// topic's configuration cannot be read.
+runtime::Task<std::string> retention_warning(client::Cluster* cluster, RowTopic topic, client::Patience patience);
+
+// Turns retention off for the topic of a table without a key, if the topic only inherits it from the broker's defaults. True if
+// the topic was changed.
+runtime::Task<Result<bool>> disable_default_retention(client::Cluster* cluster, std::string topic, client::Patience patience);
+
 }  // namespace weir::engine
