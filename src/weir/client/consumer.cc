@@ -54,9 +54,9 @@ LeaderEpoch Consumer::position_epoch(const std::string& topic, PartitionIndex pa
   return found == places_.end() ? kNoLeaderEpoch : found->second->deliver_epoch;
 }
 
-Offset Consumer::high_watermark(const std::string& topic, PartitionIndex partition) const {
+Offset Consumer::readable_end(const std::string& topic, PartitionIndex partition) const {
   const auto found = places_.find(PartitionKey{topic, partition});
-  return found == places_.end() ? kNoOffset : found->second->high_watermark;
+  return found == places_.end() ? kNoOffset : found->second->readable_end;
 }
 
 std::optional<MonoTime> Consumer::end_heard(const std::string& topic, PartitionIndex partition) const {

@@ -97,8 +97,8 @@ class Consumer {
   std::optional<Offset> position(const std::string& topic, PartitionIndex partition) const;
   // The leader epoch of what poll returned last.
   LeaderEpoch position_epoch(const std::string& topic, PartitionIndex partition) const;
-  // Of the last answer; kNoOffset before the first.
-  Offset high_watermark(const std::string& topic, PartitionIndex partition) const;
+  // Where poll stops for now: the last stable offset with read_committed, else the high watermark. kNoOffset before the first response.
+  Offset readable_end(const std::string& topic, PartitionIndex partition) const;
   // When a broker last said that nothing lies behind position(). None: something does, or nobody has said yet.
   std::optional<MonoTime> end_heard(const std::string& topic, PartitionIndex partition) const;
 
@@ -127,6 +127,7 @@ class Consumer {
     LeaderEpoch last_epoch = kNoLeaderEpoch;     // of what was fetched last
     LeaderEpoch deliver_epoch = kNoLeaderEpoch;  // of what was handed out last
     Offset high_watermark = kNoOffset;
+    Offset readable_end = kNoOffset;
     std::optional<MonoTime> end_heard;  // with fetch_from as high watermark
     BrokerId leader = kNoBroker;
     LeaderEpoch leader_epoch = kNoLeaderEpoch;

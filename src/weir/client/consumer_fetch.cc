@@ -240,6 +240,8 @@ void Consumer::take(const Asked& asked, protocol::FetchResponse::PartitionData& 
   }
   place.failures = 0;
   place.high_watermark = answer.high_watermark;
+  const bool stops_at_transactions = options_.read_committed && answer.last_stable_offset >= Offset(0);
+  place.readable_end = stops_at_transactions ? answer.last_stable_offset : answer.high_watermark;
   if (answer.diverging_epoch.epoch < LeaderEpoch(0)) {
     take_records(place, answer);
     return hear_end(place);

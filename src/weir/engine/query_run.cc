@@ -132,27 +132,27 @@ Task<Result<void>> QueryRun::read(client::Cluster* cluster, std::vector<streams:
   reading.spawn(
       [](streams::Job* job, runtime::StopToken stop, Result<void>* ended) -> Task<void> { *ended = co_await job->run(stop); },
       &job, enough.token(), &ended);
-  std::optional<uint64_t> goal;  // records
   bool has_all = false;
   Result<void> memory;
   while (reading.size() > 0) {
     const streams::JobStatus status = job.status();
     records_ = status.records;
     behind_ = status.behind_records;
-    if (!goal && status.behind_records >= 0) goal = status.records + static_cast<uint64_t>(status.behind_records);
-    // Marks of transactions and what was compacted away are no records: then the end is reached before the goal.
-    has_all = (goal && status.records >= *goal) || status.behind_records == 0;
+    // Each partition has a fixed end (LogPart::ends_now). The job's last epoch delivers the records that it has already taken.
+    has_all = status.behind_records == 0;
     memory = check_memory();
     const bool is_over = status.failure || !status.stopped.empty() || has_all || rows_.has_enough() || !memory;
     if (is_over || stop_.stop_requested()) break;
     (void)co_await runtime::sleep_until(env_.executor, env_.executor.now() + kLookPause);
   }
-  const streams::JobStatus status = job.status();
+  const std::optional<Error> failure = job.status().failure;
   is_given_up_ = !has_all || stop_.stop_requested();
   enough.request_stop();
   tell();
   (void)co_await reading.join();
-  if (status.failure) co_return fail(*status.failure);
+  const streams::JobStatus status = job.status();
+  records_ = status.records;
+  if (failure) co_return fail(*failure);
   if (!memory) co_return memory;
   if (!status.stopped.empty())
     co_return fail(ErrorCode::kOutputTooLarge, "the query needs too much memory: " + status.stopped.front().reason);

@@ -62,6 +62,7 @@ const SourceFeed::Topic* SourceFeed::topic_of(size_t source) const {
 SourceFeed::Place& SourceFeed::place(Topic& topic, PartitionIndex partition) {
   const auto [at, is_new] = topic.places.try_emplace(partition);
   if (is_new) {
+    if (topic.part.end) at->second.end = Offset(std::max<int64_t>(*topic.part.end, 0));
     for (const size_t source : topic.sources) at->second.readers.push_back({source, clocks_.add(sources_[source].delay_us)});
   }
   return at->second;
@@ -118,7 +119,7 @@ void SourceFeed::take(const std::vector<client::TopicPtr>& found) {
     if (topic.is_there)
       take(topic, **heard);
     else if (!topic.is_waited_for)
-      end(ErrorCode::kUnknownTopicOrPartition, fmt::format("topic \"{}\" does not exist", topic.name));
+      end(topic.name, ErrorCode::kUnknownTopicOrPartition, fmt::format("topic \"{}\" does not exist", topic.name));
   }
 }
 
@@ -173,11 +174,12 @@ Task<Result<std::optional<SourceFeed::Piece>>> SourceFeed::next(size_t records_m
 
 // Of the batch, what lies behind the topic's part.
 void SourceFeed::leave_out_rest() {
-  const Topic& of = topic(batch_->topic);
-  if (!of.part.end || batch_->records.empty() || batch_->records.back().offset.value() + 1 < *of.part.end) return;
-  const auto is_behind = [&](const record::Record& record) { return record.offset.value() >= *of.part.end; };
+  Topic& of = topic(batch_->topic);
+  Place& place = of.places.at(batch_->partition);
+  if (of.part.ends_now) place.end = end_offset(of, batch_->partition, place);
+  if (!place.end || batch_->records.empty() || batch_->records.back().offset.next() < *place.end) return;
+  const auto is_behind = [&](const record::Record& record) { return record.offset >= *place.end; };
   batch_->records.erase(std::ranges::find_if(batch_->records, is_behind), batch_->records.end());
-  Place& place = topic(batch_->topic).places.at(batch_->partition);
   place.is_over = true;
   place.is_assigned = false;
   consumer_.unassign(batch_->topic, batch_->partition);
@@ -202,8 +204,9 @@ void SourceFeed::partition_failed(const Error& error) {
   Place& place = of.places.at(key.index);
   if (error.code() == ErrorCode::kUnknownTopicId) return end_made_anew(key.topic);
   if (error.code() == ErrorCode::kOffsetOutOfRange && place.has_begun) {
-    return end(error.code(), fmt::format("{}: records that were not read yet are gone, or others lie in their place: {}",
-                                         error.message(), kChoice));
+    return end(
+        key.topic, error.code(),
+        fmt::format("{}: records that were not read yet are gone, or others lie in their place: {}", error.message(), kChoice));
   }
   // Where nothing was read, the beginning has moved. Everything else can pass.
   if (error.code() == ErrorCode::kOffsetOutOfRange) {
@@ -218,11 +221,13 @@ void SourceFeed::partition_failed(const Error& error) {
 }
 
 void SourceFeed::end_made_anew(const std::string& topic) {
-  end(ErrorCode::kUnknownTopicId, fmt::format("topic \"{}\" was deleted and made anew: {}", topic, kChoice));
+  end(topic, ErrorCode::kUnknownTopicId, fmt::format("topic \"{}\" was deleted and made anew: {}", topic, kChoice));
 }
 
-void SourceFeed::end(ErrorCode code, std::string reason) {
-  if (!end_) end_ = Error(code, std::move(reason));
+void SourceFeed::end(const std::string& topic, ErrorCode code, std::string reason) {
+  if (end_) return;
+  end_ = Error(code, std::move(reason));
+  failed_topic_ = topic;
   consumer_.interrupt();
 }
 
@@ -260,24 +265,37 @@ bool SourceFeed::knows_all_partitions() const {
   return std::ranges::all_of(topics_, [](const Topic& topic) { return topic.is_looked_up; });
 }
 
-int64_t SourceFeed::behind() const {
-  int64_t behind = 0;
-  for (const Topic& topic : topics_) {
-    for (const auto& [partition, place] : topic.places) {
-      Offset end = topic.part.end ? Offset(*topic.part.end) : kNoOffset;
-      if (place.is_over) {
-        if (!is_in_hand(topic, partition)) continue;
-      } else {
-        const Offset stored = consumer_.high_watermark(topic.name, partition);
-        if (stored == kNoOffset) return -1;
-        end = end == kNoOffset ? stored : std::min(end, stored);
-      }
-      const Offset next =
-          is_in_hand(topic, partition) ? place.next : consumer_.position(topic.name, partition).value_or(place.next);
-      behind += std::max<int64_t>(end - next, 0);
-    }
+Offset SourceFeed::next_offset(const Topic& topic, PartitionIndex partition, const Place& place) const {
+  if (is_in_hand(topic, partition)) return batch_->records[given_].offset;
+  if (place.is_over) return place.end.value_or(place.next);
+  return consumer_.position(topic.name, partition).value_or(place.next);
+}
+
+Offset SourceFeed::end_offset(const Topic& topic, PartitionIndex partition, const Place& place) const {
+  if (place.is_over) return place.end.value_or(place.next);
+  const Offset readable = consumer_.readable_end(topic.name, partition);
+  return readable == kNoOffset ? kNoOffset : std::min(readable, place.end.value_or(readable));
+}
+
+int64_t SourceFeed::behind(const Topic& topic) const {
+  if (!topic.is_looked_up) return -1;
+  int64_t records = 0;
+  for (const auto& [partition, place] : topic.places) {
+    const Offset end = end_offset(topic, partition, place);
+    if (end == kNoOffset) return -1;
+    records += std::max<int64_t>(end - next_offset(topic, partition, place), 0);
   }
-  return knows_all_partitions() ? behind : -1;
+  return records;
+}
+
+int64_t SourceFeed::behind() const {
+  int64_t records = 0;
+  for (const Topic& topic : topics_) {
+    const int64_t of_topic = behind(topic);
+    if (of_topic < 0) return -1;
+    records += of_topic;
+  }
+  return records;
 }
 
 std::optional<Error> SourceFeed::trouble() const {

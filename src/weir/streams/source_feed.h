@@ -2,7 +2,9 @@
 //
 // Owner    the job. close() before destroying it.
 // Rules    - a partition is read from its stored position, one without a position from its beginning
-//          - topics are looked for every minute, and every second while one is missing
+//          - metadata is refreshed every few seconds, to find new partitions, and every second while a topic is missing
+//          - a partition ends at its last stable offset: the records of open transactions do not count as lag
+//          - with LogPart::ends_now, each partition's end is fixed when its first records arrive
 //          - what can pass (no broker, no topic yet, no permission) is waited out and told by trouble()
 // Errors   of next: kOffsetOutOfRange (records are gone that were not read, or the log was cut behind us) and kUnknownTopicId
 // (the
@@ -26,7 +28,7 @@ namespace weir::streams {
 
 class SourceFeed {
  public:
-  static constexpr Duration kLookEvery = 60s;
+  static constexpr Duration kLookEvery = 2s;
   static constexpr Duration kLookSoon = 1s;
 
   // Reads those of `sources` whose numbers are in `read`; `clocks` gets one for each partition of each of them.
@@ -62,6 +64,8 @@ class SourceFeed {
   // Records up to the ends of all partitions; -1 when an end is not known.
   int64_t behind() const;
   std::optional<Error> trouble() const;
+  // The topic that made next() fail; empty while it has not.
+  const std::string& failed_topic() const { return failed_topic_; }
 
   runtime::Task<void> close();
 
@@ -70,6 +74,7 @@ class SourceFeed {
     std::vector<Reader> readers;
     Offset next = kNoOffset;
     LeaderEpoch epoch = kNoLeaderEpoch;
+    std::optional<Offset> end;  // records from this offset on are not wanted
     bool is_assigned = false;
     bool has_begun = false;  // something was read: the beginning is no place to go on from
     bool takes_all = false;  // the topic's part does not begin in this log
@@ -94,12 +99,17 @@ class SourceFeed {
   void leave_out_rest();
   Piece next_piece(size_t records_max);
   void partition_failed(const Error& error);
-  void end(ErrorCode code, std::string reason);
+  void end(const std::string& topic, ErrorCode code, std::string reason);
   void end_made_anew(const std::string& topic);
   Topic& topic(const std::string& name);
   // Null for a source that is not read.
   const Topic* topic_of(size_t source) const;
   bool is_in_hand(const Topic& topic, PartitionIndex partition) const;
+  // The offset of the next record that next() returns.
+  Offset next_offset(const Topic& topic, PartitionIndex partition, const Place& place) const;
+  // kNoOffset: not known yet.
+  Offset end_offset(const Topic& topic, PartitionIndex partition, const Place& place) const;
+  int64_t behind(const Topic& topic) const;
 
   runtime::Environment& env_;
   client::Cluster& cluster_;
@@ -110,6 +120,7 @@ class SourceFeed {
   std::optional<client::ConsumedBatch> batch_;
   size_t given_ = 0;  // records of it
   std::optional<Error> end_;
+  std::string failed_topic_;
   std::optional<Error> look_trouble_;
   runtime::WaitQueue look_again_;
   runtime::StopSource stop_;

@@ -37,6 +37,7 @@ class SourceServer {
     };
     int64_t start = 0;
     int64_t end = 0;
+    std::optional<int64_t> open_from;  // the first offset of an open transaction: reads stop there
     LeaderEpoch epoch{0};
     std::map<int64_t, Stored> batches;  // by first offset
   };
@@ -196,11 +197,13 @@ class SourceServer {
     else if (from < log->start || from > log->end)
       partition.error_code = ErrorCode::kOffsetOutOfRange;
     if (partition.error_code != ErrorCode::kNone) return;
-    partition.high_watermark = partition.last_stable_offset = Offset(log->end);
+    const int64_t stable = log->open_from.value_or(log->end);
+    partition.high_watermark = Offset(log->end);
+    partition.last_stable_offset = Offset(stable);
     partition.log_start_offset = Offset(log->start);
     Bytes bytes;
     for (const auto& [first, stored] : log->batches) {
-      if (stored.end <= from || bytes.size() >= kPartitionBytesMax) continue;
+      if (stored.end <= from || first >= stable || bytes.size() >= kPartitionBytesMax) continue;
       bytes.insert(bytes.end(), stored.bytes.view().begin(), stored.bytes.view().end());
     }
     partition.records = protocol::Records(SharedBytes::copy_of(bytes));

@@ -70,8 +70,8 @@ std::unexpected<Error> malformed(const char* what) {
 Result<void> read_catalogue(Reader& in, FrameVisitor& visitor) {
   const auto format = in.integer<uint8_t>();
   if (format < kEpochLogFormatMin || format > kEpochLogFormat) {
-    return fail(ErrorCode::kUnsupportedFeature,
-                fmt::format("its format is {}: this version of Weir reads {} to {}", format, kEpochLogFormatMin, kEpochLogFormat));
+    return fail(ErrorCode::kUnsupportedFeature, fmt::format("its format is {}: this version of Weir reads {} to {}", format,
+                                                            kEpochLogFormatMin, kEpochLogFormat));
   }
   Catalogue catalogue;
   catalogue.epoch = static_cast<uint64_t>(in.varlong());

@@ -20,7 +20,7 @@ namespace weir::streams {
 
 inline constexpr uint8_t kEpochLogFormat = 2;
 inline constexpr uint8_t kEpochLogFormatMin = 1;  // the oldest that is read
-inline constexpr size_t kFrameHeadBytes = 12;  // length of the body, its checksum
+inline constexpr size_t kFrameHeadBytes = 12;     // length of the body, its checksum
 
 // What the numbers in the frames behind it stand for.
 struct Catalogue {
@@ -53,9 +53,9 @@ struct EpochHead {
   uint64_t epoch = 0;
   uint64_t durable = 0;  // everything up to this epoch was on disk when the record was made
   TimestampUs now = 0;
-  TimestampUs watermark = kNoTime;  // of the job, and of each source that has no entry in `source_watermarks`
-  std::vector<StoredPosition> positions;  // that changed since the record before
-  std::vector<StoppedPart> stopped;       // with this epoch
+  TimestampUs watermark = kNoTime;                  // of the job, and of each source that has no entry in `source_watermarks`
+  std::vector<StoredPosition> positions;            // that changed since the record before
+  std::vector<StoppedPart> stopped;                 // with this epoch
   std::vector<TimestampUs> source_watermarks = {};  // by source; format 1 has none
 };
 

@@ -19,9 +19,9 @@ namespace weir::streams {
 struct Recovered {
   uint64_t epoch = 0;  // 0: nothing was stored
   TimestampUs watermark = kNoTime;
-  TimestampUs now = 0;                    // when it ended
-  std::vector<StoredPosition> positions;  // sources are numbered as in the catalogue that was asked for
-  std::vector<StoppedPart> stopped;       // so are parts
+  TimestampUs now = 0;                              // when it ended
+  std::vector<StoredPosition> positions;            // sources are numbered as in the catalogue that was asked for
+  std::vector<StoppedPart> stopped;                 // so are parts
   std::vector<TimestampUs> source_watermarks = {};  // by source
   // Where the log goes on.
   std::vector<uint64_t> files;  // numbers, ascending, without a gap
