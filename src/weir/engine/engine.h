@@ -11,6 +11,7 @@
 //          text was done.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -39,6 +40,8 @@ struct EngineOptions {
   alert::SenderOptions sender;
   std::optional<Home> home = {};  // the node that it is part of; then names are those of the whole cluster (neighbours.h)
   Rules* rules = nullptr;         // none: everybody may everything. Outlives the engine
+  uint64_t budget_bytes = 0;      // weir.sql.memory.budget, with its default resolved; 0: no limit
+  std::map<std::string, std::string> crashed = {};  // object -> reason; open() pauses them
 };
 
 struct ViewRows {

@@ -38,6 +38,7 @@ struct ConfigInput {
   std::string default_data_dir;
   std::string working_dir;  // relative paths begin here
   std::string host_name;    // advertised by a listener on every address
+  uint64_t memory_bytes = 0;  // that the process can use (runtime/real/memory_limits.h); 0: unknown
 };
 
 // A value and where it comes from: "server.properties:14", "WEIR_LOG_DIRS", "--override".

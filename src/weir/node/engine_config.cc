@@ -41,10 +41,12 @@ alert::SenderOptions choose_sender(const Settings& settings, const ConfigInput& 
 engine::EngineOptions choose_engine(const Settings& settings, const ConfigInput& input, const std::string& state_dir,
                                     bool is_loopback_only, Problems& problems) {
   const std::string chosen = text_of(settings, "weir.state.dir");
+  const int64_t budget = number_of(settings, "weir.sql.memory.budget");
   return {
       .dir = (chosen.empty() ? state_dir : absolute_path(chosen, input)) + "/sql",
       .memory_max = static_cast<uint64_t>(number_of(settings, "weir.sql.memory.max")),
       .sender = choose_sender(settings, input, is_loopback_only, problems),
+      .budget_bytes = budget < 0 ? input.memory_bytes / 2 : static_cast<uint64_t>(budget),
   };
 }
 
