@@ -33,9 +33,9 @@ struct ArrayRow {
   }
   // One value of an argument as a column.
   ColumnPtr value(size_t argument) const;
-  void fail(std::string reason) const {
+  void fail(SqlState state, std::string reason) const {
     out.add_null();
-    errors.push_back({row, std::move(reason)});
+    errors.push_back({row, state, std::move(reason)});
   }
 };
 

@@ -16,6 +16,7 @@ class Compound : public Expression {
     for (const ExpressionPtr& argument : arguments_) {
       can_fail_ = can_fail_ || argument->can_fail();
       depth_ = std::max(depth_, argument->depth() + 1);
+      size_ = std::min(size_ + argument->size(), kSaturated);
     }
   }
 
@@ -26,6 +27,7 @@ class Compound : public Expression {
   }
   bool can_fail() const override { return can_fail_; }
   uint32_t depth() const override { return depth_; }
+  uint64_t size() const override { return size_; }
 
  protected:
   std::vector<ExpressionPtr> substituted(const std::vector<ExpressionPtr>& by) const {
@@ -35,9 +37,12 @@ class Compound : public Expression {
   }
 
  private:
+  static constexpr uint64_t kSaturated = uint64_t{1} << 40;
+
   std::vector<ExpressionPtr> arguments_;
   bool can_fail_;
   uint32_t depth_ = 1;
+  uint64_t size_ = 1;
 };
 
 }  // namespace weir::columnar

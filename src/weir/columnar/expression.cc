@@ -132,12 +132,12 @@ Result<Value> constant(const Expression& expression) {
   if (const Value* value = expression.literal()) return *value;
   std::vector<size_t> columns;
   expression.collect_columns(columns);
-  if (!columns.empty()) return fail(ErrorCode::kInvalidArgument, fmt::format("{} is not a constant", expression.text()));
+  if (!columns.empty()) return fail(SqlState::kInvalidColumnReference, fmt::format("{} is not a constant", expression.text()));
   Batch batch;
   batch.rows = 1;
   RowErrors errors;
   const ColumnPtr column = expression.evaluate(batch, nullptr, errors);
-  if (!errors.empty()) return fail(ErrorCode::kInvalidArgument, errors.front().reason);
+  if (!errors.empty()) return fail(errors.front().state, errors.front().reason);
   Value value = column->value(0);
   value.type = expression.type();
   return value;

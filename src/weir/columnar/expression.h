@@ -1,13 +1,11 @@
 // Expressions over the columns of a batch, bound and typed: what SQL's binder makes and operators evaluate.
 //
 // Owner    shared; never changed. Pure: no clock, no random numbers.
-// Errors   of a row (division by zero, a cast that fails) are not errors of the query: they go into RowErrors, and the row's
-// value
-//          is NULL. CASE, AND, OR and COALESCE evaluate only the rows that get there.
+// Errors   of a row (division by zero, a cast that fails) are not errors of the query: they go into RowErrors, and the
+//          row's value is NULL. CASE, AND, OR and COALESCE evaluate only the rows that get there.
 // Types    the makers below apply PostgreSQL's rules: they find the function for the arguments' types, convert literals of
-// unknown
-//          type and add the casts that PostgreSQL adds by itself. Their errors are kInvalidArgument with a sentence for the
-//          person that wrote the query ("function lenght(text) does not exist; nearest: length(text)").
+//          unknown type and add the casts that PostgreSQL adds by itself. Their errors have PostgreSQL's SQLSTATE, and
+//          some have a hint in SqlDetail ("function lenght(text) does not exist; nearest: length(text)").
 #pragma once
 
 #include <memory>
@@ -17,13 +15,14 @@
 #include <string_view>
 #include <vector>
 
-#include "weir/base/error.h"
+#include "weir/base/sql_state.h"
 #include "weir/columnar/batch.h"
 
 namespace weir::columnar {
 
 struct RowError {
   uint32_t row;
+  SqlState state;
   std::string reason;  // "division by zero"
 };
 using RowErrors = std::vector<RowError>;  // a row may have several; the first is the one that PostgreSQL would report
@@ -49,6 +48,9 @@ class Expression {
   virtual std::span<const std::shared_ptr<const Expression>> operands() const { return {}; }
   // Of the tree below it; the makers refuse more than kExpressionDepthMax.
   virtual uint32_t depth() const { return 1; }
+  // Nodes of the tree, a shared subexpression once for each use; a long literal counts as several. Evaluation, text() and
+  // substitute() take time in proportion to it.
+  virtual uint64_t size() const { return 1; }
 
   // A column as long as the batch; rows that are not selected are unspecified.
   virtual ColumnPtr evaluate(const Batch& batch, Selection selected, RowErrors& errors) const = 0;
@@ -88,6 +90,8 @@ struct CaseBranch {
 Result<ExpressionPtr> make_case(std::vector<CaseBranch> branches, ExpressionPtr otherwise);
 // The value of an expression that reads no column; errors are those of its row.
 Result<Value> constant(const Expression& expression);
+// The same for constant folding, which is optional: nothing if the value exceeds what FoldingScope (value_limit.h) has left.
+Result<std::optional<Value>> folded_value(const Expression& expression);
 
 enum class AggregateKind : uint8_t {
   kCountRows,

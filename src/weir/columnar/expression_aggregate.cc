@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include "weir/columnar/functions/function.h"
+#include "weir/columnar/hinted_error.h"
 #include "weir/columnar/special.h"
 
 namespace weir::columnar {
@@ -57,7 +58,7 @@ bool is_aggregate(std::string_view name) {
 bool has_order(TypeKind kind) { return kind != kBoolean && kind != kJsonb; }
 
 std::unexpected<Error> no_such_aggregate(std::string_view name, const Type& type) {
-  return fail(ErrorCode::kInvalidArgument, fmt::format("function {}({}) does not exist", name, name_of({type.kind})));
+  return fail(SqlState::kUndefinedFunction, fmt::format("function {}({}) does not exist", name, name_of({type.kind})));
 }
 
 }  // namespace
@@ -70,12 +71,14 @@ std::string Aggregate::text() const {
 }
 
 Result<Aggregate> make_aggregate(std::string_view name, ExpressionPtr argument, bool is_distinct, ExpressionPtr filter) {
-  if (!is_aggregate(name)) return fail(ErrorCode::kNotFound, fmt::format("there is no aggregate {}", name));
+  if (!is_aggregate(name)) {
+ return fail(Error(ErrorCode::kNotFound, fmt::format("there is no aggregate {}", name)).with(SqlState::kUndefinedFunction));
+}
   if (filter != nullptr) {
     WEIR_TRY(filter, as_condition("FILTER", std::move(filter)));
   }
   if (argument == nullptr) {
-    if (name != "count") return fail(ErrorCode::kInvalidArgument, fmt::format("{}(*) does not exist; count(*) does", name));
+    if (name != "count") return fail_with_hint(SqlState::kUndefinedFunction, fmt::format("{}(*) does not exist", name), "count(*) does");
     return Aggregate{AggregateKind::kCountRows, nullptr, is_distinct, std::move(filter), {kBigint}};
   }
   if (argument->type().kind == kUnknown) {

@@ -63,7 +63,7 @@ class ArrayCall final : public Compound {
       if (result.heap_bytes() <= kResultBytesMax) return;
       result.cut(row);
       result.add_null();
-      errors.push_back({row, "the text is too long"});
+      errors.push_back({row, SqlState::kProgramLimitExceeded, "the text is too long"});
     });
     return result.finish();
   }
@@ -97,7 +97,7 @@ class ArrayCast final : public Compound {
       Result<std::string> made = cast(*values, row);
       if (made) return result.add_text(*made);
       result.add_null();
-      errors.push_back({row, made.error().message()});
+      errors.push_back({row, sql_state_of(made.error()), made.error().message()});
     });
     return result.finish();
   }
@@ -116,7 +116,7 @@ class ArrayCast final : public Compound {
       elements = elements_of(value, values.type.element);
     } else {
       const auto parts = parse_array(value);
-      if (!parts) return fail(ErrorCode::kInvalidArgument, fmt::format("malformed array literal: \"{}\"", value));
+      if (!parts) return fail(SqlState::kInvalidTextRepresentation, fmt::format("malformed array literal: \"{}\"", value));
       ColumnBuilder texts({TypeKind::kText});
       for (const auto& part : *parts) part ? texts.add_text(*part) : texts.add_null();
       elements = texts.finish();
@@ -124,7 +124,7 @@ class ArrayCast final : public Compound {
     const Batch all{.schema = nullptr, .columns = {elements}, .weights = {}, .rows = elements->rows};
     RowErrors errors;
     const ColumnPtr made = element_->evaluate(all, nullptr, errors);
-    if (!errors.empty()) return fail(ErrorCode::kInvalidArgument, errors.front().reason);
+    if (!errors.empty()) return fail(errors.front().state, errors.front().reason);
     return array_from(*made);
   }
 
@@ -166,7 +166,7 @@ class Quantified final : public Compound {
     const Batch pairs{.schema = nullptr, .columns = {value.finish(), elements}, .weights = {}, .rows = elements->rows};
     RowErrors failed;
     const ColumnPtr found = test_->evaluate(pairs, nullptr, failed);
-    if (!failed.empty()) errors.push_back({row, failed.front().reason});
+    if (!failed.empty()) errors.push_back({row, failed.front().state, failed.front().reason});
     bool has_null = false;
     for (uint32_t i = 0; i < elements->rows; ++i) {
       if (found->is_null(i))
@@ -209,7 +209,7 @@ std::unexpected<Error> no_such_call(std::string_view name, const std::vector<Exp
     if (!types.empty()) types += fmt::format("{}{} ", is_operator(name) ? " " : "", between);
     types += name_of(argument->type());
   }
-  return fail(ErrorCode::kInvalidArgument, is_operator(name) ? "operator does not exist: " + types
+  return fail(SqlState::kUndefinedFunction, is_operator(name) ? "operator does not exist: " + types
                                                              : fmt::format("function {}({}) does not exist", name, types));
 }
 
@@ -253,7 +253,7 @@ Result<ExpressionPtr> make_array_call(const ArrayFunction& function, std::vector
 Result<ExpressionPtr> make_array_cast(ExpressionPtr value, Type type) {
   const Type from = value->type();
   const auto cannot = [&] {
-    return fail(ErrorCode::kInvalidArgument, fmt::format("cannot cast type {} to {}", name_of(from), name_of(type)));
+    return fail(SqlState::kCannotCoerce, fmt::format("cannot cast type {} to {}", name_of(from), name_of(type)));
   };
   ExpressionPtr element;
   if (type.kind == TypeKind::kArray) {
@@ -279,7 +279,7 @@ Result<ExpressionPtr> make_quantified(std::string_view comparison, ExpressionPtr
     WEIR_TRY(array, make_cast(std::move(array), array_of(wanted)));
   }
   if (array->type().kind != TypeKind::kArray) {
-    return fail(ErrorCode::kInvalidArgument, "op ANY/ALL (array) requires an array on the right side");
+    return fail(SqlState::kWrongObjectType, "op ANY/ALL (array) requires an array on the right side");
   }
   const Type element = element_of(array->type());
   if (value->type().kind == TypeKind::kUnknown) {

@@ -91,9 +91,9 @@ void Frame::set_null(uint32_t row) {
   result.valid[row / 64] &= ~(uint64_t{1} << (row % 64));
 }
 
-void Frame::fail(uint32_t row, std::string reason) {
+void Frame::fail(uint32_t row, SqlState state, std::string reason) {
   set_null(row);
-  errors.push_back({row, std::move(reason)});
+  errors.push_back({row, state, std::move(reason)});
 }
 
 size_t Function::arity() const {

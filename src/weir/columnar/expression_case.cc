@@ -97,7 +97,7 @@ Result<ExpressionPtr> make_case(std::vector<CaseBranch> branches, ExpressionPtr 
   if (arguments.empty()) return make_cast(std::move(otherwise), type);
   arguments.push_back(std::move(otherwise));
   const auto made = std::make_shared<Case>(type, std::move(arguments));
-  if (made->depth() > kExpressionDepthMax) return fail(ErrorCode::kInvalidArgument, "CASE is nested too deeply");
+  if (made->depth() > kExpressionDepthMax) return fail(SqlState::kStatementTooComplex, "CASE is nested too deeply");
   return made;
 }
 

@@ -97,7 +97,7 @@ class Junction final : public Compound {
 Result<ExpressionPtr> as_condition(std::string_view place, ExpressionPtr value) {
   if (value->type().kind == TypeKind::kBoolean) return value;
   if (value->type().kind == TypeKind::kUnknown) return make_cast(std::move(value), {TypeKind::kBoolean}, true);
-  return fail(ErrorCode::kInvalidArgument,
+  return fail(SqlState::kDatatypeMismatch,
               fmt::format("argument of {} must be type boolean, not type {}", place, name_of(value->type())));
 }
 

@@ -31,7 +31,7 @@ class LookupCall final : public Compound {
       if (found)
         result.add_value(*found);
       else
-        errors.push_back({row, found.error().message()});
+        errors.push_back({row, sql_state_of(found.error()), found.error().message()});
     }
     add_nulls_before(batch.rows);
     return result.finish();

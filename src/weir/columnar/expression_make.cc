@@ -78,7 +78,7 @@ Result<ExpressionPtr> make_in_zone(std::string_view, std::vector<ExpressionPtr> 
 
 Result<ExpressionPtr> check_depth(ExpressionPtr made) {
   if (made->depth() <= kExpressionDepthMax) return made;
-  return fail(ErrorCode::kInvalidArgument, fmt::format("the expression is nested more than {} deep", kExpressionDepthMax));
+  return fail(SqlState::kStatementTooComplex, fmt::format("the expression is nested more than {} deep", kExpressionDepthMax));
 }
 
 }  // namespace
@@ -93,14 +93,14 @@ const Special* find_special(std::string_view name) {
 Result<ExpressionPtr> make_call(std::string_view name, std::vector<ExpressionPtr> arguments) {
   if (const Special* special = find_special(name)) {
     if (arguments.size() < special->arguments_min || arguments.size() > special->arguments_max) {
-      return fail(ErrorCode::kInvalidArgument, fmt::format("{} cannot take {} arguments", name, arguments.size()));
+      return fail(arguments.size() > special->arguments_max && special->arguments_max == kArgumentsMax ? SqlState::kTooManyArguments : SqlState::kUndefinedFunction, fmt::format("{} cannot take {} arguments", name, arguments.size()));
     }
     WEIR_TRY(ExpressionPtr made, special->make(name, std::move(arguments)));
     return check_depth(std::move(made));
   }
   const bool is_age_now = name == "age" && arguments.size() == 1;
   if (is_age_now || std::find(std::begin(kVolatile), std::end(kVolatile), name) != std::end(kVolatile)) {
-    return fail(ErrorCode::kInvalidArgument,
+    return fail(SqlState::kFeatureNotSupported,
                 fmt::format("{} gives another value each time, so views cannot use it; use a column of the event", name));
   }
   if (const ArrayFunction* const function = find_array_function(name, arguments)) {
@@ -136,13 +136,13 @@ Result<ExpressionPtr> make_cast(ExpressionPtr value, Type type, bool implicit) {
     const ExpressionPtr text = make_literal({{TypeKind::kText}, known->is});
     if (type.kind == TypeKind::kText) return text;
     const Function* const read = find_cast(TypeKind::kText, type.kind);
-    if (read == nullptr) return fail(ErrorCode::kInvalidArgument, fmt::format("there are no values of type {}", name_of(type)));
+    if (read == nullptr) return fail(SqlState::kUndefinedObject, fmt::format("there are no values of type {}", name_of(type)));
     WEIR_TRY(Value made, constant(*apply(*read, {text}, type)));
     return make_literal(std::move(made));
   }
   const Function* const cast = find_cast(from.kind, type.kind);
   if (cast == nullptr || (implicit && from.kind != type.kind && !converts_by_itself(from.kind, type.kind))) {
-    return fail(ErrorCode::kInvalidArgument, fmt::format("cannot cast type {} to {}", name_of(from), name_of(type)));
+    return fail(SqlState::kCannotCoerce, fmt::format("cannot cast type {} to {}", name_of(from), name_of(type)));
   }
   return check_depth(apply(*cast, {std::move(value)}, type));
 }

@@ -4,6 +4,7 @@
 #include <fmt/core.h>
 
 #include "weir/columnar/functions/function.h"
+#include "weir/columnar/hinted_error.h"
 #include "weir/columnar/special.h"
 
 namespace weir::columnar {
@@ -167,7 +168,7 @@ constexpr std::pair<std::string_view, std::string_view> kAbsentFunctions[] = {
     {"to_tsquery", "write text ILIKE '%word%'"},
 };
 
-// "; nearest: length(text)", or nothing.
+// "nearest: length(text)", or nothing.
 std::string nearest(std::string_view name, Kinds arguments) {
   const size_t limit = name.size() / 3 + 1;
   size_t best = limit * 4;  // a letter counts more than what the arguments are
@@ -188,7 +189,7 @@ std::string nearest(std::string_view name, Kinds arguments) {
   for (const Special& special : special_functions()) {
     look_at(special.name, 0, [&] { return fmt::format("{}(...)", special.name); });
   }
-  return found.empty() ? found : "; nearest: " + found;
+  return found.empty() ? found : "nearest: " + found;
 }
 
 }  // namespace
@@ -225,21 +226,20 @@ Result<const Function*> find_function(std::string_view name, Kinds arguments) {
     std::erase_if(candidates, [&](const Function* function) { return !accepts(*function, arguments); });
   }
   const std::string signature = signature_of(name, arguments);
-  if (!candidates.empty())
-    return fail(ErrorCode::kInvalidArgument, is_operator(name) ? fmt::format("operator is not unique: {}; add casts", signature)
-                                                               : fmt::format("function {} is not unique; add casts", signature));
-  if (is_operator(name)) return fail(ErrorCode::kInvalidArgument, "operator does not exist: " + signature);
+  if (!candidates.empty()) {
+    return fail_with_hint(SqlState::kAmbiguousFunction,
+                          is_operator(name) ? "operator is not unique: " + signature : fmt::format("function {} is not unique", signature),
+                          "add casts");
+  }
+  if (is_operator(name)) return fail(SqlState::kUndefinedFunction, "operator does not exist: " + signature);
   const auto* other =
       std::find_if(std::begin(kOthersFunctions), std::end(kOthersFunctions), [&](auto& o) { return o.first == name; });
   const auto* absent =
       std::find_if(std::begin(kAbsentFunctions), std::end(kAbsentFunctions), [&](auto& a) { return a.first == name; });
-  if (absent != std::end(kAbsentFunctions)) {
-    return fail(ErrorCode::kInvalidArgument, fmt::format("function {} does not exist; {}", signature, absent->second));
-  }
-  return fail(
-      ErrorCode::kInvalidArgument,
-      fmt::format("function {} does not exist{}", signature,
-                  other == std::end(kOthersFunctions) ? nearest(name, arguments) : fmt::format("; write {}", other->second)));
+  std::string hint = absent != std::end(kAbsentFunctions)  ? std::string(absent->second)
+                     : other != std::end(kOthersFunctions) ? fmt::format("write {}", other->second)
+                                                           : nearest(name, arguments);
+  return fail_with_hint(SqlState::kUndefinedFunction, fmt::format("function {} does not exist", signature), std::move(hint));
 }
 
 const Function* find_cast(TypeKind from, TypeKind to) {
@@ -259,12 +259,12 @@ Result<Type> common_type(std::string_view what, std::span<const ExpressionPtr> v
     if (common.kind == kUnknown) {
       common = type;
     } else if (common.kind == kArray && type.kind == kArray) {
-      return fail(ErrorCode::kInvalidArgument,
+      return fail(SqlState::kDatatypeMismatch,
                   fmt::format("{} types {} and {} cannot be matched", what, name_of(common), name_of(type)));
     } else if (common.kind == type.kind) {
       common = {type.kind};  // of several precisions: any
     } else if (category_of(common.kind) != category_of(type.kind)) {
-      return fail(ErrorCode::kInvalidArgument,
+      return fail(SqlState::kDatatypeMismatch,
                   fmt::format("{} types {} and {} cannot be matched", what, name_of({common.kind}), name_of({type.kind})));
     } else if (!is_preferred(common.kind) && converts_by_itself(common.kind, type.kind)) {
       common = {type.kind};

@@ -65,7 +65,7 @@ std::string shortened(std::string_view value) {
 bool is_json_space(char c) { return c == ' ' || c == '\n' || c == '\r' || c == '\t'; }
 
 std::unexpected<Error> no_record(std::string_view reason) {
-  return fail(ErrorCode::kInvalidArgument, fmt::format("the record is no JSON: {}", reason));
+  return fail(SqlState::kInvalidTextRepresentation, fmt::format("the record is no JSON: {}", reason));
 }
 
 std::unexpected<Error> expected(std::string_view what, uint32_t at) {
@@ -165,7 +165,7 @@ std::unexpected<Error> JsonReader::State::refuse(std::string_view value, size_t 
   const Field& field = schema->fields[column];
   const bool wants_unit = (field.type.kind == TypeKind::kTimestamp || field.type.kind == TypeKind::kTimestamptz) &&
                           unit == EpochUnit::kNone && value.find_first_not_of("-0123456789.") == std::string_view::npos;
-  return fail(ErrorCode::kInvalidArgument,
+  return fail(SqlState::kInvalidTextRepresentation,
               fmt::format("field {}: {} is no {}{}", field.name, shortened(value), name_of(field.type),
                           wants_unit ? " (a number is one where the source declares its unit)" : ""));
 }
@@ -207,7 +207,7 @@ Result<void> JsonReader::State::read_fields(std::string_view text, BatchBuilder&
   bytes[text.size()] = '\0';  // fits nowhere, so no step leads past the end
   WEIR_TRY(const std::span<const uint32_t> found, finder.find(std::string_view(bytes, text.size())));
   const uint32_t* at = found.data();
-  if (bytes[*at++] != '{') return fail(ErrorCode::kInvalidArgument, "the record is no JSON object");
+  if (bytes[*at++] != '{') return fail(SqlState::kInvalidTextRepresentation, "the record is no JSON object");
   size_t missing = wanted.size();
   for (size_t index = 0; bytes[*at] != '}'; ++index) {
     if (index != 0 && bytes[*at++] != ',') return expected("a comma or the end of the object", at[-1]);

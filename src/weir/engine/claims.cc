@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/sql_state.h"
 #include "weir/codec/json.h"
 
 namespace weir::engine {
@@ -114,17 +115,15 @@ std::string directions_to(const Claim& claim) {
 }
 
 Error redirected(const Error& error, const std::map<std::string, std::string, std::less<>>& directions) {
-  constexpr std::string_view kMissing = "\" does not exist";
-  const std::string_view message = error.message();
-  const std::string_view sentence = message.substr(0, message.find('\n'));
-  const size_t name = sentence.find('"') + 1;
-  const size_t end = sentence.rfind(kMissing);
-  if (name == 0 || end == std::string_view::npos || end < name) return error;
-  const auto found = directions.find(sentence.substr(name, end - name));
+  const SqlDetail* const detail = error.sql_detail();
+  if (detail == nullptr || error.sql_state() != SqlState::kUndefinedTable) return error;
+  const auto found = directions.find(detail->object);
   if (found == directions.end()) return error;
-  const size_t caret = message.rfind('^');
-  const size_t last = caret == std::string_view::npos ? message.size() : caret + 1;
-  return {error.code(), found->second + std::string(message.substr(sentence.size(), last - sentence.size()))};
+  // The message is the summary, the quoted line with its caret, then a space and the hint.
+  std::string_view line = std::string_view(error.message()).substr(detail->summary.size());
+  if (!detail->hint.empty()) line.remove_suffix(std::min(detail->hint.size() + 1, line.size()));
+  return Error(SqlState::kUndefinedTable, found->second + std::string(line))
+      .with(SqlDetail{.summary = found->second, .position = detail->position, .object = detail->object});
 }
 
 }  // namespace weir::engine

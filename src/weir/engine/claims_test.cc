@@ -5,6 +5,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "weir/sql/prepare.h"
+
 namespace weir::engine {
 namespace {
 
@@ -92,13 +94,17 @@ TEST_F(ClaimsTest, directions) {
 // Property: an error of SQL keeps its place in the text, and loses the advice that was meant for a mistyped name.
 TEST(ClaimsErrors, redirected) {
   const std::map<std::string, std::string, std::less<>> directions{{"sales", "it belongs to node 2"}};
-  const auto message = [&](std::string text) {
-    return redirected(Error(ErrorCode::kInvalidArgument, std::move(text)), directions).message();
+  const auto error_of = [&](std::string_view text) {
+    sql::Catalog catalog;
+    return redirected(sql::prepare(text, catalog).error(), directions);
   };
-  EXPECT_EQ(message("relation \"sales\" does not exist\nline 1: SELECT * FROM sales\n                      ^ nearest: \"sale\""),
-            "it belongs to node 2\nline 1: SELECT * FROM sales\n                      ^");
-  EXPECT_EQ(message("relation \"sale\" does not exist\nline 1"), "relation \"sale\" does not exist\nline 1");
-  EXPECT_EQ(message("syntax error at \"sales\""), "syntax error at \"sales\"");
+  const Error elsewhere = error_of("SELECT * FROM sales");
+  EXPECT_EQ(elsewhere.message(), "it belongs to node 2\nline 1: SELECT * FROM sales\n                      ^");
+  EXPECT_EQ(elsewhere.sql_state(), SqlState::kUndefinedTable);
+  EXPECT_EQ(elsewhere.sql_detail()->summary, "it belongs to node 2");
+  EXPECT_EQ(elsewhere.sql_detail()->position, 15U);
+  EXPECT_EQ(error_of("SELECT * FROM sale").sql_detail()->summary, "relation \"sale\" does not exist");
+  EXPECT_EQ(error_of("SELECT sales").sql_detail()->summary, "column \"sales\" does not exist");
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/sql_state.h"
 #include "weir/client/admin.h"
 #include "weir/client/consumer.h"
 #include "weir/client/producer.h"
@@ -130,7 +131,7 @@ Result<void> Neighbours::check_free(const std::vector<ClaimedObject>& objects) c
     const Claim* const rival = claims_.rival(object.name, object.kind, home_->node, home_->nodes);
     if (rival == nullptr) continue;
     const std::string& address = rival->object.address;
-    return fail(ErrorCode::kInvalidArgument,
+    return fail(SqlState::kDuplicateTable,
                 fmt::format("there is a {} \"{}\" already, which belongs to node {}{}{}: choose another name, or drop it there",
                             rival->object.kind, object.name, rival->node.value(), address.empty() ? "" : ", ", address));
   }

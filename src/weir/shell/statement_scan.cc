@@ -31,7 +31,7 @@ void StatementScan::step(std::string_view text) {
   const char c = text[at_];
   const std::string_view rest = text.substr(at_);
   if (rest.starts_with("--")) {
-    at_ = std::min(text.find('\n', at_), text.size());
+    at_ = std::min(text.find_first_of("\n\r", at_), text.size());
     return;
   }
   if (rest.starts_with("/*")) {

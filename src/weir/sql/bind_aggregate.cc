@@ -33,9 +33,9 @@ bool is_aggregate_name(std::string_view name) {
 
 Result<void> Binder::check_aggregate(const Term& term) const {
   const Word& name = term.words[0];
-  if (in_aggregate_) return text_.refuse(name.at, "aggregates cannot stand in one another", "make a view of the inner one");
+  if (in_aggregate_) return text_.refuse(name.at, SqlState::kGroupingError, "aggregates cannot stand in one another", "make a view of the inner one");
   if (grouping_ == nullptr) {
-    return text_.refuse(name.at, fmt::format("aggregate functions are not allowed in {}", place_),
+    return text_.refuse(name.at, SqlState::kGroupingError, fmt::format("aggregate functions are not allowed in {}", place_),
                         place_ == "WHERE" ? "write the condition in HAVING" : "");
   }
   return {};
@@ -70,7 +70,7 @@ Result<ExpressionPtr> Binder::aggregate(const Term& term) {
 Result<Aggregate> Binder::aggregate_of(const Term& term) {
   const Word& name = term.words[0];
   if (term.operands.size() > 1 || (term.operands.empty() && !term.has_first)) {
-    return text_.refuse(name.at, fmt::format("{} takes one argument", name.text),
+    return text_.refuse(name.at, SqlState::kUndefinedFunction, fmt::format("{} takes one argument", name.text),
                         name.text == "count" ? "write count(*) to count rows" : "");
   }
   ExpressionPtr argument;
@@ -117,7 +117,7 @@ Result<ExpressionPtr> Binder::composed(const Term& term) {
   if (name.starts_with("corr") || name.starts_with("covar") || name.starts_with("regr")) return of_pairs(term);
   const size_t wanted = name == "string_agg" ? 2 : 1;
   if (term.operands.size() != wanted) {
-    return text_.refuse(term.words[0].at,
+    return text_.refuse(term.words[0].at, SqlState::kUndefinedFunction,
                         fmt::format("{} takes {}", name, wanted == 1 ? "one argument" : "a value and what stands between"),
                         wanted == 2 ? "write string_agg(name, ', ')" : "");
   }
@@ -164,7 +164,7 @@ Result<ExpressionPtr> Binder::string_aggregate(const Term& term, ExpressionPtr v
 // Names and values in the same order, whatever their types.
 Result<ExpressionPtr> Binder::object_of_pairs(const Term& term) {
   if (term.operands.size() != 2)
-    return text_.refuse(term.words[0].at, fmt::format("{} takes a name and a value", term.words[0].text));
+    return text_.refuse(term.words[0].at, SqlState::kUndefinedFunction, fmt::format("{} takes a name and a value", term.words[0].text));
   WEIR_TRY(ExpressionPtr name, bind(*term.operands[0]));
   WEIR_TRY(ExpressionPtr value, bind(*term.operands[1]));
   WEIR_TRY(std::vector<SortKey> by, order(term.order));
@@ -178,7 +178,7 @@ Result<ExpressionPtr> Binder::object_of_pairs(const Term& term) {
 // corr(y, x) and its like: of both columns' values, in one order, where both are there.
 Result<ExpressionPtr> Binder::of_pairs(const Term& term) {
   const Word& name = term.words[0];
-  if (term.operands.size() != 2) return text_.refuse(name.at, fmt::format("{} takes two numbers", name.text));
+  if (term.operands.size() != 2) return text_.refuse(name.at, SqlState::kUndefinedFunction, fmt::format("{} takes two numbers", name.text));
   WEIR_TRY(std::vector<ExpressionPtr> sides, bind_all(term.operands));
   for (ExpressionPtr& side : sides) {
     WEIR_TRY(side, made(term, name.at, columnar::make_cast(std::move(side), {TypeKind::kFloat8})));
@@ -199,14 +199,14 @@ Result<ExpressionPtr> Binder::of_pairs(const Term& term) {
 // (n * sum(x * x) - sum(x) ^ 2) / (n * (n - 1)): exact until the division.
 Result<ExpressionPtr> Binder::variance(const Term& term) {
   const Word& name = term.words[0];
-  if (term.operands.size() != 1) return text_.refuse(name.at, fmt::format("{} takes one argument", name.text));
+  if (term.operands.size() != 1) return text_.refuse(name.at, SqlState::kUndefinedFunction, fmt::format("{} takes one argument", name.text));
   WEIR_TRY(ExpressionPtr value, bind(*term.operands[0]));
   ExpressionPtr filter;
   if (term.filter != nullptr) {
     WEIR_TRY(filter, bind(*term.filter));
   }
   const TypeKind kind = value->type().kind == TypeKind::kFloat8 ? TypeKind::kFloat8 : TypeKind::kNumeric;
-  if (!columnar::is_number(value->type().kind)) return text_.refuse(name.at, fmt::format("{} takes a number", name.text));
+  if (!columnar::is_number(value->type().kind)) return text_.refuse(name.at, SqlState::kUndefinedFunction, fmt::format("{} takes a number", name.text));
   WEIR_TRY(value, columnar::make_cast(std::move(value), {kind}));
   WEIR_TRY(ExpressionPtr square, columnar::make_call("*", {value, value}));
   const auto add = [&](std::string_view function, ExpressionPtr of) {
@@ -241,7 +241,7 @@ Result<ExpressionPtr> Binder::percentile(const Term& term) {
   const size_t wanted = name.text == "mode" ? 0 : 1;
   if (term.order.size() != 1 || term.operands.size() != wanted) {
     return text_.refuse(
-        name.at, fmt::format("{} needs WITHIN GROUP (ORDER BY value)", name.text),
+        name.at, SqlState::kUndefinedFunction, fmt::format("{} needs WITHIN GROUP (ORDER BY value)", name.text),
         wanted == 0 ? "write mode() WITHIN GROUP (ORDER BY price)" : "write percentile_cont(0.5) WITHIN GROUP (ORDER BY price)");
   }
   WEIR_TRY(std::vector<SortKey> by, order(term.order));

@@ -23,7 +23,7 @@ std::unexpected<Error> missing(const Context& context, const Word& name, std::st
   for (const auto& [known, object] : context.catalog.all()) {
     if (kind.empty() || name_of(object->kind) == kind) names.push_back(known);
   }
-  return context.text.refuse(name.at, fmt::format("{} \"{}\" does not exist", kind.empty() ? "object" : kind, name.text),
+  return context.text.refuse_relation(name.at, name.text, SqlState::kUndefinedTable, fmt::format("{} \"{}\" does not exist", kind.empty() ? "object" : kind, name.text),
                              hint_of_names(name.text, std::move(names)));
 }
 
@@ -42,7 +42,7 @@ Result<ObjectPtr> object_named(const Context& context, const Word& name, const s
   if (object == nullptr && if_exists) return object;
   if (object == nullptr) return missing(context, name, kind);
   if (name_of(object->kind) == kind) return object;
-  return context.text.refuse(name.at, fmt::format("\"{}\" is {}", name.text, a_kind(object->kind)),
+  return context.text.refuse(name.at, SqlState::kWrongObjectType, fmt::format("\"{}\" is {}", name.text, a_kind(object->kind)),
                              fmt::format("write {} {} {}", verb, upper(name_of(object->kind)), name.text));
 }
 
@@ -61,7 +61,7 @@ Result<bool> is_taken(const Context& context, const Word& name, ObjectKind kind,
   if (taken == nullptr) return false;
   if (creation == Creation::kUnlessExists && taken->kind == kind) return true;
   if (creation == Creation::kReplacing && taken->kind == kind) return false;
-  return context.text.refuse(name.at, fmt::format("there is {} \"{}\" already", a_kind(taken->kind), name.text),
+  return context.text.refuse_relation(name.at, name.text, SqlState::kDuplicateTable, fmt::format("there is {} \"{}\" already", a_kind(taken->kind), name.text),
                              fmt::format("choose another name, or DROP {} {} first", upper(name_of(taken->kind)), name.text));
 }
 
@@ -81,7 +81,7 @@ Result<Prepared> bind_statement(const Context& context, const DropStatement& sta
     names.insert(name);
     for (const std::string& reader : catalog.dependents(name)) {
       if (!statement.is_cascade && !named.contains(reader)) {
-        return context.text.refuse(word.at,
+        return context.text.refuse(word.at, SqlState::kDependentObjectsStillExist,
                                    fmt::format("{} \"{}\" reads \"{}\"", name_of(catalog.find(reader)->kind), reader, name),
                                    "write CASCADE at the end to drop it too");
       }

@@ -28,7 +28,7 @@ Result<ObjectPtr> table_of(const Context& context, const Word& name) {
   const ObjectPtr object = context.catalog.find(name.text);
   if (name.text.starts_with(kTopicsSchema)) {
     return context.text.refuse(
-        name.at, "rows are written into a table, which says what its columns are",
+        name.at, SqlState::kWrongObjectType, "rows are written into a table, which says what its columns are",
         fmt::format("write CREATE TABLE name (column type, ...) WITH (topic = '{}')", name.text.substr(kTopicsSchema.size())));
   }
   if (object == nullptr) {
@@ -38,11 +38,11 @@ Result<ObjectPtr> table_of(const Context& context, const Word& name) {
     }
     std::string hint = hint_of_names(name.text, std::move(tables));
     if (hint.empty()) hint = "write CREATE TABLE first";
-    return context.text.refuse(name.at, fmt::format("table \"{}\" does not exist", name.text), hint);
+    return context.text.refuse_relation(name.at, name.text, SqlState::kUndefinedTable, fmt::format("table \"{}\" does not exist", name.text), hint);
   }
   if (object->kind == ObjectKind::kTable) return object;
   const bool is_source = object->kind == ObjectKind::kSource;
-  return context.text.refuse(name.at, fmt::format("\"{}\" is a {}, which cannot be written to", name.text, name_of(object->kind)),
+  return context.text.refuse(name.at, SqlState::kWrongObjectType, fmt::format("\"{}\" is a {}, which cannot be written to", name.text, name_of(object->kind)),
                              is_source ? "write CREATE TABLE name (column type, ...) WITH (topic = '...') over the same topic"
                                        : "its rows come from its query: write to a table that it reads");
 }
@@ -60,11 +60,11 @@ Result<std::vector<size_t>> targets_of(const Context& context, const InsertState
     if (!column || *column >= declared) {
       std::vector<std::string_view> names;
       for (size_t i = 0; i < declared; ++i) names.push_back(schema.fields[i].name);
-      return context.text.refuse(word.at, fmt::format("column \"{}\" of \"{}\" does not exist", word.text, statement.table.text),
+      return context.text.refuse(word.at, SqlState::kUndefinedColumn, fmt::format("column \"{}\" of \"{}\" does not exist", word.text, statement.table.text),
                                  hint_of_names(word.text, std::move(names)));
     }
     if (std::ranges::find(targets, *column) != targets.end())
-      return context.text.refuse(word.at, fmt::format("column \"{}\" is there twice", word.text));
+      return context.text.refuse(word.at, SqlState::kDuplicateColumn, fmt::format("column \"{}\" is there twice", word.text));
     targets.push_back(*column);
   }
   return targets;
@@ -81,23 +81,21 @@ ExpressionPtr given(const streams::PlanNode& query, size_t i) {
 
 Result<void> check_count(const Context& context, Span at, size_t values, size_t targets, bool may_be_fewer) {
   if (values > targets)
-    return context.text.refuse(at, fmt::format("there are {} values for {} columns", values, targets), "leave some out");
+    return context.text.refuse(at, SqlState::kSyntaxError, fmt::format("there are {} values for {} columns", values, targets), "leave some out");
   if (values < targets && !may_be_fewer)
-    return context.text.refuse(at, fmt::format("there are {} values for {} columns", values, targets),
+    return context.text.refuse(at, SqlState::kSyntaxError, fmt::format("there are {} values for {} columns", values, targets),
                                "write DEFAULT for one that is to have none");
   return {};
 }
 
 }  // namespace
 
-std::string first_line(const Error& error) { return error.message().substr(0, error.message().find('\n')); }
-
 Result<ExpressionPtr> assigned(const SourceText& text, Span at, ExpressionPtr value, const columnar::Field& column) {
   const columnar::Type from = value->type();
   const bool is_null = value->literal() != nullptr && value->literal()->is_null();
   if (!is_null && !can_assign(from.kind, column.type.kind)) {
     return text.refuse(
-        at,
+        at, SqlState::kDatatypeMismatch,
         fmt::format("column \"{}\" is of type {} but expression is of type {}", column.name, name_of(column.type), name_of(from)),
         fmt::format("cast it: CAST(value AS {})", name_of(column.type)));
   }
@@ -130,8 +128,9 @@ Result<Prepared> bind_statement(const Context& context, const InsertStatement& s
   InsertRows insert{.table = table, .rows = {}};
   std::vector<columnar::Value> others;
   for (size_t i = 0; i < declared; ++i) {
-    WEIR_TRY(columnar::Value value, default_value(rules.otherwise[i], schema.fields[i], text));
-    others.push_back(std::move(value));
+    Result<columnar::Value> value = default_value(rules.otherwise[i], schema.fields[i], text);
+    if (!value) return fail(without_position(value.error()));
+    others.push_back(std::move(*value));
   }
 
   if (statement.query) {
@@ -167,7 +166,7 @@ Result<Prepared> bind_statement(const Context& context, const InsertStatement& s
       const auto given = std::ranges::find(targets, i);
       const auto place = static_cast<size_t>(given - targets.begin());
       const Span at = place < row.size() && row[place] != nullptr ? row[place]->at : row_at;
-      return text.refuse(at, fmt::format("column \"{}\" of \"{}\" cannot be NULL", schema.fields[i].name, table->name),
+      return text.refuse(at, SqlState::kNotNullViolation, fmt::format("column \"{}\" of \"{}\" cannot be NULL", schema.fields[i].name, table->name),
                          "give it a value");
     }
     insert.rows.push_back(std::move(values));
@@ -181,7 +180,7 @@ Result<Prepared> bind_statement(const Context& context, const UpdateStatement& s
   const columnar::Schema& schema = *table->plan->schema;
   const size_t declared = table->table->required.size();
   if (!table->has_key) {
-    return text.refuse(statement.table.at,
+    return text.refuse(statement.table.at, SqlState::kObjectNotInPrerequisiteState,
                        fmt::format("\"{}\" has no PRIMARY KEY: each of its records is a row for ever", table->name),
                        "declare the table with a PRIMARY KEY");
   }
@@ -191,7 +190,7 @@ Result<Prepared> bind_statement(const Context& context, const UpdateStatement& s
   }
   for (size_t i = 0; i < set.size(); ++i) {
     if (std::ranges::find(table->key, set[i]) == table->key.end()) continue;
-    return text.refuse(statement.columns[i].at,
+    return text.refuse(statement.columns[i].at, SqlState::kFeatureNotSupported,
                        fmt::format("\"{}\" belongs to the key, which tells the rows apart", schema.fields[set[i]].name),
                        "DELETE the row, and INSERT another one");
   }

@@ -30,7 +30,7 @@ Result<size_t> text_column(const SourceText& text, const Query& query, Span at) 
   }
   if (others.size() == 1 && query.plan->schema->fields[others.front()].type.kind == columnar::TypeKind::kText)
     return others.front();
-  return text.refuse(at, "a record of text is made of one column of type text, besides those of the key",
+  return text.refuse(at, SqlState::kInvalidObjectDefinition, "a record of text is made of one column of type text, besides those of the key",
                      "put them together: SELECT concat_ws(',', a, b) AS line");
 }
 
@@ -63,12 +63,12 @@ Result<Prepared> bind_statement(const Context& context, const CreateSinkStatemen
   WEIR_TRY(Query query, planner.plan(statement.query));
   WEIR_TRY(const TopicOptions where, bind_topic_options(text, statement.name, statement.options, true));
   if (const std::string source = reader_of(where.topic, planner.reads(), context.catalog); !source.empty()) {
-    return text.refuse(context.at,
+    return text.refuse(context.at, SqlState::kInvalidObjectDefinition,
                        fmt::format("the sink would read what it writes: \"{}\" reads topic \"{}\"", source, where.topic),
                        "write WITH (topic = '...') with another topic");
   }
   if (!query.is_keyed && !only_adds(*query.plan, context.catalog)) {
-    return text.refuse(statement.query.at, "rows of this query change, and no columns tell which is which",
+    return text.refuse(statement.query.at, SqlState::kInvalidObjectDefinition, "rows of this query change, and no columns tell which is which",
                        "show all columns of GROUP BY, or of the view's key: they become the key of the records");
   }
   std::optional<size_t> value;

@@ -20,7 +20,7 @@ constexpr std::string_view kOptions[] = {"topic", "format", "time_unit", "missin
 Result<void> set_option(const SourceText& text, const Option& option, SourceDefinition& source) {
   const std::string& value = option.value.text;
   const auto refuse = [&](std::string_view hint) {
-    return text.refuse(option.value.at, fmt::format("{} cannot be '{}'", option.name.text, value), hint);
+    return text.refuse(option.value.at, SqlState::kInvalidParameterValue, fmt::format("{} cannot be '{}'", option.name.text, value), hint);
   };
   if (option.name.text == "topic") {
     if (value.empty()) return refuse("write the name of a topic");
@@ -40,10 +40,10 @@ Result<void> set_option(const SourceText& text, const Option& option, SourceDefi
     if (value != "wait" && value != "fail") return refuse("expected wait or fail");
     source.fails_on_missing_topic = value == "fail";
   } else if (option.name.text == "connector" || option.name.text.starts_with("properties.")) {
-    return text.refuse(option.name.at, fmt::format("there is no option {}", option.name.text),
+    return text.refuse(option.name.at, SqlState::kInvalidParameterValue, fmt::format("there is no option {}", option.name.text),
                        "leave it out: a source reads the cluster that Weir is connected to");
   } else {
-    return text.refuse(option.name.at, fmt::format("there is no option {}", option.name.text),
+    return text.refuse(option.name.at, SqlState::kInvalidParameterValue, fmt::format("there is no option {}", option.name.text),
                        hint_of_names(option.name.text, {std::begin(kOptions), std::end(kOptions)}));
   }
   return {};
@@ -54,12 +54,12 @@ Result<void> set_options(const SourceText& text, const CreateSourceStatement& st
     const Option& option = statement.options[i];
     const auto is_same = [&](const Option& other) { return other.name.text == option.name.text; };
     if (std::any_of(statement.options.begin(), statement.options.begin() + static_cast<ptrdiff_t>(i), is_same)) {
-      return text.refuse(option.name.at, fmt::format("option {} is there twice", option.name.text));
+      return text.refuse(option.name.at, SqlState::kSyntaxError, fmt::format("option {} is there twice", option.name.text));
     }
     WEIR_CHECK(set_option(text, option, source));
   }
   if (source.topic.empty())
-    return text.refuse(statement.options_at, "the topic is missing", "write WITH (topic = '...', format = 'json')");
+    return text.refuse(statement.options_at, SqlState::kInvalidParameterValue, "the topic is missing", "write WITH (topic = '...', format = 'json')");
   return {};
 }
 
@@ -74,7 +74,7 @@ Result<void> set_watermark(const SourceText& text, const CreateSourceStatement& 
   WEIR_TRY(const size_t time, Binder(text, scope, "WATERMARK").column(column));
   const columnar::Type type = source.schema->fields[time].type;
   if (type.kind != TypeKind::kTimestamptz && type.kind != TypeKind::kTimestamp) {
-    return text.refuse(name.at, fmt::format("\"{}\" is no time but {}", name.text, name_of(type)),
+    return text.refuse(name.at, SqlState::kDatatypeMismatch, fmt::format("\"{}\" is no time but {}", name.text, name_of(type)),
                        "event time has type timestamptz or timestamp");
   }
   if (time < source.declared) source.time_column = time;
@@ -87,13 +87,13 @@ Result<void> set_watermark(const SourceText& text, const CreateSourceStatement& 
   const bool is_difference = value.kind == Term::Kind::kInfix && value.operands.size() == 2 && value.words[0].text == "-" &&
                              is_column(*value.operands[0]);
   if (!is_difference)
-    return text.refuse(value.at, "a watermark is the time column, less a length of time",
+    return text.refuse(value.at, SqlState::kInvalidObjectDefinition, "a watermark is the time column, less a length of time",
                        fmt::format("write {} - INTERVAL '5 seconds'", name.text));
   const Term& delay = *value.operands[1];
   const Scope nothing = Scope::nothing();
   WEIR_TRY(ExpressionPtr bound, Binder(text, nothing, "WATERMARK").value(delay));
   const Result<ExpressionPtr> interval = columnar::make_cast(std::move(bound), {TypeKind::kInterval}, true);
-  if (!interval) return text.refuse(delay.at, interval.error().message(), "write INTERVAL '5 seconds'");
+  if (!interval) return text.refuse(delay.at, interval.error(), "write INTERVAL '5 seconds'");
   const Result<columnar::Value> constant = columnar::constant(**interval);
   if (!constant) return text.refuse(delay.at, constant.error());
   WEIR_TRY(source.delay_us, bind_duration(text, delay.at, *constant, true));
@@ -106,8 +106,8 @@ Result<columnar::SchemaPtr> bind_columns(const SourceText& text, const Word& nam
                                          const std::vector<ColumnDeclaration>& columns) {
   constexpr size_t kColumnsMax = 1600;
   std::vector<columnar::Field> fields;
-  if (columns.empty()) return text.refuse(name.at, "there is no column", "write (column type, ...)");
-  if (columns.size() > kColumnsMax) return text.refuse(name.at, fmt::format("there are more than {} columns", kColumnsMax));
+  if (columns.empty()) return text.refuse(name.at, SqlState::kInvalidTableDefinition, "there is no column", "write (column type, ...)");
+  if (columns.size() > kColumnsMax) return text.refuse(name.at, SqlState::kTooManyColumns, fmt::format("there are more than {} columns", kColumnsMax));
   for (const ColumnDeclaration& column : columns) {
     WEIR_TRY(const columnar::Type type, bind_type(text, column.type));
     fields.push_back({column.name.text, type});
@@ -116,11 +116,11 @@ Result<columnar::SchemaPtr> bind_columns(const SourceText& text, const Word& nam
   for (size_t i = 0; i < columns.size(); ++i) {
     const Word& column = columns[i].name;
     if (const size_t first = *schema->find(column.text); first != i) {
-      return text.refuse(column.at, fmt::format("column \"{}\" is there twice", column.text));
+      return text.refuse(column.at, SqlState::kDuplicateColumn, fmt::format("column \"{}\" is there twice", column.text));
     }
     for (size_t hidden = columns.size(); hidden < schema->fields.size(); ++hidden) {
       if (schema->fields[hidden].name != column.text) continue;
-      return text.refuse(column.at, fmt::format("there is a column {} already, which every record has", column.text),
+      return text.refuse(column.at, SqlState::kDuplicateColumn, fmt::format("there is a column {} already, which every record has", column.text),
                          "give this one another name");
     }
   }

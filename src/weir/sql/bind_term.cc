@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/columnar/functions/function.h"
 #include "weir/sql/binder.h"
 #include "weir/sql/columns.h"
 
@@ -48,7 +49,8 @@ Result<ExpressionPtr> Binder::made(const Term& term, Span at, Result<ExpressionP
 Result<ExpressionPtr> Binder::call(const Term& term, Span at, std::string_view function,
                                    std::vector<ExpressionPtr> arguments) const {
   Result<ExpressionPtr> result = columnar::make_call(function, arguments);
-  if (!result && result.error().message().starts_with("operator does not exist")) {
+  if (!result && result.error().sql_state() == SqlState::kUndefinedFunction &&
+ (columnar::is_operator(function) || function == "in" || function == "nullif")) {
     std::string_view hint = "cast one side: CAST(value AS type)";
     if (function == "&&")
       hint = "write AND";
@@ -56,7 +58,7 @@ Result<ExpressionPtr> Binder::call(const Term& term, Span at, std::string_view f
       hint = "write OR";
     else if (is_text_and_number(arguments))
       hint = "text stands in quotes, a number does not; or cast one side: value::text";
-    return text_.refuse(at, result.error().message(), hint);
+    return text_.refuse(at, result.error(), hint);
   }
   return made(term, at, std::move(result));
 }
@@ -81,7 +83,7 @@ Result<ExpressionPtr> Binder::bind_shape(const Term& term) {
   using Kind = Term::Kind;
   switch (term.kind) {
     case Kind::kName: return name(term);
-    case Kind::kStar: return text_.refuse(term.at, "* stands for all columns, in SELECT only", "name a column");
+    case Kind::kStar: return text_.refuse(term.at, SqlState::kSyntaxError, "* stands for all columns, in SELECT only", "name a column");
     case Kind::kNull: return columnar::make_literal({});
     case Kind::kBoolean: return columnar::make_literal({{TypeKind::kBoolean}, term.words[0].text == "true"});
     case Kind::kNumber: return made(term, term.at, number(term.words[0].text));
@@ -100,7 +102,7 @@ Result<ExpressionPtr> Binder::bind_shape(const Term& term) {
                   columnar::make_quantified(term.words[0].text, std::move(sides[0]), std::move(sides[1]), term.has_first));
     }
     case Kind::kField: return field(term);
-    case Kind::kRow: return text_.refuse(term.at, "there are no rows as values", "name the columns one by one");
+    case Kind::kRow: return text_.refuse(term.at, SqlState::kFeatureNotSupported, "there are no rows as values", "name the columns one by one");
     case Kind::kQuery:
     case Kind::kExists:
     case Kind::kInQuery:
@@ -141,11 +143,11 @@ Result<ExpressionPtr> Binder::name(const Term& term) {
 
 Result<ExpressionPtr> Binder::with_query(const Term& term) {
   if (!term.operands.empty() && term.operands[0]->kind == Term::Kind::kRow) {
-    return text_.refuse(term.operands[0]->at, "rows are not there yet before IN (SELECT ...)",
+    return text_.refuse(term.operands[0]->at, SqlState::kFeatureNotSupported, "rows are not there yet before IN (SELECT ...)",
                         "write EXISTS (SELECT FROM ... WHERE x = a AND y = b)");
   }
   if (around_ == nullptr || in_aggregate_) {
-    return text_.refuse(term.at, fmt::format("a query cannot stand in {}", in_aggregate_ ? "an aggregate" : place_),
+    return text_.refuse(term.at, SqlState::kFeatureNotSupported, fmt::format("a query cannot stand in {}", in_aggregate_ ? "an aggregate" : place_),
                         "make a view of it, and join");
   }
   return around_->nested(term, *this, &term == condition_ && !term.is_negated);
@@ -156,7 +158,7 @@ Result<ExpressionPtr> Binder::field(const Term& term) {
   WEIR_TRY(ExpressionPtr value, bind(*term.operands[0]));
   const std::string& name = term.words[0].text;
   if (value->type().kind != TypeKind::kJsonb || (name != "x" && name != "n")) {
-    return text_.refuse(term.at, "there are no rows as values", "name the columns one by one");
+    return text_.refuse(term.at, SqlState::kFeatureNotSupported, "there are no rows as values", "name the columns one by one");
   }
   WEIR_TRY(ExpressionPtr part, call(term, term.at, "->>", {std::move(value), columnar::make_literal({{TypeKind::kText}, name})}));
   return made(term, term.at, columnar::make_cast(std::move(part), {name == "n" ? TypeKind::kInteger : TypeKind::kBigint}));
@@ -167,7 +169,7 @@ Result<ExpressionPtr> Binder::parameter(const Term& term) const {
   size_t number = 0;
   std::from_chars(written.data(), written.data() + written.size(), number);
   std::vector<columnar::Type>& types = *text_.parameters();
-  if (number < 1 || number > types.size()) return text_.refuse(term.at, fmt::format("there is no parameter ${}", written));
+  if (number < 1 || number > types.size()) return text_.refuse(term.at, SqlState::kUndefinedParameter, fmt::format("there is no parameter ${}", written));
   return columnar::make_parameter(&types[number - 1]);
 }
 
@@ -183,7 +185,7 @@ Result<ExpressionPtr> Binder::infix(const Term& term) {
     const bool is_for_good = text_.now() == 0 && text_.parameters() == nullptr;
     const bool is_comparison = is_for_good && (word.text == "=" || word.text == "<>");
     if (is_comparison && (term.operands[i]->kind == Term::Kind::kNull || term.operands[i - 1]->kind == Term::Kind::kNull)) {
-      return text_.refuse(word.at, "a comparison with NULL is never true",
+      return text_.refuse(word.at, SqlState::kInvalidObjectDefinition, "a comparison with NULL is never true",
                           word.text == "=" ? "write IS NULL" : "write IS NOT NULL");
     }
     std::vector<ExpressionPtr> sides{std::move(left), std::move(right)};

@@ -51,7 +51,7 @@ Result<void> Binder::check_grouped(const Term& term) const {
   const std::string& name = scope_.schema->fields[loose_[0].column].name;
   const auto column = std::ranges::find(scope_.columns, loose_[0].column, &ScopeColumn::column);
   const bool has_relation = column != scope_.columns.end() && !column->relation.empty();
-  return text_.refuse(loose_[0].at.end == 0 ? term.at : loose_[0].at,
+  return text_.refuse(loose_[0].at.end == 0 ? term.at : loose_[0].at, SqlState::kGroupingError,
                       fmt::format("column \"{}{}\" must appear in the GROUP BY clause or be used in an aggregate function",
                                   has_relation ? column->relation + "." : "", name),
                       fmt::format("write GROUP BY ..., {0}, or max({0})", name));
@@ -62,7 +62,7 @@ Result<ExpressionPtr> Binder::value(const Term& term) {
   WEIR_TRY(ExpressionPtr made, bind(term));
   WEIR_CHECK(check_grouped(term));
   if (made->depth() > kBoundDepthMax) {
-    return text_.refuse(term.at, fmt::format("this expression is nested more than {} deep", kBoundDepthMax),
+    return text_.refuse(term.at, SqlState::kStatementTooComplex, fmt::format("this expression is nested more than {} deep", kBoundDepthMax),
                         "make a view of its inner part");
   }
   // What reads no column and fails, fails for every row.
@@ -84,7 +84,7 @@ Result<std::vector<ExpressionPtr>> Binder::conditions(const Term& term) {
   std::vector<const Term*> parts;
   split(term, parts);
   if (parts.size() > kConditionsMax)
-    return text_.refuse(term.at, fmt::format("there are more than {} conditions", kConditionsMax));
+    return text_.refuse(term.at, SqlState::kStatementTooComplex, fmt::format("there are more than {} conditions", kConditionsMax));
   std::vector<ExpressionPtr> conditions;
   for (const Term* part : parts) {
     condition_ = part;

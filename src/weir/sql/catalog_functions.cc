@@ -69,7 +69,7 @@ Result<Found> column_sequence(const CatalogCall& call) {
   if (relation == nullptr) return Found();
   const std::vector<Attribute> attributes = relation->attributes();
   if (std::ranges::find(attributes, call.text(1), &Attribute::name) != attributes.end()) return Found();
-  return fail(ErrorCode::kInvalidArgument,
+  return fail(SqlState::kUndefinedColumn,
               fmt::format("column \"{}\" of relation \"{}\" does not exist", call.text(1), relation->name));
 }
 
@@ -147,7 +147,7 @@ Result<Found> searched_schemas(const CatalogCall& call) {
   return Found(call.truth(0) ? list_of_texts({kCatalogSchema, "public"}) : list_of_texts({"public"}));
 }
 std::unexpected<Error> no_such_setting(std::string_view name) {
-  return fail(ErrorCode::kNotFound, fmt::format("unrecognized configuration parameter \"{}\"", name));
+  return fail(SqlState::kUndefinedObject, fmt::format("unrecognized configuration parameter \"{}\"", name));
 }
 Result<Found> setting_value(const CatalogCall& call) {
   const SystemSetting* const setting = system_setting(call.text(0));
@@ -160,7 +160,7 @@ Result<Found> new_setting_value(const CatalogCall& call) {
   const SystemSetting* const setting = system_setting(call.text(0));
   if (setting == nullptr && !call.text(0).contains('.')) return no_such_setting(call.text(0));
   if (setting == nullptr || setting->context != "internal") return Found(call.text(1));
-  return fail(ErrorCode::kInvalidArgument, fmt::format("parameter \"{}\" cannot be changed", call.text(0)));
+  return fail(SqlState::kCantChangeRuntimeParam, fmt::format("parameter \"{}\" cannot be changed", call.text(0)));
 }
 
 // --- What may be done: everything can be read, and only tables written.
@@ -181,7 +181,7 @@ Result<Found> is_allowed(std::string_view privileges, bool can_write) {
     wanted = wanted.substr(first, wanted.find_last_not_of(' ') + 1 - first);
     const bool reads = std::ranges::find(kReading, wanted) != std::end(kReading);
     const bool writes = std::ranges::find(kWriting, wanted) != std::end(kWriting);
-    if (!reads && !writes) return fail(ErrorCode::kInvalidArgument, fmt::format("unrecognized privilege type: \"{}\"", wanted));
+    if (!reads && !writes) return fail(SqlState::kInvalidParameterValue, fmt::format("unrecognized privilege type: \"{}\"", wanted));
     is_one = is_one || reads || can_write;
   }
   return Found(is_one);

@@ -14,6 +14,5 @@ Result<ExpressionPtr> assigned(const SourceText& text, Span at, ExpressionPtr va
 Result<columnar::Value> default_value(const std::string& otherwise, const columnar::Field& column, const SourceText& asked);
 
 // Of an error with a line and a caret: its sentence.
-std::string first_line(const Error& error);
 
 }  // namespace weir::sql

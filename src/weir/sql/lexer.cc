@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cctype>
+#include <optional>
 
 #include <fmt/format.h>
 
@@ -77,6 +78,15 @@ class Lexer {
     return std::move(tokens_);
   }
 
+  // The offset of the first semicolon.
+  std::optional<size_t> find_semicolon() {
+    while (skip_blanks() && at_ < text_.size() && next()) {
+      if (tokens_.back().is_symbol(";")) return at_ - 1;
+      tokens_.clear();
+    }
+    return std::nullopt;
+  }
+
  private:
   uint32_t position() const { return static_cast<uint32_t>(at_); }
   char peek(size_t ahead = 0) const { return at_ + ahead < text_.size() ? text_[at_ + ahead] : '\0'; }
@@ -86,9 +96,9 @@ class Lexer {
     tokens_.push_back({kind, {static_cast<uint32_t>(begin), position()}, std::move(text)});
     return true;
   }
-  bool bad(size_t at, std::string text, std::string_view hint = {}) {
+  bool bad(size_t at, std::string text, std::string_view hint = {}, SqlState state = SqlState::kSyntaxError) {
     const auto begin = static_cast<uint32_t>(at);
-    tokens_.push_back({TokenKind::kBad, {begin, begin + 1}, std::move(text), hint});
+    tokens_.push_back({TokenKind::kBad, {begin, begin + 1}, std::move(text), hint, state});
     return false;
   }
 
@@ -133,7 +143,7 @@ class Lexer {
     if (c == '\'' || c == '"' || c == '$' || (std::string_view("eEbBxXnN").contains(c) && peek(1) == '\'')) {
       if (auto quoted = read_quoted(text_, at_)) {
         at_ = quoted->end;
-        if (!quoted->problem.empty()) return bad(quoted->problem_at, std::move(quoted->problem), quoted->hint);
+        if (!quoted->problem.empty()) return bad(quoted->problem_at, std::move(quoted->problem), quoted->hint, quoted->state);
         return add(c == '"' ? TokenKind::kQuotedName : TokenKind::kString, begin, std::move(quoted->text));
       }
     }
@@ -212,7 +222,7 @@ class Lexer {
   // What begins no token.
   bool stray() {
     const Character one = first_character(rest());
-    if (!one.is_valid) return bad(at_, fmt::format("this byte (0x{:02x}) is no UTF-8", one.code), "save the file as UTF-8");
+    if (!one.is_valid) return bad(at_, fmt::format("this byte (0x{:02x}) is no UTF-8", one.code), "save the file as UTF-8", SqlState::kCharacterNotInRepertoire);
     if (const Lookalike* known = find_lookalike(one.code)) {
       return bad(at_, fmt::format("{} is {}", rest().substr(0, one.bytes), known->name), known->hint);
     }
@@ -226,6 +236,15 @@ class Lexer {
   std::vector<Token> tokens_;
 };
 
-std::vector<Token> tokens_of(std::string_view text) { return Lexer(text).run(); }
+std::vector<Token> tokens_of(std::string_view text) {
+  if (text.size() <= kTextBytesMax) return Lexer(text).run();
+  return {{TokenKind::kBad, {0, 1}, fmt::format("the text is longer than {} MiB", kTextBytesMax >> 20),
+           "send it in several statements", SqlState::kProgramLimitExceeded}};
+}
+
+size_t statement_end(std::string_view text, size_t begin) {
+  const std::optional<size_t> end = Lexer(text.substr(begin, kTextBytesMax + 1)).find_semicolon();
+  return end ? begin + *end : text.size();
+}
 
 }  // namespace weir::sql

@@ -21,8 +21,8 @@ std::optional<int64_t> digits(std::string_view text) {
   return number;
 }
 
-std::unexpected<Error> missing(std::string_view what, std::string_view name) {
-  return fail(ErrorCode::kNotFound, fmt::format("{} \"{}\" does not exist", what, name));
+std::unexpected<Error> missing(SqlState state, std::string_view what, std::string_view name) {
+  return fail(Error(ErrorCode::kNotFound, fmt::format("{} \"{}\" does not exist", what, name)).with(state));
 }
 
 Result<int64_t> relation_number(std::string_view text, const Directory& directory) {
@@ -30,8 +30,8 @@ Result<int64_t> relation_number(std::string_view text, const Directory& director
   const ListedRelation* const found =
       name.schema.empty() ? directory.searched(name.name) : directory.relation(name.schema, name.name);
   if (found != nullptr) return found->oid;
-  return name.schema.empty() || system_schema(name.schema) != nullptr ? missing("relation", text)
-                                                                      : missing("schema", name.schema);
+  return name.schema.empty() || system_schema(name.schema) != nullptr ? missing(SqlState::kUndefinedTable, "relation", text)
+                                                                      : missing(SqlState::kInvalidSchemaName, "schema", name.schema);
 }
 
 // "Timestamp  (3) with time zone" is "timestamp with time zone".
@@ -63,7 +63,7 @@ const SystemType* type_from(std::string_view text) {
 
 Result<int64_t> type_number(std::string_view text) {
   const SystemType* const type = type_from(text);
-  if (type == nullptr) return missing("type", text);
+  if (type == nullptr) return missing(SqlState::kUndefinedObject, "type", text);
   return type->oid;
 }
 
@@ -75,16 +75,16 @@ std::span<const SystemFunction> functions_named(const QualifiedName& name) {
 Result<int64_t> function_number(std::string_view text) {
   WEIR_TRY(const QualifiedName name, name_from(text));
   const std::span<const SystemFunction> found = functions_named(name);
-  if (found.empty()) return missing("function", text);
+  if (found.empty()) return missing(SqlState::kUndefinedFunction, "function", text);
   if (found.size() == 1) return found[0].oid;
-  return fail(ErrorCode::kInvalidArgument, fmt::format("more than one function named \"{}\"", text));
+  return fail(SqlState::kAmbiguousFunction, fmt::format("more than one function named \"{}\"", text));
 }
 
 // "lower(text)"
 Result<int64_t> signature_number(std::string_view text) {
   const size_t open = text.find('(');
   if (open == std::string_view::npos || !text.ends_with(')')) {
-    return fail(ErrorCode::kInvalidArgument,
+    return fail(SqlState::kInvalidTextRepresentation,
                 open == std::string_view::npos ? "expected a left parenthesis" : "expected a right parenthesis");
   }
   WEIR_TRY(const QualifiedName name, name_from(text.substr(0, open)));
@@ -93,27 +93,27 @@ Result<int64_t> signature_number(std::string_view text) {
   for (size_t at = 0; at < list.size();) {
     const size_t end = std::min(list.find(',', at), list.size());
     const SystemType* const type = type_from(list.substr(at, end - at));
-    if (type == nullptr) return missing("type", list.substr(at, end - at));
+    if (type == nullptr) return missing(SqlState::kUndefinedObject, "type", list.substr(at, end - at));
     arguments.push_back(type);
     at = end + 1;
   }
   const std::span<const SystemFunction> functions = functions_named(name);
   const auto found = std::ranges::find(functions, arguments, &SystemFunction::arguments);
-  if (found == functions.end()) return missing("function", text);
+  if (found == functions.end()) return missing(SqlState::kUndefinedFunction, "function", text);
   return found->oid;
 }
 
 Result<int64_t> schema_number(std::string_view text) {
   WEIR_TRY(const QualifiedName name, name_from(text));
   const SystemSchema* const schema = name.schema.empty() ? system_schema(name.name) : nullptr;
-  if (schema == nullptr) return missing("schema", text);
+  if (schema == nullptr) return missing(SqlState::kInvalidSchemaName, "schema", text);
   return schema->oid;
 }
 
 Result<int64_t> role_number(std::string_view text) {
   WEIR_TRY(const QualifiedName name, name_from(text));
   const auto role = std::ranges::find(system_roles(), name.name, &SystemRole::name);
-  if (!name.schema.empty() || role == system_roles().end()) return missing("role", text);
+  if (!name.schema.empty() || role == system_roles().end()) return missing(SqlState::kUndefinedObject, "role", text);
   return role->oid;
 }
 
@@ -144,7 +144,7 @@ std::string schema_name(int64_t number) {
 }  // namespace
 
 Result<QualifiedName> name_from(std::string_view text) {
-  const std::unexpected<Error> wrong = fail(ErrorCode::kInvalidArgument, "invalid name syntax");
+  const std::unexpected<Error> wrong = fail(SqlState::kInvalidName, "invalid name syntax");
   std::vector<std::string> parts;
   bool is_part = true;
   for (const Token& token : tokens_of(text)) {
@@ -157,7 +157,7 @@ Result<QualifiedName> name_from(std::string_view text) {
   if (parts.size() == 3 && parts[0] == kDatabase) parts.erase(parts.begin());
   if (parts.size() == 1) return QualifiedName{"", parts[0]};
   if (parts.size() == 2) return QualifiedName{parts[0], parts[1]};
-  return fail(ErrorCode::kInvalidArgument, fmt::format("improper qualified name (too many dotted names): {}", text));
+  return fail(SqlState::kSyntaxError, fmt::format("improper qualified name (too many dotted names): {}", text));
 }
 
 Result<int64_t> number_of(Numbered what, std::string_view text, const Directory& directory) {
@@ -173,7 +173,7 @@ Result<int64_t> number_of(Numbered what, std::string_view text, const Directory&
     case Numbered::kVector:
     case Numbered::kNothing: break;
   }
-  return fail(ErrorCode::kInvalidArgument, fmt::format("invalid input syntax for type oid: \"{}\"", text));
+  return fail(SqlState::kInvalidTextRepresentation, fmt::format("invalid input syntax for type oid: \"{}\"", text));
 }
 
 std::string name_of(Numbered what, int64_t number, const Directory& directory) {

@@ -46,13 +46,13 @@ Result<TermPtr> Parser::finish(TermPtr term) const {
   term->depth = deepest + 1;
   term->at = since(term->at);
   if (term->depth <= kDepthMax) return term;
-  return text_.refuse(term->at, fmt::format("this expression is nested more than {} deep", kDepthMax),
+  return text_.refuse(term->at, SqlState::kStatementTooComplex, fmt::format("this expression is nested more than {} deep", kDepthMax),
                       "make a view of its inner part");
 }
 
 Result<TermPtr> Parser::expression(Level least) {
   if (depth_ >= kDepthMax) {
-    return refuse(peek(), fmt::format("this expression is nested more than {} deep", kDepthMax), "make a view of its inner part");
+    return refuse(peek(), SqlState::kStatementTooComplex, fmt::format("this expression is nested more than {} deep", kDepthMax), "make a view of its inner part");
   }
   ++depth_;
   Result<TermPtr> left = operand();
@@ -80,14 +80,14 @@ Result<TermPtr> Parser::infix(TermPtr left, Level level) {
   TermPtr term = make(level == kOrLevel ? Term::Kind::kOr : level == kAndLevel ? Term::Kind::kAnd : Term::Kind::kInfix, left->at);
   term->operands.push_back(std::move(left));
   do {
-    if (is_at_symbol("==")) return refuse(peek(), "there is no operator ==", "write =");
+    if (is_at_symbol("==")) return refuse(peek(), SqlState::kUndefinedFunction, "there is no operator ==", "write =");
     WEIR_TRY(Word word, operator_word());
     if (level == kZoneLevel) {
       WEIR_CHECK(expect_words("time zone"));
       word.text = "at time zone";
     }
     if (is_at("any") || is_at("all") || is_at("some")) {
-      if (term->operands.size() > 1) return refuse(peek(), "put what stands before this operator in parentheses");
+      if (term->operands.size() > 1) return refuse(peek(), SqlState::kSyntaxError, "put what stands before this operator in parentheses");
       return quantified(std::move(term->operands[0]), word);
     }
     if (level > kAndLevel) term->words.push_back(std::move(word));
@@ -99,8 +99,8 @@ Result<TermPtr> Parser::infix(TermPtr left, Level level) {
     const auto is_and = [](const Word& word) { return word.text == "&&"; };
     const auto written = std::ranges::find_if(right.words, is_and);
     if (right.kind == Term::Kind::kInfix && written != right.words.end())
-      return text_.refuse(written->at, "&& compares arrays", "write AND");
-    return refuse(peek(), "comparisons cannot follow one another", "write a < b AND b < c");
+      return text_.refuse(written->at, SqlState::kUndefinedFunction, "&& compares arrays", "write AND");
+    return refuse(peek(), SqlState::kSyntaxError, "comparisons cannot follow one another", "write a < b AND b < c");
   }
   return finish(std::move(term));
 }
@@ -130,7 +130,7 @@ Result<TermPtr> Parser::quantified(TermPtr value, const Word& comparison) {
   if (is_query) {
     term->is_negated = is_all;
     if (comparison.text != (is_all ? "<>" : "="))
-      return text_.refuse(comparison.at, "of a query only = ANY and <> ALL are there", "compare with its min or max");
+      return text_.refuse(comparison.at, SqlState::kFeatureNotSupported, "of a query only = ANY and <> ALL are there", "compare with its min or max");
     WEIR_TRY(Select inner, nested_query());
     term->query = std::make_shared<Select>(std::move(inner));
     return finish(std::move(term));
@@ -153,7 +153,7 @@ Result<TermPtr> Parser::negatable(TermPtr left, bool is_negated) {
   term->words.push_back(word_of(what));
   term->operands.push_back(std::move(left));
   if (is_in) {
-    if (const Refusal* known = refusal_in_expression(rest())) return refuse(peek(), known->sentence, known->hint);
+    if (const Refusal* known = refusal_in_expression(rest())) return refuse(peek(), known->state, known->sentence, known->hint);
     if (is_at_symbol("(") && (peek(1).is_word("select") || peek(1).is_word("with") || peek(1).is_word("values"))) {
       term->kind = Term::Kind::kInQuery;
       WEIR_TRY(Select inner, nested_query());
@@ -168,7 +168,7 @@ Result<TermPtr> Parser::negatable(TermPtr left, bool is_negated) {
     WEIR_CHECK(expect_list_end());
     return finish(std::move(term));
   }
-  if (is_at("symmetric")) return refuse(peek(), "SYMMETRIC is not there", "write the smaller value first");
+  if (is_at("symmetric")) return refuse(peek(), SqlState::kFeatureNotSupported, "SYMMETRIC is not there", "write the smaller value first");
   if (term->kind == Term::Kind::kBetween) take_words("asymmetric");
   WEIR_TRY(TermPtr second, expression(kOperatorLevel));
   term->operands.push_back(std::move(second));

@@ -88,7 +88,7 @@ Result<void> Parser::collation() {
   const Token& collation = take();
   constexpr std::string_view kSame[] = {"default", "c", "C", "posix", "POSIX", "ucs_basic", "C.UTF-8", "c.utf8"};
   if (std::ranges::find(kSame, collation.text) != std::end(kSame)) return {};
-  return refuse(first, "there is no COLLATE but \"C\"", "text sorts by its bytes");
+  return refuse(first, SqlState::kUndefinedObject, "there is no COLLATE but \"C\"", "text sorts by its bytes");
 }
 
 // EXISTS, ARRAY and what stands in parentheses: at the first word of the query.
@@ -139,9 +139,9 @@ Result<TermPtr> Parser::clock() {
 Result<TermPtr> Parser::primary() {
   const Token& here = peek();
   if (is_at_clock()) return clock();
-  if (const Refusal* known = refusal_in_expression(rest())) return refuse(here, known->sentence, known->hint);
+  if (const Refusal* known = refusal_in_expression(rest())) return refuse(here, known->state, known->sentence, known->hint);
   if (here.kind == TokenKind::kParameter) {
-    if (text_.parameters() == nullptr) return refuse(here, "there are no parameters", "write the value");
+    if (text_.parameters() == nullptr) return refuse(here, SqlState::kUndefinedParameter, "there are no parameters", "write the value");
     TermPtr term = make(Term::Kind::kParameter, here.at);
     term->words.push_back({std::string(text_.at(here.at).substr(1)), here.at});
     take();
@@ -178,7 +178,7 @@ Result<TermPtr> Parser::primary() {
   }
   if (place_ > 0 && tokens_[place_ - 1].is_symbol(",") && here.kind != TokenKind::kBad) {
     return refuse(
-        tokens_[place_ - 1],
+        tokens_[place_ - 1], SqlState::kSyntaxError,
         fmt::format("nothing stands between this comma and {}", here.kind == TokenKind::kEnd ? "the end" : text_.at(here.at)),
         "leave the comma out");
   }
@@ -254,7 +254,7 @@ Result<TermPtr> Parser::column() {
     // As drivers write it.
     const std::string& schema = term->words[0].text;
     const bool is_ours = term->words.size() == 2 && (schema == "pg_catalog" || schema == "information_schema");
-    if (!is_ours) return refuse(peek(), "functions have no schema", "write the name of the function alone");
+    if (!is_ours) return refuse(peek(), SqlState::kInvalidSchemaName, "functions have no schema", "write the name of the function alone");
     --place_;
     return call();
   }
@@ -428,7 +428,7 @@ Result<TypeName> Parser::type_name() {
       type.name += " without time zone";
   }
   while (take_symbol("[")) {
-    if (type.is_array) return refuse(peek(), "arrays have one dimension", "take jsonb for lists of lists");
+    if (type.is_array) return refuse(peek(), SqlState::kFeatureNotSupported, "arrays have one dimension", "take jsonb for lists of lists");
     if (peek().kind == TokenKind::kNumber) take();  // the length is not checked, in PostgreSQL neither
     if (!take_symbol("]")) return unexpected("]");
     type.is_array = true;

@@ -28,7 +28,7 @@ Relation join_of(Relation left, Relation right, Join join) {
 Result<Relation> Parser::relations() {
   WEIR_TRY(Relation all, joined());
   for (size_t count = 1; is_at_symbol(","); ++count) {
-    if (count == kRelationsMax) return refuse(peek(), fmt::format("more than {} relations are joined", kRelationsMax));
+    if (count == kRelationsMax) return refuse(peek(), SqlState::kStatementTooComplex, fmt::format("more than {} relations are joined", kRelationsMax));
     Join pairs;
     pairs.at = take().at;
     pairs.is_listed = true;
@@ -61,7 +61,7 @@ Result<Relation> Parser::joined() {
       if (join.is_natural || is_cross) return unexpected("JOIN");
       return all;
     }
-    if (count == kRelationsMax) return refuse(peek(), fmt::format("more than {} relations are joined", kRelationsMax));
+    if (count == kRelationsMax) return refuse(peek(), SqlState::kStatementTooComplex, fmt::format("more than {} relations are joined", kRelationsMax));
     join.at = take().at;
     WEIR_TRY(Relation next, relation());
     WEIR_CHECK(join_condition(join, is_cross));
@@ -102,12 +102,12 @@ Result<Relation> Parser::relation() {
     WEIR_TRY(relation, windows());
   } else {
     if (is_at("table") && peek(1).is_symbol("(")) {
-      return refuse(peek(), "TABLE(...) is Flink's", "write FROM TUMBLE(relation, time_column, INTERVAL '1 hour')");
+      return refuse(peek(), SqlState::kSyntaxError, "TABLE(...) is Flink's", "write FROM TUMBLE(relation, time_column, INTERVAL '1 hour')");
     }
     take_words("only");
     const bool is_function = peek(1).is_symbol("(") || (is_at("pg_catalog") && peek(1).is_symbol(".") && peek(3).is_symbol("("));
     if (is_function && (is_at("session") || is_at("cumulate"))) {
-      return refuse(peek(1), fmt::format("there is no table function {} yet", peek().text),
+      return refuse(peek(1), SqlState::kUndefinedFunction, fmt::format("there is no table function {} yet", peek().text),
                     "write FROM TUMBLE(relation, time_column, INTERVAL '1 hour')");
     }
     if (is_function) {
@@ -126,7 +126,7 @@ Result<Relation> Parser::relation() {
 
 // Joins in parentheses.
 Result<Relation> Parser::deeper_relation() {
-  if (depth_ >= kDepthMax) return refuse(peek(), fmt::format("queries are nested more than {} deep", kDepthMax));
+  if (depth_ >= kDepthMax) return refuse(peek(), SqlState::kStatementTooComplex, fmt::format("queries are nested more than {} deep", kDepthMax));
   ++depth_;
   take();
   Result<Relation> inner = joined();
@@ -139,7 +139,7 @@ Result<Relation> Parser::function_relation() {
   Relation relation;
   WEIR_TRY(relation.function, primary());
   if (relation.function->kind != Term::Kind::kCall)
-    return text_.refuse(relation.function->at, "this is no function that gives rows");
+    return text_.refuse(relation.function->at, SqlState::kSyntaxError, "this is no function that gives rows");
   if (take_words("with")) {
     WEIR_CHECK(expect_words("ordinality"));
     relation.has_ordinal = true;
@@ -154,11 +154,11 @@ Result<Relation> Parser::windows() {
   const std::string_view example = is_hop ? "write HOP(relation, time_column, INTERVAL '5 minutes', INTERVAL '1 hour')"
                                           : "write TUMBLE(relation, time_column, INTERVAL '1 hour')";
   Relation relation;
-  if (is_at("table")) return refuse(peek(), "TABLE and DESCRIPTOR are Flink's", example);
+  if (is_at("table")) return refuse(peek(), SqlState::kSyntaxError, "TABLE and DESCRIPTOR are Flink's", example);
   WEIR_TRY(relation.name, relation_name("a source or a view"));
   WEIR_CHECK(expect_symbol(","));
-  if (is_at("descriptor")) return refuse(peek(), "DESCRIPTOR is Flink's", "write the column alone");
-  if (peek(1).kind == TokenKind::kString) return refuse(peek(), "the column of event time is missing", example);
+  if (is_at("descriptor")) return refuse(peek(), SqlState::kSyntaxError, "DESCRIPTOR is Flink's", "write the column alone");
+  if (peek(1).kind == TokenKind::kString) return refuse(peek(), SqlState::kSyntaxError, "the column of event time is missing", example);
   WEIR_TRY(relation.time_column, name("the column of event time"));
   WEIR_CHECK(expect_symbol(","));
   if (is_hop) {
@@ -166,7 +166,7 @@ Result<Relation> Parser::windows() {
     WEIR_CHECK(expect_symbol(","));
   }
   WEIR_TRY(relation.window, expression());
-  if (is_at_symbol(",")) return refuse(peek(), "windows cannot be shifted yet", "they begin at full hours, in UTC");
+  if (is_at_symbol(",")) return refuse(peek(), SqlState::kFeatureNotSupported, "windows cannot be shifted yet", "they begin at full hours, in UTC");
   WEIR_CHECK(expect_symbol(")"));
   return relation;
 }

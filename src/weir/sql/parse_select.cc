@@ -12,7 +12,7 @@ bool Parser::is_at_query() const { return is_at("select") || is_at("with") || is
 // In parentheses.
 Result<Select> Parser::nested_query() {
   if (depth_ >= kDepthMax) {
-    return refuse(peek(), fmt::format("queries are nested more than {} deep", kDepthMax), "make a view of the inner one");
+    return refuse(peek(), SqlState::kStatementTooComplex, fmt::format("queries are nested more than {} deep", kDepthMax), "make a view of the inner one");
   }
   take();
   ++depth_;
@@ -23,7 +23,7 @@ Result<Select> Parser::nested_query() {
 }
 
 Result<void> Parser::with(std::vector<NamedQuery>& with) {
-  if (is_at("recursive")) return refuse(peek(), "WITH RECURSIVE is not there", "a view cannot read itself");
+  if (is_at("recursive")) return refuse(peek(), SqlState::kFeatureNotSupported, "WITH RECURSIVE is not there", "a view cannot read itself");
   do {
     NamedQuery one;
     WEIR_TRY(one.name, name("a name for the query"));
@@ -46,7 +46,7 @@ Result<Select> Parser::query() {
   // (SELECT ... LIMIT 5) ORDER BY a is one query, as in PostgreSQL.
   WEIR_CHECK(order_and_limit(query));
   if (!names.empty() && !query.with.empty())
-    return text_.refuse(begin, "multiple WITH clauses not allowed", "name all queries in one");
+    return text_.refuse(begin, SqlState::kSyntaxError, "multiple WITH clauses not allowed", "name all queries in one");
   if (!names.empty()) query.with = std::move(names);
   query.at = since(begin);
   return query;
@@ -75,7 +75,7 @@ Result<Select> Parser::put_together(SetOperation strongest) {
   all.parts.emplace_back();
   all.parts.back().query = std::make_unique<Select>(std::move(first));
   while (const std::optional<SetOperation> next = operation()) {
-    if (all.parts.size() == kPartsMax) return refuse(peek(), fmt::format("more than {} queries are put together", kPartsMax));
+    if (all.parts.size() == kPartsMax) return refuse(peek(), SqlState::kStatementTooComplex, fmt::format("more than {} queries are put together", kPartsMax));
     SetPart more;
     more.operation = *next;
     more.at = take().at;
@@ -102,11 +102,11 @@ Result<Select> Parser::values() {
     } while (take_symbol(","));
     WEIR_CHECK(expect_list_end());
     if (!query.rows.empty() && row.size() != query.rows.front().size()) {
-      return text_.refuse(row.back()->at, "the rows of VALUES have different lengths",
+      return text_.refuse(row.back()->at, SqlState::kSyntaxError, "the rows of VALUES have different lengths",
                           fmt::format("the first one has {} values", query.rows.front().size()));
     }
     if (query.rows.size() == kRowsMax)
-      return refuse(peek(), fmt::format("VALUES has more than {} rows", kRowsMax), "send them in parts");
+      return refuse(peek(), SqlState::kProgramLimitExceeded, fmt::format("VALUES has more than {} rows", kRowsMax), "send them in parts");
     query.rows.push_back(std::move(row));
   } while (take_symbol(","));
   query.at = since(begin);
@@ -155,7 +155,7 @@ Result<Select> Parser::select() {
   if (take_words("group")) {
     WEIR_CHECK(expect_words("by"));
     do {
-      if (const Refusal* known = refusal_in_expression(rest())) return refuse(peek(), known->sentence, known->hint);
+      if (const Refusal* known = refusal_in_expression(rest())) return refuse(peek(), known->state, known->sentence, known->hint);
       WEIR_TRY(TermPtr key, expression());
       if (key->kind != Term::Kind::kRow)
         query.group_by.push_back(std::move(key));
@@ -194,7 +194,7 @@ Result<void> Parser::order_and_limit(Select& query) {
   const auto begins = [&](std::string_view clause, bool is_taken) -> Result<void> {
     if (query.order_at.end == 0) query.order_at = peek().at;
     if (!is_taken) return {};
-    return refuse(peek(), fmt::format("multiple {} clauses not allowed", clause),
+    return refuse(peek(), SqlState::kSyntaxError, fmt::format("multiple {} clauses not allowed", clause),
                   "write SELECT * FROM (...) around the inner one");
   };
   if (is_at("order")) {

@@ -9,12 +9,12 @@ Result<CreateSourceStatement> Parser::source(Creation creation) {
   WEIR_CHECK(if_not_exists(creation));
   source.creation = creation;
   WEIR_TRY(source.name, name("a name for the source"));
-  if (is_at("with")) return refuse(peek(), "the columns are missing", "write (column type, ...) before WITH");
+  if (is_at("with")) return refuse(peek(), SqlState::kSyntaxError, "the columns are missing", "write (column type, ...) before WITH");
   WEIR_CHECK(expect_symbol("("));
   do {
     if (take_words("watermark")) {
       WEIR_CHECK(expect_words("for"));
-      if (source.watermark) return refuse(peek(), "a source has one WATERMARK", "leave one out");
+      if (source.watermark) return refuse(peek(), SqlState::kInvalidTableDefinition, "a source has one WATERMARK", "leave one out");
       WEIR_TRY(source.watermark, name("a column"));
       WEIR_CHECK(expect_words("as"));
       WEIR_TRY(source.watermark_value, expression());
@@ -23,15 +23,15 @@ Result<CreateSourceStatement> Parser::source(Creation creation) {
     ColumnDeclaration column;
     WEIR_TRY(column.name, name("a column"));
     if (is_at_symbol(",") || is_at_symbol(")"))
-      return refuse(peek(), fmt::format("column \"{}\" has no type", column.name.text),
+      return refuse(peek(), SqlState::kSyntaxError, fmt::format("column \"{}\" has no type", column.name.text),
                     "expected a type: text, bigint, numeric, timestamptz");
     WEIR_TRY(column.type, type_name());
     if (is_at("primary") || is_at("key") || is_at("not") || is_at("null") || is_at("unique") || is_at("default") ||
         is_at("check")) {
-      return refuse(peek(), "a source has no constraints: its records are as they are",
+      return refuse(peek(), SqlState::kFeatureNotSupported, "a source has no constraints: its records are as they are",
                     "leave it out; a field that is missing is NULL");
     }
-    if (is_at("as") || is_at("generated")) return refuse(peek(), "a source has no computed columns", "compute it in a view");
+    if (is_at("as") || is_at("generated")) return refuse(peek(), SqlState::kFeatureNotSupported, "a source has no computed columns", "compute it in a view");
     source.columns.push_back(std::move(column));
   } while (take_symbol(","));
   WEIR_CHECK(expect_list_end());

@@ -24,7 +24,7 @@ constexpr KindWords kKinds[] = {{"source", "sources"}, {"table", "tables"},
 Result<Statement> Parser::statement() {
   if (take_words("explain")) {
     if (is_at("analyze") || is_at_symbol("("))
-      return refuse(peek(), "EXPLAIN has no options", "write EXPLAIN SELECT ... or EXPLAIN CREATE ...");
+      return refuse(peek(), SqlState::kFeatureNotSupported, "EXPLAIN has no options", "write EXPLAIN SELECT ... or EXPLAIN CREATE ...");
     Statement explained;
     explained.is_explained = true;
     if (is_at_query()) {
@@ -51,7 +51,7 @@ Result<Statement> Parser::statement() {
   }
   if (is_at_query() || is_at_symbol("(")) return question();
   if (is_at_owner_change()) return change_owner();
-  if (const Refusal* known = refusal_of_statement(rest())) return refuse(peek(), known->sentence, known->hint);
+  if (const Refusal* known = refusal_of_statement(rest())) return refuse(peek(), known->state, known->sentence, known->hint);
   if (is_at("create")) return create();
   if (is_at("insert")) return insert();
   if (is_at("update") || is_at("delete")) return update();
@@ -94,7 +94,7 @@ Result<std::string> Parser::object_kind(bool is_plural) {
 
 Result<void> Parser::if_not_exists(Creation& creation) {
   if (!is_at("if")) return {};
-  if (creation == Creation::kReplacing) return refuse(peek(), "OR REPLACE and IF NOT EXISTS exclude each other", "leave one out");
+  if (creation == Creation::kReplacing) return refuse(peek(), SqlState::kSyntaxError, "OR REPLACE and IF NOT EXISTS exclude each other", "leave one out");
   take();
   creation = Creation::kUnlessExists;
   return expect_words("not exists");
@@ -104,7 +104,7 @@ Result<Statement> Parser::create() {
   take();
   Statement statement;
   Creation creation = take_words("or replace") ? Creation::kReplacing : Creation::kOnce;
-  if (const Refusal* known = refusal_of_kind(rest())) return refuse(peek(), known->sentence, known->hint);
+  if (const Refusal* known = refusal_of_kind(rest())) return refuse(peek(), known->state, known->sentence, known->hint);
   WEIR_TRY(const std::string kind, object_kind(false));
   if (kind == "source") {
     WEIR_TRY(statement.what, source(creation));
@@ -120,8 +120,8 @@ Result<Statement> Parser::create() {
     WEIR_CHECK(if_not_exists(creation));
     view.creation = creation;
     WEIR_TRY(view.name, name("a name for the view"));
-    if (is_at_symbol("(")) return refuse(peek(), "columns are named in the query", "write SELECT ... AS name");
-    if (is_at("with")) return refuse(peek(), "a view has no options", "write AS SELECT");
+    if (is_at_symbol("(")) return refuse(peek(), SqlState::kFeatureNotSupported, "columns are named in the query", "write SELECT ... AS name");
+    if (is_at("with")) return refuse(peek(), SqlState::kFeatureNotSupported, "a view has no options", "write AS SELECT");
     WEIR_CHECK(expect_words("as"));
     WEIR_TRY(view.query, query());
     statement.what = std::move(view);

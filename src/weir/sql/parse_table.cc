@@ -17,12 +17,12 @@ Result<CreateTableStatement> Parser::table(Creation creation) {
   table.creation = creation;
   WEIR_TRY(table.name, name("a name for the table"));
   if (is_at("as"))
-    return refuse(peek(), "a table is not made of a query",
+    return refuse(peek(), SqlState::kFeatureNotSupported, "a table is not made of a query",
                   "write CREATE MATERIALIZED VIEW name AS SELECT ..., which stays up to date");
   WEIR_CHECK(expect_symbol("("));
   do {
     if (is_at("watermark")) {
-      return refuse(peek(), "a table has no WATERMARK: the time of its records counts",
+      return refuse(peek(), SqlState::kSyntaxError, "a table has no WATERMARK: the time of its records counts",
                     "leave it out, or write CREATE SOURCE for records that others send");
     }
     const bool is_key = is_at("primary") || (is_at("constraint") && peek(2).is_word("primary"));
@@ -32,7 +32,7 @@ Result<CreateTableStatement> Parser::table(Creation creation) {
       continue;
     }
     if (is_at("unique") || is_at("foreign") || is_at("check") || is_at("constraint"))
-      return refuse(peek(), fmt::format("there is no {} here", text_.at(peek().at)),
+      return refuse(peek(), SqlState::kFeatureNotSupported, fmt::format("there is no {} here", text_.at(peek().at)),
                     "a table has PRIMARY KEY, NOT NULL and DEFAULT");
     WEIR_TRY(ColumnDeclaration column, table_column(table));
     table.columns.push_back(std::move(column));
@@ -48,7 +48,7 @@ Result<CreateTableStatement> Parser::table(Creation creation) {
 
 Result<void> Parser::primary_key(CreateTableStatement& table) {
   if (!table.key.empty())
-    return refuse(peek(), "a table has one PRIMARY KEY", "name all of its columns in one: PRIMARY KEY (a, b)");
+    return refuse(peek(), SqlState::kInvalidTableDefinition, "a table has one PRIMARY KEY", "name all of its columns in one: PRIMARY KEY (a, b)");
   take();
   WEIR_CHECK(expect_words("key"));
   WEIR_CHECK(expect_symbol("("));
@@ -63,10 +63,10 @@ Result<ColumnDeclaration> Parser::table_column(CreateTableStatement& table) {
   ColumnDeclaration column;
   WEIR_TRY(column.name, name("a column"));
   if (is_at_symbol(",") || is_at_symbol(")"))
-    return refuse(peek(), fmt::format("column \"{}\" has no type", column.name.text),
+    return refuse(peek(), SqlState::kSyntaxError, fmt::format("column \"{}\" has no type", column.name.text),
                   "expected a type: text, bigint, numeric, timestamptz");
   if (is_at("serial") || is_at("bigserial"))
-    return refuse(peek(), "there are no sequences", "write bigint, and give the number with each row");
+    return refuse(peek(), SqlState::kFeatureNotSupported, "there are no sequences", "write bigint, and give the number with each row");
   WEIR_TRY(column.type, type_name());
   while (!is_at_symbol(",") && !is_at_symbol(")")) {
     if (take_words("not null")) {
@@ -81,13 +81,13 @@ Result<ColumnDeclaration> Parser::table_column(CreateTableStatement& table) {
       column.otherwise = text_.at(since(begin));
     } else if (is_at("primary")) {
       if (!table.key.empty())
-        return refuse(peek(), "a table has one PRIMARY KEY", "name all of its columns in one, behind them: PRIMARY KEY (a, b)");
+        return refuse(peek(), SqlState::kInvalidTableDefinition, "a table has one PRIMARY KEY", "name all of its columns in one, behind them: PRIMARY KEY (a, b)");
       take();
       WEIR_CHECK(expect_words("key"));
       table.key.push_back(column.name);
     } else if (!take_words("null")) {
       if (is_at("unique") || is_at("references") || is_at("check") || is_at("generated") || is_at("collate"))
-        return refuse(peek(), fmt::format("there is no {} here", text_.at(peek().at)),
+        return refuse(peek(), SqlState::kFeatureNotSupported, fmt::format("there is no {} here", text_.at(peek().at)),
                       "a column has PRIMARY KEY, NOT NULL and DEFAULT");
       return unexpected("\",\", ), NOT NULL, DEFAULT or PRIMARY KEY");
     }
@@ -108,7 +108,7 @@ Result<Statement> Parser::insert() {
     } while (take_symbol(","));
     WEIR_CHECK(expect_list_end());
   }
-  if (is_at("default")) return refuse(peek(), "a row needs a value", kRowHint);
+  if (is_at("default")) return refuse(peek(), SqlState::kSyntaxError, "a row needs a value", kRowHint);
   if (take_words("values")) {
     needs_from_ = false;
     do {
@@ -125,9 +125,9 @@ Result<Statement> Parser::insert() {
     return unexpected("VALUES (...) or SELECT");
   }
   if (is_at("on"))
-    return refuse(peek(), "ON CONFLICT is not needed: a row with a key that is there takes the place of the old one",
+    return refuse(peek(), SqlState::kFeatureNotSupported, "ON CONFLICT is not needed: a row with a key that is there takes the place of the old one",
                   "leave it out");
-  if (is_at("returning")) return refuse(peek(), "RETURNING is not there", "ask for the rows with SELECT");
+  if (is_at("returning")) return refuse(peek(), SqlState::kFeatureNotSupported, "RETURNING is not there", "ask for the rows with SELECT");
   Statement statement;
   statement.what = std::move(insert);
   return statement;
@@ -169,7 +169,7 @@ Result<Statement> Parser::update() {
   if (!update.is_deletion) {
     WEIR_CHECK(expect_words("set"));
     do {
-      if (is_at_symbol("(")) return refuse(peek(), "columns are set one by one", "write SET a = 1, b = 2");
+      if (is_at_symbol("(")) return refuse(peek(), SqlState::kFeatureNotSupported, "columns are set one by one", "write SET a = 1, b = 2");
       WEIR_TRY(Word column, name("a column"));
       WEIR_CHECK(expect_symbol("="));
       SelectItem item;
@@ -180,7 +180,7 @@ Result<Statement> Parser::update() {
   }
   may_follow_ = update.is_deletion ? "WHERE or the end" : "\",\", WHERE or the end";
   if (is_at("from") || is_at("using"))
-    return refuse(peek(), "one table is changed by its own rows", "leave the other relation out");
+    return refuse(peek(), SqlState::kFeatureNotSupported, "one table is changed by its own rows", "leave the other relation out");
   if (take_words("where")) {
     WEIR_TRY(query.where, expression());
     may_follow_ = "AND, OR or the end";

@@ -41,7 +41,7 @@ Result<void> Parser::named_windows(size_t first) {
     const auto& [term, word] = named_windows_[i];
     const auto found = std::ranges::find(known, word.text, &std::pair<std::string, std::shared_ptr<WindowSpec>>::first);
     if (found == known.end())
-      return text_.refuse(word.at, "window \"" + word.text + "\" does not exist",
+      return text_.refuse(word.at, SqlState::kUndefinedObject, "window \"" + word.text + "\" does not exist",
                           "write WINDOW " + word.text + " AS (PARTITION BY ... ORDER BY ...)");
     term->over = found->second;
   }
@@ -63,8 +63,8 @@ Result<void> Parser::frame(WindowSpec& window) {
   }
   const bool has_distance = window.begin.value_or(0) != 0 || window.end.value_or(0) != 0;
   if (!window.counts_rows && has_distance)
-    return refuse(kind, "RANGE and GROUPS with a distance are not there yet", "write ROWS BETWEEN 5 PRECEDING AND CURRENT ROW");
-  if (is_at("exclude")) return refuse(peek(), "EXCLUDE is not there yet", "leave it out");
+    return refuse(kind, SqlState::kFeatureNotSupported, "RANGE and GROUPS with a distance are not there yet", "write ROWS BETWEEN 5 PRECEDING AND CURRENT ROW");
+  if (is_at("exclude")) return refuse(peek(), SqlState::kFeatureNotSupported, "EXCLUDE is not there yet", "leave it out");
   return {};
 }
 

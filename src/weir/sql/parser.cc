@@ -48,13 +48,13 @@ Result<void> Parser::expect_list_end() {
 
 Span Parser::since(Span begin) const { return {begin.begin, place_ == 0 ? begin.end : tokens_[place_ - 1].at.end}; }
 
-std::unexpected<Error> Parser::refuse(const Token& at, std::string_view sentence, std::string_view hint) const {
-  return text_.refuse(at.at, sentence, hint);
+std::unexpected<Error> Parser::refuse(const Token& at, SqlState state, std::string_view sentence, std::string_view hint) const {
+  return text_.refuse(at.at, state, sentence, hint);
 }
 
 std::unexpected<Error> Parser::unexpected(std::string_view expected) const {
   const Token& here = peek();
-  if (here.kind == TokenKind::kBad) return refuse(here, here.text, here.hint);
+  if (here.kind == TokenKind::kBad) return refuse(here, here.state, here.text, here.hint);
   if (bare_alias_ && *bare_alias_ + 1 == place_) {
     // SELECT a FORM events, SELECT a count(*): the word was taken for a name, and what is wrong is seen too late.
     constexpr std::string_view kAfterNames[] = {"from", "where", "group", "having", "delay", "cooldown", "notify"};
@@ -63,13 +63,13 @@ std::unexpected<Error> Parser::unexpected(std::string_view expected) const {
     const std::string hint =
         meant.empty() ? "expected \",\" before it" : fmt::format("expected {}; nearest: {}", expected, meant);
     if (!meant.empty() || here.kind == TokenKind::kSymbol) {
-      return refuse(alias, fmt::format("syntax error at \"{}\"", text_.at(alias.at)), hint);
+      return refuse(alias, SqlState::kSyntaxError, fmt::format("syntax error at \"{}\"", text_.at(alias.at)), hint);
     }
   }
-  if (const Refusal* known = refusal_of_clause(rest())) return refuse(here, known->sentence, known->hint);
+  if (const Refusal* known = refusal_of_clause(rest())) return refuse(here, known->state, known->sentence, known->hint);
   const std::string hint = fmt::format("expected {}", expected);
-  if (here.kind == TokenKind::kEnd) return refuse(here, "the statement ends too early", hint);
-  return refuse(here, fmt::format("syntax error at \"{}\"", text_.at(here.at)), hint);
+  if (here.kind == TokenKind::kEnd) return refuse(here, SqlState::kSyntaxError, "the statement ends too early", hint);
+  return refuse(here, SqlState::kSyntaxError, fmt::format("syntax error at \"{}\"", text_.at(here.at)), hint);
 }
 
 Word Parser::word_of(const Token& token) const { return {token.text, token.at, token.kind == TokenKind::kQuotedName}; }
@@ -81,7 +81,7 @@ Result<Word> Parser::name(std::string_view expected) {
   const WordKind kind = kind_of(here.text);
   if (kind == WordKind::kFree || kind == WordKind::kColumn) return word_of(take());
   if (refusal_of_clause(rest()) != nullptr) return unexpected(expected);
-  return refuse(here, fmt::format("{} is a word of SQL", text_.at(here.at)),
+  return refuse(here, SqlState::kSyntaxError, fmt::format("{} is a word of SQL", text_.at(here.at)),
                 fmt::format("expected {}; as a name it stands in double quotes: \"{}\"", expected, here.text));
 }
 
@@ -96,14 +96,14 @@ Result<Word> Parser::relation_name(std::string_view expected) {
     return Word{word.text + "." + table.text, since(begin), word.is_quoted};
   }
   if (!is_topic && word.text != "public")
-    return refuse(peek(), fmt::format("there is no schema {}", word.text), "write the name alone, or topics.NAME for a topic");
+    return refuse(peek(), SqlState::kUndefinedTable, fmt::format("there is no schema {}", word.text), "write the name alone, or topics.NAME for a topic");
   std::string text = is_topic ? std::string(kTopicsSchema) : "";
   // Names of topics have dots themselves.
   for (bool is_first = true; (is_first || is_topic) && take_symbol("."); is_first = false) {
     WEIR_TRY(const Word part, name("a name"));
     text += (is_first ? "" : ".") + part.text;
   }
-  if (is_topic && is_at_symbol("-")) return refuse(peek(), "a name with this sign stands in quotes", "write topics.\"my-topic\"");
+  if (is_topic && is_at_symbol("-")) return refuse(peek(), SqlState::kSyntaxError, "a name with this sign stands in quotes", "write topics.\"my-topic\"");
   if (is_topic) topics_.push_back(text);
   return Word{std::move(text), since(begin), word.is_quoted};
 }
@@ -123,7 +123,7 @@ Result<std::optional<Statement>> Parser::next() {
   statement.at = since(begin);
   if (peek().kind != TokenKind::kEnd && !take_symbol(";")) return unexpected(may_follow_);
   if (!named_windows_.empty()) {
-    return text_.refuse(named_windows_[0].second.at, "here a window has no name", "write OVER (PARTITION BY ... ORDER BY ...)");
+    return text_.refuse(named_windows_[0].second.at, SqlState::kUndefinedObject, "here a window has no name", "write OVER (PARTITION BY ... ORDER BY ...)");
   }
   return statement;
 }

@@ -13,7 +13,6 @@ namespace weir::sql {
 
 namespace {
 
-constexpr size_t kTextMax = size_t{4} << 20;
 constexpr size_t kAnswersMax = size_t{16} << 20;  // of one text together
 
 std::string column_names(const columnar::Schema& schema, const std::vector<size_t>& columns) {
@@ -124,8 +123,6 @@ std::string explained(const Prepared& prepared) {
 
 Result<std::vector<Prepared>> prepare(std::string_view text, Catalog& catalog, std::vector<columnar::Type>* parameters,
                                       columnar::TimestampUs now) {
-  if (text.size() > kTextMax)
-    return fail(ErrorCode::kInvalidArgument, fmt::format("the text is longer than {} MiB", kTextMax >> 20));
   const SourceText source(text, parameters, now, catalog.user());
   Parser parser(source);
   Catalog after = catalog;
@@ -148,7 +145,7 @@ Result<std::vector<Prepared>> prepare(std::string_view text, Catalog& catalog, s
     }
     if (const auto* answer = std::get_if<Answer>(&prepared.what)) answered += answer->text.size();
     if (answered > kAnswersMax)
-      return source.refuse(statement->at, fmt::format("the answers are longer than {} MiB", kAnswersMax >> 20), "ask one by one");
+      return source.refuse(statement->at, SqlState::kProgramLimitExceeded, fmt::format("the answers are longer than {} MiB", kAnswersMax >> 20), "ask one by one");
     WEIR_CHECK(apply(context, prepared, after));
     all.push_back(std::move(prepared));
   }

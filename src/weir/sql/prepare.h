@@ -1,8 +1,7 @@
 // From SQL text to what there is to do: parses, binds names and types, plans. Nothing is done here.
 //
-// Errors   kInvalidArgument: a sentence, then the line, a caret under the token, what was expected and the nearest name. Of the
-// first
-//          mistake; nothing of the text is prepared then.
+// Errors   kInvalidArgument with a SQLSTATE and SqlDetail. The message has a sentence, then the line, a caret under the token,
+//          what was expected and the nearest name. Only the first mistake is reported; nothing of the text is prepared then.
 // Pure.
 #pragma once
 

@@ -61,7 +61,7 @@ Result<QueryPlanner::Ordered> QueryPlanner::plan_ordered(const SelectStatement& 
 Result<Query> QueryPlanner::plan_within(const Select& query, Binder& around, Outer& outer) {
   constexpr size_t kNestingMax = 10;  // each level is planned twice when it looks at columns around it
   if (nesting_ == kNestingMax) {
-    return text_.refuse(query.at, fmt::format("queries as values are nested more than {} deep", kNestingMax),
+    return text_.refuse(query.at, SqlState::kStatementTooComplex, fmt::format("queries as values are nested more than {} deep", kNestingMax),
                         "make a view of the inner one");
   }
   outer.around = &around;
@@ -84,14 +84,14 @@ Result<void> QueryPlanner::plan_with(const Select& query) {
   constexpr size_t kNamedMax = 100;
   const size_t before = with_.size();
   if (query.with.size() > kNamedMax)
-    return text_.refuse(query.at, fmt::format("WITH names more than {} queries", kNamedMax), "make views of them");
+    return text_.refuse(query.at, SqlState::kStatementTooComplex, fmt::format("WITH names more than {} queries", kNamedMax), "make views of them");
   Outer* const outer = std::exchange(outer_, nullptr);
   Result<void> done;
   for (const NamedQuery& named : query.with) {
     const std::string& name = named.name.text;
     const auto is_same = [&](const auto& other) { return other.first == name; };
     if (std::any_of(with_.begin() + static_cast<ptrdiff_t>(before), with_.end(), is_same)) {
-      done = text_.refuse(named.name.at, fmt::format("WITH names \"{}\" twice", name));
+      done = text_.refuse(named.name.at, SqlState::kDuplicateAlias, fmt::format("WITH names \"{}\" twice", name));
       break;
     }
     Result<Query> planned = plan_select(*named.query, Place::kWithin);
@@ -147,7 +147,7 @@ Result<Query> QueryPlanner::plan_body(const Select& query, Place place) {
   const std::vector<columnar::Type>* const wanted = std::exchange(wanted_, nullptr);
   WEIR_TRY(Input from, input(query.from));
   if (steps_of(*from.query.plan) > kStepsMax - 5) {
-    return text_.refuse(query.from.at, fmt::format("more than {} views and queries stand on one another", kStepsMax),
+    return text_.refuse(query.from.at, SqlState::kStatementTooComplex, fmt::format("more than {} views and queries stand on one another", kStepsMax),
                         "make one of them a MATERIALIZED VIEW");
   }
   WEIR_CHECK(check_order(query, place));
@@ -228,7 +228,7 @@ Result<Query> QueryPlanner::plain(const Input& input, const Items& items, const 
 Result<void> QueryPlanner::check_order(const Select& query, Place place) const {
   const bool has_limit = query.limit != nullptr || query.offset != nullptr;
   if (place != Place::kView || query.order.empty() || has_limit || !query.distinct_on.empty()) return {};
-  return text_.refuse(query.order_at, "a view has no order",
+  return text_.refuse(query.order_at, SqlState::kFeatureNotSupported, "a view has no order",
                       "order when you read, or write LIMIT too: the first rows of an order");
 }
 

@@ -55,14 +55,14 @@ Result<int64_t> bind_duration(const SourceText& text, Span at, const columnar::V
   constexpr int64_t kDayUs = int64_t{24} * 3600 * 1'000'000;
   constexpr int64_t kDaysMax = 36500;
   const auto* interval = std::get_if<columnar::Interval>(&value.is);
-  if (interval == nullptr) return text.refuse(at, "this is no length of time", kWindowHint);
-  if (interval->months != 0) return text.refuse(at, "months and years have no fixed length", "write days: INTERVAL '30 days'");
+  if (interval == nullptr) return text.refuse(at, SqlState::kInvalidParameterValue, "this is no length of time", kWindowHint);
+  if (interval->months != 0) return text.refuse(at, SqlState::kInvalidParameterValue, "months and years have no fixed length", "write days: INTERVAL '30 days'");
   if (std::abs(int64_t{interval->days}) > kDaysMax || std::abs(interval->microseconds) > kDaysMax * kDayUs) {
-    return text.refuse(at, "this time is longer than 100 years");
+    return text.refuse(at, SqlState::kInvalidParameterValue, "this time is longer than 100 years");
   }
   const int64_t us = interval->days * kDayUs + interval->microseconds;
   if (us < 0 || (us == 0 && !may_be_zero))
-    return text.refuse(at, fmt::format("this time must be {}", may_be_zero ? "0 or more" : "above 0"));
+    return text.refuse(at, SqlState::kInvalidParameterValue, fmt::format("this time must be {}", may_be_zero ? "0 or more" : "above 0"));
   return us;
 }
 
@@ -73,7 +73,7 @@ Result<QueryPlanner::Input> QueryPlanner::named(const Word& name) {
   ObjectPtr object = catalog_.find(name.text);
   const bool is_topic = name.text.starts_with(kTopicsSchema);
   if (object == nullptr && is_topic) {
-    return text_.refuse(name.at, "only a query that is asked once reads a topic by its name",
+    return text_.refuse(name.at, SqlState::kFeatureNotSupported, "only a query that is asked once reads a topic by its name",
                         fmt::format("a view reads a source: SHOW CREATE {} proposes one", text_.at(name.at)));
   }
   if (object == nullptr) {
@@ -83,14 +83,14 @@ Result<QueryPlanner::Input> QueryPlanner::named(const Word& name) {
     }
     std::string hint = hint_of_names(name.text, std::move(readable));
     if (hint.empty()) hint = "write CREATE SOURCE first";
-    return text_.refuse(name.at, fmt::format("relation \"{}\" does not exist", name.text), hint);
+    return text_.refuse_relation(name.at, name.text, SqlState::kUndefinedTable, fmt::format("relation \"{}\" does not exist", name.text), hint);
   }
   if (object->plan == nullptr) {
-    return text_.refuse(name.at, fmt::format("\"{}\" is {}, which cannot be read", name.text, a_kind(object->kind)),
+    return text_.refuse(name.at, SqlState::kWrongObjectType, fmt::format("\"{}\" is {}, which cannot be read", name.text, a_kind(object->kind)),
                         "make a view of its query");
   }
   if (is_view_ && object->kind == ObjectKind::kSystemTable) {
-    return text_.refuse(name.at, "only a query that is asked once reads a system table", "ask for it when you read the view");
+    return text_.refuse(name.at, SqlState::kFeatureNotSupported, "only a query that is asked once reads a system table", "ask for it when you read the view");
   }
   if (std::ranges::find(reads_, name.text) == reads_.end()) reads_.push_back(name.text);
   Input input;
@@ -151,7 +151,7 @@ Result<void> QueryPlanner::rename(const Relation& from, Input& input) const {
     if (column.is_shown) column.name = from.column_names[next++].text;
   }
   if (next == from.column_names.size()) return {};
-  return text_.refuse(from.column_names[next].at, fmt::format("there are {} columns, but more names", next), "leave it out");
+  return text_.refuse(from.column_names[next].at, SqlState::kInvalidColumnReference, fmt::format("there are {} columns, but more names", next), "leave it out");
 }
 
 // A function that gives rows: by itself, or for each row of `before`, whose columns it may read.
@@ -226,19 +226,19 @@ Result<void> QueryPlanner::add_windows(const Relation& from, Input& input) const
   name.words.push_back(from.time_column);
   WEIR_TRY(const size_t time, Binder(text_, input.scope, function).column(name));
   if (!is_time(schema.fields[time].type)) {
-    return text_.refuse(name.at,
+    return text_.refuse(name.at, SqlState::kDatatypeMismatch,
                         fmt::format("\"{}\" is no time but {}", from.time_column.text, name_of(schema.fields[time].type)),
                         "windows need a column of type timestamptz or timestamp");
   }
   if (!is_event_time(*input.query.plan, time, catalog_)) {
     const std::string& column = from.time_column.text;
     return text_.refuse(
-        name.at, fmt::format("\"{}\" is not the event time of \"{}\", by which windows close", column, from.name.text),
+        name.at, SqlState::kInvalidColumnReference, fmt::format("\"{}\" is not the event time of \"{}\", by which windows close", column, from.name.text),
         fmt::format("write WATERMARK FOR {0} AS {0} into the source, or GROUP BY date_trunc('hour', {0})", column));
   }
   for (const std::string_view added : {"window_start", "window_end"}) {
     if (!schema.find(added)) continue;
-    return text_.refuse(from.name.at, fmt::format("\"{}\" has a column {} already", from.name.text, added),
+    return text_.refuse(from.name.at, SqlState::kDuplicateColumn, fmt::format("\"{}\" has a column {} already", from.name.text, added),
                         "give it another name in a view");
   }
   const auto length_of = [&](const Term& term) -> Result<int64_t> {
@@ -247,7 +247,7 @@ Result<void> QueryPlanner::add_windows(const Relation& from, Input& input) const
     ExpressionPtr size = bound;
     if (size->type().kind == columnar::TypeKind::kUnknown) {
       Result<ExpressionPtr> interval = columnar::make_cast(size, {columnar::TypeKind::kInterval});
-      if (!interval) return text_.refuse(term.at, interval.error().message(), kWindowHint);
+      if (!interval) return text_.refuse(term.at, interval.error(), kWindowHint);
       size = std::move(*interval);
     }
     const Result<columnar::Value> value = columnar::constant(*size);
@@ -260,7 +260,7 @@ Result<void> QueryPlanner::add_windows(const Relation& from, Input& input) const
     constexpr int64_t kOverlapsMax = 1000;
     WEIR_TRY(slide_us, length_of(*from.slide));
     if (window_us % slide_us != 0 || window_us / slide_us > kOverlapsMax) {
-      return text_.refuse(from.window->at, "the length of a window must be a multiple of how often one begins",
+      return text_.refuse(from.window->at, SqlState::kInvalidParameterValue, "the length of a window must be a multiple of how often one begins",
                           fmt::format("at most {} times as long", kOverlapsMax));
     }
   }

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "weir/base/assert.h"
+#include "weir/columnar/functions/function.h"
 #include "weir/sql/columns.h"
 #include "weir/sql/query.h"
 #include "weir/sql/stage.h"
@@ -75,7 +76,7 @@ Result<Query> QueryPlanner::put_together(const Select& query) {
   for (const SetPart& part : query.parts) {
     WEIR_TRY(Query planned, plan_select(*part.query, Place::kWithin));
     if (!parts.empty() && planned.shown != parts[0].shown) {
-      return text_.refuse(part.query->at,
+      return text_.refuse(part.query->at, SqlState::kSyntaxError,
                           fmt::format("each {} query must have the same number of columns", word_of(part.operation)),
                           fmt::format("this one has {}, the first one {}", planned.shown, parts[0].shown));
     }
@@ -92,13 +93,9 @@ Result<Query> QueryPlanner::put_together(const Select& query) {
       if (!is_untyped(part, column)) values.push_back(column_of(*part.plan->schema, column));
     }
     if (values.empty()) values.push_back(column_of(*parts[0].plan->schema, column));
-    // What coalesce would give is what all can be.
-    const Result<ExpressionPtr> common = columnar::make_call("coalesce", std::move(values));
-    if (!common) {
-      const std::string& message = common.error().message();
-      return text_.refuse(query.parts[1].at, "UNION" + message.substr(std::min(message.find(' '), message.size())));
-    }
-    types.push_back((*common)->type());
+    const Result<Type> common = columnar::common_type("UNION", values);
+    if (!common) return text_.refuse(query.parts[1].at, common.error());
+    types.push_back(*common);
   }
   for (size_t i = 0; i < parts.size(); ++i) {  // NULL and 'text' become what the others are
     if (std::ranges::find(parts[i].is_untyped, true) == parts[i].is_untyped.end()) continue;
@@ -134,7 +131,7 @@ Result<Query> QueryPlanner::put_together(const Select& query) {
           i + 1 == parts.size() || query.parts[i + 1].operation != SetOperation::kUnion || query.parts[i + 1].is_all;
       if (!part.is_all && is_last) all = distinct(std::move(all));
     } else if (part.is_all) {
-      return text_.refuse(part.at, fmt::format("{} ALL is not there yet", word_of(part.operation)), "leave ALL out");
+      return text_.refuse(part.at, SqlState::kFeatureNotSupported, fmt::format("{} ALL is not there yet", word_of(part.operation)), "leave ALL out");
     } else {
       all = compared(all, next, part.operation == SetOperation::kIntersect);
     }
@@ -159,7 +156,7 @@ Result<Query> QueryPlanner::rows_given(const Select& query) {
       Stage stage(*this, nullptr, false, "VALUES");  // for casts and functions of the catalog
       WEIR_TRY(ExpressionPtr value, Binder(text_, nothing, "VALUES", nullptr, &stage).value(*row[column]));
       if (!stage.is_empty())
-        return text_.refuse(row[column]->at, "a query cannot stand in VALUES", "write SELECT ... UNION SELECT ...");
+        return text_.refuse(row[column]->at, SqlState::kFeatureNotSupported, "a query cannot stand in VALUES", "write SELECT ... UNION SELECT ...");
       values.push_back(std::move(value));
     }
     Result<ExpressionPtr> array = columnar::make_call("array", std::move(values));
@@ -189,7 +186,7 @@ Result<Query> QueryPlanner::ordered_set(const Select& query, Place place, Query 
       column = static_cast<size_t>(std::ranges::find(made.names, term.words[0].text) - made.names.begin());
     }
     if (column >= made.shown) {
-      return text_.refuse(term.at, "here ORDER BY takes names and numbers of columns",
+      return text_.refuse(term.at, SqlState::kFeatureNotSupported, "here ORDER BY takes names and numbers of columns",
                           "for more, write SELECT * FROM (... UNION ...) ORDER BY ...");
     }
     made.order.push_back({column, {by.is_descending, by.has_nulls_first.value_or(by.is_descending)}});
@@ -211,7 +208,7 @@ Result<QueryPlanner::Limits> QueryPlanner::limits(const Select& query) const {
     if (!value) return text_.refuse(term->at, value.error());
     if (value->is_null()) return std::nullopt;
     const int64_t count = std::get<int64_t>(value->is);
-    if (count < 0) return text_.refuse(term->at, fmt::format("{} must not be negative", clause));
+    if (count < 0) return text_.refuse(term->at, clause == "LIMIT" ? SqlState::kInvalidRowCountInLimitClause : SqlState::kInvalidRowCountInResultOffsetClause, fmt::format("{} must not be negative", clause));
     return static_cast<uint64_t>(count);
   };
   Limits wanted;

@@ -9,11 +9,12 @@ namespace weir::sql {
 
 namespace {
 
-Quoted broken(size_t at, std::string problem, std::string_view hint) {
+Quoted broken(size_t at, std::string problem, std::string_view hint, SqlState state = SqlState::kSyntaxError) {
   Quoted out;
   out.end = at;
   out.problem = std::move(problem);
   out.problem_at = at;
+  out.state = state;
   out.hint = hint;
   return out;
 }
@@ -142,15 +143,15 @@ std::optional<Quoted> read_quoted(std::string_view sql, size_t begin) {
   if (c == '$') {
     auto quoted = dollars(sql, begin);
     if (quoted && quoted->problem.empty() && !is_utf8(quoted->text))
-      return broken(begin, "this text is no UTF-8", "save the file as UTF-8");
+      return broken(begin, "this text is no UTF-8", "save the file as UTF-8", SqlState::kCharacterNotInRepertoire);
     return quoted;
   }
-  if (c == 'b' || c == 'B' || c == 'x' || c == 'X') return broken(begin, "there are no bit strings", "expected text or a number");
+  if (c == 'b' || c == 'B' || c == 'x' || c == 'X') return broken(begin, "there are no bit strings", "expected text or a number", SqlState::kFeatureNotSupported);
   const bool has_prefix = c != '\'' && c != '"';
   Quoted quoted = between(sql, begin, begin + (has_prefix ? 2 : 1), c == '"' ? '"' : '\'', c == 'e' || c == 'E');
   if (!quoted.problem.empty()) return quoted;
-  if (!is_utf8(quoted.text)) return broken(begin, "this text is no UTF-8", "save the file as UTF-8");
-  if (quoted.text.contains('\0')) return broken(begin, "text cannot have a byte 0", "");
+  if (!is_utf8(quoted.text)) return broken(begin, "this text is no UTF-8", "save the file as UTF-8", SqlState::kCharacterNotInRepertoire);
+  if (quoted.text.contains('\0')) return broken(begin, "text cannot have a byte 0", "", SqlState::kCharacterNotInRepertoire);
   if (c == '"' && quoted.text.empty())
     return broken(begin, "a name has at least one character", "text stands in single quotes: ''");
   return quoted;

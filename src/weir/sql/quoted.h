@@ -5,6 +5,8 @@
 #include <string>
 #include <string_view>
 
+#include "weir/base/sql_state.h"
+
 namespace weir::sql {
 
 struct Quoted {
@@ -13,6 +15,7 @@ struct Quoted {
   std::string problem;  // not empty: it cannot be read
   size_t problem_at = 0;
   std::string_view hint = {};
+  SqlState state = SqlState::kSyntaxError;
 };
 
 // `sql` at `begin`; nothing when no quote begins there ($1).

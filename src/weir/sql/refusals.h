@@ -12,6 +12,7 @@ struct Refusal {
   std::string_view words;  // in lower case, one space between
   std::string_view sentence;
   std::string_view hint;  // what to do instead
+  SqlState state = SqlState::kFeatureNotSupported;  // kSyntaxError where PostgreSQL does not know the words either
 };
 
 // For the tokens from the first on; null when nothing is known of them.

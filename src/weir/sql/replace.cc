@@ -22,7 +22,7 @@ Result<void> replace(const Context& context, const ObjectPtr& object, Catalog& c
   for (const std::string& read : object->reads) {
     if (read != object->name && std::ranges::find(readers, read) == readers.end()) continue;
     return context.text.refuse(
-        context.at, fmt::format("\"{}\" would read itself{}", object->name, read == object->name ? "" : " through " + read),
+        context.at, SqlState::kInvalidObjectDefinition, fmt::format("\"{}\" would read itself{}", object->name, read == object->name ? "" : " through " + read),
         "DROP it first, or choose another name");
   }
   std::vector<std::string> order = catalog.in_order();
@@ -38,8 +38,10 @@ Result<void> replace(const Context& context, const ObjectPtr& object, Catalog& c
     WEIR_TRY(const std::optional<Statement> statement, Parser(text).next());
     const Context again{text, catalog, statement->at};
     const Result<Prepared> bound = std::visit([&](const auto& what) { return bind_statement(again, what); }, statement->what);
-    if (!bound)
-      return fail(bound.error().within(fmt::format("\"{}\" reads \"{}\" and would not work any more", order[i], object->name)));
+    if (!bound) {
+      const std::string reader = fmt::format("\"{}\" reads \"{}\" and would not work any more", order[i], object->name);
+      return fail(without_position(bound.error()).within(reader).with(SqlState::kDependentObjectsStillExist));
+    }
     catalog.add(object_of(*bound));
   }
   return {};

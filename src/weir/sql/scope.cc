@@ -48,7 +48,7 @@ Result<std::optional<size_t>> Scope::find(const SourceText& text, const Term& na
     if (column.name != wanted || (relation != nullptr ? column.relation != *relation : column.needs_relation)) continue;
     std::optional<size_t>& found = column.is_outer ? outer : own;
     if (found && !column.is_outer) {
-      return text.refuse(name.at, fmt::format("column reference \"{}\" is ambiguous", wanted),
+      return text.refuse(name.at, SqlState::kAmbiguousColumn, fmt::format("column reference \"{}\" is ambiguous", wanted),
                          fmt::format("write {}.{}", relations().empty() ? "relation" : relations().front(), wanted));
     }
     if (!found) found = column.column;
@@ -65,17 +65,17 @@ std::unexpected<Error> Scope::missing(const SourceText& text, const Term& name) 
       const std::string hint = known.empty()       ? "write the column alone"
                                : known.size() == 1 ? fmt::format("the query reads {}", known[0])
                                                    : hint_of_names(relation.text, known);
-      return text.refuse(relation.at, fmt::format("missing FROM-clause entry for table \"{}\"", relation.text), hint);
+      return text.refuse(relation.at, SqlState::kUndefinedTable, fmt::format("missing FROM-clause entry for table \"{}\"", relation.text), hint);
     }
   }
   const std::string sentence = name.words.size() > 1
                                    ? fmt::format("column {}.{} does not exist", name.words[name.words.size() - 2].text, word.text)
                                    : fmt::format("column \"{}\" does not exist", word.text);
   if (std::ranges::find(given, word.text) != given.end()) {
-    return text.refuse(word.at, sentence, "SELECT gives this name: write here what it stands for");
+    return text.refuse(word.at, SqlState::kUndefinedColumn, sentence, "SELECT gives this name: write here what it stands for");
   }
   if (word.text == "window_start" || word.text == "window_end") {
-    return text.refuse(word.at, sentence, "windows come from FROM TUMBLE(relation, time_column, INTERVAL '1 hour')");
+    return text.refuse(word.at, SqlState::kUndefinedColumn, sentence, "windows come from FROM TUMBLE(relation, time_column, INTERVAL '1 hour')");
   }
   std::vector<std::string_view> names;
   for (const ScopeColumn& column : columns) {
@@ -85,7 +85,7 @@ std::unexpected<Error> Scope::missing(const SourceText& text, const Term& name) 
   std::string hint = hint_of_names(word.text, std::move(names));
   if (word.is_quoted && !hint.starts_with("nearest"))
     hint = fmt::format("text stands in single quotes: {}", print_string(word.text));
-  return text.refuse(word.at, sentence, hint);
+  return text.refuse(word.at, SqlState::kUndefinedColumn, sentence, hint);
 }
 
 }  // namespace weir::sql

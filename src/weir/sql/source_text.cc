@@ -49,15 +49,22 @@ Shown shown(std::string_view text) {
   return out;
 }
 
+bool begins_character(char c) { return (static_cast<unsigned char>(c) & 0xc0) != 0x80; }
+
 // Never half a character.
 size_t character_start(std::string_view text, size_t at) {
-  while (at > 0 && at < text.size() && (static_cast<unsigned char>(text[at]) & 0xc0) == 0x80) --at;
+  while (at > 0 && at < text.size() && !begins_character(text[at])) --at;
   return at;
 }
 
 }  // namespace
 
-std::unexpected<Error> SourceText::refuse(Span at, std::string_view sentence, std::string_view hint) const {
+std::unexpected<Error> SourceText::refuse(Span at, SqlState state, std::string_view sentence, std::string_view hint) const {
+  return refuse_relation(at, {}, state, sentence, hint);
+}
+
+std::unexpected<Error> SourceText::refuse_relation(Span at, std::string_view relation, SqlState state, std::string_view sentence,
+                                                   std::string_view hint) const {
   const size_t place = std::min<size_t>(at.begin, text_.size());
   size_t begin = place;
   while (begin > 0 && !ends_line(text_[begin - 1])) --begin;
@@ -76,19 +83,24 @@ std::unexpected<Error> SourceText::refuse(Span at, std::string_view sentence, st
   std::string message = fmt::format("{}\n{}{}{}{}\n{}{}^", sentence, label, before.text, after.text,
                                     to < line.size() ? "..." : "", std::string(label.size(), ' '), before.blanks);
   if (!hint.empty()) message += fmt::format(" {}", hint);
-  return fail(ErrorCode::kInvalidArgument, std::move(message));
+  const auto characters = static_cast<uint32_t>(std::ranges::count_if(text_.substr(0, place), begins_character));
+  return fail(Error(state, std::move(message))
+                  .with(SqlDetail{.summary = std::string(sentence), .hint = std::string(hint), .position = characters + 1, .object = std::string(relation)}));
 }
 
-std::unexpected<Error> SourceText::refuse(Span at, const Error& error) const {
-  // Behind these the maker of an expression says what to do.
-  constexpr std::string_view kHints[] = {"; nearest: ", " does not exist; ", "; add casts"};
-  const std::string_view message = error.message();
-  size_t cut = std::string_view::npos;
-  for (const std::string_view hint : kHints) {
-    if (const size_t found = message.find(hint); found != std::string_view::npos) cut = std::min(cut, found + hint.find(';'));
-  }
-  if (cut == std::string_view::npos) return refuse(at, message);
-  return refuse(at, message.substr(0, cut), message.substr(cut + 2));
+std::unexpected<Error> SourceText::refuse(Span at, const Error& error, std::string_view hint) const {
+  const SqlDetail* const detail = error.sql_detail();
+  if (detail == nullptr) return refuse(at, sql_state_of(error), error.message(), hint);
+  return refuse_relation(at, detail->object, sql_state_of(error), detail->summary, hint.empty() ? detail->hint : hint);
+}
+
+std::string summary_of(const Error& error) { return error.sql_detail() != nullptr ? error.sql_detail()->summary : error.message(); }
+
+Error without_position(const Error& error) {
+  if (error.sql_detail() == nullptr) return error;
+  SqlDetail detail = *error.sql_detail();
+  detail.position = 0;
+  return error.with(std::move(detail));
 }
 
 }  // namespace weir::sql

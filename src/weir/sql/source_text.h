@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "weir/base/error.h"
+#include "weir/base/sql_state.h"
 #include "weir/columnar/type.h"
 
 namespace weir::sql {
@@ -33,10 +33,13 @@ class SourceText {
 
   std::string_view all() const { return text_; }
   std::string_view at(Span span) const { return text_.substr(span.begin, span.end - span.begin); }
-  // kInvalidArgument. `hint` stands behind the caret: what was expected, the nearest name.
-  [[nodiscard]] std::unexpected<Error> refuse(Span at, std::string_view sentence, std::string_view hint = {}) const;
-  // An error that does not know its place; what stands behind "; nearest: " in it becomes the hint.
-  [[nodiscard]] std::unexpected<Error> refuse(Span at, const Error& error) const;
+  // An error with SqlDetail. Its message has the sentence, the line, a caret and `hint`: what was expected, the nearest name.
+  [[nodiscard]] std::unexpected<Error> refuse(Span at, SqlState state, std::string_view sentence, std::string_view hint = {}) const;
+  // The same for `relation`, which is missing or exists already.
+  [[nodiscard]] std::unexpected<Error> refuse_relation(Span at, std::string_view relation, SqlState state, std::string_view sentence,
+                                                       std::string_view hint = {}) const;
+  // Gives an error a position. It keeps its SQLSTATE, and its hint unless `hint` is given.
+  [[nodiscard]] std::unexpected<Error> refuse(Span at, const Error& error, std::string_view hint = {}) const;
 
  private:
   std::string_view text_;
@@ -44,5 +47,10 @@ class SourceText {
   columnar::TimestampUs now_;
   std::string_view user_;
 };
+
+// The error's message without the quoted line and the hint.
+std::string summary_of(const Error& error);
+// For an error in another text than the client's statement, such as a stored view's.
+Error without_position(const Error& error);
 
 }  // namespace weir::sql

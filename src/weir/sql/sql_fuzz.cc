@@ -41,7 +41,7 @@ void check_printed(const sql::Select& query) {
   const sql::SourceText source(text);
   const auto again = sql::Parser(source).next();
   // Parentheses that are written out may nest deeper than the text that they come from.
-  if (!again && again.error().message().contains("nested more than")) return;
+  if (!again && again.error().sql_state() == SqlState::kStatementTooComplex) return;
   WEIR_ASSERT(again.has_value(), text);
   const sql::Select& read = std::get<sql::CreateViewStatement>((*again)->what).query;
   WEIR_ASSERT(sql::print(read) == sql::print(query), text);
@@ -54,7 +54,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   sql::Catalog catalog = known_objects();
   const auto prepared = sql::prepare(text, catalog);
   if (!prepared) {
-    WEIR_ASSERT(prepared.error().code() == ErrorCode::kInvalidArgument, text);
+    WEIR_ASSERT(prepared.error().code() == ErrorCode::kInvalidArgument && prepared.error().sql_state() != SqlState::kNone, text);
     WEIR_ASSERT(prepared.error().message().contains("\nline ") && prepared.error().message().contains('^'),
                 prepared.error().message());
   }

@@ -49,23 +49,23 @@ Result<ExpressionPtr> Stage::nested(const Term& term, Binder& binder, bool is_co
   constexpr size_t kNestedMax = 100;  // in one clause
   const SourceText& text = planner_.text();
   if (queries_.size() >= kNestedMax)
-    return text.refuse(term.at, fmt::format("there are more than {} queries in {}", kNestedMax, place_));
+    return text.refuse(term.at, SqlState::kStatementTooComplex, fmt::format("there are more than {} queries in {}", kNestedMax, place_));
   Nested nested{.kind = term.kind, .is_condition = is_condition, .slot = std::make_shared<ExpressionPtr>()};
   WEIR_TRY(nested.query, planner_.plan_within(*term.query, binder, nested.outer));
   if (nested.outer.domain != nullptr) nested.domain = nested.outer.domain->name;
   if (term.kind != Term::Kind::kExists && nested.query.shown != 1) {
-    return text.refuse(term.at, "subquery must return only one column", fmt::format("it has {}", nested.query.shown));
+    return text.refuse(term.at, SqlState::kSyntaxError, "subquery must return only one column", fmt::format("it has {}", nested.query.shown));
   }
   // EXISTS (SELECT FROM ...) has no column.
   const columnar::Type column = nested.query.shown == 0 ? columnar::Type{} : nested.query.plan->schema->fields[0].type;
   if (term.kind == Term::Kind::kQuery && column.kind == TypeKind::kArray && !nested.query.is_single) {
-    return text.refuse(term.at, "a query as a value cannot give an array of a row", "write ARRAY(SELECT ...), or an aggregate");
+    return text.refuse(term.at, SqlState::kFeatureNotSupported, "a query as a value cannot give an array of a row", "write ARRAY(SELECT ...), or an aggregate");
   }
   nested.type = {TypeKind::kBoolean};
   if (term.kind == Term::Kind::kQuery) nested.type = column;
   if (term.kind == Term::Kind::kArrayQuery) {
     if (column.kind == TypeKind::kArray)
-      return text.refuse(term.at, "arrays have one dimension", "take jsonb for lists of lists");
+      return text.refuse(term.at, SqlState::kFeatureNotSupported, "arrays have one dimension", "take jsonb for lists of lists");
     nested.type = columnar::array_of(column.kind);
   }
   if (term.kind == Term::Kind::kInQuery) WEIR_CHECK(bind_in(term, binder, nested));
@@ -81,7 +81,7 @@ Result<void> Stage::bind_in(const Term& term, Binder& binder, Nested& nested) co
   WEIR_TRY(ExpressionPtr value, binder.part(*term.operands[0]));
   if (windows_.size() + arrays_.size() != later_steps) {  // they are computed after the subqueries
     return planner_.text().refuse(term.operands[0]->at,
-                                  "window functions and set-returning functions are not supported before IN (SELECT ...)",
+                                  SqlState::kFeatureNotSupported, "window functions and set-returning functions are not supported before IN (SELECT ...)",
                                   "compute the value in a subquery in FROM");
   }
   const columnar::Schema& schema = *nested.query.plan->schema;
@@ -99,12 +99,12 @@ Result<void> Stage::bind_in(const Term& term, Binder& binder, Nested& nested) co
 
 Result<ExpressionPtr> Stage::rows_of(const Term& term, ExpressionPtr array, Binder&) {
   if (!has_windows_) {
-    return planner_.text().refuse(term.words[0].at,
+    return planner_.text().refuse(term.words[0].at, SqlState::kFeatureNotSupported,
                                   fmt::format("{} gives several rows, which cannot be in {}", term.words[0].text, place_),
                                   "put it behind FROM");
   }
   if (std::ranges::any_of(term.operands, has_set_returning_call)) {
-    return planner_.text().refuse(term.words[0].at, "nested set-returning functions are not supported",
+    return planner_.text().refuse(term.words[0].at, SqlState::kFeatureNotSupported, "nested set-returning functions are not supported",
                                   "move the inner function to FROM");
   }
   if (array->type().kind != TypeKind::kArray) return array;

@@ -56,7 +56,7 @@ Result<int64_t> number_of(const SourceText& text, const Term& term) {
   const Result<ExpressionPtr> whole = columnar::make_cast(bound, {TypeKind::kBigint}, true);
   const Result<columnar::Value> value = whole ? columnar::constant(**whole) : fail(whole.error());
   if (!value) return text.refuse(term.at, value.error());
-  if (value->is_null()) return text.refuse(term.at, "a number of rows is expected here");
+  if (value->is_null()) return text.refuse(term.at, SqlState::kNullValueNotAllowed, "a number of rows is expected here");
   // No partition is as large as this, and positions that far away are computed without overflow.
   constexpr int64_t kRowsMax = INT64_MAX / 2;
   return std::clamp(std::get<int64_t>(value->is), -kRowsMax, kRowsMax);
@@ -68,11 +68,11 @@ Result<ExpressionPtr> Stage::over_window(const Term& term, Binder& binder) {
   constexpr size_t kWindowsMax = 200;
   const SourceText& text = planner_.text();
   if (!has_windows_) {
-    return text.refuse(term.words[0].at, fmt::format("a window function cannot stand in {}", place_),
+    return text.refuse(term.words[0].at, SqlState::kWindowingError, fmt::format("a window function cannot stand in {}", place_),
                        "compute it in a query within FROM, then ask for it");
   }
   if (windows_.size() == kWindowsMax)
-    return text.refuse(term.at, fmt::format("there are more than {} window functions", kWindowsMax));
+    return text.refuse(term.at, SqlState::kStatementTooComplex, fmt::format("there are more than {} window functions", kWindowsMax));
   const size_t windows_before = windows_.size();
   const size_t arrays_before = arrays_.size();
   Window window{.slot = std::make_shared<ExpressionPtr>()};
@@ -83,9 +83,9 @@ Result<ExpressionPtr> Stage::over_window(const Term& term, Binder& binder) {
   WEIR_TRY(window.order, binder.order(term.over->order));
   WEIR_CHECK(bind_function(term, binder, window));
   if (windows_.size() != windows_before)
-    return text.refuse(term.at, "window function calls cannot be nested", "compute the inner one in a subquery in FROM");
+    return text.refuse(term.at, SqlState::kWindowingError, "window function calls cannot be nested", "compute the inner one in a subquery in FROM");
   if (arrays_.size() != arrays_before) {
-    return text.refuse(term.at, "window function calls cannot contain set-returning function calls",
+    return text.refuse(term.at, SqlState::kFeatureNotSupported, "window function calls cannot contain set-returning function calls",
                        "move the set-returning function to FROM");
   }
   const columnar::Type type = window.function.type;
@@ -107,12 +107,12 @@ Result<void> Stage::bind_function(const Term& term, Binder& binder, Window& wind
   }
   const auto known = std::ranges::find(kFunctions, name.text, &FunctionRow::name);
   if (known == std::end(kFunctions)) {
-    if (!is_aggregate_name(name.text)) return text.refuse(name.at, fmt::format("{} is no window function", name.text));
+    if (!is_aggregate_name(name.text)) return text.refuse(name.at, SqlState::kWrongObjectType, fmt::format("{} is no window function", name.text));
     WEIR_TRY(columnar::Aggregate aggregate, binder.aggregate_of(term));
-    if (aggregate.is_distinct) return text.refuse(name.at, "DISTINCT is not implemented for window functions");
+    if (aggregate.is_distinct) return text.refuse(name.at, SqlState::kFeatureNotSupported, "DISTINCT is not implemented for window functions");
     if (aggregate.filter != nullptr) {
       if (aggregate.kind == columnar::AggregateKind::kCollect)
-        return text.refuse(name.at, "FILTER is not there yet for this function with OVER",
+        return text.refuse(name.at, SqlState::kFeatureNotSupported, "FILTER is not there yet for this function with OVER",
                            "filter the rows in a query within FROM");
       take_filter(aggregate);
     }
@@ -124,7 +124,7 @@ Result<void> Stage::bind_function(const Term& term, Binder& binder, Window& wind
     return {};
   }
   if (term.operands.size() < known->arguments_min || term.operands.size() > known->arguments_max || term.has_first) {
-    return text.refuse(name.at,
+    return text.refuse(name.at, SqlState::kUndefinedFunction,
                        fmt::format("{} takes {} to {} arguments", name.text, known->arguments_min, known->arguments_max));
   }
   function.kind = known->kind;
@@ -144,7 +144,7 @@ Result<void> Stage::bind_function(const Term& term, Binder& binder, Window& wind
     WEIR_TRY(function.offset, number_of(text, *term.operands[number_at]));
     const bool may_be_any = known->kind == FunctionKind::kNeighbour;
     if (!may_be_any && function.offset < 1)
-      return text.refuse(term.operands[number_at]->at, "this number must be greater than zero");
+      return text.refuse(term.operands[number_at]->at, name.text == "ntile" ? SqlState::kInvalidArgumentForNtileFunction : SqlState::kInvalidArgumentForNthValueFunction, "this number must be greater than zero");
   }
   if (term.operands.size() > 2) {
     WEIR_TRY(ExpressionPtr otherwise, binder.part(*term.operands[2]));

@@ -17,7 +17,7 @@ constexpr int32_t kPartitionsMax = 100'000;
 Result<void> set_topic_option(const SourceText& text, const Option& option, bool is_sink, TopicOptions& into) {
   const std::string& value = option.value.text;
   const auto refuse = [&](std::string_view hint) {
-    return text.refuse(option.value.at, fmt::format("{} cannot be '{}'", option.name.text, value), hint);
+    return text.refuse(option.value.at, SqlState::kInvalidParameterValue, fmt::format("{} cannot be '{}'", option.name.text, value), hint);
   };
   if (option.name.text == "topic") {
     if (value.empty()) return refuse("write the name of a topic, or leave it out: it is that of the statement then");
@@ -35,10 +35,10 @@ Result<void> set_topic_option(const SourceText& text, const Option& option, bool
     into.is_transactional = value == "true";
     if (value != "true" && value != "false") return refuse("it is true or false");
   } else if (option.name.text == "connector" || option.name.text.starts_with("properties.")) {
-    return text.refuse(option.name.at, fmt::format("there is no option {}", option.name.text),
+    return text.refuse(option.name.at, SqlState::kInvalidParameterValue, fmt::format("there is no option {}", option.name.text),
                        "leave it out: rows go to the cluster that Weir is connected to");
   } else {
-    return text.refuse(option.name.at, fmt::format("there is no option {}", option.name.text),
+    return text.refuse(option.name.at, SqlState::kInvalidParameterValue, fmt::format("there is no option {}", option.name.text),
                        hint_of_names(option.name.text, {std::begin(kTopicOptions), std::end(kTopicOptions) - (is_sink ? 0 : 1)}));
   }
   return {};
@@ -62,12 +62,12 @@ Result<TopicOptions> bind_topic_options(const SourceText& text, const Word& name
     const Option& option = options[i];
     const auto is_same = [&](const Option& other) { return other.name.text == option.name.text; };
     if (std::any_of(options.begin(), options.begin() + static_cast<ptrdiff_t>(i), is_same))
-      return text.refuse(option.name.at, fmt::format("option {} is there twice", option.name.text));
+      return text.refuse(option.name.at, SqlState::kSyntaxError, fmt::format("option {} is there twice", option.name.text));
     WEIR_CHECK(set_topic_option(text, option, is_sink, made));
     if (option.name.text == "topic") topic_at = option.value.at;
   }
   if (can_name_topic(made.topic)) return made;
-  return text.refuse(topic_at, fmt::format("no topic can be called \"{}\"", made.topic),
+  return text.refuse(topic_at, SqlState::kInvalidName, fmt::format("no topic can be called \"{}\"", made.topic),
                      "it has letters, digits, '.', '_' and '-': write WITH (topic = '...')");
 }
 

@@ -20,7 +20,7 @@ double to_radians(double degrees) { return degrees * kRadiansOfDegree; }
 // Of finite numbers only: an infinite angle points nowhere.
 template <double (*function)(double)>
 double of_angle(double angle, Row& row) {
-  if (std::isinf(angle)) row.fail(kOutOfRange);
+  if (std::isinf(angle)) row.fail(SqlState::kNumericValueOutOfRange, kOutOfRange);
   return function(angle);
 }
 double cotangent(double angle) { return 1.0 / std::tan(angle); }
@@ -28,11 +28,11 @@ double cotangent(double angle) { return 1.0 / std::tan(angle); }
 // Of numbers from -1 to 1.
 template <double (*function)(double)>
 double of_ratio(double value, Row& row) {
-  if (value < -1 || value > 1) row.fail(kOutOfRange);
+  if (value < -1 || value > 1) row.fail(SqlState::kNumericValueOutOfRange, kOutOfRange);
   return function(value);
 }
 double area_cosine(double value, Row& row) {
-  if (value < 1) row.fail(kOutOfRange);
+  if (value < 1) row.fail(SqlState::kNumericValueOutOfRange, kOutOfRange);
   return std::acosh(value);
 }
 template <double (*function)(double)>

@@ -145,7 +145,7 @@ void compute(Frame& frame) {
   frame.each_row([&](uint32_t row) {
     Fault fault = Fault::kNone;
     Operation::compute(a.get<T>(row), b.get<T>(row), fault);
-    if (fault != Fault::kNone) frame.fail(row, reason<T>(fault));
+    if (fault != Fault::kNone) frame.fail(row, fault == Fault::kDivisionByZero ? SqlState::kDivisionByZero : SqlState::kNumericValueOutOfRange, reason<T>(fault));
   });
 }
 
@@ -166,7 +166,7 @@ void negate(Frame& frame) {
     }
     if (!has_least) return;
     frame.each_row([&](uint32_t row) {
-      if (in[row] == kLeast) frame.fail(row, reason<T>(Fault::kRange));
+      if (in[row] == kLeast) frame.fail(row, SqlState::kNumericValueOutOfRange, reason<T>(Fault::kRange));
     });
   }
 }

@@ -23,7 +23,7 @@ const char* beyond_integers() {
 template <std::signed_integral T>
 T narrowed(unsigned __int128 value, Row& row) {
   if (value <= static_cast<unsigned __int128>(std::numeric_limits<T>::max())) return static_cast<T>(value);
-  row.fail(beyond_integers<T>());
+  row.fail(SqlState::kNumericValueOutOfRange, beyond_integers<T>());
   return 0;
 }
 template <typename T>
@@ -57,7 +57,7 @@ Numeric numeric_gcd(Numeric a, Numeric b, Row& row) {
   const auto x = round_to(a, scale), y = round_to(b, scale);
   if (x && y)
     return Numeric::of(static_cast<__int128>(common_divisor(size_of_whole(x->units()), size_of_whole(y->units()))), scale);
-  row.fail(kTooLarge);
+  row.fail(SqlState::kNumericValueOutOfRange, kTooLarge);
   return {};
 }
 Numeric numeric_lcm(Numeric a, Numeric b, Row& row) {
@@ -68,7 +68,7 @@ Numeric numeric_lcm(Numeric a, Numeric b, Row& row) {
   const auto times = divide(a, divisor);
   const auto whole = times ? round_to(*times, 0) : times;
   const auto product = whole ? multiply(*whole, b) : whole;
-  if (!product) row.fail(kTooLarge);
+  if (!product) row.fail(SqlState::kNumericValueOutOfRange, kTooLarge);
   const Numeric found = product ? round_to(*product, scale).value_or(*product) : Numeric{};
   return Numeric::of(found.high < 0 ? -found.units() : found.units(), static_cast<int>(found.scale));
 }
@@ -79,14 +79,14 @@ Numeric whole_quotient(Numeric a, Numeric b, Row& row) {
   const auto dividend = rest ? subtract(a, *rest) : rest;
   const auto quotient = dividend ? divide(*dividend, b) : dividend;
   const auto whole = quotient ? round_to(*quotient, 0) : quotient;
-  if (!whole) row.fail(whole.error() == NumericFault::kDivisionByZero ? "division by zero" : kTooLarge);
+  if (!whole) row.fail(whole.error() == NumericFault::kDivisionByZero ? SqlState::kDivisionByZero : SqlState::kNumericValueOutOfRange, whole.error() == NumericFault::kDivisionByZero ? "division by zero" : kTooLarge);
   return whole.value_or(Numeric{});
 }
 
 Numeric factorial(int64_t number, Row& row) {
   constexpr int64_t kLast = 33;  // whose factorial has 38 digits at most
   if (number < 0 || number > kLast) {
-    row.fail(number < 0 ? "factorial of a negative number is undefined" : kTooLarge);
+    row.fail(SqlState::kNumericValueOutOfRange, number < 0 ? "factorial of a negative number is undefined" : kTooLarge);
     return {};
   }
   __int128 product = 1;
@@ -102,14 +102,14 @@ Numeric without_zeros(Numeric value) { return trimmed(value); }
 
 int32_t piece_behind_last(int32_t count, Row& row) {
   if (count < std::numeric_limits<int32_t>::max()) return count + 1;
-  row.fail(beyond_integers<int32_t>());
+  row.fail(SqlState::kNumericValueOutOfRange, beyond_integers<int32_t>());
   return 0;
 }
 
 int32_t numeric_bucket(Numeric value, Numeric low, Numeric high, int32_t count, Row& row) {
-  if (count <= 0) row.fail("count must be greater than zero");
+  if (count <= 0) row.fail(SqlState::kInvalidArgumentForWidthBucketFunction, "count must be greater than zero");
   const auto direction = compare(low, high);
-  if (direction == 0) row.fail("lower bound cannot equal upper bound");
+  if (direction == 0) row.fail(SqlState::kInvalidArgumentForWidthBucketFunction, "lower bound cannot equal upper bound");
   if (row.failed()) return 0;
   const bool is_up = direction < 0;
   const auto from_low = compare(value, low), from_high = compare(value, high);
@@ -119,17 +119,17 @@ int32_t numeric_bucket(Numeric value, Numeric low, Numeric high, int32_t count, 
   const auto width = is_up ? subtract(high, low) : subtract(low, high);
   const auto scaled = distance ? multiply(*distance, Numeric::of(count)) : distance;
   if (!scaled || !width) {
-    row.fail(kTooLarge);
+    row.fail(SqlState::kNumericValueOutOfRange, kTooLarge);
     return 0;
   }
   return static_cast<int32_t>(whole_quotient(*scaled, *width, row).low) + 1;
 }
 
 int32_t float_bucket(double value, double low, double high, int32_t count, Row& row) {
-  if (count <= 0) row.fail("count must be greater than zero");
-  if (std::isnan(value) || std::isnan(low) || std::isnan(high)) row.fail("operand, lower bound, and upper bound cannot be NaN");
-  if (std::isinf(low) || std::isinf(high)) row.fail("lower and upper bounds must be finite");
-  if (low == high) row.fail("lower bound cannot equal upper bound");
+  if (count <= 0) row.fail(SqlState::kInvalidArgumentForWidthBucketFunction, "count must be greater than zero");
+  if (std::isnan(value) || std::isnan(low) || std::isnan(high)) row.fail(SqlState::kInvalidArgumentForWidthBucketFunction, "operand, lower bound, and upper bound cannot be NaN");
+  if (std::isinf(low) || std::isinf(high)) row.fail(SqlState::kInvalidArgumentForWidthBucketFunction, "lower and upper bounds must be finite");
+  if (low == high) row.fail(SqlState::kInvalidArgumentForWidthBucketFunction, "lower bound cannot equal upper bound");
   if (row.failed()) return 0;
   const bool is_up = low < high;
   if (is_up ? value < low : value > low) return 0;

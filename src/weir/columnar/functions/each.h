@@ -2,10 +2,8 @@
 //
 // What the function may look like:
 //   int32_t length(std::string_view text)              a value; std::optional of one where it may be NULL
-//   void lower(std::string_view text, std::string& out)   a text, added at the end of `out`; with bool instead of void false is
-//   NULL
-//   ... , Row& row)                                    last: for errors, row.fail("division by zero"); what it returns is then no
-//   matter
+//   void lower(std::string_view text, std::string& out)   a text, added at the end of `out`; with bool, false is NULL
+//   ... , Row& row)                                    last: for errors, row.fail(state, "reason"); the result is then ignored
 // Instead of a function, a struct with operator(): one object lives for one batch, so it can remember what it made of an argument
 // that is the same in every row (a pattern, the name of a unit).
 #pragma once
@@ -24,8 +22,8 @@ inline constexpr size_t kResultBytesMax = size_t{1} << 30;  // of all rows of a 
 class Row {
  public:
   Row(Frame& frame, uint32_t number) : frame_(frame), number_(number) {}
-  void fail(std::string reason) {
-    if (!failed_) frame_.fail(number_, std::move(reason));
+  void fail(SqlState state, std::string reason) {
+    if (!failed_) frame_.fail(number_, state, std::move(reason));
     failed_ = true;
   }
   bool failed() const { return failed_; }
@@ -50,7 +48,7 @@ void write_texts(Frame& frame, Write write) {
     end_rows(row);
     const size_t begin = result.heap.size();
     write(row, result.heap);
-    if (result.heap.size() > kResultBytesMax && !result.is_null(row)) frame.fail(row, "the text is too long");
+    if (result.heap.size() > kResultBytesMax && !result.is_null(row)) frame.fail(row, SqlState::kProgramLimitExceeded, "the text is too long");
     if (result.is_null(row)) result.heap.resize(begin);
   });
   end_rows(result.rows);

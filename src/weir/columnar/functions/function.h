@@ -73,7 +73,7 @@ struct Frame {
   }
   void set_null(uint32_t row);
   // The row's result becomes NULL, and the person learns why.
-  void fail(uint32_t row, std::string reason);
+  void fail(uint32_t row, SqlState state, std::string reason);
 };
 using Kernel = void (*)(Frame&);
 

@@ -99,7 +99,7 @@ void type_of_json(std::string_view json, std::string& out) { out += json_type(js
 
 int32_t length_of_json(std::string_view json, Row& row) {
   if (json.front() != '[')
-    row.fail(fmt::format("cannot get array length of a {}", is_json_scalar(json) ? "scalar" : "non-array"));
+    row.fail(SqlState::kInvalidParameterValue, fmt::format("cannot get array length of a {}", is_json_scalar(json) ? "scalar" : "non-array"));
   int32_t length = 0;
   for (JsonItems items(json); !row.failed() && items.next();) ++length;
   return length;
@@ -107,7 +107,7 @@ int32_t length_of_json(std::string_view json, Row& row) {
 
 void json_from_text(std::string_view text, std::string& out, Row& row) {
   const auto json = jsonb_text(text);
-  if (!json) return row.fail("invalid input syntax for type json");
+  if (!json) return row.fail(SqlState::kInvalidTextRepresentation, "invalid input syntax for type json");
   out += *json;
 }
 void same_text(Frame& frame) {
@@ -117,7 +117,7 @@ void same_text(Frame& frame) {
 
 void refuse_json(std::string_view json, TypeKind to, Row& row) {
   const std::string_view type = json_type(json) == "number" ? "numeric" : json_type(json);
-  row.fail(fmt::format("cannot cast jsonb {} to type {}", type, name_of({to})));
+  row.fail(SqlState::kInvalidParameterValue, fmt::format("cannot cast jsonb {} to type {}", type, name_of({to})));
 }
 
 bool json_to_boolean(std::string_view json, Row& row) {
@@ -132,7 +132,7 @@ Numeric json_to_number(std::string_view json, Row& row) {
     return {};
   }
   const auto number = parse_numeric(json);
-  if (!number) row.fail("value overflows numeric format");
+  if (!number) row.fail(SqlState::kNumericValueOutOfRange, "value overflows numeric format");
   return number.value_or(Numeric{});
 }
 
@@ -146,7 +146,7 @@ T json_to_integer(std::string_view json, Row& row) {
   const Numeric number = json_to_number<kind>(json, row);
   const auto whole = round_to(number, 0);
   const bool fits = whole && whole->units() >= std::numeric_limits<T>::min() && whole->units() <= std::numeric_limits<T>::max();
-  if (!fits) row.fail(fmt::format("{} out of range", name_of({kind})));
+  if (!fits) row.fail(SqlState::kNumericValueOutOfRange, fmt::format("{} out of range", name_of({kind})));
   return fits ? static_cast<T>(whole->low) : T{0};
 }
 

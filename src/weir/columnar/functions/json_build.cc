@@ -35,7 +35,7 @@ std::string json_at(const ArrayRow& row, size_t argument) {
 // In the form that every jsonb has.
 void add_json(const ArrayRow& row, std::string_view json) {
   const auto text = jsonb_text(json);
-  if (!text) return row.fail("this is nested too deep for jsonb");
+  if (!text) return row.fail(SqlState::kStatementTooComplex, "this is nested too deep for jsonb");
   row.out.add_text(*text);
 }
 
@@ -48,10 +48,10 @@ void json_list(const ArrayRow& row) {
 }
 
 void json_object(const ArrayRow& row) {
-  if (row.arguments.size() % 2 != 0) return row.fail("argument list must have even number of elements");
+  if (row.arguments.size() % 2 != 0) return row.fail(SqlState::kInvalidParameterValue, "argument list must have even number of elements");
   std::string json = "{";
   for (size_t i = 0; i < row.arguments.size(); i += 2) {
-    if (row.is_null(i)) return row.fail(fmt::format("argument {}: key must not be null", i + 1));
+    if (row.is_null(i)) return row.fail(SqlState::kInvalidParameterValue, fmt::format("argument {}: key must not be null", i + 1));
     if (i > 0) json += ", ";
     append_json_string(json, text_of(row.value(i)->value(0)));
     json += ": " + json_at(row, i + 1);
@@ -63,10 +63,10 @@ void json_object(const ArrayRow& row) {
 void json_object_of_arrays(const ArrayRow& row) {
   const ColumnPtr names = row.elements(0);
   const ColumnPtr values = row.elements(1);
-  if (names->rows != values->rows) return row.fail("mismatched array dimensions");
+  if (names->rows != values->rows) return row.fail(SqlState::kArraySubscriptError, "mismatched array dimensions");
   std::string json = "{";
   for (uint32_t i = 0; i < names->rows; ++i) {
-    if (names->is_null(i)) return row.fail("field name must not be null");
+    if (names->is_null(i)) return row.fail(SqlState::kNullValueNotAllowed, "field name must not be null");
     if (i > 0) json += ", ";
     append_json_string(json, text_of(names->value(i)));
     json += ": " + json_with_zone(values->value(i));

@@ -21,7 +21,7 @@ std::string_view inside_of(std::string_view json) { return json.substr(1, json.s
 // In the form that every jsonb has: of two fields with one name the last stays.
 void put_canonical(const std::string& json, std::string& out, Row& row) {
   const auto text = jsonb_text(json);
-  text ? static_cast<void>(out += *text) : row.fail("this is nested too deep for jsonb");
+  text ? static_cast<void>(out += *text) : row.fail(SqlState::kStatementTooComplex, "this is nested too deep for jsonb");
 }
 
 // Two objects become one, everything else a list.
@@ -63,7 +63,7 @@ class JsonWriter {
 };
 
 void without_names(std::string_view json, const std::vector<std::string>& names, std::string& out, Row& row) {
-  if (is_json_scalar(json)) return row.fail("cannot delete from scalar");
+  if (is_json_scalar(json)) return row.fail(SqlState::kInvalidParameterValue, "cannot delete from scalar");
   std::vector<std::string> quoted(names.size());
   for (size_t i = 0; i < names.size(); ++i) append_json_string(quoted[i], names[i]);
   JsonWriter writer(json, out);
@@ -90,8 +90,8 @@ int64_t items_of(std::string_view json) {
 }
 
 void without_json_element(std::string_view json, int32_t index, std::string& out, Row& row) {
-  if (is_json_scalar(json)) return row.fail("cannot delete from scalar");
-  if (json.front() == '{') return row.fail("cannot delete from object using integer index");
+  if (is_json_scalar(json)) return row.fail(SqlState::kInvalidParameterValue, "cannot delete from scalar");
+  if (json.front() == '{') return row.fail(SqlState::kInvalidParameterValue, "cannot delete from object using integer index");
   int64_t place = index < 0 ? items_of(json) + index : index;
   JsonWriter writer(json, out);
   for (JsonItems items(json); items.next(); --place) {
@@ -110,7 +110,7 @@ std::optional<int64_t> index_in_path(const std::string& step, size_t depth, Row&
   int64_t index = 0;
   const auto [end, error] = std::from_chars(step.data(), step.data() + step.size(), index);
   if (error == std::errc() && end == step.data() + step.size()) return index;
-  row.fail(fmt::format("path element at position {} is not an integer: \"{}\"", depth + 1, step));
+  row.fail(SqlState::kInvalidTextRepresentation, fmt::format("path element at position {} is not an integer: \"{}\"", depth + 1, step));
   return std::nullopt;
 }
 
@@ -167,7 +167,7 @@ void edit_json(std::string_view json, const std::vector<std::string>& path, cons
 struct SetInJson {
   void operator()(std::string_view json, std::string_view steps, std::string_view value, bool may_add, std::string& out,
                   Row& row) {
-    if (is_json_scalar(json)) return row.fail("cannot set path in scalar");
+    if (is_json_scalar(json)) return row.fail(SqlState::kInvalidParameterValue, "cannot set path in scalar");
     if (const auto* const known = path.of(steps, row)) edit_json(json, *known, {value, may_add}, out, row);
   }
   KnownPath path;
@@ -180,7 +180,7 @@ struct SetOrAddInJson {
 };
 struct WithoutPath {
   void operator()(std::string_view json, std::string_view steps, std::string& out, Row& row) {
-    if (is_json_scalar(json)) return row.fail("cannot delete path in scalar");
+    if (is_json_scalar(json)) return row.fail(SqlState::kInvalidParameterValue, "cannot delete path in scalar");
     if (const auto* const known = path.of(steps, row)) edit_json(json, *known, {}, out, row);
   }
   KnownPath path;

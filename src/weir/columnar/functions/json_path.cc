@@ -30,7 +30,7 @@ const std::vector<std::string>* KnownPath::of(std::string_view text, Row& row) {
     steps_ = read_json_path(text);
   }
   if (steps_) return &*steps_;
-  row.fail(fmt::format("\"{}\" is no path: write it as '{{items,0,name}}'", text));
+  row.fail(SqlState::kInvalidTextRepresentation, fmt::format("\"{}\" is no path: write it as '{{items,0,name}}'", text));
   return nullptr;
 }
 

@@ -77,7 +77,7 @@ struct Like {
       is_wrong_ = ends_with_escape(pattern);
     }
     if (is_wrong_) {
-      row.fail(std::string(kEndsWithEscape));
+      row.fail(SqlState::kInvalidEscapeSequence, std::string(kEndsWithEscape));
       return false;
     }
     const bool is_found = word_.empty() ? is_like(text, pattern) : text.find(word_) != std::string_view::npos;
@@ -113,7 +113,7 @@ struct LikeOfAnyCase {
 
 // LIKE ... ESCAPE: the pattern as if it had been written with backslashes.
 void with_escape(std::string_view pattern, std::string_view escape, std::string& out, Row& row) {
-  if (count_characters(escape) > 1) return row.fail("invalid escape string");
+  if (count_characters(escape) > 1) return row.fail(SqlState::kInvalidEscapeSequence, "invalid escape string");
   for (size_t at = 0; at < pattern.size();) {
     const std::string_view character = pattern.substr(at, character_bytes(pattern, at));
     at += character.size();

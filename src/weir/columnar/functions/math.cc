@@ -16,7 +16,7 @@ using enum TypeKind;
 template <std::signed_integral T>
 T integer_size(T value, Row& row) {
   if (value == std::numeric_limits<T>::min()) {
-    row.fail(std::is_same_v<T, int16_t>   ? "smallint out of range"
+    row.fail(SqlState::kNumericValueOutOfRange, std::is_same_v<T, int16_t>   ? "smallint out of range"
              : std::is_same_v<T, int32_t> ? "integer out of range"
                                           : "bigint out of range");
     return value;
@@ -36,7 +36,7 @@ double float_cut(double value) { return std::trunc(value); }
 // Zeros are added as far as 38 digits go.
 Numeric numeric_round(Numeric value, int32_t digits, Row& row) {
   const auto rounded = round_to(value, digits);
-  if (!rounded && digits < value.scale) row.fail("value overflows numeric format");
+  if (!rounded && digits < value.scale) row.fail(SqlState::kNumericValueOutOfRange, "value overflows numeric format");
   return rounded.value_or(value);
 }
 Numeric numeric_round_whole(Numeric value, Row& row) { return numeric_round(value, 0, row); }

@@ -33,7 +33,7 @@ void widen(Frame& frame) {
 
 template <typename To>
 To narrow(int64_t value, Row& row) {
-  if (value < std::numeric_limits<To>::min() || value > std::numeric_limits<To>::max()) row.fail(out_of_range<To>());
+  if (value < std::numeric_limits<To>::min() || value > std::numeric_limits<To>::max()) row.fail(SqlState::kNumericValueOutOfRange, out_of_range<To>());
   return static_cast<To>(value);
 }
 
@@ -47,7 +47,7 @@ To float_to(double value, Row& row) {
   const double whole = std::nearbyint(value);
   // -2^63 is a double; 2^63 - 1 is not, so the upper bound is exclusive.
   if (!(whole >= -0x1p63 && whole < 0x1p63)) {
-    row.fail(out_of_range<To>());
+    row.fail(SqlState::kNumericValueOutOfRange, out_of_range<To>());
     return 0;
   }
   return narrow<To>(static_cast<int64_t>(whole), row);
@@ -57,7 +57,7 @@ template <typename To>
 To numeric_to(Numeric value, Row& row) {
   const auto whole = round_to(value, 0);
   if (!whole || whole->high != static_cast<int64_t>(whole->low) >> 63) {
-    row.fail(out_of_range<To>());
+    row.fail(SqlState::kNumericValueOutOfRange, out_of_range<To>());
     return 0;
   }
   return narrow<To>(static_cast<int64_t>(whole->low), row);
@@ -78,7 +78,7 @@ void integer_to_numeric(Frame& frame) {
 
 Numeric from_float(double value, Row& row) {
   const auto made = from_double(value);
-  if (!made) row.fail(std::isfinite(value) ? "value overflows numeric format" : "numeric has no NaN and no infinity");
+  if (!made) row.fail(std::isfinite(value) ? SqlState::kNumericValueOutOfRange : SqlState::kFeatureNotSupported, std::isfinite(value) ? "value overflows numeric format" : "numeric has no NaN and no infinity");
   return made.value_or(Numeric{});
 }
 
@@ -129,7 +129,7 @@ void fit_numerics(Frame& frame) {
     const auto rounded = out[row].scale == scale ? NumericResult(out[row]) : round_to(out[row], scale);
     const Numeric size = rounded && rounded->high < 0 ? Numeric::of(-rounded->units(), scale) : rounded.value_or(Numeric{});
     if (!rounded || (limit && compare(size, *limit) >= 0)) {
-      frame.fail(row, "numeric field overflow");
+      frame.fail(row, SqlState::kNumericValueOutOfRange, "numeric field overflow");
     } else {
       out[row] = *rounded;
     }

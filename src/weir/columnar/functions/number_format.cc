@@ -49,7 +49,7 @@ class KnownPattern {
       is_known_ = true;
     }
     if (pattern_.fault.empty()) return &pattern_;
-    row.fail(pattern_.fault);
+    row.fail(SqlState::kSyntaxError, pattern_.fault);
     return nullptr;
   }
 
@@ -70,7 +70,7 @@ struct NumericToChar {
     }
     auto shown = pattern->shifted > 0 ? multiply(value, power_of_shift(pattern->shifted)) : NumericResult(value);
     if (shown) shown = round_to(*shown, pattern->behind_point);
-    if (!shown) return row.fail("value overflows numeric format");
+    if (!shown) return row.fail(SqlState::kNumericValueOutOfRange, "value overflows numeric format");
     const std::string digits = text_of(*shown);
     const bool is_negative = digits.starts_with('-');
     write_number(*pattern, is_negative, std::string_view(digits).substr(is_negative ? 1 : 0), out);

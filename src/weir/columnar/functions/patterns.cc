@@ -62,11 +62,11 @@ class Pattern {
     }
     const size_t unknown = flags.find_first_not_of("gimns");
     if (unknown != std::string_view::npos) {
-      row.fail(fmt::format("invalid regular expression option: \"{}\"", flags[unknown]));
+      row.fail(SqlState::kInvalidParameterValue, fmt::format("invalid regular expression option: \"{}\"", flags[unknown]));
       return nullptr;
     }
     if (compiled_->ok()) return compiled_.get();
-    row.fail(fault_of(*compiled_));
+    row.fail(SqlState::kInvalidRegularExpression, fault_of(*compiled_));
     return nullptr;
   }
 
@@ -118,7 +118,7 @@ struct Replaced {
     if (compiled == nullptr) return;
     const std::string rewrite = rewrite_of(replacement);
     std::string problem;
-    if (!compiled->CheckRewriteString(rewrite, &problem)) return row.fail("invalid replacement: " + problem);
+    if (!compiled->CheckRewriteString(rewrite, &problem)) return row.fail(SqlState::kInvalidRegularExpression, "invalid replacement: " + problem);
     const bool is_global = flags.contains('g');
     parts_.resize(static_cast<size_t>(re2::RE2::MaxSubmatch(rewrite)) + 1);
     const int count = static_cast<int>(parts_.size());
@@ -164,7 +164,7 @@ struct Found {
 template <typename Visit>
 void each_match(const re2::RE2* compiled, std::string_view text, int32_t start, Row& row, Visit visit) {
   if (compiled == nullptr) return;
-  if (start < 1) return row.fail(fmt::format("invalid value for parameter \"start\": {}", start));
+  if (start < 1) return row.fail(SqlState::kInvalidParameterValue, fmt::format("invalid value for parameter \"start\": {}", start));
   size_t at = character_begin(text, static_cast<size_t>(start - 1));
   if (static_cast<size_t>(start - 1) > count_characters(text)) return;
   re2::StringPiece found;
@@ -201,7 +201,7 @@ class NumberedMatch {
  public:
   std::optional<re2::StringPiece> find(std::string_view text, std::string_view pattern, int32_t start, int32_t number, Row& row) {
     std::optional<re2::StringPiece> match;
-    if (number < 1) row.fail(fmt::format("invalid value for parameter \"n\": {}", number));
+    if (number < 1) row.fail(SqlState::kInvalidParameterValue, fmt::format("invalid value for parameter \"n\": {}", number));
     if (row.failed()) return match;
     each_match(pattern_.of(pattern, "", row), text, start, row, [&](const re2::StringPiece& found) {
       if (--number == 0) match = found;
@@ -258,7 +258,7 @@ struct MatchesWith {
 };
 
 void similar_with(std::string_view pattern, std::string_view escape, std::string& out, Row& row) {
-  if (count_characters(escape) > 1) return row.fail("invalid escape string");
+  if (count_characters(escape) > 1) return row.fail(SqlState::kInvalidEscapeSequence, "invalid escape string");
   append_similar(pattern, escape, out);
 }
 void similar(std::string_view pattern, std::string& out) { append_similar(pattern, "\\", out); }
@@ -297,7 +297,7 @@ std::unique_ptr<re2::RE2> pattern_of(const ArrayRow& row) {
   const std::string_view flags = row.arguments.size() > 2 ? row.get<std::string_view>(2) : "";
   std::unique_ptr<re2::RE2> pattern = compiled(row.get<std::string_view>(1), flags);
   if (pattern->ok()) return pattern;
-  row.fail(fault_of(*pattern));
+  row.fail(SqlState::kInvalidRegularExpression, fault_of(*pattern));
   return nullptr;
 }
 

@@ -21,25 +21,25 @@ constexpr int kDigitsLeast = 16;  // that a result shows
 
 // A result that became infinite or zero only because its type ends there is an error.
 double in_range(double result, bool may_be_infinite, bool may_be_zero, Row& row) {
-  if (std::isinf(result) && !may_be_infinite) row.fail("value out of range: overflow");
-  if (result == 0 && !may_be_zero) row.fail("value out of range: underflow");
+  if (std::isinf(result) && !may_be_infinite) row.fail(SqlState::kNumericValueOutOfRange, "value out of range: overflow");
+  if (result == 0 && !may_be_zero) row.fail(SqlState::kNumericValueOutOfRange, "value out of range: underflow");
   return result;
 }
 
 double float_root(double value, Row& row) {
-  if (value < 0) row.fail(kRootOfNegative);
+  if (value < 0) row.fail(SqlState::kInvalidArgumentForPowerFunction, kRootOfNegative);
   return std::sqrt(value);
 }
 double float_exponential(double value, Row& row) { return in_range(std::exp(value), std::isinf(value), std::isinf(value), row); }
 template <double (*logarithm)(double)>
 double float_logarithm(double value, Row& row) {
-  if (value == 0) row.fail(kLogarithmOfZero);
-  if (value < 0) row.fail(kLogarithmOfNegative);
+  if (value == 0) row.fail(SqlState::kInvalidArgumentForLogarithm, kLogarithmOfZero);
+  if (value < 0) row.fail(SqlState::kInvalidArgumentForLogarithm, kLogarithmOfNegative);
   return logarithm(value);
 }
 double float_power(double base, double exponent, Row& row) {
-  if (base == 0 && exponent < 0) row.fail(kZeroToNegative);
-  if (base < 0 && std::floor(exponent) != exponent) row.fail(kComplexPower);
+  if (base == 0 && exponent < 0) row.fail(SqlState::kInvalidArgumentForPowerFunction, kZeroToNegative);
+  if (base < 0 && std::floor(exponent) != exponent) row.fail(SqlState::kInvalidArgumentForPowerFunction, kComplexPower);
   const bool has_infinite = std::isinf(base) || std::isinf(exponent);
   return in_range(std::pow(base, exponent), has_infinite, has_infinite || base == 0, row);
 }
@@ -58,7 +58,7 @@ Numeric from_long_double(long double value, int scale, Row& row) {
   while (scale > 0 && std::fabs(units_at(scale)) >= limit) --scale;
   const long double units = units_at(scale);
   if (!(std::fabs(units) < limit)) {
-    row.fail("value overflows numeric format");
+    row.fail(SqlState::kNumericValueOutOfRange, "value overflows numeric format");
     return {};
   }
   return Numeric::of(static_cast<__int128>(units), scale);
@@ -74,7 +74,7 @@ int place_of_first_digit(const Numeric& value) {
 
 Numeric numeric_root(Numeric value, Row& row) {
   if (value.high < 0) {
-    row.fail(kRootOfNegative);
+    row.fail(SqlState::kInvalidArgumentForPowerFunction, kRootOfNegative);
     return {};
   }
   // PostgreSQL estimates the digits before the point by groups of four.
@@ -99,7 +99,7 @@ Numeric numeric_exponential(Numeric value, Row& row) {
 template <bool is_decimal>
 Numeric numeric_logarithm(Numeric value, Row& row) {
   if (value.units() <= 0) {
-    row.fail(value.units() == 0 ? kLogarithmOfZero : kLogarithmOfNegative);
+    row.fail(SqlState::kInvalidArgumentForLogarithm, value.units() == 0 ? kLogarithmOfZero : kLogarithmOfNegative);
     return {};
   }
   // Near 1 what counts is the difference from 1, which is exact only as a numeric.
@@ -114,12 +114,12 @@ Numeric numeric_logarithm(Numeric value, Row& row) {
 
 Numeric logarithm_to_base(Numeric base, Numeric value, Row& row) {
   if (base.units() <= 0 || value.units() <= 0) {
-    row.fail(base.units() < 0 || value.units() < 0 ? kLogarithmOfNegative : kLogarithmOfZero);
+    row.fail(SqlState::kInvalidArgumentForLogarithm, base.units() < 0 || value.units() < 0 ? kLogarithmOfNegative : kLogarithmOfZero);
     return {};
   }
   const long double below = std::log(to_long_double(base));
   if (below == 0) {
-    row.fail("division by zero");
+    row.fail(SqlState::kDivisionByZero, "division by zero");
     return {};
   }
   const long double result = std::log(to_long_double(value)) / below;
@@ -154,7 +154,7 @@ NumericResult signed_power(const Numeric& base, int64_t exponent) {
 Numeric to_whole_power(const Numeric& base, int64_t exponent, int scale, Row& row) {
   const NumericResult power = signed_power(base, exponent);
   if (!power) {
-    row.fail("value overflows numeric format");
+    row.fail(SqlState::kNumericValueOutOfRange, "value overflows numeric format");
     return {};
   }
   for (int shown = scale; shown > 0; --shown) {
@@ -165,10 +165,10 @@ Numeric to_whole_power(const Numeric& base, int64_t exponent, int scale, Row& ro
 
 Numeric numeric_power(Numeric base, Numeric exponent, Row& row) {
   const bool is_zero = base.units() == 0;
-  if (is_zero && exponent.high < 0) row.fail(kZeroToNegative);
+  if (is_zero && exponent.high < 0) row.fail(SqlState::kInvalidArgumentForPowerFunction, kZeroToNegative);
   const Numeric whole = trimmed(exponent);
   const bool is_whole = whole.scale == 0 && whole.high == static_cast<int64_t>(whole.low) >> 63;
-  if (base.high < 0 && whole.scale != 0) row.fail(kComplexPower);
+  if (base.high < 0 && whole.scale != 0) row.fail(SqlState::kInvalidArgumentForPowerFunction, kComplexPower);
   if (row.failed()) return {};
   const int scale = std::max(kDigitsLeast, static_cast<int>(std::max(base.scale, exponent.scale)));
   if (is_whole) return to_whole_power(base, static_cast<int64_t>(whole.low), scale, row);

@@ -128,20 +128,20 @@ void formatted(const ArrayRow& row) {
       continue;
     }
     const FormatPlace place = read_place(pattern, ++at);
-    if (place.type == 0) return row.fail("unterminated format() type specifier");
+    if (place.type == 0) return row.fail(SqlState::kInvalidParameterValue, "unterminated format() type specifier");
     if (place.type == '%') {
       out += '%';
       continue;
     }
     if (place.type != 's' && place.type != 'I' && place.type != 'L')
-      return row.fail(fmt::format("unrecognized format() type specifier \"{}\"", place.type));
+      return row.fail(SqlState::kInvalidParameterValue, fmt::format("unrecognized format() type specifier \"{}\"", place.type));
     const size_t argument = place.position > 0 ? place.position : next;
-    if (argument >= row.arguments.size()) return row.fail("too few arguments for format()");
+    if (argument >= row.arguments.size()) return row.fail(SqlState::kInvalidParameterValue, "too few arguments for format()");
     next = argument + 1;
-    if (place.width > kResultBytesMax || out.size() > kResultBytesMax) return row.fail("the text is too long");
+    if (place.width > kResultBytesMax || out.size() > kResultBytesMax) return row.fail(SqlState::kProgramLimitExceeded, "the text is too long");
     std::string text;
     if (row.is_null(argument)) {
-      if (place.type == 'I') return row.fail("null values cannot be formatted as an SQL identifier");
+      if (place.type == 'I') return row.fail(SqlState::kNullValueNotAllowed, "null values cannot be formatted as an SQL identifier");
       if (place.type == 'L') text = "NULL";
     } else if (place.type == 's') {
       text = row.get<std::string_view>(argument);
@@ -177,15 +177,15 @@ void parts_of_name(const ArrayRow& row) {
         part += name[at];
         if (name[at] == '"') ++at;
       }
-      if (at++ >= name.size()) return row.fail(fmt::format("string is not a valid identifier: \"{}\"", name));
+      if (at++ >= name.size()) return row.fail(SqlState::kInvalidParameterValue, fmt::format("string is not a valid identifier: \"{}\"", name));
     } else {
       for (; at < name.size() && name[at] != '.'; ++at)
         part += static_cast<char>(name[at] >= 'A' && name[at] <= 'Z' ? name[at] + 32 : name[at]);
     }
-    if (part.empty()) return row.fail(fmt::format("string is not a valid identifier: \"{}\"", name));
+    if (part.empty()) return row.fail(SqlState::kInvalidParameterValue, fmt::format("string is not a valid identifier: \"{}\"", name));
     parts.add_text(part);
     if (at >= name.size()) break;
-    if (name[at] != '.') return row.fail(fmt::format("string is not a valid identifier: \"{}\"", name));
+    if (name[at] != '.') return row.fail(SqlState::kInvalidParameterValue, fmt::format("string is not a valid identifier: \"{}\"", name));
   }
   row.out.add_text(array_from(*parts.finish()));
 }

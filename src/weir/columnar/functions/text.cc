@@ -30,7 +30,7 @@ void part_of(std::string_view text, int64_t start, int64_t count, std::string& o
 }
 void substring_from(std::string_view text, int32_t start, std::string& out) { part_of(text, start, int64_t{1} << 40, out); }
 void substring_of(std::string_view text, int32_t start, int32_t count, std::string& out, Row& row) {
-  if (count < 0) return row.fail("negative substring length not allowed");
+  if (count < 0) return row.fail(SqlState::kSubstringError, "negative substring length not allowed");
   part_of(text, start, count, out);
 }
 
@@ -48,7 +48,7 @@ void right_of(std::string_view text, int32_t count, std::string& out) {
 // Whether `count` times `bytes` is more than a text can have.
 bool is_too_long(size_t count, size_t bytes, Row& row) {
   if (bytes == 0 || count <= kResultBytesMax / bytes) return false;
-  row.fail("requested length too large");
+  row.fail(SqlState::kProgramLimitExceeded, "requested length too large");
   return true;
 }
 
@@ -69,7 +69,7 @@ void repeat_text(std::string_view text, int32_t times, std::string& out, Row& ro
 
 // Part `number` between delimiters, the first is 1, the last -1.
 void split_part(std::string_view text, std::string_view delimiter, int32_t number, std::string& out, Row& row) {
-  if (number == 0) return row.fail("field position must not be zero");
+  if (number == 0) return row.fail(SqlState::kInvalidParameterValue, "field position must not be zero");
   int64_t wanted = number;
   if (delimiter.empty()) {
     if (number == 1 || number == -1) out += text;
@@ -159,10 +159,10 @@ int32_t code_of(std::string_view text) {
   return text.empty() ? 0 : static_cast<int32_t>(decode_character(text.substr(0, character_bytes(text, 0))));
 }
 void character_of(int32_t code, std::string& out, Row& row) {
-  if (code == 0) return row.fail("null character not permitted");
-  if (code < 0) return row.fail("character number must be positive");
+  if (code == 0) return row.fail(SqlState::kProgramLimitExceeded, "null character not permitted");
+  if (code < 0) return row.fail(SqlState::kInvalidParameterValue, "character number must be positive");
   if (!append_character(static_cast<uint32_t>(code), out))
-    row.fail("requested character not valid for encoding: " + std::to_string(code));
+    row.fail(SqlState::kProgramLimitExceeded, "requested character not valid for encoding: " + std::to_string(code));
 }
 
 constexpr Function kTextFunctions[] = {

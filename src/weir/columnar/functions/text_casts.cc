@@ -37,9 +37,9 @@ T read_integer(std::string_view text, Row& row) {
   T value = 0;
   const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), value);
   if (digits.empty() || error == std::errc::invalid_argument || end != digits.data() + digits.size()) {
-    row.fail(invalid(text, kind));
+    row.fail(SqlState::kInvalidTextRepresentation, invalid(text, kind));
   } else if (error != std::errc()) {
-    row.fail(fmt::format("value \"{}\" is out of range for type {}", text, name_of({kind})));
+    row.fail(SqlState::kNumericValueOutOfRange, fmt::format("value \"{}\" is out of range for type {}", text, name_of({kind})));
   }
   return value;
 }
@@ -55,9 +55,9 @@ double read_float(std::string_view text, Row& row) {
   const auto form = is_hexadecimal ? std::chars_format::hex : std::chars_format::general;
   const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), value, form);
   if (digits.empty() || digits.front() == '-' || error == std::errc::invalid_argument || end != digits.data() + digits.size()) {
-    row.fail(invalid(text, kFloat8));
+    row.fail(SqlState::kInvalidTextRepresentation, invalid(text, kFloat8));
   } else if (error != std::errc()) {
-    row.fail(fmt::format("\"{}\" is out of range for type double precision", text));
+    row.fail(SqlState::kNumericValueOutOfRange, fmt::format("\"{}\" is out of range for type double precision", text));
   }
   return is_negative ? -value : value;
 }
@@ -67,7 +67,11 @@ Numeric read_numeric(std::string_view text, Row& row) {
   const auto value = parse_numeric(digits);
   if (!value) {
     const bool is_number = digits.find_first_not_of("0123456789.+-eE") == std::string_view::npos && !digits.empty();
-    row.fail(is_number && digits.size() > kNumericDigitsMax ? "value overflows numeric format" : invalid(text, kNumeric));
+    if (is_number && digits.size() > kNumericDigitsMax) {
+      row.fail(SqlState::kNumericValueOutOfRange, "value overflows numeric format");
+    } else {
+      row.fail(SqlState::kInvalidTextRepresentation, invalid(text, kNumeric));
+    }
   }
   return value.value_or(Numeric{});
 }
@@ -77,7 +81,7 @@ bool read_boolean(std::string_view text, Row& row) {
   const std::string word = small_letters(without_spaces(text));
   const auto begins = [&](std::string_view whole, size_t least) { return word.size() >= least && whole.starts_with(word); };
   if (begins("true", 1) || begins("yes", 1) || word == "on" || word == "1") return true;
-  if (!begins("false", 1) && !begins("no", 1) && !begins("off", 2) && word != "0") row.fail(invalid(text, kBoolean));
+  if (!begins("false", 1) && !begins("no", 1) && !begins("off", 2) && word != "0") row.fail(SqlState::kInvalidTextRepresentation, invalid(text, kBoolean));
   return false;
 }
 
@@ -87,19 +91,21 @@ auto read_time(std::string_view text, Row& row) {
   const std::string word = small_letters(without_spaces(text));
   auto value = parse(word == "epoch" ? "1970-01-01" : without_spaces(text));
   if (word == "now" || word == "today" || word == "tomorrow" || word == "yesterday") {
-    row.fail(
+    row.fail(SqlState::kFeatureNotSupported, 
         fmt::format("\"{}\" is another time each time it is asked, so views cannot use it; use a column of the event", word));
   } else if (word == "infinity" || word == "-infinity") {
-    row.fail(fmt::format("there is no time \"{}\": take a far one, such as 9999-12-31", text));
+    row.fail(SqlState::kFeatureNotSupported, fmt::format("there is no time \"{}\": take a far one, such as 9999-12-31", text));
+  } else if (!value && is_time_out_of_range(text)) {
+    row.fail(SqlState::kDatetimeFieldOverflow, fmt::format("date/time field value out of range: \"{}\"", text));
   } else if (!value) {
-    row.fail(is_time_out_of_range(text) ? fmt::format("date/time field value out of range: \"{}\"", text) : invalid(text, kind));
+    row.fail(SqlState::kInvalidDatetimeFormat, invalid(text, kind));
   }
   return value.value_or(typename std::remove_cvref_t<decltype(value)>::value_type{});
 }
 
 Interval read_interval(std::string_view text, Row& row) {
   const auto value = parse_interval(text);
-  if (!value) row.fail(invalid(text, kInterval));
+  if (!value) row.fail(SqlState::kInvalidDatetimeFormat, invalid(text, kInterval));
   return value.value_or(Interval{});
 }
 

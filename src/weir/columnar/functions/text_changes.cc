@@ -46,9 +46,9 @@ struct Translated {
 
 // `count` characters from number `start` on, which is 1 for the first, give place to `part`.
 void overlaid(std::string_view text, std::string_view part, int32_t start, int32_t count, std::string& out, Row& row) {
-  if (start <= 0) return row.fail("negative substring length not allowed");
+  if (start <= 0) return row.fail(SqlState::kSubstringError, "negative substring length not allowed");
   const int64_t end = int64_t{start} - 1 + count;
-  if (end > INT32_MAX) return row.fail("integer out of range");
+  if (end > INT32_MAX) return row.fail(SqlState::kNumericValueOutOfRange, "integer out of range");
   out += text.substr(0, character_begin(text, static_cast<size_t>(start - 1)));
   out += part;
   out += text.substr(character_begin(text, static_cast<size_t>(std::max<int64_t>(end, 0))));

@@ -76,7 +76,7 @@ struct IntervalToChar {
       pieces = read_time_pattern(pattern);
     }
     if (!std::ranges::all_of(pieces, has_interval)) {
-      row.fail("invalid format specification for an interval value");
+      row.fail(SqlState::kInvalidDatetimeFormat, "invalid format specification for an interval value");
       return false;
     }
     const ClockFace at{.date = {.year = value.months / 12, .month = value.months % 12, .day = value.days},

@@ -23,7 +23,7 @@ void carry(Small& small, int32_t& large, Small unit, Row& row) {
   const int64_t moved = int64_t{large} + small / unit;
   small %= unit;
   large = static_cast<int32_t>(moved);
-  if (large != moved) row.fail("interval out of range");
+  if (large != moved) row.fail(SqlState::kDatetimeFieldOverflow, "interval out of range");
   if (large > 0 && small < 0) {
     small += unit;
     --large;
@@ -86,10 +86,10 @@ void interval_of_numbers(const ArrayRow& row) {
   const __int128 months = number(0) * 12 + number(1), days = number(2) * 7 + number(3);
   const double most = 9e12;
   if (!(std::fabs(seconds) < most) || months != static_cast<int32_t>(months) || days != static_cast<int32_t>(days))
-    return row.fail("interval out of range");
+    return row.fail(SqlState::kDatetimeFieldOverflow, "interval out of range");
   const auto fraction = static_cast<int64_t>(std::rint(seconds * 1e6));
   const __int128 time = number(4) * detail::kHourUs + number(5) * detail::kMinuteUs + fraction;
-  if (time != static_cast<int64_t>(time)) return row.fail("interval out of range");
+  if (time != static_cast<int64_t>(time)) return row.fail(SqlState::kDatetimeFieldOverflow, "interval out of range");
   row.out.add(Interval{static_cast<int32_t>(months), static_cast<int32_t>(days), static_cast<int64_t>(time)});
 }
 
@@ -100,14 +100,14 @@ void moment_of_numbers(const ArrayRow& row) {
   const int32_t year = number(0), month = number(1), day = number(2);
   const int64_t counted = year < 0 ? int64_t{year} + 1 : year;
   const bool is_date = year != 0 && month >= 1 && month <= 12 && day >= 1 && day <= detail::days_of_month(counted, month);
-  if (!is_date) return row.fail(fmt::format("date field value out of range: {}-{:02}-{:02}", year, month, day));
+  if (!is_date) return row.fail(SqlState::kDatetimeFieldOverflow, fmt::format("date field value out of range: {}-{:02}-{:02}", year, month, day));
   const bool is_midnight = number(3) == 24 && number(4) == 0 && seconds == 0;  // of the next day
   const bool is_time =
       (is_midnight || (number(3) >= 0 && number(3) < 24)) && number(4) >= 0 && number(4) < 60 && seconds >= 0 && seconds <= 60;
-  if (!is_time) return row.fail(fmt::format("time field value out of range: {}:{:02}:{:02g}", number(3), number(4), seconds));
+  if (!is_time) return row.fail(SqlState::kDatetimeFieldOverflow, fmt::format("time field value out of range: {}:{:02}:{:02g}", number(3), number(4), seconds));
   const int64_t days = detail::days_of({.year = counted, .month = month, .day = day});
   if (days < detail::kDaysMin || days > detail::kDaysMax)
-    return row.fail(fmt::format("date out of range: {}-{:02}-{:02}", year, month, day));
+    return row.fail(SqlState::kDatetimeFieldOverflow, fmt::format("date out of range: {}-{:02}-{:02}", year, month, day));
   row.out.add(days * kDayUs + number(3) * detail::kHourUs + number(4) * detail::kMinuteUs +
               static_cast<int64_t>(std::rint(seconds * 1e6)));
 }

@@ -171,11 +171,11 @@ class KnownUnit {
       is_known_ = true;
     }
     if (!unit_) {
-      row.fail(fmt::format("unit \"{}\" not recognized for type {}", name, name_of({kind})));
+      row.fail(SqlState::kInvalidParameterValue, fmt::format("unit \"{}\" not recognized for type {}", name, name_of({kind})));
       return Value{};
     }
     const auto result = act(*unit_);
-    if (!result) row.fail(fmt::format("unit \"{}\" not supported for type {}", name, name_of({kind})));
+    if (!result) row.fail(SqlState::kFeatureNotSupported, fmt::format("unit \"{}\" not supported for type {}", name, name_of({kind})));
     return result.value_or(Value{});
   }
 
@@ -212,17 +212,17 @@ struct DateTrunc : KnownUnit<kind> {
 // The bin of `stride` in which a moment lies, counted from `origin`.
 int64_t date_bin(Interval stride, int64_t moment, int64_t origin, Row& row) {
   if (stride.months != 0) {
-    row.fail("timestamps cannot be binned into intervals containing months or years");
+    row.fail(SqlState::kFeatureNotSupported, "timestamps cannot be binned into intervals containing months or years");
     return 0;
   }
   const __int128 width = __int128{stride.days} * kDayUs + stride.microseconds;
   if (width <= 0) {
-    row.fail("stride must be greater than zero");
+    row.fail(SqlState::kDatetimeFieldOverflow, "stride must be greater than zero");
     return 0;
   }
   const __int128 since = __int128{moment} - origin;
   const __int128 begin = moment - since % width - (since % width < 0 ? width : 0);
-  if (begin < detail::kTimestampMin) row.fail("timestamp out of range");
+  if (begin < detail::kTimestampMin) row.fail(SqlState::kDatetimeFieldOverflow, "timestamp out of range");
   return static_cast<int64_t>(begin);
 }
 
@@ -232,7 +232,7 @@ void check_zone(std::string_view zone, Row& row) {
   for (const std::string_view known : {"utc", "gmt", "z", "zulu", "etc/utc", "etc/gmt", "uct", "universal", "greenwich"}) {
     if (name == known) return;
   }
-  row.fail(
+  row.fail(SqlState::kFeatureNotSupported, 
       fmt::format("time zone \"{}\" is not there; UTC is, and a fixed distance from it: AT TIME ZONE INTERVAL '2 hours'", zone));
 }
 int64_t at_zone(int64_t moment, std::string_view zone, Row& row) {
@@ -242,9 +242,9 @@ int64_t at_zone(int64_t moment, std::string_view zone, Row& row) {
 // A clock east of Greenwich is ahead.
 template <int sign>
 int64_t at_distance(int64_t moment, Interval east, Row& row) {
-  if (east.months != 0 || east.days != 0) row.fail("an interval that is a time zone has hours and minutes only");
+  if (east.months != 0 || east.days != 0) row.fail(SqlState::kInvalidParameterValue, "an interval that is a time zone has hours and minutes only");
   const __int128 moved = __int128{moment} + sign * __int128{east.microseconds};
-  if (moved < detail::kTimestampMin || moved >= detail::kTimestampMax) row.fail("timestamp out of range");
+  if (moved < detail::kTimestampMin || moved >= detail::kTimestampMax) row.fail(SqlState::kDatetimeFieldOverflow, "timestamp out of range");
   return static_cast<int64_t>(moved);
 }
 struct DateTruncInZone : DateTrunc<kTimestamptz, int64_t> {

@@ -82,7 +82,7 @@ class TimeReader {
     const bool is_free = ends_by_itself(index);
     const std::string_view part = rest_.substr(0, width);
     if (!is_free && part.size() < width) {
-      row_.fail(fmt::format("source string too short for \"{}\" formatting field", name));
+      row_.fail(SqlState::kInvalidDatetimeFormat, fmt::format("source string too short for \"{}\" formatting field", name));
       return 0;
     }
     const std::string_view from = is_free ? rest_ : part;
@@ -92,9 +92,9 @@ class TimeReader {
     int64_t value = 0;
     const auto read = std::from_chars(from.data() + (from.starts_with('+') ? 1 : 0), from.data() + end, value);
     if (end == sign || (!is_free && end < width)) {
-      row_.fail(fmt::format("invalid value \"{}\" for \"{}\"", part, name));
+      row_.fail(SqlState::kInvalidDatetimeFormat, fmt::format("invalid value \"{}\" for \"{}\"", part, name));
     } else if (read.ec != std::errc() || value > INT32_MAX || value < INT32_MIN) {
-      row_.fail(fmt::format("value for \"{}\" in source string is out of range", name));
+      row_.fail(SqlState::kDatetimeFieldOverflow, fmt::format("value for \"{}\" in source string is out of range", name));
     }
     rest_.remove_prefix(end);
     if (count != nullptr) *count = end;
@@ -151,7 +151,7 @@ class TimeReader {
     } else if (number.name == "D" || number.name == "Q" || number.name == "W") {
       take_digits(index, number.digits);  // what the rest of the date says already
     } else {
-      row_.fail(fmt::format("formatting field \"{}\" is only supported in to_char", number.name));
+      row_.fail(SqlState::kFeatureNotSupported, fmt::format("formatting field \"{}\" is only supported in to_char", number.name));
     }
   }
 
@@ -175,7 +175,7 @@ class TimeReader {
       return static_cast<int64_t>(i) + 1;
     }
     const size_t end = std::min(rest_.find_first_of(kBlankCharacters), rest_.size());
-    row_.fail(fmt::format("invalid value \"{}\" for \"{}\"", rest_.substr(0, end), as_written(pattern, letters_)));
+    row_.fail(SqlState::kInvalidDatetimeFormat, fmt::format("invalid value \"{}\" for \"{}\"", rest_.substr(0, end), as_written(pattern, letters_)));
     return 1;
   }
 
@@ -205,7 +205,7 @@ class TimeReader {
         read_.is_before_christ = take_name(is_dotted ? kDottedEras : kEras, name) == 2;
       }
     } else {
-      row_.fail(fmt::format("formatting field \"{}\" is only supported in to_char", name));
+      row_.fail(SqlState::kFeatureNotSupported, fmt::format("formatting field \"{}\" is only supported in to_char", name));
     }
   }
 
@@ -218,14 +218,14 @@ class TimeReader {
   int64_t moment() {
     if (read_.has_half_days) {
       if (read_.hour < 1 || read_.hour > 12) {
-        row_.fail(fmt::format("hour \"{}\" is invalid for the 12-hour clock", read_.hour));
+        row_.fail(SqlState::kInvalidDatetimeFormat, fmt::format("hour \"{}\" is invalid for the 12-hour clock", read_.hour));
         return 0;
       }
       read_.hour = read_.hour % 12 + (read_.is_afternoon ? 12 : 0);
     }
     const int64_t year = read_.is_before_christ && read_.year > 0 ? 1 - read_.year : read_.year;
     if (!is_valid(year) || year > detail::civil_of(detail::kDaysMax).year) {
-      row_.fail(fmt::format("date/time field value out of range: \"{}\"", text_));
+      row_.fail(SqlState::kDatetimeFieldOverflow, fmt::format("date/time field value out of range: \"{}\"", text_));
       return 0;
     }
     int64_t days = detail::days_of({.year = year, .month = static_cast<int>(read_.month), .day = static_cast<int>(read_.day)});
@@ -236,7 +236,7 @@ class TimeReader {
       days = fourth - detail::weekday_of(fourth) + (read_.iso_week - 1) * 7 + read_.iso_day - 1;
     }
     if (days < detail::kDaysMin || days > detail::kDaysMax) {
-      row_.fail(fmt::format("date/time field value out of range: \"{}\"", text_));
+      row_.fail(SqlState::kDatetimeFieldOverflow, fmt::format("date/time field value out of range: \"{}\"", text_));
       return 0;
     }
     return days * detail::kDayUs + read_.hour * detail::kHourUs + read_.minute * detail::kMinuteUs +

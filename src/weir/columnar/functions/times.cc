@@ -22,19 +22,19 @@ constexpr double kSecondUsFloat = 1e6;
 
 int64_t checked_moment(__int128 moment, Row& row) {
   if (moment >= detail::kTimestampMin && moment < detail::kTimestampMax) return static_cast<int64_t>(moment);
-  row.fail("timestamp out of range");
+  row.fail(SqlState::kDatetimeFieldOverflow, "timestamp out of range");
   return 0;
 }
 
 int32_t checked_date(int64_t days, Row& row) {
   if (days >= detail::kDaysMin && days <= detail::kDateDaysMax) return static_cast<int32_t>(days);
-  row.fail("date out of range");
+  row.fail(SqlState::kDatetimeFieldOverflow, "date out of range");
   return 0;
 }
 
 int64_t date_to_timestamp(int32_t days, Row& row) {
   if (days <= detail::kDaysMax) return days * kDayUs;
-  row.fail("date out of range for timestamp");
+  row.fail(SqlState::kDatetimeFieldOverflow, "date out of range for timestamp");
   return 0;
 }
 
@@ -72,7 +72,7 @@ int32_t days_between(int32_t later, int32_t earlier) { return static_cast<int32_
 
 Interval time_between(int64_t later, int64_t earlier, Row& row) {
   int64_t time = 0;
-  if (__builtin_sub_overflow(later, earlier, &time)) row.fail("interval out of range");
+  if (__builtin_sub_overflow(later, earlier, &time)) row.fail(SqlState::kDatetimeFieldOverflow, "interval out of range");
   return {.days = static_cast<int32_t>(time / kDayUs), .microseconds = time % kDayUs};
 }
 
@@ -102,7 +102,7 @@ Interval add_intervals(Interval a, Interval b, Row& row) {
   const int64_t months = int64_t{a.months} + sign * int64_t{b.months}, days = int64_t{a.days} + sign * int64_t{b.days};
   const __int128 time = __int128{a.microseconds} + sign * __int128{b.microseconds};
   const Interval sum{static_cast<int32_t>(months), static_cast<int32_t>(days), static_cast<int64_t>(time)};
-  if (sum.months != months || sum.days != days || sum.microseconds != time) row.fail("interval out of range");
+  if (sum.months != months || sum.days != days || sum.microseconds != time) row.fail(SqlState::kDatetimeFieldOverflow, "interval out of range");
   return sum;
 }
 Interval negate_interval(Interval value, Row& row) { return add_intervals<-1>({}, value, row); }
@@ -112,7 +112,7 @@ T whole_part(double value, Row& row) {
   // The largest int64_t is no double: the bound above it is, and does not fit.
   constexpr double kLeast = static_cast<double>(std::numeric_limits<T>::min());
   if (value >= kLeast && value < -kLeast) return static_cast<T>(value);
-  if (!row.failed()) row.fail("interval out of range");
+  if (!row.failed()) row.fail(SqlState::kDatetimeFieldOverflow, "interval out of range");
   return 0;
 }
 double to_microsecond(double seconds) { return std::rint(seconds * kSecondUsFloat) / kSecondUsFloat; }
@@ -121,7 +121,7 @@ double to_microsecond(double seconds) { return std::rint(seconds * kSecondUsFloa
 template <bool divides>
 Interval scale_interval(Interval value, double factor, Row& row) {
   if (divides && factor == 0) {
-    row.fail("division by zero");
+    row.fail(SqlState::kDivisionByZero, "division by zero");
     return {};
   }
   const auto scaled = [factor](double part) { return divides ? part / factor : part * factor; };
@@ -143,14 +143,14 @@ int64_t seconds_to_timestamp(double seconds, Row& row) {
   constexpr int64_t kYear2000 = detail::days_of({.year = 2000, .month = 1, .day = 1}) * kDayUs;
   const double since = std::rint((seconds - kYear2000 / kSecondUsFloat) * kSecondUsFloat);
   if (since > -0x1p62 && since < 0x1p63) return checked_moment(__int128{static_cast<int64_t>(since)} + kYear2000, row);
-  row.fail(std::isnan(seconds) ? "timestamp cannot be NaN" : fmt::format("timestamp out of range: \"{:g}\"", seconds));
+  row.fail(SqlState::kDatetimeFieldOverflow, std::isnan(seconds) ? "timestamp cannot be NaN" : fmt::format("timestamp out of range: \"{:g}\"", seconds));
   return 0;
 }
 
 int32_t date_of_parts(int32_t year, int32_t month, int32_t day, Row& row) {
   const int64_t counted = year < 0 ? int64_t{year} + 1 : year;  // -1 is 1 BC, which is followed by 1
   if (year == 0 || month < 1 || month > 12 || day < 1 || day > detail::days_of_month(counted, month)) {
-    row.fail(fmt::format("date field value out of range: {}-{:02}-{:02}", year, month, day));
+    row.fail(SqlState::kDatetimeFieldOverflow, fmt::format("date field value out of range: {}-{:02}-{:02}", year, month, day));
     return 0;
   }
   return checked_date(detail::days_of({.year = counted, .month = month, .day = day}), row);

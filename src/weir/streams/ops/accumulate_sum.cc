@@ -57,8 +57,9 @@ class NoResult {
  public:
   NoResult(ColumnBuilder& into, RowErrors& errors) : into_(into), errors_(errors) {}
   void operator()(uint32_t group, const char* reason) const {
+    const bool is_interval = into_.type().kind == TypeKind::kInterval;
     into_.add_null();
-    errors_.push_back({group, reason});
+    errors_.push_back({group, is_interval ? SqlState::kDatetimeFieldOverflow : SqlState::kNumericValueOutOfRange, reason});
   }
 
  private:

@@ -1,0 +1,16 @@
+// Errors of expressions that come with a hint. The message is "summary; hint"; SqlDetail has the two parts separately.
+#pragma once
+
+#include <string>
+
+#include "weir/base/sql_state.h"
+
+namespace weir::columnar {
+
+// `hint` may be empty.
+[[nodiscard]] inline std::unexpected<Error> fail_with_hint(SqlState state, std::string summary, std::string hint) {
+  const Error error(state, hint.empty() ? summary : summary + "; " + hint);
+  return fail(error.with(SqlDetail{.summary = std::move(summary), .hint = std::move(hint)}));
+}
+
+}  // namespace weir::columnar

@@ -1,0 +1,84 @@
+// Limits on the memory that evaluating expressions allocates for strings, jsonb values and arrays.
+//
+// Owner    the thread. A scope is a local variable of a function that does not suspend.
+// Errors   of rows. kProgramLimitExceeded: the value is too large in any batch. kOutOfMemory: the values of this batch are too
+//          large together, and fewer rows at a time may fit. That error depends on how rows were batched, so it must never
+//          become part of a view's state: evaluate smaller batches, or stop.
+#pragma once
+
+#include <cstddef>
+#include <optional>
+
+#include "weir/columnar/expression.h"
+
+namespace weir::columnar {
+
+// Without a scope. Column::ends has 32 bits.
+inline constexpr size_t kValueBytesMax = size_t{1} << 30;
+
+struct ValueLimit {
+  size_t value_bytes = kValueBytesMax;  // one value
+  size_t batch_bytes = kValueBytesMax;  // one result column, together with the held values
+
+  // For a view or query that may use `memory_bytes`. A value gets a quarter, since it is copied on its way to a state table or
+  // a client. The lower bounds admit whatever a source can deliver in one batch.
+  static ValueLimit of_memory(size_t memory_bytes);
+  // The error of a row whose value has `bytes` and follows `before` bytes of the same column.
+  std::optional<RowError> check(uint32_t row, size_t before, size_t bytes) const {
+    if (bytes <= value_bytes && before + bytes <= batch_bytes) return std::nullopt;
+    return too_large(row, bytes > value_bytes);
+  }
+  static RowError too_large(uint32_t row, bool is_single_value);
+};
+
+// The innermost scope's limit, less the held values.
+ValueLimit value_limit();
+
+class ValueLimitScope {
+ public:
+  explicit ValueLimitScope(ValueLimit limit);
+  explicit ValueLimitScope(size_t memory_bytes) : ValueLimitScope(ValueLimit::of_memory(memory_bytes)) {}
+  ValueLimitScope(const ValueLimitScope&) = delete;
+  ValueLimitScope& operator=(const ValueLimitScope&) = delete;
+  ~ValueLimitScope();
+
+ private:
+  ValueLimit outer_;
+};
+
+// Results that stay in memory while more expressions are evaluated: the arguments of a call, the columns of a SELECT.
+class HeldValues {
+ public:
+  HeldValues() = default;
+  HeldValues(const HeldValues&) = delete;
+  HeldValues& operator=(const HeldValues&) = delete;
+  ~HeldValues() {
+    if (bytes_ > 0) release();
+  }
+
+  // Takes the result of evaluate() and returns it. A column of the input batch does not count.
+  ColumnPtr hold(ColumnPtr column) {
+    if (!column->heap.empty() && column.use_count() == 1) add(column->heap.size());
+    return column;
+  }
+
+ private:
+  void add(size_t bytes);
+  void release() const;
+
+  size_t bytes_ = 0;
+};
+
+// Constant folding produces at most `bytes` of large values within this scope. The others are computed during execution.
+class FoldingScope {
+ public:
+  explicit FoldingScope(std::optional<size_t> bytes);  // none: everything is folded
+  FoldingScope(const FoldingScope&) = delete;
+  FoldingScope& operator=(const FoldingScope&) = delete;
+  ~FoldingScope();
+
+ private:
+  std::optional<size_t> outer_;
+};
+
+}  // namespace weir::columnar
