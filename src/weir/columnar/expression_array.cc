@@ -210,7 +210,7 @@ std::unexpected<Error> no_such_call(std::string_view name, const std::vector<Exp
     types += name_of(argument->type());
   }
   return fail(SqlState::kUndefinedFunction, is_operator(name) ? "operator does not exist: " + types
-                                                             : fmt::format("function {}({}) does not exist", name, types));
+                                                              : fmt::format("function {}({}) does not exist", name, types));
 }
 
 Result<void> convert(std::vector<ExpressionPtr>& arguments, size_t index, Type type) {

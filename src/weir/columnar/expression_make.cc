@@ -93,7 +93,10 @@ const Special* find_special(std::string_view name) {
 Result<ExpressionPtr> make_call(std::string_view name, std::vector<ExpressionPtr> arguments) {
   if (const Special* special = find_special(name)) {
     if (arguments.size() < special->arguments_min || arguments.size() > special->arguments_max) {
-      return fail(arguments.size() > special->arguments_max && special->arguments_max == kArgumentsMax ? SqlState::kTooManyArguments : SqlState::kUndefinedFunction, fmt::format("{} cannot take {} arguments", name, arguments.size()));
+      return fail(arguments.size() > special->arguments_max && special->arguments_max == kArgumentsMax
+                      ? SqlState::kTooManyArguments
+                      : SqlState::kUndefinedFunction,
+                  fmt::format("{} cannot take {} arguments", name, arguments.size()));
     }
     WEIR_TRY(ExpressionPtr made, special->make(name, std::move(arguments)));
     return check_depth(std::move(made));

@@ -227,9 +227,10 @@ Result<const Function*> find_function(std::string_view name, Kinds arguments) {
   }
   const std::string signature = signature_of(name, arguments);
   if (!candidates.empty()) {
-    return fail_with_hint(SqlState::kAmbiguousFunction,
-                          is_operator(name) ? "operator is not unique: " + signature : fmt::format("function {} is not unique", signature),
-                          "add casts");
+    return fail_with_hint(
+        SqlState::kAmbiguousFunction,
+        is_operator(name) ? "operator is not unique: " + signature : fmt::format("function {} is not unique", signature),
+        "add casts");
   }
   if (is_operator(name)) return fail(SqlState::kUndefinedFunction, "operator does not exist: " + signature);
   const auto* other =

@@ -45,7 +45,8 @@ FoldingScope::~FoldingScope() { foldable_bytes = outer_; }
 
 Result<std::optional<Value>> folded_value(const Expression& expression) {
   if (!foldable_bytes) return constant(expression);
-  const ValueLimitScope scope(ValueLimit{.value_bytes = std::max(*foldable_bytes, kSmallConstantBytes), .batch_bytes = scoped_limit.batch_bytes});
+  const ValueLimitScope scope(
+      ValueLimit{.value_bytes = std::max(*foldable_bytes, kSmallConstantBytes), .batch_bytes = scoped_limit.batch_bytes});
   Result<Value> value = constant(expression);
   if (!value) {
     // chr(0) has the first of these codes too. It fails again when it is executed.

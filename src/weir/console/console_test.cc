@@ -49,7 +49,9 @@ TEST_F(ConsoleTest, sql) {
   EXPECT_EQ(post("SHOW x", {{"Content-Type", "application/x-www-form-urlencoded"}}).status, 200);
   const http::Response bad = post("BAD", {});
   EXPECT_EQ(bad.status, 400);
-  EXPECT_EQ(bad.body, "{\"error\":\"line 1: BAD\\n        ^ expected a statement\"}\n");
+  EXPECT_EQ(bad.body,
+            "{\"error\":\"line 1: BAD\\n        ^ expected a statement\","
+            "\"sqlstate\":\"42601\",\"position\":1,\"hint\":\"expected a statement\"}\n");
   EXPECT_EQ(post("SHOW x", {{"Origin", "http://evil.example"}}).status, 403);
 }
 

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "weir/base/sql_state.h"
 #include "weir/console/engine_access.h"
 #include "weir/runtime/wait_queue.h"
 
@@ -33,12 +34,15 @@ class FakeEngine final : public EngineAccess {
 
   bool is_ready() const override { return true; }
   Task<Result<std::vector<engine::StatementResult>>> execute(std::string sql, std::string unit) override {
-    if (sql.starts_with("BAD")) co_return fail(ErrorCode::kInvalidArgument, "line 1: BAD\n        ^ expected a statement");
+    if (sql.starts_with("BAD")) {
+      co_return fail(Error(SqlState::kSyntaxError, "line 1: BAD\n        ^ expected a statement")
+                         .with(SqlDetail{.summary = "syntax error", .hint = "expected a statement", .position = 1}));
+    }
     co_return std::vector<engine::StatementResult>{{.tag = "RAN " + unit, .text = sql}};
   }
   Task<Result<engine::FetchedRows>> ask(std::string sql, bool is_tidy, Duration patience) override {
     if (sql.starts_with("SELECT bad"))
-      co_return fail(ErrorCode::kInvalidArgument, "line 1: SELECT bad\n               ^ nearest: bat");
+      co_return fail(SqlState::kUndefinedColumn, "line 1: SELECT bad\n               ^ nearest: bat");
     last_cursor = open_cursor = last_cursor + 1;
     co_return co_await fetch(last_cursor, patience);
   }
@@ -55,7 +59,7 @@ class FakeEngine final : public EngineAccess {
       found.pop_front();
     } else if (!query_failure.empty()) {
       open_cursor = 0;
-      co_return fail(ErrorCode::kInvalidArgument, query_failure);
+      co_return fail(SqlState::kDivisionByZero, query_failure);
     }
     if (rows.is_over) open_cursor = 0;
     rows.cursor = open_cursor;

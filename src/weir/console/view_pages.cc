@@ -7,6 +7,7 @@
 #include "weir/codec/json.h"
 #include "weir/console/json.h"
 #include "weir/console/json_list.h"
+#include "weir/console/sql_error.h"
 #include "weir/console/sql_text.h"
 #include "weir/http/answer.h"
 #include "weir/http/text.h"
@@ -82,9 +83,9 @@ void ViewPages::add_routes(http::Router& router) {
 Task<http::Response> ViewPages::run_sql(http::Request request) {
   const std::string* const unit = request.parameter("unit");
   Result<std::string> sql = sql_of(request);
-  if (!sql) co_return http::json_error(sql.error());
+  if (!sql) co_return sql_error(sql.error());
   const auto results = co_await engine_.execute(std::move(*sql), unit == nullptr ? "" : *unit);
-  if (!results) co_return http::json_error(results.error());
+  if (!results) co_return sql_error(results.error());
   std::string json = "{\"results\":[";
   for (const engine::StatementResult& result : *results) {
     json += fmt::format("{}{{\"tag\":{},\"text\":{}", json.ends_with('[') ? "" : ",", codec::json_string(result.tag),

@@ -33,7 +33,9 @@ bool is_aggregate_name(std::string_view name) {
 
 Result<void> Binder::check_aggregate(const Term& term) const {
   const Word& name = term.words[0];
-  if (in_aggregate_) return text_.refuse(name.at, SqlState::kGroupingError, "aggregates cannot stand in one another", "make a view of the inner one");
+  if (in_aggregate_)
+    return text_.refuse(name.at, SqlState::kGroupingError, "aggregates cannot stand in one another",
+                        "make a view of the inner one");
   if (grouping_ == nullptr) {
     return text_.refuse(name.at, SqlState::kGroupingError, fmt::format("aggregate functions are not allowed in {}", place_),
                         place_ == "WHERE" ? "write the condition in HAVING" : "");
@@ -164,7 +166,8 @@ Result<ExpressionPtr> Binder::string_aggregate(const Term& term, ExpressionPtr v
 // Names and values in the same order, whatever their types.
 Result<ExpressionPtr> Binder::object_of_pairs(const Term& term) {
   if (term.operands.size() != 2)
-    return text_.refuse(term.words[0].at, SqlState::kUndefinedFunction, fmt::format("{} takes a name and a value", term.words[0].text));
+    return text_.refuse(term.words[0].at, SqlState::kUndefinedFunction,
+                        fmt::format("{} takes a name and a value", term.words[0].text));
   WEIR_TRY(ExpressionPtr name, bind(*term.operands[0]));
   WEIR_TRY(ExpressionPtr value, bind(*term.operands[1]));
   WEIR_TRY(std::vector<SortKey> by, order(term.order));
@@ -178,7 +181,8 @@ Result<ExpressionPtr> Binder::object_of_pairs(const Term& term) {
 // corr(y, x) and its like: of both columns' values, in one order, where both are there.
 Result<ExpressionPtr> Binder::of_pairs(const Term& term) {
   const Word& name = term.words[0];
-  if (term.operands.size() != 2) return text_.refuse(name.at, SqlState::kUndefinedFunction, fmt::format("{} takes two numbers", name.text));
+  if (term.operands.size() != 2)
+    return text_.refuse(name.at, SqlState::kUndefinedFunction, fmt::format("{} takes two numbers", name.text));
   WEIR_TRY(std::vector<ExpressionPtr> sides, bind_all(term.operands));
   for (ExpressionPtr& side : sides) {
     WEIR_TRY(side, made(term, name.at, columnar::make_cast(std::move(side), {TypeKind::kFloat8})));
@@ -199,14 +203,16 @@ Result<ExpressionPtr> Binder::of_pairs(const Term& term) {
 // (n * sum(x * x) - sum(x) ^ 2) / (n * (n - 1)): exact until the division.
 Result<ExpressionPtr> Binder::variance(const Term& term) {
   const Word& name = term.words[0];
-  if (term.operands.size() != 1) return text_.refuse(name.at, SqlState::kUndefinedFunction, fmt::format("{} takes one argument", name.text));
+  if (term.operands.size() != 1)
+    return text_.refuse(name.at, SqlState::kUndefinedFunction, fmt::format("{} takes one argument", name.text));
   WEIR_TRY(ExpressionPtr value, bind(*term.operands[0]));
   ExpressionPtr filter;
   if (term.filter != nullptr) {
     WEIR_TRY(filter, bind(*term.filter));
   }
   const TypeKind kind = value->type().kind == TypeKind::kFloat8 ? TypeKind::kFloat8 : TypeKind::kNumeric;
-  if (!columnar::is_number(value->type().kind)) return text_.refuse(name.at, SqlState::kUndefinedFunction, fmt::format("{} takes a number", name.text));
+  if (!columnar::is_number(value->type().kind))
+    return text_.refuse(name.at, SqlState::kUndefinedFunction, fmt::format("{} takes a number", name.text));
   WEIR_TRY(value, columnar::make_cast(std::move(value), {kind}));
   WEIR_TRY(ExpressionPtr square, columnar::make_call("*", {value, value}));
   const auto add = [&](std::string_view function, ExpressionPtr of) {

@@ -102,7 +102,8 @@ Result<Type> bind_type(const SourceText& text, const TypeName& name) {
                                            "text",    "date",     "timestamp", "timestamptz", "interval", "jsonb"};
     for (const auto& [other, ours] : kOthersTypes) {
       if (name.name == other)
-        return text.refuse(name.at, SqlState::kUndefinedObject, fmt::format("type \"{}\" does not exist", name.name), fmt::format("write {}", ours));
+        return text.refuse(name.at, SqlState::kUndefinedObject, fmt::format("type \"{}\" does not exist", name.name),
+                           fmt::format("write {}", ours));
     }
     const std::string near = hint_of_names(name.name, {std::begin(kNames), std::end(kNames)});
     return text.refuse(name.at, SqlState::kUndefinedObject, fmt::format("type \"{}\" does not exist", name.name),
@@ -119,7 +120,8 @@ Result<Type> bind_type(const SourceText& text, const TypeName& name) {
   }
   constexpr int16_t kPrecisionMax = 1000;
   if (!is_right || numbers[0] < 1 || numbers[0] > kPrecisionMax || numbers[1] < 0 || numbers[1] > numbers[0]) {
-    return text.refuse(name.at, SqlState::kInvalidParameterValue, "this is no precision of numeric", "write numeric(10,2): 10 digits, 2 of them behind the point");
+    return text.refuse(name.at, SqlState::kInvalidParameterValue, "this is no precision of numeric",
+                       "write numeric(10,2): 10 digits, 2 of them behind the point");
   }
   type.precision = numbers[0];
   type.scale = numbers[1];
@@ -171,7 +173,8 @@ Result<ExpressionPtr> Binder::function(const Term& term) {
   }
   if (term.over != nullptr) {
     if (around_ == nullptr || in_aggregate_) {
-      return text_.refuse(name.at, in_aggregate_ ? SqlState::kGroupingError : SqlState::kWindowingError, fmt::format("a window function cannot stand in {}", in_aggregate_ ? "an aggregate" : place_),
+      return text_.refuse(name.at, in_aggregate_ ? SqlState::kGroupingError : SqlState::kWindowingError,
+                          fmt::format("a window function cannot stand in {}", in_aggregate_ ? "an aggregate" : place_),
                           "compute it in a query within FROM, then ask for it");
     }
     return around_->over_window(term, *this);
@@ -180,18 +183,24 @@ Result<ExpressionPtr> Binder::function(const Term& term) {
   if (gives_rows(name.text)) {
     WEIR_TRY(ExpressionPtr array, array_of_rows(term));
     if (gives_pairs(name.text))
-      return text_.refuse(name.at, SqlState::kFeatureNotSupported, "there are no rows as values", fmt::format("write FROM {}(...)", name.text));
+      return text_.refuse(name.at, SqlState::kFeatureNotSupported, "there are no rows as values",
+                          fmt::format("write FROM {}(...)", name.text));
     if (around_ != nullptr && !in_aggregate_) {
       WEIR_TRY(ExpressionPtr row, around_->rows_of(term, std::move(array), *this));
       return name.text == kMatches ? columnar::make_cast(std::move(row), columnar::array_of(TypeKind::kText)) : row;
     }
-    return text_.refuse(name.at, SqlState::kFeatureNotSupported, fmt::format("{} gives several rows, which cannot be in {}", name.text, place_),
-                        "put it behind FROM");
+    return text_.refuse(name.at, SqlState::kFeatureNotSupported,
+                        fmt::format("{} gives several rows, which cannot be in {}", name.text, place_), "put it behind FROM");
   }
-  if (term.has_first) return text_.refuse(name.at, SqlState::kUndefinedFunction, fmt::format("{}(*) does not exist", name.text), "nearest: count(*)");
-  if (term.is_distinct) return text_.refuse(name.at, SqlState::kWrongObjectType, fmt::format("{} is no aggregate, so it cannot have DISTINCT", name.text));
+  if (term.has_first)
+    return text_.refuse(name.at, SqlState::kUndefinedFunction, fmt::format("{}(*) does not exist", name.text),
+                        "nearest: count(*)");
+  if (term.is_distinct)
+    return text_.refuse(name.at, SqlState::kWrongObjectType,
+                        fmt::format("{} is no aggregate, so it cannot have DISTINCT", name.text));
   if (term.filter != nullptr) {
-    return text_.refuse(name.at, SqlState::kWrongObjectType, fmt::format("{} is no aggregate, so it cannot have FILTER", name.text),
+    return text_.refuse(name.at, SqlState::kWrongObjectType,
+                        fmt::format("{} is no aggregate, so it cannot have FILTER", name.text),
                         "write CASE WHEN ... THEN ... END");
   }
   WEIR_TRY(std::vector<ExpressionPtr> arguments, bind_all(term.operands));

@@ -23,8 +23,9 @@ std::unexpected<Error> missing(const Context& context, const Word& name, std::st
   for (const auto& [known, object] : context.catalog.all()) {
     if (kind.empty() || name_of(object->kind) == kind) names.push_back(known);
   }
-  return context.text.refuse_relation(name.at, name.text, SqlState::kUndefinedTable, fmt::format("{} \"{}\" does not exist", kind.empty() ? "object" : kind, name.text),
-                             hint_of_names(name.text, std::move(names)));
+  return context.text.refuse_relation(name.at, name.text, SqlState::kUndefinedTable,
+                                      fmt::format("{} \"{}\" does not exist", kind.empty() ? "object" : kind, name.text),
+                                      hint_of_names(name.text, std::move(names)));
 }
 
 std::string description_of(const Object& object) {
@@ -61,8 +62,9 @@ Result<bool> is_taken(const Context& context, const Word& name, ObjectKind kind,
   if (taken == nullptr) return false;
   if (creation == Creation::kUnlessExists && taken->kind == kind) return true;
   if (creation == Creation::kReplacing && taken->kind == kind) return false;
-  return context.text.refuse_relation(name.at, name.text, SqlState::kDuplicateTable, fmt::format("there is {} \"{}\" already", a_kind(taken->kind), name.text),
-                             fmt::format("choose another name, or DROP {} {} first", upper(name_of(taken->kind)), name.text));
+  return context.text.refuse_relation(
+      name.at, name.text, SqlState::kDuplicateTable, fmt::format("there is {} \"{}\" already", a_kind(taken->kind), name.text),
+      fmt::format("choose another name, or DROP {} {} first", upper(name_of(taken->kind)), name.text));
 }
 
 Result<Prepared> bind_statement(const Context& context, const DropStatement& statement) {

@@ -38,11 +38,13 @@ Result<ObjectPtr> table_of(const Context& context, const Word& name) {
     }
     std::string hint = hint_of_names(name.text, std::move(tables));
     if (hint.empty()) hint = "write CREATE TABLE first";
-    return context.text.refuse_relation(name.at, name.text, SqlState::kUndefinedTable, fmt::format("table \"{}\" does not exist", name.text), hint);
+    return context.text.refuse_relation(name.at, name.text, SqlState::kUndefinedTable,
+                                        fmt::format("table \"{}\" does not exist", name.text), hint);
   }
   if (object->kind == ObjectKind::kTable) return object;
   const bool is_source = object->kind == ObjectKind::kSource;
-  return context.text.refuse(name.at, SqlState::kWrongObjectType, fmt::format("\"{}\" is a {}, which cannot be written to", name.text, name_of(object->kind)),
+  return context.text.refuse(name.at, SqlState::kWrongObjectType,
+                             fmt::format("\"{}\" is a {}, which cannot be written to", name.text, name_of(object->kind)),
                              is_source ? "write CREATE TABLE name (column type, ...) WITH (topic = '...') over the same topic"
                                        : "its rows come from its query: write to a table that it reads");
 }
@@ -60,7 +62,8 @@ Result<std::vector<size_t>> targets_of(const Context& context, const InsertState
     if (!column || *column >= declared) {
       std::vector<std::string_view> names;
       for (size_t i = 0; i < declared; ++i) names.push_back(schema.fields[i].name);
-      return context.text.refuse(word.at, SqlState::kUndefinedColumn, fmt::format("column \"{}\" of \"{}\" does not exist", word.text, statement.table.text),
+      return context.text.refuse(word.at, SqlState::kUndefinedColumn,
+                                 fmt::format("column \"{}\" of \"{}\" does not exist", word.text, statement.table.text),
                                  hint_of_names(word.text, std::move(names)));
     }
     if (std::ranges::find(targets, *column) != targets.end())
@@ -81,7 +84,8 @@ ExpressionPtr given(const streams::PlanNode& query, size_t i) {
 
 Result<void> check_count(const Context& context, Span at, size_t values, size_t targets, bool may_be_fewer) {
   if (values > targets)
-    return context.text.refuse(at, SqlState::kSyntaxError, fmt::format("there are {} values for {} columns", values, targets), "leave some out");
+    return context.text.refuse(at, SqlState::kSyntaxError, fmt::format("there are {} values for {} columns", values, targets),
+                               "leave some out");
   if (values < targets && !may_be_fewer)
     return context.text.refuse(at, SqlState::kSyntaxError, fmt::format("there are {} values for {} columns", values, targets),
                                "write DEFAULT for one that is to have none");
@@ -166,7 +170,8 @@ Result<Prepared> bind_statement(const Context& context, const InsertStatement& s
       const auto given = std::ranges::find(targets, i);
       const auto place = static_cast<size_t>(given - targets.begin());
       const Span at = place < row.size() && row[place] != nullptr ? row[place]->at : row_at;
-      return text.refuse(at, SqlState::kNotNullViolation, fmt::format("column \"{}\" of \"{}\" cannot be NULL", schema.fields[i].name, table->name),
+      return text.refuse(at, SqlState::kNotNullViolation,
+                         fmt::format("column \"{}\" of \"{}\" cannot be NULL", schema.fields[i].name, table->name),
                          "give it a value");
     }
     insert.rows.push_back(std::move(values));

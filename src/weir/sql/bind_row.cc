@@ -9,7 +9,9 @@ Result<ExpressionPtr> Binder::compare_rows(const Word& comparison, const Term& l
   constexpr std::string_view kComparisons[] = {"=", "<>", "<", ">", "<=", ">="};
   const Term& row = left.kind == Term::Kind::kRow ? left : right;
   const bool are_rows = left.kind == right.kind && std::ranges::find(kComparisons, comparison.text) != std::end(kComparisons);
-  if (!are_rows) return text_.refuse(row.at, SqlState::kFeatureNotSupported, "a row can only be compared with a row", "name the columns one by one");
+  if (!are_rows)
+    return text_.refuse(row.at, SqlState::kFeatureNotSupported, "a row can only be compared with a row",
+                        "name the columns one by one");
   if (left.operands.size() != right.operands.size())
     return text_.refuse(comparison.at, SqlState::kSyntaxError, "unequal number of entries in row expressions");
   WEIR_TRY(const std::vector<ExpressionPtr> a, bind_all(left.operands));

@@ -30,7 +30,8 @@ Result<size_t> text_column(const SourceText& text, const Query& query, Span at) 
   }
   if (others.size() == 1 && query.plan->schema->fields[others.front()].type.kind == columnar::TypeKind::kText)
     return others.front();
-  return text.refuse(at, SqlState::kInvalidObjectDefinition, "a record of text is made of one column of type text, besides those of the key",
+  return text.refuse(at, SqlState::kInvalidObjectDefinition,
+                     "a record of text is made of one column of type text, besides those of the key",
                      "put them together: SELECT concat_ws(',', a, b) AS line");
 }
 
@@ -68,7 +69,8 @@ Result<Prepared> bind_statement(const Context& context, const CreateSinkStatemen
                        "write WITH (topic = '...') with another topic");
   }
   if (!query.is_keyed && !only_adds(*query.plan, context.catalog)) {
-    return text.refuse(statement.query.at, SqlState::kInvalidObjectDefinition, "rows of this query change, and no columns tell which is which",
+    return text.refuse(statement.query.at, SqlState::kInvalidObjectDefinition,
+                       "rows of this query change, and no columns tell which is which",
                        "show all columns of GROUP BY, or of the view's key: they become the key of the records");
   }
   std::optional<size_t> value;

@@ -20,7 +20,8 @@ constexpr std::string_view kOptions[] = {"topic", "format", "time_unit", "missin
 Result<void> set_option(const SourceText& text, const Option& option, SourceDefinition& source) {
   const std::string& value = option.value.text;
   const auto refuse = [&](std::string_view hint) {
-    return text.refuse(option.value.at, SqlState::kInvalidParameterValue, fmt::format("{} cannot be '{}'", option.name.text, value), hint);
+    return text.refuse(option.value.at, SqlState::kInvalidParameterValue,
+                       fmt::format("{} cannot be '{}'", option.name.text, value), hint);
   };
   if (option.name.text == "topic") {
     if (value.empty()) return refuse("write the name of a topic");
@@ -59,7 +60,8 @@ Result<void> set_options(const SourceText& text, const CreateSourceStatement& st
     WEIR_CHECK(set_option(text, option, source));
   }
   if (source.topic.empty())
-    return text.refuse(statement.options_at, SqlState::kInvalidParameterValue, "the topic is missing", "write WITH (topic = '...', format = 'json')");
+    return text.refuse(statement.options_at, SqlState::kInvalidParameterValue, "the topic is missing",
+                       "write WITH (topic = '...', format = 'json')");
   return {};
 }
 
@@ -106,8 +108,10 @@ Result<columnar::SchemaPtr> bind_columns(const SourceText& text, const Word& nam
                                          const std::vector<ColumnDeclaration>& columns) {
   constexpr size_t kColumnsMax = 1600;
   std::vector<columnar::Field> fields;
-  if (columns.empty()) return text.refuse(name.at, SqlState::kInvalidTableDefinition, "there is no column", "write (column type, ...)");
-  if (columns.size() > kColumnsMax) return text.refuse(name.at, SqlState::kTooManyColumns, fmt::format("there are more than {} columns", kColumnsMax));
+  if (columns.empty())
+    return text.refuse(name.at, SqlState::kInvalidTableDefinition, "there is no column", "write (column type, ...)");
+  if (columns.size() > kColumnsMax)
+    return text.refuse(name.at, SqlState::kTooManyColumns, fmt::format("there are more than {} columns", kColumnsMax));
   for (const ColumnDeclaration& column : columns) {
     WEIR_TRY(const columnar::Type type, bind_type(text, column.type));
     fields.push_back({column.name.text, type});
@@ -120,7 +124,8 @@ Result<columnar::SchemaPtr> bind_columns(const SourceText& text, const Word& nam
     }
     for (size_t hidden = columns.size(); hidden < schema->fields.size(); ++hidden) {
       if (schema->fields[hidden].name != column.text) continue;
-      return text.refuse(column.at, SqlState::kDuplicateColumn, fmt::format("there is a column {} already, which every record has", column.text),
+      return text.refuse(column.at, SqlState::kDuplicateColumn,
+                         fmt::format("there is a column {} already, which every record has", column.text),
                          "give this one another name");
     }
   }

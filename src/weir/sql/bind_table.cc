@@ -21,13 +21,15 @@ Result<std::vector<size_t>> bind_key(const SourceText& text, const CreateTableSt
   for (const Word& word : statement.key) {
     const auto found = std::ranges::find(names, word.text);
     if (found == names.end())
-      return text.refuse(word.at, SqlState::kUndefinedColumn, fmt::format("column \"{}\" does not exist", word.text), hint_of_names(word.text, names));
+      return text.refuse(word.at, SqlState::kUndefinedColumn, fmt::format("column \"{}\" does not exist", word.text),
+                         hint_of_names(word.text, names));
     const auto column = static_cast<size_t>(found - names.begin());
     if (std::ranges::find(key, column) != key.end())
       return text.refuse(word.at, SqlState::kDuplicateColumn, fmt::format("column \"{}\" is there twice", word.text));
     const columnar::Type& type = schema.fields[column].type;
     if (!streams::can_be_key(type)) {
-      return text.refuse(word.at, SqlState::kFeatureNotSupported, fmt::format("{} cannot be a key: equal values may look different", name_of(type)),
+      return text.refuse(word.at, SqlState::kFeatureNotSupported,
+                         fmt::format("{} cannot be a key: equal values may look different", name_of(type)),
                          type.kind == columnar::TypeKind::kNumeric ? "write how many digits it has: numeric(10,2)"
                                                                    : "choose a column of text, whole numbers, dates or times");
     }
@@ -60,7 +62,8 @@ Result<Prepared> bind_statement(const Context& context, const CreateTableStateme
     if (column.otherwise.empty()) continue;
     const Result<columnar::Value> value = default_value(column.otherwise, source.schema->fields[i], text);
     if (!value)
-      return text.refuse(column.name.at, value.error().sql_state(), fmt::format("DEFAULT of \"{}\": {}", column.name.text, summary_of(value.error())));
+      return text.refuse(column.name.at, value.error().sql_state(),
+                         fmt::format("DEFAULT of \"{}\": {}", column.name.text, summary_of(value.error())));
   }
   auto object = std::make_shared<Object>();
   object->kind = ObjectKind::kTable;

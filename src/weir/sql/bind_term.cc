@@ -50,7 +50,7 @@ Result<ExpressionPtr> Binder::call(const Term& term, Span at, std::string_view f
                                    std::vector<ExpressionPtr> arguments) const {
   Result<ExpressionPtr> result = columnar::make_call(function, arguments);
   if (!result && result.error().sql_state() == SqlState::kUndefinedFunction &&
- (columnar::is_operator(function) || function == "in" || function == "nullif")) {
+      (columnar::is_operator(function) || function == "in" || function == "nullif")) {
     std::string_view hint = "cast one side: CAST(value AS type)";
     if (function == "&&")
       hint = "write AND";
@@ -83,7 +83,8 @@ Result<ExpressionPtr> Binder::bind_shape(const Term& term) {
   using Kind = Term::Kind;
   switch (term.kind) {
     case Kind::kName: return name(term);
-    case Kind::kStar: return text_.refuse(term.at, SqlState::kSyntaxError, "* stands for all columns, in SELECT only", "name a column");
+    case Kind::kStar:
+      return text_.refuse(term.at, SqlState::kSyntaxError, "* stands for all columns, in SELECT only", "name a column");
     case Kind::kNull: return columnar::make_literal({});
     case Kind::kBoolean: return columnar::make_literal({{TypeKind::kBoolean}, term.words[0].text == "true"});
     case Kind::kNumber: return made(term, term.at, number(term.words[0].text));
@@ -102,7 +103,8 @@ Result<ExpressionPtr> Binder::bind_shape(const Term& term) {
                   columnar::make_quantified(term.words[0].text, std::move(sides[0]), std::move(sides[1]), term.has_first));
     }
     case Kind::kField: return field(term);
-    case Kind::kRow: return text_.refuse(term.at, SqlState::kFeatureNotSupported, "there are no rows as values", "name the columns one by one");
+    case Kind::kRow:
+      return text_.refuse(term.at, SqlState::kFeatureNotSupported, "there are no rows as values", "name the columns one by one");
     case Kind::kQuery:
     case Kind::kExists:
     case Kind::kInQuery:
@@ -147,7 +149,8 @@ Result<ExpressionPtr> Binder::with_query(const Term& term) {
                         "write EXISTS (SELECT FROM ... WHERE x = a AND y = b)");
   }
   if (around_ == nullptr || in_aggregate_) {
-    return text_.refuse(term.at, SqlState::kFeatureNotSupported, fmt::format("a query cannot stand in {}", in_aggregate_ ? "an aggregate" : place_),
+    return text_.refuse(term.at, SqlState::kFeatureNotSupported,
+                        fmt::format("a query cannot stand in {}", in_aggregate_ ? "an aggregate" : place_),
                         "make a view of it, and join");
   }
   return around_->nested(term, *this, &term == condition_ && !term.is_negated);
@@ -169,7 +172,8 @@ Result<ExpressionPtr> Binder::parameter(const Term& term) const {
   size_t number = 0;
   std::from_chars(written.data(), written.data() + written.size(), number);
   std::vector<columnar::Type>& types = *text_.parameters();
-  if (number < 1 || number > types.size()) return text_.refuse(term.at, SqlState::kUndefinedParameter, fmt::format("there is no parameter ${}", written));
+  if (number < 1 || number > types.size())
+    return text_.refuse(term.at, SqlState::kUndefinedParameter, fmt::format("there is no parameter ${}", written));
   return columnar::make_parameter(&types[number - 1]);
 }
 

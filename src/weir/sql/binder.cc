@@ -62,7 +62,8 @@ Result<ExpressionPtr> Binder::value(const Term& term) {
   WEIR_TRY(ExpressionPtr made, bind(term));
   WEIR_CHECK(check_grouped(term));
   if (made->depth() > kBoundDepthMax) {
-    return text_.refuse(term.at, SqlState::kStatementTooComplex, fmt::format("this expression is nested more than {} deep", kBoundDepthMax),
+    return text_.refuse(term.at, SqlState::kStatementTooComplex,
+                        fmt::format("this expression is nested more than {} deep", kBoundDepthMax),
                         "make a view of its inner part");
   }
   // What reads no column and fails, fails for every row.
@@ -84,7 +85,8 @@ Result<std::vector<ExpressionPtr>> Binder::conditions(const Term& term) {
   std::vector<const Term*> parts;
   split(term, parts);
   if (parts.size() > kConditionsMax)
-    return text_.refuse(term.at, SqlState::kStatementTooComplex, fmt::format("there are more than {} conditions", kConditionsMax));
+    return text_.refuse(term.at, SqlState::kStatementTooComplex,
+                        fmt::format("there are more than {} conditions", kConditionsMax));
   std::vector<ExpressionPtr> conditions;
   for (const Term* part : parts) {
     condition_ = part;

@@ -181,7 +181,8 @@ Result<Found> is_allowed(std::string_view privileges, bool can_write) {
     wanted = wanted.substr(first, wanted.find_last_not_of(' ') + 1 - first);
     const bool reads = std::ranges::find(kReading, wanted) != std::end(kReading);
     const bool writes = std::ranges::find(kWriting, wanted) != std::end(kWriting);
-    if (!reads && !writes) return fail(SqlState::kInvalidParameterValue, fmt::format("unrecognized privilege type: \"{}\"", wanted));
+    if (!reads && !writes)
+      return fail(SqlState::kInvalidParameterValue, fmt::format("unrecognized privilege type: \"{}\"", wanted));
     is_one = is_one || reads || can_write;
   }
   return Found(is_one);

@@ -222,7 +222,9 @@ class Lexer {
   // What begins no token.
   bool stray() {
     const Character one = first_character(rest());
-    if (!one.is_valid) return bad(at_, fmt::format("this byte (0x{:02x}) is no UTF-8", one.code), "save the file as UTF-8", SqlState::kCharacterNotInRepertoire);
+    if (!one.is_valid)
+      return bad(at_, fmt::format("this byte (0x{:02x}) is no UTF-8", one.code), "save the file as UTF-8",
+                 SqlState::kCharacterNotInRepertoire);
     if (const Lookalike* known = find_lookalike(one.code)) {
       return bad(at_, fmt::format("{} is {}", rest().substr(0, one.bytes), known->name), known->hint);
     }
@@ -238,8 +240,11 @@ class Lexer {
 
 std::vector<Token> tokens_of(std::string_view text) {
   if (text.size() <= kTextBytesMax) return Lexer(text).run();
-  return {{TokenKind::kBad, {0, 1}, fmt::format("the text is longer than {} MiB", kTextBytesMax >> 20),
-           "send it in several statements", SqlState::kProgramLimitExceeded}};
+  return {{TokenKind::kBad,
+           {0, 1},
+           fmt::format("the text is longer than {} MiB", kTextBytesMax >> 20),
+           "send it in several statements",
+           SqlState::kProgramLimitExceeded}};
 }
 
 size_t statement_end(std::string_view text, size_t begin) {

@@ -27,7 +27,7 @@ struct Token {
   TokenKind kind = TokenKind::kEnd;
   Span at;
   std::string text;
-  std::string_view hint = {};  // kBad
+  std::string_view hint = {};               // kBad
   SqlState state = SqlState::kSyntaxError;  // kBad
 
   bool is_word(std::string_view word) const { return kind == TokenKind::kName && text == word; }

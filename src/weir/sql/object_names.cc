@@ -30,8 +30,9 @@ Result<int64_t> relation_number(std::string_view text, const Directory& director
   const ListedRelation* const found =
       name.schema.empty() ? directory.searched(name.name) : directory.relation(name.schema, name.name);
   if (found != nullptr) return found->oid;
-  return name.schema.empty() || system_schema(name.schema) != nullptr ? missing(SqlState::kUndefinedTable, "relation", text)
-                                                                      : missing(SqlState::kInvalidSchemaName, "schema", name.schema);
+  return name.schema.empty() || system_schema(name.schema) != nullptr
+             ? missing(SqlState::kUndefinedTable, "relation", text)
+             : missing(SqlState::kInvalidSchemaName, "schema", name.schema);
 }
 
 // "Timestamp  (3) with time zone" is "timestamp with time zone".

@@ -46,7 +46,8 @@ Result<NotificationCall> Parser::notification() {
   do {
     Option argument;
     if (peek().kind == TokenKind::kString)
-      return refuse(peek(), SqlState::kSyntaxError, "the argument has no name", "write name => 'text': to => 'sales@shop.example'");
+      return refuse(peek(), SqlState::kSyntaxError, "the argument has no name",
+                    "write name => 'text': to => 'sales@shop.example'");
     if (peek().kind != TokenKind::kName && peek().kind != TokenKind::kQuotedName) return unexpected("a name and => 'text'");
     argument.name = word_of(take());  // `to` is a reserved word
     if (!take_symbol("=>") && !take_symbol(":=")) return unexpected("=> and a text in single quotes");

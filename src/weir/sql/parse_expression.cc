@@ -46,13 +46,14 @@ Result<TermPtr> Parser::finish(TermPtr term) const {
   term->depth = deepest + 1;
   term->at = since(term->at);
   if (term->depth <= kDepthMax) return term;
-  return text_.refuse(term->at, SqlState::kStatementTooComplex, fmt::format("this expression is nested more than {} deep", kDepthMax),
-                      "make a view of its inner part");
+  return text_.refuse(term->at, SqlState::kStatementTooComplex,
+                      fmt::format("this expression is nested more than {} deep", kDepthMax), "make a view of its inner part");
 }
 
 Result<TermPtr> Parser::expression(Level least) {
   if (depth_ >= kDepthMax) {
-    return refuse(peek(), SqlState::kStatementTooComplex, fmt::format("this expression is nested more than {} deep", kDepthMax), "make a view of its inner part");
+    return refuse(peek(), SqlState::kStatementTooComplex, fmt::format("this expression is nested more than {} deep", kDepthMax),
+                  "make a view of its inner part");
   }
   ++depth_;
   Result<TermPtr> left = operand();
@@ -87,7 +88,8 @@ Result<TermPtr> Parser::infix(TermPtr left, Level level) {
       word.text = "at time zone";
     }
     if (is_at("any") || is_at("all") || is_at("some")) {
-      if (term->operands.size() > 1) return refuse(peek(), SqlState::kSyntaxError, "put what stands before this operator in parentheses");
+      if (term->operands.size() > 1)
+        return refuse(peek(), SqlState::kSyntaxError, "put what stands before this operator in parentheses");
       return quantified(std::move(term->operands[0]), word);
     }
     if (level > kAndLevel) term->words.push_back(std::move(word));
@@ -130,7 +132,8 @@ Result<TermPtr> Parser::quantified(TermPtr value, const Word& comparison) {
   if (is_query) {
     term->is_negated = is_all;
     if (comparison.text != (is_all ? "<>" : "="))
-      return text_.refuse(comparison.at, SqlState::kFeatureNotSupported, "of a query only = ANY and <> ALL are there", "compare with its min or max");
+      return text_.refuse(comparison.at, SqlState::kFeatureNotSupported, "of a query only = ANY and <> ALL are there",
+                          "compare with its min or max");
     WEIR_TRY(Select inner, nested_query());
     term->query = std::make_shared<Select>(std::move(inner));
     return finish(std::move(term));
@@ -168,7 +171,8 @@ Result<TermPtr> Parser::negatable(TermPtr left, bool is_negated) {
     WEIR_CHECK(expect_list_end());
     return finish(std::move(term));
   }
-  if (is_at("symmetric")) return refuse(peek(), SqlState::kFeatureNotSupported, "SYMMETRIC is not there", "write the smaller value first");
+  if (is_at("symmetric"))
+    return refuse(peek(), SqlState::kFeatureNotSupported, "SYMMETRIC is not there", "write the smaller value first");
   if (term->kind == Term::Kind::kBetween) take_words("asymmetric");
   WEIR_TRY(TermPtr second, expression(kOperatorLevel));
   term->operands.push_back(std::move(second));

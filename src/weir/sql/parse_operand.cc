@@ -141,7 +141,8 @@ Result<TermPtr> Parser::primary() {
   if (is_at_clock()) return clock();
   if (const Refusal* known = refusal_in_expression(rest())) return refuse(here, known->state, known->sentence, known->hint);
   if (here.kind == TokenKind::kParameter) {
-    if (text_.parameters() == nullptr) return refuse(here, SqlState::kUndefinedParameter, "there are no parameters", "write the value");
+    if (text_.parameters() == nullptr)
+      return refuse(here, SqlState::kUndefinedParameter, "there are no parameters", "write the value");
     TermPtr term = make(Term::Kind::kParameter, here.at);
     term->words.push_back({std::string(text_.at(here.at).substr(1)), here.at});
     take();
@@ -254,7 +255,8 @@ Result<TermPtr> Parser::column() {
     // As drivers write it.
     const std::string& schema = term->words[0].text;
     const bool is_ours = term->words.size() == 2 && (schema == "pg_catalog" || schema == "information_schema");
-    if (!is_ours) return refuse(peek(), SqlState::kInvalidSchemaName, "functions have no schema", "write the name of the function alone");
+    if (!is_ours)
+      return refuse(peek(), SqlState::kInvalidSchemaName, "functions have no schema", "write the name of the function alone");
     --place_;
     return call();
   }
@@ -428,7 +430,8 @@ Result<TypeName> Parser::type_name() {
       type.name += " without time zone";
   }
   while (take_symbol("[")) {
-    if (type.is_array) return refuse(peek(), SqlState::kFeatureNotSupported, "arrays have one dimension", "take jsonb for lists of lists");
+    if (type.is_array)
+      return refuse(peek(), SqlState::kFeatureNotSupported, "arrays have one dimension", "take jsonb for lists of lists");
     if (peek().kind == TokenKind::kNumber) take();  // the length is not checked, in PostgreSQL neither
     if (!take_symbol("]")) return unexpected("]");
     type.is_array = true;

@@ -28,7 +28,8 @@ Relation join_of(Relation left, Relation right, Join join) {
 Result<Relation> Parser::relations() {
   WEIR_TRY(Relation all, joined());
   for (size_t count = 1; is_at_symbol(","); ++count) {
-    if (count == kRelationsMax) return refuse(peek(), SqlState::kStatementTooComplex, fmt::format("more than {} relations are joined", kRelationsMax));
+    if (count == kRelationsMax)
+      return refuse(peek(), SqlState::kStatementTooComplex, fmt::format("more than {} relations are joined", kRelationsMax));
     Join pairs;
     pairs.at = take().at;
     pairs.is_listed = true;
@@ -61,7 +62,8 @@ Result<Relation> Parser::joined() {
       if (join.is_natural || is_cross) return unexpected("JOIN");
       return all;
     }
-    if (count == kRelationsMax) return refuse(peek(), SqlState::kStatementTooComplex, fmt::format("more than {} relations are joined", kRelationsMax));
+    if (count == kRelationsMax)
+      return refuse(peek(), SqlState::kStatementTooComplex, fmt::format("more than {} relations are joined", kRelationsMax));
     join.at = take().at;
     WEIR_TRY(Relation next, relation());
     WEIR_CHECK(join_condition(join, is_cross));
@@ -102,7 +104,8 @@ Result<Relation> Parser::relation() {
     WEIR_TRY(relation, windows());
   } else {
     if (is_at("table") && peek(1).is_symbol("(")) {
-      return refuse(peek(), SqlState::kSyntaxError, "TABLE(...) is Flink's", "write FROM TUMBLE(relation, time_column, INTERVAL '1 hour')");
+      return refuse(peek(), SqlState::kSyntaxError, "TABLE(...) is Flink's",
+                    "write FROM TUMBLE(relation, time_column, INTERVAL '1 hour')");
     }
     take_words("only");
     const bool is_function = peek(1).is_symbol("(") || (is_at("pg_catalog") && peek(1).is_symbol(".") && peek(3).is_symbol("("));
@@ -126,7 +129,8 @@ Result<Relation> Parser::relation() {
 
 // Joins in parentheses.
 Result<Relation> Parser::deeper_relation() {
-  if (depth_ >= kDepthMax) return refuse(peek(), SqlState::kStatementTooComplex, fmt::format("queries are nested more than {} deep", kDepthMax));
+  if (depth_ >= kDepthMax)
+    return refuse(peek(), SqlState::kStatementTooComplex, fmt::format("queries are nested more than {} deep", kDepthMax));
   ++depth_;
   take();
   Result<Relation> inner = joined();
@@ -158,7 +162,8 @@ Result<Relation> Parser::windows() {
   WEIR_TRY(relation.name, relation_name("a source or a view"));
   WEIR_CHECK(expect_symbol(","));
   if (is_at("descriptor")) return refuse(peek(), SqlState::kSyntaxError, "DESCRIPTOR is Flink's", "write the column alone");
-  if (peek(1).kind == TokenKind::kString) return refuse(peek(), SqlState::kSyntaxError, "the column of event time is missing", example);
+  if (peek(1).kind == TokenKind::kString)
+    return refuse(peek(), SqlState::kSyntaxError, "the column of event time is missing", example);
   WEIR_TRY(relation.time_column, name("the column of event time"));
   WEIR_CHECK(expect_symbol(","));
   if (is_hop) {
@@ -166,7 +171,8 @@ Result<Relation> Parser::windows() {
     WEIR_CHECK(expect_symbol(","));
   }
   WEIR_TRY(relation.window, expression());
-  if (is_at_symbol(",")) return refuse(peek(), SqlState::kFeatureNotSupported, "windows cannot be shifted yet", "they begin at full hours, in UTC");
+  if (is_at_symbol(","))
+    return refuse(peek(), SqlState::kFeatureNotSupported, "windows cannot be shifted yet", "they begin at full hours, in UTC");
   WEIR_CHECK(expect_symbol(")"));
   return relation;
 }

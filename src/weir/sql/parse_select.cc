@@ -12,7 +12,8 @@ bool Parser::is_at_query() const { return is_at("select") || is_at("with") || is
 // In parentheses.
 Result<Select> Parser::nested_query() {
   if (depth_ >= kDepthMax) {
-    return refuse(peek(), SqlState::kStatementTooComplex, fmt::format("queries are nested more than {} deep", kDepthMax), "make a view of the inner one");
+    return refuse(peek(), SqlState::kStatementTooComplex, fmt::format("queries are nested more than {} deep", kDepthMax),
+                  "make a view of the inner one");
   }
   take();
   ++depth_;
@@ -23,7 +24,8 @@ Result<Select> Parser::nested_query() {
 }
 
 Result<void> Parser::with(std::vector<NamedQuery>& with) {
-  if (is_at("recursive")) return refuse(peek(), SqlState::kFeatureNotSupported, "WITH RECURSIVE is not there", "a view cannot read itself");
+  if (is_at("recursive"))
+    return refuse(peek(), SqlState::kFeatureNotSupported, "WITH RECURSIVE is not there", "a view cannot read itself");
   do {
     NamedQuery one;
     WEIR_TRY(one.name, name("a name for the query"));
@@ -75,7 +77,8 @@ Result<Select> Parser::put_together(SetOperation strongest) {
   all.parts.emplace_back();
   all.parts.back().query = std::make_unique<Select>(std::move(first));
   while (const std::optional<SetOperation> next = operation()) {
-    if (all.parts.size() == kPartsMax) return refuse(peek(), SqlState::kStatementTooComplex, fmt::format("more than {} queries are put together", kPartsMax));
+    if (all.parts.size() == kPartsMax)
+      return refuse(peek(), SqlState::kStatementTooComplex, fmt::format("more than {} queries are put together", kPartsMax));
     SetPart more;
     more.operation = *next;
     more.at = take().at;
@@ -106,7 +109,8 @@ Result<Select> Parser::values() {
                           fmt::format("the first one has {} values", query.rows.front().size()));
     }
     if (query.rows.size() == kRowsMax)
-      return refuse(peek(), SqlState::kProgramLimitExceeded, fmt::format("VALUES has more than {} rows", kRowsMax), "send them in parts");
+      return refuse(peek(), SqlState::kProgramLimitExceeded, fmt::format("VALUES has more than {} rows", kRowsMax),
+                    "send them in parts");
     query.rows.push_back(std::move(row));
   } while (take_symbol(","));
   query.at = since(begin);

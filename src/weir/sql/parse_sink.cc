@@ -18,7 +18,8 @@ Result<CreateSinkStatement> Parser::sink(Creation creation) {
   } else if (take_words("as")) {
     WEIR_TRY(sink.query, query());
   } else if (is_at("into")) {
-    return refuse(peek(), SqlState::kSyntaxError, "a sink writes to a topic", "write CREATE SINK name FROM view WITH (topic = '...')");
+    return refuse(peek(), SqlState::kSyntaxError, "a sink writes to a topic",
+                  "write CREATE SINK name FROM view WITH (topic = '...')");
   } else {
     return unexpected("FROM and a view, or AS SELECT ...");
   }

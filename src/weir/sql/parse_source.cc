@@ -9,12 +9,14 @@ Result<CreateSourceStatement> Parser::source(Creation creation) {
   WEIR_CHECK(if_not_exists(creation));
   source.creation = creation;
   WEIR_TRY(source.name, name("a name for the source"));
-  if (is_at("with")) return refuse(peek(), SqlState::kSyntaxError, "the columns are missing", "write (column type, ...) before WITH");
+  if (is_at("with"))
+    return refuse(peek(), SqlState::kSyntaxError, "the columns are missing", "write (column type, ...) before WITH");
   WEIR_CHECK(expect_symbol("("));
   do {
     if (take_words("watermark")) {
       WEIR_CHECK(expect_words("for"));
-      if (source.watermark) return refuse(peek(), SqlState::kInvalidTableDefinition, "a source has one WATERMARK", "leave one out");
+      if (source.watermark)
+        return refuse(peek(), SqlState::kInvalidTableDefinition, "a source has one WATERMARK", "leave one out");
       WEIR_TRY(source.watermark, name("a column"));
       WEIR_CHECK(expect_words("as"));
       WEIR_TRY(source.watermark_value, expression());
@@ -31,7 +33,8 @@ Result<CreateSourceStatement> Parser::source(Creation creation) {
       return refuse(peek(), SqlState::kFeatureNotSupported, "a source has no constraints: its records are as they are",
                     "leave it out; a field that is missing is NULL");
     }
-    if (is_at("as") || is_at("generated")) return refuse(peek(), SqlState::kFeatureNotSupported, "a source has no computed columns", "compute it in a view");
+    if (is_at("as") || is_at("generated"))
+      return refuse(peek(), SqlState::kFeatureNotSupported, "a source has no computed columns", "compute it in a view");
     source.columns.push_back(std::move(column));
   } while (take_symbol(","));
   WEIR_CHECK(expect_list_end());

@@ -24,7 +24,8 @@ constexpr KindWords kKinds[] = {{"source", "sources"}, {"table", "tables"},
 Result<Statement> Parser::statement() {
   if (take_words("explain")) {
     if (is_at("analyze") || is_at_symbol("("))
-      return refuse(peek(), SqlState::kFeatureNotSupported, "EXPLAIN has no options", "write EXPLAIN SELECT ... or EXPLAIN CREATE ...");
+      return refuse(peek(), SqlState::kFeatureNotSupported, "EXPLAIN has no options",
+                    "write EXPLAIN SELECT ... or EXPLAIN CREATE ...");
     Statement explained;
     explained.is_explained = true;
     if (is_at_query()) {
@@ -94,7 +95,8 @@ Result<std::string> Parser::object_kind(bool is_plural) {
 
 Result<void> Parser::if_not_exists(Creation& creation) {
   if (!is_at("if")) return {};
-  if (creation == Creation::kReplacing) return refuse(peek(), SqlState::kSyntaxError, "OR REPLACE and IF NOT EXISTS exclude each other", "leave one out");
+  if (creation == Creation::kReplacing)
+    return refuse(peek(), SqlState::kSyntaxError, "OR REPLACE and IF NOT EXISTS exclude each other", "leave one out");
   take();
   creation = Creation::kUnlessExists;
   return expect_words("not exists");
@@ -120,7 +122,8 @@ Result<Statement> Parser::create() {
     WEIR_CHECK(if_not_exists(creation));
     view.creation = creation;
     WEIR_TRY(view.name, name("a name for the view"));
-    if (is_at_symbol("(")) return refuse(peek(), SqlState::kFeatureNotSupported, "columns are named in the query", "write SELECT ... AS name");
+    if (is_at_symbol("("))
+      return refuse(peek(), SqlState::kFeatureNotSupported, "columns are named in the query", "write SELECT ... AS name");
     if (is_at("with")) return refuse(peek(), SqlState::kFeatureNotSupported, "a view has no options", "write AS SELECT");
     WEIR_CHECK(expect_words("as"));
     WEIR_TRY(view.query, query());

@@ -48,7 +48,8 @@ Result<CreateTableStatement> Parser::table(Creation creation) {
 
 Result<void> Parser::primary_key(CreateTableStatement& table) {
   if (!table.key.empty())
-    return refuse(peek(), SqlState::kInvalidTableDefinition, "a table has one PRIMARY KEY", "name all of its columns in one: PRIMARY KEY (a, b)");
+    return refuse(peek(), SqlState::kInvalidTableDefinition, "a table has one PRIMARY KEY",
+                  "name all of its columns in one: PRIMARY KEY (a, b)");
   take();
   WEIR_CHECK(expect_words("key"));
   WEIR_CHECK(expect_symbol("("));
@@ -66,7 +67,8 @@ Result<ColumnDeclaration> Parser::table_column(CreateTableStatement& table) {
     return refuse(peek(), SqlState::kSyntaxError, fmt::format("column \"{}\" has no type", column.name.text),
                   "expected a type: text, bigint, numeric, timestamptz");
   if (is_at("serial") || is_at("bigserial"))
-    return refuse(peek(), SqlState::kFeatureNotSupported, "there are no sequences", "write bigint, and give the number with each row");
+    return refuse(peek(), SqlState::kFeatureNotSupported, "there are no sequences",
+                  "write bigint, and give the number with each row");
   WEIR_TRY(column.type, type_name());
   while (!is_at_symbol(",") && !is_at_symbol(")")) {
     if (take_words("not null")) {
@@ -81,7 +83,8 @@ Result<ColumnDeclaration> Parser::table_column(CreateTableStatement& table) {
       column.otherwise = text_.at(since(begin));
     } else if (is_at("primary")) {
       if (!table.key.empty())
-        return refuse(peek(), SqlState::kInvalidTableDefinition, "a table has one PRIMARY KEY", "name all of its columns in one, behind them: PRIMARY KEY (a, b)");
+        return refuse(peek(), SqlState::kInvalidTableDefinition, "a table has one PRIMARY KEY",
+                      "name all of its columns in one, behind them: PRIMARY KEY (a, b)");
       take();
       WEIR_CHECK(expect_words("key"));
       table.key.push_back(column.name);
@@ -125,9 +128,10 @@ Result<Statement> Parser::insert() {
     return unexpected("VALUES (...) or SELECT");
   }
   if (is_at("on"))
-    return refuse(peek(), SqlState::kFeatureNotSupported, "ON CONFLICT is not needed: a row with a key that is there takes the place of the old one",
-                  "leave it out");
-  if (is_at("returning")) return refuse(peek(), SqlState::kFeatureNotSupported, "RETURNING is not there", "ask for the rows with SELECT");
+    return refuse(peek(), SqlState::kFeatureNotSupported,
+                  "ON CONFLICT is not needed: a row with a key that is there takes the place of the old one", "leave it out");
+  if (is_at("returning"))
+    return refuse(peek(), SqlState::kFeatureNotSupported, "RETURNING is not there", "ask for the rows with SELECT");
   Statement statement;
   statement.what = std::move(insert);
   return statement;
@@ -169,7 +173,8 @@ Result<Statement> Parser::update() {
   if (!update.is_deletion) {
     WEIR_CHECK(expect_words("set"));
     do {
-      if (is_at_symbol("(")) return refuse(peek(), SqlState::kFeatureNotSupported, "columns are set one by one", "write SET a = 1, b = 2");
+      if (is_at_symbol("("))
+        return refuse(peek(), SqlState::kFeatureNotSupported, "columns are set one by one", "write SET a = 1, b = 2");
       WEIR_TRY(Word column, name("a column"));
       WEIR_CHECK(expect_symbol("="));
       SelectItem item;

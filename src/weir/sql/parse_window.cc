@@ -63,7 +63,8 @@ Result<void> Parser::frame(WindowSpec& window) {
   }
   const bool has_distance = window.begin.value_or(0) != 0 || window.end.value_or(0) != 0;
   if (!window.counts_rows && has_distance)
-    return refuse(kind, SqlState::kFeatureNotSupported, "RANGE and GROUPS with a distance are not there yet", "write ROWS BETWEEN 5 PRECEDING AND CURRENT ROW");
+    return refuse(kind, SqlState::kFeatureNotSupported, "RANGE and GROUPS with a distance are not there yet",
+                  "write ROWS BETWEEN 5 PRECEDING AND CURRENT ROW");
   if (is_at("exclude")) return refuse(peek(), SqlState::kFeatureNotSupported, "EXCLUDE is not there yet", "leave it out");
   return {};
 }

@@ -96,14 +96,16 @@ Result<Word> Parser::relation_name(std::string_view expected) {
     return Word{word.text + "." + table.text, since(begin), word.is_quoted};
   }
   if (!is_topic && word.text != "public")
-    return refuse(peek(), SqlState::kUndefinedTable, fmt::format("there is no schema {}", word.text), "write the name alone, or topics.NAME for a topic");
+    return refuse(peek(), SqlState::kUndefinedTable, fmt::format("there is no schema {}", word.text),
+                  "write the name alone, or topics.NAME for a topic");
   std::string text = is_topic ? std::string(kTopicsSchema) : "";
   // Names of topics have dots themselves.
   for (bool is_first = true; (is_first || is_topic) && take_symbol("."); is_first = false) {
     WEIR_TRY(const Word part, name("a name"));
     text += (is_first ? "" : ".") + part.text;
   }
-  if (is_topic && is_at_symbol("-")) return refuse(peek(), SqlState::kSyntaxError, "a name with this sign stands in quotes", "write topics.\"my-topic\"");
+  if (is_topic && is_at_symbol("-"))
+    return refuse(peek(), SqlState::kSyntaxError, "a name with this sign stands in quotes", "write topics.\"my-topic\"");
   if (is_topic) topics_.push_back(text);
   return Word{std::move(text), since(begin), word.is_quoted};
 }
@@ -123,7 +125,8 @@ Result<std::optional<Statement>> Parser::next() {
   statement.at = since(begin);
   if (peek().kind != TokenKind::kEnd && !take_symbol(";")) return unexpected(may_follow_);
   if (!named_windows_.empty()) {
-    return text_.refuse(named_windows_[0].second.at, SqlState::kUndefinedObject, "here a window has no name", "write OVER (PARTITION BY ... ORDER BY ...)");
+    return text_.refuse(named_windows_[0].second.at, SqlState::kUndefinedObject, "here a window has no name",
+                        "write OVER (PARTITION BY ... ORDER BY ...)");
   }
   return statement;
 }

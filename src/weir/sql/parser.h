@@ -39,7 +39,8 @@ class Parser {
   Result<void> expect_list_end();
   Span since(Span begin) const;
   [[nodiscard]] std::unexpected<Error> unexpected(std::string_view expected) const;
-  [[nodiscard]] std::unexpected<Error> refuse(const Token& at, SqlState state, std::string_view sentence, std::string_view hint = {}) const;
+  [[nodiscard]] std::unexpected<Error> refuse(const Token& at, SqlState state, std::string_view sentence,
+                                              std::string_view hint = {}) const;
   // A name of a relation or a column.
   Result<Word> name(std::string_view expected);
   // The name of something that can be read, perhaps with public or topics before it.

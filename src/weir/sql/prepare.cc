@@ -145,7 +145,8 @@ Result<std::vector<Prepared>> prepare(std::string_view text, Catalog& catalog, s
     }
     if (const auto* answer = std::get_if<Answer>(&prepared.what)) answered += answer->text.size();
     if (answered > kAnswersMax)
-      return source.refuse(statement->at, SqlState::kProgramLimitExceeded, fmt::format("the answers are longer than {} MiB", kAnswersMax >> 20), "ask one by one");
+      return source.refuse(statement->at, SqlState::kProgramLimitExceeded,
+                           fmt::format("the answers are longer than {} MiB", kAnswersMax >> 20), "ask one by one");
     WEIR_CHECK(apply(context, prepared, after));
     all.push_back(std::move(prepared));
   }

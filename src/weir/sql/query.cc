@@ -61,7 +61,8 @@ Result<QueryPlanner::Ordered> QueryPlanner::plan_ordered(const SelectStatement& 
 Result<Query> QueryPlanner::plan_within(const Select& query, Binder& around, Outer& outer) {
   constexpr size_t kNestingMax = 10;  // each level is planned twice when it looks at columns around it
   if (nesting_ == kNestingMax) {
-    return text_.refuse(query.at, SqlState::kStatementTooComplex, fmt::format("queries as values are nested more than {} deep", kNestingMax),
+    return text_.refuse(query.at, SqlState::kStatementTooComplex,
+                        fmt::format("queries as values are nested more than {} deep", kNestingMax),
                         "make a view of the inner one");
   }
   outer.around = &around;
@@ -84,7 +85,8 @@ Result<void> QueryPlanner::plan_with(const Select& query) {
   constexpr size_t kNamedMax = 100;
   const size_t before = with_.size();
   if (query.with.size() > kNamedMax)
-    return text_.refuse(query.at, SqlState::kStatementTooComplex, fmt::format("WITH names more than {} queries", kNamedMax), "make views of them");
+    return text_.refuse(query.at, SqlState::kStatementTooComplex, fmt::format("WITH names more than {} queries", kNamedMax),
+                        "make views of them");
   Outer* const outer = std::exchange(outer_, nullptr);
   Result<void> done;
   for (const NamedQuery& named : query.with) {
@@ -147,7 +149,8 @@ Result<Query> QueryPlanner::plan_body(const Select& query, Place place) {
   const std::vector<columnar::Type>* const wanted = std::exchange(wanted_, nullptr);
   WEIR_TRY(Input from, input(query.from));
   if (steps_of(*from.query.plan) > kStepsMax - 5) {
-    return text_.refuse(query.from.at, SqlState::kStatementTooComplex, fmt::format("more than {} views and queries stand on one another", kStepsMax),
+    return text_.refuse(query.from.at, SqlState::kStatementTooComplex,
+                        fmt::format("more than {} views and queries stand on one another", kStepsMax),
                         "make one of them a MATERIALIZED VIEW");
   }
   WEIR_CHECK(check_order(query, place));

@@ -25,7 +25,8 @@ Result<void> QueryPlanner::add_keys(const Select& query, const Scope& scope, Ite
       size_t ordinal = 0;
       std::from_chars(written.data(), written.data() + written.size(), ordinal);
       if (ordinal < 1 || ordinal > items.shown) {
-        return text_.refuse(term->at, SqlState::kInvalidColumnReference, fmt::format("GROUP BY position {} is not in select list", written),
+        return text_.refuse(term->at, SqlState::kInvalidColumnReference,
+                            fmt::format("GROUP BY position {} is not in select list", written),
                             fmt::format("it has {}", items.shown));
       }
       item = &items.all[ordinal - 1];
@@ -44,7 +45,8 @@ Result<void> QueryPlanner::add_keys(const Select& query, const Scope& scope, Ite
     grouping.add_key(std::move(key));
     if (item != nullptr) item->key = grouping.places.at(text);
   }
-  if (grouping.keys.size() > kKeysMax) return text_.refuse(query.at, SqlState::kTooManyColumns, fmt::format("GROUP BY has more than {} columns", kKeysMax));
+  if (grouping.keys.size() > kKeysMax)
+    return text_.refuse(query.at, SqlState::kTooManyColumns, fmt::format("GROUP BY has more than {} columns", kKeysMax));
   return {};
 }
 

@@ -56,13 +56,16 @@ Result<int64_t> bind_duration(const SourceText& text, Span at, const columnar::V
   constexpr int64_t kDaysMax = 36500;
   const auto* interval = std::get_if<columnar::Interval>(&value.is);
   if (interval == nullptr) return text.refuse(at, SqlState::kInvalidParameterValue, "this is no length of time", kWindowHint);
-  if (interval->months != 0) return text.refuse(at, SqlState::kInvalidParameterValue, "months and years have no fixed length", "write days: INTERVAL '30 days'");
+  if (interval->months != 0)
+    return text.refuse(at, SqlState::kInvalidParameterValue, "months and years have no fixed length",
+                       "write days: INTERVAL '30 days'");
   if (std::abs(int64_t{interval->days}) > kDaysMax || std::abs(interval->microseconds) > kDaysMax * kDayUs) {
     return text.refuse(at, SqlState::kInvalidParameterValue, "this time is longer than 100 years");
   }
   const int64_t us = interval->days * kDayUs + interval->microseconds;
   if (us < 0 || (us == 0 && !may_be_zero))
-    return text.refuse(at, SqlState::kInvalidParameterValue, fmt::format("this time must be {}", may_be_zero ? "0 or more" : "above 0"));
+    return text.refuse(at, SqlState::kInvalidParameterValue,
+                       fmt::format("this time must be {}", may_be_zero ? "0 or more" : "above 0"));
   return us;
 }
 
@@ -83,14 +86,17 @@ Result<QueryPlanner::Input> QueryPlanner::named(const Word& name) {
     }
     std::string hint = hint_of_names(name.text, std::move(readable));
     if (hint.empty()) hint = "write CREATE SOURCE first";
-    return text_.refuse_relation(name.at, name.text, SqlState::kUndefinedTable, fmt::format("relation \"{}\" does not exist", name.text), hint);
+    return text_.refuse_relation(name.at, name.text, SqlState::kUndefinedTable,
+                                 fmt::format("relation \"{}\" does not exist", name.text), hint);
   }
   if (object->plan == nullptr) {
-    return text_.refuse(name.at, SqlState::kWrongObjectType, fmt::format("\"{}\" is {}, which cannot be read", name.text, a_kind(object->kind)),
+    return text_.refuse(name.at, SqlState::kWrongObjectType,
+                        fmt::format("\"{}\" is {}, which cannot be read", name.text, a_kind(object->kind)),
                         "make a view of its query");
   }
   if (is_view_ && object->kind == ObjectKind::kSystemTable) {
-    return text_.refuse(name.at, SqlState::kFeatureNotSupported, "only a query that is asked once reads a system table", "ask for it when you read the view");
+    return text_.refuse(name.at, SqlState::kFeatureNotSupported, "only a query that is asked once reads a system table",
+                        "ask for it when you read the view");
   }
   if (std::ranges::find(reads_, name.text) == reads_.end()) reads_.push_back(name.text);
   Input input;
@@ -151,7 +157,8 @@ Result<void> QueryPlanner::rename(const Relation& from, Input& input) const {
     if (column.is_shown) column.name = from.column_names[next++].text;
   }
   if (next == from.column_names.size()) return {};
-  return text_.refuse(from.column_names[next].at, SqlState::kInvalidColumnReference, fmt::format("there are {} columns, but more names", next), "leave it out");
+  return text_.refuse(from.column_names[next].at, SqlState::kInvalidColumnReference,
+                      fmt::format("there are {} columns, but more names", next), "leave it out");
 }
 
 // A function that gives rows: by itself, or for each row of `before`, whose columns it may read.
@@ -233,13 +240,14 @@ Result<void> QueryPlanner::add_windows(const Relation& from, Input& input) const
   if (!is_event_time(*input.query.plan, time, catalog_)) {
     const std::string& column = from.time_column.text;
     return text_.refuse(
-        name.at, SqlState::kInvalidColumnReference, fmt::format("\"{}\" is not the event time of \"{}\", by which windows close", column, from.name.text),
+        name.at, SqlState::kInvalidColumnReference,
+        fmt::format("\"{}\" is not the event time of \"{}\", by which windows close", column, from.name.text),
         fmt::format("write WATERMARK FOR {0} AS {0} into the source, or GROUP BY date_trunc('hour', {0})", column));
   }
   for (const std::string_view added : {"window_start", "window_end"}) {
     if (!schema.find(added)) continue;
-    return text_.refuse(from.name.at, SqlState::kDuplicateColumn, fmt::format("\"{}\" has a column {} already", from.name.text, added),
-                        "give it another name in a view");
+    return text_.refuse(from.name.at, SqlState::kDuplicateColumn,
+                        fmt::format("\"{}\" has a column {} already", from.name.text, added), "give it another name in a view");
   }
   const auto length_of = [&](const Term& term) -> Result<int64_t> {
     const Scope nothing = Scope::nothing();
@@ -260,7 +268,8 @@ Result<void> QueryPlanner::add_windows(const Relation& from, Input& input) const
     constexpr int64_t kOverlapsMax = 1000;
     WEIR_TRY(slide_us, length_of(*from.slide));
     if (window_us % slide_us != 0 || window_us / slide_us > kOverlapsMax) {
-      return text_.refuse(from.window->at, SqlState::kInvalidParameterValue, "the length of a window must be a multiple of how often one begins",
+      return text_.refuse(from.window->at, SqlState::kInvalidParameterValue,
+                          "the length of a window must be a multiple of how often one begins",
                           fmt::format("at most {} times as long", kOverlapsMax));
     }
   }

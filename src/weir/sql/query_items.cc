@@ -74,12 +74,14 @@ Result<QueryPlanner::Items> QueryPlanner::items(const Select& query, const Scope
       items.all.push_back({one.name ? one.name->text : name_of_term(term), &term, 0, one.name ? one.name->at : term.at});
     }
   }
-  if (items.all.size() > kColumnsMax) return text_.refuse(query.at, SqlState::kTooManyColumns, fmt::format("there are more than {} columns", kColumnsMax));
+  if (items.all.size() > kColumnsMax)
+    return text_.refuse(query.at, SqlState::kTooManyColumns, fmt::format("there are more than {} columns", kColumnsMax));
   items.shown = items.all.size();
   std::set<std::string_view> names;
   for (const Item& item : items.all) {  // a view is read by them
     if (place != Place::kView || names.insert(item.name).second) continue;
-    return text_.refuse(item.at, SqlState::kDuplicateColumn, fmt::format("column \"{}\" is there twice", item.name), "give one of them another name with AS");
+    return text_.refuse(item.at, SqlState::kDuplicateColumn, fmt::format("column \"{}\" is there twice", item.name),
+                        "give one of them another name with AS");
   }
   WEIR_CHECK(add_order(query, items));
   if (place == Place::kQuestion) add_log_order(query, scope, items);
@@ -94,14 +96,16 @@ Result<void> QueryPlanner::add_order(const Select& query, Items& items) const {
       size_t ordinal = 0;
       std::from_chars(written.data(), written.data() + written.size(), ordinal);
       if (ordinal >= 1 && ordinal <= items.shown) return ordinal - 1;
-      return text_.refuse(term.at, SqlState::kInvalidColumnReference, fmt::format("{} position {} is not in select list", clause, written),
+      return text_.refuse(term.at, SqlState::kInvalidColumnReference,
+                          fmt::format("{} position {} is not in select list", clause, written),
                           fmt::format("it has {}", items.shown));
     }
     const bool is_name = term.kind == Term::Kind::kName && term.words.size() == 1;
     const auto shown = std::ranges::find(items.all, is_name ? term.words[0].text : std::string(), &Item::name);
     if (is_name && shown != items.all.end()) return static_cast<size_t>(shown - items.all.begin());
     if (query.is_distinct) {
-      return text_.refuse(term.at, SqlState::kInvalidColumnReference, fmt::format("with DISTINCT, {} takes columns that SELECT shows", clause), "add it to SELECT");
+      return text_.refuse(term.at, SqlState::kInvalidColumnReference,
+                          fmt::format("with DISTINCT, {} takes columns that SELECT shows", clause), "add it to SELECT");
     }
     items.all.push_back({fmt::format("?order {}?", items.all.size()), &term, 0, term.at});
     return items.all.size() - 1;

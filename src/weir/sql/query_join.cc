@@ -110,7 +110,8 @@ Result<QueryPlanner::Input> QueryPlanner::joined_input(const Join& join) {
   if (join.right.function != nullptr) {  // it may read the columns before it
     const bool is_plain = join.kind == JoinKind::kInner || join.kind == JoinKind::kLeft;
     if (!is_plain || !join.equal.empty() || join.is_natural)
-      return text_.refuse(join.at, SqlState::kFeatureNotSupported, "a function that gives rows cannot be joined this way", "write FROM relation, function(...)");
+      return text_.refuse(join.at, SqlState::kFeatureNotSupported, "a function that gives rows cannot be joined this way",
+                          "write FROM relation, function(...)");
     // One that reads no column before it is a relation like others, which may be joined in any order.
     const bool may_be_alone = join.kind == JoinKind::kInner && outer_ == nullptr;
     Result<Input> alone = may_be_alone ? rows_of(join.right, nullptr) : fail(ErrorCode::kInvalidArgument);
@@ -125,7 +126,8 @@ Result<QueryPlanner::Input> QueryPlanner::joined_input(const Join& join) {
     WEIR_TRY(const std::vector<ExpressionPtr> conditions, Binder(text_, rows.scope, "ON").conditions(*join.condition));
     const bool is_always = conditions.size() == 1 && conditions[0]->literal() != nullptr;
     if (join.kind == JoinKind::kLeft && !is_always)
-      return text_.refuse(join.condition->at, SqlState::kFeatureNotSupported, "here ON takes true only", "write the condition into WHERE");
+      return text_.refuse(join.condition->at, SqlState::kFeatureNotSupported, "here ON takes true only",
+                          "write the condition into WHERE");
     rows.query.plan = filtered(rows.query.plan, conditions);
     return rows;
   }
@@ -137,7 +139,8 @@ Result<QueryPlanner::Input> QueryPlanner::joined_inputs(const Join& join, Input 
   const std::vector<std::string_view> known = left.scope.relations();
   for (const std::string_view relation : right.scope.relations()) {
     if (std::ranges::find(known, relation) == known.end()) continue;
-    return text_.refuse(join.right.at, SqlState::kDuplicateAlias, fmt::format("table name \"{}\" specified more than once", relation),
+    return text_.refuse(join.right.at, SqlState::kDuplicateAlias,
+                        fmt::format("table name \"{}\" specified more than once", relation),
                         fmt::format("give one of them another name: {} AS other", relation));
   }
   Input both;
@@ -177,7 +180,8 @@ Result<void> QueryPlanner::join_on(const Join& join, Input& left, const Input& r
     Stage stage(*this, outer_, false, "ON");
     WEIR_TRY(conditions, Binder(text_, both.scope, "ON", nullptr, &stage).conditions(*join.condition));
     if (!stage.is_empty())
-      return text_.refuse(join.condition->at, SqlState::kFeatureNotSupported, "a query cannot stand in ON", "write the condition into WHERE");
+      return text_.refuse(join.condition->at, SqlState::kFeatureNotSupported, "a query cannot stand in ON",
+                          "write the condition into WHERE");
   }
   if (join.kind == JoinKind::kInner) {
     both.query.plan = filtered(pairs, conditions);
@@ -201,7 +205,8 @@ Result<void> QueryPlanner::join_on(const Join& join, Input& left, const Input& r
   OnParts parts = parts_of(conditions, *left.query.plan, *right.query.plan);
   const bool is_full = join.kind == JoinKind::kFull;
   if (!parts.rest.empty() && is_full) {
-    return text_.refuse(join.condition->at, SqlState::kFeatureNotSupported, "FULL JOIN is only supported with merge-joinable or hash-joinable join conditions",
+    return text_.refuse(join.condition->at, SqlState::kFeatureNotSupported,
+                        "FULL JOIN is only supported with merge-joinable or hash-joinable join conditions",
                         "compare columns of both sides with =");
   }
   both.query.plan = parts.rest.empty()
@@ -223,7 +228,8 @@ Result<void> QueryPlanner::merge_columns(const Join& join, const Input& left, co
   }
   if (names.empty()) return {};
   if (join.kind == JoinKind::kFull)
-    return text_.refuse(join.at, SqlState::kFeatureNotSupported, "FULL JOIN takes ON", "write ON a.column = b.column, and coalesce(a.column, b.column)");
+    return text_.refuse(join.at, SqlState::kFeatureNotSupported, "FULL JOIN takes ON",
+                        "write ON a.column = b.column, and coalesce(a.column, b.column)");
   std::vector<ScopeColumn> merged;
   for (const Word& name : names) {
     Term term;

@@ -131,7 +131,8 @@ Result<Query> QueryPlanner::put_together(const Select& query) {
           i + 1 == parts.size() || query.parts[i + 1].operation != SetOperation::kUnion || query.parts[i + 1].is_all;
       if (!part.is_all && is_last) all = distinct(std::move(all));
     } else if (part.is_all) {
-      return text_.refuse(part.at, SqlState::kFeatureNotSupported, fmt::format("{} ALL is not there yet", word_of(part.operation)), "leave ALL out");
+      return text_.refuse(part.at, SqlState::kFeatureNotSupported,
+                          fmt::format("{} ALL is not there yet", word_of(part.operation)), "leave ALL out");
     } else {
       all = compared(all, next, part.operation == SetOperation::kIntersect);
     }
@@ -156,7 +157,8 @@ Result<Query> QueryPlanner::rows_given(const Select& query) {
       Stage stage(*this, nullptr, false, "VALUES");  // for casts and functions of the catalog
       WEIR_TRY(ExpressionPtr value, Binder(text_, nothing, "VALUES", nullptr, &stage).value(*row[column]));
       if (!stage.is_empty())
-        return text_.refuse(row[column]->at, SqlState::kFeatureNotSupported, "a query cannot stand in VALUES", "write SELECT ... UNION SELECT ...");
+        return text_.refuse(row[column]->at, SqlState::kFeatureNotSupported, "a query cannot stand in VALUES",
+                            "write SELECT ... UNION SELECT ...");
       values.push_back(std::move(value));
     }
     Result<ExpressionPtr> array = columnar::make_call("array", std::move(values));
@@ -208,7 +210,10 @@ Result<QueryPlanner::Limits> QueryPlanner::limits(const Select& query) const {
     if (!value) return text_.refuse(term->at, value.error());
     if (value->is_null()) return std::nullopt;
     const int64_t count = std::get<int64_t>(value->is);
-    if (count < 0) return text_.refuse(term->at, clause == "LIMIT" ? SqlState::kInvalidRowCountInLimitClause : SqlState::kInvalidRowCountInResultOffsetClause, fmt::format("{} must not be negative", clause));
+    if (count < 0)
+      return text_.refuse(
+          term->at, clause == "LIMIT" ? SqlState::kInvalidRowCountInLimitClause : SqlState::kInvalidRowCountInResultOffsetClause,
+          fmt::format("{} must not be negative", clause));
     return static_cast<uint64_t>(count);
   };
   Limits wanted;

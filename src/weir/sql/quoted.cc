@@ -146,11 +146,13 @@ std::optional<Quoted> read_quoted(std::string_view sql, size_t begin) {
       return broken(begin, "this text is no UTF-8", "save the file as UTF-8", SqlState::kCharacterNotInRepertoire);
     return quoted;
   }
-  if (c == 'b' || c == 'B' || c == 'x' || c == 'X') return broken(begin, "there are no bit strings", "expected text or a number", SqlState::kFeatureNotSupported);
+  if (c == 'b' || c == 'B' || c == 'x' || c == 'X')
+    return broken(begin, "there are no bit strings", "expected text or a number", SqlState::kFeatureNotSupported);
   const bool has_prefix = c != '\'' && c != '"';
   Quoted quoted = between(sql, begin, begin + (has_prefix ? 2 : 1), c == '"' ? '"' : '\'', c == 'e' || c == 'E');
   if (!quoted.problem.empty()) return quoted;
-  if (!is_utf8(quoted.text)) return broken(begin, "this text is no UTF-8", "save the file as UTF-8", SqlState::kCharacterNotInRepertoire);
+  if (!is_utf8(quoted.text))
+    return broken(begin, "this text is no UTF-8", "save the file as UTF-8", SqlState::kCharacterNotInRepertoire);
   if (quoted.text.contains('\0')) return broken(begin, "text cannot have a byte 0", "", SqlState::kCharacterNotInRepertoire);
   if (c == '"' && quoted.text.empty())
     return broken(begin, "a name has at least one character", "text stands in single quotes: ''");

@@ -36,18 +36,21 @@ constexpr Refusal kCreations[] = {
 
 constexpr Refusal kClauses[] = {
     {"emit", "EMIT is ksqlDB's and Flink's", "leave it out: a view always shows its changes", SqlState::kSyntaxError},
-    {"window tumbling", "WINDOW is ksqlDB's",
-     "write FROM TUMBLE(relation, time_column, INTERVAL '1 hour') GROUP BY window_start", SqlState::kSyntaxError},
+    {"window tumbling", "WINDOW is ksqlDB's", "write FROM TUMBLE(relation, time_column, INTERVAL '1 hour') GROUP BY window_start",
+     SqlState::kSyntaxError},
     {"window hopping", "WINDOW is ksqlDB's",
-     "write FROM HOP(relation, time_column, INTERVAL '5 minutes', INTERVAL '1 hour') GROUP BY window_start", SqlState::kSyntaxError},
-    {"window session", "session windows are not there yet", "write FROM TUMBLE(relation, time_column, INTERVAL '1 hour')", SqlState::kSyntaxError},
+     "write FROM HOP(relation, time_column, INTERVAL '5 minutes', INTERVAL '1 hour') GROUP BY window_start",
+     SqlState::kSyntaxError},
+    {"window session", "session windows are not there yet", "write FROM TUMBLE(relation, time_column, INTERVAL '1 hour')",
+     SqlState::kSyntaxError},
     {"for system_time", "FOR SYSTEM_TIME is not there yet", "leave it out", SqlState::kSyntaxError},
     {"for", "there are no locks", "leave it out"},
     {"partition by", "PARTITION BY is ksqlDB's", "leave it out: GROUP BY works with any partitioning", SqlState::kSyntaxError},
     {"asof", "ASOF JOIN is not there yet", "join with the newest row: DISTINCT ON in a view", SqlState::kSyntaxError},
     {"tablesample", "TABLESAMPLE is not there", "take a part by a column: WHERE user_id % 100 = 0"},
     {"format", "FORMAT and ENCODE are RisingWave's", "write WITH (topic = '...', format = 'json')", SqlState::kSyntaxError},
-    {"include", "INCLUDE is RisingWave's", "leave it out: _key, _partition, _offset and _timestamp are always there", SqlState::kSyntaxError},
+    {"include", "INCLUDE is RisingWave's", "leave it out: _key, _partition, _offset and _timestamp are always there",
+     SqlState::kSyntaxError},
 };
 
 constexpr Refusal kExpressions[] = {

@@ -11,7 +11,7 @@ namespace weir::sql {
 struct Refusal {
   std::string_view words;  // in lower case, one space between
   std::string_view sentence;
-  std::string_view hint;  // what to do instead
+  std::string_view hint;                            // what to do instead
   SqlState state = SqlState::kFeatureNotSupported;  // kSyntaxError where PostgreSQL does not know the words either
 };
 

@@ -22,7 +22,8 @@ Result<void> replace(const Context& context, const ObjectPtr& object, Catalog& c
   for (const std::string& read : object->reads) {
     if (read != object->name && std::ranges::find(readers, read) == readers.end()) continue;
     return context.text.refuse(
-        context.at, SqlState::kInvalidObjectDefinition, fmt::format("\"{}\" would read itself{}", object->name, read == object->name ? "" : " through " + read),
+        context.at, SqlState::kInvalidObjectDefinition,
+        fmt::format("\"{}\" would read itself{}", object->name, read == object->name ? "" : " through " + read),
         "DROP it first, or choose another name");
   }
   std::vector<std::string> order = catalog.in_order();

@@ -65,7 +65,8 @@ std::unexpected<Error> Scope::missing(const SourceText& text, const Term& name) 
       const std::string hint = known.empty()       ? "write the column alone"
                                : known.size() == 1 ? fmt::format("the query reads {}", known[0])
                                                    : hint_of_names(relation.text, known);
-      return text.refuse(relation.at, SqlState::kUndefinedTable, fmt::format("missing FROM-clause entry for table \"{}\"", relation.text), hint);
+      return text.refuse(relation.at, SqlState::kUndefinedTable,
+                         fmt::format("missing FROM-clause entry for table \"{}\"", relation.text), hint);
     }
   }
   const std::string sentence = name.words.size() > 1
@@ -75,7 +76,8 @@ std::unexpected<Error> Scope::missing(const SourceText& text, const Term& name) 
     return text.refuse(word.at, SqlState::kUndefinedColumn, sentence, "SELECT gives this name: write here what it stands for");
   }
   if (word.text == "window_start" || word.text == "window_end") {
-    return text.refuse(word.at, SqlState::kUndefinedColumn, sentence, "windows come from FROM TUMBLE(relation, time_column, INTERVAL '1 hour')");
+    return text.refuse(word.at, SqlState::kUndefinedColumn, sentence,
+                       "windows come from FROM TUMBLE(relation, time_column, INTERVAL '1 hour')");
   }
   std::vector<std::string_view> names;
   for (const ScopeColumn& column : columns) {

@@ -85,7 +85,10 @@ std::unexpected<Error> SourceText::refuse_relation(Span at, std::string_view rel
   if (!hint.empty()) message += fmt::format(" {}", hint);
   const auto characters = static_cast<uint32_t>(std::ranges::count_if(text_.substr(0, place), begins_character));
   return fail(Error(state, std::move(message))
-                  .with(SqlDetail{.summary = std::string(sentence), .hint = std::string(hint), .position = characters + 1, .object = std::string(relation)}));
+                  .with(SqlDetail{.summary = std::string(sentence),
+                                  .hint = std::string(hint),
+                                  .position = characters + 1,
+                                  .object = std::string(relation)}));
 }
 
 std::unexpected<Error> SourceText::refuse(Span at, const Error& error, std::string_view hint) const {
@@ -94,7 +97,9 @@ std::unexpected<Error> SourceText::refuse(Span at, const Error& error, std::stri
   return refuse_relation(at, detail->object, sql_state_of(error), detail->summary, hint.empty() ? detail->hint : hint);
 }
 
-std::string summary_of(const Error& error) { return error.sql_detail() != nullptr ? error.sql_detail()->summary : error.message(); }
+std::string summary_of(const Error& error) {
+  return error.sql_detail() != nullptr ? error.sql_detail()->summary : error.message();
+}
 
 Error without_position(const Error& error) {
   if (error.sql_detail() == nullptr) return error;

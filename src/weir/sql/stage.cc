@@ -49,17 +49,20 @@ Result<ExpressionPtr> Stage::nested(const Term& term, Binder& binder, bool is_co
   constexpr size_t kNestedMax = 100;  // in one clause
   const SourceText& text = planner_.text();
   if (queries_.size() >= kNestedMax)
-    return text.refuse(term.at, SqlState::kStatementTooComplex, fmt::format("there are more than {} queries in {}", kNestedMax, place_));
+    return text.refuse(term.at, SqlState::kStatementTooComplex,
+                       fmt::format("there are more than {} queries in {}", kNestedMax, place_));
   Nested nested{.kind = term.kind, .is_condition = is_condition, .slot = std::make_shared<ExpressionPtr>()};
   WEIR_TRY(nested.query, planner_.plan_within(*term.query, binder, nested.outer));
   if (nested.outer.domain != nullptr) nested.domain = nested.outer.domain->name;
   if (term.kind != Term::Kind::kExists && nested.query.shown != 1) {
-    return text.refuse(term.at, SqlState::kSyntaxError, "subquery must return only one column", fmt::format("it has {}", nested.query.shown));
+    return text.refuse(term.at, SqlState::kSyntaxError, "subquery must return only one column",
+                       fmt::format("it has {}", nested.query.shown));
   }
   // EXISTS (SELECT FROM ...) has no column.
   const columnar::Type column = nested.query.shown == 0 ? columnar::Type{} : nested.query.plan->schema->fields[0].type;
   if (term.kind == Term::Kind::kQuery && column.kind == TypeKind::kArray && !nested.query.is_single) {
-    return text.refuse(term.at, SqlState::kFeatureNotSupported, "a query as a value cannot give an array of a row", "write ARRAY(SELECT ...), or an aggregate");
+    return text.refuse(term.at, SqlState::kFeatureNotSupported, "a query as a value cannot give an array of a row",
+                       "write ARRAY(SELECT ...), or an aggregate");
   }
   nested.type = {TypeKind::kBoolean};
   if (term.kind == Term::Kind::kQuery) nested.type = column;
@@ -80,8 +83,8 @@ Result<void> Stage::bind_in(const Term& term, Binder& binder, Nested& nested) co
   const size_t later_steps = windows_.size() + arrays_.size();
   WEIR_TRY(ExpressionPtr value, binder.part(*term.operands[0]));
   if (windows_.size() + arrays_.size() != later_steps) {  // they are computed after the subqueries
-    return planner_.text().refuse(term.operands[0]->at,
-                                  SqlState::kFeatureNotSupported, "window functions and set-returning functions are not supported before IN (SELECT ...)",
+    return planner_.text().refuse(term.operands[0]->at, SqlState::kFeatureNotSupported,
+                                  "window functions and set-returning functions are not supported before IN (SELECT ...)",
                                   "compute the value in a subquery in FROM");
   }
   const columnar::Schema& schema = *nested.query.plan->schema;
@@ -104,8 +107,8 @@ Result<ExpressionPtr> Stage::rows_of(const Term& term, ExpressionPtr array, Bind
                                   "put it behind FROM");
   }
   if (std::ranges::any_of(term.operands, has_set_returning_call)) {
-    return planner_.text().refuse(term.words[0].at, SqlState::kFeatureNotSupported, "nested set-returning functions are not supported",
-                                  "move the inner function to FROM");
+    return planner_.text().refuse(term.words[0].at, SqlState::kFeatureNotSupported,
+                                  "nested set-returning functions are not supported", "move the inner function to FROM");
   }
   if (array->type().kind != TypeKind::kArray) return array;
   const columnar::Type element = element_of(array->type());

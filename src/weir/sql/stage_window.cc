@@ -72,7 +72,8 @@ Result<ExpressionPtr> Stage::over_window(const Term& term, Binder& binder) {
                        "compute it in a query within FROM, then ask for it");
   }
   if (windows_.size() == kWindowsMax)
-    return text.refuse(term.at, SqlState::kStatementTooComplex, fmt::format("there are more than {} window functions", kWindowsMax));
+    return text.refuse(term.at, SqlState::kStatementTooComplex,
+                       fmt::format("there are more than {} window functions", kWindowsMax));
   const size_t windows_before = windows_.size();
   const size_t arrays_before = arrays_.size();
   Window window{.slot = std::make_shared<ExpressionPtr>()};
@@ -83,9 +84,11 @@ Result<ExpressionPtr> Stage::over_window(const Term& term, Binder& binder) {
   WEIR_TRY(window.order, binder.order(term.over->order));
   WEIR_CHECK(bind_function(term, binder, window));
   if (windows_.size() != windows_before)
-    return text.refuse(term.at, SqlState::kWindowingError, "window function calls cannot be nested", "compute the inner one in a subquery in FROM");
+    return text.refuse(term.at, SqlState::kWindowingError, "window function calls cannot be nested",
+                       "compute the inner one in a subquery in FROM");
   if (arrays_.size() != arrays_before) {
-    return text.refuse(term.at, SqlState::kFeatureNotSupported, "window function calls cannot contain set-returning function calls",
+    return text.refuse(term.at, SqlState::kFeatureNotSupported,
+                       "window function calls cannot contain set-returning function calls",
                        "move the set-returning function to FROM");
   }
   const columnar::Type type = window.function.type;
@@ -107,9 +110,11 @@ Result<void> Stage::bind_function(const Term& term, Binder& binder, Window& wind
   }
   const auto known = std::ranges::find(kFunctions, name.text, &FunctionRow::name);
   if (known == std::end(kFunctions)) {
-    if (!is_aggregate_name(name.text)) return text.refuse(name.at, SqlState::kWrongObjectType, fmt::format("{} is no window function", name.text));
+    if (!is_aggregate_name(name.text))
+      return text.refuse(name.at, SqlState::kWrongObjectType, fmt::format("{} is no window function", name.text));
     WEIR_TRY(columnar::Aggregate aggregate, binder.aggregate_of(term));
-    if (aggregate.is_distinct) return text.refuse(name.at, SqlState::kFeatureNotSupported, "DISTINCT is not implemented for window functions");
+    if (aggregate.is_distinct)
+      return text.refuse(name.at, SqlState::kFeatureNotSupported, "DISTINCT is not implemented for window functions");
     if (aggregate.filter != nullptr) {
       if (aggregate.kind == columnar::AggregateKind::kCollect)
         return text.refuse(name.at, SqlState::kFeatureNotSupported, "FILTER is not there yet for this function with OVER",
@@ -144,7 +149,10 @@ Result<void> Stage::bind_function(const Term& term, Binder& binder, Window& wind
     WEIR_TRY(function.offset, number_of(text, *term.operands[number_at]));
     const bool may_be_any = known->kind == FunctionKind::kNeighbour;
     if (!may_be_any && function.offset < 1)
-      return text.refuse(term.operands[number_at]->at, name.text == "ntile" ? SqlState::kInvalidArgumentForNtileFunction : SqlState::kInvalidArgumentForNthValueFunction, "this number must be greater than zero");
+      return text.refuse(
+          term.operands[number_at]->at,
+          name.text == "ntile" ? SqlState::kInvalidArgumentForNtileFunction : SqlState::kInvalidArgumentForNthValueFunction,
+          "this number must be greater than zero");
   }
   if (term.operands.size() > 2) {
     WEIR_TRY(ExpressionPtr otherwise, binder.part(*term.operands[2]));

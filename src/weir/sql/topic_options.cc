@@ -17,7 +17,8 @@ constexpr int32_t kPartitionsMax = 100'000;
 Result<void> set_topic_option(const SourceText& text, const Option& option, bool is_sink, TopicOptions& into) {
   const std::string& value = option.value.text;
   const auto refuse = [&](std::string_view hint) {
-    return text.refuse(option.value.at, SqlState::kInvalidParameterValue, fmt::format("{} cannot be '{}'", option.name.text, value), hint);
+    return text.refuse(option.value.at, SqlState::kInvalidParameterValue,
+                       fmt::format("{} cannot be '{}'", option.name.text, value), hint);
   };
   if (option.name.text == "topic") {
     if (value.empty()) return refuse("write the name of a topic, or leave it out: it is that of the statement then");

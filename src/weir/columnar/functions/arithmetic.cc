@@ -145,7 +145,9 @@ void compute(Frame& frame) {
   frame.each_row([&](uint32_t row) {
     Fault fault = Fault::kNone;
     Operation::compute(a.get<T>(row), b.get<T>(row), fault);
-    if (fault != Fault::kNone) frame.fail(row, fault == Fault::kDivisionByZero ? SqlState::kDivisionByZero : SqlState::kNumericValueOutOfRange, reason<T>(fault));
+    if (fault != Fault::kNone)
+      frame.fail(row, fault == Fault::kDivisionByZero ? SqlState::kDivisionByZero : SqlState::kNumericValueOutOfRange,
+                 reason<T>(fault));
   });
 }
 

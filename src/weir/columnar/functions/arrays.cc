@@ -51,7 +51,8 @@ Result<Type> its_element(std::string_view name, Arguments& arguments) {
 Result<Type> elements_to_array(std::string_view, Arguments& arguments) {
   if (arguments.empty()) return array_of(kText);
   WEIR_TRY(const Type type, common_type("ARRAY", arguments));
-  if (type.kind == kArray) return fail(SqlState::kFeatureNotSupported, "arrays have one dimension: take jsonb for lists of lists");
+  if (type.kind == kArray)
+    return fail(SqlState::kFeatureNotSupported, "arrays have one dimension: take jsonb for lists of lists");
   for (size_t i = 0; i < arguments.size(); ++i) WEIR_CHECK(convert(arguments, i, plain(type)));
   return array_of(type.kind);
 }
@@ -257,7 +258,8 @@ void without_last(const ArrayRow& row) {
   const ColumnPtr elements = row.elements(0);
   const auto count = row.get<int32_t>(1);
   if (count < 0 || static_cast<uint32_t>(count) > elements->rows)
-    return row.fail(SqlState::kArraySubscriptError, fmt::format("number of elements to trim must be between 0 and {}", elements->rows));
+    return row.fail(SqlState::kArraySubscriptError,
+                    fmt::format("number of elements to trim must be between 0 and {}", elements->rows));
   std::string array;
   for (uint32_t i = 0; i + static_cast<uint32_t>(count) < elements->rows; ++i) append_cell(array, *elements, i);
   row.out.add_text(array);
@@ -296,7 +298,8 @@ void comparison(const ArrayRow& row) {
 // What a query as a value may give.
 void only_element(const ArrayRow& row) {
   const ColumnPtr elements = row.elements(0);
-  if (elements->rows > 1) return row.fail(SqlState::kCardinalityViolation, "more than one row returned by a subquery used as an expression");
+  if (elements->rows > 1)
+    return row.fail(SqlState::kCardinalityViolation, "more than one row returned by a subquery used as an expression");
   if (elements->rows == 0) return row.out.add_null();
   row.out.add_from(*elements, 0);
 }
@@ -305,7 +308,8 @@ void only_element(const ArrayRow& row) {
 void discrete_percentile(const ArrayRow& row) {
   const ColumnPtr elements = row.elements(0);
   const auto part = row.get<double>(1);
-  if (!(part >= 0 && part <= 1)) return row.fail(SqlState::kNumericValueOutOfRange, fmt::format("percentile value {} is not between 0 and 1", part));
+  if (!(part >= 0 && part <= 1))
+    return row.fail(SqlState::kNumericValueOutOfRange, fmt::format("percentile value {} is not between 0 and 1", part));
   if (elements->rows == 0) return row.out.add_null();
   const double place = std::max(1.0, std::ceil(part * elements->rows));
   row.out.add_from(*elements, static_cast<uint32_t>(place) - 1);
@@ -313,7 +317,8 @@ void discrete_percentile(const ArrayRow& row) {
 void continuous_percentile(const ArrayRow& row) {
   const ColumnPtr elements = row.elements(0);
   const auto part = row.get<double>(1);
-  if (!(part >= 0 && part <= 1)) return row.fail(SqlState::kNumericValueOutOfRange, fmt::format("percentile value {} is not between 0 and 1", part));
+  if (!(part >= 0 && part <= 1))
+    return row.fail(SqlState::kNumericValueOutOfRange, fmt::format("percentile value {} is not between 0 and 1", part));
   if (elements->rows == 0) return row.out.add_null();
   const double place = part * (elements->rows - 1);
   const auto below = static_cast<uint32_t>(std::floor(place));

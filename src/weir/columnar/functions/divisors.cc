@@ -79,7 +79,9 @@ Numeric whole_quotient(Numeric a, Numeric b, Row& row) {
   const auto dividend = rest ? subtract(a, *rest) : rest;
   const auto quotient = dividend ? divide(*dividend, b) : dividend;
   const auto whole = quotient ? round_to(*quotient, 0) : quotient;
-  if (!whole) row.fail(whole.error() == NumericFault::kDivisionByZero ? SqlState::kDivisionByZero : SqlState::kNumericValueOutOfRange, whole.error() == NumericFault::kDivisionByZero ? "division by zero" : kTooLarge);
+  if (!whole)
+    row.fail(whole.error() == NumericFault::kDivisionByZero ? SqlState::kDivisionByZero : SqlState::kNumericValueOutOfRange,
+             whole.error() == NumericFault::kDivisionByZero ? "division by zero" : kTooLarge);
   return whole.value_or(Numeric{});
 }
 
@@ -127,8 +129,10 @@ int32_t numeric_bucket(Numeric value, Numeric low, Numeric high, int32_t count, 
 
 int32_t float_bucket(double value, double low, double high, int32_t count, Row& row) {
   if (count <= 0) row.fail(SqlState::kInvalidArgumentForWidthBucketFunction, "count must be greater than zero");
-  if (std::isnan(value) || std::isnan(low) || std::isnan(high)) row.fail(SqlState::kInvalidArgumentForWidthBucketFunction, "operand, lower bound, and upper bound cannot be NaN");
-  if (std::isinf(low) || std::isinf(high)) row.fail(SqlState::kInvalidArgumentForWidthBucketFunction, "lower and upper bounds must be finite");
+  if (std::isnan(value) || std::isnan(low) || std::isnan(high))
+    row.fail(SqlState::kInvalidArgumentForWidthBucketFunction, "operand, lower bound, and upper bound cannot be NaN");
+  if (std::isinf(low) || std::isinf(high))
+    row.fail(SqlState::kInvalidArgumentForWidthBucketFunction, "lower and upper bounds must be finite");
   if (low == high) row.fail(SqlState::kInvalidArgumentForWidthBucketFunction, "lower bound cannot equal upper bound");
   if (row.failed()) return 0;
   const bool is_up = low < high;

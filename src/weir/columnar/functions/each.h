@@ -48,7 +48,8 @@ void write_texts(Frame& frame, Write write) {
     end_rows(row);
     const size_t begin = result.heap.size();
     write(row, result.heap);
-    if (result.heap.size() > kResultBytesMax && !result.is_null(row)) frame.fail(row, SqlState::kProgramLimitExceeded, "the text is too long");
+    if (result.heap.size() > kResultBytesMax && !result.is_null(row))
+      frame.fail(row, SqlState::kProgramLimitExceeded, "the text is too long");
     if (result.is_null(row)) result.heap.resize(begin);
   });
   end_rows(result.rows);

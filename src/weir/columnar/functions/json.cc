@@ -99,7 +99,8 @@ void type_of_json(std::string_view json, std::string& out) { out += json_type(js
 
 int32_t length_of_json(std::string_view json, Row& row) {
   if (json.front() != '[')
-    row.fail(SqlState::kInvalidParameterValue, fmt::format("cannot get array length of a {}", is_json_scalar(json) ? "scalar" : "non-array"));
+    row.fail(SqlState::kInvalidParameterValue,
+             fmt::format("cannot get array length of a {}", is_json_scalar(json) ? "scalar" : "non-array"));
   int32_t length = 0;
   for (JsonItems items(json); !row.failed() && items.next();) ++length;
   return length;

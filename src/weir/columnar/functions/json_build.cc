@@ -48,10 +48,12 @@ void json_list(const ArrayRow& row) {
 }
 
 void json_object(const ArrayRow& row) {
-  if (row.arguments.size() % 2 != 0) return row.fail(SqlState::kInvalidParameterValue, "argument list must have even number of elements");
+  if (row.arguments.size() % 2 != 0)
+    return row.fail(SqlState::kInvalidParameterValue, "argument list must have even number of elements");
   std::string json = "{";
   for (size_t i = 0; i < row.arguments.size(); i += 2) {
-    if (row.is_null(i)) return row.fail(SqlState::kInvalidParameterValue, fmt::format("argument {}: key must not be null", i + 1));
+    if (row.is_null(i))
+      return row.fail(SqlState::kInvalidParameterValue, fmt::format("argument {}: key must not be null", i + 1));
     if (i > 0) json += ", ";
     append_json_string(json, text_of(row.value(i)->value(0)));
     json += ": " + json_at(row, i + 1);

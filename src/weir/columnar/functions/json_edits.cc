@@ -110,7 +110,8 @@ std::optional<int64_t> index_in_path(const std::string& step, size_t depth, Row&
   int64_t index = 0;
   const auto [end, error] = std::from_chars(step.data(), step.data() + step.size(), index);
   if (error == std::errc() && end == step.data() + step.size()) return index;
-  row.fail(SqlState::kInvalidTextRepresentation, fmt::format("path element at position {} is not an integer: \"{}\"", depth + 1, step));
+  row.fail(SqlState::kInvalidTextRepresentation,
+           fmt::format("path element at position {} is not an integer: \"{}\"", depth + 1, step));
   return std::nullopt;
 }
 

@@ -17,8 +17,8 @@ template <std::signed_integral T>
 T integer_size(T value, Row& row) {
   if (value == std::numeric_limits<T>::min()) {
     row.fail(SqlState::kNumericValueOutOfRange, std::is_same_v<T, int16_t>   ? "smallint out of range"
-             : std::is_same_v<T, int32_t> ? "integer out of range"
-                                          : "bigint out of range");
+                                                : std::is_same_v<T, int32_t> ? "integer out of range"
+                                                                             : "bigint out of range");
     return value;
   }
   return static_cast<T>(value < 0 ? -value : value);

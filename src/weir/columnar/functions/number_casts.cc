@@ -33,7 +33,8 @@ void widen(Frame& frame) {
 
 template <typename To>
 To narrow(int64_t value, Row& row) {
-  if (value < std::numeric_limits<To>::min() || value > std::numeric_limits<To>::max()) row.fail(SqlState::kNumericValueOutOfRange, out_of_range<To>());
+  if (value < std::numeric_limits<To>::min() || value > std::numeric_limits<To>::max())
+    row.fail(SqlState::kNumericValueOutOfRange, out_of_range<To>());
   return static_cast<To>(value);
 }
 
@@ -78,7 +79,9 @@ void integer_to_numeric(Frame& frame) {
 
 Numeric from_float(double value, Row& row) {
   const auto made = from_double(value);
-  if (!made) row.fail(std::isfinite(value) ? SqlState::kNumericValueOutOfRange : SqlState::kFeatureNotSupported, std::isfinite(value) ? "value overflows numeric format" : "numeric has no NaN and no infinity");
+  if (!made)
+    row.fail(std::isfinite(value) ? SqlState::kNumericValueOutOfRange : SqlState::kFeatureNotSupported,
+             std::isfinite(value) ? "value overflows numeric format" : "numeric has no NaN and no infinity");
   return made.value_or(Numeric{});
 }
 

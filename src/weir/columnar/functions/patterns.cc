@@ -118,7 +118,8 @@ struct Replaced {
     if (compiled == nullptr) return;
     const std::string rewrite = rewrite_of(replacement);
     std::string problem;
-    if (!compiled->CheckRewriteString(rewrite, &problem)) return row.fail(SqlState::kInvalidRegularExpression, "invalid replacement: " + problem);
+    if (!compiled->CheckRewriteString(rewrite, &problem))
+      return row.fail(SqlState::kInvalidRegularExpression, "invalid replacement: " + problem);
     const bool is_global = flags.contains('g');
     parts_.resize(static_cast<size_t>(re2::RE2::MaxSubmatch(rewrite)) + 1);
     const int count = static_cast<int>(parts_.size());
@@ -164,7 +165,8 @@ struct Found {
 template <typename Visit>
 void each_match(const re2::RE2* compiled, std::string_view text, int32_t start, Row& row, Visit visit) {
   if (compiled == nullptr) return;
-  if (start < 1) return row.fail(SqlState::kInvalidParameterValue, fmt::format("invalid value for parameter \"start\": {}", start));
+  if (start < 1)
+    return row.fail(SqlState::kInvalidParameterValue, fmt::format("invalid value for parameter \"start\": {}", start));
   size_t at = character_begin(text, static_cast<size_t>(start - 1));
   if (static_cast<size_t>(start - 1) > count_characters(text)) return;
   re2::StringPiece found;

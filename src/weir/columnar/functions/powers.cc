@@ -114,7 +114,8 @@ Numeric numeric_logarithm(Numeric value, Row& row) {
 
 Numeric logarithm_to_base(Numeric base, Numeric value, Row& row) {
   if (base.units() <= 0 || value.units() <= 0) {
-    row.fail(SqlState::kInvalidArgumentForLogarithm, base.units() < 0 || value.units() < 0 ? kLogarithmOfNegative : kLogarithmOfZero);
+    row.fail(SqlState::kInvalidArgumentForLogarithm,
+             base.units() < 0 || value.units() < 0 ? kLogarithmOfNegative : kLogarithmOfZero);
     return {};
   }
   const long double below = std::log(to_long_double(base));

@@ -138,10 +138,12 @@ void formatted(const ArrayRow& row) {
     const size_t argument = place.position > 0 ? place.position : next;
     if (argument >= row.arguments.size()) return row.fail(SqlState::kInvalidParameterValue, "too few arguments for format()");
     next = argument + 1;
-    if (place.width > kResultBytesMax || out.size() > kResultBytesMax) return row.fail(SqlState::kProgramLimitExceeded, "the text is too long");
+    if (place.width > kResultBytesMax || out.size() > kResultBytesMax)
+      return row.fail(SqlState::kProgramLimitExceeded, "the text is too long");
     std::string text;
     if (row.is_null(argument)) {
-      if (place.type == 'I') return row.fail(SqlState::kNullValueNotAllowed, "null values cannot be formatted as an SQL identifier");
+      if (place.type == 'I')
+        return row.fail(SqlState::kNullValueNotAllowed, "null values cannot be formatted as an SQL identifier");
       if (place.type == 'L') text = "NULL";
     } else if (place.type == 's') {
       text = row.get<std::string_view>(argument);
@@ -177,15 +179,18 @@ void parts_of_name(const ArrayRow& row) {
         part += name[at];
         if (name[at] == '"') ++at;
       }
-      if (at++ >= name.size()) return row.fail(SqlState::kInvalidParameterValue, fmt::format("string is not a valid identifier: \"{}\"", name));
+      if (at++ >= name.size())
+        return row.fail(SqlState::kInvalidParameterValue, fmt::format("string is not a valid identifier: \"{}\"", name));
     } else {
       for (; at < name.size() && name[at] != '.'; ++at)
         part += static_cast<char>(name[at] >= 'A' && name[at] <= 'Z' ? name[at] + 32 : name[at]);
     }
-    if (part.empty()) return row.fail(SqlState::kInvalidParameterValue, fmt::format("string is not a valid identifier: \"{}\"", name));
+    if (part.empty())
+      return row.fail(SqlState::kInvalidParameterValue, fmt::format("string is not a valid identifier: \"{}\"", name));
     parts.add_text(part);
     if (at >= name.size()) break;
-    if (name[at] != '.') return row.fail(SqlState::kInvalidParameterValue, fmt::format("string is not a valid identifier: \"{}\"", name));
+    if (name[at] != '.')
+      return row.fail(SqlState::kInvalidParameterValue, fmt::format("string is not a valid identifier: \"{}\"", name));
   }
   row.out.add_text(array_from(*parts.finish()));
 }

@@ -90,7 +90,8 @@ void series(const ArrayRow& row) {
   for (int64_t count = 0;; ++count) {
     const std::string key = key_of_row(*next, 0);
     if (*is_up ? key > last : key < last) break;
-    if (count == kElementsMax) return row.fail(SqlState::kProgramLimitExceeded, fmt::format("a series has at most {} values", kElementsMax));
+    if (count == kElementsMax)
+      return row.fail(SqlState::kProgramLimitExceeded, fmt::format("a series has at most {} values", kElementsMax));
     append_cell(array, *next, 0);
     RowErrors errors;
     next = (*sum)->evaluate({.schema = nullptr, .columns = {next, step}, .weights = {}, .rows = 1}, nullptr, errors);
@@ -109,7 +110,8 @@ void whole_series(const ArrayRow& row) {
   const __int128 first = number(0), last = number(1);
   const __int128 count =
       step > 0 ? (first > last ? 0 : (last - first) / step + 1) : (first < last ? 0 : (first - last) / -step + 1);
-  if (count > kElementsMax) return row.fail(SqlState::kProgramLimitExceeded, fmt::format("a series has at most {} values", kElementsMax));
+  if (count > kElementsMax)
+    return row.fail(SqlState::kProgramLimitExceeded, fmt::format("a series has at most {} values", kElementsMax));
   ColumnBuilder numbers({row.result.element});
   numbers.reserve(static_cast<uint32_t>(count));
   for (__int128 i = 0; i < count; ++i) {
@@ -170,7 +172,8 @@ Result<Type> json_to_array(std::string_view, Arguments& arguments) {
 template <TypeKind element>
 void elements_of_json(const ArrayRow& row) {
   const auto json = row.get<std::string_view>(0);
-  if (json.front() != '[') return row.fail(SqlState::kInvalidParameterValue, fmt::format("cannot extract elements from {}", kind_of_json(json)));
+  if (json.front() != '[')
+    return row.fail(SqlState::kInvalidParameterValue, fmt::format("cannot extract elements from {}", kind_of_json(json)));
   ColumnBuilder elements({element});
   std::string text;
   for (JsonItems items(json); items.next();) {
@@ -190,7 +193,8 @@ void elements_of_json(const ArrayRow& row) {
 
 void names_of_json(const ArrayRow& row) {
   const auto json = row.get<std::string_view>(0);
-  if (json.front() != '{') return row.fail(SqlState::kInvalidParameterValue, fmt::format("cannot call jsonb_object_keys on {}", kind_of_json(json)));
+  if (json.front() != '{')
+    return row.fail(SqlState::kInvalidParameterValue, fmt::format("cannot call jsonb_object_keys on {}", kind_of_json(json)));
   ColumnBuilder names({kText});
   std::string text;
   for (JsonItems items(json); items.next();) {

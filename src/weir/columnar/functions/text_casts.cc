@@ -81,7 +81,8 @@ bool read_boolean(std::string_view text, Row& row) {
   const std::string word = small_letters(without_spaces(text));
   const auto begins = [&](std::string_view whole, size_t least) { return word.size() >= least && whole.starts_with(word); };
   if (begins("true", 1) || begins("yes", 1) || word == "on" || word == "1") return true;
-  if (!begins("false", 1) && !begins("no", 1) && !begins("off", 2) && word != "0") row.fail(SqlState::kInvalidTextRepresentation, invalid(text, kBoolean));
+  if (!begins("false", 1) && !begins("no", 1) && !begins("off", 2) && word != "0")
+    row.fail(SqlState::kInvalidTextRepresentation, invalid(text, kBoolean));
   return false;
 }
 
@@ -91,7 +92,8 @@ auto read_time(std::string_view text, Row& row) {
   const std::string word = small_letters(without_spaces(text));
   auto value = parse(word == "epoch" ? "1970-01-01" : without_spaces(text));
   if (word == "now" || word == "today" || word == "tomorrow" || word == "yesterday") {
-    row.fail(SqlState::kFeatureNotSupported, 
+    row.fail(
+        SqlState::kFeatureNotSupported,
         fmt::format("\"{}\" is another time each time it is asked, so views cannot use it; use a column of the event", word));
   } else if (word == "infinity" || word == "-infinity") {
     row.fail(SqlState::kFeatureNotSupported, fmt::format("there is no time \"{}\": take a far one, such as 9999-12-31", text));

@@ -100,11 +100,15 @@ void moment_of_numbers(const ArrayRow& row) {
   const int32_t year = number(0), month = number(1), day = number(2);
   const int64_t counted = year < 0 ? int64_t{year} + 1 : year;
   const bool is_date = year != 0 && month >= 1 && month <= 12 && day >= 1 && day <= detail::days_of_month(counted, month);
-  if (!is_date) return row.fail(SqlState::kDatetimeFieldOverflow, fmt::format("date field value out of range: {}-{:02}-{:02}", year, month, day));
+  if (!is_date)
+    return row.fail(SqlState::kDatetimeFieldOverflow,
+                    fmt::format("date field value out of range: {}-{:02}-{:02}", year, month, day));
   const bool is_midnight = number(3) == 24 && number(4) == 0 && seconds == 0;  // of the next day
   const bool is_time =
       (is_midnight || (number(3) >= 0 && number(3) < 24)) && number(4) >= 0 && number(4) < 60 && seconds >= 0 && seconds <= 60;
-  if (!is_time) return row.fail(SqlState::kDatetimeFieldOverflow, fmt::format("time field value out of range: {}:{:02}:{:02g}", number(3), number(4), seconds));
+  if (!is_time)
+    return row.fail(SqlState::kDatetimeFieldOverflow,
+                    fmt::format("time field value out of range: {}:{:02}:{:02g}", number(3), number(4), seconds));
   const int64_t days = detail::days_of({.year = counted, .month = month, .day = day});
   if (days < detail::kDaysMin || days > detail::kDaysMax)
     return row.fail(SqlState::kDatetimeFieldOverflow, fmt::format("date out of range: {}-{:02}-{:02}", year, month, day));

@@ -175,7 +175,8 @@ class KnownUnit {
       return Value{};
     }
     const auto result = act(*unit_);
-    if (!result) row.fail(SqlState::kFeatureNotSupported, fmt::format("unit \"{}\" not supported for type {}", name, name_of({kind})));
+    if (!result)
+      row.fail(SqlState::kFeatureNotSupported, fmt::format("unit \"{}\" not supported for type {}", name, name_of({kind})));
     return result.value_or(Value{});
   }
 
@@ -232,7 +233,8 @@ void check_zone(std::string_view zone, Row& row) {
   for (const std::string_view known : {"utc", "gmt", "z", "zulu", "etc/utc", "etc/gmt", "uct", "universal", "greenwich"}) {
     if (name == known) return;
   }
-  row.fail(SqlState::kFeatureNotSupported, 
+  row.fail(
+      SqlState::kFeatureNotSupported,
       fmt::format("time zone \"{}\" is not there; UTC is, and a fixed distance from it: AT TIME ZONE INTERVAL '2 hours'", zone));
 }
 int64_t at_zone(int64_t moment, std::string_view zone, Row& row) {
@@ -242,9 +244,11 @@ int64_t at_zone(int64_t moment, std::string_view zone, Row& row) {
 // A clock east of Greenwich is ahead.
 template <int sign>
 int64_t at_distance(int64_t moment, Interval east, Row& row) {
-  if (east.months != 0 || east.days != 0) row.fail(SqlState::kInvalidParameterValue, "an interval that is a time zone has hours and minutes only");
+  if (east.months != 0 || east.days != 0)
+    row.fail(SqlState::kInvalidParameterValue, "an interval that is a time zone has hours and minutes only");
   const __int128 moved = __int128{moment} + sign * __int128{east.microseconds};
-  if (moved < detail::kTimestampMin || moved >= detail::kTimestampMax) row.fail(SqlState::kDatetimeFieldOverflow, "timestamp out of range");
+  if (moved < detail::kTimestampMin || moved >= detail::kTimestampMax)
+    row.fail(SqlState::kDatetimeFieldOverflow, "timestamp out of range");
   return static_cast<int64_t>(moved);
 }
 struct DateTruncInZone : DateTrunc<kTimestamptz, int64_t> {

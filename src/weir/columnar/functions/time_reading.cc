@@ -175,7 +175,8 @@ class TimeReader {
       return static_cast<int64_t>(i) + 1;
     }
     const size_t end = std::min(rest_.find_first_of(kBlankCharacters), rest_.size());
-    row_.fail(SqlState::kInvalidDatetimeFormat, fmt::format("invalid value \"{}\" for \"{}\"", rest_.substr(0, end), as_written(pattern, letters_)));
+    row_.fail(SqlState::kInvalidDatetimeFormat,
+              fmt::format("invalid value \"{}\" for \"{}\"", rest_.substr(0, end), as_written(pattern, letters_)));
     return 1;
   }
 

@@ -102,7 +102,8 @@ Interval add_intervals(Interval a, Interval b, Row& row) {
   const int64_t months = int64_t{a.months} + sign * int64_t{b.months}, days = int64_t{a.days} + sign * int64_t{b.days};
   const __int128 time = __int128{a.microseconds} + sign * __int128{b.microseconds};
   const Interval sum{static_cast<int32_t>(months), static_cast<int32_t>(days), static_cast<int64_t>(time)};
-  if (sum.months != months || sum.days != days || sum.microseconds != time) row.fail(SqlState::kDatetimeFieldOverflow, "interval out of range");
+  if (sum.months != months || sum.days != days || sum.microseconds != time)
+    row.fail(SqlState::kDatetimeFieldOverflow, "interval out of range");
   return sum;
 }
 Interval negate_interval(Interval value, Row& row) { return add_intervals<-1>({}, value, row); }
@@ -143,7 +144,8 @@ int64_t seconds_to_timestamp(double seconds, Row& row) {
   constexpr int64_t kYear2000 = detail::days_of({.year = 2000, .month = 1, .day = 1}) * kDayUs;
   const double since = std::rint((seconds - kYear2000 / kSecondUsFloat) * kSecondUsFloat);
   if (since > -0x1p62 && since < 0x1p63) return checked_moment(__int128{static_cast<int64_t>(since)} + kYear2000, row);
-  row.fail(SqlState::kDatetimeFieldOverflow, std::isnan(seconds) ? "timestamp cannot be NaN" : fmt::format("timestamp out of range: \"{:g}\"", seconds));
+  row.fail(SqlState::kDatetimeFieldOverflow,
+           std::isnan(seconds) ? "timestamp cannot be NaN" : fmt::format("timestamp out of range: \"{:g}\"", seconds));
   return 0;
 }
 

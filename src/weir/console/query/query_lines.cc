@@ -7,6 +7,7 @@
 
 #include "weir/codec/json.h"
 #include "weir/console/json.h"
+#include "weir/console/sql_error.h"
 
 namespace weir::console {
 namespace {
@@ -66,7 +67,8 @@ void QueryLines::add(engine::StatementResult result) {
 
 void QueryLines::add(const Error& error) {
   const std::string& message = error.message();
-  parts_.emplace_back(fmt::format("{{\"error\":{}}}\n", codec::json_string(message.empty() ? error.describe() : message)));
+  parts_.emplace_back(fmt::format("{{\"error\":{}{}}}\n", codec::json_string(message.empty() ? error.describe() : message),
+                                  sql_error_members(error)));
 }
 
 void QueryLines::take_rows(std::string& out, const columnar::Batch& batch) {

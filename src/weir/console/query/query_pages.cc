@@ -2,6 +2,7 @@
 
 #include "weir/console/json.h"
 #include "weir/console/query/query_lines.h"
+#include "weir/console/sql_error.h"
 #include "weir/console/sql_text.h"
 #include "weir/http/answer.h"
 
@@ -49,18 +50,18 @@ Task<void> QueryPages::close() { (void)co_await closing_.join(); }
 
 Task<http::Response> QueryPages::query(http::Request request) {
   Result<std::string> sql = sql_of(request);
-  if (!sql) co_return http::json_error(sql.error());
+  if (!sql) co_return sql_error(sql.error());
   // X-Accel-Buffering: nginx would gather rows before it passes them on.
   http::Response response{
       .content_type = "application/x-ndjson", .fields = {{"Cache-Control", "no-store"}, {"X-Accel-Buffering", "no"}}, .body = {}};
   if (is_query(*sql)) {
     Result<engine::FetchedRows> found = co_await engine_.ask(std::move(*sql), false, kNewsWithin);
-    if (!found) co_return http::json_error(found.error());
+    if (!found) co_return sql_error(found.error());
     response.source = std::make_unique<Feed>(*this, std::move(*found));
     co_return response;
   }
   Result<std::vector<engine::StatementResult>> results = co_await engine_.execute(std::move(*sql), "");
-  if (!results) co_return http::json_error(results.error());
+  if (!results) co_return sql_error(results.error());
   QueryLines lines;
   for (engine::StatementResult& result : *results) lines.add(std::move(result));
   for (std::string piece = lines.take(); !piece.empty(); piece = lines.take()) response.body += piece;
@@ -69,9 +70,9 @@ Task<http::Response> QueryPages::query(http::Request request) {
 
 Task<http::Response> QueryPages::describe(http::Request request) {
   Result<std::string> sql = sql_of(request);
-  if (!sql) co_return http::json_error(sql.error());
+  if (!sql) co_return sql_error(sql.error());
   const Result<engine::Described> described = co_await engine_.describe(std::move(*sql), {});
-  if (!described) co_return http::json_error(described.error());
+  if (!described) co_return sql_error(described.error());
   co_return http::json_answer("{\"columns\":" + (described->columns ? json_of_columns(*described->columns) : "null") + "}");
 }
 

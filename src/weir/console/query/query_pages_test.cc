@@ -131,10 +131,13 @@ TEST_F(QueryPagesTest, many_rows) {
 TEST_F(QueryPagesTest, errors) {
   const http::Response bad = post("/api/query", "SELECT bad");
   EXPECT_EQ(bad.status, 400);
-  EXPECT_EQ(bad.body, "{\"error\":\"line 1: SELECT bad\\n               ^ nearest: bat\"}\n");
+  EXPECT_EQ(bad.body,
+            "{\"error\":\"line 1: SELECT bad\\n               ^ nearest: bat\","
+            "\"sqlstate\":\"42703\",\"position\":null,\"hint\":null}\n");
   engine.found.push_back(piece({cells(1, 1)}, false));
   engine.query_failure = "division by zero";
-  EXPECT_THAT(post("/api/query", "SELECT 1 / id FROM x").body, testing::EndsWith("{\"error\":\"division by zero\"}\n"));
+  EXPECT_THAT(post("/api/query", "SELECT 1 / id FROM x").body,
+              testing::EndsWith("{\"error\":\"division by zero\",\"sqlstate\":\"22012\",\"position\":null,\"hint\":null}\n"));
   EXPECT_EQ(engine.open_cursor, 0u);
 }
 
