@@ -1,5 +1,7 @@
 #include "weir/http/connection.h"
 
+#include <algorithm>
+
 #include "weir/http/answer.h"
 
 namespace weir::http {
@@ -13,6 +15,8 @@ constexpr size_t kBodyStepBytes = 64 << 10;  // of a body in pieces
 constexpr std::string_view kContinue = "HTTP/1.1 100 Continue\r\n\r\n";
 // Who still sends what was refused is listened to for a while: a connection that closes on unread bytes takes the answer with it.
 constexpr Duration kDrainTime = 2s;
+// A client may close its side right after its request and still read the response: quick handlers are not told.
+constexpr Duration kDisconnectGrace = 1s;
 
 std::string_view reason_phrase(int status) {
   switch (status) {
@@ -62,6 +66,34 @@ Connection::Connection(Server& server, std::unique_ptr<runtime::Stream> stream)
       buffer_(kReadStepBytes) {}
 
 Task<void> Connection::serve() {
+  co_await serve_requests();
+  if (reading_ahead_.empty()) co_return;
+  close();
+  (void)co_await reading_ahead_.join();
+}
+
+Task<Result<size_t>> Connection::read_some() {
+  if (!reading_ahead_.empty()) (void)co_await reading_ahead_.join();
+  if (ahead_.empty()) co_return co_await stream_->read_some(buffer_);
+  std::ranges::copy(ahead_, buffer_.begin());
+  co_return std::exchange(ahead_, {}).size();
+}
+
+// Only a read notices a disconnect. What it gets instead is the beginning of the next request.
+Task<void> Connection::read_ahead(Connection* self, runtime::StopToken handled) {
+  const Result<void> slept = co_await runtime::sleep_until(self->executor_, self->executor_.now() + kDisconnectGrace, handled);
+  if (!slept || std::exchange(self->is_reading_ahead_, true)) co_return;  // the read for an earlier request may be pending
+  while (self->is_handling_ && self->ahead_.size() < kReadStepBytes && !self->gone_.stop_requested()) {
+    Bytes bytes(kReadStepBytes - self->ahead_.size());
+    const Result<size_t> count = co_await self->stream_->read_some(bytes);
+    bytes.resize(count.value_or(0));
+    if (bytes.empty()) self->gone_.request_stop();
+    self->ahead_.insert(self->ahead_.end(), bytes.begin(), bytes.end());
+  }
+  self->is_reading_ahead_ = false;
+}
+
+Task<void> Connection::serve_requests() {
   for (bool goes_on = true; goes_on;) {
     const bool received = co_await receive();
     if (!received) co_return;
@@ -98,7 +130,7 @@ Task<bool> Connection::read_more() {
     if (!sent) co_return false;
     is_continued_ = true;
   }
-  const Result<size_t> count = co_await stream_->read_some(buffer_);
+  const Result<size_t> count = co_await read_some();
   if (!count || *count == 0) {
     idle_since_.reset();
     co_return false;
@@ -134,7 +166,15 @@ Task<Response> Connection::answer(Exchange& exchange) {
   request.is_encrypted = stream_->is_encrypted();
   if (exchange.in_pieces) request.reader = this;
   exchange.wants_body = request.method != "HEAD";
+  runtime::StopSource handled;
+  is_handling_ = !exchange.in_pieces;
+  if (is_handling_) {
+    request.gone = gone_.token();
+    reading_ahead_.spawn(&Connection::read_ahead, this, handled.token());
+  }
   Response response = co_await server_.handler_.handle(std::move(request));
+  is_handling_ = false;
+  handled.request_stop();
   if (response.source != nullptr && exchange.wants_body && server_.streams_ >= Server::kStreamsMax) {
     co_return json_error(503,
                          fmt::format("{} others are watching already; close a window, or try again later", Server::kStreamsMax));
@@ -177,7 +217,7 @@ Task<void> Connection::send_stream(BodySource& source, bool in_chunks) {
 // Hears that the browser is gone while there is nothing to send. What it says meanwhile is nobody's business.
 Task<void> Connection::watch(Connection* self, runtime::StopSource* gone) {
   Result<size_t> count = 1;
-  while (count && *count > 0) count = co_await self->stream_->read_some(self->buffer_);
+  while (count && *count > 0) count = co_await self->read_some();
   gone->request_stop();
 }
 
@@ -191,7 +231,7 @@ Task<bool> Connection::write(std::span<const ByteView> parts) {
 Task<void> Connection::drain() {
   executor_.arm(*this, executor_.now() + kDrainTime);
   Result<size_t> count = 1;
-  while (count && *count > 0) count = co_await stream_->read_some(buffer_);
+  while (count && *count > 0) count = co_await read_some();
 }
 
 }  // namespace weir::http

@@ -35,6 +35,10 @@ class Connection final : public ListHook, runtime::Timer, BodyReader {
   };
   void on_fire() override { stream_->close(); }
   runtime::Task<Result<std::string>> next() override;
+  runtime::Task<void> serve_requests();
+  // Into buffer_. Every read goes through it, because read_ahead() may have begun one.
+  runtime::Task<Result<size_t>> read_some();
+  static runtime::Task<void> read_ahead(Connection* self, runtime::StopToken handled);
   runtime::Task<bool> receive();
   runtime::Task<bool> read_more();
   runtime::Task<Response> answer(Exchange& exchange);
@@ -51,6 +55,11 @@ class Connection final : public ListHook, runtime::Timer, BodyReader {
   Bytes buffer_;
   std::optional<MonoTime> idle_since_;
   bool is_continued_ = false;  // the client of this request was told that it may send the body
+  Bytes ahead_;                // what read_ahead() got; no longer than buffer_
+  bool is_handling_ = false;   // a request that has `gone`
+  bool is_reading_ahead_ = false;
+  runtime::StopSource gone_;
+  runtime::TaskGroup reading_ahead_{executor_};
 };
 
 }  // namespace weir::http

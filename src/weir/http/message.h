@@ -39,6 +39,8 @@ struct Request {
   bool is_encrypted = false;            // nobody on the way could read it
   std::vector<Field> parameters = {};   // of the query, decoded: a Router fills these in
   std::vector<Field> path_values = {};  // what stands in the place of a route's {names}, decoded: likewise
+  // Stops when the client disconnects while the handler runs; not before the handler has run for a second, and never with `reader`.
+  runtime::StopToken gone = {};
 
   // The target without its query.
   std::string_view path() const { return std::string_view(target).substr(0, target.find('?')); }

@@ -24,6 +24,10 @@ class Echo final : public Handler {
     return {};
   }
   Task<Response> handle(Request request) override {
+    if (request.path() == "/slow") {
+      const Result<void> slept = co_await runtime::sleep_until(*executor, executor->now() + 10s, request.gone);
+      if (!slept) ++abandoned;
+    }
     if (!body_rule(request).in_pieces) {
       co_return Response{.fields = {}, .body = request.method + " " + request.target + " " + request.body};
     }
@@ -38,6 +42,8 @@ class Echo final : public Handler {
     co_return Response{.fields = {}, .body = fmt::format("{} bytes", bytes)};
   }
   size_t largest_piece = 0;
+  runtime::Executor* executor = nullptr;
+  int abandoned = 0;  // requests for /slow
 };
 
 Task<void> serve(Server* server) {
@@ -64,6 +70,7 @@ Task<std::string> ask(Environment env, std::string request) {
 
 struct ServerTest : testing::Test {
   ServerTest() {
+    handler.executor = &environment.executor;
     node.spawn(&serve, &server);
     world.run_for(1ms);
   }
@@ -124,6 +131,22 @@ Task<std::string> say(runtime::Stream* stream, std::string text, std::string end
     answer += as_text(ByteView(buffer).first(*count));
   }
   co_return answer;
+}
+
+// Property: a slow handler learns that its client has disconnected, and only then; requests that arrive meanwhile are not lost.
+TEST_F(ServerTest, a_handler_learns_of_a_disconnect) {
+  const auto stream = world.run(client, client.environment().network.connect({"server", 80}, Deadline::never()));
+  ASSERT_TRUE(stream);
+  const std::string slow = "GET /slow HTTP/1.1\r\nHost: a\r\n\r\n";
+  world.run(client, say(stream->get(), slow + slow, ""));
+  world.run_for(15s);
+  const std::string answers = world.run(client, say(stream->get(), "GET /next HTTP/1.1\r\nHost: a\r\n\r\n", "GET /next "));
+  EXPECT_THAT(answers, testing::ContainsRegex("GET /slow .*GET /slow .*GET /next "));
+  EXPECT_EQ(handler.abandoned, 0);
+  world.run(client, say(stream->get(), slow, ""));
+  (*stream)->close();
+  world.run_for(3s);
+  EXPECT_EQ(handler.abandoned, 1);
 }
 
 // Property: curl, which asks before it sends a larger body, hears at once that it may, or that it may not. Fails when nobody
