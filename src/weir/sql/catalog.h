@@ -40,8 +40,15 @@ struct Object {
 };
 using ObjectPtr = std::shared_ptr<const Object>;
 
+// Stored objects are planned by the version of the planner that created them, so that their state stays valid. A change to the
+// plan of a statement that an earlier version accepted applies only from a new version on.
+inline constexpr int kPlannerVersion = 2;
+
 class Catalog {
  public:
+  int planner_version() const { return planner_version_; }
+  void set_planner_version(int version) { planner_version_ = version; }
+
   // Whose view of the server it is: current_user.
   const std::string& user() const { return user_; }
   void set_user(std::string name) { user_ = std::move(name); }
@@ -59,6 +66,7 @@ class Catalog {
   const std::map<std::string, ObjectPtr, std::less<>>& all() const { return objects_; }
 
  private:
+  int planner_version_ = kPlannerVersion;
   std::string user_ = "weir";
   std::map<std::string, ObjectPtr, std::less<>> objects_;
 };
