@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/sql_state.h"
 #include "weir/engine/ddl_executor.h"
 #include "weir/engine/query_service.h"
 
@@ -58,10 +59,12 @@ Task<Result<void>> Engine::run(runtime::StopToken stop) {
   co_return Result<void>();
 }
 
-Task<Result<std::vector<StatementResult>>> Engine::execute(std::string sql, std::string unit, auth::Caller who) {
+Task<Result<std::vector<StatementResult>>> Engine::execute(std::string sql, ExecuteOptions options, auth::Caller who) {
   WEIR_CO_TRY(const Questions questions, co_await state_->queries.questions_of(sql, &who));
+  if (!questions.asked.empty() && options.dry_run)
+    co_return fail(SqlState::kFeatureNotSupported, "a dry run applies only to statements that create, alter or drop objects");
   if (!questions.asked.empty()) co_return co_await state_->queries.answer_all(&questions);
-  co_return co_await state_->ddl.execute(std::move(sql), std::move(unit), &who);
+  co_return co_await state_->ddl.execute(std::move(sql), std::move(options.unit), &who);
 }
 
 Task<Result<FetchedRows>> Engine::ask(std::string sql, bool is_tidy, Duration patience, auth::Caller who) {

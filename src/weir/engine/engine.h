@@ -22,6 +22,7 @@
 #include "weir/client/cluster.h"
 #include "weir/engine/found_rows.h"
 #include "weir/engine/home.h"
+#include "weir/engine/object_change.h"
 #include "weir/engine/rules.h"
 #include "weir/streams/job.h"
 #include "weir/streams/view.h"
@@ -52,11 +53,20 @@ struct ViewRows {
   std::string warning = {};  // what they lack: records of a topic that are no rows
 };
 
+struct ExecuteOptions {
+  std::string unit = {};    // the text replaces the caller's objects of this unit; empty: none
+  std::string origin = {};  // the path of the unit's file on the client; empty: unknown
+  bool dry_run = false;     // report what DDL would change, and change nothing
+};
+
 struct StatementResult {
   std::string tag;                    // "CREATE MATERIALIZED VIEW", "SELECT 3"
   std::string text;                   // of EXPLAIN and SHOW
   std::optional<ViewRows> rows = {};  // of SELECT
   std::string warning = {};           // of one without rows
+  // In the last result of a DDL text. A text without statements that changes something has one result, with an empty tag.
+  std::vector<ObjectChange> changes = {};
+  std::string unit = {};
 };
 
 // EXPLAIN and SHOW answer with a text, which clients that want rows get as one column, a row a line.
@@ -96,7 +106,10 @@ class Engine {
   Task<Result<void>> run(runtime::StopToken stop);
 
   // Changes what there is, or answers queries: a text does one of both.
-  Task<Result<std::vector<StatementResult>>> execute(std::string sql, std::string unit, auth::Caller who = itself());
+  Task<Result<std::vector<StatementResult>>> execute(std::string sql, ExecuteOptions options, auth::Caller who = itself());
+  Task<Result<std::vector<StatementResult>>> execute(std::string sql, std::string unit, auth::Caller who = itself()) {
+    return execute(std::move(sql), ExecuteOptions{.unit = std::move(unit)}, std::move(who));
+  }
   // A query whose rows are fetched piece by piece: the first of them. `is_tidy`: without ORDER BY, few records come as they lie
   // in their topic; false: as soon as they are found. Errors: kInvalidArgument for what is no query.
   Task<Result<FetchedRows>> ask(std::string sql, bool is_tidy, Duration patience = Duration::max(), auth::Caller who = itself());

@@ -106,6 +106,8 @@ std::vector<Need> needs_of(const std::vector<sql::Prepared>& prepared, const sql
         needs.add(Right::kAlter, name);
         if (const sql::ObjectPtr given = all.find(name)) needs.behind(*given);
       }
+    } else if (const auto* const pause = std::get_if<sql::SetPaused>(&one.what)) {
+      needs.add(Right::kAlter, pause->name);
     } else if (const auto* const rows = std::get_if<sql::InsertRows>(&one.what)) {
       // Not the one that the statement saw: its topic may be hidden. One that was dropped meanwhile is missed when it is written.
       const sql::ObjectPtr table = all.find(rows->table->name);

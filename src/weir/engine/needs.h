@@ -4,6 +4,7 @@
 //   CREATE SINK            WRITE on its topic
 //   DROP                   DELETE, also on what CASCADE takes
 //   ALTER ... OWNER        ALTER, and the same as CREATE on what it reads and writes
+//   ALTER ... PAUSE        ALTER; RESUME too
 //   SELECT, COPY, EXPLAIN  READ on what it reads
 //   INSERT                 WRITE; UPDATE and DELETE look at the rows and need READ, too
 //

@@ -1,4 +1,4 @@
-// DROP, ALTER ... OWNER and SHOW: statements about objects that are there.
+// DROP, ALTER and SHOW: statements about objects that are there.
 #include <algorithm>
 #include <map>
 #include <set>
@@ -105,6 +105,22 @@ Result<Prepared> bind_statement(const Context& context, const OwnerStatement& st
   prepared.is_skipped = change.names.empty() && change.from.empty();
   prepared.what = std::move(change);
   return prepared;
+}
+
+Result<Prepared> bind_statement(const Context& context, const PauseStatement& statement) {
+  // ALTER VIEW also means a materialized view: a plain view cannot be paused.
+  const ObjectPtr named = context.catalog.find(statement.name.text);
+  const bool is_materialized = statement.kind == "view" && named != nullptr && named->kind == ObjectKind::kMaterializedView;
+  const std::string kind = is_materialized ? std::string(name_of(named->kind)) : statement.kind;
+  WEIR_TRY(const ObjectPtr object, object_named(context, statement.name, kind, statement.if_exists, "ALTER"));
+  const bool runs = object == nullptr || object->kind == ObjectKind::kMaterializedView || object->kind == ObjectKind::kSink ||
+                    object->kind == ObjectKind::kAlert;
+  if (!runs) {
+    return context.text.refuse(statement.name.at, SqlState::kWrongObjectType,
+                               fmt::format("\"{}\" is {}", object->name, a_kind(object->kind)),
+                               "only materialized views, sinks and alerts can be paused and resumed");
+  }
+  return Prepared{fmt::format("ALTER {}", upper(kind)), SetPaused{statement.name.text, !statement.is_resume}, object == nullptr};
 }
 
 Result<Prepared> bind_statement(const Context& context, const ShowStatement& statement) {

@@ -51,6 +51,7 @@ Result<Statement> Parser::statement() {
     return explained;
   }
   if (is_at_query() || is_at_symbol("(")) return question();
+  if (is_at_pause()) return pause();
   if (is_at_owner_change()) return change_owner();
   if (const Refusal* known = refusal_of_statement(rest())) return refuse(peek(), known->state, known->sentence, known->hint);
   if (is_at("create")) return create();
@@ -148,6 +149,28 @@ Result<Statement> Parser::drop() {
   if (!drop.is_cascade) take_words("restrict");
   Statement statement;
   statement.what = std::move(drop);
+  return statement;
+}
+
+bool Parser::is_at_pause() const {
+  if (!is_at("alter")) return false;
+  const std::span<const Token> ahead = rest();
+  const auto end =
+      std::ranges::find_if(ahead, [](const Token& token) { return token.is_symbol(";") || token.kind == TokenKind::kEnd; });
+  // "OWNER TO pause" names a user.
+  return end - ahead.begin() > 2 && (end[-1].is_word("pause") || end[-1].is_word("resume")) && !end[-2].is_word("to");
+}
+
+Result<Statement> Parser::pause() {
+  take();
+  PauseStatement change;
+  WEIR_TRY(change.kind, object_kind(false));
+  change.if_exists = take_words("if exists");
+  WEIR_TRY(change.name, name("a name"));
+  change.is_resume = take_words("resume");
+  if (!change.is_resume) WEIR_CHECK(expect_words("pause"));
+  Statement statement;
+  statement.what = std::move(change);
   return statement;
 }
 

@@ -56,6 +56,8 @@ class Parser {
   // Of ALTER only the change of owner is there.
   bool is_at_owner_change() const;
   Result<Statement> change_owner();
+  bool is_at_pause() const;
+  Result<Statement> pause();
   // Of a user; empty for CURRENT_USER.
   Result<std::string> user_name();
   Result<Statement> show();

@@ -52,6 +52,15 @@ bool takes_as_question(Statement& statement) {
   return true;
 }
 
+// Null unless it is a CREATE statement.
+const Word* created_name(const Statement& statement) {
+  const auto name_in = [](const auto& what) -> const Word* {
+    if constexpr (requires { what.creation; }) return &what.name;
+    return nullptr;
+  };
+  return statement.is_explained ? nullptr : std::visit(name_in, statement.what);
+}
+
 Result<void> apply(const Context& context, const Prepared& prepared, Catalog& catalog) {
   if (prepared.is_skipped) return {};
   if (const auto* drop = std::get_if<DropObjects>(&prepared.what)) {
@@ -73,6 +82,7 @@ Outline outline_of(std::string_view text) {
   for (;;) {
     const Result<std::optional<Statement>> statement = parser.next();
     if (!statement || !*statement) break;
+    if (const Word* const name = created_name(**statement)) outline.creates.push_back(name->text);
     const auto* const shown = std::get_if<ShowStatement>(&(*statement)->what);
     outline.asks = outline.asks || std::holds_alternative<SelectStatement>((*statement)->what) ||
                    std::holds_alternative<InsertStatement>((*statement)->what) ||

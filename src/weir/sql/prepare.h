@@ -60,6 +60,11 @@ struct ChangeOwner {
   std::vector<std::string> from;    // users who lose what they own
   std::string to;
 };
+// ALTER ... PAUSE | RESUME
+struct SetPaused {
+  std::string name;
+  bool is_paused = true;
+};
 // A query that is asked once: its rows in order, of which the first columns, those with `names`, are wanted.
 struct SelectRows {
   struct Order {
@@ -92,7 +97,7 @@ struct Answer {  // EXPLAIN, SHOW
 struct Prepared {
   std::string tag;  // as PostgreSQL says it: "CREATE SOURCE", "DROP VIEW", "EXPLAIN"
   std::variant<SelectRows, CreateSource, CreateView, CreateMaterializedView, CreateAlert, DropObjects, Answer, InsertRows,
-               CreateSink, ChangeOwner>
+               CreateSink, ChangeOwner, SetPaused>
       what;
   bool is_skipped = false;              // IF NOT EXISTS, IF EXISTS: there is nothing to do
   std::vector<std::string> reads = {};  // the objects that its query names, also under EXPLAIN
@@ -100,8 +105,9 @@ struct Prepared {
 
 // What a text is about, before anything is known of what it names; as far as it can be read.
 struct Outline {
-  bool asks = false;                // there is a SELECT or an INSERT by itself, or a topic that is described
-  std::vector<std::string> topics;  // relations that stand for topics: "topics.shop"
+  bool asks = false;                      // there is a SELECT or an INSERT by itself, or a topic that is described
+  std::vector<std::string> topics;        // relations that stand for topics: "topics.shop"
+  std::vector<std::string> creates = {};  // the names in its CREATE statements
 };
 Outline outline_of(std::string_view text);
 

@@ -13,7 +13,7 @@ constexpr Refusal kStatements[] = {
     {"truncate", "TRUNCATE is not there", "write DELETE FROM name"},
     {"copy", "COPY is not there", "write INSERT INTO name VALUES (...), (...), or weir produce TOPIC < FILE"},
     {"drop stream", "DROP STREAM is ksqlDB's", "write DROP SOURCE name", SqlState::kSyntaxError},
-    {"alter", "ALTER changes only the owner", "write CREATE OR REPLACE ..."},
+    {"alter", "ALTER supports only OWNER TO, PAUSE and RESUME", "write CREATE OR REPLACE ..."},
     {"begin", "there are no transactions", "statements sent together are done together"},
     {"start", "there are no transactions", "statements sent together are done together"},
     {"commit", "there are no transactions", "statements sent together are done together"},

@@ -25,6 +25,7 @@ Result<Prepared> bind_statement(const Context& context, const CreateAlertStateme
 Result<Prepared> bind_statement(const Context& context, const CreateSinkStatement& statement);
 Result<Prepared> bind_statement(const Context& context, const DropStatement& statement);
 Result<Prepared> bind_statement(const Context& context, const OwnerStatement& statement);
+Result<Prepared> bind_statement(const Context& context, const PauseStatement& statement);
 Result<Prepared> bind_statement(const Context& context, const ShowStatement& statement);
 
 // The object that a statement makes; null for others.

@@ -264,6 +264,13 @@ struct OwnerStatement {
   std::vector<std::string> from;
   std::string to;
 };
+// ALTER ... PAUSE, ALTER ... RESUME
+struct PauseStatement {
+  std::string kind;  // as in DropStatement
+  Word name;
+  bool if_exists = false;
+  bool is_resume = false;
+};
 struct ShowStatement {
   std::string kind;  // as in DropStatement; empty: of `name`
   Word name;
@@ -273,7 +280,7 @@ struct Statement {
   Span at;                    // without the semicolon
   bool is_explained = false;  // EXPLAIN before it; a query alone is then a view without a name
   std::variant<SelectStatement, CreateSourceStatement, CreateViewStatement, CreateAlertStatement, DropStatement, ShowStatement,
-               CreateTableStatement, InsertStatement, UpdateStatement, CreateSinkStatement, OwnerStatement>
+               CreateTableStatement, InsertStatement, UpdateStatement, CreateSinkStatement, OwnerStatement, PauseStatement>
       what;
 };
 

@@ -121,7 +121,7 @@ Result<void> Replay::check() const {
       return fail(ErrorCode::kInvalidArgument,
                   fmt::format("\"{}\" has no state there, and records were read without it", part.name));
     }
-    if (stored->plan_text != part.plan_text) {
+    if (!part.plan_text.empty() && stored->plan_text != part.plan_text) {
       return fail(ErrorCode::kInvalidArgument, fmt::format("the state of \"{}\" there is of another plan", part.name));
     }
   }

@@ -1,0 +1,29 @@
+// What a DDL statement does to one object.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+namespace weir::engine {
+
+struct ObjectChange {
+  enum class Action : uint8_t {
+    kCreated,
+    kReplaced,  // its statement changed; its state, if it has any, is kept
+    kRebuilt,   // its state is computed again
+    kDropped,
+    kKept,
+  };
+  std::string name;
+  std::string kind;
+  Action action = Action::kKept;
+  bool loses_records = false;  // kRebuilt: a topic that it reads no longer has all of its records
+};
+
+inline std::string_view name_of(ObjectChange::Action action) {
+  constexpr std::string_view kNames[] = {"created", "replaced", "rebuilt", "dropped", "kept"};
+  return kNames[static_cast<size_t>(action)];
+}
+
+}  // namespace weir::engine
