@@ -13,6 +13,7 @@ struct EngineContext {
   runtime::Environment& env;
   client::Cluster& cluster;
   EngineOptions options;
+  streams::MemoryBudget budget{options.budget_bytes};
   News news = {};
   runtime::StopSource stop = {};
 };

@@ -6,6 +6,8 @@
 #include <utility>
 
 #include "weir/base/assert.h"
+#include "weir/base/memory_charge.h"
+#include "weir/streams/batch_bytes.h"
 #include "weir/streams/ops/expand.h"
 #include "weir/streams/ops/group.h"
 #include "weir/streams/ops/join.h"
@@ -17,6 +19,9 @@
 
 namespace weir::streams {
 namespace {
+
+// One step passes on at most this many rows between operators: each of them may multiply its input.
+constexpr size_t kDeliveredRowsPerStep = size_t{32} * columnar::kBatchRowsMax;
 
 // Where rows go next: an input of an operator, or out of the graph.
 struct Reader {
@@ -37,6 +42,7 @@ struct Node {
 struct Delivery {
   Reader reader;
   Batch batch;
+  size_t bytes;
 };
 
 std::unique_ptr<Operator> make_operator(const PlanNode& plan, const std::string& name) {
@@ -60,10 +66,16 @@ struct Graph::State {
   std::vector<Leaf> leaves;
   std::vector<Node> nodes;  // each before those that it reads
 
-  std::vector<Delivery> deliveries;       // the next one last; an operator that has more to say keeps its own
-  size_t settled = 0;                     // nodes, from the last on
-  Output result;                          // not fetched yet
-  std::map<std::string, int64_t> faults;  // of this epoch
+  std::vector<Delivery> deliveries;  // the next one last; an operator that has more to say keeps its own
+  size_t settled = 0;                // nodes, from the last on
+  Output result;                     // not fetched yet
+  std::map<std::pair<std::string, SqlState>, int64_t> faults;  // of this epoch
+  size_t delivery_bytes = 0;
+  size_t result_bytes = 0;
+  size_t fault_bytes = 0;
+  // Of the current step.
+  size_t step_rows = 0;
+  size_t step_start_bytes = 0;
 
   // Builds what feeds `reader`.
   void add(const PlanNode& plan, Reader reader) {
@@ -82,17 +94,40 @@ struct Graph::State {
     for (size_t input = 0; input < plan.inputs.size(); ++input) add(*plan.inputs[input], {.node = number, .input = input});
   }
 
+  void push(Reader reader, Batch batch) {
+    const size_t bytes = memory_bytes(batch);
+    delivery_bytes += bytes;
+    deliveries.push_back({reader, std::move(batch), bytes});
+  }
+
+  void begin_step() {
+    step_rows = 0;
+    step_start_bytes = delivery_bytes + result_bytes;
+  }
+  bool is_step_over() const {
+    return step_rows >= kDeliveredRowsPerStep || delivery_bytes + result_bytes >= step_start_bytes + kStepBytesMax;
+  }
+
   void take(Output output, Reader reader) {
-    for (size_t i = output.batches.size(); i-- > 0;) deliveries.push_back({reader, std::move(output.batches[i])});
-    for (Fault& fault : output.faults) faults[std::move(fault.reason)] += fault.weight;
+    for (size_t i = output.batches.size(); i-- > 0;) push(reader, std::move(output.batches[i]));
+    for (Fault& fault : output.faults) {
+      const auto [known, is_new] = faults.try_emplace({std::move(fault.reason), fault.state});
+      known->second += fault.weight;
+      if (is_new) fault_bytes += kMapEntryBytes + sizeof(*known) + known->first.first.size();
+    }
     result.late_rows += output.late_rows;
   }
 
   Step deliver() {
     while (!deliveries.empty()) {
+      // What an operator gives after a denied charge is a placeholder: no other operator may see it.
+      if (is_step_over() || is_memory_denied()) return Step::kFull;
       Delivery next = std::move(deliveries.back());
       deliveries.pop_back();
+      delivery_bytes -= next.bytes;
+      step_rows += next.batch.rows;
       if (!next.reader.node) {
+        result_bytes += next.bytes;
         result.batches.push_back(std::move(next.batch));
         continue;
       }
@@ -100,7 +135,10 @@ struct Graph::State {
       Output output;
       const Step step = node.op->change(next.reader.input, next.batch, output);
       // What it has said so far goes first.
-      if (step == Step::kFull) deliveries.push_back(std::move(next));
+      if (step == Step::kFull) {
+        delivery_bytes += next.bytes;
+        deliveries.push_back(std::move(next));
+      }
       take(std::move(output), node.reader);
       if (step == Step::kFull) return Step::kFull;
     }
@@ -108,7 +146,7 @@ struct Graph::State {
   }
 
   Step settle(const Frontier& at) {
-    while (deliver() == Step::kDone) {
+    while (deliver() == Step::kDone && !is_memory_denied()) {
       if (settled == nodes.size()) return Step::kDone;
       const Node& node = nodes[nodes.size() - 1 - settled];
       Output output;
@@ -131,23 +169,30 @@ Step Graph::change(size_t input, const Batch& delta) {
   if (delta.rows == 0) return Step::kDone;
   if (state_->deliveries.empty()) {
     for (const Leaf& leaf : state_->leaves) {
-      if (leaf.input == input) state_->deliveries.push_back({leaf.reader, delta});
+      if (leaf.input == input) state_->push(leaf.reader, delta);
     }
   }
+  state_->begin_step();
   return state_->deliver();
 }
 
-std::vector<Batch> Graph::take_result() { return std::exchange(state_->result.batches, {}); }
+std::vector<Batch> Graph::take_result() {
+  state_->result_bytes = 0;
+  return std::exchange(state_->result.batches, {});
+}
 
 Step Graph::settle(const Frontier& at, Output& out) {
+  state_->begin_step();
   const Step step = state_->settle(at);
+  state_->result_bytes = 0;
   Output result = std::exchange(state_->result, {});
   std::ranges::move(result.batches, std::back_inserter(out.batches));
   out.late_rows += result.late_rows;
   if (step == Step::kFull) return step;
-  for (auto& [reason, weight] : std::exchange(state_->faults, {})) {
-    if (weight != 0) out.faults.push_back({reason, weight});
+  for (auto& [fault, weight] : std::exchange(state_->faults, {})) {
+    if (weight != 0) out.faults.push_back({fault.first, weight, fault.second});
   }
+  state_->fault_bytes = 0;
   state_->settled = 0;
   return Step::kDone;
 }
@@ -156,6 +201,18 @@ std::vector<Table*> Graph::tables() {
   std::vector<Table*> all;
   for (const Node& node : state_->nodes) std::ranges::copy(node.op->tables(), std::back_inserter(all));
   return all;
+}
+
+size_t Graph::pending_bytes() const {
+  size_t bytes = state_->delivery_bytes + state_->result_bytes + state_->fault_bytes;
+  for (const Node& node : state_->nodes) bytes += node.op->pending_bytes();
+  return bytes;
+}
+
+void Graph::release_state() {
+  auto released = std::make_unique<State>();
+  released->inputs = std::move(state_->inputs);
+  state_ = std::move(released);
 }
 
 }  // namespace weir::streams

@@ -27,6 +27,10 @@ class Graph {
   // Settles every operator; the net changes of the plan's result are added to `out`. Call again on kFull.
   Step settle(const Frontier& at, Output& out);
   std::vector<Table*> tables();
+  // Memory outside its tables: batches between operators, results that were not taken, what operators hold for the epoch.
+  size_t pending_bytes() const;
+  // Frees all operators and their tables. It must not run afterwards.
+  void release_state();
 
  private:
   struct State;

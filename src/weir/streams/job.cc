@@ -29,7 +29,7 @@ Job::State::State(runtime::Environment& environment, client::Cluster& cluster, s
       sources(std::move(definitions)),
       options(std::move(chosen)),
       clocks(options.idle_partition),
-      parts(environment, std::move(given), sources),
+      parts(environment, std::move(given), sources, {options.memory_max, options.budget}, [this] { interrupt(); }),
       feed(environment, cluster, sources, parts.sources_read(), clocks),
       log(environment, options.dir),
       tasks(environment.executor) {
@@ -47,7 +47,7 @@ Task<Result<void>> Job::State::open() {
   frontier = {recovered.epoch, {}, recovered.watermark, recovered.now};
   for (const StoredPosition& stored : recovered.positions) frontier.positions.push_back(stored.position);
   for (const StoppedPart& stopped : recovered.stopped) parts.stop(stopped.part, stopped.reason);
-  for (size_t part = 0; part < parts.size(); ++part) parts[part].restored();
+  parts.restored();
   durable_told = recovered.epoch;
   co_return Result<void>();
 }
@@ -70,6 +70,7 @@ JobStatus Job::State::status() const {
     if (parts.stopped(part)) status.stopped.push_back({parts[part].name(), *parts.stopped(part)});
   }
   status.failure = failure ? failure : disk_trouble ? disk_trouble : feed.trouble();
+  if (failure) status.over_limit = parts.over_limit();
   return status;
 }
 
@@ -82,6 +83,17 @@ Task<Result<void>> Job::open() { return state_->open(); }
 Task<Result<void>> Job::run(runtime::StopToken stop) { return state_->run(std::move(stop)); }
 JobStatus Job::status() const { return state_->status(); }
 
+uint64_t Job::read_ahead_bytes() const {
+  const client::ConsumerOptions consumer;
+  const uint64_t chunks = std::max<size_t>(state_->feed.positions().size(), 1) * client::Consumer::kChunksMax;
+  return std::min<uint64_t>(chunks * static_cast<uint64_t>(consumer.partition_bytes_max), consumer.prefetch_bytes);
+}
+
+void Job::release_state() {
+  state_->release_state();
+  state_->parts.set_idle();
+}
+
 Task<Result<void>> Job::published(uint64_t epoch, Deadline deadline, runtime::StopToken stop) {
   while (state_->frontier.epoch <= epoch) {
     const Result<void> woken = co_await state_->publications.wait(state_->env.executor, deadline, stop);
@@ -92,7 +104,7 @@ Task<Result<void>> Job::published(uint64_t epoch, Deadline deadline, runtime::St
 
 void Job::wake() {
   state_->is_woken = true;
-  state_->feed.interrupt();
+  state_->interrupt();
 }
 
 }  // namespace weir::streams

@@ -5,14 +5,17 @@
 // Dir      docs/formats/epoch-log.md; a lock in it makes this the only writer.
 // Holds    - state and positions are in one record: after a crash every record of the sources counts exactly once
 //          - an epoch ends at kEpochRowsMax rows, kEpochBytesMax bytes or kEpochTimeMax, or after kEpochQuiet without a record
+//          - when a part exceeds a memory limit, the current epoch is neither published nor stored and the job ends
 // Errors   open: kLocked, kDiskError, kMalformedFile (damage that is no torn end). run: kOffsetOutOfRange (retention passed our
 //          position), kUnknownTopicId (the topic was made anew), kLogTruncated... each with what the person can do.
+//          kOutputTooLarge: see JobStatus::over_limit.
 #pragma once
 
 #include <memory>
 
 #include "weir/client/cluster.h"
 #include "weir/runtime/event.h"
+#include "weir/streams/memory_budget.h"
 #include "weir/streams/part.h"
 #include "weir/streams/plan.h"
 
@@ -24,13 +27,15 @@ inline constexpr size_t kEpochRowsMax = 65'536;
 inline constexpr size_t kEpochBytesMax = 8 << 20;
 inline constexpr Duration kEpochTimeMax = 50ms;
 inline constexpr Duration kEpochQuiet = 5ms;
+inline constexpr Duration kStopGrace = 2s;
 
 struct JobOptions {
   std::string dir;               // empty: nothing is kept, and every start begins anew
-  uint64_t memory_max = 0;       // of all tables of one part; 0: no bound
+  uint64_t memory_max = 0;       // of one part; 0: no limit
   Duration idle_partition = 1s;  // a partition without news for that long does not hold event time up
   Duration sync_interval = 1s;   // epochs without an outbox; while catching up, epochs are stored no more often either
   std::string client_id = "weir-sql";
+  MemoryBudget* budget = nullptr;  // of all jobs and queries; outlives the job. Null: none
 
   // Bugs that the simulator must find. No configuration can set them.
   bool planted_position_before_state = false;
@@ -41,6 +46,14 @@ struct JobOptions {
 struct StoppedPartStatus {
   std::string name;
   std::string reason;  // "it holds 600 MB, more than the 512 MB it may: ..."
+};
+
+// The part that ended its job by exceeding a memory limit.
+struct OverLimit {
+  std::string part;
+  std::string reason;         // "it holds 600 MB, more than the 512 MB that weir.sql.memory.max allows: ..."
+  uint64_t bytes = 0;         // it needs at least this much to continue
+  bool is_of_budget = false;  // false: of JobOptions::memory_max
 };
 
 struct JobStatus {
@@ -54,7 +67,8 @@ struct JobStatus {
   int64_t behind_records = -1;  // to the end of the topics; -1: not known yet
   uint64_t state_bytes = 0;
   std::vector<StoppedPartStatus> stopped;
-  std::optional<Error> failure;  // why it stands still
+  std::optional<Error> failure;         // why it stands still
+  std::optional<OverLimit> over_limit;  // published rows stay readable; a new Job continues from the last stored epoch
 };
 
 class Job {
@@ -68,9 +82,15 @@ class Job {
   // stored one must not be given: their state begins with a Job of their own.
   Task<Result<void>> open();
   // Reads until `stop`, then makes everything durable. An error of a topic that can pass is waited out, and in status().
+  // An epoch that is still being computed kStopGrace after `stop` is abandoned.
   Task<Result<void>> run(runtime::StopToken stop);
+  // For a job that does not run and never will: frees the state of its operators, and counts the rest against the budget.
+  // Published rows stay readable, and nothing changes on disk.
+  void release_state();
 
   JobStatus status() const;
+  // About how much memory the records take that are fetched but not read, once the job has not read for a while.
+  uint64_t read_ahead_bytes() const;
   // Resolves when an epoch after `epoch` is published. Errors: kDeadlineExceeded, kCancelled.
   Task<Result<void>> published(uint64_t epoch, Deadline deadline, runtime::StopToken stop = {});
   // Ends an epoch soon although no record came: a part has something to store.

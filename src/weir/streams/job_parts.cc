@@ -28,8 +28,8 @@ std::vector<bool> columns_read_by(const Part& part, size_t input, size_t columns
 }  // namespace
 
 JobParts::JobParts(runtime::Environment& env, std::vector<std::unique_ptr<Part>> parts,
-                   const std::vector<SourceDefinition>& sources)
-    : pace_(env) {
+                   const std::vector<SourceDefinition>& sources, MemoryLimits limits, std::function<void()> on_over_limit)
+    : env_(env), pace_(env), on_over_limit_(std::move(on_over_limit)) {
   for (const SourceDefinition& source : sources) sources_.push_back({source.schema->fields.size(), {}});
   for (std::unique_ptr<Part>& part : parts) {
     const size_t number = members_.size();
@@ -43,7 +43,8 @@ JobParts::JobParts(runtime::Environment& env, std::vector<std::unique_ptr<Part>>
           source != sources.end() ? sources_[static_cast<size_t>(source - sources.begin())].readers : member->readers;
       readers.push_back({number, input});
     }
-    members_.push_back({std::move(part), {}, {}});
+    auto memory = std::make_unique<PartMemory>(*part, limits, [this, number] { note_overrun(number); });
+    members_.push_back({std::move(part), {}, {}, std::move(memory)});
   }
 }
 
@@ -80,35 +81,101 @@ Task<void> JobParts::change(const std::vector<Reader>* readers, const Batch* row
   for (const Reader& reader : *readers) {
     const Member& member = members_[reader.part];
     if (member.stopped) continue;
-    while (runtime::WaitQueue* const room = member.part->held_up()) (void)co_await pace_.wait(room);
-    while (member.part->change(reader.input, *rows) == Step::kFull) {
-      if (pace_.is_over()) co_await pace_.rest();
+    for (Step step = Step::kFull; step == Step::kFull && !is_abandoned();) {
+      if (runtime::WaitQueue* const room = member.part->held_up()) {
+        co_await pace_.wait(room);
+        continue;
+      }
+      member.memory->step([&] { step = member.part->change(reader.input, *rows); });
+      if (pace_.is_over()) co_await rest();
     }
-    if (pace_.is_over()) co_await pace_.rest();
   }
 }
 
 Task<void> JobParts::settle(const Frontier* at) {
   for (const Member& member : members_) {
     if (member.stopped) continue;
-    while (member.part->settle(*at) == Step::kFull) {
-      if (pace_.is_over()) co_await pace_.rest();
+    for (Step step = Step::kFull; step == Step::kFull && !is_abandoned();) {
+      member.memory->step([&] { step = member.part->settle(*at); });
+      if (step == Step::kFull && pace_.is_over()) co_await rest();
     }
+    if (is_abandoned()) co_return;
     if (member.readers.empty()) continue;
     for (const Batch& rows : member.part->changes()) co_await change(&member.readers, &rows);
   }
 }
 
+Task<void> JobParts::rest() {
+  co_await pace_.rest();
+  if (!stop_.stop_requested()) co_return;
+  if (!stop_seen_at_) stop_seen_at_ = env_.executor.now();
+  is_past_grace_ = env_.executor.now() >= *stop_seen_at_ + kStopGrace;
+}
+
+// All parts publish, also when one of them exceeds its limit by doing so: views of one job agree at every read.
 void JobParts::publish(const Frontier& at) {
   for (const Member& member : members_) {
-    if (!member.stopped) member.part->publish(at);
+    if (!member.stopped) member.memory->uninterruptible_step([&] { member.part->publish(at); });
   }
 }
 
 void JobParts::durable(uint64_t epoch) {
   for (const Member& member : members_) {
-    if (!member.stopped) member.part->durable(epoch);
+    if (!member.stopped) member.memory->uninterruptible_step([&] { member.part->durable(epoch); });
   }
+}
+
+void JobParts::restored() {
+  for (const Member& member : members_) {
+    const ActivityScope activity(Activity::Kind::kObject, member.part->name());
+    member.part->restored();
+  }
+}
+
+void JobParts::start(runtime::StopToken stop) {
+  stop_ = std::move(stop);
+  for (const Member& member : members_) member.stopped ? member.memory->set_idle() : member.memory->update();
+}
+
+void JobParts::note_overrun(size_t part) {
+  if (over_limit_) return;
+  over_limit_ = members_[part].memory->over_limit();
+  on_over_limit_();
+}
+
+bool JobParts::is_epoch_full() const {
+  return std::ranges::any_of(members_, [](const Member& member) { return !member.stopped && member.memory->is_epoch_full(); });
+}
+
+bool JobParts::needs_store() const {
+  return over_limit_ || std::ranges::any_of(members_, [](const Member& member) {
+           if (member.stopped) return false;
+           return member.memory->is_near_limit() || (member.part->backlog_progress() && member.part->has_outbox());
+         });
+}
+
+bool JobParts::waits_for_backlog() {
+  bool waits = false;
+  for (const Member& member : members_) {
+    if (member.stopped) continue;
+    const PartMemory::Backlog backlog = member.memory->backlog(env_.executor.now());
+    // A sink that cannot send does not hold up other parts: it buffers until its limit. Alone, it waits before it gets there.
+    const bool is_alone_and_full = members_.size() == 1 && member.memory->is_near_limit();
+    waits = waits || backlog == PartMemory::Backlog::kDraining || (backlog == PartMemory::Backlog::kStalled && is_alone_and_full);
+  }
+  return waits;
+}
+
+void JobParts::release_state() {
+  for (const Member& member : members_) member.memory->release_state();
+}
+
+void JobParts::set_idle() {
+  for (const Member& member : members_) member.memory->set_idle();
+}
+
+void JobParts::leave_budget() {
+  for (const Member& member : members_) member.memory->leave_budget();
 }
 
 bool JobParts::has_outbox() const {
@@ -127,31 +194,9 @@ void JobParts::stop(size_t part, std::string reason) {
   }
 }
 
-bool JobParts::stop_the_large(uint64_t bytes_max) {
-  bool any = false;
-  for (size_t part = 0; part < members_.size(); ++part) {
-    if (members_[part].stopped) continue;
-    uint64_t bytes = 0;
-    const Table* largest = nullptr;
-    for (const Table* table : members_[part].part->tables()) {
-      bytes += table->bytes();
-      if (largest == nullptr || table->bytes() > largest->bytes()) largest = table;
-    }
-    if (bytes <= bytes_max) continue;
-    any = true;
-    stop(part, fmt::format(
-                   "it holds {} MB, more than the {} MB that weir.sql.memory.max allows: {} MB are {} rows of its table \"{}\". "
-                   "Raise the limit or let it keep less, then drop it and create it again",
-                   bytes >> 20, bytes_max >> 20, largest->bytes() >> 20, largest->size(), largest->name()));
-  }
-  return any;
-}
-
 uint64_t JobParts::bytes() const {
   uint64_t bytes = 0;
-  for (const Member& member : members_) {
-    for (const Table* table : member.part->tables()) bytes += table->bytes();
-  }
+  for (const Member& member : members_) bytes += member.memory->table_bytes();
   return bytes;
 }
 

@@ -3,23 +3,30 @@
 // Owner    the job.
 // Holds    - parts are in order: a part settles after everything that it reads
 //          - a part that stopped keeps its last epoch and takes no more; nor do those that read it
+//          - memory is checked after every step of a part; once an epoch is abandoned, no part is called again
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "weir/streams/job.h"
 #include "weir/streams/job_pace.h"
 #include "weir/streams/part.h"
+#include "weir/streams/part_memory.h"
 #include "weir/streams/plan.h"
 
 namespace weir::streams {
 
 class JobParts {
  public:
-  // Every input of a part is one of `sources` or an earlier part.
-  JobParts(runtime::Environment& env, std::vector<std::unique_ptr<Part>> parts, const std::vector<SourceDefinition>& sources);
+  // Every input of a part is one of `sources` or an earlier part. `on_over_limit` wakes the job, which may be idle then.
+  JobParts(runtime::Environment& env, std::vector<std::unique_ptr<Part>> parts, const std::vector<SourceDefinition>& sources,
+           MemoryLimits limits, std::function<void()> on_over_limit);
+  JobParts(const JobParts&) = delete;
+  JobParts& operator=(const JobParts&) = delete;
 
   size_t size() const { return members_.size(); }
   Part& operator[](size_t part) const { return *members_[part].part; }
@@ -28,11 +35,30 @@ class JobParts {
   // Columns of a source that some part reads, ascending.
   std::vector<size_t> columns_read(size_t source) const;
 
+  // After the tables were filled.
+  void restored();
+  // The parts count against the budget from now on. An epoch that is not over kStopGrace after `stop` is abandoned.
+  void start(runtime::StopToken stop);
+
   // One epoch. Each call lets the shard do other things after a while.
   runtime::Task<void> change(size_t source, const Batch* rows);
   runtime::Task<void> settle(const Frontier* at);
   void publish(const Frontier& at);
   void durable(uint64_t epoch);
+
+  // The current epoch must be neither published nor stored.
+  bool is_abandoned() const { return over_limit_.has_value() || is_past_grace_; }
+  const std::optional<OverLimit>& over_limit() const { return over_limit_; }
+  // A part holds so much for this epoch that no more records should be added to it.
+  bool is_epoch_full() const;
+  // Storing the epoch frees memory or lets a sink send: it must not be put off.
+  bool needs_store() const;
+  // No records should be read until a sink has sent some.
+  bool waits_for_backlog();
+  // For a job that no longer runs.
+  void release_state();
+  void set_idle();
+  void leave_budget();
 
   bool has_outbox() const;
   bool wants_epoch(TimestampUs now) const;
@@ -40,8 +66,6 @@ class JobParts {
   // Why a part takes no more; none: it does.
   const std::optional<std::string>& stopped(size_t part) const { return members_[part].stopped; }
   void stop(size_t part, std::string reason);
-  // Stops the parts whose tables take more than `bytes_max`. True when there was one.
-  bool stop_the_large(uint64_t bytes_max);
   uint64_t bytes() const;
   uint64_t late_rows() const;
 
@@ -54,10 +78,19 @@ class JobParts {
     std::unique_ptr<Part> part;
     std::vector<Reader> readers;
     std::optional<std::string> stopped;
+    std::unique_ptr<PartMemory> memory;
   };
   runtime::Task<void> change(const std::vector<Reader>* readers, const Batch* rows);
+  runtime::Task<void> rest();
+  void note_overrun(size_t part);
 
+  runtime::Environment& env_;
   Pace pace_;
+  std::function<void()> on_over_limit_;
+  std::optional<OverLimit> over_limit_;
+  runtime::StopToken stop_;
+  std::optional<MonoTime> stop_seen_at_;
+  bool is_past_grace_ = false;
   std::vector<Member> members_;
   struct Source {
     size_t columns;

@@ -4,6 +4,7 @@
 
 #include <fmt/core.h>
 
+#include "weir/base/assert.h"
 #include "weir/streams/job_state.h"
 
 namespace weir::streams {
@@ -19,11 +20,21 @@ bool passes(const Error& error) { return error.code() == ErrorCode::kNoSpace || 
 }  // namespace
 
 Task<Result<void>> Job::State::run(runtime::StopToken stop) {
+  WEIR_ASSERT(!is_released);
+  // A query's job is never abandoned: its part ends the work itself.
+  parts.start(options.dir.empty() ? runtime::StopToken() : stop);
   feed.start();
   if (!options.dir.empty()) tasks.spawn(&keep_synced, this);
   Result<void> running;
-  while (running && !stop.stop_requested()) running = co_await run_epoch(stop);
+  while (running && !stop.stop_requested() && !parts.is_abandoned()) running = co_await run_epoch(stop);
+  if (running && parts.over_limit()) running = fail(ErrorCode::kOutputTooLarge, parts.over_limit()->reason);
   if (!running) failure = running.error();
+  if (parts.over_limit()) {
+    release_state();
+    parts.leave_budget();  // its successor is opened while its rows are still being read
+  } else {
+    parts.set_idle();
+  }
   co_await end();
   if (!running) co_return running;
   if (sync_failure) co_return fail(*sync_failure);
@@ -36,7 +47,18 @@ Task<void> Job::State::end() {
   is_ending = true;
   sync_news.notify_all();
   (void)co_await tasks.join();
-  tell_durable();
+  if (!parts.is_abandoned()) tell_durable();
+}
+
+void Job::State::interrupt() {
+  feed.interrupt();
+  interruptions.notify_all();
+}
+
+void Job::State::release_state() {
+  is_released = true;
+  tables.clear();
+  parts.release_state();
 }
 
 Task<Result<void>> Job::State::run_epoch(runtime::StopToken stop) {
@@ -54,14 +76,21 @@ Task<Result<void>> Job::State::gather(runtime::StopToken stop) {
   size_t count = 0;
   size_t bytes = 0;
   MonoTime first;
-  for (;;) {
+  while (!parts.is_abandoned()) {
     MonoTime until = settled_at + kSettleEvery;
     if (count > 0) {
-      if (count >= kEpochRowsMax || bytes >= kEpochBytesMax || now() >= first + kEpochTimeMax) break;
+      if (count >= kEpochRowsMax || bytes >= kEpochBytesMax || now() >= first + kEpochTimeMax || parts.is_epoch_full()) break;
       until = std::min(first + kEpochTimeMax, now() + kEpochQuiet);
     } else {
       if (is_woken || parts.wants_epoch(wall_us())) until = std::min(until, settled_at + kEpochQuiet);
       if (now() >= until || sync_failure) break;
+      if (parts.waits_for_backlog()) {
+        // Epochs without records continue: they store what the sink may send next.
+        (void)co_await interruptions.wait(env.executor, Deadline::at(until), stop);
+        if (stop.stop_requested()) break;
+        tell_durable();
+        continue;
+      }
     }
     const auto piece = co_await feed.next(kEpochRowsMax - count, {Deadline::at(until), stop});
     if (!piece && piece.error().code() == ErrorCode::kCancelled) break;
@@ -110,18 +139,19 @@ Task<Result<void>> Job::State::end_epoch(runtime::StopToken stop) {
   for (const StoredPosition& stored : positions) next.positions.push_back(stored.position);
   is_woken = false;
   co_await parts.settle(&next);
+  if (parts.is_abandoned()) co_return Result<void>();
   parts.publish(next);
   records += std::exchange(gathered, 0);
   frontier = std::move(next);
   settled_at = now();
   publications.notify_all();
   tell_of_bad_records();
-  const bool has_stopped = options.memory_max > 0 && parts.stop_the_large(options.memory_max);
   // Time that passes changes nothing that must be kept.
   Result<void> stored;
   const bool has_news = positions != stored_positions || has_changes();
-  const bool can_wait = !is_last_epoch && !stop.stop_requested() && is_catching_up() && now() < stored_at + options.sync_interval;
-  if (has_stopped || (has_news && !can_wait)) stored = co_await store(std::move(positions), stop);
+  const bool can_wait = !is_last_epoch && !stop.stop_requested() && is_catching_up() &&
+                        now() < stored_at + options.sync_interval && !parts.needs_store();
+  if (has_news && !can_wait) stored = co_await store(std::move(positions), stop);
   if (options.planted_position_before_state) co_await flush_all();
   co_return stored;
 }
@@ -181,10 +211,10 @@ Task<void> Job::State::keep_synced(State* self) {
     synced_at = self->now();
     if (!synced && (self->is_ending || !passes(synced.error()))) {
       self->sync_failure = synced.error();
-      self->feed.interrupt();
+      self->interrupt();
       co_return;
     }
-    self->feed.interrupt();  // parts wait to hear of it
+    self->interrupt();  // parts wait to hear of it
   }
 }
 

@@ -39,6 +39,9 @@ struct Job::State {
   void tell_durable();
   static Task<void> keep_synced(State* self);
   Task<void> end();
+  // Ends a wait for records, or for a sink.
+  void interrupt();
+  void release_state();
 
   TimestampUs wall_us() const { return env.clock.wall_ms() * 1000; }
   MonoTime now() const { return env.executor.now(); }
@@ -59,11 +62,13 @@ struct Job::State {
   std::optional<Error> failure;       // final
   std::optional<Error> disk_trouble;  // that passes
   runtime::WaitQueue publications;
+  runtime::WaitQueue interruptions;
 
   MonoTime settled_at;
   MonoTime stored_at;
   bool is_last_epoch = false;
   bool is_woken = false;
+  bool is_released = false;
   uint64_t bad_records_told = 0;
   MonoTime bad_records_told_at;
 

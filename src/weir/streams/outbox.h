@@ -32,6 +32,15 @@ class Outbox {
   virtual bool wants_epoch() const = 0;
   // Records that no broker has yet, as far as is known.
   virtual size_t unsent() const = 0;
+
+  // Memory outside its tables.
+  virtual size_t pending_bytes() const = 0;
+  // The most that it should hold of records that are being sent.
+  virtual void limit_in_flight(size_t bytes) {}
+  // Memory of the records that wait for earlier ones to be sent.
+  virtual size_t backlog_bytes() const = 0;
+  // Grows with each acknowledgement from a broker.
+  virtual uint64_t acknowledgements() const = 0;
 };
 
 }  // namespace weir::streams

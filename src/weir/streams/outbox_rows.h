@@ -23,6 +23,11 @@ T from_big_endian(std::string_view bytes) {
   return load_be<T>(reinterpret_cast<const std::byte*>(bytes.data()));
 }
 
+// The memory of a record that is not in a table yet.
+inline size_t fresh_record_bytes(const std::string& key, const std::optional<std::string>& value) {
+  return 2 * sizeof(std::string) + key.size() + (value ? value->capacity() : 0);
+}
+
 // A record that waits: time, '+' or '-', value.
 struct OwedRow {
   TimestampMs time;

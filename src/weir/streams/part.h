@@ -6,6 +6,7 @@
 //          the epoch back: what leaves the process leaves only after it.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -37,6 +38,15 @@ class Part {
   // All state that the epoch log keeps. After a restart the tables are filled, then restored() is called.
   virtual std::vector<Table*> tables() = 0;
   virtual void restored() {}
+
+  // Memory that it holds outside its tables, and what publishing this epoch will add to them.
+  virtual size_t pending_bytes() const { return 0; }
+  // Before the first epoch: the most that each buffer of its own choice should hold.
+  virtual void limit_buffers(size_t bytes) {}
+  // It will take no more epochs: frees what neither its readers nor its sender need. tables() returns fewer from then on.
+  virtual void release_state() {}
+  // Set while so much of its output waits to leave the process that the job should not read: a count that grows as some leaves.
+  virtual std::optional<uint64_t> backlog_progress() const { return std::nullopt; }
 
   // True when something of this epoch waits to leave the process: its record is synced at once.
   virtual bool has_outbox() const { return false; }

@@ -8,7 +8,9 @@
 #include <utility>
 
 #include "weir/base/assert.h"
+#include "weir/base/memory_charge.h"
 #include "weir/columnar/row.h"
+#include "weir/streams/batch_bytes.h"
 
 namespace weir::streams {
 
@@ -121,10 +123,11 @@ void PublishedRows::keep_up(Kept& kept, const Batch& batch, bool is_coming) {
   }
 }
 
-void PublishedRows::rank_all(const RowOrder& order, RankedRows& into) const {
+void PublishedRows::rank_all(const RowOrder& order, RankedRows& into, size_t charged) const {
   BatchBuilder builder(schema_);
   std::vector<std::string_view> keys;  // of the rows in the builder
   std::string place;
+  bool is_denied = false;
   const auto rank = [&] {
     const Batch batch = builder.finish();
     for (uint32_t row = 0; row < batch.rows; ++row) {
@@ -132,6 +135,10 @@ void PublishedRows::rank_all(const RowOrder& order, RankedRows& into) const {
       if (!order.append(place, batch, row)) continue;
       const size_t key_begin = place.size();
       place += keys[row];
+      if (charged > 0) {
+        --charged;
+        is_denied = !charge_memory(kMapEntryBytes + sizeof(std::string) + place.size());
+      }
       into.add(place, key_begin);
     }
     keys.clear();
@@ -141,7 +148,7 @@ void PublishedRows::rank_all(const RowOrder& order, RankedRows& into) const {
     WEIR_ASSERT(is_read.has_value(), table_.name());
     keys.push_back(key);
     if (builder.is_full()) rank();
-    return true;
+    return !is_denied;
   };
   const auto whole_key = order.whole_key(key_);
   if (whole_key) {
@@ -165,29 +172,71 @@ RankedRows& PublishedRows::ranked(const RowOrder& order, size_t limit) {
   return made.rows;
 }
 
-std::vector<std::vector<Value>> PublishedRows::read(const ReadRequest& request) {
-  std::vector<std::vector<Value>> values;
-  const auto add = [&](std::string_view key) {
-    std::string_view row = *table_.find(key);
+void PublishedRows::each_row(const ReadRequest& request, FunctionRef<bool(std::string_view row, int64_t copies)> visit) {
+  size_t left = request.limit;
+  const auto give = [&](std::string_view row) {
     int64_t copies = 1;
     if (is_counted_) {
       copies = copies_of(row);
       row.remove_prefix(sizeof copies);
     }
-    for (; copies > 0 && values.size() < request.limit; --copies) values.push_back(*read_row(row, *schema_));
-    return values.size() < request.limit;
+    if (copies <= 0) return true;
+    const size_t given = std::min(static_cast<size_t>(copies), left);
+    left -= given;
+    return visit(row, static_cast<int64_t>(given)) && left > 0;
   };
+  const auto give_key = [&](std::string_view key) { return give(*table_.find(key)); };
   const size_t limit = std::min(request.limit, table_.size());
-  if (limit == 0) return values;
+  if (limit == 0) return;
   const RowOrder order(request);
   if (limit <= kKeptRowsMax && !order.whole_key(key_)) {
-    ranked(order, limit).each_key(add);
+    ranked(order, limit).each_key(give_key);
+  } else if (request.equals.empty() && request.order.empty()) {
+    // In the order of the keys, which need not be copied for that.
+    if (!charge_memory(sizeof(std::string_view), table_.size())) return;
+    std::vector<std::string_view> keys;
+    keys.reserve(table_.size());
+    table_.scan_all([&](std::string_view key, std::string_view) {
+      keys.push_back(key);
+      return true;
+    });
+    std::ranges::sort(keys);
+    for (const std::string_view key : keys) {
+      if (!give_key(key)) return;
+    }
   } else {
     RankedRows once(limit);
-    rank_all(order, once);
-    once.each_key(add);
+    rank_all(order, once, limit);
+    once.each_key(give_key);
   }
+}
+
+std::vector<std::vector<Value>> PublishedRows::read(const ReadRequest& request) {
+  std::vector<std::vector<Value>> values;
+  each_row(request, [&](std::string_view row, int64_t copies) {
+    for (; copies > 0; --copies) values.push_back(*read_row(row, *schema_));
+    return true;
+  });
   return values;
+}
+
+std::vector<Batch> PublishedRows::snapshot(const ReadRequest& request) {
+  std::vector<Batch> batches;
+  BatchBuilder builder(schema_);
+  size_t bytes = 0;  // in the builder
+  each_row(request, [&](std::string_view row, int64_t copies) {
+    if (!charge_memory(row.size())) return false;
+    const auto is_read = read_row(row, builder, copies);
+    WEIR_ASSERT(is_read.has_value(), table_.name());
+    bytes += row.size();
+    if (builder.is_full() || bytes >= kStepBytesMax) {
+      batches.push_back(builder.finish());
+      bytes = 0;
+    }
+    return true;
+  });
+  if (builder.rows() > 0) batches.push_back(builder.finish());
+  return batches;
 }
 
 }  // namespace weir::streams

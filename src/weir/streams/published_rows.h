@@ -30,6 +30,8 @@ class PublishedRows {
   void restored();
   void apply(const std::vector<Batch>& changes);
   std::vector<std::vector<columnar::Value>> read(const ReadRequest& request);
+  // As View::snapshot.
+  std::vector<Batch> snapshot(const ReadRequest& request);
   // Equal ones count each.
   size_t size() const { return static_cast<size_t>(size_ > 0 ? size_ : 0); }
 
@@ -46,7 +48,10 @@ class PublishedRows {
   bool has_copies(std::string_view key) const;
   void keep_up(Kept& kept, const Batch& batch, bool is_coming);
   RankedRows& ranked(const RowOrder& order, size_t limit);
-  void rank_all(const RowOrder& order, RankedRows& into) const;
+  // The first `charged` rows that are added are charged as memory.
+  void rank_all(const RowOrder& order, RankedRows& into, size_t charged = 0) const;
+  // Calls `visit` for the requested rows, in order, until it returns false.
+  void each_row(const ReadRequest& request, FunctionRef<bool(std::string_view row, int64_t copies)> visit);
 
   SchemaPtr schema_;
   std::vector<size_t> key_;

@@ -14,6 +14,11 @@ constexpr std::string_view kWriterNote = "writer";
 
 }  // namespace
 
+void SinkLoads::add(std::string key, std::optional<std::string> value) {
+  fresh_.emplace_back(std::move(key), std::move(value));
+  fresh_bytes_ += fresh_record_bytes(fresh_.back().first, fresh_.back().second);
+}
+
 void SinkLoads::open(Writer writer) {
   next_writer_ = writer;
   has_news_ = true;
@@ -43,6 +48,7 @@ bool SinkLoads::work(TimestampMs now) {
   for (size_t i = 0; i < kRecordsALoadStep && !fresh_.empty(); ++i) {
     auto& [key, value] = fresh_.front();
     waiting_.put(has_keys_ ? key : big_endian(next_record_++), owed_row(now, value));
+    fresh_bytes_ -= fresh_record_bytes(key, value);
     fresh_.pop_front();
   }
   if (!fresh_.empty()) return true;
@@ -101,6 +107,7 @@ std::vector<SinkLoads::Record> SinkLoads::records(uint64_t from) const {
 
 void SinkLoads::settled() {
   WEIR_ASSERT(is_ready_ && !is_settled_, number_);
+  ++acknowledgements_;
   is_ready_ = false;
   is_settled_ = has_news_ = true;
 }

@@ -23,7 +23,7 @@ class SinkLoads final : public Outbox {
   explicit SinkLoads(bool has_keys) : has_keys_(has_keys) {}
 
   void begin(uint64_t epoch) override;
-  void add(std::string key, std::optional<std::string> value) override { fresh_.emplace_back(std::move(key), std::move(value)); }
+  void add(std::string key, std::optional<std::string> value) override;
   bool work(TimestampMs now) override;
   std::vector<Table*> tables() override { return {&waiting_, &load_, &notes_}; }
   void restored() override;
@@ -31,6 +31,9 @@ class SinkLoads final : public Outbox {
   void durable(uint64_t epoch) override;
   bool wants_epoch() const override { return has_news_ || (writer() && load_.size() == 0 && waiting_.size() > 0); }
   size_t unsent() const override { return fresh_.size() + waiting_.size() + (is_settled_ ? 0 : load_.size()); }
+  size_t pending_bytes() const override { return fresh_bytes_; }
+  size_t backlog_bytes() const override { return waiting_.size() == 0 ? 0 : waiting_.bytes(); }
+  uint64_t acknowledgements() const override { return acknowledgements_; }
 
   // --- the sender's side ---
   // Who writes, from the first load to the last: a name that no other sink ever has, and the topic.
@@ -64,6 +67,8 @@ class SinkLoads final : public Outbox {
   Table notes_{"notes", Table::Order::kHashed};
 
   std::deque<std::pair<std::string, std::optional<std::string>>> fresh_;  // of this epoch
+  size_t fresh_bytes_ = 0;
+  uint64_t acknowledgements_ = 0;
   uint64_t next_record_ = 0;
   uint64_t number_ = 0;  // of the last load
   uint64_t epoch_ = 0;

@@ -26,6 +26,13 @@ size_t records_of(std::string_view row) {
 
 SinkOutbox::SinkOutbox(bool has_keys) : has_keys_(has_keys) {}
 
+void SinkOutbox::limit_in_flight(size_t bytes) { under_way_max_ = std::clamp<size_t>(bytes, 1, kUnderWayMax); }
+
+void SinkOutbox::add(std::string key, std::optional<std::string> value) {
+  fresh_.push_back({std::move(key), std::move(value)});
+  fresh_bytes_ += fresh_record_bytes(fresh_.back().key, fresh_.back().value);
+}
+
 void SinkOutbox::open(Writer writer) {
   WEIR_ASSERT(!writer.ends.empty() && writer.batch_bytes > 0, writer.ends.size(), writer.batch_bytes);
   next_writer_ = std::move(writer);
@@ -132,9 +139,11 @@ void SinkOutbox::finish(PartitionIndex partition) {
 // Some of those that wait, from where it stopped the last time.
 void SinkOutbox::take_waiting() {
   std::vector<std::pair<std::string, std::string>> taken;
+  size_t bytes = 0;
   waiting_.scan(cursor_, [&](std::string_view key, std::string_view row) {
     taken.emplace_back(key, row);
-    return taken.size() < kRecordsAStep;
+    bytes += row.size();
+    return taken.size() < kRecordsAStep && bytes < under_way_max_;
   });
   cursor_.clear();
   for (auto& [key, row] : taken) {
@@ -156,6 +165,7 @@ bool SinkOutbox::work(TimestampMs now) {
       put_into_batch(fresh_.front(), now);
     else
       keep_waiting(fresh_.front(), now);
+    fresh_bytes_ -= fresh_record_bytes(fresh_.front().key, fresh_.front().value);
     fresh_.pop_front();
   }
   if (!fresh_.empty()) return true;
@@ -216,6 +226,7 @@ void SinkOutbox::settled(const Parcel& parcel, Offset behind) {
   WEIR_ASSERT(!numbers.empty() && numbers.front() == parcel.number, parcel.number);
   numbers.pop_front();
   settled_.push_back({parcel.number, parcel.partition, behind});
+  ++acknowledgements_;
   has_news_ = true;
 }
 

@@ -33,7 +33,7 @@ class SinkOutbox final : public Outbox {
   explicit SinkOutbox(bool has_keys);
 
   void begin(uint64_t epoch) override;
-  void add(std::string key, std::optional<std::string> value) override { fresh_.push_back({std::move(key), std::move(value)}); }
+  void add(std::string key, std::optional<std::string> value) override;
   bool work(TimestampMs now) override;
   std::vector<Table*> tables() override { return {&waiting_, &batches_, &notes_}; }
   void restored() override;
@@ -41,6 +41,10 @@ class SinkOutbox final : public Outbox {
   void durable(uint64_t epoch) override;
   bool wants_epoch() const override { return has_news_ || (writer_ && waiting_.size() > 0 && has_room()); }
   size_t unsent() const override;
+  size_t pending_bytes() const override { return fresh_bytes_ + bytes_in_builders_; }
+  void limit_in_flight(size_t bytes) override;
+  size_t backlog_bytes() const override { return waiting_.size() == 0 ? 0 : waiting_.bytes(); }
+  uint64_t acknowledgements() const override { return acknowledgements_; }
 
   // --- the sender's side ---
   // Whose batches those are that are made from now on. Any that are under way become its, too: no log holds them.
@@ -85,7 +89,7 @@ class SinkOutbox final : public Outbox {
     PartitionIndex partition;
     Offset behind;
   };
-  bool has_room() const { return bytes_under_way_ + bytes_in_builders_ < kUnderWayMax; }
+  bool has_room() const { return bytes_under_way_ + bytes_in_builders_ < under_way_max_; }
   void keep_waiting(const Owed& record, TimestampMs now);
   void put_into_batch(const Owed& record, TimestampMs when);
   void take_waiting();
@@ -101,7 +105,8 @@ class SinkOutbox final : public Outbox {
   Table notes_{"notes", Table::Order::kHashed};
 
   std::deque<Owed> fresh_;  // of this epoch
-  std::string cursor_;      // in `waiting`: who waits longest goes first
+  size_t fresh_bytes_ = 0;
+  std::string cursor_;  // in `waiting`: who waits longest goes first
   uint64_t next_record_ = 0;
   uint64_t next_number_ = 1;
   uint64_t epoch_ = 0;
@@ -112,6 +117,8 @@ class SinkOutbox final : public Outbox {
   std::map<PartitionIndex, record::BatchBuilder> builders_;
   size_t bytes_in_builders_ = 0;
   size_t bytes_under_way_ = 0;
+  size_t under_way_max_ = kUnderWayMax;
+  uint64_t acknowledgements_ = 0;
   size_t records_under_way_ = 0;
   codec::Codecs codecs_;
 

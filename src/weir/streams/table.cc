@@ -171,6 +171,7 @@ struct Table::Rows {
   std::unique_ptr<KeyOrder> order;  // of entries that are not gone; sorted tables only
   size_t size = 0;
   size_t entry_bytes = 0;
+  size_t slot_bytes = 0;  // of all ranges
 
   // Notes that `entry` was changed.
   void touch(Entry* entry) {
@@ -198,7 +199,9 @@ struct Table::Rows {
     Entry* entry = found.entry;
     if (entry == nullptr) {
       entry = make(key, row_size);
+      slot_bytes -= range.bytes();
       range.insert(entry, hash);
+      slot_bytes += range.bytes();
       appear(entry);
     } else if (entry->is_gone || entry->row_size != row_size) {
       const bool was_gone = entry->is_gone;
@@ -257,8 +260,7 @@ size_t Table::changes() const { return rows_->changed.size(); }
 size_t Table::range_of(std::string_view key) { return range_of_hash(hash_of(key)); }
 
 size_t Table::bytes() const {
-  size_t bytes = sizeof(Rows) + rows_->entry_bytes + rows_->changed.capacity() * sizeof(Entry*);
-  for (const Range& range : rows_->ranges) bytes += range.bytes();
+  const size_t bytes = sizeof(Rows) + rows_->entry_bytes + rows_->slot_bytes + rows_->changed.capacity() * sizeof(Entry*);
   return bytes + (rows_->order ? rows_->order->bytes() : 0);
 }
 
@@ -348,7 +350,9 @@ void Table::take_changes(VisitChange visit) {
     visit(entry->key(), std::nullopt);
     const uint64_t hash = hash_of(entry->key());
     Range& range = rows_->ranges[range_of_hash(hash)];
+    rows_->slot_bytes -= range.bytes();
     range.erase(range.find(entry->key(), hash).index);
+    rows_->slot_bytes += range.bytes();
     rows_->free(entry);
   }
   rows_->changed.clear();

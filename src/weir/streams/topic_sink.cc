@@ -1,14 +1,24 @@
 #include "weir/streams/topic_sink.h"
 
 #include <algorithm>
+#include <utility>
 
 #include <fmt/core.h>
 
-#include "weir/base/assert.h"
+#include "weir/base/memory_charge.h"
+#include "weir/streams/batch_bytes.h"
 #include "weir/streams/row_record.h"
 #include "weir/streams/source_columns.h"
 
 namespace weir::streams {
+namespace {
+
+constexpr size_t kSinkKeysPerStep = 4096;
+
+// What a key or a value takes among the changes of an epoch.
+size_t sink_change_bytes(const std::string& text) { return kMapEntryBytes + sizeof(std::string) + text.size(); }
+
+}  // namespace
 
 TopicSink::TopicSink(SinkDefinition definition) : definition_(std::move(definition)), graph_(*definition_.plan) {
   const bool has_keys = definition_.key.has_value();
@@ -42,6 +52,28 @@ std::vector<Table*> TopicSink::tables() {
   return all;
 }
 
+size_t TopicSink::pending_bytes() const {
+  return graph_.pending_bytes() + result_bytes_ + changed_bytes_ + outbox_->pending_bytes();
+}
+
+// With a key, a later record replaces one that waits: the longer the backlog may be, the fewer records are sent.
+void TopicSink::limit_buffers(size_t bytes) {
+  outbox_->limit_in_flight(bytes);
+  backlog_max_bytes_ = definition_.key ? bytes : std::min(bytes, SinkOutbox::kUnderWayMax);
+}
+
+void TopicSink::release_state() {
+  graph_.release_state();
+  results_.clear();
+  changed_.clear();
+  result_bytes_ = changed_bytes_ = 0;
+}
+
+std::optional<uint64_t> TopicSink::backlog_progress() const {
+  if (outbox_->backlog_bytes() <= backlog_max_bytes_) return std::nullopt;
+  return outbox_->acknowledgements();
+}
+
 void TopicSink::take(const Batch& delta) {
   std::vector<columnar::Value> row(delta.columns.size());
   for (uint32_t i = 0; i < delta.rows; ++i) {
@@ -49,27 +81,56 @@ void TopicSink::take(const Batch& delta) {
     std::string value = definition_.text ? text_of(row[*definition_.text]) : record_value(*definition_.plan->schema, row);
     const int64_t weight = delta.weight(i);
     if (!definition_.key) {
-      WEIR_ASSERT(weight > 0, definition_.name, weight);  // the statement was refused otherwise
+      if (weight <= 0) continue;  // a replaced view that it reads retracts rows, but records cannot be taken back
+      if (!charge_memory(sink_change_bytes(value), static_cast<uint64_t>(weight))) return;
       for (int64_t copy = 0; copy < weight; ++copy) outbox_->add("", value);
       continue;
     }
-    auto& values = changed_[record_key(*definition_.plan->schema, row, *definition_.key)];
+    if (!charge_memory(sink_change_bytes(value))) return;
+    const auto [change, is_new] = changed_.try_emplace(record_key(*definition_.plan->schema, row, *definition_.key));
+    if (is_new) changed_bytes_ += sink_change_bytes(change->first);
+    auto& values = change->second;
     const auto known = std::ranges::find(values, value, &std::pair<std::string, int64_t>::first);
-    if (known == values.end())
-      values.emplace_back(std::move(value), weight);
-    else
+    if (known != values.end()) {
       known->second += weight;
+      continue;
+    }
+    changed_bytes_ += sink_change_bytes(value);
+    values.emplace_back(std::move(value), weight);
   }
 }
 
-void TopicSink::hand_over() {
-  for (auto& [key, values] : changed_) {
+Step TopicSink::settle_graph(const Frontier& at) {
+  if (results_.empty() && !is_graph_settled_) {
+    Output out;
+    is_graph_settled_ = graph_.settle(at, out) == Step::kDone;
+    for (const Fault& fault : out.faults) missing_ += fault.weight;
+    for (Batch& delta : out.batches) {
+      result_bytes_ += memory_bytes(delta);
+      results_.push_back(std::move(delta));
+    }
+  }
+  for (size_t rows = 0; !results_.empty() && rows < columnar::kBatchRowsMax; results_.pop_front()) {
+    rows += results_.front().rows;
+    result_bytes_ -= memory_bytes(results_.front());
+    take(results_.front());
+  }
+  return results_.empty() && std::exchange(is_graph_settled_, false) ? Step::kDone : Step::kFull;
+}
+
+Step TopicSink::hand_over() {
+  for (size_t keys = 0; !changed_.empty(); ++keys) {
+    if (keys == kSinkKeysPerStep) return Step::kFull;
+    auto change = changed_.extract(changed_.begin());
+    auto& values = change.mapped();
+    changed_bytes_ -= sink_change_bytes(change.key());
+    for (const auto& one : values) changed_bytes_ -= sink_change_bytes(one.first);
     std::erase_if(values, [](const auto& one) { return one.second == 0; });
     if (values.empty()) continue;
     const auto now = std::ranges::find_if(values, [](const auto& one) { return one.second > 0; });
-    outbox_->add(key, now == values.end() ? std::nullopt : std::optional(std::move(now->first)));
+    outbox_->add(std::move(change.key()), now == values.end() ? std::nullopt : std::optional(std::move(now->first)));
   }
-  changed_.clear();
+  return Step::kDone;
 }
 
 Step TopicSink::settle(const Frontier& at) {
@@ -79,16 +140,14 @@ Step TopicSink::settle(const Frontier& at) {
       outbox_->begin(at.epoch);
       stage_ = Stage::kGraph;
       [[fallthrough]];
-    case Stage::kGraph: {
-      Output out;
-      const Step step = graph_.settle(at, out);
-      for (const Batch& delta : out.batches) take(delta);
-      for (const Fault& fault : out.faults) missing_ += fault.weight;
-      if (step == Step::kFull) return step;
-      hand_over();
+    case Stage::kGraph:
+      if (settle_graph(at) == Step::kFull || is_memory_denied()) return Step::kFull;
+      stage_ = Stage::kKeys;
+      [[fallthrough]];
+    case Stage::kKeys:
+      if (hand_over() == Step::kFull) return Step::kFull;
       stage_ = Stage::kRecords;
       [[fallthrough]];
-    }
     case Stage::kRecords:
       if (outbox_->work(at.now / kUsPerMs)) return Step::kFull;
       stage_ = Stage::kBegin;

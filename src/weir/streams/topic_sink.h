@@ -7,6 +7,7 @@
 // Format   of the records: row_record.h. Their time is the wall clock's when their epoch ended.
 #pragma once
 
+#include <deque>
 #include <map>
 #include <memory>
 #include <optional>
@@ -43,14 +44,21 @@ class TopicSink final : public Part {
   void publish(const Frontier& at) override {}
   std::vector<Table*> tables() override;
   void restored() override { outbox_->restored(); }
+  size_t pending_bytes() const override;
+  void limit_buffers(size_t bytes) override;
+  void release_state() override;
+  std::optional<uint64_t> backlog_progress() const override;
   bool has_outbox() const override { return outbox_->waits_for_disk(); }
   void durable(uint64_t epoch) override { outbox_->durable(epoch); }
   bool wants_epoch(TimestampUs now) const override { return outbox_->wants_epoch(); }
 
  private:
-  enum class Stage : uint8_t { kBegin, kGraph, kRecords };
+  enum class Stage : uint8_t { kBegin, kGraph, kKeys, kRecords };
+  // One step of kGraph.
+  Step settle_graph(const Frontier& at);
   void take(const Batch& delta);
-  void hand_over();
+  // One step of kKeys.
+  Step hand_over();
 
   const SinkDefinition definition_;
   Graph graph_;
@@ -59,8 +67,13 @@ class TopicSink final : public Part {
   SinkLoads* loads_ = nullptr;
   const std::vector<Batch> no_changes_;
   Stage stage_ = Stage::kBegin;
+  std::deque<Batch> results_;  // of the graph, which are not records yet
+  size_t result_bytes_ = 0;
+  bool is_graph_settled_ = false;
+  size_t backlog_max_bytes_ = SIZE_MAX;
   // Of this epoch: by key, how often each value came and went.
   std::map<std::string, std::vector<std::pair<std::string, int64_t>>> changed_;
+  size_t changed_bytes_ = 0;
   int64_t missing_ = 0;
 };
 

@@ -8,6 +8,7 @@
 #include <fmt/core.h>
 
 #include "weir/base/assert.h"
+#include "weir/streams/batch_bytes.h"
 #include "weir/streams/published_rows.h"
 
 namespace weir::streams {
@@ -19,6 +20,8 @@ namespace {
 // Raise it when stored rows of views or operators are written in another way.
 constexpr int kStateFormat = 1;
 constexpr std::string_view kMissingKey = "missing";
+// What a published row takes besides its values: its entry, its slot and its place in the list of changes.
+constexpr size_t kPublishedRowBytes = 48;
 
 int64_t read_number(std::string_view bytes) {
   int64_t number = 0;
@@ -37,12 +40,16 @@ struct View::State {
         missing("missing", Table::Order::kHashed) {}
 
   void note(const std::vector<Fault>& faults);
+  void add_change(Batch batch);
+  std::vector<Batch> take_changes();
 
   ViewDefinition definition;
   Graph graph;
   PublishedRows published;
   Table missing;  // one row: MissingRows
   std::vector<Batch> changes;
+  size_t change_bytes = 0;
+  int64_t growth_bytes = 0;  // an estimate of what `changes` will add to the published rows
   std::vector<Fault> faults;
   uint64_t changed_epoch = 0;
   uint64_t late_rows = 0;
@@ -61,6 +68,22 @@ void View::State::note(const std::vector<Fault>& faults) {
   }
 }
 
+void View::State::add_change(Batch batch) {
+  change_bytes += memory_bytes(batch);
+  // Without a key, all values are stored twice: as the key and as the row.
+  const size_t values = value_bytes(batch) * (definition.key.empty() ? 2 : 1);
+  const auto row_bytes = static_cast<int64_t>(kPublishedRowBytes + values / std::max<uint32_t>(batch.rows, 1));
+  const int64_t gone = std::ranges::count_if(batch.weights, [](int64_t weight) { return weight < 0; });
+  growth_bytes += (int64_t{batch.rows} - 2 * gone) * row_bytes;
+  changes.push_back(std::move(batch));
+}
+
+std::vector<Batch> View::State::take_changes() {
+  change_bytes = 0;
+  growth_bytes = 0;
+  return std::exchange(changes, {});
+}
+
 View::View(ViewDefinition definition) : state_(std::make_unique<State>(std::move(definition))) {}
 View::~View() = default;
 
@@ -68,6 +91,7 @@ const ViewDefinition& View::definition() const { return state_->definition; }
 const columnar::Schema& View::schema() const { return *state_->definition.plan->schema; }
 size_t View::rows() const { return state_->published.size(); }
 std::vector<std::vector<Value>> View::read(const ReadRequest& request) const { return state_->published.read(request); }
+std::vector<Batch> View::snapshot(const ReadRequest& request) const { return state_->published.snapshot(request); }
 uint64_t View::changed_epoch() const { return state_->changed_epoch; }
 uint64_t View::late_rows() const { return state_->late_rows; }
 const std::string& View::name() const { return state_->definition.name; }
@@ -91,7 +115,7 @@ Step View::change(size_t input, const Batch& delta) { return state_->graph.chang
 Step View::settle(const Frontier& at) {
   Output out;
   const Step step = state_->graph.settle(at, out);
-  std::ranges::move(out.batches, std::back_inserter(state_->changes));
+  for (Batch& batch : out.batches) state_->add_change(std::move(batch));
   state_->late_rows += out.late_rows;
   std::ranges::move(out.faults, std::back_inserter(state_->faults));
   return step;
@@ -100,7 +124,7 @@ Step View::settle(const Frontier& at) {
 void View::publish(const Frontier& at) {
   state_->note(std::exchange(state_->faults, {}));
   if (state_->changes.empty()) return;
-  state_->published.apply(std::exchange(state_->changes, {}));
+  state_->published.apply(state_->take_changes());
   state_->changed_epoch = at.epoch;
 }
 
@@ -109,6 +133,15 @@ std::vector<Table*> View::tables() {
   all.push_back(&state_->published.table());
   all.push_back(&state_->missing);
   return all;
+}
+
+size_t View::pending_bytes() const {
+  return state_->graph.pending_bytes() + state_->change_bytes + static_cast<size_t>(std::max<int64_t>(state_->growth_bytes, 0));
+}
+
+void View::release_state() {
+  state_->graph.release_state();
+  state_->take_changes();
 }
 
 void View::restored() { state_->published.restored(); }

@@ -37,6 +37,8 @@ class View final : public Part {
   const columnar::Schema& schema() const;
   // Rows of the last published epoch, each as values by column.
   std::vector<std::vector<columnar::Value>> read(const ReadRequest& request) const;
+  // The same rows as batches, equal ones as one row with a weight. Asks charge_memory(): after a denial, rows are missing.
+  std::vector<Batch> snapshot(const ReadRequest& request) const;
   size_t rows() const;
   // The epoch that last changed a row.
   uint64_t changed_epoch() const;
@@ -51,6 +53,8 @@ class View final : public Part {
   void publish(const Frontier& at) override;
   std::vector<Table*> tables() override;
   void restored() override;
+  size_t pending_bytes() const override;
+  void release_state() override;
   uint64_t late_rows() const override;
 
  private:

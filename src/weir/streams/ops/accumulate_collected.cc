@@ -1,5 +1,6 @@
 // array_agg: a sorted table (group, place of the value) -> how often it is there, and the value.
 #include "weir/base/assert.h"
+#include "weir/base/memory_charge.h"
 #include "weir/columnar/collection.h"
 #include "weir/streams/ops/accumulator.h"
 
@@ -31,7 +32,10 @@ class CollectedValues final : public Accumulator {
       array.clear();
       values_.scan(group, [&](std::string_view key, std::string_view row) {
         if (!key.starts_with(group)) return false;
-        for (int64_t copies = is_distinct_ ? 1 : count_of(row); copies > 0; --copies) array += row.substr(sizeof copies);
+        const std::string_view cell = row.substr(sizeof(int64_t));
+        int64_t copies = is_distinct_ ? 1 : count_of(row);
+        if (copies > 0 && !charge_memory(cell.size(), static_cast<uint64_t>(copies))) return false;
+        for (; copies > 0; --copies) array += cell;
         return true;
       });
       array.empty() ? into.add_null() : into.add_text(array);

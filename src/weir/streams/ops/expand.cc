@@ -5,6 +5,7 @@
 
 #include "weir/base/assert.h"
 #include "weir/columnar/array.h"
+#include "weir/streams/batch_bytes.h"
 #include "weir/streams/ops/map.h"
 
 namespace weir::streams {
@@ -54,9 +55,18 @@ void Expand::add(const Batch& delta, uint32_t row, BatchBuilder& into) const {
   into.end_row(delta.weight(row));
 }
 
+size_t Expand::pending_bytes() const {
+  if (!open_) return 0;
+  size_t bytes = 0;
+  for (const ColumnPtr& array : open_->arrays) bytes += memory_bytes(*array);
+  for (const ColumnPtr& elements : open_->elements) bytes += memory_bytes(*elements);
+  return bytes;
+}
+
 Step Expand::change(size_t, const Batch& delta, Output& out) {
   if (!open_) open_ = begin(delta, out);
   BatchBuilder expanded(schema_);
+  size_t repeated_bytes = 0;  // of the input rows, which each of their elements repeats
   for (; open_->next_row < open_->rows.size(); ++open_->next_row) {
     const uint32_t row = open_->rows[open_->next_row];
     if (open_->elements.empty()) {
@@ -68,11 +78,13 @@ Step Expand::change(size_t, const Batch& delta, Output& out) {
     uint32_t count = 0;
     for (const ColumnPtr& elements : open_->elements) count = std::max(count, elements->rows);
     if (count == 0 && keeps_empty_) count = 1;
+    const size_t row_bytes = value_bytes(delta, row);
     for (; open_->next_element < count; ++open_->next_element) {
-      if (expanded.is_full()) {
+      if (expanded.is_full() || repeated_bytes >= kStepBytesMax) {
         out.batches.push_back(expanded.finish());
-        if (out.batches.size() >= kExpandedBatchesPerStep) return Step::kFull;
+        if (out.batches.size() >= kExpandedBatchesPerStep || repeated_bytes >= kStepBytesMax) return Step::kFull;
       }
+      repeated_bytes += row_bytes;
       add(delta, row, expanded);
     }
     open_->elements.clear();

@@ -14,6 +14,7 @@ class Expand final : public Operator {
   // A node of kind kExpand.
   explicit Expand(const PlanNode& plan);
   Step change(size_t input, const Batch& delta, Output& out) override;
+  size_t pending_bytes() const override;
 
  private:
   SchemaPtr schema_;

@@ -31,6 +31,8 @@ constexpr size_t kEmittedPerStep = 4;
 // Rows that a step of settle looks at to find old ones: so many, and so many more for each group that changed.
 constexpr size_t kSweptRows = 4096;
 constexpr size_t kSweptRowsPerGroup = 4;
+// What the epoch keeps of each group that it changes, besides its key.
+constexpr size_t kNumberedGroupBytes = 56;
 
 int64_t read_count(const char* from) {
   int64_t count;
@@ -70,8 +72,18 @@ void mark_changed(const Column& a, const Column& b, std::vector<char>& changed) 
 struct Group::Touched {
   Touched(const SchemaPtr& schema, size_t first_group) : before(schema), begin(first_group) {}
 
+  size_t measure() {
+    size_t total = 0;
+    for (size_t i = 0; i < before.schema()->fields.size(); ++i) {
+      const columnar::ColumnBuilder& column = before.column(i);
+      total += column.heap_bytes() + before.rows() * std::max(fixed_width(column.type().kind), sizeof(uint32_t));
+    }
+    return total;
+  }
+
   BatchBuilder before;
-  size_t begin;  // their first number
+  size_t bytes = 0;  // as last measured
+  size_t begin;      // their first number
 };
 
 Group::Group(const PlanNode& plan, const std::string& name, bool is_append_only)
@@ -162,6 +174,7 @@ void Group::find_states(const std::vector<ColumnPtr>& keys) {
     const Table::Place place = groups_.edit(numbers_.new_keys()[group], state_size_ + look.size());
     const std::span<char> kept = place.row.subspan(state_size_);
     if (place.is_new) std::ranges::copy(look, kept.begin());
+    number_bytes_ += kNumberedGroupBytes + place.key.size();
     state_keys_.push_back(place.key);
     state_rows_.push_back(place.row.data());
     new_looks_.emplace_back(kept.data(), kept.size());
@@ -185,8 +198,11 @@ void Group::touch(const std::vector<ColumnPtr>& keys, Output& out) {
       results_[i].accumulator->finish(states, before.column(keys_.size() + i), errors);
     }
     // What could not be said before may be sayable now: emit() tells.
-    for (RowError& error : errors) out.faults.push_back({std::move(error.reason), -1});
+    for (RowError& error : errors) out.faults.push_back({std::move(error.reason), -1, error.state});
     for (size_t i = 0; i < count; ++i) before.end_row();
+    Touched& last = *touched_.back();
+    touched_bytes_ -= std::exchange(last.bytes, last.measure());
+    touched_bytes_ += last.bytes;
   }
 }
 
@@ -215,7 +231,7 @@ void Group::note_faults(RowErrors errors, const Batch& delta, Output& out) {
     char* count = faults_.edit(key, sizeof(int64_t)).row.data();
     add_to_count(count, weight);
     if (read_count(count) == 0) faults_.erase(key);
-    out.faults.push_back({std::move(error.reason), weight});
+    out.faults.push_back({std::move(error.reason), weight, error.state});
   }
 }
 
@@ -232,12 +248,14 @@ Step Group::settle(const Frontier& at, Output& out) {
   for (size_t step = 0; emitted_ < touched_.size(); ++step) {
     if (step == kEmittedPerStep) return Step::kFull;
     emit(*touched_[emitted_], out);
+    touched_bytes_ -= touched_[emitted_]->bytes;
     touched_[emitted_++].reset();
   }
   if (sweep_) sweep_->run(at.watermark, tables(), kSweptRows + kSweptRowsPerGroup * kBatchRowsMax * touched_.size());
   touched_.clear();
   emitted_ = 0;
   numbers_.clear();
+  number_bytes_ = 0;
   state_keys_.clear();
   state_rows_.clear();
   return Step::kDone;
@@ -262,7 +280,7 @@ void Group::emit(Touched& touched, Output& out) {
   std::vector<char> has_failed(before.rows);
   for (RowError& error : errors) {
     has_failed[error.row] = 1;
-    out.faults.push_back({std::move(error.reason), 1});
+    out.faults.push_back({std::move(error.reason), 1, error.state});
   }
   std::vector<uint32_t> gone;
   std::vector<uint32_t> come;

@@ -26,6 +26,7 @@ class Group final : public Operator {
   Step change(size_t input, const Batch& delta, Output& out) override;
   Step settle(const Frontier& at, Output& out) override;
   std::vector<Table*> tables() override;
+  size_t pending_bytes() const override { return number_bytes_ + touched_bytes_; }
 
  private:
   struct Result {
@@ -64,6 +65,8 @@ class Group final : public Operator {
   std::vector<char*> state_rows_;
   std::vector<std::unique_ptr<Touched>> touched_;
   size_t emitted_ = 0;
+  size_t number_bytes_ = 0;  // of numbers_, state_keys_ and state_rows_
+  size_t touched_bytes_ = 0;
   // Of the batch at hand.
   std::vector<std::string_view> new_looks_;  // of its new groups
   std::vector<uint32_t> rows_;

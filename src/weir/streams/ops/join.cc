@@ -4,7 +4,9 @@
 #include <cstring>
 
 #include "weir/base/assert.h"
+#include "weir/base/memory_charge.h"
 #include "weir/columnar/row.h"
+#include "weir/streams/batch_bytes.h"
 
 namespace weir::streams {
 
@@ -43,12 +45,14 @@ class Join::Pairs {
     for (size_t i = 0; i < halves_[side].schema()->fields.size(); ++i) halves_[side].column(i).add_null();
     halves_[side].end_row();
   }
-  void end(int64_t weight) {
+  // `bytes`: about what its values take.
+  void end(int64_t weight, size_t bytes) {
+    bytes_ += bytes;
     weights_.push_back(weight);
     ++count_;
     if (halves_[0].is_full() || halves_[1].is_full()) flush();
   }
-  size_t count() const { return count_; }
+  bool is_step_full() const { return count_ >= kPairsPerStep || bytes_ >= kStepBytesMax; }
 
  private:
   void flush() {
@@ -67,6 +71,7 @@ class Join::Pairs {
   std::array<BatchBuilder, 2> halves_;
   std::vector<int64_t> weights_;
   size_t count_ = 0;
+  size_t bytes_ = 0;
   Output& out_;
 };
 
@@ -100,23 +105,39 @@ bool Join::has_rows(size_t side, std::string_view key) const {
   return has;
 }
 
-Join::Touched& Join::touch(const std::string& key) {
+void Join::touch(const std::string& key, size_t side, std::string_view row, int64_t weight) {
   const auto [found, is_new] = touched_.try_emplace(key);
-  if (is_new) found->second.was_there = {has_rows(0, key), has_rows(1, key)};
-  return found->second;
+  Touched& touched = found->second;
+  size_t bytes = 0;
+  if (is_new) {
+    touched.was_there = {has_rows(0, key), has_rows(1, key)};
+    bytes += kMapEntryBytes + sizeof(*found) + key.size();
+  }
+  if (sides_[side].is_kept) {
+    const auto [change, is_new_row] = touched.changes[side].try_emplace(std::string(row));
+    change->second += weight;
+    if (is_new_row) bytes += kMapEntryBytes + sizeof(*change) + row.size();
+  }
+  touched.bytes += bytes;
+  touched_bytes_ += bytes;
+}
+
+Join::DeltaKeys Join::evaluate_keys(size_t input, const Batch& delta, Output& out) const {
+  RowErrors errors;
+  DeltaKeys keys{.columns = {}, .has_failed = std::vector<char>(delta.rows)};
+  for (const JoinKey& key : keys_) keys.columns.push_back((input == 0 ? key.left : key.right)->evaluate(delta, nullptr, errors));
+  for (columnar::RowError& error : errors) {
+    keys.has_failed[error.row] = 1;
+    out.faults.push_back({std::move(error.reason), delta.weight(error.row), error.state});
+  }
+  return keys;
 }
 
 Step Join::change(size_t input, const Batch& delta, Output& out) {
   Side& own = sides_[input];
   const size_t other = 1 - input;
-  RowErrors errors;
-  std::vector<ColumnPtr> keys;
-  for (const JoinKey& key : keys_) keys.push_back((input == 0 ? key.left : key.right)->evaluate(delta, nullptr, errors));
-  if (next_row_ == 0 && next_match_.empty()) {
-    for (columnar::RowError& error : errors) out.faults.push_back({std::move(error.reason), delta.weight(error.row)});
-  }
-  std::vector<char> has_failed(delta.rows);
-  for (const columnar::RowError& error : errors) has_failed[error.row] = 1;
+  if (!delta_keys_) delta_keys_ = evaluate_keys(input, delta, out);
+  const auto& [keys, has_failed] = *delta_keys_;
   Pairs pairs(*this, out);
   std::string key;
   std::string place;
@@ -127,13 +148,15 @@ Step Join::change(size_t input, const Batch& delta, Output& out) {
       if (!own.is_kept) continue;
       pairs.add(input, delta, next_row_);
       pairs.add_nulls(other);
-      pairs.end(weight);
+      pairs.end(weight, 0);  // no more than the input
       continue;
     }
+    place = key;
+    append_row(place, delta, next_row_);
     bool is_full = false;
     sides_[other].rows.scan(next_match_.empty() ? key : next_match_, [&](std::string_view found, std::string_view row) {
       if (!found.starts_with(key)) return false;
-      if (pairs.count() >= kPairsPerStep) {
+      if (pairs.is_step_full()) {
         next_match_ = found;
         is_full = true;
         return false;
@@ -141,23 +164,19 @@ Step Join::change(size_t input, const Batch& delta, Output& out) {
       if (weight_of(row) == 0) return true;
       pairs.add(input, delta, next_row_);
       pairs.add(other, found.substr(key.size()));
-      pairs.end(weight * weight_of(row));
+      pairs.end(weight * weight_of(row), place.size() + found.size());
       return true;
     });
     if (is_full) return Step::kFull;
     next_match_.clear();
-    place = key;
-    append_row(place, delta, next_row_);
-    if (keeps_any_) {
-      Touched& touched = touch(key);
-      if (own.is_kept) touched.changes[input][place.substr(key.size())] += weight;
-    }
+    if (keeps_any_) touch(key, input, std::string_view(place).substr(key.size()), weight);
     const std::span<char> count = own.rows.edit(place, sizeof(int64_t)).row;
     const int64_t copies = weight_of({count.data(), count.size()}) + weight;
     std::memcpy(count.data(), &copies, sizeof copies);
     if (copies == 0) own.rows.erase(place);
   }
   next_row_ = 0;
+  delta_keys_.reset();
   return Step::kDone;
 }
 
@@ -171,7 +190,8 @@ void Join::settle_side(size_t side, const std::string& key, const Touched& touch
     changes = touched.changes[side];
   } else {
     sides_[side].rows.scan(key, [&](std::string_view found, std::string_view row) {
-      if (!found.starts_with(key)) return false;
+      // Each row is held here and in the output.
+      if (!found.starts_with(key) || !charge_memory(kMapEntryBytes + 2 * found.size())) return false;
       changes[std::string(found.substr(key.size()))] += has_partner ? -weight_of(row) : weight_of(row);
       return true;
     });
@@ -184,18 +204,19 @@ void Join::settle_side(size_t side, const std::string& key, const Touched& touch
     if (weight == 0) continue;
     pairs.add(side, row);
     pairs.add_nulls(1 - side);
-    pairs.end(weight);
+    pairs.end(weight, row.size());
   }
 }
 
 Step Join::settle(const Frontier&, Output& out) {
   Pairs pairs(*this, out);
   while (!touched_.empty()) {
-    if (pairs.count() >= kPairsPerStep) return Step::kFull;
+    if (pairs.is_step_full()) return Step::kFull;
     const auto next = touched_.begin();
     for (size_t side = 0; side < sides_.size(); ++side) {
       if (sides_[side].is_kept) settle_side(side, next->first, next->second, pairs);
     }
+    touched_bytes_ -= next->second.bytes;
     touched_.erase(next);
   }
   return Step::kDone;

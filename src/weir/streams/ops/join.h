@@ -7,6 +7,7 @@
 #pragma once
 
 #include <array>
+#include <optional>
 #include <string>
 #include <unordered_map>
 #include <vector>
@@ -23,6 +24,7 @@ class Join final : public Operator {
   Step change(size_t input, const Batch& delta, Output& out) override;
   Step settle(const Frontier& at, Output& out) override;
   std::vector<Table*> tables() override { return {&sides_[0].rows, &sides_[1].rows}; }
+  size_t pending_bytes() const override { return touched_bytes_; }
 
  private:
   struct Side {
@@ -34,14 +36,20 @@ class Join final : public Operator {
   struct Touched {
     std::array<bool, 2> was_there;                                    // whether the side had rows when the epoch began
     std::array<std::unordered_map<std::string, int64_t>, 2> changes;  // of kept sides: row, weight
+    size_t bytes = 0;
   };
   // Rows that go out, the two halves of each beside one another.
   class Pairs;
+  struct DeltaKeys {
+    std::vector<columnar::ColumnPtr> columns;
+    std::vector<char> has_failed;  // by row
+  };
 
+  DeltaKeys evaluate_keys(size_t input, const Batch& delta, Output& out) const;
   // False: it has no partner.
   bool key_of(size_t input, const std::vector<columnar::ColumnPtr>& keys, uint32_t row, std::string& key) const;
   bool has_rows(size_t side, std::string_view key) const;
-  Touched& touch(const std::string& key);
+  void touch(const std::string& key, size_t side, std::string_view row, int64_t weight);
   void settle_side(size_t side, const std::string& key, const Touched& touched, Pairs& pairs) const;
 
   SchemaPtr schema_;
@@ -49,7 +57,9 @@ class Join final : public Operator {
   std::array<Side, 2> sides_;
   bool keeps_any_;
   std::unordered_map<std::string, Touched> touched_;
+  size_t touched_bytes_ = 0;
   // Where a change that had too much to say goes on.
+  std::optional<DeltaKeys> delta_keys_;
   uint32_t next_row_ = 0;
   std::string next_match_;
 };

@@ -2,8 +2,16 @@
 
 #include "weir/base/assert.h"
 #include "weir/columnar/row.h"
+#include "weir/streams/batch_bytes.h"
 
 namespace weir::streams {
+namespace {
+
+size_t former_row_bytes(const std::string& key, const std::optional<std::string>& row) {
+  return kMapEntryBytes + 2 * sizeof(std::string) + key.size() + (row ? row->size() : 0);
+}
+
+}  // namespace
 
 Latest::Latest(const PlanNode& plan, const std::string& name)
     : schema_(plan.schema), key_(plan.key), rows_(name + " rows", Table::Order::kHashed) {
@@ -17,7 +25,8 @@ Step Latest::change(size_t, const Batch& delta, Output&) {
     key.clear();
     append_key(key, delta, row, key_);
     const auto known = rows_.find(key);
-    before_.try_emplace(key, known ? std::optional<std::string>(*known) : std::nullopt);
+    const auto [before, is_new] = before_.try_emplace(key, known ? std::optional<std::string>(*known) : std::nullopt);
+    if (is_new) before_bytes_ += former_row_bytes(key, before->second);
     if (delta.weight(row) < 0) {
       rows_.erase(key);
       continue;
@@ -40,6 +49,7 @@ Step Latest::settle(const Frontier&, Output& out) {
     const auto changed = before_.extract(before_.begin());
     const auto now = rows_.find(changed.key());
     const std::optional<std::string>& was = changed.mapped();
+    before_bytes_ -= former_row_bytes(changed.key(), was);
     if (was && now && *was == *now) continue;
     if (was) add(*was, -1);
     if (now) add(*now, 1);

@@ -22,12 +22,14 @@ class Latest final : public Operator {
   Step change(size_t input, const Batch& delta, Output& out) override;
   Step settle(const Frontier& at, Output& out) override;
   std::vector<Table*> tables() override { return {&rows_}; }
+  size_t pending_bytes() const override { return before_bytes_; }
 
  private:
   SchemaPtr schema_;
   std::vector<size_t> key_;
   Table rows_;
   std::map<std::string, std::optional<std::string>> before_;  // rows as they were before this epoch, by key
+  size_t before_bytes_ = 0;
 };
 
 }  // namespace weir::streams

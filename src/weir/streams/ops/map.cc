@@ -27,10 +27,13 @@ void select_true(const Column& condition, Selection from, std::vector<uint32_t>&
 
 void leave_out(RowErrors errors, const Batch& batch, std::vector<uint32_t>& rows, Output& out) {
   if (errors.empty()) return;
-  std::map<uint32_t, std::string> first;  // of the errors of a row
-  for (RowError& error : errors) first.try_emplace(error.row, std::move(error.reason));
+  std::map<uint32_t, RowError> first;  // of the errors of a row
+  for (RowError& error : errors) {
+    const uint32_t row = error.row;
+    first.try_emplace(row, std::move(error));
+  }
   std::erase_if(rows, [&](uint32_t row) { return first.contains(row); });
-  for (auto& [row, reason] : first) out.faults.push_back({std::move(reason), batch.weight(row)});
+  for (auto& [row, error] : first) out.faults.push_back({std::move(error.reason), batch.weight(row), error.state});
 }
 
 Map::Map(const PlanNode& plan) : schema_(plan.schema), condition_(plan.condition), columns_(plan.columns) {

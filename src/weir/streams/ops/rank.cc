@@ -6,7 +6,9 @@
 #include <numeric>
 
 #include "weir/base/assert.h"
+#include "weir/base/memory_charge.h"
 #include "weir/columnar/row.h"
+#include "weir/streams/batch_bytes.h"
 #include "weir/streams/ops/map.h"
 
 namespace weir::streams {
@@ -31,6 +33,12 @@ RowHead head_of(std::string_view row) {
   std::memcpy(&head.copies, row.data(), sizeof head.copies);
   std::memcpy(&head.order_bytes, row.data() + sizeof head.copies, sizeof head.order_bytes);
   return head;
+}
+
+size_t given_bytes(const std::string& partition, const std::vector<Batch>& given) {
+  size_t bytes = kMapEntryBytes + sizeof(std::string) + sizeof(std::vector<Batch>) + partition.size();
+  for (const Batch& batch : given) bytes += memory_bytes(batch);
+  return bytes;
 }
 
 }  // namespace
@@ -62,7 +70,7 @@ Step Rank::change(size_t, const Batch& delta, Output& out) {
   for (const uint32_t row : rows) {
     key.clear();
     for (const ColumnPtr& by : partitions) append_key(key, *by, row);
-    if (!touched_.contains(key)) touched_.emplace(key, compute(key, -1, out));
+    if (!touched_.contains(key)) touched_bytes_ += given_bytes(key, touched_.emplace(key, compute(key, -1, out)).first->second);
     const size_t partition_bytes = key.size();
     for (size_t i = 0; i < order.size(); ++i) append_ordered_key(key, *order[i], row, order_[i].order);
     const auto order_bytes = static_cast<uint32_t>(key.size() - partition_bytes);
@@ -97,7 +105,10 @@ RankedPartition Rank::read(const std::string& partition) const {
     if (!key.starts_with(partition) || found.rows() >= wanted) return false;
     const RowHead head = head_of(row);
     const std::string_view place = key.substr(partition.size(), head.order_bytes);
-    for (int64_t copy = 0; copy < head.copies; ++copy) {
+    // Equal rows are stored once, and expanded here.
+    const uint64_t copies = std::min(static_cast<uint64_t>(std::max<int64_t>(head.copies, 0)), wanted - found.rows());
+    if (!charge_memory(row.size() + sizeof(size_t), copies)) return false;
+    for (uint64_t copy = 0; copy < copies; ++copy) {
       const bool is_peer = found.rows() > 0 && place == order;
       found.peers_begin.push_back(is_peer ? found.peers_begin.back() : found.rows());
       const auto is_read = read_row(row.substr(kRowHeadBytes), builder);
@@ -121,7 +132,7 @@ std::vector<Batch> Rank::compute(const std::string& partition, int64_t fault_wei
   RowErrors errors;
   std::vector<std::vector<ColumnPtr>> ranks;
   for (const RankFunction& function : functions_) ranks.push_back(values_of(function, rows, errors));
-  for (columnar::RowError& error : errors) out.faults.push_back({std::move(error.reason), fault_weight});
+  for (columnar::RowError& error : errors) out.faults.push_back({std::move(error.reason), fault_weight, error.state});
   std::vector<Batch> batches;
   uint64_t begin = 0;
   for (size_t i = 0; i < rows.batches.size(); ++i) {
@@ -154,7 +165,9 @@ void Rank::emit_difference(const Given& before, const Given& after, Output& out)
       for (uint32_t row = 0; row < batch.rows; ++row) {
         bytes.clear();
         append_row(bytes, batch, row);
-        changes[bytes] += weight;
+        const auto [change, is_new] = changes.try_emplace(bytes);
+        change->second += weight;
+        if (is_new && !charge_memory(kMapEntryBytes + bytes.size())) return;
       }
     }
   };
@@ -172,12 +185,15 @@ void Rank::emit_difference(const Given& before, const Given& after, Output& out)
 
 Step Rank::settle(const Frontier&, Output& out) {
   size_t rows = 0;
+  size_t bytes = 0;
   while (!touched_.empty()) {
-    if (rows >= kRankedRowsPerStep) return Step::kFull;
+    if (rows >= kRankedRowsPerStep || bytes >= kStepBytesMax) return Step::kFull;
     const auto next = touched_.begin();
     const Given after = compute(next->first, 1, out);
     for (const Batch& batch : after) rows += batch.rows;
     emit_difference(next->second, after, out);
+    bytes += given_bytes(next->first, after);
+    touched_bytes_ -= given_bytes(next->first, next->second);
     touched_.erase(next);
   }
   return Step::kDone;

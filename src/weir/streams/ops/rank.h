@@ -23,6 +23,7 @@ class Rank final : public Operator {
   Step change(size_t input, const Batch& delta, Output& out) override;
   Step settle(const Frontier& at, Output& out) override;
   std::vector<Table*> tables() override { return {&rows_}; }
+  size_t pending_bytes() const override { return touched_bytes_; }
 
  private:
   using Given = std::vector<Batch>;
@@ -42,6 +43,7 @@ class Rank final : public Operator {
   // Partition, order, the row's bytes -> how often it is there, how many bytes say its order, and the row.
   Table rows_;
   std::unordered_map<std::string, Given> touched_;  // partitions that this epoch changed, and what they gave before
+  size_t touched_bytes_ = 0;
 };
 
 }  // namespace weir::streams

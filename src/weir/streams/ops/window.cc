@@ -3,6 +3,7 @@
 #include <cstring>
 
 #include "weir/base/assert.h"
+#include "weir/streams/batch_bytes.h"
 
 namespace weir::streams {
 
@@ -44,11 +45,16 @@ TimestampUs Window::closed_until() const {
 
 Step Window::change(size_t, const Batch& delta, Output& out) {
   const TimestampUs closed = closed_until();
-  std::vector<char> is_late(delta.rows);
+  if (next_back_ == 0) is_late_.assign(delta.rows, 0);
+  const size_t delta_bytes = memory_bytes(delta);
   // The last window that has begun, then those before it that have not ended.
-  for (int64_t back = 0; back < size_us_; back += slide_us_) add_windows(delta, back, closed, is_late, out);
+  for (size_t bytes = 0; next_back_ < size_us_; next_back_ += slide_us_, bytes += delta_bytes) {
+    if (bytes >= kStepBytesMax) return Step::kFull;
+    add_windows(delta, next_back_, closed, is_late_, out);
+  }
+  next_back_ = 0;
   for (uint32_t row = 0; row < delta.rows; ++row) {
-    if (is_late[row] != 0 && delta.weight(row) > 0) ++out.late_rows;
+    if (is_late_[row] != 0 && delta.weight(row) > 0) ++out.late_rows;
   }
   return Step::kDone;
 }

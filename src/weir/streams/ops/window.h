@@ -32,6 +32,9 @@ class Window final : public Operator {
   int64_t size_us_;
   int64_t slide_us_;  // from the beginning of a window to that of the next
   Table closed_;      // one row: windows that end there or before take no rows any more
+  // Where a change that returned kFull continues.
+  int64_t next_back_ = 0;
+  std::vector<char> is_late_;  // by row
 };
 
 }  // namespace weir::streams

@@ -1,0 +1,140 @@
+#include "weir/streams/memory_budget.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/core.h>
+
+#include "weir/base/assert.h"
+
+namespace weir::streams {
+namespace {
+
+// Query memory that does not count: at most this much, and at most this share of the budget.
+constexpr uint64_t kQueryReserveBytes = 8 << 20;
+constexpr uint64_t kQueryReserveShare = 8;
+
+constinit thread_local const MemoryBudget* budget_of_thread = nullptr;
+
+}  // namespace
+
+std::string memory_text(uint64_t bytes) {
+  constexpr uint64_t kMegabytesFrom = 10 << 20;
+  return bytes < kMegabytesFrom ? fmt::format("{} kB", bytes >> 10) : fmt::format("{} MB", bytes >> 20);
+}
+
+std::string MemoryOverrun::describe() const {
+  if (!is_of_budget)
+    return fmt::format("it holds {}, more than the {} that {} allows", memory_text(bytes), memory_text(limit), option());
+  return fmt::format("it holds {} and is the largest consumer of the {} that {} allows for all of SQL", memory_text(bytes),
+                     memory_text(limit), option());
+}
+
+uint64_t MemoryLimits::effective() const {
+  const uint64_t total = budget == nullptr ? 0 : budget->usage().budget_bytes;
+  return std::min(account_max == 0 ? UINT64_MAX : account_max, total == 0 ? UINT64_MAX : total);
+}
+
+MemoryBudget::MemoryBudget(uint64_t bytes_max) : usage_{.budget_bytes = bytes_max} { budget_of_thread = this; }
+
+MemoryBudget::~MemoryBudget() {
+  // Accounts in suspended coroutines of a process that ends without a clean stop are destroyed later.
+  for (MemoryAccount* const account : accounts_) account->limits_.budget = nullptr;
+  if (budget_of_thread == this) budget_of_thread = nullptr;
+}
+
+uint64_t MemoryBudget::counted() const {
+  const uint64_t reserve = std::min(kQueryReserveBytes, usage_.budget_bytes / kQueryReserveShare);
+  return usage_.object_bytes + usage_.query_bytes - std::min(usage_.query_bytes, reserve);
+}
+
+uint64_t MemoryBudget::available() const {
+  return usage_.budget_bytes == 0 ? UINT64_MAX : usage_.budget_bytes - std::min(usage_.budget_bytes, counted());
+}
+
+MemoryAccount* MemoryBudget::largest_consumer() const {
+  MemoryAccount* object = nullptr;
+  MemoryAccount* query = nullptr;
+  for (MemoryAccount* const account : accounts_) {
+    if (account->is_idle_ || account->counted_ == 0) continue;
+    MemoryAccount*& largest = account->is_query() ? query : object;
+    if (largest == nullptr || account->counted_ > largest->counted_) largest = account;
+  }
+  const bool queries_count = query != nullptr && counted() > usage_.object_bytes;
+  return queries_count && (object == nullptr || usage_.query_bytes >= object->counted_) ? query : object;
+}
+
+void MemoryBudget::enforce() {
+  while (usage_.budget_bytes > 0 && counted() > usage_.budget_bytes) {
+    MemoryAccount* const largest = largest_consumer();
+    if (largest == nullptr) return;
+    largest->exceed({.bytes = largest->counted_, .limit = usage_.budget_bytes, .is_of_budget = true});
+  }
+}
+
+Activity largest_memory_account() {
+  if (budget_of_thread == nullptr || budget_of_thread->accounts_.empty()) return {};
+  const auto held = [](const MemoryAccount* account) { return std::max(account->measured_, account->counted_); };
+  return std::ranges::max(budget_of_thread->accounts_, {}, held)->owner();
+}
+
+MemoryAccount::MemoryAccount(MemoryLimits limits, Activity owner, std::function<void()> on_overrun)
+    : limits_(limits), owner_(owner), on_overrun_(std::move(on_overrun)) {
+  if (limits_.budget == nullptr) return;
+  index_ = limits_.budget->accounts_.size();
+  limits_.budget->accounts_.push_back(this);
+}
+
+MemoryAccount::~MemoryAccount() {
+  if (limits_.budget == nullptr) return;
+  count(0);
+  std::vector<MemoryAccount*>& accounts = limits_.budget->accounts_;
+  WEIR_ASSERT(accounts.at(index_) == this, index_);
+  accounts.back()->index_ = index_;
+  accounts[index_] = accounts.back();
+  accounts.pop_back();
+}
+
+bool MemoryAccount::update(uint64_t bytes) {
+  measured_ = bytes;
+  is_idle_ = false;
+  return hold(bytes);
+}
+
+void MemoryAccount::set_idle(uint64_t bytes) {
+  measured_ = bytes;
+  is_idle_ = true;
+  count(bytes);
+}
+
+bool MemoryAccount::allows(uint64_t bytes) { return hold(measured_ + bytes); }
+
+bool MemoryAccount::hold(uint64_t bytes) {
+  if (overrun_) return false;
+  if (limits_.account_max > 0 && bytes > limits_.account_max) {
+    exceed({.bytes = bytes, .limit = limits_.account_max, .is_of_budget = false});
+    return false;
+  }
+  const bool has_grown = bytes > counted_;
+  count(bytes);
+  if (has_grown && limits_.budget != nullptr) limits_.budget->enforce();
+  return !overrun_;
+}
+
+void MemoryAccount::count(uint64_t bytes) {
+  if (limits_.budget != nullptr) {
+    MemoryUsage& usage = limits_.budget->usage_;
+    uint64_t& total = is_query() ? usage.query_bytes : usage.object_bytes;
+    total = total - counted_ + bytes;
+  }
+  counted_ = bytes;
+}
+
+void MemoryAccount::exceed(MemoryOverrun overrun) {
+  overrun_ = overrun;
+  count(0);
+  if (limits_.budget != nullptr) ++(is_query() ? limits_.budget->usage_.query_overruns : limits_.budget->usage_.object_overruns);
+  if (on_overrun_) on_overrun_();
+}
+
+}  // namespace weir::streams

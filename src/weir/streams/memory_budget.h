@@ -1,0 +1,137 @@
+// One memory budget for all of SQL, and an account in it for each view, sink, alert and query.
+//
+// Owner       the engine owns the budget, which outlives its accounts. Shard    the engine's.
+// Invariants  - an account that exceeds its own limit is overrun, and stays so
+//             - when the accounts together exceed the budget, the largest consumer is overrun, whichever account grew. All
+//               queries count as one consumer, of which the largest query is overrun
+//             - an overrun account no longer counts, because its owner is about to free the memory
+//             - an idle account counts but is never overrun: stopping it would free nothing
+//             - the first few megabytes of queries do not count, so that the catalog can be read when the budget is full
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "weir/base/activity.h"
+#include "weir/base/memory_charge.h"
+#include "weir/columnar/value_limit.h"
+
+namespace weir::streams {
+
+class MemoryAccount;
+
+struct MemoryUsage {
+  uint64_t budget_bytes = 0;  // 0: no limit
+  uint64_t object_bytes = 0;  // of views, sinks and alerts
+  uint64_t query_bytes = 0;
+  uint64_t object_overruns = 0;  // since the start
+  uint64_t query_overruns = 0;
+};
+
+class MemoryBudget {
+ public:
+  // 0: no limit.
+  explicit MemoryBudget(uint64_t bytes_max);
+  MemoryBudget(const MemoryBudget&) = delete;
+  MemoryBudget& operator=(const MemoryBudget&) = delete;
+  ~MemoryBudget();
+
+  const MemoryUsage& usage() const { return usage_; }
+  // What accounts can still grow by. UINT64_MAX without a limit.
+  uint64_t available() const;
+
+ private:
+  friend class MemoryAccount;
+  friend Activity largest_memory_account();
+
+  uint64_t counted() const;
+  void enforce();
+  // Null when no account can be stopped.
+  MemoryAccount* largest_consumer() const;
+
+  MemoryUsage usage_;
+  std::vector<MemoryAccount*> accounts_;
+};
+
+// The largest account of the budget that was last created on this thread; Kind::kNone if there is none. Does not allocate.
+Activity largest_memory_account();
+
+struct MemoryOverrun {
+  uint64_t bytes = 0;  // that the account held or asked for
+  uint64_t limit = 0;
+  bool is_of_budget = false;  // false: of the account's own limit
+
+  // "it holds 600 MB, more than the 512 MB that weir.sql.memory.max allows"
+  std::string describe() const;
+  // The name of the option to raise.
+  std::string_view option() const { return is_of_budget ? "weir.sql.memory.budget" : "weir.sql.memory.max"; }
+};
+
+struct MemoryLimits {
+  uint64_t account_max = 0;        // 0: no limit
+  MemoryBudget* budget = nullptr;  // null: none
+
+  // The most that one account can ever hold. UINT64_MAX without limits.
+  uint64_t effective() const;
+};
+
+class MemoryAccount final : public MemoryLimit {
+ public:
+  // The name of `owner` outlives the account. `on_overrun` is called once, possibly in the middle of this or another account's
+  // work: it may only set flags and wake tasks.
+  MemoryAccount(MemoryLimits limits, Activity owner, std::function<void()> on_overrun = {});
+  MemoryAccount(const MemoryAccount&) = delete;
+  MemoryAccount& operator=(const MemoryAccount&) = delete;
+  ~MemoryAccount();
+
+  // Records what the owner holds now, and enforces the limits. False: this account is overrun.
+  bool update(uint64_t bytes);
+  // The owner holds `bytes` and does not run, until the next update().
+  void set_idle(uint64_t bytes);
+  bool allows(uint64_t bytes) override;
+
+  uint64_t bytes() const { return measured_; }
+  const MemoryLimits& limits() const { return limits_; }
+  const Activity& owner() const { return owner_; }
+  const std::optional<MemoryOverrun>& overrun() const { return overrun_; }
+
+ private:
+  friend class MemoryBudget;
+  friend Activity largest_memory_account();
+
+  bool is_query() const { return owner_.kind == Activity::Kind::kStatement; }
+  bool hold(uint64_t bytes);
+  void count(uint64_t bytes);
+  void exceed(MemoryOverrun overrun);
+
+  MemoryLimits limits_;
+  Activity owner_;
+  std::function<void()> on_overrun_;
+  uint64_t measured_ = 0;  // by the last update
+  uint64_t counted_ = 0;   // in the budget: also the charges of the current step
+  size_t index_ = 0;       // in the budget's list
+  bool is_idle_ = false;
+  std::optional<MemoryOverrun> overrun_;
+};
+
+// Covers one synchronous step of an account's owner: crash reports name the owner, charge_memory() asks its account, and single
+// values are limited by what it may hold.
+class StepScope {
+ public:
+  explicit StepScope(MemoryAccount& account)
+      : activity_(account.owner().kind, account.owner().name), charges_(account), values_(account.limits().effective()) {}
+
+ private:
+  ActivityScope activity_;
+  ChargeScope charges_;
+  columnar::ValueLimitScope values_;
+};
+
+// "977 kB", "512 MB"
+std::string memory_text(uint64_t bytes);
+
+}  // namespace weir::streams
