@@ -45,6 +45,19 @@ Result<void> Binder::check_aggregate(const Term& term) const {
 
 Result<ExpressionPtr> Binder::add_aggregate(const Term& term, Result<Aggregate> one) {
   if (!one) return text_.refuse(term.words[0].at, one.error());
+  // In SQL, an aggregate of outer columns alone belongs to the outer query.
+  std::vector<size_t> read;
+  if (one->argument != nullptr) one->argument->collect_columns(read);
+  if (one->filter != nullptr) one->filter->collect_columns(read);
+  const auto is_outer = [&](size_t column) {
+    return std::ranges::any_of(scope_.columns,
+                               [&](const ScopeColumn& known) { return known.column == column && known.is_outer; });
+  };
+  if (!read.empty() && std::ranges::all_of(read, is_outer) && !keeps_first_plan()) {
+    return text_.refuse(term.words[0].at, SqlState::kFeatureNotSupported,
+                        "an aggregate of the outer query's columns is not supported in a subquery",
+                        "compute it in a subquery in FROM");
+  }
   // What is asked for twice is counted once.
   const size_t key_count = grouping_->keys.size();
   const auto [place, is_new] = grouping_->places.try_emplace(one->text(), key_count + grouping_->aggregates.size());
@@ -124,12 +137,22 @@ Result<ExpressionPtr> Binder::composed(const Term& term) {
                         wanted == 2 ? "write string_agg(name, ', ')" : "");
   }
   WEIR_TRY(ExpressionPtr value, bind(*term.operands[0]));
-  if (name == "any_value") return add_aggregate(term, columnar::make_aggregate("min", std::move(value), false, nullptr));
+  if (name == "any_value") {
+    ExpressionPtr filter;
+    if (term.filter != nullptr && !keeps_first_plan()) {
+      WEIR_TRY(filter, bind(*term.filter));
+    }
+    return add_aggregate(term, columnar::make_aggregate("min", std::move(value), false, std::move(filter)));
+  }
   WEIR_TRY(std::vector<SortKey> by, order(term.order));
   if (name == "string_agg") return string_aggregate(term, std::move(value), std::move(by));
   WEIR_TRY(ExpressionPtr all, collected(term, std::move(value), std::move(by), true));
   if (name == "array_agg") return all;
-  if (name.starts_with("bit_")) return call(term, term.words[0].at, name, {std::move(all)});
+  if (name.starts_with("bit_")) {
+    const columnar::Type type = element_of(all->type());
+    WEIR_TRY(ExpressionPtr bits, call(term, term.words[0].at, name, {std::move(all)}));
+    return keeps_first_plan() ? bits : columnar::make_cast(std::move(bits), type);
+  }
   return call(term, term.words[0].at, "to_jsonb", {std::move(all)});
 }
 
@@ -141,12 +164,14 @@ Result<ExpressionPtr> Binder::string_aggregate(const Term& term, ExpressionPtr v
     WEIR_TRY(value, columnar::make_cast(std::move(value), {TypeKind::kText}));
   }
   WEIR_TRY(ExpressionPtr separator, bind(*term.operands[1]));
+  const ExpressionPtr empty = columnar::make_literal({{TypeKind::kText}, std::string()});
   if (columns_read(*separator).empty()) {
+    const bool is_null = separator->literal() != nullptr && separator->literal()->is_null() && separator->parameter() == nullptr;
+    if (is_null && !keeps_first_plan()) separator = empty;
     WEIR_TRY(ExpressionPtr all, collected(term, std::move(value), std::move(order), false));
     return apply("array_to_string", {std::move(all), std::move(separator)});
   }
   // Each row has its own separator, which precedes its value. The first row's separator is cut off the result.
-  const ExpressionPtr empty = columnar::make_literal({{TypeKind::kText}, std::string()});
   WEIR_CHECK(apply("length", {separator}));  // it must be a string
   WEIR_TRY(separator, apply("coalesce", {std::move(separator), empty}));
   order.push_back({value, {}});
@@ -200,6 +225,25 @@ Result<ExpressionPtr> Binder::of_pairs(const Term& term) {
   return call(term, name.at, name.text, std::move(arrays));
 }
 
+Result<ExpressionPtr> Binder::sum_of_squares(const Term& term, const ExpressionPtr& value, const ExpressionPtr& filter) {
+  const auto sum = [&](ExpressionPtr of) {
+    return add_aggregate(term, columnar::make_aggregate("sum", std::move(of), term.is_distinct, filter));
+  };
+  if (!term.is_distinct || keeps_first_plan()) {
+    WEIR_TRY(ExpressionPtr square, columnar::make_call("*", {value, value}));
+    return sum(std::move(square));
+  }
+  // -1 and 1 are distinct, but their squares are not: each sign has a sum of its own.
+  std::vector<ExpressionPtr> sums;
+  for (const std::string_view side : {"greatest", "least"}) {
+    WEIR_TRY(const ExpressionPtr part, columnar::make_call(side, {value, number(0)}));
+    WEIR_TRY(ExpressionPtr square, columnar::make_call("*", {part, value}));
+    WEIR_TRY(ExpressionPtr total, sum(std::move(square)));
+    sums.push_back(std::move(total));
+  }
+  return columnar::make_call("+", std::move(sums));
+}
+
 // (n * sum(x * x) - sum(x) ^ 2) / (n * (n - 1)): exact until the division.
 Result<ExpressionPtr> Binder::variance(const Term& term) {
   const Word& name = term.words[0];
@@ -214,13 +258,12 @@ Result<ExpressionPtr> Binder::variance(const Term& term) {
   if (!columnar::is_number(value->type().kind))
     return text_.refuse(name.at, SqlState::kUndefinedFunction, fmt::format("{} takes a number", name.text));
   WEIR_TRY(value, columnar::make_cast(std::move(value), {kind}));
-  WEIR_TRY(ExpressionPtr square, columnar::make_call("*", {value, value}));
   const auto add = [&](std::string_view function, ExpressionPtr of) {
     return add_aggregate(term, columnar::make_aggregate(function, std::move(of), term.is_distinct, filter));
   };
   WEIR_TRY(ExpressionPtr count, add("count", value));
   WEIR_TRY(const ExpressionPtr sum, add("sum", value));
-  WEIR_TRY(const ExpressionPtr squares, add("sum", square));
+  WEIR_TRY(const ExpressionPtr squares, sum_of_squares(term, value, filter));
   WEIR_TRY(const ExpressionPtr wide, columnar::make_cast(count, {kind}));
   const bool is_whole = name.text.ends_with("_pop");
   const auto apply = [&](std::string_view sign, ExpressionPtr a, ExpressionPtr b) {

@@ -1,6 +1,7 @@
 // Terms with operators, literals and names.
 #include <algorithm>
 #include <charconv>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -20,7 +21,7 @@ Result<ExpressionPtr> number(const std::string& written) {
   int64_t whole = 0;
   const auto [end, problem] = std::from_chars(written.data(), written.data() + written.size(), whole);
   if (problem == std::errc() && end == written.data() + written.size()) {
-    return columnar::make_literal({{whole <= INT32_MAX ? TypeKind::kInteger : TypeKind::kBigint}, whole});
+    return columnar::make_literal({{std::in_range<int32_t>(whole) ? TypeKind::kInteger : TypeKind::kBigint}, whole});
   }
   const bool is_numeric = columnar::parse_numeric(written).has_value();
   return columnar::make_cast(columnar::make_literal({{}, written}), {is_numeric ? TypeKind::kNumeric : TypeKind::kFloat8});
@@ -116,6 +117,9 @@ Result<ExpressionPtr> Binder::bind_shape(const Term& term) {
     case Kind::kIs:
     case Kind::kDistinct: break;
   }
+  // The sign belongs to the number: -2147483648 is an integer.
+  const bool is_negative = term.kind == Kind::kPrefix && term.words[0].text == "-" && term.operands[0]->kind == Kind::kNumber;
+  if (is_negative && !keeps_first_plan()) return made(term, term.at, number("-" + term.operands[0]->words[0].text));
   WEIR_TRY(std::vector<ExpressionPtr> operands, bind_all(term.operands));
   if (term.kind == Kind::kPrefix) {
     const std::string& sign = term.words[0].text;

@@ -29,6 +29,7 @@ Result<Prepared> bind_statement(const Context& context, const CreateViewStatemen
     return Prepared{tag, CreateView{std::move(object)}};
   }
   object->plan = leaf(PlanNode::Kind::kView, object->name, query.plan->schema);
+  if (query.has_ambiguous_null_key) query.key.clear();  // stored by key, one of the two rows would replace the other
   streams::ViewDefinition view{object->name, std::move(query.plan), std::move(query.key)};
   return Prepared{tag, CreateMaterializedView{std::move(object), std::move(view)}};
 }

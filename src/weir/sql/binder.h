@@ -44,6 +44,8 @@ class Surroundings {
   virtual Result<ExpressionPtr> rows_of(const Term& term, ExpressionPtr array, Binder& binder) = 0;
   // A column of a query around this one; null: there is none.
   virtual Result<ExpressionPtr> outer_column(const Term& name) = 0;
+  // Whether a stored object is planned as planner version 1 did, mistakes included: its state depends on that plan.
+  virtual bool keeps_first_plan() const = 0;
   // What looks into the catalog: pg_get_viewdef(), ::regclass. Null: the name is nothing of that kind.
   virtual Result<ExpressionPtr> catalog_call(std::string_view name, std::vector<ExpressionPtr>& arguments) = 0;
   virtual Result<ExpressionPtr> catalog_cast(const ExpressionPtr& value, std::string_view type) = 0;
@@ -113,10 +115,12 @@ class Binder {
   Result<ExpressionPtr> collected(const Term& term, ExpressionPtr value, std::vector<columnar::SortKey> order, bool has_nulls);
   Result<ExpressionPtr> string_aggregate(const Term& term, ExpressionPtr value, std::vector<columnar::SortKey> order);
   Result<ExpressionPtr> variance(const Term& term);
+  Result<ExpressionPtr> sum_of_squares(const Term& term, const ExpressionPtr& value, const ExpressionPtr& filter);
   Result<ExpressionPtr> percentile(const Term& term);
   Result<ExpressionPtr> of_pairs(const Term& term);
   Result<ExpressionPtr> object_of_pairs(const Term& term);
 
+  bool keeps_first_plan() const { return around_ != nullptr && around_->keeps_first_plan(); }
   ExpressionPtr as_key(ExpressionPtr made, size_t loose_before);
   Result<void> check_grouped(const Term& term) const;
 

@@ -117,7 +117,10 @@ Result<void> QueryPlanner::plan_with(const Select& query) {
 Result<Query> QueryPlanner::plan_select(const Select& query, Place place) {
   const size_t before = with_.size();
   Result<Query> planned = fail(ErrorCode::kInvalidArgument);
-  if (const Result<void> with = plan_with(query); !with) {
+  const std::vector<columnar::Type>* const wanted = keeps_first_plan() ? nullptr : std::exchange(wanted_, nullptr);
+  const Result<void> with = plan_with(query);
+  if (wanted != nullptr) wanted_ = wanted;  // they are the types of this query's columns, not of those that WITH names
+  if (!with) {
     planned = fail(with.error());
   } else if (!query.parts.empty() || !query.rows.empty()) {
     planned = query.rows.empty() ? put_together(query) : rows_given(query);
@@ -219,6 +222,7 @@ Result<Query> QueryPlanner::plain(const Input& input, const Items& items, const 
   const std::optional<std::vector<size_t>> key = shown_key(input.query.key, std::span(columns).first(items.shown));
   made.is_keyed = input.query.is_keyed && key && stage.is_empty();
   if (made.is_keyed) made.key = *key;
+  made.has_ambiguous_null_key = made.is_keyed && input.query.has_ambiguous_null_key;
   made.carried = carried.size();
   for (const size_t column : carried) {
     columns.push_back(column_of(*input.scope.schema, column));
@@ -240,6 +244,7 @@ Result<Query> QueryPlanner::finished(const Select& query, Place place, Query mad
   made.shown = items.shown;
   made.order = items.order;
   const columnar::SchemaPtr schema = made.plan->schema;
+  if (query.is_distinct || !items.distinct_on.empty()) made.has_ambiguous_null_key = false;
   if (query.is_distinct) {
     std::vector<std::string> names;
     for (const columnar::Field& field : schema->fields) names.push_back(field.name);

@@ -31,6 +31,7 @@ struct Query {
   bool is_single = false;               // an aggregate over all rows: there is exactly one
   std::vector<std::string> names = {};  // of the shown columns as SELECT gives them; those of the plan are unique
   std::vector<bool> is_untyped = {};    // of the shown columns: a literal that can still be anything
+  bool has_ambiguous_null_key = false;  // a FULL JOIN may give two rows whose key columns are all NULL
 };
 
 // Columns of the query around, as a query within looks at them.
@@ -66,6 +67,7 @@ class QueryPlanner {
   Result<Query> plan_within(const Select& query, Binder& around, Outer& outer);
   const SourceText& text() const { return text_; }
   const Catalog& catalog() const { return catalog_; }
+  bool keeps_first_plan() const { return catalog_.planner_version() == 1; }
   // A name for a column that nobody typed, each time another.
   std::string fresh_name(std::string_view what);
 
@@ -120,7 +122,7 @@ class QueryPlanner {
   // query_input.cc
   Result<Input> input(const Relation& from);
   Result<Input> named(const Word& name);
-  Result<Input> rows_of(const Relation& from, const Input* before);
+  Result<Input> rows_of(const Relation& from, const Input* before, bool keeps_empty = false);
   Result<void> add_windows(const Relation& from, Input& input) const;
   Result<void> rename(const Relation& from, Input& input) const;
   // query_join.cc

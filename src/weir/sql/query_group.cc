@@ -149,7 +149,8 @@ Result<Query> QueryPlanner::grouped_query(const Select& query, const Input& inpu
   Query made;
   std::vector<size_t> key;
   for (size_t i = carried; i < key_count; ++i) key.push_back(i);
-  made.is_keyed = true;
+  const bool is_row_per_group = !selecting.has_set_returning_calls() || keeps_first_plan();
+  made.is_keyed = is_row_per_group;
   for (const size_t column : key) {
     const auto shown = std::span(columns).first(items.shown);
     const auto found = std::ranges::find_if(shown, [&](const ExpressionPtr& one) { return as_column(*one) == column; });
@@ -166,7 +167,7 @@ Result<Query> QueryPlanner::grouped_query(const Select& query, const Input& inpu
     shown.push_back(fresh_name("outer"));
   }
   made.carried = carried;
-  made.is_single = is_total;
+  made.is_single = is_total && is_row_per_group;
   made.plan = mapped(std::move(group), std::move(columns), std::move(shown));
   return made;
 }

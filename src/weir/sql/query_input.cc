@@ -70,7 +70,9 @@ Result<int64_t> bind_duration(const SourceText& text, Span at, const columnar::V
 }
 
 Result<QueryPlanner::Input> QueryPlanner::named(const Word& name) {
-  for (size_t i = with_.size(); i-- > 0;) {
+  // public.name is never a query that WITH names.
+  const bool has_schema = !name.is_quoted && text_.at(name.at).contains('.') && !keeps_first_plan();
+  for (size_t i = has_schema ? 0 : with_.size(); i-- > 0;) {
     if (with_[i].first == name.text) return with_[i].second;
   }
   ObjectPtr object = catalog_.find(name.text);
@@ -161,8 +163,9 @@ Result<void> QueryPlanner::rename(const Relation& from, Input& input) const {
                       fmt::format("there are {} columns, but more names", next), "leave it out");
 }
 
-// A function that gives rows: by itself, or for each row of `before`, whose columns it may read.
-Result<QueryPlanner::Input> QueryPlanner::rows_of(const Relation& from, const Input* before) {
+// A function that gives rows: by itself, or for each row of `before`, whose columns it may read. `keeps_empty`: a
+// row for which it gives none stays, as in LEFT JOIN.
+Result<QueryPlanner::Input> QueryPlanner::rows_of(const Relation& from, const Input* before, bool keeps_empty) {
   const Term& term = *from.function;
   const std::string& function = term.words[0].text;
   Input input;
@@ -174,7 +177,6 @@ Result<QueryPlanner::Input> QueryPlanner::rows_of(const Relation& from, const In
   }
   input.scope.is_log = false;
   add_domain(input);  // its arguments may be columns of the query around
-  const size_t first = input.query.plan->schema->fields.size();
   Stage stage(*this, outer_, false, "FROM");
   Binder binder(text_, input.scope, "FROM", nullptr, &stage);
   ExpressionPtr array;
@@ -188,13 +190,21 @@ Result<QueryPlanner::Input> QueryPlanner::rows_of(const Relation& from, const In
   } else {  // any other function gives one row
     WEIR_TRY(array, binder.column_value(term));
   }
+  if (!stage.is_empty()) {  // subqueries among the arguments
+    const std::vector<ExpressionPtr> by = columns_of(*input.scope.schema);
+    input.query.plan = stage.apply(std::move(input.query.plan), by);
+    array = array->substitute(by);
+    for (ExpressionPtr& one : arrays) one = one->substitute(by);
+  }
+  const size_t first = input.query.plan->schema->fields.size();
   const std::string name = from.alias ? from.alias->text : function;
   std::vector<std::string> names = {fresh_name(name)};
   if (gives_pairs(function)) names.push_back(fresh_name("value"));
   if (from.has_ordinal) names.push_back(fresh_name("ordinality"));
   if (gives_rows(function)) {
     arrays.push_back(std::move(array));
-    input.query.plan = expanded(std::move(input.query.plan), std::move(arrays), std::move(names), from.has_ordinal, false);
+    if (function == kMatches && keeps_first_plan()) keeps_empty = false;
+    input.query.plan = expanded(std::move(input.query.plan), std::move(arrays), std::move(names), from.has_ordinal, keeps_empty);
     if (function == kMatches) {
       std::vector<ExpressionPtr> columns = columns_of(*input.query.plan->schema);
       std::vector<std::string> all;
@@ -274,6 +284,9 @@ Result<void> QueryPlanner::add_windows(const Relation& from, Input& input) const
     }
   }
   input.query.plan = windowed(input.query.plan, time, window_us, slide_us);
+  // A row is in several windows of HOP.
+  const bool has_overlaps = slide_us != 0 && slide_us != window_us;
+  if (has_overlaps && input.query.is_keyed && !keeps_first_plan()) input.query.key.push_back(schema.fields.size());
   input.scope.schema = input.query.plan->schema;
   const std::string relation = input.scope.columns.empty() ? "" : input.scope.columns.front().relation;
   for (size_t i = 0; i < 2; ++i) {

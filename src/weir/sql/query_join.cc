@@ -93,6 +93,13 @@ PlanPtr left_join_by_rest(const PlanPtr& left, const PlanPtr& right, OnParts par
   return united({pairs, mapped(alone, std::move(filled), std::move(shown))});
 }
 
+// Whether the column is one of a table's PRIMARY KEY, and so never NULL.
+bool is_primary_key(const PlanNode& plan, size_t column) {
+  if (plan.kind == PlanNode::Kind::kLatest) return std::ranges::find(plan.key, column) != plan.key.end();
+  const std::optional<size_t> below = plan.kind == PlanNode::Kind::kMap ? as_column(*plan.columns[column]) : std::nullopt;
+  return below && is_primary_key(*plan.inputs[0], *below);
+}
+
 // The columns of both sides in the order in which they were named, after sides were exchanged.
 PlanPtr turned(const PlanPtr& plan, size_t first) {
   const std::vector<ExpressionPtr> columns = columns_of(*plan->schema);
@@ -116,15 +123,11 @@ Result<QueryPlanner::Input> QueryPlanner::joined_input(const Join& join) {
     const bool may_be_alone = join.kind == JoinKind::kInner && outer_ == nullptr;
     Result<Input> alone = may_be_alone ? rows_of(join.right, nullptr) : fail(ErrorCode::kInvalidArgument);
     if (alone) return joined_inputs(join, std::move(left), *alone);
-    WEIR_TRY(Input rows, rows_of(join.right, &left));
-    if (join.kind == JoinKind::kLeft && rows.query.plan->kind == PlanNode::Kind::kExpand) {
-      auto node = std::make_shared<PlanNode>(*rows.query.plan);
-      node->keeps_left = true;
-      rows.query.plan = std::move(node);
-    }
+    WEIR_TRY(Input rows, rows_of(join.right, &left, join.kind == JoinKind::kLeft));
     if (join.condition == nullptr) return rows;
     WEIR_TRY(const std::vector<ExpressionPtr> conditions, Binder(text_, rows.scope, "ON").conditions(*join.condition));
-    const bool is_always = conditions.size() == 1 && conditions[0]->literal() != nullptr;
+    const columnar::Value* const known = conditions.size() == 1 ? conditions[0]->literal() : nullptr;
+    const bool is_always = known != nullptr && (keeps_first_plan() || (!known->is_null() && std::get<bool>(known->is)));
     if (join.kind == JoinKind::kLeft && !is_always)
       return text_.refuse(join.condition->at, SqlState::kFeatureNotSupported, "here ON takes true only",
                           "write the condition into WHERE");
@@ -157,6 +160,13 @@ Result<QueryPlanner::Input> QueryPlanner::joined_inputs(const Join& join, Input 
   };
   both.query.is_keyed = left.query.is_keyed && right.query.is_keyed;
   both.query.key = left.query.key;
+  // Without partners, the left row whose key is NULL and the right row whose key is NULL look alike in the key's columns.
+  const auto may_be_null = [](const Input& side) {
+    return std::ranges::none_of(side.query.key, [&](size_t column) { return is_primary_key(*side.query.plan, column); });
+  };
+  both.query.has_ambiguous_null_key =
+      left.query.has_ambiguous_null_key || right.query.has_ambiguous_null_key ||
+      (join.kind == JoinKind::kFull && !keeps_first_plan() && may_be_null(left) && may_be_null(right));
   if (left.query.is_keyed && (join.kind == JoinKind::kInner || join.kind == JoinKind::kLeft) && is_found_by_key(right, false)) {
     return both;
   }

@@ -24,12 +24,15 @@ class Stage final : public Surroundings {
   Result<ExpressionPtr> over_window(const Term& term, Binder& binder) override;
   Result<ExpressionPtr> rows_of(const Term& term, ExpressionPtr array, Binder& binder) override;
   Result<ExpressionPtr> outer_column(const Term& name) override;
+  bool keeps_first_plan() const override { return planner_.keeps_first_plan(); }
   Result<ExpressionPtr> catalog_call(std::string_view name, std::vector<ExpressionPtr>& arguments) override;
   Result<ExpressionPtr> catalog_cast(const ExpressionPtr& value, std::string_view type) override;
 
   // `by`: what the columns that terms were bound to are in `plan`. Window functions run for each value of `carried`, columns of
   // it.
   PlanPtr apply(PlanPtr plan, const std::vector<ExpressionPtr>& by, const std::vector<size_t>& carried = {});
+  // Whether a row may become several.
+  bool has_set_returning_calls() const { return !arrays_.empty(); }
   bool is_empty() const { return queries_.empty() && windows_.empty() && arrays_.empty(); }
 
  private:

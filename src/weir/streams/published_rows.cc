@@ -5,6 +5,7 @@
 #include <numeric>
 #include <optional>
 #include <string_view>
+#include <unordered_map>
 #include <utility>
 
 #include "weir/base/assert.h"
@@ -33,11 +34,45 @@ int64_t copies_of(std::string_view row) {
   return copies;
 }
 
+// Whether equal values of the field may print differently.
+bool has_several_forms(const columnar::Field& field) {
+  using enum columnar::TypeKind;
+  const columnar::TypeKind kind = field.type.kind == kArray ? field.type.element : field.type.kind;
+  return (kind == kNumeric && field.type.precision == 0) || kind == kFloat8 || kind == kInterval || kind == kJsonb;
+}
+
+// Each row once, with the sum of its weights in `gone` and of its positive weights in `changes`; none whose sum is 0.
+std::vector<Batch> net_changes(const SchemaPtr& schema, const std::vector<Batch>& gone, const std::vector<Batch>& changes) {
+  std::unordered_map<std::string, int64_t> sums;
+  std::string bytes;
+  for (const std::vector<Batch>* const batches : {&gone, &changes}) {
+    for (const Batch& batch : *batches) {
+      for (uint32_t row = 0; row < batch.rows; ++row) {
+        if (batches == &changes && batch.weight(row) < 0) continue;
+        bytes.clear();
+        append_row(bytes, batch, row);
+        sums[bytes] += batch.weight(row);
+      }
+    }
+  }
+  std::vector<Batch> net;
+  BatchBuilder builder(schema);
+  for (const auto& [row, weight] : sums) {
+    if (weight == 0) continue;
+    const auto is_read = read_row(row, builder, weight);
+    WEIR_ASSERT(is_read.has_value(), row.size());
+    if (builder.is_full()) net.push_back(builder.finish());
+  }
+  if (builder.rows() > 0) net.push_back(builder.finish());
+  return net;
+}
+
 }  // namespace
 
 PublishedRows::PublishedRows(SchemaPtr schema, std::vector<size_t> key)
     : schema_(std::move(schema)), key_(std::move(key)), is_counted_(key_.empty()), table_("rows", Table::Order::kHashed) {
   if (!is_counted_) return;
+  has_variants_ = std::ranges::any_of(schema_->fields, has_several_forms);
   key_.resize(schema_->fields.size());
   std::iota(key_.begin(), key_.end(), 0);
 }
@@ -53,15 +88,23 @@ void PublishedRows::restored() {
   });
 }
 
-// Rows that go are applied before those that come: a changed row is one of each, in any order.
+// Rows that go are applied before those that come: a changed row is one of each. Nearly always each row that goes is stored.
+// One that is not has come in this same epoch, as joins produce them, and the rest of the changes is summed up first.
 void PublishedRows::apply(const std::vector<Batch>& changes) {
   std::erase_if(kept_, [](Kept& kept) { return ++kept.unread > kUnreadEpochsMax; });
+  std::vector<Batch> unmatched;
+  for (const Batch& batch : changes) apply(batch, false, &unmatched);
+  if (unmatched.empty()) {
+    for (const Batch& batch : changes) apply(batch, true);
+    return;
+  }
+  const std::vector<Batch> rest = net_changes(schema_, unmatched, changes);
   for (const bool is_coming : {false, true}) {
-    for (const Batch& batch : changes) apply(batch, is_coming);
+    for (const Batch& batch : rest) apply(batch, is_coming);
   }
 }
 
-void PublishedRows::apply(const Batch& batch, bool is_coming) {
+void PublishedRows::apply(const Batch& batch, bool is_coming, std::vector<Batch>* unmatched) {
   if (!is_coming && batch.weights.empty()) return;
   keys_.clear();
   rows_.clear();
@@ -73,34 +116,49 @@ void PublishedRows::apply(const Batch& batch, bool is_coming) {
   }
   const auto keys = keys_.views();
   table_.prefetch(keys);
+  std::vector<uint32_t> left;
   for (size_t i = 0; i < keys.size(); ++i) {
-    if (is_counted_) {
-      count(keys[i], batch, rows_[i]);
-    } else if (is_coming) {
-      bytes_.clear();
-      append_row(bytes_, batch, rows_[i]);
-      table_.put(keys[i], bytes_);
-    } else {
-      table_.erase(keys[i]);
+    const int64_t weight = batch.weight(rows_[i]);
+    bytes_.clear();
+    append_row(bytes_, batch, rows_[i]);
+    const std::string_view key = has_variants_ ? place_of(keys[i], is_coming) : keys[i];
+    if (unmatched != nullptr && !is_stored(key, -weight)) {
+      left.push_back(rows_[i]);
+      continue;
     }
+    if (is_counted_) {
+      count(key, weight);
+    } else if (is_coming) {
+      table_.put(key, bytes_);
+    } else {
+      table_.erase(key);
+    }
+    if (!kept_.empty()) keep_up(key, batch, rows_[i], is_counted_ ? has_copies(key) : is_coming);
   }
   if (!is_counted_) size_ = static_cast<int64_t>(table_.size());
-  for (Kept& kept : kept_) keep_up(kept, batch, is_coming);
+  if (!left.empty()) unmatched->push_back(pick(batch, left));
 }
 
-// Until all changes are applied there may be fewer than none of a row.
-void PublishedRows::count(std::string_view key, const Batch& batch, uint32_t row) {
-  const int64_t weight = batch.weight(row);
+// Rows that an earlier version stored are all counted under the plain key, however they print: they go from there.
+std::string_view PublishedRows::place_of(std::string_view key, bool is_coming) {
+  const auto plain = table_.find(key);
+  if (plain && plain->substr(sizeof(int64_t)) == bytes_) return key;
+  variant_.assign(key).append(bytes_);
+  return (plain && is_coming) || table_.find(variant_) ? std::string_view(variant_) : key;
+}
+
+bool PublishedRows::is_stored(std::string_view key, int64_t copies) const {
+  const auto row = table_.find(key);
+  if (!row) return false;
+  return is_counted_ ? copies_of(*row) >= copies && row->substr(sizeof copies) == bytes_ : copies == 1 && *row == bytes_;
+}
+
+void PublishedRows::count(std::string_view key, int64_t weight) {
   size_ += weight;
-  if (!table_.find(key)) {
-    bytes_.assign(reinterpret_cast<const char*>(&weight), sizeof weight);
-    append_row(bytes_, batch, row);
-    table_.put(key, bytes_);
-    return;
-  }
-  const std::span<char> place = table_.edit(key, 0).row;
-  const int64_t copies = copies_of({place.data(), place.size()}) + weight;
-  std::memcpy(place.data(), &copies, sizeof copies);
+  const Table::Place place = table_.edit(key, sizeof weight + bytes_.size());
+  if (place.is_new) std::ranges::copy(bytes_, place.row.begin() + sizeof weight);
+  const int64_t copies = copies_of({place.row.data(), place.row.size()}) + weight;
+  std::memcpy(place.row.data(), &copies, sizeof copies);
   if (copies == 0) table_.erase(key);
 }
 
@@ -109,18 +167,22 @@ bool PublishedRows::has_copies(std::string_view key) const {
   return row && copies_of(*row) > 0;
 }
 
-void PublishedRows::keep_up(Kept& kept, const Batch& batch, bool is_coming) {
-  for (size_t i = 0; i < rows_.size(); ++i) {
-    bytes_.clear();
-    if (!kept.order.append(bytes_, batch, rows_[i])) continue;
-    const size_t key_begin = bytes_.size();
-    bytes_ += keys_[i];
-    if (is_counted_ ? has_copies(keys_[i]) : is_coming) {
-      kept.rows.add(bytes_, key_begin);
+void PublishedRows::keep_up(std::string_view key, const Batch& batch, uint32_t row, bool is_there) {
+  for (Kept& kept : kept_) {
+    scratch_.clear();
+    if (!kept.order.append(scratch_, batch, row)) continue;
+    const size_t key_begin = scratch_.size();
+    scratch_ += key;
+    if (is_there) {
+      kept.rows.add(scratch_, key_begin);
     } else {
-      kept.rows.remove(bytes_);
+      kept.rows.remove(scratch_);
     }
   }
+}
+
+std::optional<std::string> PublishedRows::whole_key(const RowOrder& order) const {
+  return has_variants_ ? std::nullopt : order.whole_key(key_);
 }
 
 void PublishedRows::rank_all(const RowOrder& order, RankedRows& into, size_t charged) const {
@@ -150,9 +212,8 @@ void PublishedRows::rank_all(const RowOrder& order, RankedRows& into, size_t cha
     if (builder.is_full()) rank();
     return !is_denied;
   };
-  const auto whole_key = order.whole_key(key_);
-  if (whole_key) {
-    if (const auto row = table_.find(*whole_key)) visit(*whole_key, *row);
+  if (const auto key = whole_key(order)) {
+    if (const auto row = table_.find(*key)) visit(*key, *row);
   } else {
     table_.scan_all(visit);
   }
@@ -189,7 +250,7 @@ void PublishedRows::each_row(const ReadRequest& request, FunctionRef<bool(std::s
   const size_t limit = std::min(request.limit, table_.size());
   if (limit == 0) return;
   const RowOrder order(request);
-  if (limit <= kKeptRowsMax && !order.whole_key(key_)) {
+  if (limit <= kKeptRowsMax && !whole_key(order)) {
     ranked(order, limit).each_key(give_key);
   } else if (request.equals.empty() && request.order.empty()) {
     // In the order of the keys, which need not be copied for that.

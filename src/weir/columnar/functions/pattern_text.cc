@@ -85,8 +85,8 @@ void append_similar(std::string_view pattern, std::string_view escape, std::stri
     at += character.size();
     const char c = character[0];
     if (is_escaped) {
-      out += '\\';
-      out += character;
+      // An escaped double quote only marks the part that substring() returns; each part is a pattern of its own.
+      out += c == '"' && !is_in_class ? std::string(")(?:") : "\\" + std::string(character);
       is_escaped = false;
     } else if (character == escape) {
       is_escaped = true;

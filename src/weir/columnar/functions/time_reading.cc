@@ -224,7 +224,9 @@ class TimeReader {
       }
       read_.hour = read_.hour % 12 + (read_.is_afternoon ? 12 : 0);
     }
-    const int64_t year = read_.is_before_christ && read_.year > 0 ? 1 - read_.year : read_.year;
+    // Year -44 is 44 BC, and there is no year 0.
+    const int64_t signed_year = read_.is_before_christ ? -read_.year : read_.year;
+    const int64_t year = signed_year < 0 ? signed_year + 1 : signed_year;
     if (!is_valid(year) || year > detail::civil_of(detail::kDaysMax).year) {
       row_.fail(SqlState::kDatetimeFieldOverflow, fmt::format("date/time field value out of range: \"{}\"", text_));
       return 0;

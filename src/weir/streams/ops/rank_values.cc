@@ -26,8 +26,9 @@ RowRange frame_of(const RankFunction::Frame& frame, const RankedPartition& parti
     return {frame.begin ? partition.peers_begin[row] : 0, frame.end ? partition.peers_end[row] : partition.rows()};
   }
   const auto at = static_cast<int64_t>(row);
-  const int64_t begin = frame.begin ? std::clamp<int64_t>(at + *frame.begin, 0, rows) : 0;
-  const int64_t end = frame.end ? std::clamp<int64_t>(at + *frame.end + 1, begin, rows) : rows;
+  // A distance may be any bigint.
+  const int64_t begin = frame.begin ? std::clamp<int64_t>(at + std::min(*frame.begin, rows), 0, rows) : 0;
+  const int64_t end = frame.end ? std::clamp<int64_t>(at + std::min(*frame.end, rows) + 1, begin, rows) : rows;
   return {static_cast<size_t>(begin), static_cast<size_t>(end)};
 }
 
