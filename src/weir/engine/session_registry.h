@@ -9,12 +9,14 @@
 #include <map>
 #include <vector>
 
-#include "weir/sql/session_activity.h"
+#include "weir/engine/request.h"
 
 namespace weir::engine {
 
 class SessionRegistry {
  public:
+  static constexpr size_t kQueryBytesMax = 1024;  // of a statement in pg_stat_activity, as in PostgreSQL
+
   // Lists a session for as long as it exists. The registry outlives it.
   class Entry {
    public:
@@ -26,23 +28,26 @@ class SessionRegistry {
     ~Entry();
 
     int32_t secret() const { return secret_; }
-    // The session keeps it up to date, except for the pid.
-    sql::SessionActivity& activity() { return activity_; }
+    const sql::SessionActivity& activity() const { return *activity_; }
+    // `activity` has the same pid.
+    void update(sql::SessionActivity activity);
+    // The session is active from `now_us` on.
+    void begin_statement(std::string_view sql, int64_t now_us);
+    // For a statement of this session, with a snapshot of all sessions.
+    RequestPtr new_request() const;
 
    private:
     friend class SessionRegistry;
     SessionRegistry& registry_;
-    sql::SessionActivity activity_;
+    std::shared_ptr<const sql::SessionActivity> activity_;  // replaced, never changed: snapshots share it
     const int32_t secret_;
     std::function<void(sql::SessionSignal)> on_signal_;
   };
 
   // A CancelRequest. Does nothing unless both numbers match.
   void cancel(int32_t pid, int32_t secret);
-  // The caller has checked the permission. Does nothing if the session has ended.
-  void signal(int32_t pid, sql::SessionSignal signal);
-  // In the order of their pids.
-  std::vector<sql::SessionActivity> snapshot() const;
+  // Sends the signals of a statement that has succeeded, to the sessions that still exist.
+  void deliver(const sql::SessionEffects& effects);
 
  private:
   std::map<int32_t, Entry*> entries_;

@@ -6,6 +6,7 @@
 
 #include "weir/columnar/special.h"
 #include "weir/sql/columns.h"
+#include "weir/sql/session_functions.h"
 #include "weir/sql/steps.h"
 
 namespace weir::sql {
@@ -69,6 +70,7 @@ Result<ExpressionPtr> Binder::value(const Term& term) {
   // What reads no column and fails, fails for every row.
   if (made->literal() == nullptr && columns_read(*made).empty()) {
     Result<columnar::Value> known = columnar::constant(*made);
+    if (!known && is_deferred_effect(known.error())) return made;
     if (!known) return text_.refuse(term.at, known.error());
     return columnar::make_literal(std::move(*known));
   }

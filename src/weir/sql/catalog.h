@@ -44,6 +44,8 @@ using ObjectPtr = std::shared_ptr<const Object>;
 // plan of a statement that an earlier version accepted applies only from a new version on.
 inline constexpr int kPlannerVersion = 2;
 
+struct SessionContext;
+
 class Catalog {
  public:
   int planner_version() const { return planner_version_; }
@@ -52,6 +54,9 @@ class Catalog {
   // Whose view of the server it is: current_user.
   const std::string& user() const { return user_; }
   void set_user(std::string name) { user_ = std::move(name); }
+  // Of the ad hoc statement that is being prepared. Null for stored objects.
+  const std::shared_ptr<SessionContext>& session() const { return session_; }
+  void set_session(std::shared_ptr<SessionContext> session) { session_ = std::move(session); }
 
   // Also a system table (system_tables.h), which no other function here knows.
   ObjectPtr find(std::string_view name) const;
@@ -68,6 +73,7 @@ class Catalog {
  private:
   int planner_version_ = kPlannerVersion;
   std::string user_ = "weir";
+  std::shared_ptr<SessionContext> session_;
   std::map<std::string, ObjectPtr, std::less<>> objects_;
 };
 

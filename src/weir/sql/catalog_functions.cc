@@ -9,6 +9,7 @@
 #include "weir/columnar/lookup.h"
 #include "weir/sql/object_names.h"
 #include "weir/sql/print.h"
+#include "weir/sql/session_functions.h"
 #include "weir/sql/system_functions.h"
 #include "weir/sql/system_settings.h"
 #include "weir/sql/view_text.h"
@@ -150,12 +151,11 @@ std::unexpected<Error> no_such_setting(std::string_view name) {
   return fail(SqlState::kUndefinedObject, fmt::format("unrecognized configuration parameter \"{}\"", name));
 }
 Result<Found> setting_value(const CatalogCall& call) {
-  const SystemSetting* const setting = system_setting(call.text(0));
-  if (setting != nullptr) return Found(std::string(setting->value));
+  if (std::optional<std::string> value = call.directory.setting(call.text(0))) return Found(std::move(*value));
   if (call.has(1) && call.truth(1)) return Found();
   return no_such_setting(call.text(0));
 }
-// As SET: it is understood, and changes nothing. A name with a dot may be anybody's.
+// In a stored object, which has no session to change. A name with a dot belongs to the application.
 Result<Found> new_setting_value(const CatalogCall& call) {
   const SystemSetting* const setting = system_setting(call.text(0));
   if (setting == nullptr && !call.text(0).contains('.')) return no_such_setting(call.text(0));
@@ -354,6 +354,8 @@ Result<ExpressionPtr> call_catalog(const Catalog& catalog, std::string_view name
     constexpr int64_t kUnknownOid = 705;
     return columnar::make_literal({numbered(Numbered::kType), type.kind == TypeKind::kUnknown ? kUnknownOid : oid_of(type)});
   }
+  WEIR_TRY(ExpressionPtr of_session, call_session(catalog, name, arguments));
+  if (of_session != nullptr) return of_session;
   const auto is_it = [&](const CatalogFunction& function) { return function.name == name && takes(function, arguments.size()); };
   const auto function = std::ranges::find_if(kCatalogFunctions, is_it);
   if (function == std::end(kCatalogFunctions)) return nullptr;

@@ -3,7 +3,10 @@
 #include <algorithm>
 #include <set>
 
+#include "weir/columnar/field_name.h"
+#include "weir/sql/session_context.h"
 #include "weir/sql/syntax.h"
+#include "weir/sql/system_settings.h"
 
 namespace weir::sql {
 namespace {
@@ -108,7 +111,16 @@ void Directory::add(const ObjectPtr& object, std::set<int64_t>& taken) {
   relations_.push_back(std::move(index));
 }
 
-Directory::Directory(const Catalog& catalog) : user_(catalog.user()) {
+std::optional<std::string> Directory::setting(std::string_view name) const {
+  if (session_ != nullptr) {
+    const auto own = session_->settings.find(columnar::in_small_letters(name));
+    if (own != session_->settings.end()) return own->second;
+  }
+  const SystemSetting* const known = system_setting(name);
+  return known == nullptr ? std::nullopt : std::optional(std::string(known->value));
+}
+
+Directory::Directory(const Catalog& catalog) : user_(catalog.user()), session_(catalog.session()) {
   for (const SystemRelation& system : system_relations()) {
     if (system.oid == 0) continue;
     relations_.push_back({.oid = system.oid,

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <span>
 #include <string>
@@ -69,6 +70,9 @@ class Directory {
 
   // Who asks.
   const std::string& user() const { return user_; }
+  const SessionContext* session() const { return session_.get(); }  // null for stored objects
+  // The session's value, else the server's. None: there is no such setting.
+  std::optional<std::string> setting(std::string_view name) const;
   std::span<const ListedRelation> relations() const { return relations_; }  // by oid
   const ListedRelation* relation(int64_t oid) const;                        // null: there is none
   const ListedRelation* relation(std::string_view schema, std::string_view name) const;
@@ -83,6 +87,7 @@ class Directory {
   void add(const ObjectPtr& object, std::set<int64_t>& taken);
 
   std::string user_;
+  std::shared_ptr<const SessionContext> session_;
   std::vector<ListedRelation> relations_;
   std::map<Name, size_t> by_name_;
 };

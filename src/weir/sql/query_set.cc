@@ -8,6 +8,7 @@
 #include "weir/columnar/functions/function.h"
 #include "weir/sql/columns.h"
 #include "weir/sql/query.h"
+#include "weir/sql/session_functions.h"
 #include "weir/sql/stage.h"
 
 namespace weir::sql {
@@ -220,6 +221,7 @@ Result<QueryPlanner::Limits> QueryPlanner::limits(const Select& query) const {
   WEIR_TRY(wanted.limit, count_of(query.limit, "LIMIT"));
   WEIR_TRY(const std::optional<uint64_t> offset, count_of(query.offset, "OFFSET"));
   wanted.offset = offset.value_or(0);
+  note_row_limit(catalog_, wanted.limit, wanted.offset);
   return wanted;
 }
 

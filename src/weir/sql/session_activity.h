@@ -10,7 +10,7 @@ namespace weir::sql {
 struct SessionActivity {
   int32_t pid = 0;
   std::string user;
-  bool is_superuser = false;  // when it logged in
+  bool is_node_owner = false;  // connected through the owner's socket, under any name
   std::string application_name = {};
   std::string client_address = {};  // empty: a Unix socket
   int32_t client_port = -1;

@@ -4,6 +4,7 @@
 #include "weir/base/assert.h"
 #include "weir/sql/columns.h"
 #include "weir/sql/join_order.h"
+#include "weir/sql/session_functions.h"
 #include "weir/sql/steps.h"
 
 namespace weir::sql {
@@ -44,6 +45,7 @@ columnar::SchemaPtr part_of(const Schema& schema, const std::vector<size_t>& kep
 }
 
 Thinner thinned_map(const PlanNode& map, std::vector<bool> wanted) {
+  for (size_t i = 0; i < wanted.size(); ++i) wanted[i] = wanted[i] || has_effect(*map.columns[i]);
   // Rows that only count still need a column, unless they never had one: a query without FROM.
   if (!wanted.empty() && std::ranges::find(wanted, true) == wanted.end()) {
     const std::vector<size_t> asked = map.condition == nullptr ? std::vector<size_t>{} : columns_read(*map.condition);
@@ -233,6 +235,7 @@ Thinner thinned(const PlanPtr& plan, const std::vector<bool>& wanted) {
 
 // A map whose input is a map can ask and compute everything there, unless that would compute something twice.
 bool can_merge(const PlanNode& outer, const PlanNode& inner) {
+  if (std::ranges::any_of(inner.columns, [](const ExpressionPtr& column) { return has_effect(*column); })) return false;
   const auto is_simple = [](const ExpressionPtr& column) { return as_column(*column) || column->literal() != nullptr; };
   const auto reads_simple = [&](const ExpressionPtr& expression) {
     return expression == nullptr || as_column(*expression) ||

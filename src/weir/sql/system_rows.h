@@ -56,7 +56,8 @@ struct SystemTableFiller {
 std::span<const SystemTableFiller> relation_tables();  // pg_class, pg_attribute, pg_rewrite
 std::span<const SystemTableFiller> key_tables();       // pg_index, pg_constraint
 std::span<const SystemTableFiller> type_tables();      // pg_type, pg_proc
-std::span<const SystemTableFiller> server_tables();    // pg_namespace, pg_database, pg_roles, pg_settings
+std::span<const SystemTableFiller> server_tables();    // pg_namespace, pg_database, pg_roles
+std::span<const SystemTableFiller> session_tables();   // pg_stat_activity, pg_settings
 std::span<const SystemTableFiller> standard_tables();  // information_schema
 
 }  // namespace weir::sql

@@ -3,7 +3,6 @@
 
 #include "weir/sql/keywords.h"
 #include "weir/sql/system_rows.h"
-#include "weir/sql/system_settings.h"
 
 namespace weir::sql {
 namespace {
@@ -68,14 +67,6 @@ void fill_language(const Directory&, SystemRows& rows) {
   rows.add().set("oid", 12).set("lanname", "internal").set("lanowner", kOwnerOid);
 }
 
-void fill_settings(const Directory&, SystemRows& rows) {
-  for (const SystemSetting& setting : system_settings()) {
-    rows.add().set("name", setting.name).set("setting", setting.value).set("context", setting.context);
-    rows.set("vartype", setting.type).set("source", "default").set("boot_val", setting.value).set("reset_val", setting.value);
-    rows.set("pending_restart", false);
-  }
-}
-
 void fill_timezone_names(const Directory&, SystemRows& rows) {
   rows.add().set("name", "UTC").set("abbrev", "UTC").set("is_dst", false);
 }
@@ -104,7 +95,6 @@ constexpr SystemTableFiller kServerTables[] = {
     {"pg_catalog.pg_tablespace", fill_tablespace},
     {"pg_catalog.pg_collation", fill_collation},
     {"pg_catalog.pg_language", fill_language},
-    {"pg_catalog.pg_settings", fill_settings},
     {"pg_catalog.pg_timezone_names", fill_timezone_names},
     {"pg_catalog.pg_timezone_names()", fill_timezone_names},
     {"pg_catalog.pg_get_keywords()", fill_keywords},

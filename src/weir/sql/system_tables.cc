@@ -30,7 +30,8 @@ std::vector<columnar::Batch> rows_of_system_table(std::string_view name, const C
   const SystemRelation* const relation = system_relation(name);
   WEIR_ASSERT(relation != nullptr, name);
   SystemRows rows(*relation);
-  for (const auto& tables : {relation_tables(), key_tables(), type_tables(), server_tables(), standard_tables()}) {
+  for (const auto& tables :
+       {relation_tables(), key_tables(), type_tables(), server_tables(), session_tables(), standard_tables()}) {
     const auto found = std::ranges::find(tables, relation->full_name, &SystemTableFiller::table);
     if (found == tables.end()) continue;
     found->fill(Directory(catalog), rows);

@@ -1,0 +1,37 @@
+// One statement on its way from a session to the engine and back.
+//
+// Owner    shared by the session and the engine, which run on different shards. The session fills it before the call, and reads
+//          it again only as the comments below allow.
+#pragma once
+
+#include <memory>
+#include <vector>
+
+#include "weir/engine/rules.h"
+#include "weir/runtime/network.h"
+#include "weir/runtime/stop.h"
+#include "weir/sql/session_context.h"
+
+namespace weir::engine {
+
+struct Request {
+  // What the binder noted can be read once the call has returned; `effects` once a row has been returned or the query is over.
+  sql::SessionContext session;
+  bool is_read_only = false;  // statements that change anything fail with 25006
+  // Cancels the statement. Used on the engine's shard only.
+  runtime::StopSource stop;
+  // The permissions that a query must keep while its rows are fetched. Constant once the call has returned.
+  auth::Caller caller = itself();
+  std::vector<Need> needs;
+};
+using RequestPtr = std::shared_ptr<Request>;
+
+// The client of a call, on the shard of the sessions.
+struct Client {
+  runtime::StopToken stop = {};  // cancels the call
+  // Null: the client has no session, and one is listed for as long as its statement runs.
+  RequestPtr request = {};
+  runtime::Endpoint address = {};  // of a client without a session
+};
+
+}  // namespace weir::engine

@@ -1,0 +1,27 @@
+// Functions that act on sessions: pg_backend_pid, pg_sleep, pg_cancel_backend, pg_terminate_backend, set_config. They only record
+// their effect in the catalog's SessionContext; the engine and the session carry it out. Pure.
+#pragma once
+
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "weir/columnar/expression.h"
+#include "weir/sql/catalog.h"
+
+namespace weir::sql {
+
+// Null: `name` is not such a function. Errors: 0A000 in a stored object.
+Result<columnar::ExpressionPtr> call_session(const Catalog& catalog, std::string_view name,
+                                             const std::vector<columnar::ExpressionPtr>& arguments);
+
+// Whether it contains a call with an effect, which must be evaluated even if nothing reads its value.
+bool has_effect(const columnar::Expression& expression);
+// Whether columnar::constant() failed because it reached such a call.
+bool is_deferred_effect(const Error& error);
+// The planner calls it for each query, after it has bound the query's expressions.
+void note_row_limit(const Catalog& catalog, std::optional<uint64_t> limit, uint64_t offset);
+// After the statement has run. Errors: 0A000, when LIMIT or OFFSET dropped a row that has signalled a session.
+Result<void> check_effects(const SessionContext& session);
+
+}  // namespace weir::sql
