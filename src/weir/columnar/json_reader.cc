@@ -9,6 +9,7 @@
 
 #include <fmt/core.h>
 
+#include "weir/base/sql_state.h"
 #include "weir/columnar/field_name.h"
 #include "weir/columnar/json_text.h"
 #include "weir/columnar/json_value.h"
@@ -132,6 +133,7 @@ struct JsonReader::State {
   StructureFinder finder;
   std::string record;     // with room behind it, as simdjson needs it
   std::string unescaped;  // of the last string that had escapes
+  std::vector<FieldError>* unreadable = nullptr;  // of the current call
 
   Result<void> read_fields(std::string_view text, BatchBuilder& into);
   Result<void> read_field(const Place& place, std::string_view value, BatchBuilder& into, size_t& missing);
@@ -158,6 +160,8 @@ const Place& JsonReader::State::place_of(size_t index, const char* name) {
   } else if (const auto close = by_small_name.find(in_small_letters(plain)); close != by_small_name.end()) {
     place.column = close->second;
   }
+  // Fields are matched against all columns: which column a field belongs to must not depend on which ones are wanted.
+  if (place.column && !std::ranges::binary_search(wanted, *place.column)) place.column.reset();
   return place;
 }
 
@@ -196,7 +200,11 @@ Result<void> JsonReader::State::read_field(const Place& place, std::string_view 
     if (!place.is_exact) return {};
     column.cut(into.rows());
   }
-  if (!add_value(value, column)) return refuse(value, *place.column);
+  if (add_value(value, column)) return {};
+  if (unreadable == nullptr) return refuse(value, *place.column);
+  unreadable->push_back({*place.column, refuse(value, *place.column).error().message()});
+  column.cut(into.rows());
+  column.add_null();
   return {};
 }
 
@@ -240,12 +248,9 @@ JsonReader::JsonReader(SchemaPtr schema, size_t columns, EpochUnit unit, std::op
   state_->columns = columns;
   state_->unit = unit;
   for (size_t i = 0; i < columns; ++i) {
-    if (wanted && std::ranges::find(*wanted, i) == wanted->end()) {
-      state_->unwanted.push_back(i);
-      continue;
-    }
+    const bool is_wanted = !wanted || std::ranges::find(*wanted, i) != wanted->end();
+    (is_wanted ? state_->wanted : state_->unwanted).push_back(i);
     const std::string& name = schema->fields[i].name;
-    state_->wanted.push_back(i);
     state_->by_name.emplace(name, i);
     state_->by_small_name.emplace(in_small_letters(name), i);
   }
@@ -254,10 +259,11 @@ JsonReader::JsonReader(SchemaPtr schema, size_t columns, EpochUnit unit, std::op
 
 JsonReader::~JsonReader() = default;
 
-Result<void> JsonReader::read(std::string_view record, BatchBuilder& into) {
+Result<void> JsonReader::read(std::string_view record, BatchBuilder& into, std::vector<FieldError>* unreadable) {
   constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
   if (record.starts_with(kByteOrderMark)) record.remove_prefix(kByteOrderMark.size());
   const uint32_t row = into.rows();
+  state_->unreadable = unreadable;
   auto read = state_->read_fields(record, into);
   if (!read) {
     for (size_t i = 0; i < state_->columns; ++i) into.column(i).cut(row);

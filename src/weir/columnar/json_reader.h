@@ -13,6 +13,7 @@
 
 #include <memory>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -23,6 +24,12 @@ namespace weir::columnar {
 
 enum class EpochUnit : uint8_t { kNone, kSeconds, kMilliseconds, kMicroseconds };
 
+// A field whose value does not fit the type of its column.
+struct FieldError {
+  size_t column = 0;
+  std::string reason;
+};
+
 class JsonReader {
  public:
   // Reads the fields of `schema` whose numbers are below `columns`; the caller fills the others and ends the row. With `wanted`
@@ -31,7 +38,8 @@ class JsonReader {
   ~JsonReader();
 
   // Adds one value to each of its columns, or none and an error: kInvalidArgument with the field and the reason.
-  Result<void> read(std::string_view record, BatchBuilder& into);
+  // With `unreadable`, a field that does not fit is not an error: it is appended there, and its column gets NULL.
+  Result<void> read(std::string_view record, BatchBuilder& into, std::vector<FieldError>* unreadable = nullptr);
 
  private:
   struct State;
