@@ -9,14 +9,9 @@
 
 #include "weir/base/ids.h"
 #include "weir/base/uuid.h"
-#include "weir/columnar/type.h"
+#include "weir/streams/watermark.h"
 
 namespace weir::streams {
-
-using columnar::TimestampUs;
-
-// Before any event time is known.
-inline constexpr TimestampUs kNoTime = INT64_MIN;
 
 // How far one partition of a source was read.
 struct Position {
@@ -33,6 +28,8 @@ struct Frontier {
   std::vector<Position> positions;
   TimestampUs watermark = kNoTime;  // no record with an earlier event time is expected any more
   TimestampUs now = 0;              // wall clock when the epoch ended; operators know no other
+  // For a part that settles: the watermark of each of its inputs. Empty: `watermark` holds for all of them.
+  std::vector<Watermark> inputs = {};
 };
 
 }  // namespace weir::streams

@@ -37,6 +37,8 @@ struct Leaf {
 struct Node {
   std::unique_ptr<Operator> op;
   Reader reader;
+  bool is_window = false;
+  TimestampUs watermark = kNoTime;  // of the epoch that settles
 };
 
 struct Delivery {
@@ -70,6 +72,7 @@ struct Graph::State {
   size_t settled = 0;                // nodes, from the last on
   Output result;                     // not fetched yet
   std::map<std::pair<std::string, SqlState>, int64_t> faults;  // of this epoch
+  RowLosses losses;
   size_t delivery_bytes = 0;
   size_t result_bytes = 0;
   size_t fault_bytes = 0;
@@ -90,7 +93,7 @@ struct Graph::State {
       return;
     }
     const size_t number = nodes.size();
-    nodes.push_back({make_operator(plan, std::to_string(number)), reader});
+    nodes.push_back({make_operator(plan, std::to_string(number)), reader, plan.kind == PlanNode::Kind::kWindow});
     for (size_t input = 0; input < plan.inputs.size(); ++input) add(*plan.inputs[input], {.node = number, .input = input});
   }
 
@@ -106,6 +109,45 @@ struct Graph::State {
   }
   bool is_step_over() const {
     return step_rows >= kDeliveredRowsPerStep || delivery_bytes + result_bytes >= step_start_bytes + kStepBytesMax;
+  }
+
+  // `input`: what the operator was given; null when it settled.
+  void note_losses(const Output& output, const Batch* input) {
+    const auto record_of = [input](std::optional<uint32_t> row) {
+      return input != nullptr && row ? record_place_of(*input, *row) : std::nullopt;
+    };
+    if (output.late_rows > 0) {
+      losses.late = {losses.late.count + static_cast<int64_t>(output.late_rows),
+                     "the watermark was more than a day past the end of its window", record_of(output.last_late_row)};
+    }
+    const Fault* last = nullptr;
+    for (const Fault& fault : output.faults) {
+      losses.failed.count += fault.weight;
+      if (fault.weight > 0) last = &fault;
+    }
+    if (last != nullptr) losses.failed = {losses.failed.count, last->reason, record_of(last->row)};
+  }
+
+  void set_watermarks(const Frontier& at) {
+    if (at.inputs.empty()) {
+      for (Node& node : nodes) node.watermark = at.watermark;
+      return;
+    }
+    WEIR_ASSERT(at.inputs.size() == inputs.size(), at.inputs.size(), inputs.size());
+    std::vector<Watermark> below(nodes.size());
+    // No operator is ahead of a window below it: a group would drop the state of windows that still take rows.
+    std::vector<TimestampUs> limits(nodes.size(), INT64_MAX);
+    for (const Leaf& leaf : leaves) {
+      if (leaf.reader.node) below[*leaf.reader.node].merge(at.inputs[leaf.input]);
+    }
+    for (size_t i = nodes.size(); i-- > 0;) {
+      Node& node = nodes[i];
+      node.watermark = std::min(below[i].for_windows(), limits[i]);
+      if (!node.reader.node) continue;
+      const size_t reader = *node.reader.node;
+      below[reader].merge(below[i]);
+      limits[reader] = std::min(limits[reader], node.is_window ? node.watermark : limits[i]);
+    }
   }
 
   void take(Output output, Reader reader) {
@@ -134,6 +176,7 @@ struct Graph::State {
       const Node& node = nodes[*next.reader.node];
       Output output;
       const Step step = node.op->change(next.reader.input, next.batch, output);
+      note_losses(output, &next.batch);
       // What it has said so far goes first.
       if (step == Step::kFull) {
         delivery_bytes += next.bytes;
@@ -146,11 +189,13 @@ struct Graph::State {
   }
 
   Step settle(const Frontier& at) {
+    if (settled == 0) set_watermarks(at);
     while (deliver() == Step::kDone && !is_memory_denied()) {
       if (settled == nodes.size()) return Step::kDone;
       const Node& node = nodes[nodes.size() - 1 - settled];
       Output output;
-      const Step step = node.op->settle(at, output);
+      const Step step = node.op->settle({.epoch = at.epoch, .positions = {}, .watermark = node.watermark, .now = at.now}, output);
+      note_losses(output, nullptr);
       take(std::move(output), node.reader);
       if (step == Step::kFull) break;
       ++settled;
@@ -203,6 +248,8 @@ std::vector<Table*> Graph::tables() {
   return all;
 }
 
+const RowLosses& Graph::losses() const { return state_->losses; }
+
 size_t Graph::pending_bytes() const {
   size_t bytes = state_->delivery_bytes + state_->result_bytes + state_->fault_bytes;
   for (const Node& node : state_->nodes) bytes += node.op->pending_bytes();
@@ -212,6 +259,7 @@ size_t Graph::pending_bytes() const {
 void Graph::release_state() {
   auto released = std::make_unique<State>();
   released->inputs = std::move(state_->inputs);
+  released->losses = std::move(state_->losses);
   state_ = std::move(released);
 }
 

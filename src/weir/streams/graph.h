@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "weir/base/error.h"
+#include "weir/streams/lost_rows.h"
 #include "weir/streams/operator.h"
 #include "weir/streams/plan.h"
 
@@ -25,8 +26,11 @@ class Graph {
   // What has come out before the epoch is settled: it may still be taken back, unless the plan only adds rows.
   std::vector<Batch> take_result();
   // Settles every operator; the net changes of the plan's result are added to `out`. Call again on kFull.
+  // Each operator gets the watermark of the inputs below it (Frontier::inputs).
   Step settle(const Frontier& at, Output& out);
   std::vector<Table*> tables();
+  // Since it was constructed.
+  const RowLosses& losses() const;
   // Memory outside its tables: batches between operators, results that were not taken, what operators hold for the epoch.
   size_t pending_bytes() const;
   // Frees all operators and their tables. It must not run afterwards.

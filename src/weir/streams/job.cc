@@ -16,7 +16,7 @@ Catalogue catalogue_of(const std::vector<SourceDefinition>& sources, const JobPa
     Catalogue::PartState& state = catalogue.parts.emplace_back();
     state.name = parts[part].name();
     state.plan_text = parts[part].plan_text();
-    for (const Table* table : parts[part].tables()) state.tables.push_back(table->name());
+    for (const Table* table : parts.tables(part)) state.tables.push_back(table->name());
   }
   return catalogue;
 }
@@ -28,13 +28,13 @@ Job::State::State(runtime::Environment& environment, client::Cluster& cluster, s
     : env(environment),
       sources(std::move(definitions)),
       options(std::move(chosen)),
-      clocks(options.idle_partition),
+      clocks(sources.size(), PartitionClocks(options.idle_partition)),
       parts(environment, std::move(given), sources, {options.memory_max, options.budget}, [this] { interrupt(); }),
       feed(environment, cluster, sources, parts.sources_read(), clocks),
       log(environment, options.dir),
       tasks(environment.executor) {
   for (size_t source = 0; source < sources.size(); ++source) rows.emplace_back(sources[source], parts.columns_read(source));
-  for (size_t part = 0; part < parts.size(); ++part) std::ranges::copy(parts[part].tables(), std::back_inserter(tables));
+  for (size_t part = 0; part < parts.size(); ++part) std::ranges::copy(parts.tables(part), std::back_inserter(tables));
 }
 
 Task<Result<void>> Job::State::open() {
@@ -42,7 +42,12 @@ Task<Result<void>> Job::State::open() {
   WEIR_CO_TRY(const Recovered recovered, co_await log.open(catalogue_of(sources, parts), tables));
   if (recovered.epoch == 0) co_return Result<void>();
   feed.restore(recovered.positions);
-  clocks.restore(recovered.watermark);
+  for (size_t source = 0; source < sources.size(); ++source) {
+    clocks[source].restore(recovered.source_watermarks[source]);
+    parts.progress().set_watermark(source, Watermark({.time = clocks[source].watermark(),
+                                                      .has_time_column = sources[source].time_column.has_value(),
+                                                      .is_catching_up = true}));
+  }
   stored_positions = recovered.positions;
   frontier = {recovered.epoch, {}, recovered.watermark, recovered.now};
   for (const StoredPosition& stored : recovered.positions) frontier.positions.push_back(stored.position);
@@ -71,7 +76,29 @@ JobStatus Job::State::status() const {
   }
   status.failure = failure ? failure : disk_trouble ? disk_trouble : feed.trouble();
   if (failure) status.over_limit = parts.over_limit();
+  if (failure && !status.over_limit) status.failed_topic = feed.failed_topic();
+  status.is_catching_up = is_stale({});
   return status;
+}
+
+// The feed finds out at the end of an epoch only, and an idle job has one a second.
+bool Job::State::is_stale(SourceFeed::Sources of) const { return feed.is_catching_up(of) && (gathered > 0 || feed.behind(of) != 0); }
+
+std::optional<size_t> Job::State::find_part(std::string_view name) const {
+  for (size_t part = 0; part < parts.size(); ++part) {
+    if (parts[part].name() == name) return part;
+  }
+  return std::nullopt;
+}
+
+PartStatus Job::State::part_status(size_t part) const {
+  const std::span<const size_t> below = parts.progress().sources_below(part);
+  PartStatus status{.behind_records = feed.behind(below), .is_catching_up = is_stale(below)};
+  if (const std::optional<std::string>& reason = parts.stopped(part))
+    status.failure = Error(ErrorCode::kUnavailable, *reason);
+  else
+    status.failure = failure ? failure : disk_trouble ? disk_trouble : feed.trouble(below);
+  return parts.progress().status(part, std::move(status));
 }
 
 Job::Job(runtime::Environment& env, client::Cluster& cluster, std::vector<SourceDefinition> sources,
@@ -82,6 +109,30 @@ Job::~Job() = default;
 Task<Result<void>> Job::open() { return state_->open(); }
 Task<Result<void>> Job::run(runtime::StopToken stop) { return state_->run(std::move(stop)); }
 JobStatus Job::status() const { return state_->status(); }
+
+JobStatus Job::status(std::string_view part) const {
+  JobStatus status = state_->status();
+  const std::optional<size_t> number = state_->find_part(part);
+  if (!number) return status;
+  PartStatus own = state_->part_status(*number);
+  status.frontier.watermark = own.watermark.for_alerts();
+  status.behind_records = own.behind_records;
+  status.is_catching_up = own.is_catching_up;
+  status.failure = std::move(own.failure);
+  status.issues = std::move(own.issues);
+  status.late_rows = status.bad_records = 0;
+  status.last_bad_record.clear();
+  for (const RowIssue& issue : status.issues) {
+    if (issue.kind == RowIssue::Kind::kLate) status.late_rows += static_cast<uint64_t>(issue.count);
+    if (issue.kind == RowIssue::Kind::kSkipped) status.bad_records += static_cast<uint64_t>(issue.count);
+  }
+  return status;
+}
+
+PartStatus Job::part_status(std::string_view part) const {
+  const std::optional<size_t> number = state_->find_part(part);
+  return number ? state_->part_status(*number) : PartStatus();
+}
 
 uint64_t Job::read_ahead_bytes() const {
   const client::ConsumerOptions consumer;

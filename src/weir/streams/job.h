@@ -28,6 +28,8 @@ inline constexpr size_t kEpochBytesMax = 8 << 20;
 inline constexpr Duration kEpochTimeMax = 50ms;
 inline constexpr Duration kEpochQuiet = 5ms;
 inline constexpr Duration kStopGrace = 2s;
+// A source with a WATERMARK clause that has had no records for this long no longer delays alerts that also read other sources.
+inline constexpr Duration kSourceIdleAfter = 10s;
 
 struct JobOptions {
   std::string dir;               // empty: nothing is kept, and every start begins anew
@@ -69,6 +71,9 @@ struct JobStatus {
   std::vector<StoppedPartStatus> stopped;
   std::optional<Error> failure;         // why it stands still
   std::optional<OverLimit> over_limit;  // published rows stay readable; a new Job continues from the last stored epoch
+  std::string failed_topic = {};  // if run() has ended because of one topic: it was recreated, or lost unread records
+  bool is_catching_up = false;  // as in PartStatus
+  std::vector<RowIssue> issues = {};  // only in the status of one part
 };
 
 class Job {
@@ -89,6 +94,11 @@ class Job {
   void release_state();
 
   JobStatus status() const;
+  // As it is for one part: lag, failure, watermark and counts of rows are those of what the part reads, and its counts of
+  // skipped and late rows survive restarts. For an unknown name, the status of the job.
+  JobStatus status(std::string_view part) const;
+  // Of the last published epoch. For an unknown name, that of a part that has read nothing.
+  PartStatus part_status(std::string_view part) const;
   // About how much memory the records take that are fetched but not read, once the job has not read for a while.
   uint64_t read_ahead_bytes() const;
   // Resolves when an epoch after `epoch` is published. Errors: kDeadlineExceeded, kCancelled.

@@ -1,6 +1,7 @@
 #include "weir/streams/job_parts.h"
 
 #include <algorithm>
+#include <set>
 
 #include <fmt/core.h>
 
@@ -15,12 +16,12 @@ using runtime::Task;
 namespace {
 
 // The plan of a view tells; other parts say it themselves.
-std::vector<bool> columns_read_by(const Part& part, size_t input, size_t columns) {
-  std::vector<bool> read(columns);
-  if (const auto* const view = dynamic_cast<const View*>(&part)) {
-    for (const size_t column : streams::columns_read(*view->definition().plan, part.inputs()[input])) read.at(column) = true;
-  } else {
-    for (size_t column = 0; column < columns; ++column) read[column] = part.reads_column(input, column);
+std::vector<size_t> columns_read_by(const Part& part, size_t input, size_t columns) {
+  if (const auto* const view = dynamic_cast<const View*>(&part))
+    return streams::columns_read(*view->definition().plan, part.inputs()[input]);
+  std::vector<size_t> read;
+  for (size_t column = 0; column < columns; ++column) {
+    if (part.reads_column(input, column)) read.push_back(column);
   }
   return read;
 }
@@ -29,8 +30,8 @@ std::vector<bool> columns_read_by(const Part& part, size_t input, size_t columns
 
 JobParts::JobParts(runtime::Environment& env, std::vector<std::unique_ptr<Part>> parts,
                    const std::vector<SourceDefinition>& sources, MemoryLimits limits, std::function<void()> on_over_limit)
-    : env_(env), pace_(env), on_over_limit_(std::move(on_over_limit)) {
-  for (const SourceDefinition& source : sources) sources_.push_back({source.schema->fields.size(), {}});
+    : env_(env), pace_(env), on_over_limit_(std::move(on_over_limit)), source_readers_(sources.size()) {
+  std::vector<const Part*> all;
   for (std::unique_ptr<Part>& part : parts) {
     const size_t number = members_.size();
     for (size_t input = 0; input < part->inputs().size(); ++input) {
@@ -39,69 +40,83 @@ JobParts::JobParts(runtime::Environment& env, std::vector<std::unique_ptr<Part>>
       const auto member =
           std::ranges::find(members_, name, [](const Member& other) -> const std::string& { return other.part->name(); });
       WEIR_ASSERT(source != sources.end() || member != members_.end(), part->name(), name);
-      std::vector<Reader>& readers =
-          source != sources.end() ? sources_[static_cast<size_t>(source - sources.begin())].readers : member->readers;
-      readers.push_back({number, input});
+      if (source == sources.end()) {
+        member->readers.push_back({number, input});
+        continue;
+      }
+      source_readers_[static_cast<size_t>(source - sources.begin())].push_back(
+          {number, input, columns_read_by(*part, input, source->schema->fields.size())});
     }
+    all.push_back(part.get());
     auto memory = std::make_unique<PartMemory>(*part, limits, [this, number] { note_overrun(number); });
     members_.push_back({std::move(part), {}, {}, std::move(memory)});
   }
+  progress_ = std::make_unique<PartProgress>(all, sources);
+}
+
+std::vector<Table*> JobParts::tables(size_t part) const {
+  std::vector<Table*> all = members_[part].part->tables();
+  all.push_back(&progress_->issues(part).table());
+  return all;
 }
 
 std::vector<size_t> JobParts::sources_read() const {
   std::vector<size_t> read;
-  for (size_t source = 0; source < sources_.size(); ++source) {
-    if (!sources_[source].readers.empty()) read.push_back(source);
+  for (size_t source = 0; source < source_readers_.size(); ++source) {
+    if (!source_readers_[source].empty()) read.push_back(source);
   }
   return read;
 }
 
 std::vector<size_t> JobParts::columns_read(size_t source) const {
-  std::vector<bool> read(sources_[source].columns);
-  for (const Reader& reader : sources_[source].readers) {
-    const std::vector<bool> some = columns_read_by(*members_[reader.part].part, reader.input, read.size());
-    for (size_t column = 0; column < read.size(); ++column) read[column] = read[column] || some[column];
-  }
-  std::vector<size_t> columns;
-  for (size_t column = 0; column < read.size(); ++column) {
-    if (read[column]) columns.push_back(column);
-  }
-  return columns;
+  std::set<size_t> columns;
+  for (const Reader& reader : source_readers_[source]) columns.insert(reader.columns.begin(), reader.columns.end());
+  return {columns.begin(), columns.end()};
 }
 
 uint64_t JobParts::late_rows() const {
   uint64_t rows = 0;
-  for (const Member& member : members_) rows += member.part->late_rows();
+  for (const Member& member : members_) rows += static_cast<uint64_t>(member.part->losses().late.count);
   return rows;
 }
 
-Task<void> JobParts::change(size_t source, const Batch* rows) { return change(&sources_[source].readers, rows); }
+Task<void> JobParts::change(size_t source, SourceRows* from, const SourceBatch* batch) {
+  for (const Reader& reader : source_readers_[source]) {
+    if (members_[reader.part].stopped) continue;
+    RowIssue skipped;
+    const Batch rows = from->rows_for(*batch, reader.columns, skipped);
+    progress_->issues(reader.part).add_skipped(skipped);
+    if (rows.rows > 0) co_await change(&reader, &rows);
+  }
+}
 
-Task<void> JobParts::change(const std::vector<Reader>* readers, const Batch* rows) {
-  for (const Reader& reader : *readers) {
-    const Member& member = members_[reader.part];
-    if (member.stopped) continue;
-    for (Step step = Step::kFull; step == Step::kFull && !is_abandoned();) {
-      if (runtime::WaitQueue* const room = member.part->held_up()) {
-        co_await pace_.wait(room);
-        continue;
-      }
-      member.memory->step([&] { step = member.part->change(reader.input, *rows); });
-      if (pace_.is_over()) co_await rest();
+Task<void> JobParts::change(const Reader* reader, const Batch* rows) {
+  const Member& member = members_[reader->part];
+  for (Step step = Step::kFull; step == Step::kFull && !member.stopped && !is_abandoned();) {
+    if (runtime::WaitQueue* const room = member.part->held_up()) {
+      co_await pace_.wait(room);
+      continue;
     }
+    member.memory->step([&] { step = member.part->change(reader->input, *rows); });
+    if (pace_.is_over()) co_await rest();
   }
 }
 
 Task<void> JobParts::settle(const Frontier* at) {
-  for (const Member& member : members_) {
+  Frontier own = *at;
+  for (size_t part = 0; part < members_.size(); ++part) {
+    const Member& member = members_[part];
     if (member.stopped) continue;
+    progress_->prepare(part, own);
     for (Step step = Step::kFull; step == Step::kFull && !is_abandoned();) {
-      member.memory->step([&] { step = member.part->settle(*at); });
+      member.memory->step([&] { step = member.part->settle(own); });
       if (step == Step::kFull && pace_.is_over()) co_await rest();
     }
     if (is_abandoned()) co_return;
     if (member.readers.empty()) continue;
-    for (const Batch& rows : member.part->changes()) co_await change(&member.readers, &rows);
+    for (const Batch& rows : member.part->changes()) {
+      for (const Reader& reader : member.readers) co_await change(&reader, &rows);
+    }
   }
 }
 
@@ -115,8 +130,11 @@ Task<void> JobParts::rest() {
 // All parts publish, also when one of them exceeds its limit by doing so: views of one job agree at every read.
 void JobParts::publish(const Frontier& at) {
   for (const Member& member : members_) {
-    if (!member.stopped) member.memory->uninterruptible_step([&] { member.part->publish(at); });
+    if (member.stopped) continue;
+    member.memory->uninterruptible_step([&] { member.part->publish(at); });
+    progress_->publish(static_cast<size_t>(&member - members_.data()));
   }
+  progress_->end_epoch();
 }
 
 void JobParts::durable(uint64_t epoch) {
@@ -130,6 +148,7 @@ void JobParts::restored() {
     const ActivityScope activity(Activity::Kind::kObject, member.part->name());
     member.part->restored();
   }
+  progress_->restored();
 }
 
 void JobParts::start(runtime::StopToken stop) {

@@ -16,13 +16,16 @@
 #include "weir/streams/job_pace.h"
 #include "weir/streams/part.h"
 #include "weir/streams/part_memory.h"
+#include "weir/streams/part_progress.h"
 #include "weir/streams/plan.h"
+#include "weir/streams/source_rows.h"
 
 namespace weir::streams {
 
 class JobParts {
  public:
-  // Every input of a part is one of `sources` or an earlier part. `on_over_limit` wakes the job, which may be idle then.
+  // Every input of a part is one of `sources`, which outlive it, or an earlier part.
+  // `on_over_limit` wakes the job, which may be idle then.
   JobParts(runtime::Environment& env, std::vector<std::unique_ptr<Part>> parts, const std::vector<SourceDefinition>& sources,
            MemoryLimits limits, std::function<void()> on_over_limit);
   JobParts(const JobParts&) = delete;
@@ -30,6 +33,9 @@ class JobParts {
 
   size_t size() const { return members_.size(); }
   Part& operator[](size_t part) const { return *members_[part].part; }
+  // What the epoch log stores for a part: its own tables, then its row issues.
+  std::vector<Table*> tables(size_t part) const;
+  PartProgress& progress() const { return *progress_; }
   // Sources that some part reads, ascending.
   std::vector<size_t> sources_read() const;
   // Columns of a source that some part reads, ascending.
@@ -41,7 +47,7 @@ class JobParts {
   void start(runtime::StopToken stop);
 
   // One epoch. Each call lets the shard do other things after a while.
-  runtime::Task<void> change(size_t source, const Batch* rows);
+  runtime::Task<void> change(size_t source, SourceRows* from, const SourceBatch* batch);
   runtime::Task<void> settle(const Frontier* at);
   void publish(const Frontier& at);
   void durable(uint64_t epoch);
@@ -73,6 +79,7 @@ class JobParts {
   struct Reader {
     size_t part;
     size_t input;
+    std::vector<size_t> columns = {};  // that it reads of a source; ascending
   };
   struct Member {
     std::unique_ptr<Part> part;
@@ -80,7 +87,7 @@ class JobParts {
     std::optional<std::string> stopped;
     std::unique_ptr<PartMemory> memory;
   };
-  runtime::Task<void> change(const std::vector<Reader>* readers, const Batch* rows);
+  runtime::Task<void> change(const Reader* reader, const Batch* rows);
   runtime::Task<void> rest();
   void note_overrun(size_t part);
 
@@ -92,11 +99,8 @@ class JobParts {
   std::optional<MonoTime> stop_seen_at_;
   bool is_past_grace_ = false;
   std::vector<Member> members_;
-  struct Source {
-    size_t columns;
-    std::vector<Reader> readers;
-  };
-  std::vector<Source> sources_;
+  std::vector<std::vector<Reader>> source_readers_;  // by source
+  std::unique_ptr<PartProgress> progress_;
 };
 
 }  // namespace weir::streams

@@ -112,7 +112,8 @@ Task<Result<void>> Job::State::gather(runtime::StopToken stop) {
 Task<void> Job::State::take(const SourceFeed::Piece* piece) {
   for (const SourceFeed::Reader& reader : piece->readers) {
     SourceRows& into = rows[reader.source];
-    clocks[reader.clock].read();
+    clocks[reader.source][reader.clock].read();
+    parts.progress().note_read(reader.source, piece->partition, piece->records.front().offset, piece->records.back().offset);
     into.begin(piece->partition, reader.clock);
     for (const record::Record& record : piece->records) {
       if (into.is_full()) co_await flush(reader.source);
@@ -123,24 +124,44 @@ Task<void> Job::State::take(const SourceFeed::Piece* piece) {
 
 Task<void> Job::State::flush(size_t source) {
   if (rows[source].is_empty()) co_return;
-  const Batch batch = rows[source].take(clocks);
-  if (batch.rows > 0) co_await parts.change(source, &batch);
+  const SourceBatch batch = rows[source].take(clocks[source]);
+  co_await parts.change(source, &rows[source], &batch);
 }
 
 Task<void> Job::State::flush_all() {
   for (size_t source = 0; source < rows.size(); ++source) co_await flush(source);
 }
 
+TimestampUs Job::State::advance_watermarks() {
+  Watermark all;
+  for (const size_t source : parts.sources_read()) {
+    const bool is_known = feed.knows_partitions(source);
+    const bool has_time_column = sources[source].time_column.has_value();
+    PartitionClocks& own = clocks[source];
+    const TimestampUs time = own.advance(is_known);
+    // The watermark of a stream keeps running during a pause, so waiting for it costs little. That of a table is of its last change.
+    const Duration idle_after = has_time_column && time != kNoTime ? kSourceIdleAfter : options.idle_partition;
+    const Watermark watermark({.time = time,
+                               .has_time_column = has_time_column,
+                               .is_idle = is_known && own.is_idle_for(idle_after),
+                               .is_catching_up = feed.is_catching_up(std::span(&source, 1))});
+    parts.progress().set_watermark(source, watermark);
+    all.merge(watermark);
+  }
+  return std::max(frontier.watermark, all.for_alerts());
+}
+
 Task<Result<void>> Job::State::end_epoch(runtime::StopToken stop) {
   if (!options.planted_position_before_state) co_await flush_all();
   feed.hear_ends();
   std::vector<StoredPosition> positions = feed.positions();
-  Frontier next{frontier.epoch + 1, {}, clocks.advance(feed.knows_all_partitions()), wall_us()};
+  Frontier next{frontier.epoch + 1, {}, advance_watermarks(), wall_us()};
   for (const StoredPosition& stored : positions) next.positions.push_back(stored.position);
   is_woken = false;
   co_await parts.settle(&next);
   if (parts.is_abandoned()) co_return Result<void>();
   parts.publish(next);
+  feed.note_published();
   records += std::exchange(gathered, 0);
   frontier = std::move(next);
   settled_at = now();
@@ -180,6 +201,7 @@ Task<Result<void>> Job::State::store(std::vector<StoredPosition> positions, runt
   for (size_t part = 0; part < parts.size(); ++part) {
     if (parts.stopped(part)) head.stopped.push_back({part, *parts.stopped(part)});
   }
+  for (const PartitionClocks& of_source : clocks) head.source_watermarks.push_back(of_source.watermark());
   log.prepare(std::move(head));
   for (;;) {
     const Result<void> written = co_await log.write();

@@ -23,6 +23,9 @@ struct Job::State {
   Task<Result<void>> open();
   Task<Result<void>> run(runtime::StopToken stop);
   JobStatus status() const;
+  std::optional<size_t> find_part(std::string_view name) const;
+  PartStatus part_status(size_t part) const;
+  bool is_stale(SourceFeed::Sources of) const;
 
   // One epoch: records in, parts settled and published, the record written. Errors are final.
   Task<Result<void>> run_epoch(runtime::StopToken stop);
@@ -32,6 +35,8 @@ struct Job::State {
   Task<void> flush_all();
   Task<Result<void>> end_epoch(runtime::StopToken stop);
   Task<Result<void>> store(std::vector<StoredPosition> positions, runtime::StopToken stop);
+  // Moves the watermark of each source, and returns the job's.
+  TimestampUs advance_watermarks();
   bool is_catching_up() const;
   bool has_changes() const;
   void tell_of_bad_records();
@@ -49,7 +54,7 @@ struct Job::State {
   runtime::Environment& env;
   const std::vector<SourceDefinition> sources;
   const JobOptions options;
-  PartitionClocks clocks;
+  std::vector<PartitionClocks> clocks;  // by source
   JobParts parts;
   SourceFeed feed;
   std::deque<SourceRows> rows;  // by source

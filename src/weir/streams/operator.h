@@ -8,6 +8,7 @@
 // (base/memory_charge.h).
 #pragma once
 
+#include <optional>
 #include <vector>
 
 #include "weir/base/sql_state.h"
@@ -28,12 +29,14 @@ struct Fault {
   std::string reason;  // "division by zero in view \"shares\""
   int64_t weight = 1;
   SqlState state = SqlState::kDataException;
+  std::optional<uint32_t> row = {};  // of the batch that was given to `change`
 };
 
 struct Output {
   std::vector<Batch> batches;
   std::vector<Fault> faults;
   uint64_t late_rows = 0;
+  std::optional<uint32_t> last_late_row = {};  // of the batch that was given to `change`
 };
 
 class Operator {

@@ -11,7 +11,9 @@
 #include <vector>
 
 #include "weir/runtime/wait_queue.h"
+#include "weir/streams/lost_rows.h"
 #include "weir/streams/operator.h"
+#include "weir/streams/part_status.h"
 
 namespace weir::streams {
 
@@ -29,6 +31,7 @@ class Part {
   virtual Step change(size_t input, const Batch& delta) = 0;
   // Somebody that reads its result is slower than the job: what is notified when it may go on; null: it may.
   virtual runtime::WaitQueue* held_up() { return nullptr; }
+  // The watermarks in `at` are those of this part's own inputs.
   virtual Step settle(const Frontier& at) = 0;
   // What this epoch changed in its result, for parts that read it. Valid from settle to publish.
   virtual const std::vector<Batch>& changes() const = 0;
@@ -53,8 +56,11 @@ class Part {
   virtual void durable(uint64_t epoch) {}
   // True when it has changed a table by itself (an acknowledgement) or time is due: an epoch ends although no record came.
   virtual bool wants_epoch(TimestampUs now) const { return false; }
-  // Left out since the start, because their windows were long over.
-  virtual uint64_t late_rows() const { return 0; }
+  // Running totals, such as Graph::losses. The job stores their increases, so they may begin at zero after a restart.
+  virtual RowLosses losses() const { return {}; }
+  // Of a part without inputs that repeats a view of another job: that view's status as of the changes that it gives. The parts
+  // that read it get their watermark and their warnings from there. Null for every other part.
+  virtual const PartStatus* mirrored() const { return nullptr; }
 };
 
 }  // namespace weir::streams

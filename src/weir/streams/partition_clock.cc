@@ -31,6 +31,10 @@ size_t PartitionClocks::add(int64_t delay_us, TimestampUs newest) {
   return clocks_.size() - 1;
 }
 
+bool PartitionClocks::is_idle_for(Duration duration) const {
+  return std::ranges::all_of(clocks_, [duration](const PartitionClock& clock) { return clock.is_idle(duration); });
+}
+
 TimestampUs PartitionClocks::advance(bool all_known) {
   TimestampUs least = INT64_MAX;
   TimestampUs newest = kNoTime;

@@ -1,4 +1,4 @@
-// How far event time is in each partition of a job's sources, and what follows for all of them: the watermark. Pure.
+// How far event time is in each partition of one source, and what follows for all of them: the source's watermark. Pure.
 //
 // Owner    the job.
 // Rules    - a partition's clock is the newest event time read from it, less what its source allows records to be late
@@ -79,6 +79,8 @@ class PartitionClocks {
   // The watermark, now that the clocks have moved. `all_known` is false while partitions may exist that were not added yet.
   TimestampUs advance(bool all_known = true);
   TimestampUs watermark() const { return watermark_; }
+  // Whether every partition has been idle for `duration`.
+  bool is_idle_for(Duration duration) const;
 
  private:
   Duration idle_after_;

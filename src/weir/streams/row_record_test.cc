@@ -78,7 +78,8 @@ TEST(RowRecord, rows_come_back) {
                 .value = is_gone ? std::nullopt : std::optional(as_bytes(value)),
                 .headers = {}});
     }
-    const Batch batch = rows.take(clocks);
+    const Batch batch = rows.take(clocks).rows;
+    ASSERT_EQ(rows.counts().bad_records, 0U) << rows.counts().last_bad_record;
     ASSERT_EQ(batch.rows, written.size()) << rows.counts().last_bad_record;
     for (uint32_t i = 0; i < batch.rows; ++i) {
       const bool is_gone = i % 5 == 4;

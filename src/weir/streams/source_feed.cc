@@ -1,6 +1,7 @@
 #include "weir/streams/source_feed.h"
 
 #include <algorithm>
+#include <utility>
 
 #include <fmt/core.h>
 
@@ -28,7 +29,7 @@ client::ConsumerOptions feed_options(const std::vector<SourceDefinition>& source
 }  // namespace
 
 SourceFeed::SourceFeed(runtime::Environment& env, client::Cluster& cluster, const std::vector<SourceDefinition>& sources,
-                       const std::vector<size_t>& read, PartitionClocks& clocks)
+                       const std::vector<size_t>& read, std::vector<PartitionClocks>& clocks)
     : env_(env),
       cluster_(cluster),
       sources_(sources),
@@ -63,7 +64,7 @@ SourceFeed::Place& SourceFeed::place(Topic& topic, PartitionIndex partition) {
   const auto [at, is_new] = topic.places.try_emplace(partition);
   if (is_new) {
     if (topic.part.end) at->second.end = Offset(std::max<int64_t>(*topic.part.end, 0));
-    for (const size_t source : topic.sources) at->second.readers.push_back({source, clocks_.add(sources_[source].delay_us)});
+    for (const size_t source : topic.sources) at->second.readers.push_back({source, clocks_[source].add(sources_[source].delay_us)});
   }
   return at->second;
 }
@@ -78,7 +79,7 @@ void SourceFeed::restore(const std::vector<StoredPosition>& positions) {
     at.epoch = stored.position.epoch;
     at.has_begun = true;
     for (const Reader& reader : at.readers) {
-      if (reader.source == stored.position.source && stored.newest != kNoTime) clocks_[reader.clock].row(stored.newest);
+      if (reader.source == stored.position.source && stored.newest != kNoTime) clocks_[reader.source][reader.clock].row(stored.newest);
     }
   }
 }
@@ -245,24 +246,30 @@ std::vector<StoredPosition> SourceFeed::positions() const {
       const auto reader = std::ranges::find(place.readers, source, &Reader::source);
       const LeaderEpoch epoch =
           is_in_hand_now ? place.epoch : std::max(place.epoch, consumer_.position_epoch(topic->name, partition));
-      positions.push_back({{source, topic->id, partition, next, epoch}, clocks_[reader->clock].newest()});
+      positions.push_back({{source, topic->id, partition, next, epoch}, clocks_[source][reader->clock].newest()});
     }
   }
   return positions;
 }
 
 void SourceFeed::hear_ends() {
-  for (const Topic& topic : topics_) {
-    for (const auto& [partition, place] : topic.places) {
+  for (Topic& topic : topics_) {
+    for (auto& [partition, place] : topic.places) {
       const std::optional<MonoTime> heard =
           is_in_hand(topic, partition) ? std::nullopt : consumer_.end_heard(topic.name, partition);
-      for (const Reader& reader : place.readers) clocks_[reader.clock].end_heard(heard);
+      for (const Reader& reader : place.readers) clocks_[reader.source][reader.clock].end_heard(heard);
+      if (heard) place.trouble.reset();
     }
   }
 }
 
-bool SourceFeed::knows_all_partitions() const {
-  return std::ranges::all_of(topics_, [](const Topic& topic) { return topic.is_looked_up; });
+bool SourceFeed::knows_partitions(size_t source) const {
+  const Topic* const topic = topic_of(source);
+  return topic != nullptr && topic->is_looked_up;
+}
+
+bool SourceFeed::Topic::is_among(const Sources& some) const {
+  return !some || std::ranges::find_first_of(sources, *some) != sources.end();
 }
 
 Offset SourceFeed::next_offset(const Topic& topic, PartitionIndex partition, const Place& place) const {
@@ -277,7 +284,7 @@ Offset SourceFeed::end_offset(const Topic& topic, PartitionIndex partition, cons
   return readable == kNoOffset ? kNoOffset : std::min(readable, place.end.value_or(readable));
 }
 
-int64_t SourceFeed::behind(const Topic& topic) const {
+int64_t SourceFeed::records_behind(const Topic& topic) const {
   if (!topic.is_looked_up) return -1;
   int64_t records = 0;
   for (const auto& [partition, place] : topic.places) {
@@ -288,27 +295,54 @@ int64_t SourceFeed::behind(const Topic& topic) const {
   return records;
 }
 
-int64_t SourceFeed::behind() const {
+int64_t SourceFeed::behind(Sources of) const {
   int64_t records = 0;
   for (const Topic& topic : topics_) {
-    const int64_t of_topic = behind(topic);
+    const int64_t of_topic = topic.is_among(of) ? records_behind(topic) : 0;
     if (of_topic < 0) return -1;
     records += of_topic;
   }
   return records;
 }
 
-std::optional<Error> SourceFeed::trouble() const {
+bool SourceFeed::has_reached_goal(const Topic& topic) const {
+  return std::ranges::all_of(topic.places,
+                             [&](const auto& one) { return next_offset(topic, one.first, one.second) >= one.second.goal; });
+}
+
+void SourceFeed::note_published() {
+  for (Topic& topic : topics_) {
+    if (topic.goal_at && has_reached_goal(topic)) topic.reached_at = std::exchange(topic.goal_at, std::nullopt);
+    if (topic.goal_at || records_behind(topic) < 0) continue;
+    for (auto& [partition, place] : topic.places) place.goal = end_offset(topic, partition, place);
+    (has_reached_goal(topic) ? topic.reached_at : topic.goal_at) = env_.executor.now();
+  }
+}
+
+bool SourceFeed::is_catching_up(Sources of) const {
+  return std::ranges::any_of(topics_, [&](const Topic& topic) {
+    return topic.is_among(of) && (!topic.reached_at || env_.executor.now() - *topic.reached_at > kStaleAfter);
+  });
+}
+
+std::optional<Error> SourceFeed::trouble(Sources of) const {
   if (end_) return end_;
+  if (of && of->empty()) return std::nullopt;
   for (const Topic& topic : topics_) {
+    if (!topic.is_among(of)) continue;
     for (const auto& [partition, place] : topic.places) {
       if (place.trouble) return place.trouble;
     }
   }
-  if (consumer_.trouble()) return consumer_.trouble();
+  // What the consumer says about one topic also comes as an error of its partitions.
+  const std::optional<Error>& brokers = consumer_.trouble();
+  const auto is_about_topic = [](ErrorCode code) {
+    return code == ErrorCode::kUnknownTopicOrPartition || code == ErrorCode::kTopicAuthorizationFailed;
+  };
+  if (brokers && !(of && is_about_topic(brokers->code()))) return brokers;
   if (look_trouble_) return look_trouble_;
   for (const Topic& topic : topics_) {
-    if (topic.is_looked_up && !topic.is_there) {
+    if (topic.is_among(of) && topic.is_looked_up && !topic.is_there) {
       return Error(ErrorCode::kUnknownTopicOrPartition, fmt::format("topic \"{}\" does not exist: waiting for it", topic.name));
     }
   }

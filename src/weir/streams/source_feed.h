@@ -30,10 +30,12 @@ class SourceFeed {
  public:
   static constexpr Duration kLookEvery = 2s;
   static constexpr Duration kLookSoon = 1s;
+  // A source is catching up when its published rows do not reach the ends that its partitions had this long ago.
+  static constexpr Duration kStaleAfter = 5s;
 
-  // Reads those of `sources` whose numbers are in `read`; `clocks` gets one for each partition of each of them.
+  // Reads those of `sources` whose numbers are in `read`; `clocks`, by source, get one for each partition.
   SourceFeed(runtime::Environment& env, client::Cluster& cluster, const std::vector<SourceDefinition>& sources,
-             const std::vector<size_t>& read, PartitionClocks& clocks);
+             const std::vector<size_t>& read, std::vector<PartitionClocks>& clocks);
 
   // Where the last run ended. Before start().
   void restore(const std::vector<StoredPosition>& positions);
@@ -59,11 +61,17 @@ class SourceFeed {
   std::vector<StoredPosition> positions() const;
   // Tells the clocks where brokers said that there is nothing more.
   void hear_ends();
-  // Whether every topic was found, or is known not to exist.
-  bool knows_all_partitions() const;
+  // Everything that next() has returned is visible to readers now.
+  void note_published();
+  // Whether the source's topic was found, or is known not to exist.
+  bool knows_partitions(size_t source) const;
+
+  // Each of these three is about the topics of some sources, or about all topics.
+  using Sources = std::optional<std::span<const size_t>>;
   // Records up to the ends of all partitions; -1 when an end is not known.
-  int64_t behind() const;
-  std::optional<Error> trouble() const;
+  int64_t behind(Sources of = {}) const;
+  bool is_catching_up(Sources of = {}) const;
+  std::optional<Error> trouble(Sources of = {}) const;
   // The topic that made next() fail; empty while it has not.
   const std::string& failed_topic() const { return failed_topic_; }
 
@@ -75,6 +83,7 @@ class SourceFeed {
     Offset next = kNoOffset;
     LeaderEpoch epoch = kNoLeaderEpoch;
     std::optional<Offset> end;  // records from this offset on are not wanted
+    Offset goal = kNoOffset;  // its end at Topic::goal_at
     bool is_assigned = false;
     bool has_begun = false;  // something was read: the beginning is no place to go on from
     bool takes_all = false;  // the topic's part does not begin in this log
@@ -90,6 +99,11 @@ class SourceFeed {
     bool is_looked_up = false;
     bool is_there = false;
     std::map<PartitionIndex, Place> places;
+    // A busy topic is never read to its end. So its ends are noted as a goal, and the next goal is set when that one is reached.
+    std::optional<MonoTime> goal_at;
+    std::optional<MonoTime> reached_at;  // the goal_at of the last goal that was reached
+
+    bool is_among(const Sources& some) const;
   };
   static runtime::Task<void> look(SourceFeed* self);
   void take(const std::vector<client::TopicPtr>& found);
@@ -109,12 +123,13 @@ class SourceFeed {
   Offset next_offset(const Topic& topic, PartitionIndex partition, const Place& place) const;
   // kNoOffset: not known yet.
   Offset end_offset(const Topic& topic, PartitionIndex partition, const Place& place) const;
-  int64_t behind(const Topic& topic) const;
+  int64_t records_behind(const Topic& topic) const;
+  bool has_reached_goal(const Topic& topic) const;
 
   runtime::Environment& env_;
   client::Cluster& cluster_;
   const std::vector<SourceDefinition>& sources_;
-  PartitionClocks& clocks_;
+  std::vector<PartitionClocks>& clocks_;
   std::vector<Topic> topics_;
   client::Consumer consumer_;
   std::optional<client::ConsumedBatch> batch_;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <limits>
+#include <utility>
 
 #include <fmt/core.h>
 
@@ -51,10 +52,12 @@ std::string json_of(const record::Headers& headers) {
 
 SourceRows::SourceRows(SourceDefinition definition, std::vector<size_t> wanted)
     : definition_(std::move(definition)),
-      wants_key_(std::ranges::find(wanted, hidden(HiddenColumn::kKey)) != wanted.end()),
-      wants_headers_(std::ranges::find(wanted, hidden(HiddenColumn::kHeaders)) != wanted.end()),
-      reader_(definition_.schema, definition_.declared, definition_.time_unit, value_columns(definition_, wanted)),
-      rows_(definition_.schema) {
+      wanted_(std::move(wanted)),
+      wants_key_(std::ranges::binary_search(wanted_, hidden(HiddenColumn::kKey))),
+      wants_headers_(std::ranges::binary_search(wanted_, hidden(HiddenColumn::kHeaders))),
+      reader_(definition_.schema, definition_.declared, definition_.time_unit, value_columns(definition_, wanted_)),
+      rows_(definition_.schema),
+      nulls_(definition_.schema->fields.size()) {
   WEIR_ASSERT(definition_.schema->fields.size() == definition_.declared + kHiddenColumns, definition_.declared);
 }
 
@@ -67,8 +70,14 @@ void SourceRows::add(const record::Record& record) {
   WEIR_ASSERT(!runs_.empty() && !is_full());
   if (!record.value) ++counts_.tombstones;
   if (!record.value && definition_.key.empty()) return;
+  field_errors_.clear();
   const Result<void> read = read_value(record);
-  if (!read) return refuse(runs_.back().partition, record.offset, read.error().message());
+  if (!read) {
+    next_.unreadable = {next_.unreadable.count + 1, read.error().message(), RecordPlace{runs_.back().partition, record.offset}};
+    next_.unreadable_at = rows_.rows();
+    return;
+  }
+  for (columnar::FieldError& error : field_errors_) next_.bad_fields.push_back({rows_.rows(), error.column, std::move(error.reason)});
   add_hidden(record);
   rows_.end_row(record.value ? 1 : -1);
 }
@@ -78,10 +87,10 @@ Result<void> SourceRows::read_value(const record::Record& record) {
   if (!definition_.key.empty()) {
     if (!record.key) return fail(ErrorCode::kInvalidArgument, "it has no key");
     WEIR_TRY(const std::string fields, record_fields(*definition_.schema, definition_.key, as_text(*record.key), text));
-    return reader_.read(fields, rows_);
+    return reader_.read(fields, rows_, &field_errors_);
   }
   const std::string_view value = *text;
-  if (!definition_.is_plain) return reader_.read(value, rows_);
+  if (!definition_.is_plain) return reader_.read(value, rows_, &field_errors_);
   if (!is_utf8(value)) return fail(ErrorCode::kInvalidArgument, "the value is no text");
   rows_.column(0).add_text(value);
   return {};
@@ -106,47 +115,94 @@ void SourceRows::add_hidden(const record::Record& record) {
   json ? headers.add_text(*json) : headers.add_null();
 }
 
-void SourceRows::refuse(PartitionIndex partition, Offset offset, std::string_view reason) {
-  ++counts_.bad_records;
-  counts_.last_bad_record = fmt::format("{} {}:{}: {}", definition_.topic, partition, offset, reason.substr(0, kReasonBytesMax));
-}
-
-Batch SourceRows::take(PartitionClocks& clocks) {
-  Batch batch = rows_.finish();
-  std::vector<uint32_t> bad;
+SourceBatch SourceRows::take(PartitionClocks& clocks) {
+  SourceBatch batch = std::exchange(next_, {});
+  batch.rows = rows_.finish();
   for (size_t i = 0; i < runs_.size(); ++i) {
-    const uint32_t end = i + 1 < runs_.size() ? runs_[i + 1].first_row : batch.rows;
-    tell_time(batch, runs_[i], end, clocks[runs_[i].clock], bad);
+    const uint32_t end = i + 1 < runs_.size() ? runs_[i + 1].first_row : batch.rows.rows;
+    tell_time(batch, runs_[i].first_row, end, clocks[runs_[i].clock]);
   }
   // The partition that was read last may go on.
   if (!runs_.empty()) runs_ = {{runs_.back().partition, runs_.back().clock, 0}};
-  if (bad.empty()) return batch;
-  std::vector<uint32_t> good;
-  for (uint32_t row = 0; row < batch.rows; ++row) {
-    if (!std::ranges::binary_search(bad, row)) good.push_back(row);
+  std::ranges::sort(batch.bad_fields, {}, [](const SourceBatch::BadField& field) { return std::pair(field.row, field.column); });
+  std::vector<uint32_t> rows;
+  const LostRows skipped = skipped_for(batch, wanted_, rows);
+  counts_.bad_records += static_cast<uint64_t>(skipped.count);
+  if (skipped.record) {
+    counts_.last_bad_record = fmt::format("{} {}:{}: {}", definition_.topic, skipped.record->partition, skipped.record->offset,
+                                          skipped.reason.substr(0, kReasonBytesMax));
   }
-  return pick(batch, good);
+  return batch;
 }
 
-void SourceRows::tell_time(const Batch& batch, const Run& run, uint32_t end, PartitionClock& clock, std::vector<uint32_t>& bad) {
-  const columnar::Column& stamps = *batch.columns[hidden(HiddenColumn::kTimestamp)];
-  const columnar::Column& times = definition_.time_column ? *batch.columns[*definition_.time_column] : stamps;
-  for (uint32_t row = run.first_row; row < end; ++row) {
+void SourceRows::tell_time(SourceBatch& batch, uint32_t begin, uint32_t end, PartitionClock& clock) const {
+  const size_t stamp_column = hidden(HiddenColumn::kTimestamp);
+  const size_t time_column = definition_.time_column.value_or(stamp_column);
+  const columnar::Column& stamps = *batch.rows.columns[stamp_column];
+  const columnar::Column& times = *batch.rows.columns[time_column];
+  for (uint32_t row = begin; row < end; ++row) {
     if (times.is_null(row)) continue;
     const auto time = times.get<TimestampUs>(row);
-    if (!stamps.is_null(row) && time > stamps.get<TimestampUs>(row) + kAheadMaxUs) {
-      const Offset offset(batch.columns[hidden(HiddenColumn::kOffset)]->get<int64_t>(row));
-      refuse(run.partition, offset,
-             fmt::format("field {}: {} is over an hour after the record's own time, {}",
-                         definition_.schema->fields[*definition_.time_column].name, columnar::iso_text(time),
-                         columnar::iso_text(stamps.get<TimestampUs>(row))));
-      bad.push_back(row);
-    } else if (stamps.is_null(row)) {
+    const auto stamp = stamps.get<TimestampUs>(row);
+    if (stamps.is_null(row)) {
       clock.row(time);
+    } else if (time <= stamp + kAheadMaxUs) {
+      clock.stamped_row(time, stamp);
     } else {
-      clock.stamped_row(time, stamps.get<TimestampUs>(row));
+      batch.bad_fields.push_back(
+          {row, time_column,
+           fmt::format("field {}: {} is over an hour after the record's own time, {}",
+                       definition_.schema->fields[time_column].name, columnar::iso_text(time), columnar::iso_text(stamp))});
     }
   }
+}
+
+LostRows SourceRows::skipped_for(const SourceBatch& batch, std::span<const size_t> columns, std::vector<uint32_t>& rows) const {
+  const SourceBatch::BadField* last = nullptr;
+  for (const SourceBatch::BadField& field : batch.bad_fields) {
+    if (last != nullptr && last->row == field.row) continue;
+    if (field.column != definition_.time_column && !std::ranges::binary_search(columns, field.column)) continue;
+    rows.push_back(field.row);
+    last = &field;
+  }
+  LostRows skipped = batch.unreadable;
+  if (last != nullptr && last->row >= batch.unreadable_at) {
+    skipped.reason = last->reason;
+    skipped.record = {PartitionIndex(batch.rows.columns[hidden(HiddenColumn::kPartition)]->get<int32_t>(last->row)),
+                      Offset(batch.rows.columns[hidden(HiddenColumn::kOffset)]->get<int64_t>(last->row))};
+  }
+  skipped.count += static_cast<int64_t>(rows.size());
+  return skipped;
+}
+
+columnar::ColumnPtr SourceRows::nulls(size_t column, uint32_t rows) {
+  if (nulls_[column] == nullptr || nulls_[column]->rows != rows) {
+    columnar::ColumnBuilder builder(definition_.schema->fields[column].type);
+    builder.reserve(rows);
+    for (uint32_t row = 0; row < rows; ++row) builder.add_null();
+    nulls_[column] = builder.finish();
+  }
+  return nulls_[column];
+}
+
+Batch SourceRows::rows_for(const SourceBatch& batch, std::span<const size_t> columns, RowIssue& skipped) {
+  Batch rows = batch.rows;
+  // Operators store whole rows and break ties by them, so the columns of other parts must not show.
+  for (const size_t column : wanted_) {
+    const bool is_always_read = column == definition_.time_column ||
+                                (column > hidden(HiddenColumn::kKey) && column < hidden(HiddenColumn::kHeaders));
+    if (!is_always_read && !std::ranges::binary_search(columns, column)) rows.columns[column] = nulls(column, rows.rows);
+  }
+  std::vector<uint32_t> bad;
+  LostRows lost = skipped_for(batch, columns, bad);
+  skipped = {.kind = RowIssue::Kind::kSkipped, .count = lost.count, .reason = std::move(lost.reason)};
+  if (lost.record) skipped.location = location_of(definition_.topic, *lost.record);
+  if (bad.empty()) return rows;
+  std::vector<uint32_t> good;
+  for (uint32_t row = 0; row < rows.rows; ++row) {
+    if (!std::ranges::binary_search(bad, row)) good.push_back(row);
+  }
+  return pick(rows, good);
 }
 
 }  // namespace weir::streams

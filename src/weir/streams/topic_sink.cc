@@ -104,7 +104,6 @@ Step TopicSink::settle_graph(const Frontier& at) {
   if (results_.empty() && !is_graph_settled_) {
     Output out;
     is_graph_settled_ = graph_.settle(at, out) == Step::kDone;
-    for (const Fault& fault : out.faults) missing_ += fault.weight;
     for (Batch& delta : out.batches) {
       result_bytes_ += memory_bytes(delta);
       results_.push_back(std::move(delta));

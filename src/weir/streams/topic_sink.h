@@ -31,8 +31,6 @@ class TopicSink final : public Part {
   // One of these: the other is null.
   SinkOutbox* batches() { return batches_; }
   SinkLoads* loads() { return loads_; }
-  // Rows that are no records because they cannot be computed.
-  int64_t missing() const { return missing_; }
 
   const std::string& name() const override { return definition_.name; }
   std::string plan_text() const override;
@@ -43,6 +41,7 @@ class TopicSink final : public Part {
   const std::vector<Batch>& changes() const override { return no_changes_; }
   void publish(const Frontier& at) override {}
   std::vector<Table*> tables() override;
+  RowLosses losses() const override { return graph_.losses(); }
   void restored() override { outbox_->restored(); }
   size_t pending_bytes() const override;
   void limit_buffers(size_t bytes) override;
@@ -74,7 +73,6 @@ class TopicSink final : public Part {
   // Of this epoch: by key, how often each value came and went.
   std::map<std::string, std::vector<std::pair<std::string, int64_t>>> changed_;
   size_t changed_bytes_ = 0;
-  int64_t missing_ = 0;
 };
 
 }  // namespace weir::streams

@@ -52,7 +52,6 @@ struct View::State {
   int64_t growth_bytes = 0;  // an estimate of what `changes` will add to the published rows
   std::vector<Fault> faults;
   uint64_t changed_epoch = 0;
-  uint64_t late_rows = 0;
 };
 
 void View::State::note(const std::vector<Fault>& faults) {
@@ -93,7 +92,6 @@ size_t View::rows() const { return state_->published.size(); }
 std::vector<std::vector<Value>> View::read(const ReadRequest& request) const { return state_->published.read(request); }
 std::vector<Batch> View::snapshot(const ReadRequest& request) const { return state_->published.snapshot(request); }
 uint64_t View::changed_epoch() const { return state_->changed_epoch; }
-uint64_t View::late_rows() const { return state_->late_rows; }
 const std::string& View::name() const { return state_->definition.name; }
 const std::vector<std::string>& View::inputs() const { return state_->graph.inputs(); }
 const std::vector<Batch>& View::changes() const { return state_->changes; }
@@ -102,6 +100,15 @@ MissingRows View::missing() const {
   const auto row = state_->missing.find(kMissingKey);
   if (!row) return {};
   return {read_number(*row), fmt::format("{} in view \"{}\"", row->substr(sizeof(int64_t)), name())};
+}
+
+RowLosses View::losses() const {
+  RowLosses losses = state_->graph.losses();
+  // The stored count includes the rows from before a restart.
+  const auto row = state_->missing.find(kMissingKey);
+  losses.failed.count = row ? read_number(*row) : 0;
+  if (row && losses.failed.reason.empty()) losses.failed.reason = row->substr(sizeof(int64_t));
+  return losses;
 }
 
 std::string View::plan_text() const {
@@ -116,7 +123,6 @@ Step View::settle(const Frontier& at) {
   Output out;
   const Step step = state_->graph.settle(at, out);
   for (Batch& batch : out.batches) state_->add_change(std::move(batch));
-  state_->late_rows += out.late_rows;
   std::ranges::move(out.faults, std::back_inserter(state_->faults));
   return step;
 }

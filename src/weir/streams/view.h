@@ -55,7 +55,7 @@ class View final : public Part {
   void restored() override;
   size_t pending_bytes() const override;
   void release_state() override;
-  uint64_t late_rows() const override;
+  RowLosses losses() const override;
 
  private:
   struct State;

@@ -131,7 +131,7 @@ TEST(View, state_of_old_windows_goes) {
   const std::vector<std::string> before = rows_of(view.view(), first);
   ++at.epoch;
   view.run(batches_of({{0, 1, kBegin}, {0, 1, at.watermark - 23 * 60 * kMinute}}), at);
-  EXPECT_EQ(view.view().late_rows(), 1u);
+  EXPECT_EQ(view.view().losses().late.count, 1);
   EXPECT_EQ(rows_of(view.view(), first), before);
 }
 

@@ -231,7 +231,7 @@ void Group::note_faults(RowErrors errors, const Batch& delta, Output& out) {
     char* count = faults_.edit(key, sizeof(int64_t)).row.data();
     add_to_count(count, weight);
     if (read_count(count) == 0) faults_.erase(key);
-    out.faults.push_back({std::move(error.reason), weight, error.state});
+    out.faults.push_back({std::move(error.reason), weight, error.state, error.row});
   }
 }
 

@@ -33,7 +33,7 @@ void leave_out(RowErrors errors, const Batch& batch, std::vector<uint32_t>& rows
     first.try_emplace(row, std::move(error));
   }
   std::erase_if(rows, [&](uint32_t row) { return first.contains(row); });
-  for (auto& [row, error] : first) out.faults.push_back({std::move(error.reason), batch.weight(row), error.state});
+  for (auto& [row, error] : first) out.faults.push_back({std::move(error.reason), batch.weight(row), error.state, row});
 }
 
 Map::Map(const PlanNode& plan) : schema_(plan.schema), condition_(plan.condition), columns_(plan.columns) {

@@ -54,7 +54,9 @@ Step Window::change(size_t, const Batch& delta, Output& out) {
   }
   next_back_ = 0;
   for (uint32_t row = 0; row < delta.rows; ++row) {
-    if (is_late_[row] != 0 && delta.weight(row) > 0) ++out.late_rows;
+    if (is_late_[row] == 0 || delta.weight(row) <= 0) continue;
+    ++out.late_rows;
+    out.last_late_row = row;
   }
   return Step::kDone;
 }

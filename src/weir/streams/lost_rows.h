@@ -1,0 +1,35 @@
+// Rows that a running plan could not count, and where the last of them came from. Pure values.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "weir/base/ids.h"
+#include "weir/columnar/batch.h"
+
+namespace weir::streams {
+
+struct RecordPlace {
+  PartitionIndex partition;
+  Offset offset;
+};
+
+// The record that a row came from; none if the batch no longer has the columns _partition and _offset.
+std::optional<RecordPlace> record_place_of(const columnar::Batch& batch, uint32_t row);
+
+// "topic \"sales\", partition 0, offset 73"
+std::string location_of(std::string_view topic, RecordPlace record);
+
+struct LostRows {
+  int64_t count = 0;
+  std::string reason = {};                 // of the last one
+  std::optional<RecordPlace> record = {};  // of the last one
+};
+
+struct RowLosses {
+  LostRows late;
+  LostRows failed;  // the count falls when such a row is deleted
+};
+
+}  // namespace weir::streams

@@ -1,0 +1,37 @@
+#include "weir/streams/watermark.h"
+
+#include <algorithm>
+
+namespace weir::streams {
+namespace {
+
+void lower_to(std::optional<TimestampUs>& least, std::optional<TimestampUs> time) {
+  if (time) least = std::min(least.value_or(*time), *time);
+}
+
+}  // namespace
+
+Watermark::Watermark(const Source& source)
+    : newest_(source.time), has_table_catching_up_(!source.has_time_column && source.is_catching_up) {
+  if (!source.is_idle) active_ = source.time;
+  if (source.is_idle && source.time == kNoTime) return;
+  (source.has_time_column ? streams_ : tables_) = source.time;
+}
+
+void Watermark::merge(const Watermark& other) {
+  lower_to(streams_, other.streams_);
+  lower_to(tables_, other.tables_);
+  lower_to(active_, other.active_);
+  newest_ = std::max(newest_, other.newest_);
+  has_table_catching_up_ = has_table_catching_up_ || other.has_table_catching_up_;
+}
+
+TimestampUs Watermark::for_windows() const {
+  if (!streams_) return tables_.value_or(kNoTime);
+  // The rows that the table has yet to deliver join old rows of the stream.
+  return has_table_catching_up_ ? kNoTime : *streams_;
+}
+
+TimestampUs Watermark::for_alerts() const { return active_.value_or(newest_); }
+
+}  // namespace weir::streams
