@@ -131,8 +131,8 @@ struct JsonReader::State {
   std::map<std::string, size_t, std::less<>> by_small_name;
   std::vector<Place> places = std::vector<Place>(kPlacesMax + 1);  // the last one is for all fields beyond
   StructureFinder finder;
-  std::string record;     // with room behind it, as simdjson needs it
-  std::string unescaped;  // of the last string that had escapes
+  std::string record;                             // with room behind it, as simdjson needs it
+  std::string unescaped;                          // of the last string that had escapes
   std::vector<FieldError>* unreadable = nullptr;  // of the current call
 
   Result<void> read_fields(std::string_view text, BatchBuilder& into);

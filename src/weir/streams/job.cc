@@ -82,7 +82,9 @@ JobStatus Job::State::status() const {
 }
 
 // The feed finds out at the end of an epoch only, and an idle job has one a second.
-bool Job::State::is_stale(SourceFeed::Sources of) const { return feed.is_catching_up(of) && (gathered > 0 || feed.behind(of) != 0); }
+bool Job::State::is_stale(SourceFeed::Sources of) const {
+  return feed.is_catching_up(of) && (gathered > 0 || feed.behind(of) != 0);
+}
 
 std::optional<size_t> Job::State::find_part(std::string_view name) const {
   for (size_t part = 0; part < parts.size(); ++part) {

@@ -71,9 +71,9 @@ struct JobStatus {
   std::vector<StoppedPartStatus> stopped;
   std::optional<Error> failure;         // why it stands still
   std::optional<OverLimit> over_limit;  // published rows stay readable; a new Job continues from the last stored epoch
-  std::string failed_topic = {};  // if run() has ended because of one topic: it was recreated, or lost unread records
-  bool is_catching_up = false;  // as in PartStatus
-  std::vector<RowIssue> issues = {};  // only in the status of one part
+  std::string failed_topic = {};        // if run() has ended because of one topic: it was recreated, or lost unread records
+  bool is_catching_up = false;          // as in PartStatus
+  std::vector<RowIssue> issues = {};    // only in the status of one part
 };
 
 class Job {

@@ -139,7 +139,8 @@ TimestampUs Job::State::advance_watermarks() {
     const bool has_time_column = sources[source].time_column.has_value();
     PartitionClocks& own = clocks[source];
     const TimestampUs time = own.advance(is_known);
-    // The watermark of a stream keeps running during a pause, so waiting for it costs little. That of a table is of its last change.
+    // The watermark of a stream keeps running during a pause, so waiting for it costs little. That of a table is of its last
+    // change.
     const Duration idle_after = has_time_column && time != kNoTime ? kSourceIdleAfter : options.idle_partition;
     const Watermark watermark({.time = time,
                                .has_time_column = has_time_column,

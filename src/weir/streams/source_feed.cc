@@ -64,7 +64,8 @@ SourceFeed::Place& SourceFeed::place(Topic& topic, PartitionIndex partition) {
   const auto [at, is_new] = topic.places.try_emplace(partition);
   if (is_new) {
     if (topic.part.end) at->second.end = Offset(std::max<int64_t>(*topic.part.end, 0));
-    for (const size_t source : topic.sources) at->second.readers.push_back({source, clocks_[source].add(sources_[source].delay_us)});
+    for (const size_t source : topic.sources)
+      at->second.readers.push_back({source, clocks_[source].add(sources_[source].delay_us)});
   }
   return at->second;
 }
@@ -79,7 +80,8 @@ void SourceFeed::restore(const std::vector<StoredPosition>& positions) {
     at.epoch = stored.position.epoch;
     at.has_begun = true;
     for (const Reader& reader : at.readers) {
-      if (reader.source == stored.position.source && stored.newest != kNoTime) clocks_[reader.source][reader.clock].row(stored.newest);
+      if (reader.source == stored.position.source && stored.newest != kNoTime)
+        clocks_[reader.source][reader.clock].row(stored.newest);
     }
   }
 }

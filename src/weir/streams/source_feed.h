@@ -83,7 +83,7 @@ class SourceFeed {
     Offset next = kNoOffset;
     LeaderEpoch epoch = kNoLeaderEpoch;
     std::optional<Offset> end;  // records from this offset on are not wanted
-    Offset goal = kNoOffset;  // its end at Topic::goal_at
+    Offset goal = kNoOffset;    // its end at Topic::goal_at
     bool is_assigned = false;
     bool has_begun = false;  // something was read: the beginning is no place to go on from
     bool takes_all = false;  // the topic's part does not begin in this log

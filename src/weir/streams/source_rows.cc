@@ -77,7 +77,8 @@ void SourceRows::add(const record::Record& record) {
     next_.unreadable_at = rows_.rows();
     return;
   }
-  for (columnar::FieldError& error : field_errors_) next_.bad_fields.push_back({rows_.rows(), error.column, std::move(error.reason)});
+  for (columnar::FieldError& error : field_errors_)
+    next_.bad_fields.push_back({rows_.rows(), error.column, std::move(error.reason)});
   add_hidden(record);
   rows_.end_row(record.value ? 1 : -1);
 }
@@ -189,8 +190,8 @@ Batch SourceRows::rows_for(const SourceBatch& batch, std::span<const size_t> col
   Batch rows = batch.rows;
   // Operators store whole rows and break ties by them, so the columns of other parts must not show.
   for (const size_t column : wanted_) {
-    const bool is_always_read = column == definition_.time_column ||
-                                (column > hidden(HiddenColumn::kKey) && column < hidden(HiddenColumn::kHeaders));
+    const bool is_always_read =
+        column == definition_.time_column || (column > hidden(HiddenColumn::kKey) && column < hidden(HiddenColumn::kHeaders));
     if (!is_always_read && !std::ranges::binary_search(columns, column)) rows.columns[column] = nulls(column, rows.rows);
   }
   std::vector<uint32_t> bad;

@@ -27,7 +27,7 @@ using columnar::Batch;
 
 struct SourceCounts {
   uint64_t tombstones = 0;
-  uint64_t bad_records = 0;  // skipped for at least one part
+  uint64_t bad_records = 0;     // skipped for at least one part
   std::string last_bad_record;  // "shop.events 3:4181020: field quantity: \"two\" is no integer"
 };
 
@@ -87,9 +87,9 @@ class SourceRows {
   columnar::JsonReader reader_;
   columnar::BatchBuilder rows_;
   std::vector<Run> runs_;
-  SourceBatch next_;  // its rows are still in rows_
+  SourceBatch next_;                                // its rows are still in rows_
   std::vector<columnar::FieldError> field_errors_;  // of the current record
-  std::vector<columnar::ColumnPtr> nulls_;  // by column, as they were needed last
+  std::vector<columnar::ColumnPtr> nulls_;          // by column, as they were needed last
   SourceCounts counts_;
 };
 

@@ -1,0 +1,81 @@
+#include "weir/engine/view_warnings.h"
+
+#include <fmt/format.h>
+
+#include "weir/base/utf8.h"
+
+namespace weir::engine {
+namespace {
+
+using streams::RowIssue;
+
+// Reasons quote records, and may have been cut inside a character.
+std::string as_one_line(std::string_view text) {
+  std::string line;
+  while (!text.empty()) {
+    const Character character = first_character(text);
+    const bool is_control = character.code < 0x20 || (character.code >= 0x7f && character.code < 0xa0);
+    if (!character.is_valid || is_control)
+      line += fmt::format("\\x{:02x}", character.code);
+    else
+      line += text.substr(0, character.bytes);
+    text.remove_prefix(character.bytes);
+  }
+  return line;
+}
+
+std::string counted_noun(int64_t count, std::string_view noun) {
+  return fmt::format("{} {}{}", count, noun, count == 1 ? "" : "s");
+}
+
+std::string issue_summary(const RowIssue& issue) {
+  switch (issue.kind) {
+    case RowIssue::Kind::kSkipped: return fmt::format("skipped {} that could not be read", counted_noun(issue.count, "record"));
+    case RowIssue::Kind::kLate: return fmt::format("skipped {} for closed windows", counted_noun(issue.count, "late row"));
+    case RowIssue::Kind::kFailed:
+      return fmt::format("lacks the results of {} that could not be computed", counted_noun(issue.count, "row"));
+  }
+  return {};
+}
+
+std::string issue_text(const RowIssue& issue, bool shows_details) {
+  std::string text;
+  if (!issue.view.empty()) text = shows_details ? fmt::format("reads view \"{}\", which ", issue.view) : "reads a view that ";
+  text += issue_summary(issue);
+  if (!shows_details) return text;
+  if (!issue.reason.empty()) text += "; last reason: " + issue.reason;
+  if (!issue.location.empty()) text += fmt::format(" ({})", issue.location);
+  return text;
+}
+
+std::string failure_text(const Error& failure, bool is_paused, bool shows_details) {
+  const std::string state = is_paused ? "paused" : "stopped";
+  if (!shows_details) return fmt::format("is {}: its owner can see the reason", state);
+  const std::string reason = failure.message().empty() ? failure.describe() : failure.message();
+  return reason.starts_with(state) ? "is " + reason : fmt::format("is {}: {}", state, reason);
+}
+
+}  // namespace
+
+std::vector<std::string> view_warnings(const WarningSubject& subject, bool shows_details) {
+  const streams::JobStatus& status = subject.status;
+  std::vector<std::string> warnings;
+  const auto add = [&](std::string_view text) {
+    warnings.push_back(as_one_line(fmt::format("{} \"{}\" {}", subject.kind, subject.name, text)));
+  };
+  if (status.failure)
+    add(failure_text(*status.failure, subject.is_paused, shows_details));
+  else if (status.is_catching_up && status.behind_records > 0)
+    add(fmt::format("is catching up: {} behind", counted_noun(status.behind_records, "record")));
+  else if (status.is_catching_up)
+    add("is catching up");
+  for (const RowIssue& issue : status.issues) add(issue_text(issue, shows_details));
+  return warnings;
+}
+
+void append_warning(std::string& warning, std::string_view lines) {
+  if (!warning.empty() && !lines.empty()) warning += '\n';
+  warning += lines;
+}
+
+}  // namespace weir::engine

@@ -1,0 +1,26 @@
+// The warnings that tell a reader why the result of a view, sink or alert is not complete. Pure.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "weir/streams/job.h"
+
+namespace weir::engine {
+
+struct WarningSubject {
+  std::string kind;  // as in ObjectStatus
+  std::string name;
+  streams::JobStatus status;  // for this object
+  bool is_paused = false;
+};
+
+// One line each, in valid UTF-8 without control characters; none if the result is complete. Without `shows_details` they have
+// counts only: no record text, offsets, topics or names of other objects.
+std::vector<std::string> view_warnings(const WarningSubject& subject, bool shows_details);
+
+// Appends `lines` to a warning, which has one per line.
+void append_warning(std::string& warning, std::string_view lines);
+
+}  // namespace weir::engine

@@ -1,0 +1,61 @@
+#include "weir/engine/view_warnings.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+namespace weir::engine {
+namespace {
+
+using streams::RowIssue;
+using testing::ElementsAre;
+
+WarningSubject revenue_view() { return {.kind = "materialized view", .name = "revenue", .status = {}}; }
+
+WarningSubject view_with_issues() {
+  WarningSubject view = revenue_view();
+  view.status.failure = Error(ErrorCode::kUnknownTopicId, "topic \"sales\" was deleted");
+  view.status.issues = {{RowIssue::Kind::kSkipped, 37, "\"two\" is no integer", "topic \"sales\", partition 0, offset 73"},
+                        {RowIssue::Kind::kLate, 1},
+                        {RowIssue::Kind::kFailed, 2, "division by zero", "", "prices"}};
+  return view;
+}
+
+// Property: each thing that a result lacks has a warning with its count, last reason and offset; a complete result has none,
+// even with some lag. Fails when one is dropped, or a busy topic alone causes a warning.
+TEST(ViewWarnings, name_what_a_result_lacks) {
+  WarningSubject view = revenue_view();
+  view.status.behind_records = 50'000;
+  EXPECT_THAT(view_warnings(view, true), ElementsAre());
+  view.status.is_catching_up = true;
+  EXPECT_THAT(view_warnings(view, true), ElementsAre("materialized view \"revenue\" is catching up: 50000 records behind"));
+  view.status.failure = Error(ErrorCode::kUnavailable, "paused: permission denied");
+  view.is_paused = true;
+  EXPECT_THAT(view_warnings(view, true), ElementsAre("materialized view \"revenue\" is paused: permission denied"));
+  EXPECT_THAT(view_warnings(view_with_issues(), true),
+              ElementsAre("materialized view \"revenue\" is stopped: topic \"sales\" was deleted",
+                          "materialized view \"revenue\" skipped 37 records that could not be read; last reason: \"two\" is no "
+                          "integer (topic \"sales\", partition 0, offset 73)",
+                          "materialized view \"revenue\" skipped 1 late row for closed windows",
+                          "materialized view \"revenue\" reads view \"prices\", which lacks the results of 2 rows that could not "
+                          "be computed; last reason: division by zero"));
+}
+
+// Property: a reader without access to the sources gets counts only. Fails when record text, a topic or another view is named.
+TEST(ViewWarnings, hide_details) {
+  EXPECT_THAT(
+      view_warnings(view_with_issues(), false),
+      ElementsAre("materialized view \"revenue\" is stopped: its owner can see the reason",
+                  "materialized view \"revenue\" skipped 37 records that could not be read",
+                  "materialized view \"revenue\" skipped 1 late row for closed windows",
+                  "materialized view \"revenue\" reads a view that lacks the results of 2 rows that could not be computed"));
+}
+
+// Property: record text cannot add lines, terminal escapes or invalid UTF-8 to a warning. Fails when it is copied as it is.
+TEST(ViewWarnings, are_single_lines_of_valid_text) {
+  WarningSubject view = revenue_view();
+  view.status.issues = {{RowIssue::Kind::kSkipped, 1, "a\n\x1b[2J\xc3\xa4\xc3"}};
+  EXPECT_THAT(view_warnings(view, true), ElementsAre(testing::EndsWith("a\\x0a\\x1b[2J\xc3\xa4\\xc3")));
+}
+
+}  // namespace
+}  // namespace weir::engine
