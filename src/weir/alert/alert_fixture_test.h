@@ -1,6 +1,8 @@
 // An alert over a shop's events for tests: who looked three times and has bought nothing, or gave it back.
 #pragma once
 
+#include <algorithm>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -86,11 +88,61 @@ inline Definition hesitant_shopper() {
   return {.name = "hesitant_shopper",
           .plan = hesitant_plan(),
           .key = {0},
-          .evidence = {0},
           .delay_us = 20 * kSecondUs,
           .cooldown_us = 60 * kSecondUs,
           .notifications = {{Notification::Kind::kEmail, {{"to", "{{user_id}}@shop.example"}, {"subject", "{{looks}} looks"}}}}};
 }
+
+// A view of the same user_id and looks as the hesitant plan has.
+inline streams::PlanPtr view_plan() {
+  return node({.kind = streams::PlanNode::Kind::kView, .schema = hesitant_plan()->schema, .name = "lookers"});
+}
+
+struct ViewChange {
+  int64_t user;
+  int64_t looks;
+  int64_t weight = 1;
+};
+
+inline columnar::Batch view_batch(const std::vector<ViewChange>& changes) {
+  columnar::BatchBuilder builder(view_plan()->schema);
+  for (const ViewChange& change : changes) {
+    builder.column(0).add(change.user);
+    builder.column(1).add(change.looks);
+    builder.end_row(change.weight);
+  }
+  return builder.finish();
+}
+
+// The same alert after a restart: only its tables are kept.
+inline std::unique_ptr<AlertPart> restarted(AlertPart& part, const Definition& definition) {
+  auto next = std::make_unique<AlertPart>(definition, std::vector{shop_source()});
+  const std::vector<streams::Table*> from = part.tables();
+  const std::vector<streams::Table*> into = next->tables();
+  for (size_t i = 0; i < from.size(); ++i) {
+    from[i]->scan_all([&](std::string_view key, std::string_view row) {
+      into[i]->put(key, row);
+      return true;
+    });
+  }
+  next->restored();
+  return next;
+}
+
+// Sends what is in the outbox; returns the recipients, sorted.
+inline std::vector<std::string> deliver_all(AlertPart& part) {
+  part.durable(UINT64_MAX);
+  std::vector<std::string> recipients;
+  while (const auto parcel = part.outbox().next()) {
+    recipients.push_back(part.outbox().message(*parcel).to);
+    part.outbox().tried(*parcel, {}, 0);
+  }
+  std::ranges::sort(recipients);
+  return recipients;
+}
+
+inline constexpr TimestampUs kShopOpens = 1'774'700'000 * kSecondUs;
+inline TimestampUs second(double seconds) { return kShopOpens + static_cast<TimestampUs>(seconds * kSecondUs); }
 
 // Settles to the end, as a job does.
 inline void settle(AlertPart& part, TimestampUs watermark, TimestampUs now, uint64_t epoch = 1) {

@@ -1,12 +1,13 @@
 #include "weir/alert/alert_part.h"
 
 #include <algorithm>
+#include <set>
 
 #include <fmt/core.h>
 
-#include "weir/alert/template.h"
+#include "weir/alert/messages.h"
+#include "weir/alert/notes.h"
 #include "weir/base/assert.h"
-#include "weir/columnar/row.h"
 #include "weir/streams/source_columns.h"
 
 namespace weir::alert {
@@ -16,21 +17,52 @@ using streams::Frontier;
 using streams::Step;
 
 constexpr size_t kTurnsMax = 512;  // of one step
+constexpr TimestampUs kNever = INT64_MAX;
 constexpr std::string_view kTickNote = "tick";
 
-std::vector<streams::SourceDefinition> sources_by_input(const std::vector<std::string>& inputs,
-                                                        const std::vector<streams::SourceDefinition>& sources) {
+const streams::PlanNode* leaf_named(const streams::PlanNode& plan, std::string_view name) {
+  if (plan.name == name) return &plan;
+  for (const streams::PlanPtr& input : plan.inputs) {
+    if (const streams::PlanNode* const leaf = leaf_named(*input, name)) return leaf;
+  }
+  return nullptr;
+}
+
+std::vector<streams::SourceDefinition> inputs_of(const streams::PlanNode& plan, const std::vector<std::string>& names,
+                                                 const std::vector<streams::SourceDefinition>& sources) {
   std::vector<streams::SourceDefinition> found;
-  for (const std::string& name : inputs) {
+  for (const std::string& name : names) {
+    const streams::PlanNode* const leaf = leaf_named(plan, name);
+    WEIR_ASSERT(leaf != nullptr, name);
+    if (leaf->kind == streams::PlanNode::Kind::kView) {
+      found.push_back({.name = name, .schema = leaf->schema});
+      continue;
+    }
     const auto source = std::ranges::find(sources, name, &streams::SourceDefinition::name);
-    WEIR_ASSERT(source != sources.end(), name);
+    WEIR_ASSERT(source != sources.end() && !source->topic.empty(), name);
     found.push_back(*source);
   }
   return found;
 }
 
+std::vector<columnar::SchemaPtr> schemas_of(const std::vector<streams::SourceDefinition>& inputs) {
+  std::vector<columnar::SchemaPtr> schemas;
+  schemas.reserve(inputs.size());
+  for (const streams::SourceDefinition& input : inputs) schemas.push_back(input.schema);
+  return schemas;
+}
+
+// Alerts for which this is equal have the same event time.
+std::set<std::string> time_columns_of(const std::vector<streams::SourceDefinition>& inputs) {
+  std::set<std::string> columns;
+  for (const streams::SourceDefinition& input : inputs) {
+    if (!input.topic.empty()) columns.insert(input.topic + ' ' + input.schema->fields[TickRows::time_column(input)].name);
+  }
+  return columns;
+}
+
 // Where a retry, a crash or a replay comes to the same firing, it must come to the same id: this stays as it is in every release.
-uint64_t id_of(std::string_view alert, std::string_view key, TimestampUs appeared) {
+uint64_t id_of(std::string_view alert, int64_t generation, std::string_view key, TimestampUs appeared) {
   uint64_t id = 0xcbf29ce484222325;
   const auto add = [&](std::string_view bytes) {
     for (const char c : bytes) id = (id ^ static_cast<uint8_t>(c)) * 0x100000001b3;
@@ -41,23 +73,65 @@ uint64_t id_of(std::string_view alert, std::string_view key, TimestampUs appeare
   add(alert);
   add(key);
   add(time);
+  if (generation > 0) add(std::to_string(generation));
   id = (id ^ (id >> 32)) * 0xd6e8feb86659fd93;
   return id ^ (id >> 32);
 }
 
 }  // namespace
 
-AlertPart::AlertPart(Definition definition, std::vector<streams::SourceDefinition> sources)
+AlertPart::AlertPart(Definition definition, const std::vector<streams::SourceDefinition>& sources)
     : definition_(std::move(definition)),
       graph_(*definition_.plan),
-      sources_(sources_by_input(graph_.inputs(), sources)),
+      inputs_(inputs_of(*definition_.plan, graph_.inputs(), sources)),
+      has_event_time_(inputs_.empty() || !time_columns_of(inputs_).empty()),
       filter_(*definition_.plan),
-      rows_(sources_),
+      rows_(inputs_),
+      view_rows_(schemas_of(inputs_)),
       watch_(definition_),
       notes_("notes", streams::Table::Order::kHashed),
-      evidence_(notes_),
+      clock_(notes_),
+      inheritance_(definition_, notes_),
+      evidence_(definition_, inputs_, notes_),
       firings_(definition_.name, definition_.plan->schema, notes_),
       outbox_(definition_, firings_) {}
+
+void AlertPart::inherit(const AlertPart& predecessor) {
+  WEIR_ASSERT(tick_ == streams::kNoTime && !predecessor.is_settling_, definition_.name);
+  const columnar::SchemaPtr& old_schema = predecessor.definition_.plan->schema;
+  predecessor.firings_.each([&](const FiringRecord& old) {
+    if (old.firing.state == Firing::State::kWaiting) return;  // the replay finds it again, if it still matches
+    FiringRecord record = old;
+    if (record.schema == nullptr && *old_schema != *definition_.plan->schema) record.schema = old_schema;
+    if (record.firing.topics.empty() && !record.firing.evidence.empty()) record.firing.topics = predecessor.evidence_.topics();
+    for (size_t i = 0; i < record.deliveries.size(); ++i) {
+      if (record.deliveries[i].is_settled) continue;
+      record.firing.messages[i] = predecessor.outbox_.message(old, i);
+      record.deliveries[i].has_headers = true;
+    }
+    firings_.put(record);
+  });
+  inheritance_.inherit({.definition = predecessor.definition_,
+                        .inheritance = predecessor.inheritance_,
+                        .watch = predecessor.watch_,
+                        .firings = predecessor.firings_,
+                        .time = predecessor.until_,
+                        .clock_offset_us = predecessor.clock_offset_for(*this)},
+                       !has_event_time_);
+  outbox_.restored();
+}
+
+std::optional<int64_t> AlertPart::clock_offset_for(const AlertPart& successor) const {
+  if (time_columns_of(inputs_) != time_columns_of(successor.inputs_)) return std::nullopt;
+  return until_ < inheritance_.replay_end() ? inheritance_.clock_offset_us() : clock_.offset_us();
+}
+
+std::optional<Firing> AlertPart::firing(uint64_t id) const {
+  std::optional<Firing> found = firings_.find(id);
+  // Records of format 1 do not name their one topic.
+  if (found && found->topics.empty() && !found->evidence.empty()) found->topics = evidence_.topics();
+  return found;
+}
 
 std::string AlertPart::plan_text() const {
   std::string text = fmt::format("alert 1\n{}delay {} cooldown {} key", streams::text_of(*definition_.plan), definition_.delay_us,
@@ -72,38 +146,40 @@ std::vector<streams::Table*> AlertPart::tables() {
   add({&notes_, &rows_.table(), &evidence_.table().table(0), &evidence_.table().table(1)});
   add(watch_.tables());
   add(firings_.tables());
+  add({&view_rows_.table(), &inheritance_.table()});
   return all;
 }
 
 void AlertPart::restored() {
-  if (const auto tick = notes_.find(kTickNote)) tick_ = until_ = time_of(*tick);
+  if (const auto tick = find_note(notes_, kTickNote)) tick_ = until_ = *tick;
+  clock_.restored();
+  inheritance_.restored();
   outbox_.restored();
 }
 
 bool AlertPart::wants_epoch(TimestampUs now) const {
-  const bool waits_for_time = rows_.has_later() || watch_.next_end();
+  const bool waits_for_time = rows_.has_later() || !view_rows_.is_empty() || watch_.next_end();
   return outbox_.has_changed() || (waits_for_time && now >= settled_at_ + kTickUs);
 }
 
 bool AlertPart::reads_column(size_t input, size_t column) const {
-  const std::vector<size_t> read = columns_read(*definition_.plan, sources_[input].name);
-  return std::ranges::binary_search(read, column) ||
-         std::ranges::find(definition_.evidence, column) != definition_.evidence.end();
+  return is_view(input) || std::ranges::binary_search(columns_read(*definition_.plan, inputs_[input].name), column);
 }
 
 Step AlertPart::change(size_t input, const streams::Batch& delta) {
+  if (delta.rows > 0 && !is_view(input)) clock_.records_read();
   const streams::Batch rows = filter_.apply(delta);
-  if (rows.rows > 0) rows_.add(input, rows);
+  if (rows.rows == 0) return Step::kDone;
+  if (is_view(input)) {
+    view_rows_.add(input, rows);
+  } else {
+    rows_.add(input, rows);
+  }
   return Step::kDone;
 }
 
 Step AlertPart::settle(const Frontier& at) {
-  if (!is_settling_) {
-    is_settling_ = true;
-    const TimestampUs done = until_;
-    if (at.watermark != streams::kNoTime) until_ = std::max(until_, tick_before(at.watermark));
-    rows_.begin(done, until_);
-  }
+  if (!is_settling_) begin_epoch(at);
   // One step of one tick a call, so that others get their turn.
   switch (stage_) {
     case Stage::kBegin:
@@ -111,41 +187,76 @@ Step AlertPart::settle(const Frontier& at) {
       break;
     case Stage::kRows: feed_rows(); return Step::kFull;
     case Stage::kGraph: settle_graph(at); return Step::kFull;
-    case Stage::kKeys:
-      for (KeyWatch::Turn& turn : watch_.turns(tick_, kTurnsMax)) take(std::move(turn), at);
-      if (!watch_.has_changes()) stage_ = Stage::kEnds;
-      return Step::kFull;
-    case Stage::kEnds:
-      for (KeyWatch::Turn& turn : watch_.ends(tick_, kTurnsMax)) take(std::move(turn), at);
-      if (watch_.next_end() != tick_) stage_ = Stage::kBegin;
-      return Step::kFull;
+    case Stage::kKeys: settle_keys(at); return Step::kFull;
+    case Stage::kEnds: end_timers(at); return Step::kFull;
   }
   rows_.end();
+  view_rows_.end();
+  if (!has_event_time_ && timers_from_ != kNever) inheritance_.end_replay(until_);
+  inheritance_.expire(until_);
   outbox_.stored();
   settled_at_ = at.now;
   is_settling_ = false;
   return Step::kDone;
 }
 
-// False when nothing happens until event time moves on.
+void AlertPart::begin_epoch(const Frontier& at) {
+  is_settling_ = true;
+  const TimestampUs done = until_;
+  view_tick_.reset();
+  if (has_event_time_) {
+    advance_event_time(at);
+    rows_.begin(done, until_);
+    if (until_ > done) view_tick_ = done == streams::kNoTime ? rows_.next().value_or(until_) : until_;
+    is_view_tick_live_ = done != streams::kNoTime;
+    // In a replay only the rows that are still there at its end fire.
+    timers_from_ = watch_.keeps_rows() ? inheritance_.replay_end() : streams::kNoTime;
+  } else {
+    until_ = std::max(at.now, done + 1);
+    view_tick_ = until_;
+    // A row that has gone by now does not fire, even if its delay ended while the process was down.
+    timers_from_ = until_;
+  }
+  // The first tick also gives the rows that a plan has without any input, such as a count of 0.
+  if (view_rows_.is_empty() && (has_event_time_ || tick_ != streams::kNoTime)) view_tick_.reset();
+  if (is_view_behind_ && is_view_behind_()) timers_from_ = kNever;
+}
+
+void AlertPart::advance_event_time(const Frontier& at) {
+  if (inheritance_.replay_end() == kNever) inheritance_.end_replay(at.now);  // the predecessor still waited for a snapshot
+  const TimestampUs time = clock_.advance(at.watermark, at.now);
+  if (time != streams::kNoTime) until_ = std::max(until_, tick_before(time));
+  if (until_ >= inheritance_.replay_end() || !clock_.is_idle()) return;
+  // All records are read. The predecessor's time is later because it has advanced without records since.
+  if (const std::optional<int64_t> offset_us = inheritance_.clock_offset_us()) {
+    clock_.resume_at(*offset_us);
+    until_ = std::max(until_, tick_before(at.now + *offset_us));
+  }
+  inheritance_.end_replay(until_);
+}
+
+// False when nothing happens until time moves on.
 bool AlertPart::begin_tick() {
-  const auto with_rows = rows_.next();
-  const auto with_ends = watch_.next_end();
-  const TimestampUs next = std::min(with_rows.value_or(INT64_MAX), with_ends.value_or(INT64_MAX));
+  const TimestampUs with_rows = std::min(rows_.next().value_or(kNever), view_tick_.value_or(kNever));
+  const TimestampUs with_ends = std::max({watch_.next_end().value_or(kNever), timers_from_, tick_});
+  const TimestampUs next = std::min(with_rows, with_ends);
   if (next > until_) return false;
   WEIR_ASSERT(next >= tick_, next, tick_);
   tick_ = next;
-  std::string note;
-  append_time(note, tick_);
-  notes_.put(kTickNote, note);
+  put_note(notes_, kTickNote, tick_);
   stage_ = with_rows == next ? Stage::kRows : Stage::kEnds;
   return true;
 }
 
 void AlertPart::feed_rows() {
+  if (!piece_ && view_tick_ == tick_) {
+    piece_ = view_rows_.take();
+    if (!piece_) view_tick_.reset();
+    if (is_view_tick_live_) live_tick_ = tick_;
+  }
   if (!piece_) {
     piece_ = rows_.take(tick_);
-    if (piece_) note_evidence(*piece_);
+    if (piece_) evidence_.add(*piece_, tick_);
   }
   if (!piece_) {
     stage_ = Stage::kGraph;
@@ -155,67 +266,82 @@ void AlertPart::feed_rows() {
 }
 
 void AlertPart::settle_graph(const Frontier& at) {
-  const Frontier tick{.epoch = at.epoch, .positions = {}, .watermark = tick_, .now = at.now};
+  const Frontier tick{.epoch = at.epoch, .positions = {}, .watermark = has_event_time_ ? tick_ : at.watermark, .now = at.now};
   streams::Output out;
   const Step step = graph_.settle(tick, out);
   for (const streams::Batch& delta : out.batches) watch_.change(delta);
   if (step == Step::kDone) stage_ = Stage::kKeys;
 }
 
-void AlertPart::note_evidence(const TickRows::Piece& piece) {
-  if (definition_.evidence.empty()) return;
-  const streams::SourceDefinition& source = sources_[piece.input];
-  const auto column = [&](size_t number) -> const columnar::Column& { return *piece.rows.columns[number]; };
-  const columnar::Column& partitions = column(TickRows::hidden_column(source, streams::HiddenColumn::kPartition));
-  const columnar::Column& offsets = column(TickRows::hidden_column(source, streams::HiddenColumn::kOffset));
-  const columnar::Column& times = column(TickRows::time_column(source));
-  std::string key;
-  for (uint32_t row = 0; row < piece.rows.rows; ++row) {
-    key.clear();
-    append_key(key, piece.rows, row, definition_.evidence);
-    evidence_.add(key, {PartitionIndex(partitions.get<int32_t>(row)), Offset(offsets.get<int64_t>(row)),
-                        times.is_null(row) ? tick_ : times.get<TimestampUs>(row)});
+void AlertPart::settle_keys(const Frontier& at) {
+  const auto past_of = [&](std::string_view key, std::string_view row) { return inheritance_.past_of(key, row, tick_); };
+  for (KeyWatch::Turn& turn : watch_.turns(tick_, kTurnsMax, past_of)) take(std::move(turn), at);
+  if (!watch_.has_changes()) stage_ = Stage::kEnds;
+}
+
+void AlertPart::end_timers(const Frontier& at) {
+  const std::optional<TimestampUs> end = watch_.next_end();
+  if (!end || *end > tick_ || tick_ < timers_from_) {
+    stage_ = Stage::kBegin;
+    return;
   }
+  for (KeyWatch::Turn& turn : watch_.ends(*end, kTurnsMax)) take(std::move(turn), at);
 }
 
 void AlertPart::take(KeyWatch::Turn turn, const Frontier& at) {
-  const FiringKey key{turn.appeared, id_of(definition_.name, turn.key, turn.appeared)};
+  const FiringKey key{turn.appeared, id_of(definition_.name, inheritance_.generation(), turn.key, turn.appeared)};
   std::optional<FiringRecord> record;
   if (turn.action == KeyAction::kWait) {
-    record.emplace();
-    record->firing.id = key.id;
-    record->firing.appeared = key.appeared;
-    record->row = std::move(turn.row);
+    record = FiringRecord{.firing = {.id = key.id, .appeared = key.appeared}, .is_live = !has_event_time_ || live_tick_ == tick_};
   } else {
     record = firings_.find_open(key);
     WEIR_ASSERT(record, key.id);
   }
-  record->firing.due = turn.due;
-  record->firing.settled = at.now;
-  if (turn.action != KeyAction::kCancel) record->firing.evidence = evidence_.find(turn.key);
-  if (turn.action == KeyAction::kCancel) record->firing.state = Firing::State::kCancelled;
-  if (turn.action == KeyAction::kFire) {
+  Firing& firing = record->firing;
+  firing.due = turn.due;
+  const std::string_view missed = turn.action == KeyAction::kFire ? why_missed(*record, at.now) : std::string_view();
+  // The history of a replay is the inherited one.
+  const bool is_past = turn.action == KeyAction::kCancel || (!missed.empty() && !watch_.keeps_rows());
+  if (is_past && tick_ <= inheritance_.replay_end()) return firings_.erase_waiting(key);
+
+  firing.settled = at.now;
+  if (turn.action == KeyAction::kCancel) {
+    firing.state = Firing::State::kCancelled;
+  } else {
     if (!turn.row.empty()) record->row = std::move(turn.row);
-    fire(*record, at);
+    firing.evidence = evidence_.find(turn.key, record->row);
+    firing.topics = evidence_.topics();
+  }
+  if (!missed.empty()) {
+    firing.state = Firing::State::kMissed;
+    firing.last_error = missed;
+  } else if (turn.action == KeyAction::kFire) {
+    address(*record, at.now);
   }
   firings_.put(*record);
   if (record->is_open()) outbox_.add(key, at.epoch);
 }
 
-void AlertPart::fire(FiringRecord& record, const Frontier& at) {
+// Of a firing that has waited and is due; empty: it is sent.
+std::string_view AlertPart::why_missed(const FiringRecord& record, TimestampUs now) const {
+  const Firing& firing = record.firing;
+  if (definition_.notifications.empty() || record.is_live) return {};
+  if (inheritance_.generation() == 0 && firing.due < definition_.sends_from_us)
+    return "the alert that this one replaced was there to tell it";
+  // On an idle source event time may lag the wall clock. A row that was noticed in time is not late for that.
+  const TimestampUs noticed = clock_.is_idle() ? std::max(firing.settled, until_) : now;
+  if (std::min(noticed, now) - kLateMaxUs > firing.due) return "noticed more than an hour after it was due";
+  return {};
+}
+
+void AlertPart::address(FiringRecord& record, TimestampUs now) const {
   Firing& firing = record.firing;
-  if (definition_.notifications.empty()) {
-    firing.state = Firing::State::kSent;
-  } else if (firing.due < definition_.sends_from_us) {
-    firing.state = Firing::State::kMissed;
-    firing.last_error = "the alert that this one replaced was there to tell it";
-  } else if (at.now - firing.due > kLateMaxUs) {
-    firing.state = Firing::State::kMissed;
-    firing.last_error = "noticed more than an hour after it was due";
-  } else {
-    firing.state = Firing::State::kPending;
-    firing.messages = messages_of(definition_, firings_.shown(record));
-    record.is_settled.assign(firing.messages.size(), false);
+  std::vector<Draft> drafts = messages_of(definition_, firings_.shown(record));
+  firing.state = drafts.empty() ? Firing::State::kSent : Firing::State::kPending;
+  record.deliveries.assign(drafts.size(), {.has_headers = true});
+  for (size_t i = 0; i < drafts.size(); ++i) {
+    firing.messages.push_back(std::move(drafts[i].message));
+    if (drafts[i].failure) settle_message(record, i, drafts[i].failure, now);
   }
 }
 

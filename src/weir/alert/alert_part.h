@@ -7,19 +7,25 @@
 //          - a firing is due when event time has passed its delay in all partitions, not when a clock rings: a purchase that is
 //            still on its way counts
 //          - what was due more than kLateMax before the epoch that noticed it is listed as missed, not sent: replays tell nobody
+//          - if all its inputs are views, its time is the wall clock and each epoch is a tick; beside a source, the changes of a
+//            view join the next tick of event time
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "weir/alert/alert_clock.h"
 #include "weir/alert/definition.h"
 #include "weir/alert/evidence_book.h"
 #include "weir/alert/firing_store.h"
+#include "weir/alert/inheritance.h"
 #include "weir/alert/key_watch.h"
 #include "weir/alert/outbox.h"
 #include "weir/alert/row_filter.h"
 #include "weir/alert/tick_rows.h"
+#include "weir/alert/view_rows.h"
 #include "weir/streams/graph.h"
 #include "weir/streams/part.h"
 
@@ -29,12 +35,20 @@ class AlertPart final : public streams::Part {
  public:
   static constexpr int64_t kLateMaxUs = int64_t{3600} * 1'000'000;
 
-  // `sources`: at least those that the plan reads. It reads no views: what these change depends on how epochs were cut.
-  AlertPart(Definition definition, std::vector<streams::SourceDefinition> sources);
+  // `sources`: at least those that the plan reads. Its other inputs are views, whose first changes are their snapshot.
+  AlertPart(Definition definition, const std::vector<streams::SourceDefinition>& sources);
+
+  // Takes over the history, the pending messages and the cooldowns of the alert that this one replaces, and learns which rows
+  // that one has notified (inheritance.h). Call it before the first epoch, while the predecessor's job is stopped. All of it goes
+  // into tables(). The pending messages are in outbox() at once: no courier may have it before the predecessor is gone for good.
+  void inherit(const AlertPart& predecessor);
+  // While `is_behind` is true at the end of an epoch, a view that the alert follows has not given its snapshot yet or is still
+  // catching up: no row fires.
+  void wait_for_views(std::function<bool()> is_behind) { is_view_behind_ = std::move(is_behind); }
 
   // Newest first, without evidence and the bodies of messages: those are of one.
   std::vector<Firing> firings(size_t limit) const { return firings_.newest(limit); }
-  std::optional<Firing> firing(uint64_t id) const { return firings_.find(id); }
+  std::optional<Firing> firing(uint64_t id) const;
   size_t unsent() const { return firings_.unsettled_count(); }
   Outbox& outbox() { return outbox_; }
 
@@ -56,30 +70,45 @@ class AlertPart final : public streams::Part {
   // What is done of a tick.
   enum class Stage : uint8_t { kBegin, kRows, kGraph, kKeys, kEnds };
 
+  bool is_view(size_t input) const { return inputs_[input].topic.empty(); }
+  std::optional<int64_t> clock_offset_for(const AlertPart& successor) const;
+  void begin_epoch(const streams::Frontier& at);
+  void advance_event_time(const streams::Frontier& at);
   bool begin_tick();
   void feed_rows();
   void settle_graph(const streams::Frontier& at);
-  void note_evidence(const TickRows::Piece& piece);
+  void settle_keys(const streams::Frontier& at);
+  void end_timers(const streams::Frontier& at);
   void take(KeyWatch::Turn turn, const streams::Frontier& at);
-  void fire(FiringRecord& record, const streams::Frontier& at);
+  std::string_view why_missed(const FiringRecord& record, TimestampUs now) const;
+  void address(FiringRecord& record, TimestampUs now) const;
 
   const Definition definition_;
   streams::Graph graph_;
-  const std::vector<streams::SourceDefinition> sources_;  // by input
+  const std::vector<streams::SourceDefinition> inputs_;  // a view has a name and a schema only
+  const bool has_event_time_;                            // one of them is a source
   const RowFilter filter_;
   TickRows rows_;
+  ViewRows view_rows_;
   KeyWatch watch_;
   streams::Table notes_;  // small things under their names
+  AlertClock clock_;
+  Inheritance inheritance_;
   EvidenceBook evidence_;
   FiringStore firings_;
   Outbox outbox_;
   const std::vector<streams::Batch> no_changes_;
+  std::function<bool()> is_view_behind_;
 
   Stage stage_ = Stage::kBegin;
-  std::optional<TickRows::Piece> piece_;  // that the plan has not finished
-  TimestampUs tick_ = streams::kNoTime;   // the last one that was begun
-  TimestampUs until_ = streams::kNoTime;  // where event time is
-  TimestampUs settled_at_ = 0;            // wall clock
+  std::optional<TickRows::Piece> piece_;        // that the plan has not finished
+  TimestampUs tick_ = streams::kNoTime;         // the last one that was begun
+  TimestampUs until_ = streams::kNoTime;        // where event time is
+  std::optional<TimestampUs> view_tick_;        // of this epoch: the one that the changes of views join
+  bool is_view_tick_live_ = false;              // they are not the snapshot
+  TimestampUs live_tick_ = streams::kNoTime;    // the last one that such changes joined
+  TimestampUs timers_from_ = streams::kNoTime;  // of this epoch: no timer ends in an earlier tick
+  TimestampUs settled_at_ = 0;                  // wall clock
   bool is_settling_ = false;
 };
 

@@ -154,7 +154,8 @@ TEST(AlertPart, a_refused_message_is_listed_with_its_reason) {
   EXPECT_TRUE(part.outbox().tried(*webhook, {}, after(34)));
   const Firing firing = part.firings(1).at(0);
   EXPECT_EQ(firing.state, State::kFailed);
-  EXPECT_EQ(firing.attempts, 3u);
+  EXPECT_EQ(firing.attempts, 2u) << "of the message that was tried most often";
+  EXPECT_EQ(firing.last_error, "550 no such user");
   EXPECT_THAT(firing.messages.at(1).headers, IsEmpty()) << "they may hold a password";
 }
 
@@ -171,6 +172,84 @@ TEST(AlertPart, gives_up_after_a_day) {
   EXPECT_TRUE(part.outbox().tried(*parcel, away, after(86'432)));
   EXPECT_EQ(state_of(part), State::kFailed);
   EXPECT_THAT(part.firings(1).at(0).last_error, HasSubstr("nobody there"));
+}
+
+// Property: a delay continues through a restart, and the outage counts. Fails when the time that passed without records is lost,
+// or the firing is missed because event time lags the wall clock.
+TEST(AlertPart, a_restart_does_not_reset_a_delay) {
+  Definition definition = hesitant_shopper();
+  definition.delay_us = 86'400 * kSecondUs;
+  AlertPart first(definition, {shop_source()});
+  first.change(0, shop_batch(kThreeLooks));
+  settle(first, after(3), after(3));
+  const auto part = restarted(first, definition);
+  for (int i = 0; i <= 12; ++i) settle(*part, after(3 + i), after(86'390 + i));
+  EXPECT_EQ(state_of(*part), State::kWaiting);
+  settle(*part, after(16), after(86'403));
+  EXPECT_EQ(state_of(*part), State::kPending);
+
+  const auto stalled = restarted(first, definition);
+  for (int i = 0; i <= 20; ++i) settle(*stalled, after(3), after(86'390 + i));
+  EXPECT_EQ(state_of(*stalled), State::kWaiting) << "the source may hold a purchase";
+}
+
+// Property: the evidence of any plan is the records that lead to the row: through a computed key, a window and both sides of a
+// join. Fails when there is none, or it has records of another key or window.
+TEST(AlertPart, evidence_of_any_plan) {
+  using Kind = streams::PlanNode::Kind;
+  const columnar::Type bigint{columnar::TypeKind::kBigint};
+  const columnar::Type time{columnar::TypeKind::kTimestamptz};
+  const auto schema = [](std::vector<columnar::Field> first, const std::vector<columnar::Field>& more = {}) {
+    first.insert(first.end(), more.begin(), more.end());
+    return std::make_shared<const columnar::Schema>(columnar::Schema{std::move(first)});
+  };
+  streams::SourceDefinition users = shop_source();
+  users.name = users.topic = "users";
+  const std::vector<columnar::Field>& fields = users.schema->fields;
+  const auto user = columnar::make_column(0, bigint, "user_id");
+  const auto evidence = [&](const streams::PlanPtr& input, const columnar::ExpressionPtr& key) {
+    const auto plan = node({.kind = Kind::kGroup,
+                            .schema = schema({{"key", key->type()}, {"looks", bigint}}),
+                            .inputs = {input},
+                            .columns = {key},
+                            .aggregates = {count_of("look")}});
+    AlertPart part({.name = "a", .plan = plan, .key = {0}, .delay_us = 30 * kSecondUs}, {shop_source(), users});
+    part.change(0, shop_batch({{1, "look", after(1), 0, 0}, {2, "look", after(11), 0, 1}, {4, "look", after(12), 0, 2}}));
+    if (part.inputs().size() > 1) part.change(1, shop_batch({{2, "new", after(0), 0, 7}, {3, "new", after(0), 0, 8}}));
+    settle(part, after(60), after(60));
+    const Firing firing = part.firing(part.firings(1).at(0).id).value();
+    std::vector<std::string> places;
+    for (const Evidence& one : firing.evidence)
+      places.push_back(firing.topics.at(one.topic) + std::to_string(one.offset.value()));
+    return places;
+  };
+  const auto parity = columnar::make_call("%", {user, columnar::make_literal({bigint, int64_t{2}})}).value();
+  EXPECT_THAT(evidence(source_plan(), parity), ElementsAre("shop.events1", "shop.events2"));
+  const auto windows = node({.kind = Kind::kWindow,
+                             .schema = schema(fields, {{"window_start", time}, {"window_end", time}}),
+                             .inputs = {source_plan()},
+                             .time_column = 2,
+                             .window_us = 10 * kSecondUs});
+  EXPECT_THAT(evidence(windows, columnar::make_column(fields.size() + 1, time, "window_end")),
+              ElementsAre("shop.events1", "shop.events2"));
+  const auto join = node({.kind = Kind::kJoin,
+                          .schema = schema(fields, fields),
+                          .inputs = {source_plan(), node({.kind = Kind::kSource, .schema = users.schema, .name = "users"})},
+                          .join_keys = {{user, user}}});
+  EXPECT_THAT(evidence(join, user), ElementsAre("users7", "shop.events1"));
+}
+
+// Property: a firing that was stored without the extension of its record is read. Fails when pending messages of an earlier
+// release are lost.
+TEST(AlertPart, reads_records_without_extension) {
+  constexpr char kRest[] = "\0\0\0\4\003503\0\0\2\3\1a\3a@x\1s\1b\0\1c\4http\0\2{}";  // 4 attempts, "503", two messages
+  const std::string stored = '\2' + std::string(16, '\0') + std::string(kRest, sizeof kRest - 1);
+  const FiringRecord record = parse_record({}, stored);
+  EXPECT_EQ(record.firing.state, State::kPending);
+  EXPECT_EQ(record.firing.attempts, 2u);
+  ASSERT_THAT(record.deliveries, SizeIs(2));
+  EXPECT_TRUE(record.deliveries[0].is_settled && record.is_open());
+  EXPECT_EQ(parse_record({}, bytes_of(record)).firing.messages[1].body, "{}");
 }
 
 }  // namespace

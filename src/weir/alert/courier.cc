@@ -2,6 +2,9 @@
 
 #include <algorithm>
 
+#include <fmt/core.h>
+
+#include "weir/alert/redaction.h"
 #include "weir/alert/transfer.h"
 #include "weir/base/assert.h"
 #include "weir/runtime/task_group.h"
@@ -13,16 +16,18 @@ namespace {
 using runtime::Task;
 using Kind = SendOutcome::Kind;
 
-// Messages of one alert under way.
-constexpr size_t kUnderWayMax = Sender::kSendsMax;
+// Messages of one alert under way, to all of its servers.
+constexpr size_t kUnderWayMax = 32 * kServerSendsMax;
 // Given up at one time because their day is over.
 constexpr size_t kGivenUpMax = 1000;
 
-// What is away for one message is away for all others to it.
+// What is away or slow for one message is so for all others to it. Two webhooks of an alert may be different services behind one
+// origin.
 std::string server_of(const Message& message) {
   if (message.is_email) return "the mail server";
-  const UrlParts url = parts_of(message.to);
-  return url.scheme + "://" + url.host + ":" + url.port;
+  const size_t number = message.id.find('-');
+  const std::string origin = parts_of(message.to).origin();
+  return number == std::string::npos ? origin : fmt::format("{} (notification {})", origin, message.id.substr(number + 1));
 }
 
 }  // namespace
@@ -90,13 +95,13 @@ void Courier::take(Round& round, const std::string& server, const SendOutcome& o
   const bool is_settled = outbox.tried(attempt.parcel, outcome, wall);
   if (outcome.is_server_away) {
     if (round.queue.away(server, now, outcome.retry_after.value_or(Duration(0)), env_.random.word())) {
-      env_.log.warning("alert {}: {} does not take messages: {}", round.alert.name(), server, outcome.reason);
+      env_.log.warning("alert {}: {} does not take messages: {}", round.alert.name(), server, without_response(outcome.reason));
     }
     if (!is_settled) round.queue.wait_for(server, attempt);
     for (size_t i = 0; i < kGivenUpMax; ++i) {
       const DeliveryQueue::Try* const waiting = round.queue.first_waiting(server);
       if (waiting == nullptr || !outbox.is_over(waiting->parcel, wall)) break;
-      outbox.tried(waiting->parcel, outcome, wall);
+      outbox.give_up(waiting->parcel, outcome.reason, wall);
       round.queue.drop_first_waiting(server);
     }
   } else {
@@ -104,7 +109,7 @@ void Courier::take(Round& round, const std::string& server, const SendOutcome& o
     ++attempt.failures;
     if (!is_settled) round.queue.add_later(attempt, now + pause_after(attempt.failures, env_.random.word()));
     if (is_settled && outcome.kind != Kind::kSent) {
-      env_.log.warning("alert {}: a message to {} is given up: {}", round.alert.name(), server, outcome.reason);
+      env_.log.warning("alert {}: a message to {} is given up: {}", round.alert.name(), server, without_response(outcome.reason));
     }
   }
   round.job.wake();

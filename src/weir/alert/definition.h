@@ -26,8 +26,8 @@ struct Definition {
       evidence;  // of the source's schema, as many as `key`: rows with the same values caused the firing; empty: unknown
   int64_t delay_us = 0;
   int64_t cooldown_us = 0;
-  streams::TimestampUs sends_from_us =
-      streams::kNoTime;                     // firings due earlier are kMissed: the alert that this one replaces sent them
+  // Of an alert that replaced another without AlertPart::inherit(): firings due earlier are kMissed.
+  streams::TimestampUs sends_from_us = streams::kNoTime;
   std::vector<Notification> notifications;  // none: it is listed only
   std::string text;                         // the statement as typed
 };

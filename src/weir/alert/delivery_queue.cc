@@ -11,9 +11,14 @@ Duration pause_after(uint32_t failures, uint64_t random) {
   return pause - pause / 5 * static_cast<int64_t>(random % 1000) / 1000;
 }
 
+MonoTime DeliveryQueue::Server::free_at() const {
+  if (is_asked || under_way >= kServerSendsMax) return kFarFuture;
+  return failures == 0 ? MonoTime{} : ask_at;
+}
+
 std::optional<DeliveryQueue::Try> DeliveryQueue::next(MonoTime now) {
-  for (auto& [name, server] : away_) {
-    if (!server.may_be_asked() || server.ask_at > now) continue;
+  for (auto& [name, server] : servers_) {
+    if (server.waiting.empty() || server.free_at() > now) continue;
     const Try next = server.waiting.front();
     server.waiting.pop_front();
     return next;
@@ -28,35 +33,35 @@ std::optional<DeliveryQueue::Try> DeliveryQueue::next(MonoTime now) {
 MonoTime DeliveryQueue::next_at() const {
   if (!ready_.empty()) return MonoTime{};
   MonoTime at = later_.empty() ? kFarFuture : later_.begin()->first;
-  for (const auto& [name, server] : away_) {
-    if (server.may_be_asked()) at = std::min(at, server.ask_at);
+  for (const auto& [name, server] : servers_) {
+    if (!server.waiting.empty()) at = std::min(at, server.free_at());
   }
   return at;
 }
 
 bool DeliveryQueue::may_go(const std::string& name, const Try& next, MonoTime now) {
-  const auto found = away_.find(name);
-  if (found == away_.end()) return true;
-  Server& server = found->second;
-  if (!server.is_asked && server.ask_at <= now) {
-    server.is_asked = true;
-    return true;
+  Server& server = servers_[name];
+  if (server.free_at() > now) {
+    server.waiting.push_back(next);
+    return false;
   }
-  wait_for(name, next);
-  return false;
+  server.is_asked = server.failures > 0;
+  ++server.under_way;
+  return true;
 }
 
-void DeliveryQueue::answered(const std::string& server) {
-  const auto found = away_.find(server);
-  if (found == away_.end()) return;
-  const std::deque<Try> waiting = std::move(found->second.waiting);
-  away_.erase(found);
-  ready_.insert(ready_.begin(), waiting.begin(), waiting.end());
+void DeliveryQueue::answered(const std::string& name) {
+  Server& server = servers_[name];
+  if (server.under_way > 0) --server.under_way;
+  server.failures = 0;
+  server.is_asked = false;
+  if (server.under_way == 0 && server.waiting.empty()) servers_.erase(name);
 }
 
 bool DeliveryQueue::away(const std::string& name, MonoTime now, Duration pause_min, uint64_t random) {
-  const auto [found, is_new] = away_.try_emplace(name);
-  Server& server = found->second;
+  Server& server = servers_[name];
+  if (server.under_way > 0) --server.under_way;
+  const bool is_new = server.failures == 0;
   // Several were on their way when it went: they tell one failure.
   if (!is_new && !std::exchange(server.is_asked, false)) return false;
   server.ask_at = now + std::max(pause_min, pause_after(++server.failures, random));
@@ -64,8 +69,8 @@ bool DeliveryQueue::away(const std::string& name, MonoTime now, Duration pause_m
 }
 
 const DeliveryQueue::Try* DeliveryQueue::first_waiting(const std::string& server) const {
-  const auto found = away_.find(server);
-  return found == away_.end() || found->second.waiting.empty() ? nullptr : &found->second.waiting.front();
+  const auto found = servers_.find(server);
+  return found == servers_.end() || found->second.waiting.empty() ? nullptr : &found->second.waiting.front();
 }
 
 }  // namespace weir::alert

@@ -3,6 +3,7 @@
 // Owner    Courier, one for each alert.
 // Holds    - a server that is away is asked by one parcel at a time, ever more seldom, up to kPauseMax; the others wait for its
 // answer
+//          - a server that is there has at most kServerSendsMax parcels under way
 //          - parcels for other servers go on meanwhile
 #pragma once
 
@@ -18,6 +19,7 @@ namespace weir::alert {
 
 inline constexpr Duration kPauseMin = 1s;
 inline constexpr Duration kPauseMax = 300s;
+inline constexpr size_t kServerSendsMax = 8;
 // How long to wait after so many failures in a row. Up to a fifth less by `random`, so that many do not come back at once.
 Duration pause_after(uint32_t failures, uint64_t random);
 
@@ -35,28 +37,31 @@ class DeliveryQueue {
   // When there will be one if nothing else happens.
   MonoTime next_at() const;
 
-  // Ask before sending. False: `server` is away, and this one waits for it here.
+  // Ask before sending, and call answered() or away() afterwards. False: `server` is away or busy, and this one waits for it
+  // here.
   bool may_go(const std::string& server, const Try& next, MonoTime now);
-  void wait_for(const std::string& server, const Try& next) { away_.at(server).waiting.push_back(next); }
+  void wait_for(const std::string& server, const Try& next) { servers_[server].waiting.push_back(next); }
   // The server has said something: it is there.
   void answered(const std::string& server);
   // True when that is news.
   bool away(const std::string& server, MonoTime now, Duration pause_min, uint64_t random);
   // The one that has waited longest for `server` to come back; null: none.
   const Try* first_waiting(const std::string& server) const;
-  void drop_first_waiting(const std::string& server) { away_.at(server).waiting.pop_front(); }
+  void drop_first_waiting(const std::string& server) { servers_.at(server).waiting.pop_front(); }
 
  private:
   struct Server {
-    uint32_t failures = 0;
+    uint32_t failures = 0;  // in a row; 0: it is there
     MonoTime ask_at;
     bool is_asked = false;
+    size_t under_way = 0;
     std::deque<Try> waiting;
-    bool may_be_asked() const { return !is_asked && !waiting.empty(); }
+    // When another parcel may go; kFarFuture: not before one under way has ended.
+    MonoTime free_at() const;
   };
   std::deque<Try> ready_;
   std::multimap<MonoTime, Try> later_;
-  std::map<std::string, Server> away_;
+  std::map<std::string, Server> servers_;  // that are away or have parcels under way or waiting
 };
 
 }  // namespace weir::alert

@@ -55,6 +55,23 @@ TEST(DeliveryQueue, one_asks_for_all) {
   EXPECT_EQ(queue.next_at(), kFarFuture);
 }
 
+// Property: a server that does not respond holds a bounded number of parcels and delays none for another server. Fails when
+// the bound is shared, or a parcel that waits is never sent.
+TEST(DeliveryQueue, a_slow_server_delays_no_other) {
+  DeliveryQueue queue;
+  for (uint64_t id = 0; id < 40; ++id) EXPECT_EQ(queue.may_go("slow", parcel(id), at(0)), id < kServerSendsMax);
+  EXPECT_TRUE(queue.may_go("quick", parcel(40), at(0)));
+  EXPECT_EQ(queue.next_at(), kFarFuture);
+  for (uint64_t id = kServerSendsMax; id < 40; ++id) {
+    EXPECT_FALSE(queue.next(at(1)));
+    queue.answered("slow");
+    const auto next = queue.next(at(1));
+    ASSERT_TRUE(next);
+    EXPECT_EQ(next->parcel.firing.id, id);
+    EXPECT_TRUE(queue.may_go("slow", *next, at(1)));
+  }
+}
+
 // Property: a server that asks for time gets it.
 TEST(DeliveryQueue, keeps_to_retry_after) {
   DeliveryQueue queue;

@@ -1,16 +1,38 @@
 #include "weir/alert/evidence_book.h"
 
 #include <algorithm>
+#include <numeric>
 #include <tuple>
 
 #include "weir/base/assert.h"
 #include "weir/base/reader.h"
 #include "weir/base/writer.h"
+#include "weir/columnar/row.h"
+#include "weir/streams/ops/map.h"
 
 namespace weir::alert {
 namespace {
 
-auto order_of(const Evidence& record) { return std::tuple(record.time, record.partition, record.offset); }
+auto order_of(const Evidence& record) { return std::tuple(record.time, record.topic, record.partition, record.offset); }
+
+std::vector<uint32_t> rows_meeting(const std::vector<columnar::ExpressionPtr>& conditions, const columnar::Batch& batch) {
+  std::vector<uint32_t> rows(batch.rows);
+  std::iota(rows.begin(), rows.end(), 0);
+  columnar::RowErrors errors;
+  // The condition nearest to the source is the last, and may guard the others.
+  for (size_t i = conditions.size(); i-- > 0 && !rows.empty();) {
+    const std::vector<uint32_t> before = rows;
+    streams::select_true(*conditions[i]->evaluate(batch, &before, errors), &before, rows);
+  }
+  return rows;
+}
+
+void keep_window(std::vector<Evidence>& records, const Lineage::Window& window, const columnar::Batch& row) {
+  const columnar::Column& bound = *row.columns[window.column];
+  if (bound.is_null(0)) return;
+  const TimestampUs start = bound.get<TimestampUs>(0) - (window.is_end ? window.size_us : 0);
+  std::erase_if(records, [&](const Evidence& record) { return record.time < start || record.time >= start + window.size_us; });
+}
 
 }  // namespace
 
@@ -41,8 +63,51 @@ std::vector<Evidence> parse_evidence(std::string_view bytes) {
   return records;
 }
 
+EvidenceBook::EvidenceBook(const Definition& definition, const std::vector<streams::SourceDefinition>& inputs,
+                           streams::Table& notes)
+    : definition_(definition), inputs_(inputs), records_("evidence", streams::Table::Order::kHashed, kBounds, notes) {
+  std::vector<Lineage> lineages = lineage_of(*definition.plan, definition.key);
+  for (Lineage& lineage : lineages) {
+    const auto input = std::ranges::find(inputs, lineage.source, &streams::SourceDefinition::name);
+    WEIR_ASSERT(input != inputs.end(), lineage.source);
+    const auto topic = static_cast<uint32_t>(std::ranges::find(topics_, input->topic) - topics_.begin());
+    if (topic == topics_.size()) topics_.push_back(input->topic);
+    std::string prefix;
+    if (lineages.size() > 1) append_time(prefix, static_cast<int64_t>(origins_.size()));
+    origins_.push_back({std::move(lineage), static_cast<size_t>(input - inputs.begin()), topic, std::move(prefix)});
+  }
+}
+
+void EvidenceBook::add(const TickRows::Piece& piece, TimestampUs tick) {
+  for (const Origin& origin : origins_) {
+    if (origin.input == piece.input) add(origin, piece.rows, tick);
+  }
+}
+
+void EvidenceBook::add(const Origin& origin, const columnar::Batch& rows, TimestampUs tick) {
+  std::vector<uint32_t> wanted = rows_meeting(origin.lineage.conditions, rows);
+  if (wanted.empty()) return;
+  // They all have the same key.
+  if (origin.lineage.values.empty() && wanted.size() > kEvidenceMax) wanted.erase(wanted.begin(), wanted.end() - kEvidenceMax);
+  columnar::RowErrors errors;
+  std::vector<columnar::ColumnPtr> values;
+  values.reserve(origin.lineage.values.size());
+  for (const columnar::ExpressionPtr& value : origin.lineage.values) values.push_back(value->evaluate(rows, &wanted, errors));
+  const streams::SourceDefinition& source = inputs_[origin.input];
+  const columnar::Column& partitions = *rows.columns[TickRows::hidden_column(source, streams::HiddenColumn::kPartition)];
+  const columnar::Column& offsets = *rows.columns[TickRows::hidden_column(source, streams::HiddenColumn::kOffset)];
+  const columnar::Column& times = *rows.columns[TickRows::time_column(source)];
+  std::string key;
+  for (const uint32_t row : wanted) {
+    key = origin.prefix;
+    for (const columnar::ColumnPtr& value : values) append_key(key, *value, row);
+    add(key, {PartitionIndex(partitions.get<int32_t>(row)), Offset(offsets.get<int64_t>(row)),
+              times.is_null(row) ? tick : times.get<TimestampUs>(row)});
+  }
+}
+
 void EvidenceBook::add(std::string_view key, const Evidence& record) {
-  std::vector<Evidence> records = find(key);
+  std::vector<Evidence> records = stored(key);
   const auto after = std::ranges::upper_bound(records, order_of(record), {}, order_of);
   if (after == records.begin() && records.size() == kEvidenceMax) return;
   records.insert(after, record);
@@ -50,7 +115,30 @@ void EvidenceBook::add(std::string_view key, const Evidence& record) {
   records_.put(key, bytes_of(records));
 }
 
-std::vector<Evidence> EvidenceBook::find(std::string_view key) const {
+std::vector<Evidence> EvidenceBook::find(std::string_view key, std::string_view row) const {
+  if (origins_.empty()) return {};
+  if (const Lineage& first = origins_.front().lineage; origins_.size() == 1 && first.columns == definition_.key)
+    return stored(key);
+  columnar::BatchBuilder builder(definition_.plan->schema);
+  const Result<void> read = read_row(row, builder);
+  WEIR_ASSERT(read, read.error().message());
+  const columnar::Batch values = builder.finish();
+  std::vector<Evidence> found;
+  for (const Origin& origin : origins_) {
+    std::string place = origin.prefix;
+    append_key(place, values, 0, origin.lineage.columns);
+    std::vector<Evidence> records = stored(place);
+    if (origin.lineage.window) keep_window(records, *origin.lineage.window, values);
+    for (Evidence& record : records) record.topic = origin.topic;
+    found.insert(found.end(), records.begin(), records.end());
+  }
+  std::ranges::sort(found, {}, order_of);
+  found.erase(std::ranges::unique(found, {}, order_of).begin(), found.end());
+  if (found.size() > kEvidenceMax) found.erase(found.begin(), found.end() - kEvidenceMax);
+  return found;
+}
+
+std::vector<Evidence> EvidenceBook::stored(std::string_view key) const {
   const auto bytes = records_.find(key);
   return bytes ? parse_evidence(*bytes) : std::vector<Evidence>();
 }

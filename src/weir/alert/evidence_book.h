@@ -1,4 +1,4 @@
-// Remembers for each key of an alert which records had it: the newest kEvidenceMax.
+// Remembers for each key of an alert which records had it (lineage.h): the newest kEvidenceMax.
 //
 // Owner    AlertPart. Pure.
 // Holds    keys without a record for long are forgotten, so that what is remembered is bounded
@@ -7,8 +7,11 @@
 #include <string_view>
 #include <vector>
 
+#include "weir/alert/definition.h"
 #include "weir/alert/firing.h"
 #include "weir/alert/forgetful_table.h"
+#include "weir/alert/lineage.h"
+#include "weir/alert/tick_rows.h"
 
 namespace weir::alert {
 
@@ -16,18 +19,36 @@ class EvidenceBook {
  public:
   static constexpr ForgetfulTable::Bounds kBounds{.rows_max = 400'000, .bytes_max = size_t{256} << 20};
 
-  explicit EvidenceBook(streams::Table& notes) : records_("evidence", streams::Table::Order::kHashed, kBounds, notes) {}
+  // `inputs`: of the plan, by number. `definition` and `inputs` outlive it.
+  EvidenceBook(const Definition& definition, const std::vector<streams::SourceDefinition>& inputs, streams::Table& notes);
 
-  void add(std::string_view key, const Evidence& record);
-  // Oldest first.
-  std::vector<Evidence> find(std::string_view key) const;
+  // `piece` is of a source. `tick`: the time of records that have none.
+  void add(const TickRows::Piece& piece, TimestampUs tick);
+  // Oldest first. `row`: one that has this key (columnar/row.h).
+  std::vector<Evidence> find(std::string_view key, std::string_view row) const;
+  // What Evidence::topic numbers.
+  const std::vector<std::string>& topics() const { return topics_; }
   ForgetfulTable& table() { return records_; }
 
  private:
+  struct Origin {
+    Lineage lineage;
+    size_t input;
+    uint32_t topic;
+    std::string prefix;  // of its keys in the table
+  };
+  void add(const Origin& origin, const columnar::Batch& rows, TimestampUs tick);
+  void add(std::string_view key, const Evidence& record);
+  std::vector<Evidence> stored(std::string_view key) const;
+
+  const Definition& definition_;
+  const std::vector<streams::SourceDefinition>& inputs_;
+  std::vector<Origin> origins_;
+  std::vector<std::string> topics_;
   ForgetfulTable records_;
 };
 
-// As bytes, small: what many firings keep.
+// As bytes, small: what many firings keep. Without their topics.
 std::string bytes_of(const std::vector<Evidence>& records);
 std::vector<Evidence> parse_evidence(std::string_view bytes);
 

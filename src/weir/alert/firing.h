@@ -15,7 +15,8 @@ using columnar::TimestampUs;
 struct Evidence {
   PartitionIndex partition;
   Offset offset;
-  TimestampUs time;  // event time
+  TimestampUs time;    // event time
+  uint32_t topic = 0;  // of Firing::topics
 };
 inline constexpr size_t kEvidenceMax = 50;  // the newest are kept
 
@@ -27,7 +28,10 @@ struct Message {
   std::string body;
   // Of a webhook, as name and value. They may hold its password: readers of firings get none.
   std::vector<std::pair<std::string, std::string>> headers;
+  bool has_default_body = false;  // of a webhook: Weir wrote it, so it holds no key
 };
+
+using Row = std::vector<std::pair<std::string, columnar::Value>>;
 
 struct Firing {
   enum class State : uint8_t {
@@ -40,16 +44,17 @@ struct Firing {
   };
   uint64_t id = 0;
   std::string alert;
-  std::vector<std::pair<std::string, columnar::Value>> row;  // as it was when it appeared, then when it fired
+  Row row;  // as it was when it appeared, then when it fired
   State state = State::kWaiting;
   TimestampUs appeared = 0;  // event time
   TimestampUs due = 0;       // event time
   TimestampUs settled = 0;   // wall clock of the last change of state
-  uint32_t attempts = 0;
+  uint32_t attempts = 0;     // of the message that was tried most often
   std::string last_error;
   std::vector<Message> messages;
   std::vector<Evidence> evidence;
-  std::string topic = {};  // in which the evidence lies: engine fills it in for who asks for one firing
+  std::string topic = {};                // in which the evidence lies: engine fills it in for who asks for one firing
+  std::vector<std::string> topics = {};  // of the evidence; a name is empty for a user who may not read that topic
 };
 
 }  // namespace weir::alert

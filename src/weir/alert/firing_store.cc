@@ -2,12 +2,7 @@
 
 #include <algorithm>
 
-#include "weir/alert/evidence_book.h"
 #include "weir/alert/tick.h"
-#include "weir/base/assert.h"
-#include "weir/base/reader.h"
-#include "weir/base/writer.h"
-#include "weir/columnar/row.h"
 
 namespace weir::alert {
 namespace {
@@ -21,70 +16,6 @@ std::string place_of(const FiringKey& key) {
   return bytes;
 }
 FiringKey key_at(std::string_view place) { return {~time_of(place), static_cast<uint64_t>(time_of(place.substr(kTimeBytes)))}; }
-
-void add_text(Writer& writer, std::string_view text) {
-  writer.unsigned_varint(static_cast<uint32_t>(text.size()));
-  writer.bytes(as_bytes(text));
-}
-std::string take_text(Reader& reader) {
-  const uint32_t size = reader.unsigned_varint();
-  return std::string(as_text(reader.bytes(size)));
-}
-
-std::string bytes_of(const FiringRecord& record) {
-  const Firing& firing = record.firing;
-  Writer writer;
-  writer.i8(static_cast<int8_t>(firing.state));
-  writer.i64(firing.due);
-  writer.i64(firing.settled);
-  writer.u32(firing.attempts);
-  add_text(writer, firing.last_error);
-  add_text(writer, record.row);
-  add_text(writer, bytes_of(firing.evidence));
-  writer.unsigned_varint(static_cast<uint32_t>(firing.messages.size()));
-  for (size_t i = 0; i < firing.messages.size(); ++i) {
-    const Message& message = firing.messages[i];
-    writer.i8(static_cast<int8_t>((message.is_email ? 1 : 0) | (record.is_settled[i] ? 2 : 0)));
-    for (const std::string* text : {&message.id, &message.to, &message.subject, &message.body}) add_text(writer, *text);
-  }
-  return std::string(as_text(writer.view()));
-}
-
-void skip_text(Reader& reader) { reader.skip(reader.unsigned_varint()); }
-
-// `is_whole`: with evidence and the bodies of messages.
-FiringRecord parse_record(const FiringKey& key, std::string_view bytes, bool is_whole = true) {
-  Reader reader(as_bytes(bytes));
-  FiringRecord record;
-  Firing& firing = record.firing;
-  firing.id = key.id;
-  firing.appeared = key.appeared;
-  firing.state = static_cast<Firing::State>(reader.i8());
-  firing.due = reader.i64();
-  firing.settled = reader.i64();
-  firing.attempts = reader.u32();
-  firing.last_error = take_text(reader);
-  record.row = take_text(reader);
-  if (is_whole) {
-    firing.evidence = parse_evidence(take_text(reader));
-  } else {
-    skip_text(reader);
-  }
-  for (uint32_t left = reader.unsigned_varint(); left > 0 && !reader.failed(); --left) {
-    const int8_t flags = reader.i8();
-    Message& message = firing.messages.emplace_back();
-    message.is_email = (flags & 1) != 0;
-    record.is_settled.push_back((flags & 2) != 0);
-    for (std::string* text : {&message.id, &message.to, &message.subject}) *text = take_text(reader);
-    if (is_whole) {
-      message.body = take_text(reader);
-    } else {
-      skip_text(reader);
-    }
-  }
-  WEIR_ASSERT(!reader.failed() && reader.remaining() == 0, key.id);  // the log checks what it stores
-  return record;
-}
 
 }  // namespace
 
@@ -112,6 +43,8 @@ void FiringStore::put(const FiringRecord& record) {
     history_.put(place, bytes);
   }
 }
+
+void FiringStore::erase_waiting(const FiringKey& key) { waiting_.erase(place_of(key)); }
 
 std::optional<FiringRecord> FiringStore::find_open(const FiringKey& key) const {
   const std::string place = place_of(key);
@@ -171,10 +104,33 @@ std::optional<Firing> FiringStore::find(uint64_t id) const {
 Firing FiringStore::shown(FiringRecord record) const {
   Firing firing = std::move(record.firing);
   firing.alert = alert_;
-  const auto values = columnar::read_row(record.row, *schema_);
-  WEIR_ASSERT(values, values.error().message());
-  for (size_t i = 0; i < values->size(); ++i) firing.row.emplace_back(schema_->fields[i].name, (*values)[i]);
+  for (Message& message : firing.messages) message.headers.clear();
+  firing.row = named_row(record.row, record.schema ? *record.schema : *schema_);
   return firing;
+}
+
+void FiringStore::each(FunctionRef<void(const FiringRecord&)> visit) const {
+  std::vector<std::pair<std::string_view, std::string_view>> all;
+  for (const Table* shelf : shelves()) {
+    shelf->scan_all([&](std::string_view place, std::string_view bytes) {
+      all.emplace_back(place, bytes);
+      return true;
+    });
+  }
+  std::ranges::sort(all, std::greater());
+  for (const auto& [place, bytes] : all) visit(parse_record(key_at(place), bytes));
+}
+
+std::optional<TimestampUs> FiringStore::forgotten_before() const {
+  if (history_.table(0).size() == 0 || history_.table(1).size() == 0) return std::nullopt;
+  TimestampUs oldest = INT64_MAX;
+  for (const Table* shelf : {&history_.table(0), &history_.table(1)}) {
+    shelf->scan_all([&](std::string_view place, std::string_view) {
+      oldest = std::min(oldest, key_at(place).appeared);
+      return true;
+    });
+  }
+  return oldest;
 }
 
 std::vector<Table*> FiringStore::tables() {

@@ -5,32 +5,14 @@
 //          - of the others the last ones are kept: kHistory, and apart from them kCancelled, of which there can be many
 #pragma once
 
-#include <algorithm>
 #include <optional>
 #include <string>
 #include <vector>
 
-#include "weir/alert/firing.h"
+#include "weir/alert/firing_record.h"
 #include "weir/alert/forgetful_table.h"
-#include "weir/columnar/batch.h"
 
 namespace weir::alert {
-
-// A firing is found by both.
-struct FiringKey {
-  TimestampUs appeared = 0;
-  uint64_t id = 0;
-  friend bool operator==(const FiringKey&, const FiringKey&) = default;
-};
-
-struct FiringRecord {
-  Firing firing;                 // without `alert`, `row` and the headers of messages
-  std::string row;               // columnar/row.h
-  std::vector<bool> is_settled;  // by message: sent or given up
-
-  FiringKey key() const { return {firing.appeared, firing.id}; }
-  bool is_open() const { return std::ranges::find(is_settled, false) != is_settled.end(); }
-};
 
 class FiringStore {
  public:
@@ -42,6 +24,8 @@ class FiringStore {
 
   // Puts it where it belongs.
   void put(const FiringRecord& record);
+  // Forgets one that waits.
+  void erase_waiting(const FiringKey& key);
   // One that waits or has an unsettled message.
   std::optional<FiringRecord> find_open(const FiringKey& key) const;
   // Firings with an unsettled message, oldest first.
@@ -51,7 +35,12 @@ class FiringStore {
   // Without evidence and the bodies of messages: lists are read often.
   std::vector<Firing> newest(size_t limit) const;
   std::optional<Firing> find(uint64_t id) const;
+  // Without headers.
   Firing shown(FiringRecord record) const;
+  // All of them, whole, the oldest first.
+  void each(FunctionRef<void(const FiringRecord&)> visit) const;
+  // Firings that appeared before that time may be missing from the history; none: it is complete.
+  std::optional<TimestampUs> forgotten_before() const;
 
   std::vector<streams::Table*> tables();
 

@@ -59,15 +59,19 @@ void KeyWatch::change(const columnar::Batch& delta) {
   }
 }
 
-std::vector<KeyWatch::Turn> KeyWatch::turns(TimestampUs tick, size_t keys_max) {
+std::vector<KeyWatch::Turn> KeyWatch::turns(TimestampUs tick, size_t keys_max, PastOf past_of) {
   std::vector<Turn> turns;
   for (size_t i = 0; i < keys_max && !changes_.empty(); ++i) {
     const auto node = changes_.extract(changes_.begin());
     std::string row = keeps_rows_ ? row_of(node.key()) : node.mapped().first_row;
     const bool is_there = !row.empty();
     if (is_there && node.mapped().rows <= 0) continue;
-    if (auto turn = take(is_there ? KeyEvent::kRow : KeyEvent::kGone, node.key(), tick, std::move(row)))
-      turns.push_back(*std::move(turn));
+    const KeyState before = state_of(node.key());
+    KeyStep next = step(before, is_there ? KeyEvent::kRow : KeyEvent::kGone, tick, times_);
+    if (next.action == KeyAction::kWait) {
+      if (const std::optional<KeyPast> past = past_of(node.key(), row)) next = with_past(next, *past, times_);
+    }
+    if (auto turn = take(node.key(), before, next, std::move(row))) turns.push_back(*std::move(turn));
   }
   return turns;
 }
@@ -90,15 +94,35 @@ std::vector<KeyWatch::Turn> KeyWatch::ends(TimestampUs tick, size_t keys_max) {
   });
   std::vector<Turn> turns;
   for (const std::string& key : keys) {
-    if (auto turn = take(KeyEvent::kEnds, key, tick, keeps_rows_ ? row_of(key) : std::string()))
+    const KeyState before = state_of(key);
+    if (auto turn = take(key, before, step(before, KeyEvent::kEnds, tick, times_), keeps_rows_ ? row_of(key) : std::string()))
       turns.push_back(*std::move(turn));
   }
   return turns;
 }
 
-std::optional<KeyWatch::Turn> KeyWatch::take(KeyEvent event, const std::string& key, TimestampUs tick, std::string row) {
-  const KeyState before = state_of(key);
-  const KeyStep next = step(before, event, tick, times_);
+std::string KeyWatch::notified_row(std::string_view key) const {
+  return state_of(key).phase == KeyState::Phase::kWaiting ? std::string() : row_of(key);
+}
+
+void KeyWatch::each_row(FunctionRef<void(std::string_view)> visit) const {
+  rows_.scan_all([&](std::string_view place, std::string_view) {
+    visit(place);
+    return true;
+  });
+}
+
+void KeyWatch::each_cooldown(FunctionRef<void(std::string_view, TimestampUs)> visit) const {
+  states_.scan_all([&](std::string_view key, std::string_view) {
+    const KeyState state = state_of(key);
+    const TimestampUs until = state.phase == KeyState::Phase::kWaiting ? state.quiet_until : state.ends;
+    if (until != streams::kNoTime) visit(key, until - times_.cooldown_us);
+    return true;
+  });
+}
+
+std::optional<KeyWatch::Turn> KeyWatch::take(const std::string& key, const KeyState& before, const KeyStep& next,
+                                             std::string row) {
   set_state(key, before, next.state);
   switch (next.action) {
     case KeyAction::kNothing: return std::nullopt;

@@ -1,7 +1,7 @@
 // Follows each key of an alert: whether it has rows, and what the rule (rule.h) makes of that.
 //
 // Owner    AlertPart. Pure.
-// Holds    - at most one timer a key, at a whole tick
+// Holds    - at most one timer a key
 //          - a key is forgotten when it waits for nothing
 #pragma once
 
@@ -32,13 +32,21 @@ class KeyWatch {
   // Changes of the plan's result, all of one tick.
   void change(const columnar::Batch& delta);
   // What they mean, for at most `keys_max` keys. Call it until has_changes() is false.
-  std::vector<Turn> turns(TimestampUs tick, size_t keys_max);
+  using PastOf = FunctionRef<std::optional<KeyPast>(std::string_view key, std::string_view row)>;
+  std::vector<Turn> turns(TimestampUs tick, size_t keys_max, PastOf past_of);
   bool has_changes() const { return !changes_.empty(); }
 
   // The earliest tick at which something ends by itself.
   std::optional<TimestampUs> next_end() const;
   // What ends at `tick`, which is next_end(), for at most `keys_max` keys.
   std::vector<Turn> ends(TimestampUs tick, size_t keys_max);
+
+  // Rows of the plan may go again.
+  bool keeps_rows() const { return keeps_rows_; }
+  // A row that the key has, unless it waits to fire; else empty.
+  std::string notified_row(std::string_view key) const;
+  void each_row(FunctionRef<void(std::string_view key_and_row)> visit) const;
+  void each_cooldown(FunctionRef<void(std::string_view key, TimestampUs fired)> visit) const;
 
   std::vector<streams::Table*> tables() { return {&states_, &ends_, &rows_}; }
 
@@ -50,11 +58,11 @@ class KeyWatch {
   KeyState state_of(std::string_view key) const;
   void set_state(const std::string& key, const KeyState& before, const KeyState& now);
   std::string row_of(std::string_view key) const;
-  std::optional<Turn> take(KeyEvent event, const std::string& key, TimestampUs tick, std::string row);
+  std::optional<Turn> take(const std::string& key, const KeyState& before, const KeyStep& next, std::string row);
 
   std::vector<size_t> key_;
   KeyTimes times_;
-  bool keeps_rows_;  // they may go again
+  bool keeps_rows_;
   std::map<std::string, Change> changes_;
   streams::Table states_;  // key -> state
   streams::Table ends_;    // end, key ->

@@ -4,6 +4,8 @@
 
 #include <fmt/core.h>
 
+#include "weir/alert/domain_name.h"
+
 namespace weir::alert {
 namespace {
 
@@ -95,7 +97,10 @@ std::optional<Address> parse_mail_address(std::string_view text) {
     text = without_spaces(text.substr(open + 1, text.size() - open - 2));
   }
   if (!is_mailbox(text)) return std::nullopt;
-  address.mail = text;
+  const size_t at = text.find('@');
+  const std::optional<std::string> domain = ascii_domain(text.substr(at + 1));
+  if (!domain) return std::nullopt;
+  address.mail = std::string(text.substr(0, at + 1)) + *domain;
   return address;
 }
 
@@ -149,7 +154,7 @@ std::string mail_text(const Message& message, const Address& from, TimestampUs s
 Result<TransferRequest> mail_request(const Message& message, const SenderOptions& options, std::string password,
                                      TimestampUs now) {
   const auto to = parse_mail_address(message.to);
-  if (!to) return fail(ErrorCode::kInvalidArgument, fmt::format("\"{}\" is no e-mail address", message.to));
+  if (!to) return fail(ErrorCode::kInvalidArgument, fmt::format("\"{}\" is not a valid e-mail address", message.to));
   const auto from = parse_mail_address(options.smtp_from);
   if (!from)
     return fail(ErrorCode::kInvalidConfig, fmt::format("weir.smtp.from: \"{}\" is no e-mail address", options.smtp_from));
@@ -161,6 +166,7 @@ Result<TransferRequest> mail_request(const Message& message, const SenderOptions
   request.body = mail_text(message, *from, now);
   request.from = from->mail;
   request.to = to->mail;
+  request.needs_utf8 = !is_ascii(request.from) || !is_ascii(request.to);
   // A relay on this machine often has no certificate, and nobody is in between. With a password there is something to protect.
   request.needs_tls = !url.user.empty() || !is_this_machine(url.host);
   request.user = std::move(url.user);

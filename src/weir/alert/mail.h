@@ -1,6 +1,6 @@
 // An alert's e-mail: its text (RFC 5322, MIME) and what a mail server's answer means. Pure.
 //
-// Holds    - lines have at most 78 bytes, all of them ASCII (an address may hold more)
+// Holds    - lines have at most 78 bytes, all of them ASCII (the local part of an address may not be: it needs SMTPUTF8)
 //          - nothing of a message can end a header or begin another one
 #pragma once
 
@@ -16,7 +16,7 @@ namespace weir::alert {
 
 struct Address {
   std::string name;  // "Weir" of "Weir <alerts@shop.example>"
-  std::string mail;
+  std::string mail;  // its domain is in ASCII
 };
 // One address; nothing for anything else, a list too: a value must not add recipients.
 std::optional<Address> parse_mail_address(std::string_view text);

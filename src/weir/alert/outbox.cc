@@ -1,23 +1,46 @@
 #include "weir/alert/outbox.h"
 
-#include "weir/alert/template.h"
+#include <algorithm>
+
+#include "weir/alert/messages.h"
+#include "weir/alert/transfer.h"
 #include "weir/base/assert.h"
 
 namespace weir::alert {
+namespace {
+
+constexpr std::string_view kGivenUp = "given up after a day: ";
+
+}  // namespace
+
+void settle_message(FiringRecord& record, size_t number, const std::optional<std::string>& failure, TimestampUs now) {
+  Firing& firing = record.firing;
+  record.deliveries[number].is_settled = true;
+  record.deliveries[number].has_headers = false;
+  // One message that is lost makes a firing that failed, whatever becomes of the others.
+  if (failure) {
+    firing.state = Firing::State::kFailed;
+    firing.last_error = *failure;
+  }
+  if (record.is_open()) return;
+  if (firing.state == Firing::State::kPending) firing.state = Firing::State::kSent;
+  firing.settled = now;
+}
 
 void Outbox::durable(uint64_t epoch) {
   for (; !unsafe_.empty() && unsafe_.front().epoch <= epoch; unsafe_.pop_front()) give_out(unsafe_.front().key);
 }
 
 void Outbox::restored() {
+  ready_.clear();
   for (const FiringKey& key : firings_.unsettled()) give_out(key);
 }
 
 void Outbox::give_out(const FiringKey& key) {
   const auto record = firings_.find_open(key);
   WEIR_ASSERT(record, key.id);
-  for (size_t i = 0; i < record->is_settled.size(); ++i) {
-    if (!record->is_settled[i]) ready_.push_back({key, i});
+  for (size_t i = 0; i < record->deliveries.size(); ++i) {
+    if (!record->deliveries[i].is_settled) ready_.push_back({key, i});
   }
   news_.notify_all();
 }
@@ -29,13 +52,33 @@ std::optional<Outbox::Parcel> Outbox::next() {
   return parcel;
 }
 
-Message Outbox::message(const Parcel& parcel) const {
-  const auto record = firings_.find_open(parcel.firing);
-  WEIR_ASSERT(record && !record->is_settled[parcel.message], parcel.firing.id);
-  Message message = record->firing.messages[parcel.message];
+FiringRecord Outbox::open_record(const Parcel& parcel) const {
+  std::optional<FiringRecord> record = firings_.find_open(parcel.firing);
+  WEIR_ASSERT(record && !record->deliveries[parcel.message].is_settled, parcel.firing.id);
+  return *std::move(record);
+}
+
+Message Outbox::message(const Parcel& parcel) const { return message(open_record(parcel), parcel.message); }
+
+Message Outbox::message(const FiringRecord& record, size_t number) const {
+  Message message = record.firing.messages[number];
   if (message.is_email) return message;
-  const std::vector<Message> fresh = messages_of(definition_, firings_.shown(*record));
-  if (parcel.message < fresh.size()) message.headers = fresh[parcel.message].headers;
+  const bool has_headers = record.deliveries[number].has_headers;
+  std::vector<Message> current = webhooks_of(definition_, firings_.shown(record));
+  // Of several webhooks with one URL, the one in the same place.
+  std::ranges::rotate(current, std::ranges::find(current, message.id, &Message::id));
+  const auto same = std::ranges::find_if(current, [&](const Message& one) {
+    return one.to == message.to ||
+           (!has_headers && one.id == message.id && parts_of(one.to).origin() == parts_of(message.to).origin());
+  });
+  if (same == current.end()) return message;
+  // The body is written already, and keeps its type.
+  if (has_headers) {
+    std::erase_if(same->headers, [](const auto& header) { return is_content_type(header.first); });
+    std::ranges::copy_if(message.headers, std::back_inserter(same->headers),
+                         [](const auto& header) { return is_content_type(header.first); });
+  }
+  message.headers = std::move(same->headers);
   return message;
 }
 
@@ -45,24 +88,29 @@ bool Outbox::is_over(const Parcel& parcel, TimestampUs now) const {
 }
 
 bool Outbox::tried(const Parcel& parcel, const SendOutcome& outcome, TimestampUs now) {
-  auto record = firings_.find_open(parcel.firing);
-  WEIR_ASSERT(record && !record->is_settled[parcel.message], parcel.firing.id);
-  Firing& firing = record->firing;
-  ++firing.attempts;
-  const bool is_over = now - firing.settled > kTryMaxUs;
-  const bool is_sent = outcome.kind == SendOutcome::Kind::kSent;
-  const bool is_settled = is_sent || outcome.kind == SendOutcome::Kind::kRefused || is_over;
-  record->is_settled[parcel.message] = is_settled;
-  if (!is_sent)
-    firing.last_error =
-        (is_settled && outcome.kind != SendOutcome::Kind::kRefused ? "given up after a day: " : "") + outcome.reason;
-  // One message that is lost makes a firing that failed, whatever becomes of the others.
-  if (is_settled && !is_sent) firing.state = Firing::State::kFailed;
-  if (firing.state == Firing::State::kPending && !record->is_open()) firing.state = Firing::State::kSent;
-  if (!record->is_open()) firing.settled = now;
-  firings_.put(*record);
+  FiringRecord record = open_record(parcel);
+  Firing& firing = record.firing;
+  Delivery& delivery = record.deliveries[parcel.message];
+  firing.attempts = std::max(firing.attempts, ++delivery.attempts);
+  if (outcome.kind == SendOutcome::Kind::kSent) {
+    settle_message(record, parcel.message, std::nullopt, now);
+  } else if (outcome.kind == SendOutcome::Kind::kRefused) {
+    settle_message(record, parcel.message, outcome.reason, now);
+  } else if (now - firing.settled > kTryMaxUs) {
+    settle_message(record, parcel.message, std::string(kGivenUp) + outcome.reason, now);
+  } else if (firing.state != Firing::State::kFailed) {
+    firing.last_error = outcome.reason;
+  }
+  firings_.put(record);
   has_changed_ = true;
-  return is_settled;
+  return delivery.is_settled;
+}
+
+void Outbox::give_up(const Parcel& parcel, const std::string& reason, TimestampUs now) {
+  FiringRecord record = open_record(parcel);
+  settle_message(record, parcel.message, std::string(kGivenUp) + reason, now);
+  firings_.put(record);
+  has_changed_ = true;
 }
 
 }  // namespace weir::alert

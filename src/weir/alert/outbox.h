@@ -15,6 +15,9 @@
 
 namespace weir::alert {
 
+// Message `number` is sent, or lost for the reason `failure`. `now`: wall clock.
+void settle_message(FiringRecord& record, size_t number, const std::optional<std::string>& failure, TimestampUs now);
+
 class Outbox {
  public:
   // What could not be sent for that long is given up.
@@ -37,13 +40,17 @@ class Outbox {
   std::optional<Parcel> next();
   // Resolves when there may be a next one.
   runtime::WaitQueue& news() { return news_; }
-  // Headers are those of the definition as it stands: a password that was mended counts at once.
+  // With the headers that the definition now has for its URL, so that a corrected key counts at once; else with those it had.
   Message message(const Parcel& parcel) const;
+  // The same of a record.
+  Message message(const FiringRecord& record, size_t number) const;
 
   // True when it was tried for too long.
   bool is_over(const Parcel& parcel, TimestampUs now) const;
   // True when the parcel is settled; else it must be tried again. `now`: wall clock.
   bool tried(const Parcel& parcel, const SendOutcome& outcome, TimestampUs now);
+  // It is over, and is not tried again: `reason` is why its server is unavailable.
+  void give_up(const Parcel& parcel, const std::string& reason, TimestampUs now);
   // True after a change that no epoch has seen.
   bool has_changed() const { return has_changed_; }
   void stored() { has_changed_ = false; }
@@ -54,6 +61,7 @@ class Outbox {
     FiringKey key;
   };
   void give_out(const FiringKey& key);
+  FiringRecord open_record(const Parcel& parcel) const;
 
   const Definition& definition_;
   FiringStore& firings_;

@@ -13,7 +13,7 @@ using streams::PlanNode;
 const PlanNode* source_below(const PlanNode& plan) {
   const PlanNode* node = &plan;
   while (node->kind == PlanNode::Kind::kWindow) node = node->inputs.front().get();
-  return node->kind == PlanNode::Kind::kSource ? node : nullptr;
+  return node->name.empty() ? nullptr : node;  // a source or a view
 }
 
 }  // namespace

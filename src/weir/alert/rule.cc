@@ -48,15 +48,30 @@ KeyStep ended(const KeyState& state, TimestampUs at, const KeyTimes& times) {
 }  // namespace
 
 KeyStep step(const KeyState& state, KeyEvent event, TimestampUs at, const KeyTimes& times) {
-  WEIR_ASSERT(state.phase == Phase::kNone || at <= state.ends, at, state.ends);
+  const bool is_cooldown_over = state.phase != Phase::kWaiting && at > state.ends;
   switch (event) {
-    case KeyEvent::kRow: return row_came(state, at, times);
+    case KeyEvent::kRow: return row_came(is_cooldown_over ? KeyState() : state, at, times);
     case KeyEvent::kGone: return row_went(state, at);
     case KeyEvent::kEnds:
       WEIR_ASSERT(state.phase != Phase::kNone && at == state.ends, at, state.ends);
       return ended(state, at, times);
   }
   WEIR_UNREACHABLE();
+}
+
+KeyStep with_past(const KeyStep& wait, const KeyPast& past, const KeyTimes& times) {
+  WEIR_ASSERT(wait.action == KeyAction::kWait);
+  const TimestampUs at = wait.state.appeared;
+  const bool has_fired = past.fired != streams::kNoTime;
+  if (past.is_notified) {
+    const TimestampUs quiet_until = (has_fired ? past.fired : wait.state.ends) + times.cooldown_us;
+    if (times.cooldown_us == 0 || quiet_until <= at) return {};
+    return {{.phase = Phase::kFired, .ends = quiet_until}};
+  }
+  TimestampUs quiet_until = wait.state.quiet_until;
+  if (has_fired && times.cooldown_us > 0) quiet_until = std::max(quiet_until, past.fired + times.cooldown_us);
+  const TimestampUs since = past.waiting_since == streams::kNoTime ? at : std::min(at, past.waiting_since);
+  return {waiting(since, quiet_until, times), KeyAction::kWait};
 }
 
 }  // namespace weir::alert

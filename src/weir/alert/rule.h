@@ -46,6 +46,16 @@ struct KeyTimes {
   int64_t cooldown_us = 0;
 };
 
+// For kRow and kGone `at` may be after `state.ends`: the alert has postponed its timers until it has caught up.
 KeyStep step(const KeyState& state, KeyEvent event, TimestampUs at, const KeyTimes& times);
+
+// What the definition that an alert replaced knows of a key.
+struct KeyPast {
+  bool is_notified = false;                      // of the row that appears now
+  TimestampUs fired = streams::kNoTime;          // the last time
+  TimestampUs waiting_since = streams::kNoTime;  // the row is older than it seems
+};
+// What becomes of `wait`, a step whose action is kWait.
+KeyStep with_past(const KeyStep& wait, const KeyPast& past, const KeyTimes& times);
 
 }  // namespace weir::alert

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <curl/curl.h>
+#include <fmt/core.h>
 
 #include "weir/alert/mail.h"
 #include "weir/alert/transfer.h"
@@ -36,14 +37,14 @@ struct Sender::State {
   }
   ~State() { curl_global_cleanup(); }
 
-  Task<SendOutcome> send(Message message, runtime::StopToken stop);
-  Task<Result<TransferRequest>> prepare(Message message);
+  Task<SendOutcome> send_mail(Message message, runtime::StopToken stop);
+  Task<SendOutcome> call_webhook(Message message, runtime::StopToken stop);
   Task<Result<std::string>> password();
   Task<Result<TransferResult>> transfer(TransferRequest request, runtime::StopToken stop);
 
   runtime::Environment& env;
   SenderOptions options;
-  runtime::Semaphore permits{kSendsMax};
+  runtime::Semaphore mail_permits{kMailsMax};
 };
 
 // Read at each use, so that it can be exchanged while the process runs.
@@ -54,12 +55,6 @@ Task<Result<std::string>> Sender::State::password() {
   std::string password(as_text(*bytes));
   while (password.ends_with('\n') || password.ends_with('\r')) password.pop_back();
   co_return password;
-}
-
-Task<Result<TransferRequest>> Sender::State::prepare(Message message) {
-  if (!message.is_email) co_return webhook_request(message, options);
-  WEIR_CO_TRY(std::string secret, co_await password());
-  co_return mail_request(message, options, std::move(secret), env.clock.wall_ms() * 1000);
 }
 
 // libcurl's part runs on the offload pool, and only while there is something to do: the pool is also the broker's, for its syncs.
@@ -78,25 +73,39 @@ Task<Result<TransferResult>> Sender::State::transfer(TransferRequest request, ru
   co_return conversation->result();
 }
 
-Task<SendOutcome> Sender::State::send(Message message, runtime::StopToken stop) {
-  const bool is_email = message.is_email;
-  if (is_email && options.smtp_url.empty()) co_return SendOutcome{};
-  const Result<TransferRequest> request = co_await prepare(std::move(message));
+Task<SendOutcome> Sender::State::send_mail(Message message, runtime::StopToken stop) {
+  if (options.smtp_url.empty()) co_return SendOutcome{};
+  const Result<void> permitted = co_await mail_permits.acquire(env.executor, 1, Deadline::never(), stop);
+  if (!permitted) co_return stopped();
+  const runtime::HeldPermit held(mail_permits);
+  Result<std::string> secret = co_await password();
+  if (!secret) co_return outcome_of(secret.error());
+  const Result<TransferRequest> request = mail_request(message, options, std::move(*secret), env.clock.wall_ms() * 1000);
   if (!request) co_return outcome_of(request.error());
   const Result<TransferResult> result = co_await transfer(*request, stop);
-  if (!result) co_return stopped();
-  co_return is_email ? mail_outcome(*result) : webhook_outcome(*result);
+  co_return result ? mail_outcome(*result) : stopped();
+}
+
+Task<SendOutcome> Sender::State::call_webhook(Message message, runtime::StopToken stop) {
+  Result<TransferRequest> request = webhook_request(message, options);
+  for (int redirects = 0; request && redirects <= kRedirectsMax; ++redirects) {
+    const Result<TransferResult> result = co_await transfer(*request, stop);
+    if (!result) co_return stopped();
+    if (!is_redirect(*result)) co_return webhook_outcome(*result);
+    request = redirected(message, *request, *result);
+  }
+  if (!request) co_return outcome_of(request.error());
+  co_return SendOutcome{.kind = SendOutcome::Kind::kRefused, .reason = fmt::format("more than {} redirects", kRedirectsMax)};
 }
 
 Sender::Sender(runtime::Environment& env, SenderOptions options) : state_(std::make_unique<State>(env, std::move(options))) {}
 Sender::~Sender() = default;
 
 Task<SendOutcome> Sender::send(Message message, runtime::StopToken stop) {
-  const Result<void> permitted = co_await state_->permits.acquire(state_->env.executor, 1, Deadline::never(), stop);
-  if (!permitted) co_return stopped();
-  const runtime::HeldPermit held(state_->permits);
   const MonoTime began = state_->env.executor.now();
-  SendOutcome outcome = co_await state_->send(std::move(message), stop);
+  Task<SendOutcome> sending =
+      message.is_email ? state_->send_mail(std::move(message), stop) : state_->call_webhook(std::move(message), stop);
+  SendOutcome outcome = co_await std::move(sending);
   outcome.took = state_->env.executor.now() - began;
   co_return outcome;
 }

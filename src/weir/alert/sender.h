@@ -1,7 +1,7 @@
 // Takes notifications out of the process: e-mails by SMTP, webhooks by HTTP, through libcurl on the offload pool.
 //
 // Owner    engine; alerts of all jobs share one. Shard    the engine's.
-// Holds    - at most kSendsMax are under way
+// Holds    - at most kMailsMax e-mails are under way, which all go to one server; webhooks never wait for them or for each other
 //          - without an SMTP server nothing is mailed: the message counts as sent and is in the inbox only
 //          - an address outside OutboundRules is never dialled (checked where libcurl opens its socket, after every redirect)
 //          - what the person who runs this can mend (a password, a certificate, a rule) is tried again, not refused
@@ -38,7 +38,7 @@ struct SendOutcome {
 
 class Sender {
  public:
-  static constexpr size_t kSendsMax = 8;
+  static constexpr size_t kMailsMax = 8;
 
   Sender(runtime::Environment& env, SenderOptions options);
   ~Sender();

@@ -1,10 +1,9 @@
 #include "weir/alert/template.h"
 
 #include <algorithm>
+#include <optional>
 
 #include <fmt/core.h>
-
-#include "weir/columnar/time_text.h"
 
 namespace weir::alert {
 namespace {
@@ -12,6 +11,10 @@ namespace {
 using columnar::Type;
 using columnar::TypeKind;
 using columnar::Value;
+
+constexpr size_t kNowhere = std::string_view::npos;
+// Values are not shortened below this: numbers and times stay whole.
+constexpr size_t kValueBytesMin = 64;
 
 std::string quoted(std::string_view text) { return json_of(Value{Type{TypeKind::kText}, std::string(text)}); }
 
@@ -54,117 +57,156 @@ bool is_quoted_after(std::string_view text, bool quoted) {
   return quoted;
 }
 
-std::string shown_at(const Value& value, Place place, bool is_quoted) {
+std::string markup_escaped(std::string_view text) {
+  std::string result;
+  for (const char c : text) {
+    if (std::string_view("&<>\"'").contains(c)) {
+      result += fmt::format("&#{};", static_cast<int>(c));
+    } else {
+      result += static_cast<uint8_t>(c) < 0x20 && c != '\n' && c != '\r' && c != '\t' ? ' ' : c;
+    }
+  }
+  return result;
+}
+
+// A value that is shortened is a text, whatever it was.
+std::string shown_at(const Value& value, Place place, bool is_quoted, size_t bytes_max) {
+  std::string text = text_of(value);
+  const bool is_long = text.size() > bytes_max;
+  if (is_long) text = std::string(cut_text(text, bytes_max)) + "…";
   switch (place) {
-    case Place::kText: return text_of(value);
-    case Place::kLine: return one_line(text_of(value));
-    case Place::kUrl: return percent_encoded(text_of(value));
+    case Place::kText: return text;
+    case Place::kLine: return one_line(std::move(text));
+    case Place::kUrl: return percent_encoded(text);
+    case Place::kMarkup: return markup_escaped(text);
     case Place::kJson: break;
   }
-  if (!is_quoted) return json_of(value);
-  const std::string text = quoted(text_of(value));
+  if (!is_quoted) return is_long ? quoted(text) : json_of(value);
+  text = quoted(text);
   return text.substr(1, text.size() - 2);
 }
 
-std::string row_as_json(const Row& row) {
-  std::string json = "{";
-  for (const auto& [name, value] : row) {
-    if (json.size() > 1) json += ',';
-    json += quoted(name) + ':' + json_of(value);
-  }
-  return json + '}';
+struct Placeholder {
+  size_t begin;
+  size_t end;
+  const Value* value;  // null: the row has no such column
+};
+
+std::optional<Placeholder> first_placeholder(std::string_view text, const Row& row) {
+  const size_t open = text.find("{{");
+  const size_t close = open == kNowhere ? open : text.find("}}", open);
+  if (close == kNowhere) return std::nullopt;
+  const auto cell = std::ranges::find(row, trimmed_name(text.substr(open + 2, close - open - 2)), &Row::value_type::first);
+  return Placeholder{open, close + 2, cell == row.end() ? nullptr : &cell->second};
 }
 
-std::string row_as_lines(const Row& row) {
-  std::string lines;
-  for (const auto& [name, value] : row) lines += fmt::format("{}: {}\n", name, text_of(value));
-  return lines;
-}
-
-const std::string* find_argument(const Notification& notification, std::string_view name) {
-  for (const Notification::Argument& argument : notification.arguments) {
-    if (argument.name == name) return &argument.text;
-  }
-  return nullptr;
-}
-
-std::string filled(const Notification& notification, std::string_view name, const Row& row, Place place, size_t bytes_max) {
-  const std::string* text = find_argument(notification, name);
-  return text == nullptr ? std::string() : std::string(cut_text(fill(*text, row, place), bytes_max));
-}
-
-void fill_email(const Notification& notification, const Firing& firing, Message& message) {
-  message.to = filled(notification, "to", firing.row, Place::kLine, kLineBytesMax);
-  message.subject = filled(notification, "subject", firing.row, Place::kLine, kSubjectBytesMax);
-  if (message.subject.empty()) message.subject = firing.alert;
-  message.body = find_argument(notification, "body") == nullptr
-                     ? row_as_lines(firing.row)
-                     : filled(notification, "body", firing.row, Place::kText, kBodyBytesMax);
-}
-
-// header_x_api_key is the header x-api-key: SQL's names have no dashes.
-void fill_headers(const Notification& notification, const Firing& firing, Message& message) {
-  constexpr std::string_view kPrefix = "header_";
-  for (const Notification::Argument& argument : notification.arguments) {
-    if (!argument.name.starts_with(kPrefix)) continue;
-    std::string name = argument.name.substr(kPrefix.size());
-    std::replace(name.begin(), name.end(), '_', '-');
-    message.headers.emplace_back(name, filled(notification, argument.name, firing.row, Place::kLine, kLineBytesMax));
-  }
-}
-
-void fill_webhook(const Notification& notification, const Firing& firing, Message& message) {
-  message.to = filled(notification, "url", firing.row, Place::kUrl, kLineBytesMax);
-  message.body = filled(notification, "body", firing.row, Place::kJson, kBodyBytesMax);
-  if (find_argument(notification, "body") == nullptr) {
-    message.body =
-        fmt::format(R"({{"alert":{},"id":"{}","appeared":"{}","due":"{}","row":{}}})", quoted(firing.alert), message.id,
-                    columnar::iso_text(firing.appeared), columnar::iso_text(firing.due), row_as_json(firing.row));
-  }
-  fill_headers(notification, firing, message);
-}
-
-}  // namespace
-
-std::string fill(std::string_view text, const Row& row, Place place) {
+// None as soon as it is longer than `bytes_max`.
+std::optional<std::string> fill_within(std::string_view text, const Row& row, Place place, size_t value_bytes_max,
+                                       size_t bytes_max) {
   std::string result;
   bool is_quoted = false;
   const auto add_plain = [&](std::string_view plain) {
     if (place == Place::kJson) is_quoted = is_quoted_after(plain, is_quoted);
     result += place == Place::kLine || place == Place::kUrl ? one_line(std::string(plain)) : std::string(plain);
   };
-  while (!text.empty()) {
-    const size_t open = text.find("{{");
-    const size_t close = open == std::string_view::npos ? open : text.find("}}", open);
-    if (close == std::string_view::npos) break;
-    const std::string_view name = trimmed_name(text.substr(open + 2, close - open - 2));
-    const auto cell = std::find_if(row.begin(), row.end(), [&](const auto& cell) { return cell.first == name; });
-    if (cell == row.end()) {
-      add_plain(text.substr(0, close + 2));
-    } else {
-      add_plain(text.substr(0, open));
-      result += shown_at(cell->second, place, is_quoted);
-    }
-    text.remove_prefix(close + 2);
+  while (const std::optional<Placeholder> next = first_placeholder(text, row)) {
+    add_plain(text.substr(0, next->value == nullptr ? next->end : next->begin));
+    if (next->value != nullptr) result += shown_at(*next->value, place, is_quoted, value_bytes_max);
+    if (result.size() > bytes_max) return std::nullopt;
+    text.remove_prefix(next->end);
   }
   add_plain(text);
+  if (result.size() > bytes_max) return std::nullopt;
   return result;
 }
 
-std::vector<Message> messages_of(const Definition& definition, const Firing& firing) {
-  std::vector<Message> messages;
-  for (const Notification& notification : definition.notifications) {
-    Message& message = messages.emplace_back();
-    message.id = fmt::format("{:016x}", firing.id);
-    if (messages.size() > 1) message.id += fmt::format("-{}", messages.size());
-    message.is_email = notification.kind == Notification::Kind::kEmail;
-    if (message.is_email) {
-      fill_email(notification, firing, message);
-    } else {
-      fill_webhook(notification, firing, message);
-    }
+// The first of `characters` from `from` on that is not in a placeholder; else the size of the text.
+size_t find_literal(std::string_view text, std::string_view characters, size_t from) {
+  for (; from < text.size() && !characters.contains(text[from]); ++from) {
+    const size_t close = text.substr(from).starts_with("{{") ? text.find("}}", from) : kNowhere;
+    if (close != kNowhere) from = close + 1;
   }
-  return messages;
+  return from;
+}
+
+// Servers resolve these, also when they are percent-encoded, and merge slashes.
+bool leads_elsewhere(std::string segment) {
+  for (const std::string_view dot : {"%2e", "%2E"}) {
+    for (size_t at = segment.find(dot); at != kNowhere; at = segment.find(dot)) segment.replace(at, dot.size(), ".");
+  }
+  return segment.empty() || segment == "." || segment == "..";
+}
+
+// "api.example{{x}}", where the value was meant to begin the path.
+bool extends_host(std::string_view authority, const Row& row) {
+  const size_t open = authority.rfind("{{");
+  if (open == kNowhere || open == 0 || !authority.ends_with("}}") || std::string_view(".@:}").contains(authority[open - 1]))
+    return false;
+  return fill(authority.substr(open), row, Place::kUrl).contains('.');
+}
+
+// Whether a comma after `before` is part of a name, as in "Shop, Inc. <a@x>" and "{{last}}, {{first}} <{{mail}}>".
+bool is_within_name(std::string_view before, std::string_view after) {
+  if (before.contains('@') || before.contains('>')) return false;
+  const size_t open = after.find_first_of("<@");
+  if (open == kNowhere || after[open] != '<') return false;
+  const std::string_view rest_of_name = after.substr(0, open);
+  return !before.contains("{{") || (rest_of_name.contains("{{") && !rest_of_name.contains(','));
+}
+
+}  // namespace
+
+std::string fill(std::string_view text, const Row& row, Place place, size_t bytes_max) {
+  for (size_t value_bytes_max = bytes_max; value_bytes_max > kValueBytesMin; value_bytes_max -= value_bytes_max / 4) {
+    if (std::optional<std::string> result = fill_within(text, row, place, value_bytes_max, bytes_max)) return *std::move(result);
+  }
+  return fill_within(text, row, place, kValueBytesMin, SIZE_MAX).value_or("");
+}
+
+Result<std::string> fill_url(std::string_view text, const Row& row) {
+  const size_t scheme_end = text.find("://");
+  const size_t host = scheme_end == kNowhere ? 0 : scheme_end + 3;
+  size_t at = find_literal(text, "/?#", host);
+  if (extends_host(text.substr(host, at - host), row))
+    return fail(ErrorCode::kInvalidArgument, "a value would change the domain of the URL");
+  while (at < text.size() && text[at] == '/') {
+    const size_t end = find_literal(text, "/?#", at + 1);
+    const std::string_view segment = text.substr(at + 1, end - at - 1);
+    if (segment.contains("{{") && leads_elsewhere(fill(segment, row, Place::kUrl))) {
+      return fail(ErrorCode::kInvalidArgument,
+                  "a value would change the path of the URL: a segment cannot be empty, \".\" or \"..\"");
+    }
+    at = end;
+  }
+  return fill(text, row, Place::kUrl);
+}
+
+bool can_fill(std::string_view text, const Row& row) {
+  while (const std::optional<Placeholder> next = first_placeholder(text, row)) {
+    if (next->value == nullptr) return false;
+    text.remove_prefix(next->end);
+  }
+  return true;
+}
+
+std::vector<std::string_view> split_recipients(std::string_view text) {
+  std::vector<std::string_view> recipients;
+  size_t begin = 0;
+  bool is_quoted = false;
+  for (size_t at = 0; at <= text.size(); ++at) {
+    at = find_literal(text, ",;\"", at);
+    std::string_view recipient = text.substr(begin, at - begin);
+    if (at < text.size()) {
+      if (text[at] == '"') is_quoted = !is_quoted;
+      if (text[at] == '"' || is_quoted || is_within_name(recipient, text.substr(at + 1))) continue;
+    }
+    begin = at + 1;
+    constexpr std::string_view kBlanks = " \t\r\n";
+    recipient.remove_prefix(std::min(recipient.find_first_not_of(kBlanks), recipient.size()));
+    if (!recipient.empty()) recipients.push_back(recipient.substr(0, recipient.find_last_not_of(kBlanks) + 1));
+  }
+  if (recipients.empty()) recipients.push_back(text);
+  return recipients;
 }
 
 std::string_view cut_text(std::string_view text, size_t bytes_max) {

@@ -3,6 +3,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "weir/alert/messages.h"
+
 namespace weir::alert {
 namespace {
 
@@ -52,7 +54,8 @@ TEST(Template, messages_of_a_firing) {
                         {Kind::kEmail, {{"to", "a@x"}}},
                         {Kind::kWebhook, {{"url", "http://h/"}, {"header_x_api_key", "k-{{user_id}}"}}}}};
   const Firing firing{.id = 0xabc, .alert = "slow", .row = {{"user_id", number(7)}}, .appeared = 0, .due = 1'000'000};
-  const std::vector<Message> messages = messages_of(definition, firing);
+  std::vector<Message> messages;
+  for (const Draft& draft : messages_of(definition, firing)) messages.push_back(draft.message);
   ASSERT_EQ(messages.size(), 3u);
   EXPECT_EQ(messages[0].id, "0000000000000abc");
   EXPECT_EQ(messages[0].to + messages[0].subject + messages[0].body, "7@xAbout 77!");

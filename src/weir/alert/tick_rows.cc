@@ -5,6 +5,7 @@
 
 #include "weir/base/assert.h"
 #include "weir/columnar/row.h"
+#include "weir/streams/partition_clock.h"
 
 namespace weir::alert {
 namespace {
@@ -58,8 +59,12 @@ void TickRows::begin(TimestampUs done, TimestampUs until) {
   for (uint32_t batch = 0; batch < batches_.size(); ++batch) {
     const Piece& piece = batches_[batch];
     const columnar::Column& times = *piece.rows.columns[time_column(sources_[piece.input])];
+    const columnar::Column& stamps = *piece.rows.columns[hidden_column(sources_[piece.input], HiddenColumn::kTimestamp)];
     for (uint32_t row = 0; row < piece.rows.rows; ++row) {
-      const TimestampUs time = times.is_null(row) ? done : std::max(times.get<TimestampUs>(row), done);
+      TimestampUs time = times.is_null(row) ? done : times.get<TimestampUs>(row);
+      if (!stamps.is_null(row) && time > stamps.get<TimestampUs>(row) + streams::PartitionClock::kAheadToleranceUs)
+        time = stamps.get<TimestampUs>(row);
+      time = std::max(time, done);
       if (time < until) {
         due_.push_back({tick_of(time), batch, row});
       } else {

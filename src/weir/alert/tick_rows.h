@@ -3,6 +3,7 @@
 // Owner    AlertPart. Pure.
 // Holds    - rows of an epoch that event time has passed already never touch the table: catching up is as quick as for a view
 //          - a row that comes after its tick joins the next one
+//          - a row whose event time is too far ahead to move the watermark counts at its record's timestamp
 #pragma once
 
 #include <optional>

@@ -5,9 +5,11 @@
 
 #include <curl/curl.h>
 
+#include "weir/alert/domain_name.h"
 #include "weir/alert/outbound_socket.h"
 #include "weir/alert/template.h"
 #include "weir/base/assert.h"
+#include "weir/http/text.h"
 
 namespace weir::alert {
 namespace {
@@ -63,6 +65,7 @@ struct Transfer::State {
   }
   void end(CURLcode code);
   bool is_refused(CURLcode code) const;
+  bool may_use_utf8(std::string_view line);
 
   static curl_socket_t open_socket(void* self, curlsocktype, curl_sockaddr* address);
   static size_t on_header(char* text, size_t, size_t size, void* self);
@@ -79,6 +82,9 @@ struct Transfer::State {
   int calls_after_end = 0;
   bool is_decided = false;  // the server has answered to the whole e-mail
   bool moved = false;
+  int greetings = 0;  // responses to EHLO so far
+  bool offers_utf8 = false;
+  bool lacks_utf8 = false;
   char error[CURL_ERROR_SIZE] = "";
   std::unique_ptr<curl_slist, Freed<curl_slist_free_all>> headers;
   std::unique_ptr<curl_slist, Freed<curl_slist_free_all>> recipients;
@@ -110,6 +116,10 @@ void Transfer::State::set_up() {
   set(CURLOPT_NOPROGRESS, 0L);
   set(CURLOPT_XFERINFOFUNCTION, &State::on_progress);
   set(CURLOPT_XFERINFODATA, this);
+  if (!request.user.empty() || (request.kind == TransferRequest::Kind::kPost && !request.password.empty())) {
+    set(CURLOPT_USERNAME, request.user.c_str());
+    set(CURLOPT_PASSWORD, request.password.c_str());
+  }
   if (request.kind == TransferRequest::Kind::kMail) {
     set_up_mail();
   } else {
@@ -121,10 +131,6 @@ void Transfer::State::set_up() {
 void Transfer::State::set_up_mail() {
   set(CURLOPT_PROTOCOLS_STR, "smtp,smtps");
   set(CURLOPT_USE_SSL, static_cast<long>(request.needs_tls ? CURLUSESSL_ALL : CURLUSESSL_NONE));
-  if (!request.user.empty()) {
-    set(CURLOPT_USERNAME, request.user.c_str());
-    set(CURLOPT_PASSWORD, request.password.c_str());
-  }
   set(CURLOPT_MAIL_FROM, request.from.c_str());
   add(recipients, request.to);
   set(CURLOPT_MAIL_RCPT, recipients.get());
@@ -135,14 +141,11 @@ void Transfer::State::set_up_mail() {
 }
 
 void Transfer::State::set_up_post() {
-  const bool is_safe = parts_of(request.url).scheme == "https";
   set(CURLOPT_PROTOCOLS_STR, "http,https");
-  set(CURLOPT_REDIR_PROTOCOLS_STR, is_safe ? "https" : "http,https");
-  set(CURLOPT_FOLLOWLOCATION, 1L);
-  set(CURLOPT_MAXREDIRS, static_cast<long>(kRedirectsMax));
-  set(CURLOPT_POSTREDIR, static_cast<long>(CURL_REDIR_POST_301 | CURL_REDIR_POST_302));
-  set(CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(request.body.size()));
-  set(CURLOPT_POSTFIELDS, request.body.data());
+  if (!request.is_get) {
+    set(CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(request.body.size()));
+    set(CURLOPT_POSTFIELDS, request.body.data());
+  }
   add(headers, "Expect:");  // else a server that does not know it costs a second
   for (const std::string& header : request.headers) add(headers, header);
   set(CURLOPT_HTTPHEADER, headers.get());
@@ -150,11 +153,23 @@ void Transfer::State::set_up_post() {
 
 curl_socket_t Transfer::State::open_socket(void* self, curlsocktype, curl_sockaddr* address) {
   State& state = *static_cast<State*>(self);
-  char* url = nullptr;  // where the last redirect led
-  curl_easy_getinfo(state.easy.get(), CURLINFO_EFFECTIVE_URL, &url);
-  const std::string host = parts_of(url == nullptr ? std::string() : url).host;
+  const std::string host = parts_of(state.request.url).host;
   const int fd = open_outbound_socket(state.rules, address->addr, address->socktype, address->protocol, host, state.refusal);
   return fd >= 0 ? fd : CURL_SOCKET_BAD;
+}
+
+// False at the end of the last response to EHLO, if that has not offered SMTPUTF8: libcurl would send the address anyway.
+bool Transfer::State::may_use_utf8(std::string_view line) {
+  const int greetings_expected = request.needs_tls && parts_of(request.url).scheme == "smtp" ? 2 : 1;  // again after STARTTLS
+  if (greetings == greetings_expected || !line.starts_with("250")) return true;
+  offers_utf8 = offers_utf8 || (line.size() > 4 && http::same_word(line.substr(4, 8), "smtputf8"));
+  if (line.size() > 3 && line[3] == '-') return true;
+  lacks_utf8 = ++greetings == greetings_expected && !offers_utf8;
+  offers_utf8 = false;
+  if (lacks_utf8)
+    result.said = "the mail server does not support SMTPUTF8, which an address with non-ASCII characters before the @ needs";
+  is_decided = lacks_utf8;
+  return !lacks_utf8;
 }
 
 // A line of a mail server's answer, or of an HTTP answer's head.
@@ -167,6 +182,7 @@ size_t Transfer::State::on_header(char* text, size_t, size_t size, void* self) {
     if (state.is_decided || line.starts_with("221")) return size;
     state.result.said = printable(line);
     const bool is_last = line.size() < 4 || line[3] != '-';
+    if (state.request.needs_utf8 && !state.may_use_utf8(line)) return 0;
     state.is_decided = is_last && state.sent == state.request.body.size();
     state.result.is_taken = state.is_decided && line.starts_with('2');
   } else if (line.starts_with("HTTP/")) {
@@ -207,7 +223,10 @@ void Transfer::State::end(CURLcode code) {
   curl_easy_getinfo(easy.get(), CURLINFO_RETRY_AFTER, &retry_after);
   result.status = static_cast<int>(status);
   result.retry_after_s = retry_after;
-  result.is_refused = is_refused(code);
+  result.is_refused = lacks_utf8 || is_refused(code);
+  char* location = nullptr;
+  curl_easy_getinfo(easy.get(), CURLINFO_REDIRECT_URL, &location);
+  if (location != nullptr) result.location = location;
   if (code == CURLE_OK) return;
   result.failure = error[0] != '\0' ? printable(error) : curl_easy_strerror(code);
   if (code == CURLE_COULDNT_CONNECT && !refusal.empty()) result.failure = refusal;
@@ -215,7 +234,7 @@ void Transfer::State::end(CURLcode code) {
 
 bool Transfer::State::is_refused(CURLcode code) const {
   if (request.kind == TransferRequest::Kind::kPost) {
-    return code == CURLE_TOO_MANY_REDIRECTS || code == CURLE_UNSUPPORTED_PROTOCOL || code == CURLE_URL_MALFORMAT;
+    return code == CURLE_UNSUPPORTED_PROTOCOL || code == CURLE_URL_MALFORMAT;
   }
   // An answer to sender, recipient or DATA is a send error; what is answered to the greeting or the login concerns no message.
   const bool is_about_message = code == CURLE_SEND_ERROR || sent == request.body.size();
@@ -253,7 +272,13 @@ UrlParts parts_of(const std::string& url) {
   UrlParts parts;
   parts.scheme = part_of(parsed, CURLUPART_SCHEME);
   parts.user = part_of(parsed, CURLUPART_USER, CURLU_URLDECODE);
+  parts.password = part_of(parsed, CURLUPART_PASSWORD, CURLU_URLDECODE);
   parts.host = part_of(parsed, CURLUPART_HOST);
+  // libcurl's own conversion depends on the locale.
+  if (!is_ascii(parts.host)) {
+    parts.host = ascii_domain(parts.host).value_or("");
+    if (parts.host.empty() || curl_url_set(parsed.get(), CURLUPART_HOST, parts.host.c_str(), 0) != CURLUE_OK) return {};
+  }
   parts.port = part_of(parsed, CURLUPART_PORT, CURLU_DEFAULT_PORT);
   curl_url_set(parsed.get(), CURLUPART_USER, nullptr, 0);
   curl_url_set(parsed.get(), CURLUPART_PASSWORD, nullptr, 0);

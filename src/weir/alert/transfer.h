@@ -18,7 +18,6 @@
 
 namespace weir::alert {
 
-inline constexpr int kRedirectsMax = 3;
 inline constexpr size_t kAnswerBytesMax = 1 << 20;
 inline constexpr Duration kConnectTimeMax = 10s;
 
@@ -28,8 +27,10 @@ struct TransferRequest {
   std::string url;
   std::string body;                  // a whole e-mail with its head, or what is posted
   std::vector<std::string> headers;  // "Name: value", of kPost
+  bool is_get = false;               // of kPost, after a 303
   std::string from, to;              // addresses, of kMail
-  std::string user, password;        // of kMail; no user: no login
+  std::string user, password;        // neither: no login
+  bool needs_utf8 = false;           // of kMail: an address is not ASCII, so the server must offer SMTPUTF8
   bool needs_tls = true;             // of kMail, where the URL is not smtps
   std::string ca_file;               // PEM, instead of the system's authorities
   Duration timeout = 30s;
@@ -42,6 +43,7 @@ struct TransferResult {
   std::string failure;      // why the conversation ended early; empty: it did not
   bool is_refused = false;  // this message; a later try would fare alike
   int64_t retry_after_s = 0;
+  std::string location;  // the absolute URL that a redirect names; Transfer follows none
 };
 
 class Transfer {
@@ -61,10 +63,13 @@ class Transfer {
   std::unique_ptr<State> state_;
 };
 
-// Parts of a URL, the user decoded; empty where there is none or `url` is none. The port may be the scheme's.
+// Parts of a URL, user and password decoded, the host in ASCII; empty where there is none or `url` is not valid. The port may be
+// the scheme's.
 struct UrlParts {
-  std::string scheme, user, host, port;
-  std::string url;  // without the user
+  std::string scheme, user, password, host, port;
+  std::string url;  // without user and password
+
+  std::string origin() const { return scheme + "://" + host + ":" + port; }
 };
 UrlParts parts_of(const std::string& url);
 

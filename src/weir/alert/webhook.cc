@@ -4,6 +4,9 @@
 
 #include <fmt/core.h>
 
+#include "weir/alert/messages.h"
+#include "weir/http/text.h"
+
 namespace weir::alert {
 namespace {
 
@@ -17,11 +20,15 @@ bool is_header_name(std::string_view name) {
   });
 }
 
-bool is_content_type(std::string_view name) {
-  constexpr std::string_view kName = "content-type";
-  return std::equal(name.begin(), name.end(), kName.begin(), kName.end(),
-                    [](char a, char b) { return (a | 0x20) == b || a == b; });
+bool is_http(const UrlParts& url) { return (url.scheme == "http" || url.scheme == "https") && !url.host.empty(); }
+
+bool may_have_keys(const UrlParts& from, const UrlParts& to) {
+  if (!http::same_word(from.host, to.host)) return false;
+  const bool is_upgrade = from.scheme == "http" && from.port == "80" && to.scheme == "https" && to.port == "443";
+  return is_upgrade || (from.scheme == to.scheme && from.port == to.port);
 }
+
+std::vector<std::string> own_headers(const Message& message) { return {"User-Agent: weir", "Weir-Id: " + message.id}; }
 
 SendOutcome later(const TransferResult& result, std::string reason, bool is_server_away) {
   SendOutcome outcome{.kind = SendOutcome::Kind::kTryAgain, .reason = std::move(reason), .is_server_away = is_server_away};
@@ -36,21 +43,49 @@ SendOutcome later(const TransferResult& result, std::string reason, bool is_serv
 
 Result<TransferRequest> webhook_request(const Message& message, const SenderOptions& options) {
   const UrlParts url = parts_of(message.to);
-  if ((url.scheme != "http" && url.scheme != "https") || url.host.empty()) {
-    return fail(ErrorCode::kInvalidArgument, fmt::format("\"{}\" is no http or https URL", message.to));
+  if (!is_http(url)) {
+    return fail(ErrorCode::kInvalidArgument,
+                "the URL of the webhook is not valid: it must begin with http:// or https://, name a host and have no spaces");
   }
-  TransferRequest request{.kind = TransferRequest::Kind::kPost, .url = message.to, .body = message.body};
+  TransferRequest request{.kind = TransferRequest::Kind::kPost, .url = url.url, .body = message.body};
+  request.user = url.user;
+  request.password = url.password;
   request.ca_file = options.ca_file;
   request.timeout = options.timeout;
-  request.headers = {"User-Agent: weir", "Weir-Id: " + message.id};
+  request.headers = own_headers(message);
   bool has_type = false;
   for (const auto& [name, value] : message.headers) {
-    if (!is_header_name(name)) return fail(ErrorCode::kInvalidArgument, fmt::format("\"{}\" is no name of a header", name));
+    if (!is_header_name(name)) return fail(ErrorCode::kInvalidArgument, fmt::format("\"{}\" is not a valid header name", name));
     has_type = has_type || is_content_type(name);
     if (!value.empty()) request.headers.push_back(fmt::format("{}: {}", name, value));
   }
   if (!has_type) request.headers.emplace_back("Content-Type: application/json");
   return request;
+}
+
+bool is_redirect(const TransferResult& result) { return result.status >= 300 && result.status < 400 && !result.location.empty(); }
+
+Result<TransferRequest> redirected(const Message& message, const TransferRequest& sent, const TransferResult& result) {
+  constexpr int kSeeOther = 303;
+  const UrlParts from = parts_of(sent.url);
+  const UrlParts to = parts_of(result.location);
+  if (!is_http(to)) return fail(ErrorCode::kInvalidArgument, "the receiver redirects to a URL that is neither http nor https");
+  if (from.scheme == "https" && to.scheme == "http")
+    return fail(ErrorCode::kInvalidArgument, "the receiver redirects from https to http");
+  TransferRequest next = sent;
+  next.url = to.url;
+  next.is_get = sent.is_get || result.status == kSeeOther;
+  if (may_have_keys(from, to)) return next;
+  if (!next.is_get && !message.has_default_body) {
+    return fail(ErrorCode::kInvalidArgument, fmt::format("the receiver redirects to another origin, {}, which does not get the "
+                                                         "body: it may hold a key; put the new URL into the alert",
+                                                         to.origin()));
+  }
+  next.user = to.user;
+  next.password = to.password;
+  next.headers = own_headers(message);
+  next.headers.emplace_back("Content-Type: application/json");
+  return next;
 }
 
 SendOutcome webhook_outcome(const TransferResult& result) {

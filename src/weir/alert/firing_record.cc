@@ -1,0 +1,163 @@
+#include "weir/alert/firing_record.h"
+
+#include "weir/alert/evidence_book.h"
+#include "weir/base/assert.h"
+#include "weir/base/reader.h"
+#include "weir/base/writer.h"
+#include "weir/columnar/row.h"
+
+namespace weir::alert {
+namespace {
+
+constexpr uint8_t kIsEmail = 1;
+constexpr uint8_t kIsSettled = 2;
+constexpr uint8_t kHasHeaders = 4;
+constexpr uint8_t kHasDefaultBody = 8;
+
+void add_count(Writer& writer, size_t count) { writer.unsigned_varint(static_cast<uint32_t>(count)); }
+void add_text(Writer& writer, std::string_view text) {
+  add_count(writer, text.size());
+  writer.bytes(as_bytes(text));
+}
+std::string_view take_text(Reader& reader) {
+  const uint32_t size = reader.unsigned_varint();
+  return as_text(reader.bytes(size));
+}
+
+void add_schema(Writer& writer, const columnar::SchemaPtr& schema) {
+  add_count(writer, schema == nullptr ? 0 : schema->fields.size());
+  if (schema == nullptr) return;
+  for (const columnar::Field& field : schema->fields) {
+    add_text(writer, field.name);
+    writer.i8(static_cast<int8_t>(field.type.kind));
+    writer.i8(static_cast<int8_t>(field.type.element));
+  }
+}
+
+columnar::SchemaPtr take_schema(Reader& reader) {
+  columnar::Schema schema;
+  for (uint32_t left = reader.unsigned_varint(); left > 0 && !reader.failed(); --left) {
+    columnar::Field& field = schema.fields.emplace_back();
+    field.name = take_text(reader);
+    field.type.kind = static_cast<columnar::TypeKind>(reader.i8());
+    field.type.element = static_cast<columnar::TypeKind>(reader.i8());
+  }
+  return schema.fields.empty() ? nullptr : std::make_shared<const columnar::Schema>(std::move(schema));
+}
+
+void add_extension(Writer& writer, const FiringRecord& record) {
+  const Firing& firing = record.firing;
+  writer.i8(record.is_live ? 1 : 0);
+  add_schema(writer, record.schema);
+  for (size_t i = 0; i < firing.messages.size(); ++i) {
+    const Delivery& delivery = record.deliveries[i];
+    writer.unsigned_varint(delivery.attempts);
+    if (!delivery.has_headers) continue;
+    add_count(writer, firing.messages[i].headers.size());
+    for (const auto& [name, value] : firing.messages[i].headers) {
+      add_text(writer, name);
+      add_text(writer, value);
+    }
+  }
+  add_count(writer, firing.topics.size());
+  for (const std::string& topic : firing.topics) add_text(writer, topic);
+  if (firing.topics.size() < 2) return;
+  for (const Evidence& evidence : firing.evidence) writer.unsigned_varint(evidence.topic);
+}
+
+// Without evidence the rest is not read.
+void take_extension(Reader& reader, FiringRecord& record) {
+  Firing& firing = record.firing;
+  record.is_live = reader.i8() != 0;
+  record.schema = take_schema(reader);
+  for (size_t i = 0; i < firing.messages.size(); ++i) {
+    Delivery& delivery = record.deliveries[i];
+    delivery.attempts = reader.unsigned_varint();
+    for (uint32_t left = delivery.has_headers ? reader.unsigned_varint() : 0; left > 0 && !reader.failed(); --left) {
+      auto& [name, value] = firing.messages[i].headers.emplace_back();
+      name = take_text(reader);
+      value = take_text(reader);
+    }
+  }
+  if (firing.evidence.empty()) return;
+  for (uint32_t left = reader.unsigned_varint(); left > 0 && !reader.failed(); --left)
+    firing.topics.emplace_back(take_text(reader));
+  if (firing.topics.size() < 2) return;
+  for (Evidence& evidence : firing.evidence) evidence.topic = reader.unsigned_varint();
+}
+
+// A record without the extension has the sum of its messages' attempts only.
+void spread_attempts(FiringRecord& record) {
+  if (record.deliveries.empty()) return;
+  const auto count = static_cast<uint32_t>(record.deliveries.size());
+  record.firing.attempts = (record.firing.attempts + count - 1) / count;
+  for (Delivery& delivery : record.deliveries) delivery.attempts = record.firing.attempts;
+}
+
+}  // namespace
+
+Row named_row(std::string_view bytes, const columnar::Schema& schema) {
+  Result<std::vector<columnar::Value>> values = columnar::read_row(bytes, schema);
+  WEIR_ASSERT(values, values.error().message());  // the log checks what it stores
+  Row row;
+  for (size_t i = 0; i < values->size(); ++i) row.emplace_back(schema.fields[i].name, std::move((*values)[i]));
+  return row;
+}
+
+std::string bytes_of(const FiringRecord& record) {
+  const Firing& firing = record.firing;
+  Writer writer;
+  writer.i8(static_cast<int8_t>(firing.state));
+  writer.i64(firing.due);
+  writer.i64(firing.settled);
+  writer.u32(firing.attempts);
+  add_text(writer, firing.last_error);
+  add_text(writer, record.row);
+  add_text(writer, bytes_of(firing.evidence));
+  add_count(writer, firing.messages.size());
+  for (size_t i = 0; i < firing.messages.size(); ++i) {
+    const Message& message = firing.messages[i];
+    const Delivery& delivery = record.deliveries[i];
+    writer.integer(static_cast<uint8_t>((message.is_email ? kIsEmail : 0) | (delivery.is_settled ? kIsSettled : 0) |
+                                        (delivery.has_headers ? kHasHeaders : 0) |
+                                        (message.has_default_body ? kHasDefaultBody : 0)));
+    for (const std::string* text : {&message.id, &message.to, &message.subject, &message.body}) add_text(writer, *text);
+  }
+  add_extension(writer, record);
+  return std::string(as_text(writer.view()));
+}
+
+FiringRecord parse_record(const FiringKey& key, std::string_view bytes, bool is_whole) {
+  Reader reader(as_bytes(bytes));
+  FiringRecord record;
+  Firing& firing = record.firing;
+  firing.id = key.id;
+  firing.appeared = key.appeared;
+  firing.state = static_cast<Firing::State>(reader.i8());
+  firing.due = reader.i64();
+  firing.settled = reader.i64();
+  firing.attempts = reader.u32();
+  firing.last_error = take_text(reader);
+  record.row = take_text(reader);
+  const std::string_view evidence = take_text(reader);
+  if (is_whole) firing.evidence = parse_evidence(evidence);
+  for (uint32_t left = reader.unsigned_varint(); left > 0 && !reader.failed(); --left) {
+    const auto flags = reader.integer<uint8_t>();
+    Message& message = firing.messages.emplace_back();
+    message.is_email = (flags & kIsEmail) != 0;
+    message.has_default_body = (flags & kHasDefaultBody) != 0;
+    record.deliveries.push_back({.is_settled = (flags & kIsSettled) != 0, .has_headers = (flags & kHasHeaders) != 0});
+    for (std::string* text : {&message.id, &message.to, &message.subject}) *text = take_text(reader);
+    const std::string_view body = take_text(reader);
+    if (is_whole) message.body = body;
+  }
+  if (reader.remaining() > 0) {
+    take_extension(reader, record);
+  } else {
+    spread_attempts(record);
+  }
+  WEIR_ASSERT(!reader.failed(), key.id);  // the log checks what it stores
+  return record;
+}
+
+}  // namespace weir::alert

@@ -1,0 +1,24 @@
+// Single numbers in the table "notes" of an alert, by name.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "weir/alert/tick.h"
+#include "weir/streams/table.h"
+
+namespace weir::alert {
+
+inline std::optional<int64_t> find_note(const streams::Table& notes, std::string_view name) {
+  const auto bytes = notes.find(name);
+  if (!bytes) return std::nullopt;
+  return time_of(*bytes);
+}
+
+inline void put_note(streams::Table& notes, std::string_view name, int64_t number) {
+  std::string bytes;
+  append_time(bytes, number);
+  notes.put(name, bytes);
+}
+
+}  // namespace weir::alert

@@ -1,0 +1,58 @@
+#include "weir/alert/view_rows.h"
+
+#include <utility>
+
+#include "weir/alert/notes.h"
+#include "weir/base/assert.h"
+#include "weir/columnar/row.h"
+
+namespace weir::alert {
+
+ViewRows::ViewRows(std::vector<columnar::SchemaPtr> schemas)
+    : schemas_(std::move(schemas)), held_("view changes", streams::Table::Order::kSorted) {}
+
+std::optional<TickRows::Piece> ViewRows::take() {
+  if (held_.size() > 0) return take_held();
+  if (batches_.empty()) return std::nullopt;
+  TickRows::Piece piece = std::move(batches_.front());
+  batches_.pop_front();
+  return piece;
+}
+
+std::optional<TickRows::Piece> ViewRows::take_held() {
+  std::vector<std::string> keys;
+  std::optional<columnar::BatchBuilder> builder;
+  size_t input = 0;
+  held_.scan({}, [&](std::string_view key, std::string_view weight) {
+    const auto from = static_cast<size_t>(time_of(key));
+    if (builder && (builder->is_full() || from != input)) return false;
+    input = from;
+    if (!builder) builder.emplace(schemas_[input]);
+    const Result<void> read = read_row(key.substr(kTimeBytes), *builder, time_of(weight));
+    WEIR_ASSERT(read, read.error().message());  // the log checks what it stores
+    keys.emplace_back(key);
+    return true;
+  });
+  if (!builder) return std::nullopt;
+  for (const std::string& key : keys) held_.erase(key);
+  return TickRows::Piece{input, builder->finish()};
+}
+
+void ViewRows::end() {
+  std::string key;
+  for (const TickRows::Piece& piece : std::exchange(batches_, {})) {
+    for (uint32_t row = 0; row < piece.rows.rows; ++row) {
+      key.clear();
+      append_time(key, static_cast<int64_t>(piece.input));
+      append_row(key, piece.rows, row);
+      const int64_t weight = find_note(held_, key).value_or(0) + piece.rows.weight(row);
+      if (weight == 0) {
+        held_.erase(key);
+      } else {
+        put_note(held_, key, weight);
+      }
+    }
+  }
+}
+
+}  // namespace weir::alert
