@@ -28,6 +28,8 @@
   const span = $derived(times.length ? Math.max(...times) - Math.min(...times) : 0);
   const delay = $derived(shown ? shown.due - shown.appeared : 0);
   const looks = $derived(shown && is_shop(shown) ? text_of(shown.row.looks) : null);
+  // An alert over an existing view has no records: its evidence is the row.
+  const cause = $derived(shown?.records.length ? plural(shown.records.length, 'record') : 'This row');
   const within = $derived(span >= 1000 ? ` in ${duration(span)}` : '');
   // Goes on behind the count.
   const then = $derived.by(() => {
@@ -45,9 +47,9 @@
 <section class="s why" aria-labelledby="a3">
   {#if shown}
     <header><h2 id="a3">Why {who(shown)}?</h2><span class="muted">{what(shown)}</span></header>
-    <p class="because">{looks ? 'Looked ' : ''}<b>{looks ? `${looks} times` : plural(shown.records.length, 'record')}{within}</b>{then}</p>
+    <p class="because">{looks ? 'Looked ' : ''}<b>{looks ? `${looks} times` : cause}{within}</b>{then}</p>
     <Timeline firing={shown} />
-    <Records records={shown.records} />
+    {#if shown.records.length}<Records records={shown.records} />{/if}
     <Delivery firing={shown} />
   {:else if answer && 'error' in answer.answer}
     <header><h2 id="a3">Firing {id}</h2></header>
