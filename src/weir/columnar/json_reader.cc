@@ -11,6 +11,7 @@
 
 #include "weir/base/sql_state.h"
 #include "weir/columnar/field_name.h"
+#include "weir/columnar/json_parts.h"
 #include "weir/columnar/json_text.h"
 #include "weir/columnar/json_value.h"
 
@@ -28,7 +29,8 @@ constexpr size_t kShownBytesMax = 60;
 class Place {
  public:
   std::optional<size_t> column;
-  bool is_exact = false;  // the name is the column's in its capitals too
+  bool is_exact = false;       // the name is the column's in its capitals too
+  bool is_json_nulls = false;  // kJsonNullsField
 
   void remember(std::string_view name) {
     name_ = name;
@@ -131,13 +133,15 @@ struct JsonReader::State {
   std::map<std::string, size_t, std::less<>> by_small_name;
   std::vector<Place> places = std::vector<Place>(kPlacesMax + 1);  // the last one is for all fields beyond
   StructureFinder finder;
-  std::string record;                             // with room behind it, as simdjson needs it
-  std::string unescaped;                          // of the last string that had escapes
-  std::vector<FieldError>* unreadable = nullptr;  // of the current call
+  std::string record;                              // with room behind it, as simdjson needs it
+  std::string unescaped;                           // of the last string that had escapes
+  std::vector<const ColumnBuilder*> null_columns;  // of type jsonb, in the record at hand
+  std::vector<FieldError>* unreadable = nullptr;   // of the current call
 
   Result<void> read_fields(std::string_view text, BatchBuilder& into);
   Result<void> read_field(const Place& place, std::string_view value, BatchBuilder& into, size_t& missing);
   bool add_value(std::string_view value, ColumnBuilder& column);
+  void set_json_nulls(std::string_view names, BatchBuilder& into) const;
   const Place& place_of(size_t index, const char* name);
   std::unexpected<Error> refuse(std::string_view value, size_t column) const;
 };
@@ -151,6 +155,7 @@ const Place& JsonReader::State::place_of(size_t index, const char* name) {
   place.remember(std::string_view(name, quote + 1));
   place.column.reset();
   place.is_exact = false;
+  place.is_json_nulls = std::string_view(name, quote) == kJsonNullsField;
   std::string plain;
   if (!append_unescaped(plain, std::string_view(name, quote))) return place;
   const auto exact = by_name.find(plain);
@@ -177,6 +182,7 @@ std::unexpected<Error> JsonReader::State::refuse(std::string_view value, size_t 
 bool JsonReader::State::add_value(std::string_view value, ColumnBuilder& column) {
   if (value == "null") {
     column.add_null();
+    if (column.type().kind == TypeKind::kJsonb) null_columns.push_back(&column);
     return true;
   }
   const bool is_nested = value.front() == '{' || value.front() == '[';
@@ -217,6 +223,8 @@ Result<void> JsonReader::State::read_fields(std::string_view text, BatchBuilder&
   const uint32_t* at = found.data();
   if (bytes[*at++] != '{') return fail(SqlState::kInvalidTextRepresentation, "the record is no JSON object");
   size_t missing = wanted.size();
+  std::string_view json_nulls;
+  null_columns.clear();
   for (size_t index = 0; bytes[*at] != '}'; ++index) {
     if (index != 0 && bytes[*at++] != ',') return expected("a comma or the end of the object", at[-1]);
     const char* const name = bytes + *at;
@@ -227,7 +235,10 @@ Result<void> JsonReader::State::read_fields(std::string_view text, BatchBuilder&
     if (behind == nullptr) return expected("a value", begin);
     at = behind;
     const Place& place = place_of(index, name + 1);
-    if (!place.column) continue;
+    if (!place.column) {
+      if (place.is_json_nulls) json_nulls = std::string_view(bytes + begin, *at - begin);
+      continue;
+    }
     uint32_t end = *at;
     while (is_json_space(bytes[end - 1])) --end;
     WEIR_CHECK(read_field(place, std::string_view(bytes + begin, end - begin), into, missing));
@@ -239,7 +250,24 @@ Result<void> JsonReader::State::read_fields(std::string_view text, BatchBuilder&
     }
   }
   for (const size_t column : unwanted) into.column(column).add_null();
+  if (!json_nulls.empty()) set_json_nulls(json_nulls, into);
   return {};
+}
+
+void JsonReader::State::set_json_nulls(std::string_view names, BatchBuilder& into) const {
+  const auto list = names.front() == '[' ? jsonb_text(names) : std::nullopt;
+  if (!list) return;
+  for (JsonItems items(*list); items.next();) {
+    std::string name;
+    append_json_characters(name, items.value());
+    const auto found = by_name.find(name);
+    if (found == by_name.end() || into.column(found->second).type().kind != TypeKind::kJsonb) continue;
+    ColumnBuilder& column = into.column(found->second);
+    // Another program may have changed the value and kept the list.
+    if (std::ranges::find(null_columns, &column) == null_columns.end()) continue;
+    column.cut(into.rows());
+    column.add_text("null");
+  }
 }
 
 JsonReader::JsonReader(SchemaPtr schema, size_t columns, EpochUnit unit, std::optional<std::vector<size_t>> wanted)

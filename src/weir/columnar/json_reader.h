@@ -30,6 +30,9 @@ struct FieldError {
   std::string reason;
 };
 
+// A field that is null is NULL, also for jsonb. This field of a record lists the jsonb columns whose null is the JSON value.
+inline constexpr std::string_view kJsonNullsField = "_json_nulls";
+
 class JsonReader {
  public:
   // Reads the fields of `schema` whose numbers are below `columns`; the caller fills the others and ends the row. With `wanted`

@@ -192,5 +192,28 @@ TEST(JsonReader, reads_only_what_is_wanted) {
   EXPECT_EQ(row_text(builder.finish(), 0), "1|NULL|3|77|");
 }
 
+// Property: a JSON array is read element by element, by the rules of the element type; any other value is no array. Fails when
+// the array's JSON text is taken for its stored form.
+TEST(JsonReader, reads_arrays) {
+  EXPECT_EQ(read_one(array_of(TypeKind::kText), R"(["red", "new, \"boxed\"", null, 5, {"a":1}])"),
+            R"({red,"new, \"boxed\"",NULL,5,"{\"a\": 1}"}|)");
+  EXPECT_EQ(read_one(array_of(TypeKind::kInteger), "[ 1, null,-3 ]"), "{1,NULL,-3}|");
+  EXPECT_EQ(read_one(array_of(TypeKind::kInteger), "[]"), "{}|");
+  EXPECT_EQ(read_one(array_of(TypeKind::kJsonb), R"(["a", [1]])"), R"({"\"a\"",[1]}|)");
+  EXPECT_EQ(read_one(array_of(TypeKind::kTimestamptz), "[0]", EpochUnit::kSeconds), R"({"1970-01-01 00:00:00+00"}|)");
+  for (const std::string_view wrong : {"[1, \"2\"]", "[[1]]", "[3000000000]", "[1,]", "{\"a\":1}", "\"{1}\"", "1"}) {
+    EXPECT_TRUE(read_one(array_of(TypeKind::kInteger), wrong).starts_with("field x: ")) << wrong;
+  }
+}
+
+// Property: null is NULL, unless the record lists the jsonb column as a JSON null. The list changes no other value.
+TEST(JsonReader, tells_json_null_from_null) {
+  const SchemaPtr schema = schema_of({{"a", {TypeKind::kJsonb}}, {"b", {TypeKind::kJsonb}}, {"t", {TypeKind::kText}}});
+  JsonReader reader(schema, schema->fields.size());
+  EXPECT_EQ(read_one(reader, schema, R"({"a":null,"b":null,"t":null,"_json_nulls":["b","t","z",1]})"), "NULL|null|NULL|");
+  EXPECT_EQ(read_one(reader, schema, R"({"_json_nulls":["a","b"] ,"a":5})"), "5|NULL|NULL|");
+  EXPECT_EQ(read_one(reader, schema, R"({"a":null,"_json_nulls":"a"})"), "NULL|NULL|NULL|");
+}
+
 }  // namespace
 }  // namespace weir::columnar

@@ -212,6 +212,13 @@ Result<ExpressionPtr> Binder::function(const Term& term) {
   // trim('x' FROM a) and position(a IN b) name the other argument first.
   const bool is_turned = (name.text == "trim" && term.has_last) || (name.text == "position" && term.has_last);
   if (is_turned && arguments.size() == 2) std::swap(arguments[0], arguments[1]);
+  // format() prints a boolean as t or f, unlike a cast to text.
+  for (size_t i = 1; function == "format" && i < arguments.size() && !keeps_first_plan(); ++i) {
+    if (arguments[i]->type().kind != TypeKind::kBoolean) continue;
+    WEIR_TRY(ExpressionPtr word, columnar::make_cast(std::move(arguments[i]), {TypeKind::kText}));
+    WEIR_TRY(arguments[i],
+             columnar::make_call("left", {std::move(word), columnar::make_literal({{TypeKind::kInteger}, int64_t{1}})}));
+  }
   if (around_ != nullptr) {
     Result<ExpressionPtr> known = around_->catalog_call(function, arguments);
     if (!known) return text_.refuse(name.at, known.error());

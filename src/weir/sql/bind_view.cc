@@ -22,6 +22,7 @@ Result<Prepared> bind_statement(const Context& context, const CreateViewStatemen
   object->reads = planner.reads();
   object->key = query.key;
   object->has_key = query.is_keyed;
+  object->has_ambiguous_null_key = query.has_ambiguous_null_key;
   object->only_adds = only_adds(*query.plan, context.catalog);
   object->event_times = event_times_of(*query.plan, context.catalog);
   if (!statement.is_materialized) {

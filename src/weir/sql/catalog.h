@@ -34,9 +34,10 @@ struct Object {
   std::vector<size_t> key;          // of a materialized view, and of a table with a PRIMARY KEY
   std::vector<size_t> event_times;  // columns that go with event time, so that windows can be made of them
   std::shared_ptr<const TableRules> table = {};
-  std::string topic = {};  // of a source, a table, a sink
-  bool has_key = false;    // `key` tells its rows apart, though it may be empty: there is one row then
-  bool only_adds = false;  // no row of it ever changes or goes
+  std::string topic = {};               // of a source, a table, a sink
+  bool has_key = false;                 // `key` tells its rows apart, though it may be empty: there is one row then
+  bool only_adds = false;               // no row of it ever changes or goes
+  bool has_ambiguous_null_key = false;  // see Query
 };
 using ObjectPtr = std::shared_ptr<const Object>;
 

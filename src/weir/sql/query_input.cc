@@ -105,6 +105,7 @@ Result<QueryPlanner::Input> QueryPlanner::named(const Word& name) {
   const columnar::SchemaPtr& schema = object->plan->schema;
   const bool is_topic_read = object->kind == ObjectKind::kSource || object->kind == ObjectKind::kTable;
   input.query = {.plan = object->plan, .key = object->key, .is_keyed = object->has_key};
+  input.query.has_ambiguous_null_key = object->has_ambiguous_null_key;
   input.query.shown = schema->fields.size() - (is_topic_read ? streams::kHiddenColumns : object->hidden);
   const size_t schema_end = name.text.rfind('.');
   const std::string relation = is_topic ? name.text.substr(kTopicsSchema.size())

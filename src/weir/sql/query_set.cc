@@ -152,6 +152,7 @@ Result<Query> QueryPlanner::rows_given(const Select& query) {
   const size_t count = query.rows.front().size();
   std::vector<ExpressionPtr> arrays;
   std::vector<std::string> names;
+  std::vector<std::pair<size_t, Type>> array_columns;
   for (size_t column = 0; column < count; ++column) {
     std::vector<ExpressionPtr> values;
     for (const std::vector<TermPtr>& row : query.rows) {
@@ -162,6 +163,16 @@ Result<Query> QueryPlanner::rows_given(const Select& query) {
                             "write SELECT ... UNION SELECT ...");
       values.push_back(std::move(value));
     }
+    // An array cannot hold arrays: it holds their text, which is cast back for each row.
+    const auto is_array = [](const ExpressionPtr& value) { return value->type().kind == TypeKind::kArray; };
+    if (std::ranges::any_of(values, is_array)) {
+      const Result<Type> type = columnar::common_type("VALUES", values);
+      if (!type) return text_.refuse(query.rows.front()[column]->at, type.error());
+      array_columns.emplace_back(column, *type);
+      for (ExpressionPtr& value : values) {
+        WEIR_TRY(value, columnar::make_cast(std::move(value), {TypeKind::kText}));
+      }
+    }
     Result<ExpressionPtr> array = columnar::make_call("array", std::move(values));
     if (!array) return text_.refuse(query.rows.front()[column]->at, array.error());
     arrays.push_back(std::move(*array));
@@ -169,6 +180,13 @@ Result<Query> QueryPlanner::rows_given(const Select& query) {
   }
   const PlanPtr one = leaf(PlanNode::Kind::kView, "", std::make_shared<const columnar::Schema>());
   Input input{.query = {.plan = expanded(one, std::move(arrays), names, false, false), .shown = count}, .scope = {}};
+  if (!array_columns.empty()) {
+    std::vector<ExpressionPtr> columns = columns_of(*input.query.plan->schema);
+    for (const auto& [column, type] : array_columns) {
+      WEIR_TRY(columns[column], columnar::make_cast(columns[column], type));
+    }
+    input.query.plan = mapped(std::move(input.query.plan), std::move(columns), names);
+  }
   input.scope = Scope::of("", input.query.plan->schema, count);
   add_domain(input);
   input.query.names = std::move(names);

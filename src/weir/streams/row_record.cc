@@ -6,6 +6,7 @@
 
 #include "weir/base/utf8.h"
 #include "weir/codec/json.h"
+#include "weir/columnar/json_reader.h"
 
 namespace weir::streams {
 namespace {
@@ -80,6 +81,18 @@ std::string record_value(const columnar::Schema& schema, std::span<const Value> 
   std::string text = "{";
   for (size_t i = 0; i < row.size(); ++i) add_field(text, schema.fields[i], row[i]);
   return text + "}";
+}
+
+std::string table_record_value(const columnar::Schema& schema, std::span<const Value> row) {
+  std::string text = record_value(schema, row);
+  std::string names;
+  for (size_t i = 0; i < row.size(); ++i) {
+    if (row[i].type.kind != TypeKind::kJsonb || row[i].is_null() || std::get<std::string>(row[i].is) != "null") continue;
+    names += (names.empty() ? "" : ",") + codec::json_string(schema.fields[i].name);
+  }
+  if (names.empty() || schema.find(columnar::kJsonNullsField)) return text;
+  text.pop_back();
+  return fmt::format("{},\"{}\":[{}]}}", text, columnar::kJsonNullsField, names);
 }
 
 std::string record_key(const columnar::Schema& schema, std::span<const Value> row, std::span<const size_t> key) {

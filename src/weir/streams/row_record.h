@@ -20,6 +20,8 @@ bool can_be_key(const columnar::Type& type);
 
 // Of a row's first columns, as many as `row` has.
 std::string record_value(const columnar::Schema& schema, std::span<const columnar::Value> row);
+// The same for a table, which must read back what it was given: a JSON null is marked (columnar::kJsonNullsField).
+std::string table_record_value(const columnar::Schema& schema, std::span<const columnar::Value> row);
 std::string record_key(const columnar::Schema& schema, std::span<const columnar::Value> row, std::span<const size_t> key);
 
 // One JSON object of a record: the fields of its value, then those of its key. None: the record has no value.
