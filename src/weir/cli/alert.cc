@@ -6,6 +6,7 @@
 #include "weir/command/command.h"
 #include "weir/command/node_client.h"
 #include "weir/command/table.h"
+#include "weir/command/terminal_output.h"
 #include "weir/command/text_width.h"
 #include "weir/command/when.h"
 
@@ -98,7 +99,7 @@ Task<Result<void>> list(NodeContext& node, const AlertArgs& args) {
   if (args.name) target += "&alert=" + *args.name;
   WEIR_CO_TRY(const codec::JsonValue answer, co_await node.get(target));
   if (args.node.json) {
-    fmt::print("{}\n", codec::json_text_of(answer));
+    fmt::print("{}\n", command::json_for_output(codec::json_text_of(answer)));
     co_return Result<void>();
   }
   const codec::JsonValue* const firings = answer.field("firings");
@@ -114,11 +115,11 @@ Task<Result<void>> list(NodeContext& node, const AlertArgs& args) {
 Task<Result<void>> show(NodeContext& node, const AlertArgs& args) {
   WEIR_CO_TRY(const codec::JsonValue firing, co_await node.get("/api/firings/" + args.id));
   if (args.node.json) {
-    fmt::print("{}\n", codec::json_text_of(firing));
+    fmt::print("{}\n", command::json_for_output(codec::json_text_of(firing)));
     co_return Result<void>();
   }
   fmt::print("alert     {}\nstate     {} since {}\nrow       {}\nappeared  {}\ndue       {}\ntries     {}\n",
-             text_of_field(firing, "alert"), text_of_field(firing, "state"), time_of_field(firing, "settled"),
+             printable(text_of_field(firing, "alert")), text_of_field(firing, "state"), time_of_field(firing, "settled"),
              printable(row_text(firing)), time_of_field(firing, "appeared"), time_of_field(firing, "due"),
              text_of_field(firing, "attempts"));
   if (const std::string error = text_of_field(firing, "error"); !error.empty()) fmt::print("error     {}\n", printable(error));

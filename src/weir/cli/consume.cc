@@ -15,6 +15,7 @@
 #include "weir/command/gaps.h"
 #include "weir/command/output.h"
 #include "weir/command/partition_list.h"
+#include "weir/command/terminal_output.h"
 #include "weir/command/when.h"
 
 namespace weir::cli {
@@ -60,6 +61,7 @@ how they are written
                               %k key, %v value, %o offset, %p partition, %t topic, %T timestamp, %D the same as a date,
                               %h headers, %K and %V bytes of key and value, %k{hex}, %v{base64}, %v{json}, \n, \t, \x00, %%
   --json                      the same as --format json: weir produce --input json reads it
+                              on a terminal, control characters in records are shown as \xNN; a pipe or a file gets the bytes
 
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
 
@@ -258,7 +260,7 @@ Task<Result<void>> run_consume(ClientContext& context, ConsumeArgs args) {
       co_return fail(ErrorCode::kInvalidArgument, "--until takes end, an offset or a time");
     }
   }
-  WEIR_CO_TRY(RecordFormat format, RecordFormat::parse(args.cluster.json ? "json" : args.format.value_or("plain")));
+  WEIR_CO_TRY(RecordFormat format, RecordFormat::parse(args.cluster.json ? "json" : args.format.value_or("plain"), command::is_output_terminal()));
   WEIR_CO_TRY(RecordFilter filter, RecordFilter::parse(args.where, now));
   WEIR_CO_TRY(const client::TopicPtr topic, co_await find_topic(context, args.topic));
   Printer printer(context, std::move(args), std::move(format), std::move(filter));

@@ -12,6 +12,7 @@
 #include "weir/client/group_consumer.h"
 #include "weir/command/gaps.h"
 #include "weir/command/output.h"
+#include "weir/command/terminal_output.h"
 
 namespace weir::cli {
 
@@ -149,7 +150,7 @@ Result<void> check_group_args(const ConsumeArgs& args) {
 
 Task<Result<void>> run_consume_group(ClientContext& context, ConsumeArgs args) {
   WEIR_CO_CHECK(check_group_args(args));
-  WEIR_CO_TRY(RecordFormat format, RecordFormat::parse(args.cluster.json ? "json" : args.format.value_or("plain")));
+  WEIR_CO_TRY(RecordFormat format, RecordFormat::parse(args.cluster.json ? "json" : args.format.value_or("plain"), command::is_output_terminal()));
   WEIR_CO_TRY(RecordFilter filter, RecordFilter::parse(args.where, context.env.clock.wall_ms()));
   WEIR_CO_CHECK(co_await find_topic(context, args.topic));
   GroupPrinter printer(context, std::move(args), std::move(format), std::move(filter));

@@ -20,7 +20,8 @@ class RecordFormat {
   // plain (values, a line each), keyvalue (key TAB value), raw (values, nothing between), json, hex (a dump for people), or a
   // text with %k %v %o %p %t %T %D %h %K %V %% (kcat's letters; %s is %v, %S is %V) and escapes; %k{hex}, %v{base64}, %v{json}.
   // Errors: kInvalidArgument, with what there is.
-  static Result<RecordFormat> parse(std::string_view text);
+  // `is_for_terminal`: control characters in records are escaped; those in `text` itself are not.
+  static Result<RecordFormat> parse(std::string_view text, bool is_for_terminal = false);
 
   void print(std::string_view topic, PartitionIndex partition, const record::Record& record, std::string& out) const;
 
@@ -32,10 +33,11 @@ class RecordFormat {
     std::string text;
   };
   void literal(char c);
-  static void print_bytes(const std::optional<ByteView>& bytes, As as, std::string& out);
+  void print_bytes(const std::optional<ByteView>& bytes, As as, std::string& out) const;
   static void print_json(std::string_view topic, PartitionIndex partition, const record::Record& record, std::string& out);
 
   bool is_json_ = false;
+  bool is_for_terminal_ = false;
   std::vector<Part> parts_;
 };
 

@@ -8,6 +8,8 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/terminal_text.h"
+
 namespace weir::command {
 namespace {
 
@@ -18,7 +20,10 @@ bool is_coloured() {
   return coloured;
 }
 
-void print_sentence(std::string_view colour, std::string_view before, std::string_view sentence) {
+void print_sentence(std::string_view colour, std::string_view before, std::string_view untrusted) {
+  // Errors and warnings quote records, names and the responses of servers.
+  const std::string escaped = escape_controls(untrusted);
+  const std::string_view sentence = escaped;
   const size_t end = sentence.find('\n');
   const std::string_view first = sentence.substr(0, end);
   std::string text = is_coloured() ? fmt::format("{}{}{}\x1b[0m\n", colour, before, first) : fmt::format("{}{}\n", before, first);

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/terminal_text.h"
 #include "weir/base/utf8.h"
 #include "weir/command/text_width.h"
 
@@ -34,18 +35,6 @@ std::string place_of(std::string_view sql, size_t position) {
   return fmt::format("{}{}\n{:{}}^", before, command::printable(sql.substr(at, end - at)), "", command::columns_of(before));
 }
 
-// With its lines and tabs; other control characters are shown, not obeyed.
-std::string safe_text(std::string_view text) {
-  std::string out;
-  while (!text.empty()) {
-    const size_t end = std::min(text.find_first_of("\n\t"), text.size());
-    out += command::printable(text.substr(0, end));
-    if (end < text.size()) out += text[end];
-    text.remove_prefix(std::min(end + 1, text.size()));
-  }
-  return out;
-}
-
 }  // namespace
 
 ColumnKind kind_of(const Column& column) {
@@ -59,12 +48,12 @@ ColumnKind kind_of(const Column& column) {
 }
 
 std::string sentence_of(const ServerMessage& message, std::string_view sql) {
-  std::string sentence = safe_text(message.text);
+  std::string sentence = escape_controls(message.text);
   // Those of warnings and notices say nothing more.
-  if (message.is_error() && !message.code.empty()) sentence += fmt::format(" ({})", safe_text(message.code));
+  if (message.is_error() && !message.code.empty()) sentence += fmt::format(" ({})", escape_controls(message.code));
   if (message.position > 0) sentence += "\n" + place_of(sql, message.position);
-  if (!message.detail.empty()) sentence += "\n" + safe_text(message.detail);
-  if (!message.hint.empty()) sentence += "\n" + safe_text(message.hint);
+  if (!message.detail.empty()) sentence += "\n" + escape_controls(message.detail);
+  if (!message.hint.empty()) sentence += "\n" + escape_controls(message.hint);
   return sentence;
 }
 

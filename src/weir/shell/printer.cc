@@ -12,6 +12,7 @@
 #include "weir/command/json_text.h"
 #include "weir/command/report.h"
 #include "weir/command/table.h"
+#include "weir/command/terminal_output.h"
 #include "weir/command/text_width.h"
 
 namespace weir::shell {
@@ -102,14 +103,18 @@ void Printer::begin(std::string_view sql) {
 
 void Printer::columns(std::vector<Column> columns) {
   columns_ = std::move(columns);
-  if (!is_for_people()) return print(heading_text(format_, columns_));
+  if (!is_for_people()) return print(command::text_for_output(heading_text(format_, columns_)));
   const TableStyle style{.width = command::terminal_width(),
                          .is_expanded = format_ == Format::kExpanded,
                          .has_colour = ::isatty(STDOUT_FILENO) == 1 && std::getenv("NO_COLOR") == nullptr};
   table_.emplace(columns_, style);
 }
 
-void Printer::row(std::span<const Cell> row) { print(table_ ? table_->add(row) : row_text(format_, columns_, row)); }
+void Printer::row(std::span<const Cell> row) {
+  if (table_) return print(table_->add(row));
+  std::string text = row_text(format_, columns_, row);
+  print(format_ == Format::kJson ? command::json_for_output(std::move(text)) : command::text_for_output(std::move(text)));
+}
 
 void Printer::done(std::string_view tag) {
   if (table_) print(table_->end());

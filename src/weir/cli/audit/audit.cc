@@ -4,6 +4,7 @@
 #include "weir/cli/audit/records.h"
 #include "weir/command/command.h"
 #include "weir/command/json_text.h"
+#include "weir/command/terminal_output.h"
 #include "weir/command/text_width.h"
 #include "weir/command/when.h"
 #include "weir/security/audit_chain.h"
@@ -81,12 +82,12 @@ Task<Result<void>> show_audit(ClientContext& context, AuditArgs args) {
   co_return co_await read_audit(&context, start_of(since), args.follow, [&](Offset offset, std::string_view value) {
     const auto record = security::parse_audit_record(value);
     if (!record) {
-      fmt::print(stderr, "weir audit: record {} is none of ours: {}\n", offset, record.error().message());
+      fmt::print(stderr, "weir audit: record {} is none of ours: {}\n", offset, printable(record.error().message()));
       return;
     }
     if (!is_about(*record, args.user)) return;
     if (args.cluster.json)
-      fmt::print("{}\n", value);
+      fmt::print("{}\n", command::json_for_output(std::string(value)));
     else
       print_record(*record);
     if (args.follow) std::fflush(stdout);
@@ -132,7 +133,7 @@ Task<Result<void>> verify_audit(ClientContext& context, AuditVerifyArgs args) {
     if (args.cluster.json)
       fmt::print("{{\"offset\":{},\"fault\":{}}}\n", offset, command::json_string(taken.error().message()));
     else
-      fmt::print("offset {}: {}\n", offset, taken.error().message());
+      fmt::print("offset {}: {}\n", offset, printable(taken.error().message()));
   };
   WEIR_CO_CHECK(co_await read_audit(&context, {.kind = client::Start::Kind::kBeginning}, false, take));
   for (const auto& [node, end] : check.ends()) {

@@ -6,6 +6,8 @@
 #include <cerrno>
 #include <cstdlib>
 
+#include "weir/base/terminal_text.h"
+
 namespace weir::runtime {
 namespace {
 
@@ -38,6 +40,16 @@ void append_json_escaped(std::string& to, std::string_view text) {
   }
 }
 
+// Messages quote records and names. Continuation lines are indented, so that none can pass for a log entry.
+std::string message_text(std::string_view line) {
+  std::string text;
+  for (const char c : escape_controls(line)) {
+    text += c;
+    if (c == '\n') text += "    ";
+  }
+  return text;
+}
+
 }  // namespace
 
 RealLogSink::RealLogSink(LogFormat format, int fd) : format_(format), fd_(fd), colour_(wants_colour(fd)) {}
@@ -48,12 +60,12 @@ void RealLogSink::write(LogLevel level, std::string_view module, std::string_vie
   if (format_ == LogFormat::kJson) {
     text = fmt::format(R"({{"time":"{}","level":"{}","module":"{}","message":")", timestamp(true), name_of(level), module);
     append_json_escaped(text, line);
-    text += "\"}\n";
+    text = escape_controls_in_json(text) + "\"}\n";
   } else if (colour_) {
     text = fmt::format("{} {}{}\x1b[0m \x1b[36m{}\x1b[0m  {}\n", timestamp(false), kLevelColours[index], kLevelWords[index],
-                       module, line);
+                       module, message_text(line));
   } else {
-    text = fmt::format("{} {} {}  {}\n", timestamp(false), kLevelWords[index], module, line);
+    text = fmt::format("{} {} {}  {}\n", timestamp(false), kLevelWords[index], module, message_text(line));
   }
   for (std::string_view rest = text; !rest.empty();) {
     const ssize_t count = ::write(fd_, rest.data(), rest.size());
