@@ -74,7 +74,8 @@ Result<void> check_share_args(const ConsumeArgs& args) {
 
 Task<Result<void>> run_consume_share(ClientContext& context, ConsumeArgs args) {
   WEIR_CO_CHECK(check_share_args(args));
-  WEIR_CO_TRY(RecordFormat format, RecordFormat::parse(args.cluster.json ? "json" : args.format.value_or("plain"), command::is_output_terminal()));
+  WEIR_CO_TRY(RecordFormat format,
+              RecordFormat::parse(args.cluster.json ? "json" : args.format.value_or("plain"), command::is_output_terminal()));
   WEIR_CO_CHECK(co_await command::find_topic(context, args.topic));
   client::ShareConsumer consumer(context.cluster, {.group = *args.share_group, .topics = {args.topic}});
   const Result<void> done = co_await print_shared(context, args, format, consumer);

@@ -26,7 +26,8 @@ std::string entry_for_message(LogFormat format, std::string_view message) {
 TEST(RealLogSink, escapes_record_text) {
   constexpr std::string_view kMessage = "bad \x1b[2J\xc2\x9b\n2026-01-01 INFO";
   EXPECT_THAT(entry_for_message(LogFormat::kText, kMessage), testing::EndsWith("bad \\x1b[2J\\xc2\\x9b\n    2026-01-01 INFO\n"));
-  EXPECT_THAT(entry_for_message(LogFormat::kJson, kMessage), testing::EndsWith("bad \\u001b[2J\\u009b\\u000a2026-01-01 INFO\"}\n"));
+  EXPECT_THAT(entry_for_message(LogFormat::kJson, kMessage),
+              testing::EndsWith("bad \\u001b[2J\\u009b\\u000a2026-01-01 INFO\"}\n"));
 }
 
 }  // namespace

@@ -1,0 +1,80 @@
+#include "weir/sql/statement_effects.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "weir/base/sql_state.h"
+#include "weir/sql/lexer.h"
+#include "weir/sql/parser.h"
+
+namespace weir::sql {
+namespace {
+
+constexpr std::string_view kFunctionsWithEffects[] = {"pg_cancel_backend", "pg_terminate_backend", "set_config"};
+
+bool calls_function_with_effect(const Token& name, const Token& next) {
+  const bool is_name = name.kind == TokenKind::kName || name.kind == TokenKind::kQuotedName;
+  return is_name && next.is_symbol("(") && std::ranges::find(kFunctionsWithEffects, name.text) != std::end(kFunctionsWithEffects);
+}
+
+// Null for a statement that is not a CREATE.
+const Word* name_created_by(const Statement& statement) {
+  return std::visit(
+      [](const auto& what) -> const Word* {
+        if constexpr (requires { what.creation; })
+          return &what.name;
+        else
+          return nullptr;
+      },
+      statement.what);
+}
+
+bool only_reads(const Statement& statement) {
+  if (std::holds_alternative<SelectStatement>(statement.what) || std::holds_alternative<ShowStatement>(statement.what))
+    return true;
+  return statement.is_explained && name_created_by(statement) != nullptr;
+}
+
+bool is_shared_declaration(const Statement& statement) {
+  const auto* const source = std::get_if<CreateSourceStatement>(&statement.what);
+  const auto* const table = std::get_if<CreateTableStatement>(&statement.what);
+  return (source != nullptr && source->creation == Creation::kUnlessExists) ||
+         (table != nullptr && table->creation == Creation::kUnlessExists);
+}
+
+}  // namespace
+
+Result<void> require_read_only(std::string_view text) {
+  std::vector<columnar::Type> parameters;
+  const SourceText source(text, &parameters);
+  Parser parser(source);
+  for (;;) {
+    WEIR_TRY(const std::optional<Statement> statement, parser.next());
+    if (!statement) break;
+    if (only_reads(*statement)) continue;
+    return source.refuse(statement->at, SqlState::kReadOnlySqlTransaction,
+                         "cannot execute this statement in a read-only request");
+  }
+  const std::vector<Token> tokens = tokens_of(text);
+  const auto call = std::ranges::adjacent_find(tokens, calls_function_with_effect);
+  if (call == tokens.end()) return {};
+  return source.refuse(call->at, SqlState::kReadOnlySqlTransaction,
+                       fmt::format("cannot execute {}() in a read-only request", call->text));
+}
+
+std::vector<std::string> defined_names(std::string_view text) {
+  std::vector<columnar::Type> parameters;
+  const SourceText source(text, &parameters);
+  Parser parser(source);
+  std::vector<std::string> names;
+  for (;;) {
+    const Result<std::optional<Statement>> next = parser.next();
+    if (!next || !*next) return names;
+    const Statement& statement = **next;
+    const Word* const name = name_created_by(statement);
+    if (name != nullptr && !statement.is_explained && !is_shared_declaration(statement)) names.push_back(name->text);
+  }
+}
+
+}  // namespace weir::sql
