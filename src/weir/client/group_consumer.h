@@ -90,7 +90,6 @@ class GroupConsumer {
   Committer committer() const;
   // As of Consumer, with GroupOptions::consumer.passes_gaps.
   std::optional<Gap> take_gap() { return consumer_.take_gap(); }
-  Offset high_watermark(const PartitionKey& key) const { return consumer_.high_watermark(key.topic, key.index); }
 
  private:
   static Task<void> duty_loop(GroupConsumer* self);
