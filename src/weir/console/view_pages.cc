@@ -8,6 +8,7 @@
 #include "weir/console/json.h"
 #include "weir/console/json_list.h"
 #include "weir/console/sql_error.h"
+#include "weir/console/sql_results.h"
 #include "weir/console/sql_text.h"
 #include "weir/http/answer.h"
 #include "weir/http/text.h"
@@ -49,17 +50,6 @@ class RowList final : public JsonList {
   size_t next_ = 0;
 };
 
-// Columns apart from rows: names may come twice in a query.
-void add_rows(std::string& json, const engine::ViewRows& found) {
-  json += ",\"columns\":" + json_of_columns(found.schema) + ",\"rows\":[";
-  for (const std::vector<columnar::Value>& row : found.rows) {
-    json += json.ends_with('[') ? "\n[" : ",\n[";
-    for (size_t i = 0; i < row.size(); ++i) (json += i == 0 ? "" : ",") += columnar::json_of(row[i]);
-    json += ']';
-  }
-  json += ']';
-}
-
 std::string json_of_watermark(streams::TimestampUs watermark) {
   if (watermark == streams::kNoTime) return "null";
   return columnar::json_of({.type = {.kind = columnar::TypeKind::kTimestamptz}, .is = watermark});
@@ -84,18 +74,9 @@ Task<http::Response> ViewPages::run_sql(http::Request request) {
   const std::string* const unit = request.parameter("unit");
   Result<std::string> sql = sql_of(request);
   if (!sql) co_return sql_error(sql.error());
-  const auto results = co_await engine_.execute(std::move(*sql), unit == nullptr ? "" : *unit);
+  auto results = co_await engine_.execute(std::move(*sql), unit == nullptr ? "" : *unit);
   if (!results) co_return sql_error(results.error());
-  std::string json = "{\"results\":[";
-  for (const engine::StatementResult& result : *results) {
-    json += fmt::format("{}{{\"tag\":{},\"text\":{}", json.ends_with('[') ? "" : ",", codec::json_string(result.tag),
-                        codec::json_string(result.text));
-    if (result.rows) add_rows(json, *result.rows);
-    if (result.rows && !result.rows->warning.empty()) json += ",\"warning\":" + codec::json_string(result.rows->warning);
-    if (!result.warning.empty()) json += ",\"warning\":" + codec::json_string(result.warning);
-    json += '}';
-  }
-  co_return http::json_answer(json + "]}");
+  co_return results_response(std::move(*results));
 }
 
 Task<http::Response> ViewPages::list(http::Request request) {

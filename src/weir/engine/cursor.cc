@@ -1,25 +1,42 @@
 #include "weir/engine/cursor.h"
 
+#include <algorithm>
+
+#include "weir/streams/batch_bytes.h"
+
 namespace weir::engine {
 
 namespace {
 
-constexpr size_t kFetchedBytesMax = size_t{4} << 20;
+constexpr size_t kFetchedBytesMax = size_t{1} << 20;
+// Rows that are computed before the client asks for them: at most this much, and at most this share of the query's limit.
+constexpr uint64_t kReadyBytesMax = uint64_t{2} << 20;
+constexpr uint64_t kReadyShare = 8;
 
 }  // namespace
 
-Cursor::Cursor(runtime::Environment& env, Questions questions, QueryOptions options)
-    : env_(env), questions_(std::move(questions)), run_(env, std::get<sql::SelectRows>(questions_.asked.front().what), options) {}
+Cursor::Cursor(runtime::Environment& env, Questions questions, streams::MemoryLimits limits, bool is_tidy)
+    : env_(env),
+      questions_(std::move(questions)),
+      control_(env, limits, questions_.text, [this] { on_stop(); }),
+      run_(env, std::get<sql::SelectRows>(questions_.asked.front().what), control_,
+           {.ready_max = std::clamp<uint64_t>(limits.effective() / kReadyShare, 1, kReadyBytesMax), .is_tidy = is_tidy}) {}
+
+// A cursor that is stopped for the budget frees its memory without waiting for its client. One that still runs does so in end().
+void Cursor::on_stop() {
+  if (has_ended_.is_set()) run_.discard();
+  run_.tell();
+}
 
 void Cursor::end(Result<void> ended) {
   ended_ = std::move(ended);
+  if (!ended_ || control_.is_stopped()) run_.discard();
   has_ended_.set();
   run_.tell();
 }
 
 Task<void> Cursor::close() {
-  run_.stop();
-  run_.tell();
+  control_.cancel();
   (void)co_await has_ended_.wait(env_.executor);
 }
 
@@ -28,13 +45,19 @@ Task<Result<FoundRows>> Cursor::fetch(Duration patience) {
   while (!has_ended_.is_set() && !run_.rows().has_ready()) {
     if (!co_await run_.changed(deadline)) break;
   }
-  FoundRows found{.columns = run_.rows().schema(), .batches = {}, .warning = {}, .progress = {run_.records(), run_.behind()}};
   if (!ended_) co_return fail(ended_.error());
-  for (size_t before = run_.rows().bytes(); before - run_.rows().bytes() < kFetchedBytesMax;) {
-    std::optional<columnar::Batch> batch = run_.rows().take();
+  FoundRows found{.columns = run_.rows().schema(), .batches = {}, .warning = {}, .progress = {run_.records(), run_.behind()}};
+  size_t bytes = 0;
+  // Rows without columns take no memory here, but do as text.
+  for (size_t rows = 0; bytes + rows < kFetchedBytesMax;) {
+    std::optional<columnar::Batch> batch = run_.take();
     if (!batch) break;
+    bytes += streams::memory_bytes(*batch);
+    rows += batch->rows;
     found.batches.push_back(std::move(*batch));
   }
+  WEIR_CO_CHECK(control_.check());
+  WEIR_CO_TRY(found.memory, control_.hand_over(bytes));
   run_.tell();
   found.is_over = has_ended_.is_set() && !run_.rows().has_ready();
   if (found.is_over) found.warning = run_.warning();

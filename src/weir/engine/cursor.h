@@ -15,7 +15,7 @@ namespace weir::engine {
 class Cursor {
  public:
   // `questions` are of one query.
-  Cursor(runtime::Environment& env, Questions questions, QueryOptions options);
+  Cursor(runtime::Environment& env, Questions questions, streams::MemoryLimits limits, bool is_tidy);
 
   const Questions& questions() const { return questions_; }
   QueryRun& query() { return run_; }
@@ -26,8 +26,11 @@ class Cursor {
   Task<void> close();
 
  private:
+  void on_stop();
+
   runtime::Environment& env_;
   Questions questions_;
+  QueryControl control_;
   QueryRun run_;
   runtime::Event has_ended_;
   Result<void> ended_;

@@ -77,6 +77,8 @@ Task<Result<Described>> Engine::describe(std::string sql, std::vector<columnar::
   return state_->queries.describe(std::move(sql), std::move(parameters), std::move(who));
 }
 
+streams::MemoryUsage Engine::memory_usage() const { return state_->context.budget.usage(); }
+
 std::vector<ObjectStatus> Engine::objects() const {
   std::vector<ObjectStatus> found;
   for (const ObjectEntry& entry : state_->store.objects().file.objects) {

@@ -50,7 +50,8 @@ struct ViewRows {
   std::vector<size_t> key;
   std::vector<std::vector<columnar::Value>> rows;
   streams::Frontier frontier;
-  std::string warning = {};  // what they lack: records of a topic that are no rows
+  std::string warning = {};                 // what they lack: records of a topic that are no rows
+  std::shared_ptr<const void> memory = {};  // the rows count against the budget while this lives
 };
 
 struct ExecuteOptions {
@@ -120,6 +121,7 @@ class Engine {
   // What the last statement of `sql` would give. Nothing is done. `parameters`: types of $1, $2 ..., or unknown.
   Task<Result<Described>> describe(std::string sql, std::vector<columnar::Type> parameters, auth::Caller who = itself());
   std::vector<ObjectStatus> objects() const;
+  streams::MemoryUsage memory_usage() const;
   Task<std::vector<ObjectStatus>> objects_for(auth::Caller who);
   // Those that are registered with the cluster now.
   void set_nodes(std::set<BrokerId> nodes);

@@ -1,6 +1,7 @@
 // Rows of a query that are fetched piece by piece.
 #pragma once
 
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -21,6 +22,7 @@ struct FoundRows {
   bool is_over = false;  // those were all
   std::string warning;
   QueryProgress progress;
+  std::shared_ptr<const void> memory = {};  // the batches count against the budget while this lives
 };
 
 struct FetchedRows : FoundRows {

@@ -38,7 +38,7 @@ class LocalQueries {
 
   static std::string text_of_rows(QueryRun& run) {
     std::string text;
-    while (const std::optional<columnar::Batch> batch = run.rows().take()) {
+    while (const std::optional<columnar::Batch> batch = run.take()) {
       for (uint32_t row = 0; row < batch->rows; ++row) {
         for (size_t column = 0; column < batch->columns.size(); ++column) {
           const columnar::Value value = batch->columns[column]->value(row);
@@ -52,7 +52,8 @@ class LocalQueries {
 
   static runtime::Task<Result<std::string>> rows_of(runtime::Environment* env, const sql::SelectRows* question,
                                                     const sql::Catalog* catalog) {
-    QueryRun run(*env, *question, {});
+    QueryControl control(*env, {}, "");
+    QueryRun run(*env, *question, control, {});
     for (size_t input = 0; input < run.inputs().size(); ++input) {
       for (const columnar::Batch& rows : sql::rows_of_system_table(run.inputs()[input], *catalog))
         WEIR_CO_CHECK(co_await run.feed(input, &rows));

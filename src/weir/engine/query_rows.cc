@@ -1,34 +1,36 @@
 #include "weir/engine/query_rows.h"
 
 #include <algorithm>
-#include <tuple>
+#include <utility>
 
 #include "weir/base/assert.h"
 #include "weir/columnar/row.h"
+#include "weir/streams/batch_bytes.h"
 
 namespace weir::engine {
 
 using columnar::Batch;
+using streams::kStepBytesMax;
+using streams::memory_bytes;
+using streams::Step;
 
 namespace {
 
 // More than wanted before anything is thrown away.
 constexpr size_t kSpareRows = 10'000;
+// One step sorts so many rows; then the runs are merged.
+constexpr size_t kSortedRunRows = 32'768;
 
-size_t bytes_of(const Batch& batch) {
-  size_t bytes = batch.weights.size() * sizeof(int64_t);
-  for (const columnar::ColumnPtr& column : batch.columns) {
-    bytes += column->fixed.size() + column->heap.size() + column->ends.size() * sizeof(uint32_t) +
-             column->valid.size() * sizeof(uint64_t);
-  }
-  return bytes;
-}
+uint64_t add_row_counts(uint64_t a, uint64_t b) { return a + std::min(b, UINT64_MAX - a); }
+
+size_t heap_bytes_of_key(const std::string& key) { return key.capacity() > std::string().capacity() ? key.capacity() : 0; }
 
 }  // namespace
 
-QueryRows::QueryRows(const sql::SelectRows& question, bool is_tidy)
-    : order_(question.is_ordered || is_tidy ? question.order : std::vector<sql::SelectRows::Order>()),
+QueryRows::QueryRows(const sql::SelectRows& question, size_t tidy_bytes_max)
+    : order_(question.is_ordered || tidy_bytes_max > 0 ? question.order : std::vector<sql::SelectRows::Order>()),
       is_ordered_(question.is_ordered),
+      tidy_bytes_max_(tidy_bytes_max),
       left_(question.limit),
       skipped_(question.offset) {
   columnar::Schema schema;
@@ -40,25 +42,22 @@ QueryRows::QueryRows(const sql::SelectRows& question, bool is_tidy)
 bool QueryRows::has_enough() const {
   if (!left_) return false;
   if (order_.empty()) return *left_ == 0;
-  return !is_ordered_ && places_.size() >= skipped_ && places_.size() - skipped_ >= *left_;
+  return !is_ordered_ && collected_rows_ >= add_row_counts(skipped_, *left_);
 }
 
 void QueryRows::add(const Batch& found) {
   if (found.rows == 0 || (left_ && *left_ == 0)) return;
   if (order_.empty()) return give(found);
   collect(found);
-  if (!is_ordered_ && places_.size() > std::max<uint64_t>(kTidyRowsMax, left_.value_or(0) + skipped_)) {
+  const uint64_t wanted = add_row_counts(left_.value_or(0), skipped_);
+  if (!is_ordered_ && (collected_rows_ > std::max<uint64_t>(kTidyRowsMax, wanted) || bytes() > tidy_bytes_max_)) {
     order_.clear();
-    places_.clear();
-    for (const Batch& batch : std::exchange(batches_, {})) {
-      bytes_ -= bytes_of(batch);
-      give(batch);
-    }
+    for (const Batch& batch : batches_) give(batch);
+    drop_collected();
     return;
   }
-  if (!left_ || *left_ > SIZE_MAX / 4 || skipped_ > SIZE_MAX / 4) return;
-  const size_t wanted = *left_ + skipped_;
-  if (places_.size() > 2 * wanted + kSpareRows) prune(wanted);
+  if (!left_ || places_.size() / 2 <= wanted) return;
+  if (places_.size() > 2 * wanted + kSpareRows || collected_bytes_ > 2 * pruned_bytes_ + kStepBytesMax) prune(wanted);
 }
 
 void QueryRows::collect(const Batch& found) {
@@ -68,94 +67,137 @@ void QueryRows::collect(const Batch& found) {
     WEIR_ASSERT(weight > 0, weight);
     std::string key;
     for (const sql::SelectRows::Order& by : order_) append_ordered_key(key, *found.columns[by.column], row, by.order);
-    bytes_ += key.capacity() + sizeof(Place);
-    for (int64_t copy = 1; copy < weight; ++copy) places_.push_back({key, batch, row});
+    collected_bytes_ += heap_bytes_of_key(key);
+    collected_rows_ = add_row_counts(collected_rows_, static_cast<uint64_t>(weight));
     places_.push_back({std::move(key), batch, row});
   }
-  bytes_ += bytes_of(found);
+  collected_bytes_ += memory_bytes(found);
   batches_.push_back(found);
 }
 
+// Each place is at least one row, so the first `wanted` places hold all wanted rows.
 void QueryRows::prune(size_t wanted) {
-  const auto is_before = [](const Place& a, const Place& b) {
-    return std::tie(a.key, a.batch, a.row) < std::tie(b.key, b.batch, b.row);
-  };
-  std::ranges::nth_element(places_, places_.begin() + static_cast<ptrdiff_t>(wanted), is_before);
+  std::ranges::nth_element(places_, places_.begin() + static_cast<ptrdiff_t>(wanted));
   places_.resize(wanted);
   std::ranges::sort(places_, {}, [](const Place& place) { return std::pair(place.batch, place.row); });
   std::vector<Batch> kept;
-  bytes_ = 0;
-  for (size_t begin = 0; begin < places_.size();) {
-    const uint32_t batch = places_[begin].batch;
+  collected_bytes_ = 0;
+  for (size_t next = 0; next < places_.size();) {
+    const uint32_t batch = places_[next].batch;
     std::vector<uint32_t> rows;
-    size_t end = begin;
-    for (; end < places_.size() && places_[end].batch == batch; ++end) {
-      if (rows.empty() || rows.back() != places_[end].row) rows.push_back(places_[end].row);
-      places_[end].batch = static_cast<uint32_t>(kept.size());
-      places_[end].row = static_cast<uint32_t>(rows.size() - 1);
-      bytes_ += places_[end].key.capacity() + sizeof(Place);
+    for (; next < places_.size() && places_[next].batch == batch; ++next) {
+      rows.push_back(places_[next].row);
+      places_[next].batch = static_cast<uint32_t>(kept.size());
+      places_[next].row = static_cast<uint32_t>(rows.size() - 1);
+      collected_bytes_ += heap_bytes_of_key(places_[next].key);
     }
-    kept.push_back(pick(batches_[batch], rows));
-    bytes_ += bytes_of(kept.back());
-    begin = end;
+    kept.push_back(pick(std::exchange(batches_[batch], {}), rows));
+    collected_bytes_ += memory_bytes(kept.back());
   }
   batches_ = std::move(kept);
+  pruned_bytes_ = collected_bytes_;
+}
+
+void QueryRows::drop_collected() {
+  batches_ = std::vector<Batch>();
+  places_ = std::vector<Place>();
+  runs_.clear();
+  collected_bytes_ = 0;
+  sorted_ = 0;
+}
+
+void QueryRows::discard() {
+  drop_collected();
+  ready_.clear();
+  ready_bytes_ = 0;
 }
 
 // Rows as they come, less those that OFFSET and LIMIT leave out.
 void QueryRows::give(const Batch& rows) {
   std::vector<uint32_t> wanted;
+  std::vector<int64_t> weights;
+  bool has_copies = false;
   for (uint32_t row = 0; row < rows.rows; ++row) {
-    for (int64_t copy = rows.weight(row); copy > 0; --copy) {
-      if (skipped_ > 0) {
-        --skipped_;
-        continue;
-      }
-      if (left_ && *left_ == 0) break;
-      if (left_) --*left_;
-      wanted.push_back(row);
-    }
+    auto copies = static_cast<uint64_t>(std::max<int64_t>(rows.weight(row), 0));
+    const uint64_t skipped = std::min(copies, skipped_);
+    skipped_ -= skipped;
+    copies = std::min(copies - skipped, left_.value_or(UINT64_MAX));
+    if (copies == 0) continue;
+    if (left_) *left_ -= copies;
+    wanted.push_back(row);
+    weights.push_back(static_cast<int64_t>(copies));
+    has_copies = has_copies || copies > 1;
   }
   if (wanted.empty()) return;
-  const bool is_whole = wanted.size() == rows.rows && rows.weights.empty();
-  Batch given = is_whole ? rows : pick(rows, wanted);
-  given.weights.clear();
-  given.schema = shown_;
+  Batch given{.schema = shown_, .columns = rows.columns, .weights = {}, .rows = rows.rows};
   given.columns.resize(shown_->fields.size());
-  bytes_ += bytes_of(given);
+  if (wanted.size() < rows.rows) given = pick(given, wanted);
+  if (has_copies) given.weights = std::move(weights);
+  ready_bytes_ += memory_bytes(given);
   ready_.push_back(std::move(given));
 }
 
-void QueryRows::give_sorted() {
-  std::ranges::sort(
-      places_, [](const Place& a, const Place& b) { return std::tie(a.key, a.batch, a.row) < std::tie(b.key, b.batch, b.row); });
+// The next batch of the sorted rows.
+void QueryRows::give_merged() {
+  const auto is_later = [&](const Run& a, const Run& b) { return places_[a.next] > places_[b.next]; };
+  std::ranges::make_heap(runs_, is_later);
   columnar::BatchBuilder rows(shown_);
-  const auto end = [&] {
-    ready_.push_back(rows.finish());
-    bytes_ += bytes_of(ready_.back());
-  };
-  for (size_t i = skipped_; i < places_.size() && (!left_ || *left_ > 0); ++i) {
-    const Batch& batch = batches_[places_[i].batch];
-    for (size_t column = 0; column < shown_->fields.size(); ++column)
-      rows.column(column).add_from(*batch.columns[column], places_[i].row);
-    rows.end_row();
-    if (left_) --*left_;
-    if (rows.is_full()) end();
+  for (size_t bytes = 0; !runs_.empty() && !rows.is_full() && bytes < kStepBytesMax &&
+                         rows.rows() < add_row_counts(skipped_, left_.value_or(UINT64_MAX));) {
+    std::ranges::pop_heap(runs_, is_later);
+    const Place& place = places_[runs_.back().next++];
+    if (runs_.back().next == runs_.back().end)
+      runs_.pop_back();
+    else
+      std::ranges::push_heap(runs_, is_later);
+    const Batch& batch = batches_[place.batch];
+    bytes = 0;
+    for (size_t column = 0; column < shown_->fields.size(); ++column) {
+      rows.column(column).add_from(*batch.columns[column], place.row);
+      bytes += rows.column(column).heap_bytes();
+    }
+    rows.end_row(batch.weight(place.row));
   }
-  if (rows.rows() > 0) end();
-  places_.clear();
-  batches_.clear();
+  give(rows.finish());
 }
 
-void QueryRows::finish() {
-  if (!order_.empty()) give_sorted();
+Step QueryRows::finish() {
+  if (sorted_ < places_.size()) {
+    const Run run{sorted_, std::min(sorted_ + kSortedRunRows, places_.size())};
+    std::sort(places_.begin() + static_cast<ptrdiff_t>(run.next), places_.begin() + static_cast<ptrdiff_t>(run.end));
+    runs_.push_back(run);
+    sorted_ = run.end;
+    if (sorted_ < places_.size()) return Step::kFull;
+  }
+  if (!runs_.empty()) give_merged();
+  if (!runs_.empty() && left_ != 0) return Step::kFull;
+  drop_collected();
+  return Step::kDone;
+}
+
+Batch QueryRows::take_copies() {
+  const Batch& from = ready_.front();
+  std::vector<uint32_t> rows;
+  for (size_t bytes = 0; next_row_ < from.rows && rows.size() < columnar::kBatchRowsMax && bytes < kStepBytesMax;) {
+    rows.push_back(next_row_);
+    bytes += streams::value_bytes(from, next_row_);
+    if (++taken_copies_ < from.weights[next_row_]) continue;
+    taken_copies_ = 0;
+    ++next_row_;
+  }
+  Batch copies = pick(from, rows);
+  copies.weights = std::vector<int64_t>();
+  return copies;
 }
 
 std::optional<Batch> QueryRows::take() {
   if (ready_.empty()) return std::nullopt;
-  Batch next = std::move(ready_.front());
+  const bool has_copies = !ready_.front().weights.empty();
+  Batch next = has_copies ? take_copies() : ready_.front();
+  if (has_copies && next_row_ < ready_.front().rows) return next;
+  next_row_ = 0;
+  ready_bytes_ -= memory_bytes(ready_.front());
   ready_.pop_front();
-  bytes_ -= std::min(bytes_, bytes_of(next));
   return next;
 }
 

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "weir/runtime/task_group.h"
+#include "weir/streams/batch_bytes.h"
 #include "weir/streams/job.h"
 #include "weir/streams/source_columns.h"
 
@@ -15,7 +16,8 @@ using streams::Step;
 
 namespace {
 
-constexpr Duration kLookPause = 1ms;  // how often it is seen whether a topic has been read
+constexpr Duration kLookPause = 1ms;       // how often it is seen whether a topic has been read
+constexpr Duration kHeldUpLookPause = 1s;  // the same while the client does not fetch
 
 size_t reads_of_topics(const streams::PlanNode& plan) {
   size_t reads = plan.kind == streams::PlanNode::Kind::kSource ? 1 : 0;
@@ -41,18 +43,17 @@ class QueryRun::Reading final : public streams::Part {
   bool reads_column(size_t input, size_t column) const override { return std::ranges::binary_search(columns_[input], column); }
   Step change(size_t input, const Batch& delta) override {
     // Of a batch that makes endless pairs, nothing more is wanted either.
-    if (run_.is_given_up_ || run_.stop_.stop_requested() || !run_.check_memory() || run_.rows_.has_enough()) return Step::kDone;
-    const Step step = run_.graph_.change(inputs_[input], delta);
-    run_.take_found();
-    return step;
+    return is_wanted() ? run_.change(inputs_[input], delta) : Step::kDone;
   }
-  runtime::WaitQueue* held_up() override { return run_.is_held_up() && !run_.is_given_up_ ? &run_.changed_ : nullptr; }
+  runtime::WaitQueue* held_up() override { return run_.is_held_up() && is_wanted() ? &run_.changed_ : nullptr; }
   Step settle(const streams::Frontier&) override { return Step::kDone; }
   const std::vector<Batch>& changes() const override { return none_; }
   void publish(const streams::Frontier&) override {}
   std::vector<streams::Table*> tables() override { return run_.graph_.tables(); }
 
  private:
+  bool is_wanted() const { return !run_.is_given_up_ && !run_.control_.is_stopped() && !run_.rows_.has_enough(); }
+
   QueryRun& run_;
   std::string name_ = "the query";
   std::vector<std::string> sources_;
@@ -61,36 +62,85 @@ class QueryRun::Reading final : public streams::Part {
   std::vector<Batch> none_;
 };
 
-QueryRun::QueryRun(runtime::Environment& env, const sql::SelectRows& question, QueryOptions options)
-    : env_(env), question_(question), options_(options), graph_(*question.plan), rows_(question, options.is_tidy) {}
-QueryRun::~QueryRun() = default;
+QueryRun::QueryRun(runtime::Environment& env, const sql::SelectRows& question, QueryControl& control, QueryOptions options)
+    : env_(env),
+      question_(question),
+      control_(control),
+      options_(options),
+      graph_(*question.plan),
+      tables_(graph_.tables()),
+      rows_(question, options.is_tidy ? control.bytes_max() / 2 : 0) {}
 
-void QueryRun::take_found() {
-  for (const Batch& found : graph_.take_result()) rows_.add(found);
-  if (rows_.has_ready()) tell();
-}
+QueryRun::~QueryRun() { control_.set_working_bytes(0); }
 
 Task<Result<void>> QueryRun::changed(Deadline deadline) {
-  co_return co_await changed_.wait(env_.executor, deadline, stop_.token());
+  co_return co_await changed_.wait(env_.executor, deadline, control_.token());
 }
 
-Result<void> QueryRun::check_memory() {
-  uint64_t bytes = rows_.bytes();
-  for (const streams::Table* const table : graph_.tables()) bytes += table->bytes();
-  if (options_.memory_max == 0 || bytes <= options_.memory_max) return {};
-  return fail(ErrorCode::kOutputTooLarge, fmt::format("the query needs too much memory: it holds {} MB, more than the {} MB that "
-                                                      "weir.sql.memory.max allows. Ask for fewer rows or columns",
-                                                      bytes >> 20, options_.memory_max >> 20));
+void QueryRun::measure() {
+  uint64_t bytes = rows_.bytes() + graph_.pending_bytes() + snapshot_bytes_;
+  for (const streams::Table* const table : tables_) bytes += table->bytes();
+  control_.set_working_bytes(bytes);
+}
+
+void QueryRun::release_graph() {
+  graph_.release_state();
+  tables_.clear();
+  snapshots_.clear();
+  snapshot_bytes_ = 0;
+}
+
+void QueryRun::discard() {
+  release_graph();
+  rows_.discard();
+  measure();
+}
+
+std::optional<Batch> QueryRun::take() {
+  std::optional<Batch> rows = rows_.take();
+  measure();
+  return rows;
+}
+
+Step QueryRun::change(size_t input, const Batch& rows) {
+  const Step step = control_.step([&] {
+    const Step result = graph_.change(input, rows);
+    for (const Batch& found : graph_.take_result()) rows_.add(found);
+    return result;
+  });
+  measure();
+  if (rows_.has_ready()) tell();
+  return step;
+}
+
+Task<Result<void>> QueryRun::pause() {
+  while (is_held_up() && !control_.is_stopped()) (void)co_await changed(Deadline::never());
+  co_return co_await control_.pause();
 }
 
 Task<Result<void>> QueryRun::feed(size_t input, const Batch* rows) {
   for (Step step = Step::kFull; step == Step::kFull && !rows_.has_enough();) {
-    step = graph_.change(input, *rows);
-    take_found();
-    WEIR_CO_CHECK(check_memory());
-    while (is_held_up()) WEIR_CO_CHECK(co_await changed(Deadline::never()));
-    if (stop_.stop_requested()) co_return fail(ErrorCode::kCancelled);
-    co_await runtime::yield(env_.executor);
+    step = change(input, *rows);
+    WEIR_CO_CHECK(co_await pause());
+  }
+  co_return Result<void>();
+}
+
+Result<void> QueryRun::add_snapshot(size_t input, const streams::View& view, const streams::ReadRequest& request) {
+  for (Batch& rows : control_.step([&] { return view.snapshot(request); })) {
+    snapshot_bytes_ += streams::memory_bytes(rows);
+    snapshots_.push_back({input, std::move(rows)});
+  }
+  measure();
+  return control_.check();
+}
+
+Task<Result<void>> QueryRun::feed_snapshots() {
+  while (!snapshots_.empty()) {
+    const Snapshot next = std::move(snapshots_.front());
+    snapshots_.pop_front();
+    snapshot_bytes_ -= streams::memory_bytes(next.rows);
+    WEIR_CO_CHECK(co_await feed(next.input, &next.rows));
   }
   co_return Result<void>();
 }
@@ -98,18 +148,25 @@ Task<Result<void>> QueryRun::feed(size_t input, const Batch* rows) {
 Task<Result<void>> QueryRun::finish() {
   for (Step step = Step::kFull; step == Step::kFull && !rows_.has_enough();) {
     streams::Output output;
-    step = graph_.settle({.epoch = 1, .positions = {}, .watermark = streams::kNoTime, .now = 0}, output);
-    for (const Batch& found : output.batches) rows_.add(found);
-    if (rows_.has_ready()) tell();
-    while (is_held_up()) WEIR_CO_CHECK(co_await changed(Deadline::never()));
-    if (stop_.stop_requested()) co_return fail(ErrorCode::kCancelled);
+    control_.step([&] {
+      step = graph_.settle({.epoch = 1, .positions = {}, .watermark = streams::kNoTime, .now = 0}, output);
+      for (const Batch& found : std::exchange(output.batches, {})) rows_.add(found);
+    });
+    measure();
+    WEIR_CO_CHECK(control_.check());
     // A row that cannot be computed is an error of a query, as in PostgreSQL.
-    if (!output.faults.empty()) co_return fail(ErrorCode::kInvalidArgument, output.faults.front().reason);
-    WEIR_CO_CHECK(check_memory());
-    co_await runtime::yield(env_.executor);
+    if (!output.faults.empty()) co_return fail(output.faults.front().state, output.faults.front().reason);
+    if (rows_.has_ready()) tell();
+    WEIR_CO_CHECK(co_await pause());
   }
-  rows_.finish();
-  co_return Result<void>();
+  release_graph();
+  for (;;) {
+    const Step step = control_.step([&] { return rows_.finish(); });
+    measure();
+    if (step == Step::kDone) co_return control_.check();
+    if (rows_.has_ready()) tell();
+    WEIR_CO_CHECK(co_await pause());
+  }
 }
 
 // A job that keeps nothing reads the topics until it has seen what was there when it began.
@@ -124,7 +181,7 @@ Task<Result<void>> QueryRun::read(client::Cluster* cluster, std::vector<streams:
   }
   std::vector<std::unique_ptr<streams::Part>> parts;
   parts.push_back(std::make_unique<Reading>(*this, std::move(names)));
-  streams::Job job(env_, *cluster, std::move(sources), std::move(parts), {.dir = "", .memory_max = options_.memory_max});
+  streams::Job job(env_, *cluster, std::move(sources), std::move(parts), {.dir = ""});
   WEIR_CO_CHECK(co_await job.open());
   runtime::StopSource enough;
   runtime::TaskGroup reading(env_.executor);
@@ -133,31 +190,30 @@ Task<Result<void>> QueryRun::read(client::Cluster* cluster, std::vector<streams:
       [](streams::Job* job, runtime::StopToken stop, Result<void>* ended) -> Task<void> { *ended = co_await job->run(stop); },
       &job, enough.token(), &ended);
   bool has_all = false;
-  Result<void> memory;
   while (reading.size() > 0) {
     const streams::JobStatus status = job.status();
     records_ = status.records;
     behind_ = status.behind_records;
     // Each partition has a fixed end (LogPart::ends_now). The job's last epoch delivers the records that it has already taken.
     has_all = status.behind_records == 0;
-    memory = check_memory();
-    const bool is_over = status.failure || !status.stopped.empty() || has_all || rows_.has_enough() || !memory;
-    if (is_over || stop_.stop_requested()) break;
-    (void)co_await runtime::sleep_until(env_.executor, env_.executor.now() + kLookPause);
+    if (status.failure || has_all || rows_.has_enough() || control_.is_stopped()) break;
+    control_.set_read_ahead_bytes(is_held_up() ? job.read_ahead_bytes() : 0);
+    if (is_held_up())
+      (void)co_await changed(Deadline::at(env_.executor.now() + kHeldUpLookPause));
+    else
+      (void)co_await runtime::sleep_until(env_.executor, env_.executor.now() + kLookPause);
   }
   const std::optional<Error> failure = job.status().failure;
-  is_given_up_ = !has_all || stop_.stop_requested();
+  is_given_up_ = !has_all;
   enough.request_stop();
   tell();
   (void)co_await reading.join();
   const streams::JobStatus status = job.status();
   records_ = status.records;
+  control_.set_read_ahead_bytes(0);
+  WEIR_CO_CHECK(control_.check());
   if (failure) co_return fail(*failure);
-  if (!memory) co_return memory;
-  if (!status.stopped.empty())
-    co_return fail(ErrorCode::kOutputTooLarge, "the query needs too much memory: " + status.stopped.front().reason);
   if (!ended) co_return ended;
-  if (stop_.stop_requested()) co_return fail(ErrorCode::kCancelled);
   if (status.bad_records > 0) {
     warning_ = fmt::format("records left out that are no rows: {}; the last one: {}", status.bad_records, status.last_bad_record);
   }

@@ -2,48 +2,55 @@
 // what the catalog holds, all as one epoch.
 //
 // Owner    the engine. Shard    the engine's.
-// Errors   kInvalidArgument: a row cannot be computed. kOutputTooLarge: it needs more memory than it may.
+// Errors   kInvalidArgument: a row cannot be computed. Those of QueryControl.
 #pragma once
 
+#include <deque>
 #include <memory>
 #include <string>
 #include <vector>
 
 #include "weir/client/cluster.h"
+#include "weir/engine/query_control.h"
 #include "weir/engine/query_rows.h"
 #include "weir/runtime/environment.h"
 #include "weir/streams/graph.h"
-#include "weir/streams/part.h"
+#include "weir/streams/view.h"
 
 namespace weir::engine {
 
 using runtime::Task;
 
 struct QueryOptions {
-  uint64_t memory_max = 0;  // 0: no bound
-  size_t ready_max = 0;     // bytes of rows that may wait to be taken before the query waits, too; 0: no bound
-  bool is_tidy = true;      // as QueryRows has it
+  size_t ready_max = 0;  // bytes of rows that may wait to be taken before the query waits, too; 0: no bound
+  bool is_tidy = true;   // false: without ORDER BY, rows always come as they are found
 };
 
 class QueryRun {
  public:
-  // `question` outlives it.
-  QueryRun(runtime::Environment& env, const sql::SelectRows& question, QueryOptions options);
+  // `question` and `control` outlive it.
+  QueryRun(runtime::Environment& env, const sql::SelectRows& question, QueryControl& control, QueryOptions options);
   ~QueryRun();
 
   // Names of what the plan reads.
   const std::vector<std::string>& inputs() const { return graph_.inputs(); }
   // Rows of one of them.
   Task<Result<void>> feed(size_t input, const columnar::Batch* rows);
+  // Copies the requested rows of a view as they are now; feed_snapshots() feeds them. The job may change the view, or end,
+  // meanwhile.
+  Result<void> add_snapshot(size_t input, const streams::View& view, const streams::ReadRequest& request);
+  Task<Result<void>> feed_snapshots();
   // Reads topics to their ends, or until there are rows enough. `sources`: definitions of all inputs that are topics.
   Task<Result<void>> read(client::Cluster* cluster, std::vector<streams::SourceDefinition> sources);
   // After all input.
   Task<Result<void>> finish();
 
-  // Whatever is under way ends with kCancelled.
-  void stop() { stop_.request_stop(); }
+  // Frees everything, after the query has failed or was stopped.
+  void discard();
 
-  QueryRows& rows() { return rows_; }
+  const QueryRows& rows() const { return rows_; }
+  // As QueryRows::take.
+  std::optional<columnar::Batch> take();
   // Resolves when there may be more rows, or somebody tells.
   Task<Result<void>> changed(Deadline deadline);
   // Rows were taken, or it is over.
@@ -58,17 +65,30 @@ class QueryRun {
  private:
   class Reading;  // a part of the job that reads the topics
 
-  Result<void> check_memory();
-  bool is_held_up() const { return options_.ready_max > 0 && rows_.has_ready() && rows_.bytes() > options_.ready_max; }
-  void take_found();
+  struct Snapshot {
+    size_t input;
+    columnar::Batch rows;
+  };
+
+  // Tells the control how much memory the query holds.
+  void measure();
+  // One step of the graph.
+  streams::Step change(size_t input, const columnar::Batch& rows);
+  // Between two steps: waits until there is room for more rows.
+  Task<Result<void>> pause();
+  void release_graph();
+  bool is_held_up() const { return options_.ready_max > 0 && rows_.ready_bytes() > options_.ready_max; }
 
   runtime::Environment& env_;
   const sql::SelectRows& question_;
+  QueryControl& control_;
   QueryOptions options_;
   streams::Graph graph_;
+  std::vector<streams::Table*> tables_;  // of the graph
+  std::deque<Snapshot> snapshots_;
+  size_t snapshot_bytes_ = 0;
   QueryRows rows_;
   runtime::WaitQueue changed_;
-  runtime::StopSource stop_;
   uint64_t records_ = 0;
   int64_t behind_ = -1;
   bool is_given_up_ = false;  // nothing that still comes of topics is wanted

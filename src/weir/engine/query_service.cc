@@ -24,15 +24,17 @@ columnar::Schema columns_of(const sql::SelectRows& question) {
   return schema;
 }
 
-ViewRows all_rows(QueryRun& run) {
-  ViewRows found{.schema = *run.rows().schema(), .key = {}, .rows = {}, .frontier = {}, .warning = run.warning()};
-  while (const std::optional<columnar::Batch> batch = run.rows().take()) {
-    for (uint32_t row = 0; row < batch->rows; ++row) {
-      std::vector<columnar::Value>& values = found.rows.emplace_back();
-      for (const columnar::ColumnPtr& column : batch->columns) values.push_back(column->value(row));
-    }
+// Appends the rows of `batch` as values, and returns how much memory they take.
+size_t append_value_rows(const columnar::Batch& batch, std::vector<std::vector<columnar::Value>>& rows) {
+  constexpr size_t kRowOverheadBytes = 64;  // its place in a list that doubles, and the allocator's header
+  for (uint32_t row = 0; row < batch.rows; ++row) {
+    std::vector<columnar::Value>& values = rows.emplace_back();
+    values.reserve(batch.columns.size());
+    for (const columnar::ColumnPtr& column : batch.columns) values.push_back(column->value(row));
   }
-  return found;
+  size_t bytes = batch.rows * (kRowOverheadBytes + batch.columns.size() * sizeof(columnar::Value));
+  for (const columnar::ColumnPtr& column : batch.columns) bytes += column->heap.size();
+  return bytes;
 }
 
 // What a FROM that names the topic finds.
@@ -133,6 +135,7 @@ Task<Result<Questions>> QueryService::questions_of(std::string sql, const auth::
   Questions questions;
   const sql::Outline outline = sql::outline_of(sql);
   if (!outline.asks) co_return questions;
+  questions.text = sql;
   sql::Catalog catalog = co_await privileges_.catalog_for(who);
   WEIR_CO_TRY(questions.topics, co_await add_topics(outline.topics, &catalog, who));
   WEIR_CO_TRY(questions.asked, co_await names_.prepare(sql, &catalog, who, nullptr, context_.env.clock.wall_ms() * 1000));
@@ -148,56 +151,88 @@ Task<Result<Questions>> QueryService::questions_of(std::string sql, const auth::
   if (privileges_.is_limited(*who) || !who->who.is_anonymous())
     questions.known = std::make_shared<const sql::Catalog>(std::move(catalog));
   if (std::ranges::all_of(questions.asked, asks)) co_return questions;
-  co_return fail(ErrorCode::kInvalidArgument,
+  co_return fail(SqlState::kFeatureNotSupported,
                  "a text either makes and drops objects, or reads and writes rows: send the two apart");
 }
 
-Task<Result<std::vector<StatementResult>>> QueryService::answer_all(const Questions* questions) {
+Task<Result<std::vector<StatementResult>>> QueryService::answer_all(const Questions* questions, runtime::StopToken cancel) {
+  QueryControl control(context_.env, limits(), questions->text);
+  control.cancel_on(cancel);
+  control.cancel_on(context_.stop.token());
   std::vector<StatementResult> answers;
   for (const sql::Prepared& asked : questions->asked) {
+    WEIR_CO_CHECK(control.check());
     StatementResult& result = answers.emplace_back(StatementResult{.tag = asked.tag, .text = ""});
     if (const auto* const text = std::get_if<sql::Answer>(&asked.what)) {
       result.text = text->text;
       continue;
     }
     if (const auto* const rows = std::get_if<sql::InsertRows>(&asked.what)) {
-      WEIR_CO_TRY(result, co_await writer_.write_rows(rows, questions));
+      WEIR_CO_TRY(result, co_await writer_.write_rows(rows, questions, &control));
       continue;
     }
-    WEIR_CO_TRY(ViewRows rows, co_await answer(&std::get<sql::SelectRows>(asked.what), questions));
+    WEIR_CO_TRY(ViewRows rows, co_await answer(&std::get<sql::SelectRows>(asked.what), questions, &control));
     result.tag = fmt::format("SELECT {}", rows.rows.size());
     result.rows = std::move(rows);
+  }
+  const uint64_t bytes = control.result_bytes();
+  control.set_result_bytes(0);
+  WEIR_CO_TRY(const std::shared_ptr<const void> memory, control.hand_over(bytes));
+  for (StatementResult& result : answers) {
+    if (result.rows) result.rows->memory = memory;
   }
   co_return answers;
 }
 
-Task<Result<ViewRows>> QueryService::answer(const sql::SelectRows* question, const Questions* questions) {
-  QueryRun query(context_.env, *question, {.memory_max = context_.options.memory_max});
+Task<Result<std::string>> QueryService::find_rows(const sql::SelectRows* question, const Questions* questions,
+                                                  QueryControl* control, Consumer consume) {
+  QueryRun query(context_.env, *question, *control, {});
   WEIR_CO_CHECK(co_await run(&query, question, questions));
-  co_return all_rows(query);
+  while (const std::optional<columnar::Batch> batch = query.take()) {
+    const Result<size_t> bytes = control->step([&] { return consume(*batch); });
+    WEIR_CO_CHECK(control->check());
+    if (!bytes) co_return fail(bytes.error());
+    control->set_result_bytes(control->result_bytes() + *bytes);
+    WEIR_CO_CHECK(co_await control->pause());
+  }
+  co_return query.warning();
+}
+
+Task<Result<ViewRows>> QueryService::answer(const sql::SelectRows* question, const Questions* questions, QueryControl* control) {
+  ViewRows found{.schema = columns_of(*question), .key = {}, .rows = {}, .frontier = {}};
+  const auto append = [&](const columnar::Batch& batch) -> Result<size_t> { return append_value_rows(batch, found.rows); };
+  WEIR_CO_TRY(found.warning, co_await find_rows(question, questions, control, append));
+  co_return found;
 }
 
 Task<Result<void>> QueryService::run(QueryRun* query, const sql::SelectRows* question, const Questions* questions) {
   std::vector<streams::SourceDefinition> sources;
+  std::vector<size_t> system_tables;
+  // Nothing is fed in this loop: all views are read at the same moment.
   for (size_t input = 0; input < query->inputs().size(); ++input) {
     const std::string& name = query->inputs()[input];
     const auto topic = std::ranges::find(questions->topics, name, &streams::SourceDefinition::name);
     if (topic != questions->topics.end()) {
       sources.push_back(*topic);
     } else if (sql::system_table(name) != nullptr) {
-      for (const columnar::Batch& rows :
-           sql::rows_of_system_table(name, questions->known ? *questions->known : store_.objects().catalog))
-        WEIR_CO_CHECK(co_await query->feed(input, &rows));
+      system_tables.push_back(input);
     } else if (!is_as_planned(*question->plan, name, store_.objects().catalog)) {
-      co_return fail(ErrorCode::kNotFound, fmt::format("relation \"{}\" does not exist any more", name));
+      co_return fail(Error(ErrorCode::kNotFound, fmt::format("relation \"{}\" does not exist any more", name))
+                         .with(SqlState::kUndefinedTable));
     } else if (const streams::SourceDefinition* const source = store_.objects().definitions.source(name)) {
       sources.push_back(*source);
     } else {
       WEIR_CO_TRY(const streams::View* const view, co_await view_with(name, leaf_of(*question->plan, name)->schema));
       if (jobs_.serving(name)->is_paused()) query->warn(fmt::format("\"{}\" is paused: SHOW CREATE says why", name));
-      WEIR_CO_CHECK(co_await feed_view(view, question, query, input));
+      WEIR_CO_CHECK(query->add_snapshot(input, *view, read_of(*question, name)));
     }
   }
+  for (const size_t input : system_tables) {
+    const sql::Catalog& catalog = questions->known ? *questions->known : store_.objects().catalog;
+    for (const columnar::Batch& rows : sql::rows_of_system_table(query->inputs()[input], catalog))
+      WEIR_CO_CHECK(co_await query->feed(input, &rows));
+  }
+  WEIR_CO_CHECK(co_await query->feed_snapshots());
   if (!sources.empty()) WEIR_CO_CHECK(co_await query->read(&context_.cluster, std::move(sources)));
   co_return co_await query->finish();
 }
@@ -215,21 +250,6 @@ Task<Result<const streams::View*>> QueryService::view_with(std::string name, col
   }
 }
 
-Task<Result<void>> QueryService::feed_view(const streams::View* view, const sql::SelectRows* question, QueryRun* run,
-                                           size_t input) {
-  // Taken in one step: the job may change the view, or go, while the query works.
-  const std::vector<std::vector<columnar::Value>> rows = view->read(read_of(*question, run->inputs()[input]));
-  columnar::BatchBuilder builder(std::make_shared<const columnar::Schema>(view->schema()));
-  for (size_t row = 0; row < rows.size(); ++row) {
-    for (size_t column = 0; column < rows[row].size(); ++column) builder.column(column).add_value(rows[row][column]);
-    builder.end_row();
-    if (!builder.is_full() && row + 1 < rows.size()) continue;
-    const columnar::Batch batch = builder.finish();
-    WEIR_CO_CHECK(co_await run->feed(input, &batch));
-  }
-  co_return Result<void>();
-}
-
 Task<void> QueryService::run_cursor(QueryService* self, Cursor* cursor) {
   const Questions& questions = cursor->questions();
   cursor->end(co_await self->run(&cursor->query(), &std::get<sql::SelectRows>(questions.asked.front().what), &questions));
@@ -237,8 +257,10 @@ Task<void> QueryService::run_cursor(QueryService* self, Cursor* cursor) {
 
 Task<Result<FetchedRows>> QueryService::fetch(uint64_t id, Duration patience) {
   const auto found = cursors_.find(id);
-  if (found == cursors_.end()) co_return fail(ErrorCode::kNotFound, "the query is over");
-  Result<FoundRows> rows = co_await found->second->fetch(patience);
+  if (found == cursors_.end())
+    co_return fail(Error(ErrorCode::kNotFound, "the query is over").with(SqlState::kInvalidCursorName));
+  const std::shared_ptr<Cursor> cursor = found->second;
+  Result<FoundRows> rows = co_await cursor->fetch(patience);
   const bool is_over = !rows || rows->is_over;
   if (is_over) co_await close_cursor(id);
   if (!rows) co_return fail(rows.error());
@@ -248,16 +270,16 @@ Task<Result<FetchedRows>> QueryService::fetch(uint64_t id, Duration patience) {
 Task<void> QueryService::close_cursor(uint64_t id) {
   const auto found = cursors_.find(id);
   if (found == cursors_.end()) co_return;
-  const std::unique_ptr<Cursor> cursor = std::move(found->second);
+  const std::shared_ptr<Cursor> cursor = std::move(found->second);
   cursors_.erase(found);
   co_await cursor->close();
 }
 
 Task<Result<FetchedRows>> QueryService::ask(std::string sql, bool is_tidy, Duration patience, auth::Caller who) {
   constexpr size_t kCursorsMax = 10'000;
-  constexpr size_t kReadyBytesMax = size_t{16} << 20;
   if (cursors_.size() >= kCursorsMax)
-    co_return fail(ErrorCode::kUnavailable, fmt::format("{} queries are open already", kCursorsMax));
+    co_return fail(Error(ErrorCode::kUnavailable, fmt::format("{} queries are open already", kCursorsMax))
+                       .with(SqlState::kConfigurationLimitExceeded));
   WEIR_CO_TRY(Questions questions, co_await questions_of(sql, &who));
   if (questions.asked.empty()) {  // it cannot be read, or changes something
     sql::Catalog catalog = co_await privileges_.catalog_for(&who);
@@ -265,11 +287,10 @@ Task<Result<FetchedRows>> QueryService::ask(std::string sql, bool is_tidy, Durat
   }
   if (questions.asked.size() != 1 || !std::holds_alternative<sql::SelectRows>(questions.asked.front().what))
     co_return fail(ErrorCode::kInvalidArgument, "this is no query");
-  const QueryOptions options{.memory_max = context_.options.memory_max, .ready_max = kReadyBytesMax, .is_tidy = is_tidy};
   uint64_t id = 0;                                                                 // nobody guesses that of another
   while (id == 0 || cursors_.contains(id)) id = context_.env.random.word() >> 11;  // whole in JSON, too
   Cursor* const cursor =
-      cursors_.emplace(id, std::make_unique<Cursor>(context_.env, std::move(questions), options)).first->second.get();
+      cursors_.emplace(id, std::make_shared<Cursor>(context_.env, std::move(questions), limits(), is_tidy)).first->second.get();
   queries_.spawn(&QueryService::run_cursor, this, cursor);
   co_return co_await fetch(id, patience);
 }

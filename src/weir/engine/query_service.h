@@ -24,7 +24,8 @@ class QueryService final : private RowFinder {
 
   // No statements: the text is DDL. Errors: those of sql::prepare; the text mixes queries and DDL.
   Task<Result<Questions>> questions_of(std::string sql, const auth::Caller* who);
-  Task<Result<std::vector<StatementResult>>> answer_all(const Questions* questions);
+  // `cancel` ends it with kCancelled, except while it writes rows. Errors also: those of QueryControl.
+  Task<Result<std::vector<StatementResult>>> answer_all(const Questions* questions, runtime::StopToken cancel = {});
 
   // These four are described in engine.h.
   Task<Result<Described>> describe(std::string sql, std::vector<columnar::Type> parameters, auth::Caller who);
@@ -42,13 +43,15 @@ class QueryService final : private RowFinder {
   Task<Result<void>> check_topic(std::string topic, const auth::Caller* who);
   // With the nearest name that the caller may describe.
   Task<Error> no_such_topic(std::string topic, const auth::Caller* who);
-  Task<Result<ViewRows>> answer(const sql::SelectRows* question, const Questions* questions) override;
+  Task<Result<std::string>> find_rows(const sql::SelectRows* question, const Questions* questions, QueryControl* control,
+                                      Consumer consume) override;
+  Task<Result<ViewRows>> answer(const sql::SelectRows* question, const Questions* questions, QueryControl* control);
+  streams::MemoryLimits limits() const { return {context_.options.memory_max, &context_.budget}; }
   // Feeds `query` all inputs of `question`, which is one of `questions`.
   Task<Result<void>> run(QueryRun* query, const sql::SelectRows* question, const Questions* questions);
   static Task<void> run_cursor(QueryService* self, Cursor* cursor);
   // The serving view, once it has these columns. Read it before the next co_await. Errors: kUnavailable.
   Task<Result<const streams::View*>> view_with(std::string name, columnar::SchemaPtr columns);
-  Task<Result<void>> feed_view(const streams::View* view, const sql::SelectRows* question, QueryRun* run, size_t input);
 
   EngineContext& context_;
   const ObjectStore& store_;
@@ -57,7 +60,7 @@ class QueryService final : private RowFinder {
   const JobManager& jobs_;
   TopicColumns topic_columns_{context_.env, context_.cluster};
   TableWriter writer_{context_, store_, *this};
-  std::map<uint64_t, std::unique_ptr<Cursor>> cursors_;
+  std::map<uint64_t, std::shared_ptr<Cursor>> cursors_;  // shared with a fetch that is waiting
   runtime::TaskGroup queries_{context_.env.executor};
 };
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <memory>
+#include <string>
 #include <vector>
 
 #include "weir/sql/prepare.h"
@@ -13,6 +14,7 @@ struct Questions {
   std::vector<sql::Prepared> asked;                // SelectRows, InsertRows and Answers; none: the text changes something
   std::vector<streams::SourceDefinition> topics;   // that they read by their names
   std::shared_ptr<const sql::Catalog> known = {};  // what system tables tell; null: of everything
+  std::string text = {};                           // as the client sent it
 };
 
 }  // namespace weir::engine

@@ -14,41 +14,46 @@ namespace {
 constexpr Duration kStoreTimeMax = 30s;
 constexpr size_t kInsertBatchBytes = 256 << 10;
 constexpr size_t kSurelyTaken = 1000;  // a record: no topic is asked whether it takes it
+// What a record takes besides its bytes: its place in a list that doubles, and its delivery.
+constexpr size_t kRowRecordOverheadBytes = 2 * sizeof(RowRecord) + sizeof(client::Delivery);
 
 using Row = std::vector<columnar::Value>;
 
-// What the table's columns get of the rows that a query gave.
-Result<std::vector<Row>> rows_for(const sql::InsertRows& insert, const ViewRows& found) {
-  std::vector<Row> rows;
-  columnar::BatchBuilder builder(std::make_shared<const columnar::Schema>(found.schema));
-  for (size_t row = 0; row < found.rows.size(); ++row) {
-    for (size_t column = 0; column < found.rows[row].size(); ++column) builder.column(column).add_value(found.rows[row][column]);
-    builder.end_row();
-    if (!builder.is_full() && row + 1 < found.rows.size()) continue;
-    const columnar::Batch batch = builder.finish();
-    columnar::RowErrors errors;
-    std::vector<columnar::ColumnPtr> columns;
-    for (const columnar::ExpressionPtr& column : insert.columns) columns.push_back(column->evaluate(batch, nullptr, errors));
-    if (!errors.empty()) return fail(ErrorCode::kInvalidArgument, errors.front().reason);
-    for (uint32_t i = 0; i < batch.rows; ++i) {
-      Row& made = rows.emplace_back();
-      for (const columnar::ColumnPtr& column : columns) made.push_back(column->value(i));
-    }
-  }
-  return rows;
+RowRecord record_of_row(const sql::InsertRows& insert, const std::vector<size_t>& key, const Row& row) {
+  const columnar::Schema& schema = *insert.table->plan->schema;
+  RowRecord record;
+  if (!key.empty()) record.key = streams::record_key(schema, row, key);
+  if (insert.kind != sql::InsertRows::Kind::kDelete) record.value = streams::record_value(schema, row);
+  return record;
 }
 
-Result<void> check_required(const sql::InsertRows& insert, const std::vector<Row>& rows) {
-  const std::vector<bool>& required = insert.table->table->required;
-  for (const Row& row : rows) {
-    for (size_t i = 0; i < row.size(); ++i) {
-      if (!required[i] || !row[i].is_null()) continue;
-      return fail(ErrorCode::kInvalidArgument,
+// Appends a record for each row that the query gave, and returns how much memory they take.
+Result<size_t> append_row_records(const sql::InsertRows& insert, const std::vector<size_t>& key, const columnar::Batch& found,
+                                  std::vector<RowRecord>& records) {
+  columnar::RowErrors errors;
+  columnar::HeldValues held;
+  std::vector<columnar::ColumnPtr> columns;
+  columns.reserve(insert.columns.size());
+  for (const columnar::ExpressionPtr& column : insert.columns)
+    columns.push_back(held.hold(column->evaluate(found, nullptr, errors)));
+  if (!errors.empty()) return fail(errors.front().state, errors.front().reason);
+  size_t bytes = 0;
+  Row row(columns.size());
+  for (uint32_t i = 0; i < found.rows; ++i) {
+    for (size_t column = 0; column < row.size(); ++column) {
+      row[column] = columns[column]->value(i);
+      if (!insert.table->table->required[column] || !row[column].is_null()) continue;
+      return fail(SqlState::kNotNullViolation,
                   fmt::format("column \"{}\" of \"{}\" cannot be NULL, and the query gives a row where it is",
-                              insert.table->plan->schema->fields[i].name, insert.table->name));
+                              insert.table->plan->schema->fields[column].name, insert.table->name));
     }
+    const RowRecord& record = records.emplace_back(record_of_row(insert, key, row));
+    const size_t record_bytes =
+        kRowRecordOverheadBytes + (record.key ? record.key->capacity() : 0) + (record.value ? record.value->capacity() : 0);
+    bytes += record_bytes;
+    if (!charge_memory(record_bytes)) break;
   }
-  return {};
+  return bytes;
 }
 
 size_t bytes_of(const RowRecord& record) {
@@ -64,7 +69,7 @@ Task<Result<void>> check_sizes(client::Cluster* cluster, std::string topic, cons
   const std::optional<size_t> most = co_await client::batch_bytes_max(*cluster, topic, patience);
   if (!most || bytes_of(*largest) <= *most) co_return Result<void>();
   co_return fail(
-      ErrorCode::kInvalidArgument,
+      SqlState::kProgramLimitExceeded,
       fmt::format("row {} makes a record of {} bytes, and topic \"{}\" takes {} (max.message.bytes): no row was written",
                   largest - records->begin() + 1, bytes_of(*largest), topic, *most));
 }
@@ -104,36 +109,51 @@ Task<Result<void>> TableWriter::write_records(std::string topic, std::vector<Row
   co_return fail(outcome.error().within(fmt::format("{} of {} rows were stored", stored, records.size())));
 }
 
-Task<Result<StatementResult>> TableWriter::write_rows(const sql::InsertRows* insert, const Questions* questions) {
+Task<Result<StatementResult>> TableWriter::write_rows(const sql::InsertRows* insert, const Questions* questions,
+                                                      QueryControl* control) {
   using Kind = sql::InsertRows::Kind;
   const int64_t share = insert->kind == Kind::kInsert ? 1 : kInsertsMax;
-  WEIR_CO_CHECK(co_await writing_.acquire(context_.env.executor, share, Deadline::never(), context_.stop.token()));
-  const Result<uint64_t> written = co_await write_rows_now(insert, questions);
+  const Result<void> acquired = co_await writing_.acquire(context_.env.executor, share, Deadline::never(), control->token());
+  if (!acquired) {
+    WEIR_CO_CHECK(control->check());
+    co_return fail(acquired.error());
+  }
+  const Result<uint64_t> written = co_await write_rows_now(insert, questions, control);
   writing_.release(share);
   if (!written) co_return fail(written.error());
   const std::string_view tag = insert->kind == Kind::kInsert ? "INSERT 0" : insert->kind == Kind::kUpdate ? "UPDATE" : "DELETE";
   co_return StatementResult{.tag = fmt::format("{} {}", tag, *written), .text = ""};
 }
 
-Task<Result<uint64_t>> TableWriter::write_rows_now(const sql::InsertRows* insert, const Questions* questions) {
-  std::vector<Row> rows = insert->rows;
-  if (insert->query) {
-    WEIR_CO_TRY(const ViewRows found, co_await finder_.answer(&*insert->query, questions));
-    WEIR_CO_TRY(rows, rows_for(*insert, found));
-    WEIR_CO_CHECK(check_required(*insert, rows));
-  }
-  const streams::SourceDefinition* const table = store_.objects().definitions.source(insert->table->name);
-  // Somebody else may have dropped it, or made another one.
-  if (table == nullptr || *table->schema != *insert->table->plan->schema || table->topic != insert->table->topic)
-    co_return fail(ErrorCode::kNotFound, fmt::format("table \"{}\" does not exist any more", insert->table->name));
+Result<std::vector<size_t>> TableWriter::key_of(const sql::InsertRows& insert) const {
+  const streams::SourceDefinition* const table = store_.objects().definitions.source(insert.table->name);
+  if (table != nullptr && *table->schema == *insert.table->plan->schema && table->topic == insert.table->topic) return table->key;
+  return fail(Error(ErrorCode::kNotFound, fmt::format("table \"{}\" does not exist any more", insert.table->name))
+                  .with(SqlState::kUndefinedTable));
+}
+
+Task<Result<uint64_t>> TableWriter::write_rows_now(const sql::InsertRows* insert, const Questions* questions,
+                                                   QueryControl* control) {
+  WEIR_CO_TRY(const std::vector<size_t> key, key_of(*insert));
+  const uint64_t earlier_bytes = control->result_bytes();
   std::vector<RowRecord> records;
-  for (const Row& row : rows) {
-    RowRecord& record = records.emplace_back();
-    if (!table->key.empty()) record.key = streams::record_key(*table->schema, row, table->key);
-    if (insert->kind != sql::InsertRows::Kind::kDelete) record.value = streams::record_value(*table->schema, row);
+  if (insert->query) {
+    const auto append = [&](const columnar::Batch& found) { return append_row_records(*insert, key, found, records); };
+    WEIR_CO_CHECK(co_await finder_.find_rows(&*insert->query, questions, control, append));
+    // Another session may have dropped or replaced the table meanwhile.
+    WEIR_CO_TRY(const std::vector<size_t> key_now, key_of(*insert));
+    if (key_now != key)
+      co_return fail(SqlState::kObjectNotInPrerequisiteState,
+                     fmt::format("table \"{}\" was replaced: no row was written", insert->table->name));
+  } else {
+    for (const Row& row : insert->rows) records.push_back(record_of_row(*insert, key, row));
   }
-  WEIR_CO_CHECK(co_await write_records(table->topic, std::move(records)));
-  co_return rows.size();
+  WEIR_CO_CHECK(control->check());
+  control->protect();
+  const size_t count = records.size();
+  WEIR_CO_CHECK(co_await write_records(insert->table->topic, std::move(records)));
+  control->set_result_bytes(earlier_bytes);
+  co_return count;
 }
 
 Task<void> TableWriter::close() {

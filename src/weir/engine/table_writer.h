@@ -8,8 +8,10 @@
 #include <string>
 #include <vector>
 
+#include "weir/base/function_ref.h"
 #include "weir/client/producer.h"
 #include "weir/engine/object_store.h"
+#include "weir/engine/query_control.h"
 #include "weir/engine/questions.h"
 #include "weir/runtime/semaphore.h"
 
@@ -24,7 +26,11 @@ struct RowRecord {
 // Runs the query of a statement that writes rows.
 class RowFinder {
  public:
-  virtual Task<Result<ViewRows>> answer(const sql::SelectRows* question, const Questions* questions) = 0;
+  // Returns how much memory it keeps of the rows.
+  using Consumer = FunctionRef<Result<size_t>(const columnar::Batch& rows)>;
+  // Passes all rows to `consume`, and returns the query's warning.
+  virtual Task<Result<std::string>> find_rows(const sql::SelectRows* question, const Questions* questions, QueryControl* control,
+                                              Consumer consume) = 0;
 
  protected:
   ~RowFinder() = default;
@@ -36,13 +42,15 @@ class TableWriter {
       : context_(context), store_(store), finder_(finder) {}
 
   // UPDATE and DELETE run alone, so that only other programs can change a row between their read and their write.
-  Task<Result<StatementResult>> write_rows(const sql::InsertRows* insert, const Questions* questions);
+  Task<Result<StatementResult>> write_rows(const sql::InsertRows* insert, const Questions* questions, QueryControl* control);
   Task<void> close();
 
  private:
   static constexpr int64_t kInsertsMax = 1000;  // concurrently
 
-  Task<Result<uint64_t>> write_rows_now(const sql::InsertRows* insert, const Questions* questions);
+  // The columns of the table's primary key. Errors: kNotFound if the table is no longer the one that was planned for.
+  Result<std::vector<size_t>> key_of(const sql::InsertRows& insert) const;
+  Task<Result<uint64_t>> write_rows_now(const sql::InsertRows* insert, const Questions* questions, QueryControl* control);
   // Resolves when all are stored. Errors: the broker's for the first that is not, with the number that are.
   Task<Result<void>> write_records(std::string topic, std::vector<RowRecord> records);
 

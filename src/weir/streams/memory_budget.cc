@@ -13,6 +13,8 @@ namespace {
 // Query memory that does not count: at most this much, and at most this share of the budget.
 constexpr uint64_t kQueryReserveBytes = 8 << 20;
 constexpr uint64_t kQueryReserveShare = 8;
+// Results up to this size are always lent.
+constexpr uint64_t kSmallLoanBytes = 64 << 10;
 
 constinit thread_local const MemoryBudget* budget_of_thread = nullptr;
 
@@ -31,7 +33,7 @@ std::string MemoryOverrun::describe() const {
 }
 
 uint64_t MemoryLimits::effective() const {
-  const uint64_t total = budget == nullptr ? 0 : budget->usage().budget_bytes;
+  const uint64_t total = budget == nullptr ? 0 : budget->bytes_max();
   return std::min(account_max == 0 ? UINT64_MAX : account_max, total == 0 ? UINT64_MAX : total);
 }
 
@@ -48,7 +50,34 @@ uint64_t MemoryBudget::counted() const {
   return usage_.object_bytes + usage_.query_bytes - std::min(usage_.query_bytes, reserve);
 }
 
-uint64_t MemoryBudget::available() const {
+MemoryUsage MemoryBudget::usage() {
+  collect_loans();
+  return usage_;
+}
+
+std::shared_ptr<const void> MemoryBudget::lend(uint64_t bytes) {
+  collect_loans();
+  // A single result has already been admitted in its query's account.
+  const bool is_limited = usage_.budget_bytes > 0 && bytes > kSmallLoanBytes && lent_bytes_ > kSmallLoanBytes;
+  if (is_limited && lent_bytes_ + bytes > usage_.budget_bytes / 2) return nullptr;
+  auto holder = std::make_shared<const uint64_t>(bytes);
+  loans_.push_back({holder, bytes});
+  lent_bytes_ += bytes;
+  usage_.query_bytes += bytes;
+  return holder;
+}
+
+void MemoryBudget::collect_loans() {
+  std::erase_if(loans_, [&](const Loan& loan) {
+    if (!loan.holder.expired()) return false;
+    lent_bytes_ -= loan.bytes;
+    usage_.query_bytes -= loan.bytes;
+    return true;
+  });
+}
+
+uint64_t MemoryBudget::available() {
+  collect_loans();
   return usage_.budget_bytes == 0 ? UINT64_MAX : usage_.budget_bytes - std::min(usage_.budget_bytes, counted());
 }
 
@@ -65,7 +94,9 @@ MemoryAccount* MemoryBudget::largest_consumer() const {
 }
 
 void MemoryBudget::enforce() {
-  while (usage_.budget_bytes > 0 && counted() > usage_.budget_bytes) {
+  if (usage_.budget_bytes == 0 || counted() <= usage_.budget_bytes) return;
+  collect_loans();
+  while (counted() > usage_.budget_bytes) {
     MemoryAccount* const largest = largest_consumer();
     if (largest == nullptr) return;
     largest->exceed({.bytes = largest->counted_, .limit = usage_.budget_bytes, .is_of_budget = true});

@@ -11,6 +11,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -40,14 +41,23 @@ class MemoryBudget {
   MemoryBudget& operator=(const MemoryBudget&) = delete;
   ~MemoryBudget();
 
-  const MemoryUsage& usage() const { return usage_; }
+  uint64_t bytes_max() const { return usage_.budget_bytes; }
+  MemoryUsage usage();
   // What accounts can still grow by. UINT64_MAX without a limit.
-  uint64_t available() const;
+  uint64_t available();
+  // Counts a query result that leaves the engine until the last copy of the pointer is destroyed, on any shard. Such memory
+  // cannot be reclaimed, so it is limited: null when a large result would bring it above half of the budget.
+  std::shared_ptr<const void> lend(uint64_t bytes);
 
  private:
   friend class MemoryAccount;
   friend Activity largest_memory_account();
 
+  struct Loan {
+    std::weak_ptr<const void> holder;
+    uint64_t bytes;
+  };
+  void collect_loans();
   uint64_t counted() const;
   void enforce();
   // Null when no account can be stopped.
@@ -55,6 +65,8 @@ class MemoryBudget {
 
   MemoryUsage usage_;
   std::vector<MemoryAccount*> accounts_;
+  std::vector<Loan> loans_;
+  uint64_t lent_bytes_ = 0;  // part of usage_.query_bytes
 };
 
 // The largest account of the budget that was last created on this thread; Kind::kNone if there is none. Does not allocate.

@@ -59,6 +59,19 @@ TEST(MemoryBudget, spares_idle_accounts_and_small_queries) {
   EXPECT_FALSE(paused.overrun());
 }
 
+// Property: a result counts until its holder lets go of it, and unread results never take more than half of the budget.
+TEST(MemoryBudget, counts_results_until_they_are_released) {
+  MemoryBudget budget(100 * kMiB);
+  std::shared_ptr<const void> first = budget.lend(30 * kMiB);
+  ASSERT_NE(first, nullptr);
+  EXPECT_EQ(budget.lend(30 * kMiB), nullptr);
+  EXPECT_NE(budget.lend(100), nullptr);
+  EXPECT_EQ(budget.usage().query_bytes, 30 * kMiB);
+  first.reset();
+  MemoryAccount view({0, &budget}, kSomeView);
+  EXPECT_TRUE(view.update(100 * kMiB));
+}
+
 // Property: charges within a step add up on top of what the account holds, and a denial is final. Fails when a product overflows.
 TEST(MemoryBudget, denies_charges_above_the_limit) {
   EXPECT_TRUE(charge_memory(UINT64_MAX)) << "without a scope";

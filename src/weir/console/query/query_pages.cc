@@ -41,6 +41,28 @@ class QueryPages::Feed final : public http::BodySource {
   uint64_t cursor_;  // 0: the query is over
 };
 
+namespace {
+
+// The lines of statements that have been executed, formatted as they are sent.
+class ExecutedLines final : public http::BodySource {
+ public:
+  explicit ExecutedLines(std::vector<engine::StatementResult> results) {
+    for (engine::StatementResult& result : results) {
+      if (result.rows) memory_ = result.rows->memory;
+      lines_.add(std::move(result));
+    }
+  }
+  bool has_rows() const { return memory_ != nullptr; }
+  Task<std::string> next(runtime::StopToken gone) override { co_return take(); }
+  std::string take() { return lines_.take(); }
+
+ private:
+  QueryLines lines_;
+  std::shared_ptr<const void> memory_;  // all results of a text share it
+};
+
+}  // namespace
+
 void QueryPages::add_routes(http::Router& router) {
   router.add("POST", "/api/query", *this, &QueryPages::query, sql_body());
   router.add("POST", "/api/describe", *this, &QueryPages::describe, sql_body());
@@ -62,9 +84,12 @@ Task<http::Response> QueryPages::query(http::Request request) {
   }
   Result<std::vector<engine::StatementResult>> results = co_await engine_.execute(std::move(*sql), "");
   if (!results) co_return sql_error(results.error());
-  QueryLines lines;
-  for (engine::StatementResult& result : *results) lines.add(std::move(result));
-  for (std::string piece = lines.take(); !piece.empty(); piece = lines.take()) response.body += piece;
+  auto lines = std::make_unique<ExecutedLines>(std::move(*results));
+  if (lines->has_rows()) {
+    response.source = std::move(lines);
+    co_return response;
+  }
+  for (std::string piece = lines->take(); !piece.empty(); piece = lines->take()) response.body += piece;
   co_return response;
 }
 

@@ -1,0 +1,84 @@
+#include "weir/console/sql_results.h"
+
+#include <memory>
+#include <string>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "weir/codec/json.h"
+#include "weir/console/json.h"
+#include "weir/http/answer.h"
+
+namespace weir::console {
+namespace {
+
+constexpr size_t kResultPieceBytes = 64 << 10;
+// A response up to this size is sent as a whole, which keeps the connection open.
+constexpr size_t kWholeResultBytesMax = 1 << 20;
+
+// Columns are listed apart from rows, because a query may repeat a name.
+std::string result_prefix(const engine::StatementResult& result) {
+  std::string json = fmt::format("{{\"tag\":{},\"text\":{}", codec::json_string(result.tag), codec::json_string(result.text));
+  if (result.rows) json += ",\"columns\":" + json_of_columns(result.rows->schema) + ",\"rows\":[";
+  return json;
+}
+
+std::string result_suffix(const engine::StatementResult& result) {
+  std::string json = result.rows ? "]" : "";
+  if (result.rows && !result.rows->warning.empty()) json += ",\"warning\":" + codec::json_string(result.rows->warning);
+  if (!result.warning.empty()) json += ",\"warning\":" + codec::json_string(result.warning);
+  return json + '}';
+}
+
+class ResultsBody final : public http::BodySource {
+ public:
+  explicit ResultsBody(std::vector<engine::StatementResult> results) : results_(std::move(results)) {}
+
+  runtime::Task<std::string> next(runtime::StopToken gone) override {
+    if (!is_over_ && fill(kResultPieceBytes)) text_ += '\n';
+    co_return take();
+  }
+  // Formats until the text has `bytes`. True when it is complete.
+  bool fill(size_t bytes) {
+    while (text_.size() < bytes && result_ < results_.size()) add_piece(results_[result_]);
+    is_over_ = result_ == results_.size();
+    if (is_over_) text_ += "]}";
+    return is_over_;
+  }
+  std::string take() { return std::exchange(text_, {}); }
+
+ private:
+  void add_piece(engine::StatementResult& result) {
+    if (!std::exchange(is_in_result_, true)) {
+      text_ += (result_ == 0 ? "" : ",") + result_prefix(result);
+    } else if (result.rows && row_ < result.rows->rows.size()) {
+      text_ += row_ == 0 ? "\n[" : ",\n[";
+      const std::vector<columnar::Value> row = std::move(result.rows->rows[row_++]);
+      for (size_t i = 0; i < row.size(); ++i) (text_ += i == 0 ? "" : ",") += columnar::json_of(row[i]);
+      text_ += ']';
+    } else {
+      text_ += result_suffix(result);
+      is_in_result_ = false;
+      row_ = 0;
+      ++result_;
+    }
+  }
+
+  std::vector<engine::StatementResult> results_;
+  std::string text_ = "{\"results\":[";  // that has not been sent yet
+  size_t result_ = 0;
+  size_t row_ = 0;
+  bool is_in_result_ = false;
+  bool is_over_ = false;
+};
+
+}  // namespace
+
+http::Response results_response(std::vector<engine::StatementResult> results) {
+  auto body = std::make_unique<ResultsBody>(std::move(results));
+  if (body->fill(kWholeResultBytesMax)) return http::json_answer(body->take());
+  return {.content_type = "application/json", .fields = {}, .body = {}, .source = std::move(body)};
+}
+
+}  // namespace weir::console

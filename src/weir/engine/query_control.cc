@@ -1,0 +1,75 @@
+#include "weir/engine/query_control.h"
+
+#include <utility>
+
+#include <fmt/core.h>
+
+#include "weir/base/sql_state.h"
+
+namespace weir::engine {
+namespace {
+
+Error out_of_query_memory(const std::string& why, std::string_view hint) {
+  const std::string summary = "the query needs too much memory: " + why;
+  return Error(ErrorCode::kOutputTooLarge, fmt::format("{}. {}", summary, hint))
+      .with(SqlState::kOutOfMemory)
+      .with(SqlDetail{.summary = summary, .hint = std::string(hint)});
+}
+
+}  // namespace
+
+QueryControl::QueryControl(runtime::Environment& env, streams::MemoryLimits limits, std::string_view text,
+                           std::function<void()> on_stop)
+    : env_(env),
+      on_stop_(std::move(on_stop)),
+      account_(limits, {Activity::Kind::kStatement, text}, [this] { cancel(); }),
+      read_ahead_({.account_max = 0, .budget = limits.budget}, {Activity::Kind::kStatement, text}, [this] { cancel(); }) {}
+
+void QueryControl::cancel() {
+  if (stop_.stop_requested()) return;
+  stop_.request_stop();
+  if (on_stop_) on_stop_();
+}
+
+void QueryControl::cancel_on(const runtime::StopToken& token) {
+  if (token.stop_requested()) return cancel();
+  links_.emplace_back(*this).attach(token);
+}
+
+Result<void> QueryControl::check() const {
+  if (!is_stopped()) return {};
+  const std::optional<streams::MemoryOverrun>& overrun = account_.overrun() ? account_.overrun() : read_ahead_.overrun();
+  if (!overrun) return fail(ErrorCode::kCancelled);
+  if (!overrun->is_of_budget)
+    return fail(out_of_query_memory(overrun->describe(), "Select fewer rows or columns, or raise weir.sql.memory.max."));
+  return fail(out_of_query_memory(
+      fmt::format("all of SQL exceeds the {} that weir.sql.memory.budget allows, and this is the largest query, with {}",
+                  streams::memory_text(overrun->limit), streams::memory_text(overrun->bytes)),
+      "Close unused cursors, select fewer rows or columns, or raise weir.sql.memory.budget."));
+}
+
+runtime::Task<Result<void>> QueryControl::pause() {
+  co_await runtime::yield(env_.executor);
+  co_return check();
+}
+
+void QueryControl::set_working_bytes(uint64_t bytes) {
+  working_bytes_ = bytes;
+  account_.update(working_bytes_ + result_bytes_);
+}
+
+void QueryControl::set_result_bytes(uint64_t bytes) {
+  result_bytes_ = bytes;
+  account_.update(working_bytes_ + result_bytes_);
+}
+
+Result<std::shared_ptr<const void>> QueryControl::hand_over(uint64_t bytes) {
+  streams::MemoryBudget* const budget = account_.limits().budget;
+  if (budget == nullptr || bytes == 0) return nullptr;
+  std::shared_ptr<const void> loan = budget->lend(bytes);
+  if (loan != nullptr) return loan;
+  return fail(out_of_query_memory("results that clients have not read yet fill half of weir.sql.memory.budget",
+                                  "Close unused cursors, or raise weir.sql.memory.budget."));
+}
+
+}  // namespace weir::engine

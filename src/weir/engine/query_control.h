@@ -1,0 +1,71 @@
+// What limits the queries of one SQL text while they run: their memory account, and cancellation.
+//
+// Owner       QueryService for a text, or a Cursor. Shard    the engine's.
+// Invariants  - every loop of a query calls check() or pause() between two steps, and every wait takes token()
+//             - after a failed check, what the last step produced is discarded
+// Errors      kOutputTooLarge (53200): a memory limit was exceeded. kCancelled (57014).
+#pragma once
+
+#include <functional>
+#include <list>
+#include <memory>
+#include <string_view>
+
+#include "weir/runtime/environment.h"
+#include "weir/runtime/stop.h"
+#include "weir/streams/memory_budget.h"
+
+namespace weir::engine {
+
+class QueryControl {
+ public:
+  // `text` outlives it. `on_stop` is called once, possibly in the middle of a step.
+  QueryControl(runtime::Environment& env, streams::MemoryLimits limits, std::string_view text,
+               std::function<void()> on_stop = {});
+
+  void cancel();
+  void cancel_on(const runtime::StopToken& token);
+  runtime::StopToken token() const { return stop_.token(); }
+  bool is_stopped() const { return stop_.stop_requested(); }
+  Result<void> check() const;
+  // Lets the shard do other work, then checks.
+  runtime::Task<Result<void>> pause();
+
+  // Runs synchronous work under the limits.
+  template <typename Call>
+  auto step(Call call) {
+    const streams::StepScope scope(account_);
+    return call();
+  }
+  // What the running query holds: input, operator state and rows that were not taken yet.
+  void set_working_bytes(uint64_t bytes);
+  // What was made of the rows that were taken.
+  uint64_t result_bytes() const { return result_bytes_; }
+  void set_result_bytes(uint64_t bytes);
+  // Records fetched ahead. They count against the budget only: their size does not depend on the query.
+  void set_read_ahead_bytes(uint64_t bytes) { read_ahead_.update(bytes); }
+  // Until the next change of its memory the query is not stopped for the budget: it has begun to write.
+  void protect() { account_.set_idle(account_.bytes()); }
+  // Counts `bytes` of rows that leave the engine, for as long as the returned pointer lives.
+  Result<std::shared_ptr<const void>> hand_over(uint64_t bytes);
+
+  uint64_t bytes_max() const { return account_.limits().effective(); }
+
+ private:
+  struct Link final : runtime::StopCallback {
+    explicit Link(QueryControl& owner) : control(owner) {}
+    void on_stop() override { control.cancel(); }
+    QueryControl& control;
+  };
+
+  runtime::Environment& env_;
+  std::function<void()> on_stop_;
+  runtime::StopSource stop_;
+  std::list<Link> links_;
+  streams::MemoryAccount account_;
+  streams::MemoryAccount read_ahead_;
+  uint64_t working_bytes_ = 0;
+  uint64_t result_bytes_ = 0;
+};
+
+}  // namespace weir::engine
