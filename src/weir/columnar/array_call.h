@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "weir/columnar/functions/function.h"
+#include "weir/columnar/value_limit.h"
 
 namespace weir::columnar {
 
@@ -20,6 +21,7 @@ struct ArrayRow {
   const Type& result;
   ColumnBuilder& out;  // takes one value
   RowErrors& errors;
+  const ValueLimit& limit;
 
   bool is_null(size_t argument) const { return arguments[argument].is_null(row); }
   template <typename T>
@@ -36,6 +38,13 @@ struct ArrayRow {
   void fail(SqlState state, std::string reason) const {
     out.add_null();
     errors.push_back({row, state, std::move(reason)});
+  }
+  // Whether the result may have `bytes`; if not, the row fails. A function whose result can be many times longer than its
+  // arguments asks before it allocates.
+  bool has_room(size_t bytes) const {
+    std::optional<RowError> error = limit.check(row, out.heap_bytes(), bytes);
+    if (error) fail(error->state, std::move(error->reason));
+    return !error;
   }
 };
 

@@ -6,6 +6,7 @@
 
 #include "weir/base/assert.h"
 #include "weir/columnar/expression_text.h"
+#include "weir/columnar/value_limit.h"
 
 namespace weir::columnar {
 namespace {
@@ -51,19 +52,41 @@ ColumnPtr repeated(const Column& from, uint32_t rows) {
   return column;
 }
 
-class Literal final : public Expression {
- public:
-  explicit Literal(Value value) : Expression(value.type), value_(std::move(value)) {}
+constexpr size_t kLiteralBytesPerNode = 64;
 
-  ColumnPtr evaluate(const Batch& batch, Selection, RowErrors&) const override { return repeated(*one_row(value_), batch.rows); }
+class Literal final : public Expression, public std::enable_shared_from_this<Literal> {
+ public:
+  explicit Literal(Value value)
+      : Expression(value.type), value_(std::move(value)), long_row_(literal_size(value_) > 1 ? one_row(value_) : nullptr) {}
+
+  ColumnPtr row() const { return long_row_ != nullptr ? long_row_ : one_row(value_); }
+  ColumnPtr evaluate(const Batch& batch, Selection selected, RowErrors& errors) const override {
+    ColumnPtr one = row();
+    if (batch.rows == 1) return one;
+    if (long_row_ != nullptr && batch.rows > 0) {
+      if (auto error = value_limit().check(0, one->heap.size() * batch.rows, 0)) {
+        return failed(*error, batch.rows, selected, errors);
+      }
+    }
+    return repeated(*one, batch.rows);
+  }
   std::string text() const override { return literal_text(value_); }
   void collect_columns(std::vector<size_t>&) const override {}
-  ExpressionPtr substitute(const std::vector<ExpressionPtr>&) const override { return std::make_shared<Literal>(value_); }
+  ExpressionPtr substitute(const std::vector<ExpressionPtr>&) const override { return shared_from_this(); }
   const Value* literal() const override { return &value_; }
   bool can_fail() const override { return false; }
+  uint64_t size() const override { return literal_size(value_); }
 
  private:
+  ColumnPtr failed(const RowError& error, uint32_t rows, Selection selected, RowErrors& errors) const {
+    for (size_t i = 0; i < (selected == nullptr ? rows : selected->size()); ++i) {
+      errors.push_back({selected == nullptr ? static_cast<uint32_t>(i) : (*selected)[i], error.state, error.reason});
+    }
+    return repeated(*one_row({type(), {}}), rows);
+  }
+
   Value value_;
+  ColumnPtr long_row_;
 };
 
 class Parameter final : public Expression {
@@ -120,6 +143,16 @@ ColumnPtr one_row(const Value& value) {
     builder.add_value(value);
   }
   return builder.finish();
+}
+
+ColumnPtr literal_row(const Expression& literal) {
+  const auto* const known = dynamic_cast<const Literal*>(&literal);
+  return known != nullptr ? known->row() : one_row(*literal.literal());
+}
+
+uint64_t literal_size(const Value& value) {
+  const auto* const text = std::get_if<std::string>(&value.is);
+  return 1 + (text == nullptr ? 0 : text->size() / kLiteralBytesPerNode);
 }
 
 ExpressionPtr make_column(size_t index, Type type, std::string name) {

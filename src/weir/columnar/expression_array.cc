@@ -22,13 +22,20 @@ class Evaluated {
   Evaluated(std::span<const ExpressionPtr> arguments, const Batch& batch, Selection selected, RowErrors& errors) {
     for (const ExpressionPtr& argument : arguments) {
       const Value* const known = argument->literal();
-      columns_.push_back(known != nullptr ? one_row(*known) : argument->evaluate(batch, selected, errors));
+      columns_.push_back(known != nullptr ? literal_row(*argument) : held_.hold(argument->evaluate(batch, selected, errors)));
       operands_.emplace_back(columns_.back().get(), known != nullptr);
     }
   }
   std::span<const Operand> operands() const { return operands_; }
 
+  size_t text_bytes(uint32_t row) const {
+    size_t bytes = 0;
+    for (const Operand& operand : operands_) bytes += operand.column().heap.empty() ? 0 : operand.get<std::string_view>(row).size();
+    return bytes;
+  }
+
  private:
+  HeldValues held_;
   std::vector<ColumnPtr> columns_;
   std::vector<Operand> operands_;
 };
@@ -53,17 +60,22 @@ class ArrayCall final : public Compound {
 
   ColumnPtr evaluate(const Batch& batch, Selection selected, RowErrors& errors) const override {
     const Evaluated evaluated(arguments(), batch, selected, errors);
+    const ValueLimit limit = value_limit();
     ColumnBuilder result(type());
     each_selected(batch.rows, selected, result, [&](uint32_t row) {
       const std::span<const Operand> operands = evaluated.operands();
       const auto is_null = [row](const Operand& operand) { return operand.is_null(row); };
       if (function_.is_strict && std::ranges::any_of(operands, is_null)) return result.add_null();
-      function_.run({operands, row, type(), result, errors});
+      const ArrayRow call{operands, row, type(), result, errors, limit};
+      // Functions of any number of arguments put them together, and one long column may be all of them.
+      if (operands.size() > kParametersMax && !call.has_room(evaluated.text_bytes(row))) return;
+      const size_t before = result.heap_bytes();
+      function_.run(call);
       WEIR_ASSERT(result.rows() == row + 1, function_.name);
-      if (result.heap_bytes() <= kResultBytesMax) return;
-      result.cut(row);
-      result.add_null();
-      errors.push_back({row, SqlState::kProgramLimitExceeded, "the text is too long"});
+      if (std::optional<RowError> error = limit.check(row, before, result.heap_bytes() - before)) {
+        result.cut(row);
+        call.fail(error->state, std::move(error->reason));
+      }
     });
     return result.finish();
   }
@@ -91,13 +103,16 @@ class ArrayCast final : public Compound {
 
   ColumnPtr evaluate(const Batch& batch, Selection selected, RowErrors& errors) const override {
     const ColumnPtr values = arguments()[0]->evaluate(batch, selected, errors);
+    const ValueLimit limit = value_limit();
     ColumnBuilder result(type());
     each_selected(batch.rows, selected, result, [&](uint32_t row) {
       if (values->is_null(row)) return result.add_null();
       Result<std::string> made = cast(*values, row);
-      if (made) return result.add_text(*made);
+      std::optional<RowError> error =
+          made ? limit.check(row, result.heap_bytes(), made->size()) : RowError{row, sql_state_of(made.error()), made.error().message()};
+      if (!error) return result.add_text(*made);
       result.add_null();
-      errors.push_back({row, sql_state_of(made.error()), made.error().message()});
+      errors.push_back(std::move(*error));
     });
     return result.finish();
   }
@@ -141,7 +156,7 @@ class Quantified final : public Compound {
   ColumnPtr evaluate(const Batch& batch, Selection selected, RowErrors& errors) const override {
     const ColumnPtr values = arguments()[0]->evaluate(batch, selected, errors);
     const Value* const known = arguments()[1]->literal();
-    const ColumnPtr arrays = known != nullptr ? one_row(*known) : arguments()[1]->evaluate(batch, selected, errors);
+    const ColumnPtr arrays = known != nullptr ? literal_row(*arguments()[1]) : arguments()[1]->evaluate(batch, selected, errors);
     const Operand operand(arrays.get(), known != nullptr);
     ColumnBuilder result(type());
     each_selected(batch.rows, selected, result, [&](uint32_t row) {
@@ -161,18 +176,27 @@ class Quantified final : public Compound {
 
  private:
   void add(const Column& values, uint32_t row, const ColumnPtr& elements, ColumnBuilder& into, RowErrors& errors) const {
-    ColumnBuilder value(values.type);
-    for (uint32_t i = 0; i < elements->rows; ++i) value.add_from(values, row);
-    const Batch pairs{.schema = nullptr, .columns = {value.finish(), elements}, .weights = {}, .rows = elements->rows};
-    RowErrors failed;
-    const ColumnPtr found = test_->evaluate(pairs, nullptr, failed);
-    if (!failed.empty()) errors.push_back({row, failed.front().state, failed.front().reason});
+    // The value is copied for each element, so a long one is compared with a few elements at a time.
+    constexpr size_t kCopiedBytesMax = size_t{1} << 20;
+    const size_t value_bytes = values.heap.empty() ? 0 : values.text(row).size();
+    const auto step = static_cast<uint32_t>(value_bytes == 0 ? elements->rows : kCopiedBytesMax / value_bytes + 1);
     bool has_null = false;
-    for (uint32_t i = 0; i < elements->rows; ++i) {
-      if (found->is_null(i))
-        has_null = true;
-      else if (found->get<bool>(i) != is_all_)
-        return into.add(!is_all_);
+    for (uint32_t first = 0; first < elements->rows; first += step) {
+      const uint32_t count = std::min(step, elements->rows - first);
+      ColumnBuilder value(values.type);
+      for (uint32_t i = 0; i < count; ++i) value.add_from(values, row);
+      ColumnBuilder some(elements->type);
+      for (uint32_t i = 0; count < elements->rows && i < count; ++i) some.add_from(*elements, first + i);
+      const Batch pairs{.columns = {value.finish(), count < elements->rows ? some.finish() : elements}, .rows = count};
+      RowErrors failed;
+      const ColumnPtr found = test_->evaluate(pairs, nullptr, failed);
+      if (!failed.empty()) errors.push_back({row, failed.front().state, failed.front().reason});
+      for (uint32_t i = 0; i < count; ++i) {
+        if (found->is_null(i))
+          has_null = true;
+        else if (found->get<bool>(i) != is_all_)
+          return into.add(!is_all_);
+      }
     }
     if (has_null) return into.add_null();
     into.add(is_all_);
@@ -184,9 +208,8 @@ class Quantified final : public Compound {
 
 Result<ExpressionPtr> folded_call(ExpressionPtr made) {
   if (!std::ranges::all_of(made->operands(), [](const ExpressionPtr& one) { return one->literal() != nullptr; })) return made;
-  Result<Value> value = constant(*made);
-  if (!value) return fail(value.error());
-  return make_literal(std::move(*value));
+  WEIR_TRY(std::optional<Value> value, folded_value(*made));
+  return value ? make_literal(std::move(*value)) : made;
 }
 
 }  // namespace

@@ -7,6 +7,7 @@
 #include "weir/columnar/compound.h"
 #include "weir/columnar/expression_text.h"
 #include "weir/columnar/functions/function.h"
+#include "weir/columnar/value_limit.h"
 
 namespace weir::columnar {
 namespace {
@@ -45,7 +46,7 @@ class Call final : public Compound {
     for (size_t i = 0; i < this->arguments().size(); ++i) {
       const Expression& argument = *this->arguments()[i];
       WEIR_ASSERT(argument.type().kind == function.parameters[i], function.name, i);
-      if (varies && argument.literal() != nullptr) constants_[i] = one_row(*argument.literal());
+      if (varies && argument.literal() != nullptr) constants_[i] = literal_row(argument);
     }
   }
 
@@ -53,10 +54,11 @@ class Call final : public Compound {
     auto result = std::make_shared<Column>();
     result->type = type();
     result->rows = batch.rows;
+    HeldValues held;
     std::array<ColumnPtr, kParametersMax> columns;
     std::array<Operand, kParametersMax> operands;
     for (size_t i = 0; i < arguments().size(); ++i) {
-      columns[i] = constants_[i] != nullptr ? constants_[i] : arguments()[i]->evaluate(batch, selected, errors);
+      columns[i] = constants_[i] != nullptr ? constants_[i] : held.hold(arguments()[i]->evaluate(batch, selected, errors));
       operands[i] = Operand(columns[i].get(), constants_[i] != nullptr);
       if (!function_.is_strict) continue;
       if (constants_[i] == nullptr) {
@@ -107,7 +109,7 @@ ExpressionPtr apply(const Function& function, std::vector<ExpressionPtr> argumen
   const bool is_known = std::all_of(arguments.begin(), arguments.end(), [](const auto& a) { return a->literal() != nullptr; });
   auto call = std::make_shared<Call>(function, std::move(arguments), result);
   if (is_known) {
-    if (auto value = constant(*call)) return make_literal(std::move(*value));
+    if (auto value = folded_value(*call); value && *value) return make_literal(std::move(**value));
   }
   return call;
 }

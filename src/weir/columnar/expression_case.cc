@@ -27,7 +27,7 @@ class Case final : public Compound {
       asked = &open;
     }
     mix.take(*arguments().back(), batch, asked, errors);
-    return std::make_shared<Column>(mix.finish());
+    return std::make_shared<Column>(mix.finish(errors));
   }
   std::string text() const override {
     std::string text = "CASE";
@@ -60,7 +60,7 @@ class Coalesce final : public Compound {
       if (argument->literal() == nullptr) open = mix.null_rows(asked);
       asked = &open;
     }
-    return std::make_shared<Column>(mix.finish());
+    return std::make_shared<Column>(mix.finish(errors));
   }
   std::string text() const override { return call_text("coalesce", arguments()); }
   ExpressionPtr substitute(const std::vector<ExpressionPtr>& by) const override {

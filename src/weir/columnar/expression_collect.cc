@@ -6,6 +6,7 @@
 #include "weir/columnar/collection.h"
 #include "weir/columnar/compound.h"
 #include "weir/columnar/special.h"
+#include "weir/columnar/value_limit.h"
 
 namespace weir::columnar {
 namespace {
@@ -17,8 +18,9 @@ class Placed final : public Compound {
       : Compound({TypeKind::kText}, std::move(arguments), false), orders_(std::move(orders)) {}
 
   ColumnPtr evaluate(const Batch& batch, Selection selected, RowErrors& errors) const override {
+    HeldValues held;
     std::vector<ColumnPtr> columns;
-    for (const ExpressionPtr& argument : arguments()) columns.push_back(argument->evaluate(batch, selected, errors));
+    for (const ExpressionPtr& argument : arguments()) columns.push_back(held.hold(argument->evaluate(batch, selected, errors)));
     ColumnBuilder result(type());
     std::string bytes;
     for (uint32_t row = 0; row < batch.rows; ++row) {

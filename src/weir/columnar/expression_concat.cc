@@ -16,19 +16,33 @@ class Concat final : public Compound {
   explicit Concat(std::vector<ExpressionPtr> arguments) : Compound({TypeKind::kText}, std::move(arguments), true) {}
 
   ColumnPtr evaluate(const Batch& batch, Selection selected, RowErrors& errors) const override {
+    HeldValues held;
     std::vector<ColumnPtr> columns;
-    for (const ExpressionPtr& argument : arguments()) columns.push_back(argument->evaluate(batch, selected, errors));
+    std::vector<Operand> texts;
+    for (const ExpressionPtr& argument : arguments()) {
+      const bool is_constant = argument->literal() != nullptr;
+      columns.push_back(is_constant ? literal_row(*argument) : held.hold(argument->evaluate(batch, selected, errors)));
+      texts.emplace_back(columns.back().get(), is_constant);
+    }
     auto result = std::make_shared<Column>();
     result->type = type();
     result->rows = batch.rows;
-    result->valid = columns.front()->valid;
     Frame frame{{}, *result, selected, errors};
+    for (uint32_t row = 0; row < batch.rows; ++row) {
+      if (texts.front().is_null(row)) frame.set_null(row);
+    }
     write_texts(frame, [&](uint32_t row, std::string& out) {
+      const auto separator = texts.front().get<std::string_view>(row);
+      size_t bytes = 0;
+      for (size_t i = 1; i < texts.size(); ++i) {
+        if (!texts[i].is_null(row)) bytes += separator.size() + texts[i].get<std::string_view>(row).size();
+      }
+      if (bytes == 0 || !Row(frame, row).has_room(bytes - separator.size())) return;
       bool is_first = true;
-      for (size_t i = 1; i < columns.size(); ++i) {
-        if (columns[i]->is_null(row)) continue;
-        if (!is_first) out += columns.front()->text(row);
-        out += columns[i]->text(row);
+      for (size_t i = 1; i < texts.size(); ++i) {
+        if (texts[i].is_null(row)) continue;
+        if (!is_first) out += separator;
+        out += texts[i].get<std::string_view>(row);
         is_first = false;
       }
     });

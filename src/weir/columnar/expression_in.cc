@@ -27,7 +27,10 @@ class InList final : public Compound {
   // `list` is sorted, without doubles and without NULLs.
   InList(ExpressionPtr value, std::vector<Value> list, bool has_null)
       : Compound({TypeKind::kBoolean}, {std::move(value)}, false), list_(std::move(list)), has_null_(has_null) {
-    for (const Value& one : list_) columns_.push_back(one_row(one));
+    for (const Value& one : list_) {
+ columns_.push_back(one_row(one));
+ list_size_ += literal_size(one);
+}
     const TypeKind kind = this->value().type().kind;
     const std::array kinds{kind, kind};
     const auto found = find_function("=", kinds);
@@ -50,6 +53,7 @@ class InList final : public Compound {
     settle_nulls(*column, *result);
     return result;
   }
+  uint64_t size() const override { return Compound::size() + list_size_; }
   std::string text() const override {
     std::vector<std::string> texts;
     for (const Value& one : list_) texts.push_back(bare_text(one));
@@ -108,6 +112,7 @@ class InList final : public Compound {
   }
 
   std::vector<Value> list_;
+  uint64_t list_size_ = 0;
   bool has_null_;
   std::vector<ColumnPtr> columns_;
   const Function* equal_;

@@ -3,6 +3,7 @@
 #include "weir/columnar/compound.h"
 #include "weir/columnar/expression_text.h"
 #include "weir/columnar/lookup.h"
+#include "weir/columnar/value_limit.h"
 
 namespace weir::columnar {
 namespace {
@@ -15,6 +16,7 @@ class LookupCall final : public Compound {
   ColumnPtr evaluate(const Batch& batch, Selection selected, RowErrors& errors) const override {
     std::vector<ColumnPtr> columns;
     for (const ExpressionPtr& argument : arguments()) columns.push_back(argument->evaluate(batch, selected, errors));
+    const ValueLimit limit = value_limit();
     ColumnBuilder result(type());
     std::vector<Value> values(columns.size());
     const auto add_nulls_before = [&](uint32_t row) {
@@ -28,10 +30,11 @@ class LookupCall final : public Compound {
       if (!lookup_->takes_nulls() && std::ranges::any_of(columns, is_null)) continue;
       std::ranges::transform(columns, values.begin(), [row](const ColumnPtr& column) { return column->value(row); });
       const Result<Value> found = lookup_->find(values);
-      if (found)
-        result.add_value(*found);
+      std::optional<RowError> error = found ? limit.check(row, result.heap_bytes(), 0) : RowError{row, sql_state_of(found.error()), found.error().message()};
+      if (error)
+        errors.push_back(std::move(*error));
       else
-        errors.push_back({row, sql_state_of(found.error()), found.error().message()});
+        result.add_value(*found);
     }
     add_nulls_before(batch.rows);
     return result.finish();

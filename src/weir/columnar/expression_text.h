@@ -11,6 +11,10 @@ namespace weir::columnar {
 
 // A column of one row; an unknown literal becomes text.
 ColumnPtr one_row(const Value& value);
+// The same for an expression with a literal(). All uses of a long literal share the column.
+ColumnPtr literal_row(const Expression& literal);
+// What a literal adds to Expression::size().
+uint64_t literal_size(const Value& value);
 
 // With its type where the digits alone do not say it: 5, 5::bigint, 2.50, 'view', '2026-03-29'::date, NULL::text.
 std::string literal_text(const Value& value);

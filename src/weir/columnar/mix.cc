@@ -54,7 +54,7 @@ void Mix::take(const Operand& source, Selection rows) {
 void Mix::take(const Expression& expression, const Batch& batch, Selection rows, RowErrors& errors) {
   if (rows != nullptr && rows->empty()) return;
   const Value* const value = expression.literal();
-  evaluated_.push_back(value != nullptr ? one_row(*value) : expression.evaluate(batch, rows, errors));
+  evaluated_.push_back(value != nullptr ? literal_row(expression) : held_.hold(expression.evaluate(batch, rows, errors)));
   take(Operand(evaluated_.back().get(), value != nullptr), rows);
 }
 
@@ -73,11 +73,10 @@ void Mix::copy(Column& result) const {
   }
 }
 
-Column Mix::finish() const {
+Column Mix::finish(RowErrors& errors) const {
   Column result;
   result.type = type_;
   result.rows = static_cast<uint32_t>(from_.size());
-  RowErrors errors;
   Frame frame{{}, result, nullptr, errors};
   for (uint32_t row = 0; row < from_.size(); ++row) {
     if (from_[row] == 0 || sources_[from_[row] - 1].is_null(row)) frame.set_null(row);
@@ -89,11 +88,20 @@ Column Mix::finish() const {
     case 8: copy<Bytes<8>>(result); break;
     case sizeof(Interval): copy<Bytes<sizeof(Interval)>>(result); break;
     case sizeof(Numeric): copy<Bytes<sizeof(Numeric)>>(result); break;
-    default:
+    default: {
+      const ValueLimit limit = value_limit();
       for (uint32_t row = 0; row < from_.size(); ++row) {
-        if (!result.is_null(row)) result.heap += sources_[from_[row] - 1].get<std::string_view>(row);
+        if (!result.is_null(row)) {
+          // Only the sum is checked: the values exist already, but a literal is copied for each row.
+          const auto text = sources_[from_[row] - 1].get<std::string_view>(row);
+          if (std::optional<RowError> error = limit.check(row, result.heap.size() + text.size(), 0))
+            frame.fail(row, error->state, std::move(error->reason));
+          else
+            result.heap += text;
+        }
         result.ends.push_back(static_cast<uint32_t>(result.heap.size()));
       }
+    }
   }
   return result;
 }

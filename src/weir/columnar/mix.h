@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "weir/columnar/functions/function.h"
+#include "weir/columnar/value_limit.h"
 
 namespace weir::columnar {
 
@@ -21,8 +22,8 @@ class Mix {
   void take(const Expression& expression, const Batch& batch, Selection rows, RowErrors& errors);
   // Those of `rows` to which the last source gave NULL.
   std::vector<uint32_t> null_rows(Selection rows) const;
-  // Rows that were not taken are NULL.
-  Column finish() const;
+  // Rows that were not taken are NULL. Errors: those of value_limit.h.
+  Column finish(RowErrors& errors) const;
 
  private:
   template <typename T>
@@ -31,6 +32,7 @@ class Mix {
   Type type_;
   std::vector<uint32_t> from_;  // 0: NULL; else the number of the source, from 1
   std::vector<Operand> sources_;
+  HeldValues held_;
   std::vector<ColumnPtr> evaluated_;
 };
 

@@ -1,7 +1,10 @@
 #include "weir/columnar/value_limit.h"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
+
+#include "weir/base/memory_charge.h"
 
 namespace weir::columnar {
 namespace {
@@ -9,7 +12,6 @@ namespace {
 constexpr size_t kValueBytesFloor = size_t{16} << 20;
 // Values up to this size are always folded.
 constexpr size_t kSmallConstantBytes = 1024;
-constexpr std::string_view kValueTooLarge = "value is too large for the memory limit (weir.sql.memory.max)";
 
 constinit thread_local ValueLimit scoped_limit;
 constinit thread_local size_t held_bytes = 0;
@@ -22,8 +24,12 @@ ValueLimit ValueLimit::of_memory(size_t memory_bytes) {
           .batch_bytes = std::clamp(memory_bytes / 2, kBatchTextBytesMax + kValueBytesFloor, kValueBytesMax)};
 }
 
-RowError ValueLimit::too_large(uint32_t row, bool is_single_value) {
-  if (is_single_value) return {row, SqlState::kProgramLimitExceeded, std::string(kValueTooLarge)};
+RowError ValueLimit::too_large(uint32_t row, size_t before, size_t bytes) const {
+  if (bytes > value_bytes) {
+    return {row, SqlState::kProgramLimitExceeded, "value is too large for the memory limit (weir.sql.memory.max)"};
+  }
+  // Twice: a column is copied when it grows. The caller fails the row whether or not the charge is denied.
+  if (!foldable_bytes) std::ignore = charge_memory(held_bytes + before + bytes, 2);
   return {row, SqlState::kOutOfMemory, "computed values exceed the memory limit (weir.sql.memory.max)"};
 }
 
@@ -45,13 +51,10 @@ FoldingScope::~FoldingScope() { foldable_bytes = outer_; }
 
 Result<std::optional<Value>> folded_value(const Expression& expression) {
   if (!foldable_bytes) return constant(expression);
-  const ValueLimitScope scope(
-      ValueLimit{.value_bytes = std::max(*foldable_bytes, kSmallConstantBytes), .batch_bytes = scoped_limit.batch_bytes});
+  const ValueLimitScope scope(ValueLimit{.batch_bytes = std::max(*foldable_bytes, kSmallConstantBytes)});
   Result<Value> value = constant(expression);
   if (!value) {
-    // chr(0) has the first of these codes too. It fails again when it is executed.
-    const SqlState state = value.error().sql_state();
-    if (state != SqlState::kProgramLimitExceeded && state != SqlState::kOutOfMemory) return fail(value.error());
+    if (value.error().sql_state() != SqlState::kOutOfMemory) return fail(value.error());
     foldable_bytes = 0;
     return std::nullopt;
   }

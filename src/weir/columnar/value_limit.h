@@ -2,8 +2,8 @@
 //
 // Owner    the thread. A scope is a local variable of a function that does not suspend.
 // Errors   of rows. kProgramLimitExceeded: the value is too large in any batch. kOutOfMemory: the values of this batch are too
-//          large together, and fewer rows at a time may fit. That error depends on how rows were batched, so it must never
-//          become part of a view's state: evaluate smaller batches, or stop.
+//          large together. That depends on how rows were batched and must not become part of a view's state, so the bytes are
+//          also charged (base/memory_charge.h): the view stops, or the query fails.
 #pragma once
 
 #include <cstddef>
@@ -26,9 +26,11 @@ struct ValueLimit {
   // The error of a row whose value has `bytes` and follows `before` bytes of the same column.
   std::optional<RowError> check(uint32_t row, size_t before, size_t bytes) const {
     if (bytes <= value_bytes && before + bytes <= batch_bytes) return std::nullopt;
-    return too_large(row, bytes > value_bytes);
+    return too_large(row, before, bytes);
   }
-  static RowError too_large(uint32_t row, bool is_single_value);
+
+ private:
+  RowError too_large(uint32_t row, size_t before, size_t bytes) const;
 };
 
 // The innermost scope's limit, less the held values.

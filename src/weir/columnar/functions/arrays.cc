@@ -189,7 +189,7 @@ void joined_text(const ArrayRow& row) {
   bool is_first = true;
   for (uint32_t i = 0; i < elements->rows; ++i) {
     if (elements->is_null(i) && !shows_nulls) continue;
-    if (text.size() > kResultBytesMax) return row.fail(SqlState::kProgramLimitExceeded, "the text is too long");
+    if (!row.has_room(text.size())) return;
     if (!is_first) text += row.get<std::string_view>(1);
     text += elements->is_null(i) ? std::string(row.get<std::string_view>(2)) : text_of(elements->value(i));
     is_first = false;
@@ -246,7 +246,7 @@ void with_replaced(const ArrayRow& row) {
   std::string array;
   for (uint32_t i = 0; i < elements->rows; ++i) {
     key_at(*elements, i) == gone ? append_cell(array, *row.value(2), 0) : append_cell(array, *elements, i);
-    if (array.size() > kResultBytesMax) return row.fail(SqlState::kProgramLimitExceeded, "the array is too long");
+    if (!row.has_room(array.size())) return;
   }
   row.out.add_text(array);
 }
@@ -267,20 +267,22 @@ void without_last(const ArrayRow& row) {
 
 template <size_t whole, size_t part>
 void has_all(const ArrayRow& row) {
-  const std::vector<std::string> keys = keys_of(*row.elements(whole));
+  std::vector<std::string> keys = keys_of(*row.elements(whole));
+  std::ranges::sort(keys);
   const ColumnPtr wanted = row.elements(part);
   bool has = true;
   for (uint32_t i = 0; has && i < wanted->rows; ++i) {
-    has = !wanted->is_null(i) && std::ranges::find(keys, key_at(*wanted, i)) != keys.end();
+    has = !wanted->is_null(i) && std::ranges::binary_search(keys, key_at(*wanted, i));
   }
   row.out.add(has);
 }
 void overlap(const ArrayRow& row) {
-  const std::vector<std::string> keys = keys_of(*row.elements(0));
+  std::vector<std::string> keys = keys_of(*row.elements(0));
+  std::ranges::sort(keys);
   const ColumnPtr others = row.elements(1);
   bool has = false;
   for (uint32_t i = 0; !has && i < others->rows; ++i) {
-    has = !others->is_null(i) && std::ranges::find(keys, key_at(*others, i)) != keys.end();
+    has = !others->is_null(i) && std::ranges::binary_search(keys, key_at(*others, i));
   }
   row.out.add(has);
 }

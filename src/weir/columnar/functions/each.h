@@ -14,23 +14,30 @@
 #include <utility>
 
 #include "weir/columnar/functions/function.h"
+#include "weir/columnar/value_limit.h"
 
 namespace weir::columnar {
 
-inline constexpr size_t kResultBytesMax = size_t{1} << 30;  // of all rows of a batch together
-
 class Row {
  public:
-  Row(Frame& frame, uint32_t number) : frame_(frame), number_(number) {}
+  Row(Frame& frame, uint32_t number) : frame_(frame), number_(number), begin_(frame.result.heap.size()) {}
   void fail(SqlState state, std::string reason) {
     if (!failed_) frame_.fail(number_, state, std::move(reason));
     failed_ = true;
   }
   bool failed() const { return failed_; }
+  // Whether this row's text may grow by `bytes`; if not, the row fails. A function whose result can be many times longer than
+  // its arguments asks before it writes.
+  bool has_room(size_t bytes) {
+    std::optional<RowError> error = value_limit().check(number_, begin_, frame_.result.heap.size() - begin_ + bytes);
+    if (error) fail(error->state, std::move(error->reason));
+    return !error;
+  }
 
  private:
   Frame& frame_;
   uint32_t number_;
+  size_t begin_;  // of its text in the heap
   bool failed_ = false;
 };
 
@@ -40,6 +47,7 @@ template <typename Write>
 void write_texts(Frame& frame, Write write) {
   Column& result = frame.result;
   result.ends.resize(result.rows);
+  const ValueLimit limit = value_limit();
   uint32_t next = 0;
   const auto end_rows = [&](uint32_t to) {
     while (next < to) result.ends[next++] = static_cast<uint32_t>(result.heap.size());
@@ -48,8 +56,9 @@ void write_texts(Frame& frame, Write write) {
     end_rows(row);
     const size_t begin = result.heap.size();
     write(row, result.heap);
-    if (result.heap.size() > kResultBytesMax && !result.is_null(row))
-      frame.fail(row, SqlState::kProgramLimitExceeded, "the text is too long");
+    if (!result.is_null(row)) {
+      if (auto error = limit.check(row, begin, result.heap.size() - begin)) frame.fail(row, error->state, std::move(error->reason));
+    }
     if (result.is_null(row)) result.heap.resize(begin);
   });
   end_rows(result.rows);

@@ -218,7 +218,7 @@ void strip_nulls(std::string_view json, std::string& out) {
   writer.end();
 }
 
-void write_pretty(std::string_view json, size_t depth, std::string& out) {
+void write_pretty(std::string_view json, size_t depth, std::string& out, Row& row) {
   constexpr size_t kIndent = 4;
   if (is_json_scalar(json)) {
     out += json;
@@ -227,6 +227,7 @@ void write_pretty(std::string_view json, size_t depth, std::string& out) {
   out += json.front();
   bool is_first = true;
   for (JsonItems items(json); items.next(); is_first = false) {
+    if (!row.has_room((depth + 1) * kIndent)) return;
     if (!is_first) out += ',';
     out += '\n';
     out.append((depth + 1) * kIndent, ' ');
@@ -234,13 +235,13 @@ void write_pretty(std::string_view json, size_t depth, std::string& out) {
       out += items.name();
       out += ": ";
     }
-    write_pretty(items.value(), depth + 1, out);
+    write_pretty(items.value(), depth + 1, out, row);
   }
   out += '\n';
   out.append(depth * kIndent, ' ');
   out += json.back();
 }
-void pretty(std::string_view json, std::string& out) { write_pretty(json, 0, out); }
+void pretty(std::string_view json, std::string& out, Row& row) { write_pretty(json, 0, out, row); }
 
 constexpr Function kJsonEdits[] = {
     {"||", {kJsonb, kJsonb}, kJsonb, each<join_json>},

@@ -44,7 +44,7 @@ void extreme(Frame& frame) {
   Mix mix(frame.result.type, frame.result.rows);
   mix.take(a, nullptr);
   mix.take(b, &from_b);
-  frame.result = mix.finish();
+  frame.result = mix.finish(frame.errors);
 }
 
 void logical_not(Frame& frame) {

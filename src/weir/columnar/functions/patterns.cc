@@ -111,6 +111,15 @@ std::string rewrite_of(std::string_view replacement) {
   return rewrite;
 }
 
+// At most what RE2::Rewrite appends. `rewrite` has been checked.
+size_t rewritten_bytes(std::string_view rewrite, const std::vector<re2::StringPiece>& parts) {
+  size_t bytes = rewrite.size();
+  for (size_t at = rewrite.find('\\'); at != std::string_view::npos; at = rewrite.find('\\', at + 2)) {
+    if (rewrite[at + 1] != '\\') bytes += parts[static_cast<size_t>(rewrite[at + 1] - '0')].size();
+  }
+  return bytes;
+}
+
 struct Replaced {
   void operator()(std::string_view text, std::string_view pattern, std::string_view replacement, std::string_view flags,
                   std::string& out, Row& row) {
@@ -124,9 +133,10 @@ struct Replaced {
     parts_.resize(static_cast<size_t>(re2::RE2::MaxSubmatch(rewrite)) + 1);
     const int count = static_cast<int>(parts_.size());
     size_t copied = 0;
-    for (size_t at = 0; at <= text.size() && out.size() <= kResultBytesMax;) {
+    for (size_t at = 0; at <= text.size();) {
       if (!compiled->Match(piece(text), at, text.size(), re2::RE2::UNANCHORED, parts_.data(), count)) break;
       const auto begin = static_cast<size_t>(parts_[0].data() - text.data());
+      if (!row.has_room(begin - copied + rewritten_bytes(rewrite, parts_))) return;
       out += text.substr(copied, begin - copied);
       compiled->Rewrite(&out, rewrite, parts_.data(), count);
       copied = begin + parts_[0].size();
@@ -303,6 +313,13 @@ std::unique_ptr<re2::RE2> pattern_of(const ArrayRow& row) {
   return nullptr;
 }
 
+// Nested groups each repeat the text that they match.
+size_t captured_bytes(const std::vector<re2::StringPiece>& parts) {
+  size_t bytes = 0;
+  for (size_t i = parts.size() > 1 ? 1 : 0; i < parts.size(); ++i) bytes += parts[i].size() + 1;
+  return bytes;
+}
+
 void first_match(const ArrayRow& row) {
   const std::unique_ptr<re2::RE2> pattern = pattern_of(row);
   if (pattern == nullptr) return;
@@ -310,6 +327,7 @@ void first_match(const ArrayRow& row) {
   const int groups = pattern->NumberOfCapturingGroups();
   std::vector<re2::StringPiece> parts(static_cast<size_t>(groups) + 1);
   if (!pattern->Match(piece(text), 0, text.size(), re2::RE2::UNANCHORED, parts.data(), groups + 1)) return row.out.add_null();
+  if (!row.has_room(captured_bytes(parts))) return;
   ColumnBuilder found({kText});
   for (size_t i = groups > 0 ? 1 : 0; i < parts.size(); ++i) {
     parts[i].data() == nullptr ? found.add_null() : found.add_text(view(parts[i]));
@@ -328,6 +346,7 @@ void all_matches(const ArrayRow& row) {
   ColumnBuilder matches({kText});
   for (size_t at = 0; at <= text.size() && (matches.rows() == 0 || !is_one);) {
     if (!pattern->Match(piece(text), at, text.size(), re2::RE2::UNANCHORED, parts.data(), groups + 1)) break;
+    if (!row.has_room(matches.heap_bytes() + captured_bytes(parts))) return;
     ColumnBuilder found({kText});
     for (size_t i = groups > 0 ? 1 : 0; i < parts.size(); ++i) {
       parts[i].data() == nullptr ? found.add_null() : found.add_text(view(parts[i]));

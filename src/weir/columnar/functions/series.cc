@@ -92,6 +92,7 @@ void series(const ArrayRow& row) {
     if (*is_up ? key > last : key < last) break;
     if (count == kElementsMax)
       return row.fail(SqlState::kProgramLimitExceeded, fmt::format("a series has at most {} values", kElementsMax));
+    if (!row.has_room(array.size())) return;
     append_cell(array, *next, 0);
     RowErrors errors;
     next = (*sum)->evaluate({.schema = nullptr, .columns = {next, step}, .weights = {}, .rows = 1}, nullptr, errors);
@@ -112,6 +113,7 @@ void whole_series(const ArrayRow& row) {
       step > 0 ? (first > last ? 0 : (last - first) / step + 1) : (first < last ? 0 : (first - last) / -step + 1);
   if (count > kElementsMax)
     return row.fail(SqlState::kProgramLimitExceeded, fmt::format("a series has at most {} values", kElementsMax));
+  if (!row.has_room(static_cast<size_t>(count) * fixed_width(row.result.element))) return;
   ColumnBuilder numbers({row.result.element});
   numbers.reserve(static_cast<uint32_t>(count));
   for (__int128 i = 0; i < count; ++i) {

@@ -45,26 +45,28 @@ void right_of(std::string_view text, int32_t count, std::string& out) {
   part_of(text, length - kept + 1, kept, out);
 }
 
-// Whether `count` times `bytes` is more than a text can have.
-bool is_too_long(size_t count, size_t bytes, Row& row) {
-  if (bytes == 0 || count <= kResultBytesMax / bytes) return false;
-  row.fail(SqlState::kProgramLimitExceeded, "requested length too large");
-  return true;
-}
-
 void replace_in(std::string_view text, std::string_view from, std::string_view to, std::string& out, Row& row) {
-  if (!from.empty() && is_too_long(text.size() / from.size(), to.size(), row)) return;
   size_t at = 0;
   for (size_t found; !from.empty() && (found = text.find(from, at)) != std::string_view::npos; at = found + from.size()) {
+    if (to.size() > from.size() && !row.has_room(found - at + to.size())) return;
     out += text.substr(at, found - at);
     out += to;
   }
   out += text.substr(at);
 }
 
+// The caller has asked for the room.
+void append_copies(std::string_view text, size_t times, std::string& out) {
+  if (text.empty() || times == 0) return;
+  const size_t begin = out.size();
+  const size_t end = begin + text.size() * times;
+  if (end > out.capacity()) out.reserve(end);
+  out += text;
+  while (out.size() < end) out.append(out, begin, std::min(out.size() - begin, end - out.size()));
+}
+
 void repeat_text(std::string_view text, int32_t times, std::string& out, Row& row) {
-  if (times <= 0 || is_too_long(static_cast<size_t>(times), text.size(), row)) return;
-  for (int32_t i = 0; i < times; ++i) out += text;
+  if (times > 0 && row.has_room(text.size() * static_cast<size_t>(times))) append_copies(text, static_cast<size_t>(times), out);
 }
 
 // Part `number` between delimiters, the first is 1, the last -1.
@@ -129,13 +131,14 @@ void trim_spaces(std::string_view text, std::string& out) {
 template <bool left>
 void pad_text(std::string_view text, int32_t length, std::string_view fill, std::string& out, Row& row) {
   const int64_t missing = length - static_cast<int64_t>(count_characters(text));
-  if (missing > 0 && is_too_long(static_cast<size_t>(missing), fill.size(), row)) return;
   if (!left) part_of(text, 1, std::max(length, 0), out);
-  size_t at = 0;
-  for (int64_t i = 0; i < missing && !fill.empty(); ++i) {
-    const size_t bytes = character_bytes(fill, at);
-    out += fill.substr(at, bytes);
-    at = (at + bytes) % fill.size();
+  if (missing > 0 && !fill.empty()) {
+    const size_t fill_characters = count_characters(fill);
+    const size_t times = static_cast<size_t>(missing) / fill_characters;
+    const std::string_view rest = fill.substr(0, character_begin(fill, static_cast<size_t>(missing) % fill_characters));
+    if (!row.has_room(fill.size() * times + rest.size())) return;
+    append_copies(fill, times, out);
+    out += rest;
   }
   if (left) part_of(text, 1, std::max(length, 0), out);
 }

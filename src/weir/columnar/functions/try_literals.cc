@@ -21,7 +21,7 @@ Result<void> try_literals(const Function& function, std::span<const ExpressionPt
     if (argument->literal() == nullptr) argument = make_literal(zero_of(argument->type().kind));
   }
   // Where something is NULL the function is not called at all; a call of literals only is computed, or keeps its error.
-  WEIR_CHECK(constant(*apply(function, std::move(tried))));
+  WEIR_CHECK(folded_value(*apply(function, std::move(tried))));
   return {};
 }
 
