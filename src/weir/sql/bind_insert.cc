@@ -19,6 +19,8 @@ bool is_moment(TypeKind kind) {
   return kind == TypeKind::kDate || kind == TypeKind::kTimestamp || kind == TypeKind::kTimestamptz;
 }
 
+constexpr size_t kInsertedBytesMax = size_t{256} << 20;
+
 bool can_assign(TypeKind from, TypeKind to) {
   return from == to || from == TypeKind::kUnknown || to == TypeKind::kText ||
          (columnar::is_number(from) && columnar::is_number(to)) || (is_moment(from) && is_moment(to));
@@ -92,6 +94,17 @@ Result<void> check_count(const Context& context, Span at, size_t values, size_t 
   return {};
 }
 
+// A short statement can compute long values, and each row has its own copy of the defaults.
+Result<void> count_value_bytes(const SourceText& text, Span at, std::span<const columnar::Value> values, size_t& bytes) {
+  for (const columnar::Value& value : values) {
+    const auto* const characters = std::get_if<std::string>(&value.is);
+    if (characters != nullptr) bytes += characters->size();
+  }
+  if (bytes <= kInsertedBytesMax) return {};
+  return text.refuse(at, SqlState::kProgramLimitExceeded,
+                     fmt::format("the values of this INSERT take more than {} MiB", kInsertedBytesMax >> 20), "insert fewer rows at a time");
+}
+
 }  // namespace
 
 Result<ExpressionPtr> assigned(const SourceText& text, Span at, ExpressionPtr value, const columnar::Field& column) {
@@ -111,7 +124,8 @@ Result<ExpressionPtr> assigned(const SourceText& text, Span at, ExpressionPtr va
 Result<columnar::Value> default_value(const std::string& otherwise, const columnar::Field& column, const SourceText& asked) {
   if (otherwise.empty()) return columnar::Value{column.type, {}};
   const std::string query = "SELECT " + otherwise;
-  const SourceText text(query, nullptr, asked.now(), asked.user());
+  SourceText text(query, nullptr, asked.now(), asked.user());
+  text.set_budget(asked.budget());
   WEIR_TRY(const std::optional<Statement> statement, Parser(text).next());
   const Term& term = *std::get<SelectStatement>(statement->what).query.items.at(0).value;
   const Scope nothing = Scope::nothing();
@@ -151,10 +165,12 @@ Result<Prepared> bind_statement(const Context& context, const InsertStatement& s
   }
 
   const Scope nothing = Scope::nothing();
+  size_t bytes = 0;
   for (const std::vector<TermPtr>& row : statement.rows) {
     const auto first = std::ranges::find_if(row, [](const TermPtr& term) { return term != nullptr; });
     const Span row_at = first == row.end() ? statement.table.at : (*first)->at;
     WEIR_CHECK(check_count(context, row_at, row.size(), targets.size(), statement.columns.empty()));
+    WEIR_CHECK(count_value_bytes(text, row_at, others, bytes));
     std::vector<columnar::Value> values = others;
     for (size_t i = 0; i < row.size(); ++i) {
       if (row[i] == nullptr) continue;
@@ -163,6 +179,7 @@ Result<Prepared> bind_statement(const Context& context, const InsertStatement& s
       WEIR_TRY(value, assigned(text, row[i]->at, std::move(value), column));
       Result<columnar::Value> known = columnar::constant(*value);
       if (!known) return text.refuse(row[i]->at, known.error());
+      WEIR_CHECK(count_value_bytes(text, row_at, {&*known, 1}, bytes));
       values[targets[i]] = std::move(*known);
     }
     for (size_t i = 0; i < declared && text.parameters() == nullptr; ++i) {

@@ -8,6 +8,7 @@
 #include "weir/columnar/functions/function.h"
 #include "weir/sql/binder.h"
 #include "weir/sql/columns.h"
+#include "weir/sql/planning_budget.h"
 
 namespace weir::sql {
 
@@ -32,6 +33,15 @@ bool is_text_and_number(const std::vector<ExpressionPtr>& sides) {
   const TypeKind a = sides[0]->type().kind;
   const TypeKind b = sides[1]->type().kind;
   return (a == TypeKind::kText && is_number(b)) || (b == TypeKind::kText && is_number(a));
+}
+
+// For PlanningBudget: a name is looked up among the columns, a call among the functions. `compared`: the size of an expression
+// that is compared with the keys of a grouping.
+uint64_t binding_work(const Term& term, const Scope& scope, uint64_t compared) {
+  constexpr uint64_t kColumnsPerUnit = 32;
+  constexpr uint64_t kCallWork = 10;
+  if (term.kind == Term::Kind::kName) return 1 + scope.columns.size() / kColumnsPerUnit + compared;
+  return (term.operands.empty() ? 1 : kCallWork) + compared;
 }
 
 }  // namespace
@@ -76,7 +86,9 @@ Result<std::vector<ExpressionPtr>> Binder::bind_all(const std::vector<TermPtr>& 
 Result<ExpressionPtr> Binder::bind(const Term& term) {
   const size_t loose_before = loose_.size();
   Result<ExpressionPtr> bound = bind_shape(term);
-  if (!bound || grouping_ == nullptr || in_aggregate_) return bound;
+  if (!bound) return bound;
+  WEIR_CHECK(check_expression(text_, term.at, **bound, binding_work(term, scope_, grouping_ != nullptr ? (*bound)->size() : 0)));
+  if (grouping_ == nullptr || in_aggregate_) return bound;
   return as_key(std::move(*bound), loose_before);
 }
 
@@ -198,6 +210,7 @@ Result<ExpressionPtr> Binder::infix(const Term& term) {
     }
     std::vector<ExpressionPtr> sides{std::move(left), std::move(right)};
     WEIR_TRY(left, call(term, word.at, word.text, std::move(sides)));
+    WEIR_CHECK(check_expression(text_, word.at, *left, binding_work(term, scope_, grouping_ != nullptr ? left->size() : 0)));
     if (grouping_ != nullptr && !in_aggregate_ && i + 1 < term.operands.size()) left = as_key(std::move(left), loose_before);
   }
   return left;

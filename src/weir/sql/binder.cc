@@ -69,10 +69,10 @@ Result<ExpressionPtr> Binder::value(const Term& term) {
   }
   // What reads no column and fails, fails for every row.
   if (made->literal() == nullptr && columns_read(*made).empty()) {
-    Result<columnar::Value> known = columnar::constant(*made);
+    Result<std::optional<columnar::Value>> known = columnar::folded_value(*made);
     if (!known && is_deferred_effect(known.error())) return made;
     if (!known) return text_.refuse(term.at, known.error());
-    return columnar::make_literal(std::move(*known));
+    if (std::optional<columnar::Value>& value = *known) return columnar::make_literal(std::move(*value));
   }
   return made;
 }

@@ -25,7 +25,7 @@ struct Joined {
 void take_apart(const PlanPtr& plan, const std::vector<ExpressionPtr>& columns, size_t first, Joined& into) {
   if (!is_inner_join(*plan)) {
     into.part_of.insert(into.part_of.end(), plan->schema->fields.size(), into.parts.size());
-    into.parts.push_back(with_join_order(plan));
+    into.parts.push_back(plan);
     return;
   }
   const size_t middle = first + plan->inputs[0]->schema->fields.size();
@@ -135,6 +135,7 @@ PlanPtr with_join_order(const PlanPtr& plan) {
     Joined parts;
     take_apart(plan, columns_of(*plan->schema), 0, parts);
     if (parts.has_pairs && parts.parts.size() > 2) {
+      for (PlanPtr& part : parts.parts) part = with_join_order(part);
       Order order(std::move(parts));
       PlanPtr made = order.run();
       std::vector<ExpressionPtr> columns;

@@ -78,6 +78,11 @@ class Lexer {
     return std::move(tokens_);
   }
 
+  Token first() {
+    if (skip_blanks() && at_ < text_.size()) next();
+    return tokens_.empty() ? Token{} : std::move(tokens_.front());
+  }
+
   // The offset of the first semicolon.
   std::optional<size_t> find_semicolon() {
     while (skip_blanks() && at_ < text_.size() && next()) {
@@ -246,6 +251,8 @@ std::vector<Token> tokens_of(std::string_view text) {
            "send it in several statements",
            SqlState::kProgramLimitExceeded}};
 }
+
+Token first_token(std::string_view text) { return Lexer(text.substr(0, kTextBytesMax)).first(); }
 
 size_t statement_end(std::string_view text, size_t begin) {
   const std::optional<size_t> end = Lexer(text.substr(begin, kTextBytesMax + 1)).find_semicolon();

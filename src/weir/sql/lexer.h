@@ -39,6 +39,9 @@ inline constexpr size_t kTextBytesMax = size_t{4} << 20;
 // A text longer than kTextBytesMax is not read: it gives one kBad token. Tokens take many times the memory of their text.
 std::vector<Token> tokens_of(std::string_view text);
 
+// For a text of any length.
+Token first_token(std::string_view text);
+
 // The offset of the semicolon that ends the statement at `begin`, for a text of any length and without storing tokens.
 // text.size() if there is no semicolon, or if the statement is malformed or longer than kTextBytesMax.
 size_t statement_end(std::string_view text, size_t begin);

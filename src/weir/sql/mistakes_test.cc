@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "weir/sql/prepare.h"
+#include "weir/base/sql_state.h"
 
 namespace weir::sql {
 namespace {
@@ -174,7 +175,7 @@ constexpr Mistake kMistakes[] = {
     {"SHOW »INDEXES", "syntax error at \"INDEXES\"",
      "expected SOURCES, TABLES, VIEWS, MATERIALIZED VIEWS, SINKS, ALERTS or CREATE and a name"},
     {"SHOW CREATE »cart", "object \"cart\" does not exist", "nearest: carts"},
-    {"EXPLAIN »ANALYZE SELECT 1", "EXPLAIN has no options", "write EXPLAIN SELECT ... or EXPLAIN CREATE ..."},
+    {"EXPLAIN »ANALYZE SELECT 1", "EXPLAIN option \"analyze\" is not supported", "supported options: VERBOSE, COSTS, FORMAT"},
     {"»\\d", "commands with \\ are psql's own", "expected a statement of SQL"},
     {"CREATE SOURCE s (a text »b int) WITH (topic = 't')", "syntax error at \"b\"", "expected \",\" or )"},
     {"CREATE SOURCE s (a text, b») WITH (topic = 't')", "column \"b\" has no type",
@@ -301,6 +302,24 @@ std::string unmarked(std::string_view marked) {
 TEST(SqlMistakes, are_shown_where_they_are) {
   for (const Mistake& mistake : kMistakes) {
     EXPECT_EQ(error_of(unmarked(mistake.text)), expected_message(mistake.text, mistake.sentence, mistake.hint));
+  }
+}
+
+// Property: each mistake has a SQLSTATE, and its sentence, hint and position as separate fields.
+TEST(SqlMistakes, have_fields) {
+  Catalog shop;
+  ASSERT_TRUE(prepare(kShop, shop));
+  for (const Mistake& mistake : kMistakes) {
+    SCOPED_TRACE(mistake.text);
+    Catalog catalog = shop;
+    const auto prepared = prepare(unmarked(mistake.text), catalog);
+    ASSERT_FALSE(prepared);
+    const SqlDetail* const detail = prepared.error().sql_detail();
+    ASSERT_NE(detail, nullptr);
+    EXPECT_NE(code_of(prepared.error().sql_state()), "XX000");
+    EXPECT_EQ(detail->summary, mistake.sentence);
+    EXPECT_EQ(detail->hint, mistake.hint);
+    EXPECT_EQ(detail->position, mistake.text.find("»") + 1);
   }
 }
 

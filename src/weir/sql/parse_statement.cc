@@ -22,34 +22,7 @@ constexpr KindWords kKinds[] = {{"source", "sources"}, {"table", "tables"},
 }  // namespace
 
 Result<Statement> Parser::statement() {
-  if (take_words("explain")) {
-    if (is_at("analyze") || is_at_symbol("("))
-      return refuse(peek(), SqlState::kFeatureNotSupported, "EXPLAIN has no options",
-                    "write EXPLAIN SELECT ... or EXPLAIN CREATE ...");
-    Statement explained;
-    explained.is_explained = true;
-    if (is_at_query()) {
-      CreateViewStatement view;
-      view.is_materialized = true;
-      needs_from_ = false;
-      Result<Select> asked = query();
-      needs_from_ = true;
-      if (!asked) return fail(asked.error());
-      view.query = std::move(*asked);
-      explained.what = std::move(view);
-      return explained;
-    }
-    if (!is_at("create")) return unexpected("SELECT or CREATE");
-    WEIR_TRY(explained, create());
-    explained.is_explained = true;
-    // What is there already can be explained, too.
-    if (auto* source = std::get_if<CreateSourceStatement>(&explained.what)) source->creation = Creation::kReplacing;
-    if (auto* table = std::get_if<CreateTableStatement>(&explained.what)) table->creation = Creation::kReplacing;
-    if (auto* sink = std::get_if<CreateSinkStatement>(&explained.what)) sink->creation = Creation::kReplacing;
-    if (auto* view = std::get_if<CreateViewStatement>(&explained.what)) view->creation = Creation::kReplacing;
-    if (auto* alert = std::get_if<CreateAlertStatement>(&explained.what)) alert->creation = Creation::kReplacing;
-    return explained;
-  }
+  if (take_words("explain")) return explain();
   if (is_at_query() || is_at_symbol("(")) return question();
   if (is_at_pause()) return pause();
   if (is_at_owner_change()) return change_owner();

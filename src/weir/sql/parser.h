@@ -64,6 +64,9 @@ class Parser {
   Result<Statement> describe();
   Result<std::string> object_kind(bool is_plural);
   Result<void> if_not_exists(Creation& creation);
+  // parse_explain.cc
+  Result<Statement> explain();
+  Result<ExplainOptions> explain_options();
   // parse_source.cc
   Result<CreateSourceStatement> source(Creation creation);
   // (name = value, ...) behind WITH. `examples` are named when something else stands there.

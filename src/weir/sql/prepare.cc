@@ -8,6 +8,9 @@
 #include "weir/sql/parser.h"
 #include "weir/sql/statements.h"
 #include "weir/sql/steps.h"
+#include "weir/sql/planning_budget.h"
+#include "weir/columnar/value_limit.h"
+#include "weir/sql/explain_format.h"
 
 namespace weir::sql {
 
@@ -133,7 +136,12 @@ std::string explained(const Prepared& prepared) {
 
 Result<std::vector<Prepared>> prepare(std::string_view text, Catalog& catalog, std::vector<columnar::Type>* parameters,
                                       columnar::TimestampUs now) {
-  const SourceText source(text, parameters, now, catalog.user());
+  SourceText source(text, parameters, now, catalog.user());
+  // The limits are constants and not the configured ones: a stored object must be planned the same way at every start.
+  const bool is_bounded = catalog.planner_version() >= 2;
+  PlanningBudget budget(text.size());
+  if (is_bounded) source.set_budget(&budget);
+  const columnar::ValueLimitScope values(is_bounded ? columnar::ValueLimit{kConstantBytesMax, kConstantBytesMax} : columnar::ValueLimit{});
   Parser parser(source);
   Catalog after = catalog;
   std::vector<Prepared> all;
@@ -141,6 +149,8 @@ Result<std::vector<Prepared>> prepare(std::string_view text, Catalog& catalog, s
   while (true) {
     WEIR_TRY(std::optional<Statement> statement, parser.next());
     if (!statement) break;
+    budget.begin_statement(statement->at.end - statement->at.begin);
+    const columnar::FoldingScope folding(is_bounded ? std::optional(kFoldedBytesMax) : std::nullopt);
     const Context context{source, after, statement->at};
     const auto bind = [&] {
       return std::visit([&](const auto& what) { return bind_statement(context, what); }, statement->what);
@@ -151,7 +161,7 @@ Result<std::vector<Prepared>> prepare(std::string_view text, Catalog& catalog, s
     Prepared prepared = std::move(*bound);
     if (const ObjectPtr object = object_of(prepared); object != nullptr && !prepared.is_skipped) prepared.reads = object->reads;
     if (statement->is_explained) {
-      prepared = Prepared{"EXPLAIN", Answer{explained(prepared)}, false, std::move(prepared.reads)};
+      prepared = Prepared{"EXPLAIN", Answer{format_explain(prepared, statement->explain)}, false, std::move(prepared.reads)};
     }
     if (const auto* answer = std::get_if<Answer>(&prepared.what)) answered += answer->text.size();
     if (answered > kAnswersMax)

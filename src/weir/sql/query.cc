@@ -8,6 +8,7 @@
 #include "weir/sql/columns.h"
 #include "weir/sql/log_part.h"
 #include "weir/sql/stage.h"
+#include "weir/sql/planning_budget.h"
 
 namespace weir::sql {
 
@@ -43,7 +44,7 @@ std::string QueryPlanner::fresh_name(std::string_view what) { return fmt::format
 Result<Query> QueryPlanner::plan(const Select& query) {
   is_view_ = true;
   WEIR_TRY(Query planned, plan_select(query, Place::kView));
-  planned.plan = simplified(planned.plan);
+  WEIR_TRY(planned.plan, checked_simplified(text_, query.at, planned.plan));
   return planned;
 }
 
@@ -51,7 +52,7 @@ Result<QueryPlanner::Ordered> QueryPlanner::plan_ordered(const SelectStatement& 
   ordered_ = {};
   WEIR_TRY(ordered_.query, plan_select(question.query, Place::kQuestion));
   WEIR_TRY(ordered_.query.plan, with_names_shown(catalog_, std::move(ordered_.query.plan), ordered_.query.shown));
-  ordered_.query.plan = simplified(ordered_.query.plan);
+  WEIR_TRY(ordered_.query.plan, checked_simplified(text_, question.query.at, ordered_.query.plan));
   WEIR_TRY(const Limits wanted, limits(question.query));
   ordered_.limit = wanted.limit;
   ordered_.offset = wanted.offset;
@@ -129,6 +130,7 @@ Result<Query> QueryPlanner::plan_select(const Select& query, Place place) {
     planned = plan_body(query, place);
   }
   with_.erase(with_.begin() + static_cast<ptrdiff_t>(before), with_.end());
+  if (planned) WEIR_CHECK(check_plan(text_, query.at, *planned->plan));
   return planned;
 }
 
@@ -151,6 +153,7 @@ void QueryPlanner::add_domain(Input& input) const {
 Result<Query> QueryPlanner::plan_body(const Select& query, Place place) {
   const std::vector<columnar::Type>* const wanted = std::exchange(wanted_, nullptr);
   WEIR_TRY(Input from, input(query.from));
+  WEIR_CHECK(check_plan(text_, query.at, *from.query.plan));
   if (steps_of(*from.query.plan) > kStepsMax - 5) {
     return text_.refuse(query.from.at, SqlState::kStatementTooComplex,
                         fmt::format("more than {} views and queries stand on one another", kStepsMax),
@@ -173,6 +176,7 @@ Result<Query> QueryPlanner::plan_body(const Select& query, Place place) {
       from.query.plan = stage.apply(from.query.plan, by);
       for (ExpressionPtr& condition : conditions) condition = condition->substitute(by);
     }
+    WEIR_CHECK(check_plan(text_, query.where->at, *from.query.plan, conditions));
     from.query.plan = filtered(from.query.plan, conditions);
   }
   const bool is_grouped =

@@ -8,6 +8,7 @@
 #include "weir/sql/columns.h"
 #include "weir/sql/query.h"
 #include "weir/sql/stage.h"
+#include "weir/sql/planning_budget.h"
 
 namespace weir::sql {
 
@@ -142,6 +143,7 @@ Result<Query> QueryPlanner::grouped_query(const Select& query, const Input& inpu
   std::ranges::move(columns_of(*group->schema), std::back_inserter(by));
   group = asking.apply(std::move(group), by);
   for (ExpressionPtr& condition : conditions) condition = condition->substitute(by);
+  if (!conditions.empty()) WEIR_CHECK(check_plan(text_, query.at, *group, conditions));
   group = filtered(group, conditions);
   group = selecting.apply(std::move(group), by, first_columns(carried));
   for (ExpressionPtr& column : columns) column = column->substitute(by);

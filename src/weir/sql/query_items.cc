@@ -73,9 +73,9 @@ Result<QueryPlanner::Items> QueryPlanner::items(const Select& query, const Scope
     } else {
       items.all.push_back({one.name ? one.name->text : name_of_term(term), &term, 0, one.name ? one.name->at : term.at});
     }
+    if (items.all.size() > kColumnsMax)
+      return text_.refuse(query.at, SqlState::kTooManyColumns, fmt::format("there are more than {} columns", kColumnsMax));
   }
-  if (items.all.size() > kColumnsMax)
-    return text_.refuse(query.at, SqlState::kTooManyColumns, fmt::format("there are more than {} columns", kColumnsMax));
   items.shown = items.all.size();
   std::set<std::string_view> names;
   for (const Item& item : items.all) {  // a view is read by them
@@ -90,6 +90,10 @@ Result<QueryPlanner::Items> QueryPlanner::items(const Select& query, const Scope
 
 // Each is an ordinal of SELECT, a name that it gives, or a term of its own.
 Result<void> QueryPlanner::add_order(const Select& query, Items& items) const {
+  constexpr size_t kOrderKeysMax = 10'000;  // each is looked up among the others
+  if (text_.budget() != nullptr && query.order.size() + query.distinct_on.size() > kOrderKeysMax) {
+    return text_.refuse(query.at, SqlState::kTooManyColumns, fmt::format("ORDER BY and DISTINCT ON have more than {} keys", kOrderKeysMax));
+  }
   const auto place_of = [&](const Term& term, std::string_view clause) -> Result<size_t> {
     if (term.kind == Term::Kind::kNumber) {
       const std::string& written = term.words[0].text;

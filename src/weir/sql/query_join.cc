@@ -11,6 +11,7 @@
 #include "weir/sql/columns.h"
 #include "weir/sql/query.h"
 #include "weir/sql/stage.h"
+#include "weir/sql/planning_budget.h"
 
 namespace weir::sql {
 
@@ -131,6 +132,7 @@ Result<QueryPlanner::Input> QueryPlanner::joined_input(const Join& join) {
     if (join.kind == JoinKind::kLeft && !is_always)
       return text_.refuse(join.condition->at, SqlState::kFeatureNotSupported, "here ON takes true only",
                           "write the condition into WHERE");
+    WEIR_CHECK(check_plan(text_, join.at, *rows.query.plan, conditions));
     rows.query.plan = filtered(rows.query.plan, conditions);
     return rows;
   }
@@ -193,6 +195,7 @@ Result<void> QueryPlanner::join_on(const Join& join, Input& left, const Input& r
       return text_.refuse(join.condition->at, SqlState::kFeatureNotSupported, "a query cannot stand in ON",
                           "write the condition into WHERE");
   }
+  WEIR_CHECK(check_plan(text_, join.at, *pairs, conditions));
   if (join.kind == JoinKind::kInner) {
     both.query.plan = filtered(pairs, conditions);
     return {};

@@ -5,6 +5,8 @@
 
 #include "weir/sql/parser.h"
 #include "weir/sql/statements.h"
+#include "weir/sql/planning_budget.h"
+#include "weir/columnar/value_limit.h"
 
 namespace weir::sql {
 
@@ -35,7 +37,10 @@ Result<void> replace(const Context& context, const ObjectPtr& object, Catalog& c
   }
   catalog.add(object);
   for (size_t i = 0; i < order.size(); ++i) {
-    const SourceText text(texts[i]);
+    SourceText text(texts[i]);
+    text.set_budget(context.text.budget());
+    if (text.budget() != nullptr) text.budget()->begin_statement(texts[i].size());
+    const columnar::FoldingScope folding(text.budget() != nullptr ? std::optional(kFoldedBytesMax) : std::nullopt);
     WEIR_TRY(const std::optional<Statement> statement, Parser(text).next());
     const Context again{text, catalog, statement->at};
     const Result<Prepared> bound = std::visit([&](const auto& what) { return bind_statement(again, what); }, statement->what);

@@ -18,6 +18,8 @@ struct Span {
   uint32_t end = 0;
 };
 
+class PlanningBudget;
+
 class SourceText {
  public:
   // `parameters`: types of $1, $2 ..., or unknown, to become what their use says. None: there may be no parameters.
@@ -30,6 +32,10 @@ class SourceText {
 
   columnar::TimestampUs now() const { return now_; }
   std::string_view user() const { return user_; }
+
+  // Null: planning has no limits.
+  PlanningBudget* budget() const { return budget_; }
+  void set_budget(PlanningBudget* budget) { budget_ = budget; }
 
   std::string_view all() const { return text_; }
   std::string_view at(Span span) const { return text_.substr(span.begin, span.end - span.begin); }
@@ -47,6 +53,7 @@ class SourceText {
   std::vector<columnar::Type>* parameters_;
   columnar::TimestampUs now_;
   std::string_view user_;
+  PlanningBudget* budget_ = nullptr;
 };
 
 // The error's message without the quoted line and the hint.

@@ -128,7 +128,10 @@ bool Stage::sees_the_same(const Window& a, const Window& b) {
 }
 
 PlanPtr Stage::apply(PlanPtr plan, const std::vector<ExpressionPtr>& by, const std::vector<size_t>& carried) {
-  for (Nested& nested : queries_) plan = attach(std::move(plan), by, nested);
+  // Version 1 takes the outer values of a correlated subquery from the plan with the earlier subqueries, which doubles it each time.
+  const bool is_version_1 = planner_.catalog().planner_version() < 2;
+  const PlanPtr input = plan;
+  for (Nested& nested : queries_) plan = attach(plan, is_version_1 ? plan : input, by, nested);
   std::vector<Window*> open;
   for (Window& window : windows_) open.push_back(&window);
   while (!open.empty()) {  // one step for all that look at the same rows in the same order

@@ -65,7 +65,8 @@ class Stage final : public Surroundings {
   ExpressionPtr later(const columnar::Type& type, std::string text, Slot slot) const;
   Result<void> bind_in(const Term& term, Binder& binder, Nested& nested) const;
   // stage_nested.cc
-  PlanPtr attach(PlanPtr plan, const std::vector<ExpressionPtr>& by, Nested& nested) const;
+  // `outer_rows`: a plan with the first columns of `plan` and at least its rows.
+  PlanPtr attach(PlanPtr plan, const PlanPtr& outer_rows, const std::vector<ExpressionPtr>& by, Nested& nested) const;
   PlanPtr attach_in(PlanPtr plan, Nested& nested, const std::vector<streams::JoinKey>& keys,
                     const std::vector<ExpressionPtr>& by) const;
   // stage_window.cc

@@ -53,14 +53,14 @@ std::vector<ExpressionPtr> carried_columns(const Query& query) {
 
 }  // namespace
 
-PlanPtr Stage::attach(PlanPtr plan, const std::vector<ExpressionPtr>& by, Nested& nested) const {
+PlanPtr Stage::attach(PlanPtr plan, const PlanPtr& outer_rows, const std::vector<ExpressionPtr>& by, Nested& nested) const {
   Query& query = nested.query;
   std::vector<ExpressionPtr> around;
   for (const Outer::Column& column : nested.outer.columns) around.push_back(column.value->substitute(by));
   if (!nested.domain.empty()) {
     std::vector<std::string> names;
     for (const columnar::Field& field : nested.outer.domain->schema->fields) names.push_back(field.name);
-    query.plan = with_leaf(query.plan, nested.domain, grouped(plan, around, {}, std::move(names)));
+    query.plan = with_leaf(query.plan, nested.domain, grouped(outer_rows, around, {}, std::move(names)));
   }
   // The results have the carried columns first.
   std::vector<JoinKey> keys;

@@ -276,12 +276,18 @@ struct ShowStatement {
   Word name;
   bool is_description = false;  // DESCRIBE, not SHOW CREATE
 };
+struct ExplainOptions {
+  bool is_verbose = false;
+  bool has_costs = false;  // COSTS was asked for
+  bool is_json = false;
+};
 struct Statement {
   Span at;                    // without the semicolon
   bool is_explained = false;  // EXPLAIN before it; a query alone is then a view without a name
   std::variant<SelectStatement, CreateSourceStatement, CreateViewStatement, CreateAlertStatement, DropStatement, ShowStatement,
                CreateTableStatement, InsertStatement, UpdateStatement, CreateSinkStatement, OwnerStatement, PauseStatement>
       what;
+  ExplainOptions explain;
 };
 
 }  // namespace weir::sql

@@ -1,0 +1,65 @@
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <string>
+#include <string_view>
+
+#include <fmt/format.h>
+
+#include "weir/base/sql_state.h"
+#include "weir/columnar/json_text.h"
+#include "weir/sql/prepare.h"
+
+namespace weir::sql {
+namespace {
+
+// The output, or the SQLSTATE.
+std::string explain_with(std::string_view options, std::string_view statement = "SELECT a FROM s WHERE a > 1") {
+  Catalog catalog;
+  EXPECT_TRUE(prepare("CREATE SOURCE s (a int) WITH (topic = 's')", catalog));
+  const auto prepared = prepare(fmt::format("EXPLAIN {} {}", options, statement), catalog);
+  return prepared ? std::get<Answer>(prepared->front().what).text : std::string(code_of(prepared.error().sql_state()));
+}
+
+// Property: options that are off, in any spelling, leave the output as it is without options.
+TEST(SqlExplain, options_that_are_off) {
+  const std::string plain = explain_with("");
+  EXPECT_THAT(plain, testing::StartsWith("select a where (a > 1)\n  source s\n"));
+  EXPECT_EQ(explain_with("(COSTS OFF)"), plain);
+  EXPECT_EQ(explain_with("(FORMAT TEXT, ANALYZE false, VERBOSE 0, BUFFERS 'Off', TIMING FALSE, SUMMARY off)"), plain);
+  EXPECT_EQ(explain_with("", "(SELECT a FROM s WHERE a > 1)"), plain);
+}
+
+// Property: VERBOSE adds the columns of each step, and COSTS says that there are no estimates.
+TEST(SqlExplain, verbose_and_costs) {
+  EXPECT_THAT(explain_with("VERBOSE"), testing::StartsWith("select a where (a > 1)\n  output: a integer\n  source s\n    output: a integer, _key text"));
+  EXPECT_EQ(explain_with("(VERBOSE)"), explain_with("VERBOSE"));
+  EXPECT_THAT(explain_with("(COSTS)"), testing::EndsWith("costs: not estimated; plans are chosen by rules\n"));
+}
+
+// Property: FORMAT JSON gives one line of valid JSON with the steps nested, for every kind of statement.
+TEST(SqlExplain, json) {
+  EXPECT_EQ(explain_with("(FORMAT JSON)", "SELECT a FROM s ORDER BY a"),
+            R"([{"Plan": {"Node Type": "Result", "Step": "select a", "Plans": [{"Node Type": "Source Scan", "Step": "source s"}]}, )"
+            R"("Notes": ["order: a"]}])" "\n");
+  for (const std::string_view statement : {"SELECT E'\"\\n' FROM s x JOIN s y USING (a)", "CREATE TABLE t (a int PRIMARY KEY)",
+                                           "CREATE SOURCE r (a int) WITH (topic = 'r')", "CREATE SINK k FROM s"}) {
+    const std::string json = explain_with("(FORMAT JSON, VERBOSE)", statement);
+    EXPECT_TRUE(json.starts_with("[") && columnar::jsonb_text(json)) << json;
+    EXPECT_EQ(json.find('\n'), json.size() - 1);
+  }
+}
+
+// Property: an option that is not honored is rejected.
+TEST(SqlExplain, rejected_options) {
+  for (const std::string_view options : {"ANALYZE", "ANALYSE VERBOSE", "(ANALYZE)", "(COSTS off, BUFFERS)", "(FORMAT XML)"}) {
+    EXPECT_EQ(explain_with(options), "0A000") << options;
+  }
+  for (const std::string_view options : {"(FAST)", "(VERBOSE maybe)", "(FORMAT)", "()", "(VERBOSE,)"}) {
+    EXPECT_EQ(explain_with(options), "42601") << options;
+  }
+  EXPECT_EQ(explain_with("(FORMAT CSV)"), "22023");
+}
+
+}  // namespace
+}  // namespace weir::sql
