@@ -1,5 +1,7 @@
 #include "weir/engine/cluster_names.h"
 
+#include "weir/base/sql_state.h"
+
 namespace weir::engine {
 namespace {
 
@@ -15,7 +17,7 @@ Task<Result<std::vector<sql::Prepared>>> ClusterNames::prepare(std::string_view 
                                                                const auth::Caller* who, std::vector<columnar::Type>* parameters,
                                                                columnar::TimestampUs now) {
   Result<std::vector<sql::Prepared>> prepared = sql::prepare(sql, *catalog, parameters, now);
-  if (prepared || !neighbours_.has_any() || !prepared.error().message().contains("does not exist")) co_return prepared;
+  if (prepared || !neighbours_.has_any() || prepared.error().sql_state() != SqlState::kUndefinedTable) co_return prepared;
   const Directions directions = co_await directions_for(who);
   co_return fail(redirected(prepared.error(), directions));
 }

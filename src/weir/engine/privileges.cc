@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "weir/sql/statements.h"
+#include "weir/base/sql_state.h"
 
 namespace weir::engine {
 namespace {
@@ -121,7 +122,7 @@ Task<Result<Owners>> Privileges::owners_after(const std::vector<sql::Prepared>* 
 // What somebody owns runs with his rights: who could give his own to others could do what they may.
 Task<Result<NewOwner>> Privileges::heir_of(const sql::ChangeOwner* change, const auth::Caller* who, const Owner* caller) {
   if (context_.options.rules == nullptr) {
-    co_return fail(ErrorCode::kInvalidArgument, "nothing has an owner here: this node asks nobody who he is");
+    co_return fail(SqlState::kObjectNotInPrerequisiteState, "nothing has an owner here: this node asks nobody who he is");
   }
   const bool is_his = change->to.empty() || (!who->is_owner && change->to == who->who.name);
   const bool is_about_others = !is_his || !change->from.empty();
@@ -143,7 +144,7 @@ Task<Result<NewOwner>> Privileges::heir_of(const sql::ChangeOwner* change, const
   if (is_his) co_return found;
   const auth::Principal heir{.name = change->to};
   const std::optional<Uuid> id = co_await context_.options.rules->user_id(heir);
-  if (!id) co_return fail(ErrorCode::kInvalidArgument, fmt::format("there is no user \"{}\": see weir user list", change->to));
+  if (!id) co_return fail(SqlState::kUndefinedObject, fmt::format("there is no user \"{}\": see weir user list", change->to));
   found.owner = {.name = heir.text(), .host = "", .user = *id};
   co_return found;
 }

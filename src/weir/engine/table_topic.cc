@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "weir/client/admin.h"
+#include "weir/base/sql_state.h"
 
 namespace weir::engine {
 namespace {
@@ -29,7 +30,7 @@ Task<Result<void>> check_there(client::Admin* admin, client::Cluster* cluster, c
   WEIR_CO_TRY(const std::vector<client::TopicPtr> found, co_await cluster->refresh({wanted->name}, patience));
   const auto partitions = found.empty() ? -1 : static_cast<int32_t>(found.front()->partitions.size());
   if (wanted->partitions > 0 && partitions > 0 && partitions != wanted->partitions) {
-    co_return fail(ErrorCode::kInvalidArgument,
+    co_return fail(SqlState::kObjectNotInPrerequisiteState,
                    fmt::format("topic \"{}\" is there and has {} partitions, not {}: leave partitions out, or take another topic",
                                wanted->name, partitions, wanted->partitions));
   }
@@ -39,7 +40,7 @@ Task<Result<void>> check_there(client::Admin* admin, client::Cluster* cluster, c
   const bool is_compacted = value_of(*configs, "cleanup.policy").contains("compact");
   if (is_compacted || has_unlimited_retention(*configs)) co_return Result<void>();
   co_return fail(
-      ErrorCode::kInvalidArgument,
+      SqlState::kObjectNotInPrerequisiteState,
       fmt::format("topic \"{0}\" deletes records when they are old, and rows would go with them. Let it keep the newest of each "
                   "key: weir topic alter {0} --config cleanup.policy=compact",
                   wanted->name));
