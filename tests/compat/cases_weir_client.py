@@ -96,6 +96,15 @@ def weir_client_produces_and_consumes(t):
 
 
 @case(limit=60)
+def weir_client_produces_lines_that_end_in_cr(t):
+    """weir produce splits an input without LF at CR; in an input with LF, a CR within a line is data."""
+    name = t.topic(partitions=1)
+    t.weir("produce", name, input="a\rbb\rccc\r")
+    t.weir("produce", name, input="d\rdd\n")
+    assert t.kcat("-C", "-t", name, "-e", "-q", "-f", "%S\\n").out.split() == ["1", "2", "3", "4"]
+
+
+@case(limit=60)
 def weir_client_topics_and_options(t):
     """weir topic and weir config: what they make and change is what Java's tools and kcat see."""
     name = t.topic_name()

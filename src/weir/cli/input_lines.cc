@@ -76,6 +76,12 @@ Result<void> InputLines::pass_mark() {
   return {};
 }
 
+// An input has CR line ends if its first kReadBytes contain a CR and no LF. Otherwise a CR within a line is data.
+bool InputLines::has_only_cr() const {
+  if (whole_ || line_ > 0 || line_end_ == '\r' || (!at_end_ && pending_.size() < kReadBytes)) return false;
+  return std::string_view(pending_).substr(0, kReadBytes).contains('\r');
+}
+
 // False when there is no further input.
 Result<bool> InputLines::open_next() {
   if (fd_ > STDIN_FILENO) ::close(fd_);
@@ -87,6 +93,7 @@ Result<bool> InputLines::open_next() {
   if (fd_ < 0) return unreadable(errno);
   at_end_ = false;
   has_begun_ = whole_;
+  line_end_ = '\n';
   return true;
 }
 
@@ -125,7 +132,12 @@ runtime::Task<Result<std::optional<std::string_view>>> InputLines::next(runtime:
   };
   for (;;) {
     if (fd_ >= 0) {
-      const size_t end = whole_ ? std::string::npos : pending_.find('\n', std::max(at_, searched_));
+      const size_t end = whole_ ? std::string::npos : pending_.find(line_end_, std::max(at_, searched_));
+      if (end == std::string::npos && has_only_cr()) {
+        line_end_ = '\r';
+        searched_ = 0;
+        continue;
+      }
       const bool is_last = at_end_ && (at_ < pending_.size() || (whole_ && line_ == 0));
       if ((end != std::string::npos || is_last) && !has_begun_) {
         if (const Result<void> passed = pass_mark(); !passed) co_return failed(passed.error());

@@ -26,7 +26,7 @@ class InputLines {
 
   // Whether all files can be read, as far as one can tell before. Errors: kNotFound and the like with the path.
   static Result<void> check(const std::vector<std::string>& paths);
-  // The next line without its end ("\n" or "\r\n") and without a byte order mark, valid until the next call; none at the end. Of a
+  // The next line without its end ("\n", "\r\n" or "\r") and without a byte order mark, valid until the next call; none at the end. Of a
   // whole file: its bytes as they are. Errors, of the line at place(): kNotFound and the like, kMalformedFile (UTF-16, with how to
   // convert it), kInvalidArgument (more than kLineBytesMax), kCancelled.
   runtime::Task<Result<std::optional<std::string_view>>> next(runtime::StopToken stop);
@@ -42,6 +42,7 @@ class InputLines {
  private:
   Result<bool> open_next();
   Result<void> pass_mark();
+  bool has_only_cr() const;
   runtime::Task<Result<size_t>> read_more(runtime::StopToken stop);
 
   runtime::Environment& env_;
@@ -51,6 +52,7 @@ class InputLines {
   int fd_ = -1;
   bool at_end_ = false;  // of the open input
   bool has_begun_ = false;  // its first line was looked at
+  char line_end_ = '\n';
   std::string pending_;
   size_t at_ = 0;        // of what is not handed out yet
   size_t searched_ = 0;

@@ -30,7 +30,8 @@ class Evaluated {
 
   size_t text_bytes(uint32_t row) const {
     size_t bytes = 0;
-    for (const Operand& operand : operands_) bytes += operand.column().heap.empty() ? 0 : operand.get<std::string_view>(row).size();
+    for (const Operand& operand : operands_)
+      bytes += operand.column().heap.empty() ? 0 : operand.get<std::string_view>(row).size();
     return bytes;
   }
 
@@ -108,8 +109,8 @@ class ArrayCast final : public Compound {
     each_selected(batch.rows, selected, result, [&](uint32_t row) {
       if (values->is_null(row)) return result.add_null();
       Result<std::string> made = cast(*values, row);
-      std::optional<RowError> error =
-          made ? limit.check(row, result.heap_bytes(), made->size()) : RowError{row, sql_state_of(made.error()), made.error().message()};
+      std::optional<RowError> error = made ? limit.check(row, result.heap_bytes(), made->size())
+                                           : RowError{row, sql_state_of(made.error()), made.error().message()};
       if (!error) return result.add_text(*made);
       result.add_null();
       errors.push_back(std::move(*error));

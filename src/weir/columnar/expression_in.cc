@@ -28,9 +28,9 @@ class InList final : public Compound {
   InList(ExpressionPtr value, std::vector<Value> list, bool has_null)
       : Compound({TypeKind::kBoolean}, {std::move(value)}, false), list_(std::move(list)), has_null_(has_null) {
     for (const Value& one : list_) {
- columns_.push_back(one_row(one));
- list_size_ += literal_size(one);
-}
+      columns_.push_back(one_row(one));
+      list_size_ += literal_size(one);
+    }
     const TypeKind kind = this->value().type().kind;
     const std::array kinds{kind, kind};
     const auto found = find_function("=", kinds);

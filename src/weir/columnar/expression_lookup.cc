@@ -30,7 +30,8 @@ class LookupCall final : public Compound {
       if (!lookup_->takes_nulls() && std::ranges::any_of(columns, is_null)) continue;
       std::ranges::transform(columns, values.begin(), [row](const ColumnPtr& column) { return column->value(row); });
       const Result<Value> found = lookup_->find(values);
-      std::optional<RowError> error = found ? limit.check(row, result.heap_bytes(), 0) : RowError{row, sql_state_of(found.error()), found.error().message()};
+      std::optional<RowError> error =
+          found ? limit.check(row, result.heap_bytes(), 0) : RowError{row, sql_state_of(found.error()), found.error().message()};
       if (error)
         errors.push_back(std::move(*error));
       else

@@ -78,7 +78,8 @@ TEST(ValueLimit, values_that_fit) {
   const std::vector<std::string> stars = testing::results(call("repeat", {quoted("*"), size_column()}), batch);
   EXPECT_EQ(stars[0], std::string(10'000, '*'));
   EXPECT_TRUE(stars[1].starts_with("!value is too large"));
-  EXPECT_EQ(testing::results(call("replace", {letters_column(), quoted("b"), letters_column()}), batch)[0], std::string(5000, 'a'));
+  EXPECT_EQ(testing::results(call("replace", {letters_column(), quoted("b"), letters_column()}), batch)[0],
+            std::string(5000, 'a'));
   EXPECT_EQ(testing::results(call("repeat", {quoted(""), size_column()}), sized_rows({INT32_MAX}))[0], "");
 }
 

@@ -4,8 +4,8 @@
 
 #include <fmt/format.h>
 
-#include "weir/sql/statements.h"
 #include "weir/base/sql_state.h"
+#include "weir/sql/statements.h"
 
 namespace weir::engine {
 namespace {

@@ -4,8 +4,8 @@
 
 #include <fmt/format.h>
 
-#include "weir/client/admin.h"
 #include "weir/base/sql_state.h"
+#include "weir/client/admin.h"
 
 namespace weir::engine {
 namespace {

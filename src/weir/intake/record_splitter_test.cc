@@ -34,6 +34,9 @@ std::vector<std::string> split(std::string_view body, size_t step, bool splits_a
   }
 }
 
+// Property: records may end with CR alone.
+TEST(RecordSplitter, cr_line_ends) { EXPECT_THAT(split("{\"a\":1}\r2\r{}\r", 3), ElementsAre("{\"a\":1}", "2", "{}")); }
+
 // Property: however a body is cut into packets, the same records come out as they were written. Fails when a bracket or a quote
 // within a text counts.
 TEST(RecordSplitter, cut_anywhere) {

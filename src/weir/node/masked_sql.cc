@@ -33,7 +33,7 @@ class Masker {
   void step() {
     const char c = rest_.front();
     if (rest_.starts_with("--") || rest_.starts_with("/*")) {
-      rest_.starts_with("--") ? skip_behind("\n", 0) : skip_behind("*/", 2);
+      rest_.starts_with("--") ? skip(rest_.find_first_of("\n\r")) : skip_behind("*/", 2);
       return add_space();
     }
     if (c == '\'') return mask_text(false);
@@ -100,11 +100,11 @@ class Masker {
 std::string masked_sql(std::string_view sql) { return Masker(sql).run(); }
 
 bool defines_objects(std::string_view sql) {
-  bool is_first = true;  // word of a statement
-  for (const sql::Token& token : sql::tokens_of(sql)) {
-    const auto is_it = [&](std::string_view word) { return token.is_word(word); };
-    if (is_first && std::ranges::any_of(kDefiningWords, is_it)) return true;
-    is_first = token.is_symbol(";");
+  for (size_t begin = 0; begin < sql.size();) {
+    const size_t end = sql::statement_end(sql, begin);
+    const sql::Token first = sql::first_token(sql.substr(begin, end - begin));
+    if (std::ranges::any_of(kDefiningWords, [&](std::string_view word) { return first.is_word(word); })) return true;
+    begin = end + 1;
   }
   return false;
 }

@@ -15,6 +15,7 @@ TEST(MaskedSql, keeps_names_alone) {
   EXPECT_EQ(masked_sql("SELECT 'canary"), "SELECT '...'");
   EXPECT_EQ(masked_sql("SELECT $t$canary"), "SELECT '...'");
   EXPECT_EQ(masked_sql("-- canary\nDROP /* canary */ VIEW v -- canary"), "DROP VIEW v");
+  EXPECT_EQ(masked_sql("-- canary\rDROP VIEW v"), "DROP VIEW v");
   EXPECT_EQ(masked_sql(""), "");
   EXPECT_EQ(masked_sql("\""), "\"");
 }
@@ -22,6 +23,8 @@ TEST(MaskedSql, keeps_names_alone) {
 // Property: a text that makes or drops something is known for it however it is written, and no other is. Fails when a change
 // passes by the audit log.
 TEST(MaskedSql, knows_definitions) {
+  const std::string long_query = "SELECT '" + std::string(size_t{3} << 20, 'x') + "';";
+  EXPECT_TRUE(defines_objects(long_query + long_query + "DROP VIEW v"));
   for (const char* const sql :
        {"create view v as select 1", "DROP/**/VIEW v", "SELECT 1;-- x\n ALTER VIEW v RENAME TO w", "; ;Drop view v",
         "\xC2\xA0"

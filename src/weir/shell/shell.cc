@@ -64,10 +64,10 @@ Shell::Outcome Shell::run_complete(Input& input) {
     }
     if (stop == StatementScan::Stop::kText) return Outcome::kDone;
     const size_t at = input.begin + input.scan.at();
-    const size_t end = std::min(input.text.find('\n', at), input.text.size());
+    const size_t end = std::min(input.text.find_first_of("\n\r", at), input.text.size());
     std::string line = input.text.substr(at, end - at);
     input.text.erase(at, end - at);
-    while (!line.empty() && (line.back() == ' ' || line.back() == '\r' || line.back() == ';')) line.pop_back();
+    while (!line.empty() && (line.back() == ' ' || line.back() == ';')) line.pop_back();
     const size_t blank = std::min(line.find_first_of(" \t"), line.size());
     const size_t argument = std::min(line.find_first_not_of(" \t", blank), line.size());
     const Outcome outcome = run_command(input, line.substr(0, blank), line.substr(argument));
@@ -96,8 +96,7 @@ Shell::Outcome Shell::end_statement(Input& input) {
 }
 
 void Shell::forget_up_to(Input& input, size_t end) {
-  const auto from = input.text.begin() + static_cast<ptrdiff_t>(input.pending);
-  input.pending_line += static_cast<size_t>(std::count(from, input.text.begin() + static_cast<ptrdiff_t>(end), '\n'));
+  for (size_t at = input.pending; at < end; ++at) input.pending_line += ends_line_at(input.text, at) ? 1 : 0;
   input.pending = end;
   input.begin = end;
   input.scan = StatementScan();

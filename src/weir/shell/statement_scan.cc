@@ -99,6 +99,10 @@ std::string first_word(std::string_view statement) {
   return word;
 }
 
+bool ends_line_at(std::string_view text, size_t at) {
+  return text[at] == '\n' || (text[at] == '\r' && !text.substr(at + 1).starts_with('\n'));
+}
+
 bool is_one_of(std::string_view word, std::initializer_list<std::string_view> words) {
   return std::ranges::find(words, word) != words.end();
 }

@@ -45,4 +45,7 @@ class StatementScan {
 std::string first_word(std::string_view statement);
 bool is_one_of(std::string_view word, std::initializer_list<std::string_view> words);
 
+// Whether text[at] is the last byte of a line end: LF, CR LF or CR.
+bool ends_line_at(std::string_view text, size_t at);
+
 }  // namespace weir::shell

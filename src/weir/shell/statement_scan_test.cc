@@ -29,6 +29,14 @@ std::vector<std::string> cut(const std::string& text) {
   return statements;
 }
 
+// Property: a comment ends at a CR too; otherwise a file with CR line ends that begins with a comment is read as empty.
+TEST(StatementScan, cr_ends_a_comment) {
+  EXPECT_THAT(cut("-- totals\rSELECT 1;\rSELECT 2; -- end"),
+              testing::ElementsAre("-- totals\rSELECT 1", "\rSELECT 2", " -- end"));
+  EXPECT_TRUE(ends_line_at("a\rb", 1));
+  EXPECT_FALSE(ends_line_at("a\r\nb", 1));
+}
+
 // Property: a semicolon ends a statement only outside of quotes and comments, by PostgreSQL's rules; fails when one kind of quote
 // is not known, or ends too early.
 TEST(StatementScan, semicolons_in_quotes_are_text) {

@@ -102,7 +102,8 @@ Result<void> count_value_bytes(const SourceText& text, Span at, std::span<const 
   }
   if (bytes <= kInsertedBytesMax) return {};
   return text.refuse(at, SqlState::kProgramLimitExceeded,
-                     fmt::format("the values of this INSERT take more than {} MiB", kInsertedBytesMax >> 20), "insert fewer rows at a time");
+                     fmt::format("the values of this INSERT take more than {} MiB", kInsertedBytesMax >> 20),
+                     "insert fewer rows at a time");
 }
 
 }  // namespace

@@ -45,7 +45,8 @@ std::string_view node_type_of(PlanNode::Kind kind) {
 std::vector<std::string> output_columns(const PlanNode& step) {
   std::vector<std::string> columns;
   columns.reserve(step.schema->fields.size());
-  for (const columnar::Field& field : step.schema->fields) columns.push_back(fmt::format("{} {}", print_name(field.name), name_of(field.type)));
+  for (const columnar::Field& field : step.schema->fields)
+    columns.push_back(fmt::format("{} {}", print_name(field.name), name_of(field.type)));
   return columns;
 }
 
@@ -62,7 +63,8 @@ std::string json_strings(std::vector<std::string> texts) {
 }
 
 void add_json_steps(const PlanNode& step, bool is_verbose, std::string& json) {
-  json += fmt::format(R"({{"Node Type": "{}", "Step": {})", node_type_of(step.kind), codec::json_string(streams::step_text_of(step)));
+  json +=
+      fmt::format(R"({{"Node Type": "{}", "Step": {})", node_type_of(step.kind), codec::json_string(streams::step_text_of(step)));
   if (is_verbose) json += R"(, "Output": )" + json_strings(output_columns(step));
   for (const streams::PlanPtr& input : step.inputs) {
     json += &input == step.inputs.data() ? R"(, "Plans": [)" : ", ";

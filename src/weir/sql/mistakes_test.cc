@@ -7,8 +7,8 @@
 
 #include <fmt/format.h>
 
-#include "weir/sql/prepare.h"
 #include "weir/base/sql_state.h"
+#include "weir/sql/prepare.h"
 
 namespace weir::sql {
 namespace {

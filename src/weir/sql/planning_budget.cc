@@ -58,8 +58,7 @@ Result<void> spend_work(const SourceText& text, Span at, uint64_t work) {
 
 // The work that walking the plan takes.
 Result<uint64_t> checked_work(const SourceText& text, Span at, const PlanNode& plan, std::span<const ExpressionPtr> conditions) {
-  constexpr std::string_view kHint =
-      "a WITH query or view counts once for each use; store it in a materialized view or a table";
+  constexpr std::string_view kHint = "a WITH query or view counts once for each use; store it in a materialized view or a table";
   std::unordered_map<const PlanNode*, PlanSize> known;
   PlanSize size = size_of_plan(plan, known);
   if (size.steps > kPlanStepsMax) {
@@ -69,7 +68,8 @@ Result<uint64_t> checked_work(const SourceText& text, Span at, const PlanNode& p
   for (const ExpressionPtr& condition : conditions) size.add({.nodes = condition->size() * (size.extra_branches + 1)});
   if (size.nodes > kPlanNodesMax) {
     return text.refuse(at, SqlState::kStatementTooComplex,
-                       fmt::format("query is too complex: its plan has more than {} columns and operations", kPlanNodesMax), kHint);
+                       fmt::format("query is too complex: its plan has more than {} columns and operations", kPlanNodesMax),
+                       kHint);
   }
   return size.steps * kWorkPerStep + size.nodes;
 }

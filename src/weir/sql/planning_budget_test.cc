@@ -45,7 +45,10 @@ size_t plan_lines(int planner_version, const std::string& query) {
 TEST(PlanningBudget, shared_plans) {
   EXPECT_EQ(planning_outcome(doubling_with(8)), "planned");
   EXPECT_EQ(planning_outcome(doubling_with(60)), "54001");
-  EXPECT_EQ(planning_outcome(wrapped("WITH w0 AS (SELECT x FROM s)", "{0}, w{1} AS (SELECT a.x FROM w{2} a JOIN w{2} b ON a.x = b.x)", 60) + " SELECT 1"), "54001");
+  EXPECT_EQ(planning_outcome(
+                wrapped("WITH w0 AS (SELECT x FROM s)", "{0}, w{1} AS (SELECT a.x FROM w{2} a JOIN w{2} b ON a.x = b.x)", 60) +
+                " SELECT 1"),
+            "54001");
   EXPECT_EQ(planning_outcome(wrapped("SELECT 1 FROM s s0", "{0} LEFT JOIN s s{1} ON s{1}.x < s{2}.x", 40)), "54001");
   EXPECT_EQ(planning_outcome(wrapped("SELECT x FROM s", "SELECT x FROM s WHERE x NOT IN (SELECT x FROM ({0}) q)", 9)), "planned");
 }
@@ -75,7 +78,9 @@ TEST(PlanningBudget, nested_joins) {
 
 // Property: the plan grows linearly with the number of correlated subqueries in a clause; planner version 1 keeps its plan.
 TEST(PlanningBudget, correlated_subqueries) {
-  const auto query = [](int count) { return wrapped("SELECT x", "{0}, (SELECT count(*) FROM s i WHERE i.x = o.x + {1}) AS c{1}", count) + " FROM s o"; };
+  const auto query = [](int count) {
+    return wrapped("SELECT x", "{0}, (SELECT count(*) FROM s i WHERE i.x = o.x + {1}) AS c{1}", count) + " FROM s o";
+  };
   EXPECT_LT(plan_lines(kPlannerVersion, query(30)), 30 * plan_lines(kPlannerVersion, query(1)));
   EXPECT_EQ(plan_lines(1, query(1)), plan_lines(kPlannerVersion, query(1)));
   EXPECT_GT(plan_lines(1, query(4)), 27 * plan_lines(1, query(1)));

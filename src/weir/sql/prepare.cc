@@ -5,12 +5,12 @@
 #include <fmt/format.h>
 
 #include "weir/columnar/time_text.h"
-#include "weir/sql/parser.h"
-#include "weir/sql/statements.h"
-#include "weir/sql/steps.h"
-#include "weir/sql/planning_budget.h"
 #include "weir/columnar/value_limit.h"
 #include "weir/sql/explain_format.h"
+#include "weir/sql/parser.h"
+#include "weir/sql/planning_budget.h"
+#include "weir/sql/statements.h"
+#include "weir/sql/steps.h"
 
 namespace weir::sql {
 
@@ -141,7 +141,8 @@ Result<std::vector<Prepared>> prepare(std::string_view text, Catalog& catalog, s
   const bool is_bounded = catalog.planner_version() >= 2;
   PlanningBudget budget(text.size());
   if (is_bounded) source.set_budget(&budget);
-  const columnar::ValueLimitScope values(is_bounded ? columnar::ValueLimit{kConstantBytesMax, kConstantBytesMax} : columnar::ValueLimit{});
+  const columnar::ValueLimitScope values(is_bounded ? columnar::ValueLimit{kConstantBytesMax, kConstantBytesMax}
+                                                    : columnar::ValueLimit{});
   Parser parser(source);
   Catalog after = catalog;
   std::vector<Prepared> all;

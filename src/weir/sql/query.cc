@@ -7,8 +7,8 @@
 #include "weir/sql/catalog_functions.h"
 #include "weir/sql/columns.h"
 #include "weir/sql/log_part.h"
-#include "weir/sql/stage.h"
 #include "weir/sql/planning_budget.h"
+#include "weir/sql/stage.h"
 
 namespace weir::sql {
 

@@ -6,9 +6,9 @@
 
 #include "weir/base/assert.h"
 #include "weir/sql/columns.h"
+#include "weir/sql/planning_budget.h"
 #include "weir/sql/query.h"
 #include "weir/sql/stage.h"
-#include "weir/sql/planning_budget.h"
 
 namespace weir::sql {
 

@@ -92,7 +92,8 @@ Result<QueryPlanner::Items> QueryPlanner::items(const Select& query, const Scope
 Result<void> QueryPlanner::add_order(const Select& query, Items& items) const {
   constexpr size_t kOrderKeysMax = 10'000;  // each is looked up among the others
   if (text_.budget() != nullptr && query.order.size() + query.distinct_on.size() > kOrderKeysMax) {
-    return text_.refuse(query.at, SqlState::kTooManyColumns, fmt::format("ORDER BY and DISTINCT ON have more than {} keys", kOrderKeysMax));
+    return text_.refuse(query.at, SqlState::kTooManyColumns,
+                        fmt::format("ORDER BY and DISTINCT ON have more than {} keys", kOrderKeysMax));
   }
   const auto place_of = [&](const Term& term, std::string_view clause) -> Result<size_t> {
     if (term.kind == Term::Kind::kNumber) {

@@ -3,10 +3,10 @@
 
 #include <fmt/format.h>
 
-#include "weir/sql/parser.h"
-#include "weir/sql/statements.h"
-#include "weir/sql/planning_budget.h"
 #include "weir/columnar/value_limit.h"
+#include "weir/sql/parser.h"
+#include "weir/sql/planning_budget.h"
+#include "weir/sql/statements.h"
 
 namespace weir::sql {
 

@@ -128,7 +128,8 @@ bool Stage::sees_the_same(const Window& a, const Window& b) {
 }
 
 PlanPtr Stage::apply(PlanPtr plan, const std::vector<ExpressionPtr>& by, const std::vector<size_t>& carried) {
-  // Version 1 takes the outer values of a correlated subquery from the plan with the earlier subqueries, which doubles it each time.
+  // Version 1 takes the outer values of a correlated subquery from the plan with the earlier subqueries, which doubles it each
+  // time.
   const bool is_version_1 = planner_.catalog().planner_version() < 2;
   const PlanPtr input = plan;
   for (Nested& nested : queries_) plan = attach(plan, is_version_1 ? plan : input, by, nested);

@@ -57,7 +57,8 @@ void write_texts(Frame& frame, Write write) {
     const size_t begin = result.heap.size();
     write(row, result.heap);
     if (!result.is_null(row)) {
-      if (auto error = limit.check(row, begin, result.heap.size() - begin)) frame.fail(row, error->state, std::move(error->reason));
+      if (auto error = limit.check(row, begin, result.heap.size() - begin))
+        frame.fail(row, error->state, std::move(error->reason));
     }
     if (result.is_null(row)) result.heap.resize(begin);
   });

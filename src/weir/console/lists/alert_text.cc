@@ -22,7 +22,7 @@ std::vector<Token> tokens_of(std::string_view sql) {
   std::vector<Token> tokens;
   for (size_t at = 0; at < sql.size();) {
     if (sql.substr(at).starts_with("--")) {
-      at = std::min(sql.find('\n', at), sql.size());
+      at = std::min(sql.find_first_of("\n\r", at), sql.size());
     } else if (sql[at] == '\'') {
       Token text{.text = "", .is_quoted = true};
       for (++at; at < sql.size() && (sql[at] != '\'' || sql.substr(at).starts_with("''")); ++at) {
