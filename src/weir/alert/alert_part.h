@@ -65,6 +65,7 @@ class AlertPart final : public streams::Part {
   bool has_outbox() const override { return outbox_.waits_for_disk(); }
   void durable(uint64_t epoch) override { outbox_.durable(epoch); }
   bool wants_epoch(TimestampUs now) const override;
+  streams::RowLosses losses() const override { return graph_.losses(); }
 
  private:
   // What is done of a tick.

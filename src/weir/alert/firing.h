@@ -53,7 +53,6 @@ struct Firing {
   std::string last_error;
   std::vector<Message> messages;
   std::vector<Evidence> evidence;
-  std::string topic = {};                // in which the evidence lies: engine fills it in for who asks for one firing
   std::vector<std::string> topics = {};  // of the evidence; a name is empty for a user who may not read that topic
 };
 

@@ -296,5 +296,37 @@ TEST_F(SqlRightsSim, a_new_user_of_an_old_name_owns_nothing) {
   EXPECT_EQ(owner("mine"), "User:bob");
 }
 
+// Property: the keys in a webhook reach only those who may see the alert's text, in the list and in one firing. Fails when a
+// reader gets its URL or body. The value ".." fails the message, so nothing is called.
+TEST_F(SqlRightsSim, a_reader_of_an_alert_gets_no_keys) {
+  ASSERT_THAT(ask("", R"(CREATE TABLE disks (name text); CREATE ALERT full_disk AS SELECT name FROM disks
+                           NOTIFY webhook(url => 'http://localhost/KEY/{{name}}', body => '{"routing_key": "KEY"}'))"),
+              ElementsAre("CREATE TABLE", "CREATE ALERT"));
+  ask("", "INSERT INTO disks VALUES ('..')");
+  rules_.rules = {"alice read full_disk", "alice alter full_disk", "bob read full_disk"};
+  world_.run_for(30s);
+  const auto seen_by = [&](const std::string& user) {
+    std::optional<std::string> seen;
+    machine_.spawn(
+        [](engine::Engine* engine, auth::Caller caller, std::optional<std::string>* seen) -> runtime::Task<void> {
+          std::vector<alert::Firing> firings = co_await engine->firings("", 10, caller);
+          if (!firings.empty()) {
+            const Result<alert::Firing> whole = co_await engine->firing(firings.front().id, caller);
+            if (whole) firings.push_back(*whole);
+          }
+          std::string text;
+          for (const alert::Firing& firing : firings) {
+            for (const alert::Message& message : firing.messages) text += message.to + message.body;
+          }
+          *seen = text;
+        },
+        &life_->engine, auth::Caller{.who = {.name = user}, .host = "10.0.0.1"}, &seen);
+    EXPECT_TRUE(world_.run_until_true([&] { return seen.has_value(); }, 10s));
+    return seen.value_or("");
+  };
+  EXPECT_THAT(seen_by("alice"), HasSubstr("routing_key"));
+  EXPECT_EQ(seen_by("bob"), "(hidden)(hidden)(hidden)(hidden)");
+}
+
 }  // namespace
 }  // namespace weir

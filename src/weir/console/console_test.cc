@@ -93,7 +93,7 @@ TEST_F(ConsoleTest, firings) {
   firing.appeared = 5'000'000;
   firing.messages = {{.id = "m1", .is_email = true, .to = "a@b.example", .subject = "Hi", .body = "<b>"}};
   firing.evidence = {{PartitionIndex(3), Offset(20), 2'000'000}, {PartitionIndex(1), Offset(10), 1'000'000}};
-  firing.topic = "shop.events";
+  firing.topics = {"shop.events"};
   engine.fired = {firing};
   const std::string columns =
       "{\"id\":\"fedcba9876543210\",\"alert\":\"slow\",\"row\":{\"user_id\":7},\"state\":\"sent\",\"appeared\":5000,\"due\":null,"

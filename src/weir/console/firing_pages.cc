@@ -95,16 +95,23 @@ Task<http::Response> FiringPages::one(http::Request request) {
 Task<std::string> FiringPages::records_of(alert::Firing firing) {
   std::ranges::sort(firing.evidence, {},
                     [](const alert::Evidence& one) { return std::tuple(one.time, one.partition, one.offset); });
-  std::vector<RecordPlace> places;
-  for (const alert::Evidence& evidence : firing.evidence) places.emplace_back(evidence.partition, evidence.offset);
-  std::map<RecordPlace, std::optional<std::string>> values;
-  if (!firing.topic.empty() && !places.empty()) values = co_await read_records(cluster_, firing.topic, places, kRecordsWithin);
+  std::vector<std::map<RecordPlace, std::optional<std::string>>> values(firing.topics.size());
+  for (size_t topic = 0; topic < firing.topics.size(); ++topic) {
+    std::vector<RecordPlace> places;
+    for (const alert::Evidence& evidence : firing.evidence) {
+      if (evidence.topic == topic) places.emplace_back(evidence.partition, evidence.offset);
+    }
+    if (firing.topics[topic].empty() || places.empty()) continue;
+    values[topic] = co_await read_records(cluster_, firing.topics[topic], places, kRecordsWithin);
+  }
   std::string json = "[";
   for (const alert::Evidence& evidence : firing.evidence) {
-    const auto value = values.find({evidence.partition, evidence.offset});
-    json += fmt::format("{}{{\"topic\":{},\"partition\":{},\"offset\":{},\"time\":{},\"value\":{}}}",
-                        json.ends_with('[') ? "" : ",", codec::json_string(firing.topic), evidence.partition, evidence.offset,
-                        evidence.time / 1000, value == values.end() ? "null" : json_of_value(value->second));
+    if (evidence.topic >= values.size()) continue;
+    const auto value = values[evidence.topic].find({evidence.partition, evidence.offset});
+    json +=
+        fmt::format("{}{{\"topic\":{},\"partition\":{},\"offset\":{},\"time\":{},\"value\":{}}}", json.ends_with('[') ? "" : ",",
+                    codec::json_string(firing.topics[evidence.topic]), evidence.partition, evidence.offset, evidence.time / 1000,
+                    value == values[evidence.topic].end() ? "null" : json_of_value(value->second));
   }
   co_return json + "]";
 }

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/alert/redaction.h"
 #include "weir/base/sql_state.h"
 #include "weir/engine/ddl_executor.h"
 #include "weir/engine/query_service.h"
@@ -14,12 +15,8 @@ namespace {
 // How often it looks whether what was built beside older objects has caught up with them.
 constexpr Duration kReplacementCheck = 200ms;
 
-// The URL of a webhook may be all that it takes to use it.
-void hide_addresses(alert::Firing& firing, const Sight& sight) {
-  if (sight.own.contains(firing.alert) || sight.trusted.contains(firing.alert)) return;
-  for (alert::Message& message : firing.messages) {
-    if (!message.is_email) message.to = "(hidden)";
-  }
+void redact(alert::Firing& firing, const Sight& sight) {
+  if (!sight.own.contains(firing.alert) && !sight.trusted.contains(firing.alert)) alert::hide_keys(firing);
 }
 
 }  // namespace
@@ -209,7 +206,7 @@ Task<std::vector<alert::Firing>> Engine::firings(std::string alert, size_t limit
   if (found.size() > limit) found.resize(limit);
   if (state.privileges.is_limited(who)) {
     const Sight sight = co_await state.privileges.sight_of(&who);
-    for (alert::Firing& firing : found) hide_addresses(firing, sight);
+    for (alert::Firing& firing : found) redact(firing, sight);
   }
   co_return found;
 }
@@ -228,15 +225,16 @@ Task<Result<alert::Firing>> Engine::firing(uint64_t id, auth::Caller who) {
     if (found && name.empty()) name = entry.name;
   }
   if (!found) co_return missing();
-  const Definitions& definitions = state.store.objects().definitions;
-  const std::vector<streams::SourceDefinition> sources = definitions.sources_of({definitions.for_job(name, {})});
-  if (!sources.empty()) found->topic = sources.front().topic;
   if (!state.privileges.is_limited(who)) co_return std::move(*found);
-  const Names readable = co_await state.privileges.allowed(&who, auth::Right::kRead, {name, found->topic});
+  std::vector<std::string> names = found->topics;
+  names.push_back(name);
+  const Names readable = co_await state.privileges.allowed(&who, auth::Right::kRead, std::move(names));
   if (!readable.contains(name)) co_return missing();
-  if (!readable.contains(found->topic)) found->topic.clear();
+  for (std::string& topic : found->topics) {
+    if (!readable.contains(topic)) topic.clear();
+  }
   const Sight sight = co_await state.privileges.sight_of(&who);
-  hide_addresses(*found, sight);
+  redact(*found, sight);
   co_return std::move(*found);
 }
 
