@@ -1,0 +1,56 @@
+#include "weir/streams/watermark.h"
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <vector>
+
+namespace weir::streams {
+namespace {
+
+Watermark stream_at(TimestampUs time, bool is_idle = false) { return Watermark({.time = time, .is_idle = is_idle}); }
+Watermark table_at(TimestampUs time, bool is_idle = true, bool is_catching_up = false) {
+  return Watermark({.time = time, .has_time_column = false, .is_idle = is_idle, .is_catching_up = is_catching_up});
+}
+
+// For windows, then for alerts. Checks that the order of merging does not matter.
+std::pair<TimestampUs, TimestampUs> merged_times(std::vector<Watermark> sources) {
+  Watermark forward;
+  for (const Watermark& source : sources) forward.merge(source);
+  Watermark backward;
+  std::ranges::reverse(sources);
+  for (Watermark source : sources) {
+    source.merge(backward);
+    backward = source;
+  }
+  EXPECT_EQ(forward.for_windows(), backward.for_windows());
+  EXPECT_EQ(forward.for_alerts(), backward.for_alerts());
+  return {forward.for_windows(), forward.for_alerts()};
+}
+
+using Times = std::pair<TimestampUs, TimestampUs>;
+
+// Property: streams that meet advance with the slowest; an idle one still keeps windows open but does not silence alerts.
+// Fails when one stream makes another's rows late, or a quiet or empty topic stops time.
+TEST(Watermark, streams_meet_at_their_minimum) {
+  EXPECT_EQ(merged_times({stream_at(10), stream_at(20)}), Times(10, 10));
+  EXPECT_EQ(merged_times({stream_at(10, true), stream_at(20)}), Times(10, 20));
+  EXPECT_EQ(merged_times({stream_at(10, true), stream_at(20, true)}), Times(10, 20));
+  EXPECT_EQ(merged_times({stream_at(kNoTime, true), stream_at(20)}), Times(20, 20));
+  EXPECT_EQ(merged_times({Watermark::unknown(), stream_at(20)}), Times(kNoTime, kNoTime));
+  EXPECT_EQ(merged_times({}), Times(kNoTime, kNoTime));
+}
+
+// Property: a table that is joined with a stream neither advances nor delays it, except while the table is being loaded.
+// Fails when the time of a table's last change is taken for the stream's.
+TEST(Watermark, a_table_follows_the_stream) {
+  EXPECT_EQ(merged_times({table_at(5), stream_at(20)}), Times(20, 20));
+  EXPECT_EQ(merged_times({table_at(99), stream_at(20)}), Times(20, 20));
+  EXPECT_EQ(merged_times({table_at(99, false), stream_at(20)}), Times(20, 20));
+  EXPECT_EQ(merged_times({table_at(99), stream_at(20, true)}).first, 20);
+  EXPECT_EQ(merged_times({table_at(5, false, true), stream_at(20)}), Times(kNoTime, 5));
+  EXPECT_EQ(merged_times({table_at(5), stream_at(kNoTime, true)}), Times(5, 5));
+}
+
+}  // namespace
+}  // namespace weir::streams
