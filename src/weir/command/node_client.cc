@@ -102,25 +102,41 @@ std::string_view advice_after(ErrorCode code) {
   }
 }
 
+// The environment in which a node is reached: with TLS, if the way has it.
+class NodeNetwork {
+ public:
+  explicit NodeNetwork(runtime::Environment& plain) : plain_(plain) {}
+
+  Task<Result<void>> open(const NodeWay* way) {
+    if (!way->tls) co_return Result<void>();
+    WEIR_CO_TRY(keeper_, co_await tls::Keeper::open(plain_, tls::Side::kClient, *way->tls));
+    secure_.emplace(plain_, nullptr, keeper_.get());
+    co_return Result<void>();
+  }
+  runtime::Environment environment() {
+    return {plain_.executor, plain_.clock,   plain_.random, secure_ ? *secure_ : plain_.network,
+            plain_.disk,     plain_.offload, plain_.log};
+  }
+
+ private:
+  runtime::Environment& plain_;
+  std::unique_ptr<tls::Keeper> keeper_;
+  std::optional<tls::Network> secure_;
+};
+
 Task<int> run_in_process(runtime::Environment& plain, const NodeWay* way, const NodeCommand* command) {
   const Result<std::string> authorization = co_await authorization_of(plain, way->identity);
   if (!authorization) {
     report(authorization.error().within("--command-config"));
     co_return kFailed;
   }
-  std::unique_ptr<tls::Keeper> keeper;
-  std::optional<tls::Network> secure;
-  if (way->tls) {
-    auto opened = co_await tls::Keeper::open(plain, tls::Side::kClient, *way->tls);
-    if (!opened) {
-      report(opened.error().within("--command-config"));
-      co_return kUsage;
-    }
-    keeper = std::move(*opened);
-    secure.emplace(plain, nullptr, keeper.get());
+  NodeNetwork network(plain);
+  const Result<void> opened = co_await network.open(way);
+  if (!opened) {
+    report(opened.error().within("--command-config"));
+    co_return kUsage;
   }
-  runtime::Environment env{plain.executor, plain.clock,   plain.random, secure ? *secure : plain.network,
-                           plain.disk,     plain.offload, plain.log};
+  runtime::Environment env = network.environment();
   NodeContext context{env, way->at, *authorization};
   const Result<void> done = co_await (*command)(context);
   if (done) co_return kDone;
@@ -162,7 +178,7 @@ Task<Result<std::string>> NodeContext::ask(std::string method, std::string targe
   if (!content_type.empty()) request.fields.push_back({"Content-Type", std::move(content_type)});
   if (!authorization.empty()) request.fields.push_back({"Authorization", authorization});
   WEIR_CO_TRY(http::Response answer,
-              co_await http::fetch(env, http, std::move(request), Deadline::at(env.executor.now() + kAnswerMax)));
+              co_await http::fetch(env, http, std::move(request), Deadline::at(env.executor.now() + timeout)));
   if (answer.status == 200) co_return std::move(answer.body);
   const Result<codec::JsonValue> said = codec::parse_json(answer.body);
   const codec::JsonValue* const sentence = said ? said->field("error") : nullptr;
@@ -177,6 +193,16 @@ Task<Result<codec::JsonValue>> NodeContext::get(std::string target) const {
     co_return fail(ErrorCode::kMalformedFrame,
                    fmt::format("{} does not answer as weir does: {}", target, parsed.error().message()));
   co_return parsed;
+}
+
+Task<Result<codec::JsonValue>> get_from_node(runtime::Environment* plain, NodeArgs args, std::string target, Duration timeout) {
+  WEIR_CO_TRY(const NodeWay way, way_to_node(args));
+  WEIR_CO_TRY(const std::string authorization, co_await authorization_of(*plain, way.identity));
+  NodeNetwork network(*plain);
+  WEIR_CO_CHECK(co_await network.open(&way));
+  runtime::Environment env = network.environment();
+  const NodeContext context{env, way.at, authorization, timeout};
+  co_return co_await context.get(std::move(target));
 }
 
 int run_node_command(const NodeArgs& args, const NodeCommand& command) {

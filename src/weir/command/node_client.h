@@ -25,6 +25,7 @@ struct NodeContext {
   runtime::Environment& env;
   runtime::Endpoint http;
   std::string authorization = {};  // sent with each question
+  Duration timeout = 60s;  // of each request
 
   // The body of the answer. Errors: kInvalidArgument with the node's own sentence, or what kept it from answering.
   Task<Result<std::string>> ask(std::string method, std::string target, std::string body, std::string content_type) const;
@@ -40,6 +41,10 @@ Result<NodeUrl> parse_node_url(const std::string& url);
 
 // --url, --command-config and --data-dir.
 void add_node_options(OptionList& options, NodeArgs& into);
+
+// One GET request, for a command that has its own process. `plain` has a network without TLS. Errors: those of NodeContext::get;
+// `args` name no node, or a login that cannot be used.
+Task<Result<codec::JsonValue>> get_from_node(runtime::Environment* plain, NodeArgs args, std::string target, Duration timeout);
 
 using NodeCommand = std::function<Task<Result<void>>(NodeContext&)>;
 int run_node_command(const NodeArgs& args, const NodeCommand& command);

@@ -11,6 +11,7 @@
 #include "weir/cli/doctor/findings.h"
 #include "weir/cli/doctor/security.h"
 #include "weir/cli/doctor/shown_certificate.h"
+#include "weir/cli/doctor/views.h"
 #include "weir/client/admin_brokers.h"
 #include "weir/command/broker_probe.h"
 #include "weir/command/client_command.h"
@@ -42,9 +43,11 @@ usage: weir doctor [options]
 
 Checks that every broker can be reached at the address it advertises, versions, clocks, partitions without leader or with too
 few copies, room on disks, risky options, doors that stand open, access rules that never hold, and, for a broker on this machine, its limits and memory.
+Also lists views, sinks and alerts that are stopped, catching up or missing rows.
 
   --all, -a                   what is right too
   --pid PID                   the broker's process (default: the one on this machine that listens there)
+  --url URL                   a node's HTTP address, for its views (default: derived from the broker's options)
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
   --json                      one JSON object a finding
 
@@ -59,6 +62,7 @@ struct DoctorArgs {
   ClusterArgs cluster;
   bool all = false;
   std::optional<int32_t> pid;
+  std::string url;
 };
 
 constexpr size_t kTopicsLookedAtMax = 1000;
@@ -98,6 +102,9 @@ class Doctor {
     }
     if (const auto rules = co_await client::list_rules(context_.cluster, {}, context_.patience())) check_rules(*rules, findings_);
     co_await look_at_topics();
+    const command::NodeArgs node{.url = args_.url, .config = args_.cluster.config, .data_dir = args_.cluster.data_dir};
+    const Findings of_views = co_await look_at_views(&context_, &options_, node);
+    findings_.insert(findings_.end(), of_views.begin(), of_views.end());
     progress_.finish();
     print();
     const bool is_sick = std::ranges::any_of(findings_, [](const Finding& one) { return one.severity == Severity::kError; });
@@ -250,6 +257,7 @@ std::function<int()> declare_doctor(OptionList& options) {
   const auto args = std::make_shared<DoctorArgs>();
   options.cluster(args->cluster);
   options.flag("--all,-a", args->all);
+  options.text("--url", args->url);
   options.number("--pid", args->pid, 1, INT32_MAX);
   return [args] { return run_client(*args, args->cluster, &run_doctor, OnInterrupt::kStop); };
 }

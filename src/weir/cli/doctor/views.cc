@@ -1,0 +1,118 @@
+#include "weir/cli/doctor/views.h"
+
+#include <set>
+
+#include <fmt/format.h>
+
+#include "weir/cli/doctor/shown_certificate.h"
+
+namespace weir::cli {
+namespace {
+
+using runtime::Task;
+
+constexpr std::string_view kHttpListenerOption = "weir.http.listener";
+constexpr std::string_view kDefaultHttpListener = "localhost:8080";
+constexpr uint16_t kUsualKafkaPort = 9092;
+constexpr uint16_t kUsualHttpPort = 8080;
+constexpr int kHttpPortDistance = 2;  // from --port
+constexpr Duration kViewsTimeout = 5s;
+
+bool is_loopback_name(std::string_view host) { return host == "localhost" || host == "::1" || host.starts_with("127."); }
+
+std::string text_field_of(const codec::JsonValue& object, std::string_view name) {
+  const codec::JsonValue* const field = object.field(name);
+  return field == nullptr ? "" : field->text;
+}
+
+// Checks the views of the node at `where`, and returns its id. A guessed address may belong to another program or cluster.
+Task<Result<BrokerId>> check_node_views(command::ClientContext* context, command::NodeArgs where, std::optional<BrokerId> expected,
+                                        Findings* findings) {
+  runtime::Environment* const plain = context->plain == nullptr ? &context->env : context->plain;
+  WEIR_CO_TRY(const codec::JsonValue about, co_await command::get_from_node(plain, where, "/api/about", kViewsTimeout));
+  const codec::JsonValue* const node = about.field("node");
+  const BrokerId id(static_cast<int32_t>(node == nullptr ? -1 : node->whole.value_or(-1)));
+  if (text_field_of(about, "cluster") != context->cluster.cluster_id() || id != expected.value_or(id))
+    co_return fail(ErrorCode::kNotFound, fmt::format("{} belongs to another node", where.url));
+  const std::string name = fmt::format("broker {}", id);
+  const Result<codec::JsonValue> list = co_await command::get_from_node(plain, where, "/views", kViewsTimeout);
+  if (list) {
+    check_views(name, *list, *findings);
+  } else {
+    findings->push_back(
+        {Severity::kWarning, name, fmt::format("its views cannot be listed: {}", list.error().message()), "see the node's log"});
+  }
+  co_return id;
+}
+
+}  // namespace
+
+std::vector<std::string> http_urls_of(const runtime::Endpoint& broker, const Options& options) {
+  const auto option = options.find(kHttpListenerOption);
+  if (option == options.end() || option->second.empty()) return {};
+  const bool is_local = is_loopback_name(broker.host);
+  const bool has_tls = encrypted_address(options).has_value();
+  const auto url = [&](std::string_view scheme, int port) {
+    return fmt::format("{}{}", scheme, runtime::Endpoint{broker.host, static_cast<uint16_t>(port)}.text());
+  };
+  std::string_view address = option->second;
+  std::string_view scheme = has_tls && !is_local ? "https://" : "http://";
+  if (address == kDefaultHttpListener) {
+    if (!is_local && !has_tls) return {};
+    const std::string usual = url(scheme, kUsualHttpPort);
+    const std::string moved = url(scheme, broker.port + kHttpPortDistance);
+    return broker.port == kUsualKafkaPort ? std::vector{usual, moved} : std::vector{moved, usual};
+  }
+  if (const size_t mark = address.find("://"); mark != std::string_view::npos) {
+    scheme = address.substr(0, mark + 3);
+    address.remove_prefix(scheme.size());
+  }
+  const std::optional<runtime::Endpoint> bound = runtime::Endpoint::parse(address);
+  if (!bound || (is_loopback_name(bound->host) && !is_local)) return {};
+  return {url(scheme, bound->port)};
+}
+
+void check_views(const std::string& about, const codec::JsonValue& list, Findings& findings) {
+  const codec::JsonValue* const objects = list.field("objects");
+  if (objects == nullptr) return;
+  const size_t before = findings.size();
+  for (const codec::JsonValue& object : objects->items) {
+    const codec::JsonValue* const warnings = object.field("warnings");
+    if (warnings == nullptr) continue;
+    for (const codec::JsonValue& warning : warnings->items) {
+      findings.push_back({Severity::kWarning, about, warning.text, "see \"Incomplete results\" in docs/sql.md"});
+    }
+  }
+  if (findings.size() == before) findings.push_back({Severity::kOk, about, "no view, sink or alert has a warning", ""});
+}
+
+Task<Findings> look_at_views(command::ClientContext* context, const std::map<BrokerId, Options>* options,
+                             command::NodeArgs typed) {
+  Findings findings;
+  std::set<BrokerId> checked;
+  if (!typed.url.empty() || !context->state_dir.empty()) {
+    const Result<BrokerId> node = co_await check_node_views(context, typed, std::nullopt, &findings);
+    if (node) checked.insert(*node);
+    if (!node && !typed.url.empty()) {
+      findings.push_back({Severity::kWarning, "cluster", fmt::format("views were not checked at --url: {}", node.error().message()),
+                          "give the HTTP address of a node of this cluster"});
+    }
+  }
+  const std::vector<client::Broker> brokers = context->cluster.brokers();
+  for (const client::Broker& broker : brokers) {
+    const auto own = options->find(broker.id);
+    if (own == options->end() || !own->second.contains(kHttpListenerOption)) continue;  // not a Weir node
+    for (const std::string& url : http_urls_of(broker.endpoint, own->second)) {
+      if (checked.contains(broker.id) || context->stop.stop_requested()) break;
+      typed.url = url;
+      const Result<BrokerId> node = co_await check_node_views(context, typed, broker.id, &findings);
+      if (node) checked.insert(*node);
+    }
+    if (checked.contains(broker.id)) continue;
+    findings.push_back({Severity::kOk, fmt::format("broker {}", broker.id),
+                        "its views were not checked: its HTTP listener was not reached; --url gives the address", ""});
+  }
+  co_return findings;
+}
+
+}  // namespace weir::cli

@@ -1,0 +1,40 @@
+#include "weir/cli/doctor/views.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+namespace weir::cli {
+namespace {
+
+using testing::ElementsAre;
+
+// Property: the HTTP listener is looked for on the broker's own host, and never at another machine's loopback address. Fails when
+// the reported default is believed although --port has moved it.
+TEST(DoctorViews, finds_the_http_listener) {
+  const auto urls = [](const runtime::Endpoint& broker, const std::string& listener) {
+    return http_urls_of(broker, {{"weir.http.listener", listener}});
+  };
+  EXPECT_THAT(urls({"localhost", 9092}, "localhost:8080"), ElementsAre("http://localhost:8080", "http://localhost:9094"));
+  EXPECT_THAT(urls({"localhost", 7000}, "localhost:8080"), ElementsAre("http://localhost:7002", "http://localhost:8080"));
+  EXPECT_THAT(urls({"db-1", 9092}, "https://0.0.0.0:8443"), ElementsAre("https://db-1:8443"));
+  EXPECT_THAT(urls({"db-1", 9092}, "localhost:8080"), ElementsAre());
+  EXPECT_THAT(urls({"db-1", 9092}, "127.0.0.1:81"), ElementsAre());
+  EXPECT_THAT(urls({"localhost", 9092}, ""), ElementsAre());
+  EXPECT_THAT(http_urls_of({"localhost", 9092}, {}), ElementsAre());
+}
+
+// Property: each warning of an object is a finding. Fails when a node with incomplete views is reported as fine.
+TEST(DoctorViews, repeats_warnings) {
+  Findings findings;
+  check_views("broker 1", *codec::parse_json(R"({"objects":[{"warnings":[]},{"warnings":["one","two"]}]})"), findings);
+  ASSERT_EQ(findings.size(), 2U);
+  EXPECT_EQ(findings[1].severity, Severity::kWarning);
+  EXPECT_EQ(findings[1].what, "two");
+  findings.clear();
+  check_views("broker 1", *codec::parse_json(R"({"objects":[{"warnings":[]}]})"), findings);
+  ASSERT_EQ(findings.size(), 1U);
+  EXPECT_EQ(findings[0].severity, Severity::kOk);
+}
+
+}  // namespace
+}  // namespace weir::cli
