@@ -215,5 +215,23 @@ TEST(JsonReader, tells_json_null_from_null) {
   EXPECT_EQ(read_one(reader, schema, R"({"a":null,"_json_nulls":"a"})"), "NULL|NULL|NULL|");
 }
 
+// Property: on request, a field that does not fit is reported and NULL while the others are read, and a field belongs to the same
+// column whichever columns are wanted. Fails when one bad field costs the record, or "userId" counts for userid only sometimes.
+TEST(JsonReader, columns_do_not_depend_on_each_other) {
+  const SchemaPtr schema = schema_of({{"a", {TypeKind::kBigint}}, {"userid", {TypeKind::kBigint}}, {"userId", {TypeKind::kBigint}}});
+  JsonReader reader(schema, 3, EpochUnit::kNone, std::vector<size_t>{0, 1});
+  BatchBuilder builder(schema);
+  std::vector<FieldError> unreadable;
+  for (const std::string_view record : {R"({"a":1,"userId":7})", R"({"a":"many","userid":2})"}) {
+    ASSERT_TRUE(reader.read(record, builder, &unreadable).has_value());
+    builder.end_row();
+  }
+  const Batch batch = builder.finish();
+  EXPECT_EQ(row_text(batch, 0), "1|NULL|NULL|");
+  EXPECT_EQ(row_text(batch, 1), "NULL|2|NULL|");
+  ASSERT_EQ(unreadable.size(), 1U);
+  EXPECT_EQ(unreadable[0].column, 0U);
+}
+
 }  // namespace
 }  // namespace weir::columnar
