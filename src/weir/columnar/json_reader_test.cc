@@ -218,7 +218,8 @@ TEST(JsonReader, tells_json_null_from_null) {
 // Property: on request, a field that does not fit is reported and NULL while the others are read, and a field belongs to the same
 // column whichever columns are wanted. Fails when one bad field costs the record, or "userId" counts for userid only sometimes.
 TEST(JsonReader, columns_do_not_depend_on_each_other) {
-  const SchemaPtr schema = schema_of({{"a", {TypeKind::kBigint}}, {"userid", {TypeKind::kBigint}}, {"userId", {TypeKind::kBigint}}});
+  const SchemaPtr schema =
+      schema_of({{"a", {TypeKind::kBigint}}, {"userid", {TypeKind::kBigint}}, {"userId", {TypeKind::kBigint}}});
   JsonReader reader(schema, 3, EpochUnit::kNone, std::vector<size_t>{0, 1});
   BatchBuilder builder(schema);
   std::vector<FieldError> unreadable;

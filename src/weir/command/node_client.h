@@ -25,7 +25,7 @@ struct NodeContext {
   runtime::Environment& env;
   runtime::Endpoint http;
   std::string authorization = {};  // sent with each question
-  Duration timeout = 60s;  // of each request
+  Duration timeout = 60s;          // of each request
 
   // The body of the answer. Errors: kInvalidArgument with the node's own sentence, or what kept it from answering.
   Task<Result<std::string>> ask(std::string method, std::string target, std::string body, std::string content_type) const;

@@ -57,8 +57,8 @@ std::string json_of_row(const std::vector<std::pair<std::string, columnar::Value
 
 std::string_view state_of(const engine::ObjectStatus& object) {
   if (object.job.failure) return "stopped";
-  return object.has_job() && (object.job.behind_records < 0 || object.job.behind_records >= kBehindMin) ? "catching up"
-                                                                                                        : "up to date";
+  const bool is_behind = object.job.is_catching_up || object.job.behind_records < 0 || object.job.behind_records >= kBehindMin;
+  return object.has_job() && is_behind ? "catching up" : "up to date";
 }
 
 std::string reason_of(const engine::ObjectStatus& object) {

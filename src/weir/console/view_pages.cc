@@ -84,10 +84,13 @@ Task<http::Response> ViewPages::list(http::Request request) {
   if (!objects) co_return http::json_error(objects.error());
   std::string json = "{\"objects\":[";
   for (const engine::ObjectStatus& object : *objects) {
-    json +=
-        fmt::format("{}\n{{\"name\":{},\"kind\":\"{}\",\"unit\":{},\"sql\":{},\"rows\":{},\"state\":\"{}\",\"reason\":{}}}",
-                    json.ends_with('[') ? "" : ",", codec::json_string(object.name), object.kind, codec::json_string(object.unit),
-                    codec::json_string(object.sql), object.rows, state_of(object), json_or_null(reason_of(object)));
+    std::string warnings;
+    for (const std::string& line : object.warnings) warnings += (warnings.empty() ? "" : ",") + codec::json_string(line);
+    json += fmt::format(
+        "{}\n{{\"name\":{},\"kind\":\"{}\",\"unit\":{},\"sql\":{},\"warnings\":[{}],"
+        "\"rows\":{},\"state\":\"{}\",\"reason\":{}}}",
+        json.ends_with('[') ? "" : ",", codec::json_string(object.name), object.kind, codec::json_string(object.unit),
+        codec::json_string(object.sql), warnings, object.rows, state_of(object), json_or_null(reason_of(object)));
   }
   co_return http::json_answer(json + "]}");
 }
@@ -100,9 +103,10 @@ Task<http::Response> ViewPages::rows(http::Request request) {
   engine::ViewRows found = std::move(*answers.front());
   std::string key;
   for (const size_t column : found.key) key += (key.empty() ? "" : ",") + codec::json_string(found.schema.fields[column].name);
+  const std::string warning = found.warning.empty() ? "" : fmt::format("\"warning\":{},", codec::json_string(found.warning));
   std::string begin =
-      fmt::format("{{\"view\":{},\"epoch\":{},\"watermark\":{},\"key\":[{}],\"rows\":[", codec::json_string(query->view),
-                  found.frontier.epoch, json_of_watermark(found.frontier.watermark), key);
+      fmt::format("{{\"view\":{},\"epoch\":{},\"watermark\":{},\"key\":[{}],{}\"rows\":[", codec::json_string(query->view),
+                  found.frontier.epoch, json_of_watermark(found.frontier.watermark), key, warning);
   const size_t count = found.rows.size();
   co_return list_answer(std::make_unique<RowList>(std::move(begin), std::move(found)), count);
 }

@@ -50,7 +50,7 @@ struct ViewRows {
   std::vector<size_t> key;
   std::vector<std::vector<columnar::Value>> rows;
   streams::Frontier frontier;
-  std::string warning = {};                 // what they lack: records of a topic that are no rows
+  std::string warning = {};                 // why they are not complete; one warning per line
   std::shared_ptr<const void> memory = {};  // the rows count against the budget while this lives
 };
 
@@ -87,10 +87,12 @@ struct ObjectStatus {
   uint64_t rows = 0;       // of a view
   uint64_t unsent = 0;     // of an alert: firings with a message that is still to be sent; of a sink: records
   streams::JobStatus job;
+  std::vector<std::string> warnings = {};  // why its result is not complete, worded for the caller (view_warnings.h)
 
   // For somebody who may not know what it reads.
   void hide_sources() {
     job.last_bad_record.clear();
+    job.failed_topic.clear();
     if (job.failure) job.failure = Error(job.failure->code(), "it stands still: its owner can see why");
   }
   // Sources, tables and plain views keep nothing up to date.

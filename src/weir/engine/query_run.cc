@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/engine/view_warnings.h"
 #include "weir/runtime/task_group.h"
 #include "weir/streams/batch_bytes.h"
 #include "weir/streams/job.h"
@@ -72,6 +73,8 @@ QueryRun::QueryRun(runtime::Environment& env, const sql::SelectRows& question, Q
       rows_(question, options.is_tidy ? control.bytes_max() / 2 : 0) {}
 
 QueryRun::~QueryRun() { control_.set_working_bytes(0); }
+
+void QueryRun::warn(std::string_view lines) { append_warning(warning_, lines); }
 
 Task<Result<void>> QueryRun::changed(Deadline deadline) {
   co_return co_await changed_.wait(env_.executor, deadline, control_.token());
@@ -215,7 +218,8 @@ Task<Result<void>> QueryRun::read(client::Cluster* cluster, std::vector<streams:
   if (failure) co_return fail(*failure);
   if (!ended) co_return ended;
   if (status.bad_records > 0) {
-    warning_ = fmt::format("records left out that are no rows: {}; the last one: {}", status.bad_records, status.last_bad_record);
+    warn(warning_line(
+        fmt::format("records left out that are no rows: {}; the last one: {}", status.bad_records, status.last_bad_record)));
   }
   co_return Result<void>();
 }

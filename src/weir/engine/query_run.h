@@ -60,7 +60,7 @@ class QueryRun {
   int64_t behind() const { return behind_; }
   // What the rows lack: records that are no rows.
   const std::string& warning() const { return warning_; }
-  void warn(std::string text) { warning_ = std::move(text); }
+  void warn(std::string_view lines);
 
  private:
   class Reading;  // a part of the job that reads the topics

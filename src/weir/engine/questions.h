@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "weir/engine/rules.h"
 #include "weir/sql/prepare.h"
 #include "weir/streams/plan.h"
 
@@ -15,6 +16,7 @@ struct Questions {
   std::vector<streams::SourceDefinition> topics;   // that they read by their names
   std::shared_ptr<const sql::Catalog> known = {};  // what system tables tell; null: of everything
   std::string text = {};                           // as the client sent it
+  auth::Caller who = {};
 };
 
 }  // namespace weir::engine

@@ -9,21 +9,6 @@ namespace {
 
 using streams::RowIssue;
 
-// Reasons quote records, and may have been cut inside a character.
-std::string as_one_line(std::string_view text) {
-  std::string line;
-  while (!text.empty()) {
-    const Character character = first_character(text);
-    const bool is_control = character.code < 0x20 || (character.code >= 0x7f && character.code < 0xa0);
-    if (!character.is_valid || is_control)
-      line += fmt::format("\\x{:02x}", character.code);
-    else
-      line += text.substr(0, character.bytes);
-    text.remove_prefix(character.bytes);
-  }
-  return line;
-}
-
 std::string counted_noun(int64_t count, std::string_view noun) {
   return fmt::format("{} {}{}", count, noun, count == 1 ? "" : "s");
 }
@@ -57,11 +42,25 @@ std::string failure_text(const Error& failure, bool is_paused, bool shows_detail
 
 }  // namespace
 
+std::string warning_line(std::string_view text) {
+  std::string line;
+  while (!text.empty()) {
+    const Character character = first_character(text);
+    const bool is_control = character.code < 0x20 || (character.code >= 0x7f && character.code < 0xa0);
+    if (!character.is_valid || is_control)
+      line += fmt::format("\\x{:02x}", character.code);
+    else
+      line += text.substr(0, character.bytes);
+    text.remove_prefix(character.bytes);
+  }
+  return line;
+}
+
 std::vector<std::string> view_warnings(const WarningSubject& subject, bool shows_details) {
   const streams::JobStatus& status = subject.status;
   std::vector<std::string> warnings;
   const auto add = [&](std::string_view text) {
-    warnings.push_back(as_one_line(fmt::format("{} \"{}\" {}", subject.kind, subject.name, text)));
+    warnings.push_back(warning_line(fmt::format("{} \"{}\" {}", subject.kind, subject.name, text)));
   };
   if (status.failure)
     add(failure_text(*status.failure, subject.is_paused, shows_details));

@@ -20,6 +20,9 @@ struct WarningSubject {
 // counts only: no record text, offsets, topics or names of other objects.
 std::vector<std::string> view_warnings(const WarningSubject& subject, bool shows_details);
 
+// `text` with control characters and invalid UTF-8 escaped. Reasons quote records, and may have been cut inside a character.
+std::string warning_line(std::string_view text);
+
 // Appends `lines` to a warning, which has one per line.
 void append_warning(std::string& warning, std::string_view lines);
 

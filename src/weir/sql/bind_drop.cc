@@ -130,13 +130,15 @@ Result<Prepared> bind_statement(const Context& context, const ShowStatement& sta
     if (statement.is_description) return Prepared{"DESCRIBE", Answer{description_of(*object)}};
     return Prepared{"SHOW", Answer{object->text, object->name}};
   }
-  std::string names;
+  Answer answer;
   for (const auto& [name, object] : context.catalog.all()) {
     const bool is_wanted = name_of(object->kind) == statement.kind;
     // SHOW VIEWS means both kinds.
-    if (is_wanted || (statement.kind == "view" && object->kind == ObjectKind::kMaterializedView)) names += name + "\n";
+    if (!is_wanted && (statement.kind != "view" || object->kind != ObjectKind::kMaterializedView)) continue;
+    answer.text += name + "\n";
+    answer.listed.push_back(name);
   }
-  return Prepared{"SHOW", Answer{std::move(names)}};
+  return Prepared{"SHOW", std::move(answer)};
 }
 
 }  // namespace weir::sql

@@ -91,7 +91,8 @@ struct InsertRows {
 };
 struct Answer {  // EXPLAIN, SHOW
   std::string text;
-  std::string about = {};  // of SHOW CREATE: the object
+  std::string about = {};                // of SHOW CREATE: the object
+  std::vector<std::string> listed = {};  // of SHOW VIEWS and the like: the objects
 };
 
 struct Prepared {

@@ -21,7 +21,8 @@ constexpr int64_t kOneHourUs = int64_t{3600} * 1'000'000;
 SourceDefinition sales_source(const std::string& name, bool has_time_column = false) {
   return {.name = name,
           .topic = name,
-          .schema = source_schema({{"amount", {TypeKind::kInteger}}, {"quantity", {TypeKind::kInteger}}, {"at", {TypeKind::kTimestamptz}}}),
+          .schema = source_schema(
+              {{"amount", {TypeKind::kInteger}}, {"quantity", {TypeKind::kInteger}}, {"at", {TypeKind::kTimestamptz}}}),
           .declared = 3,
           .time_column = has_time_column ? std::optional<size_t>(2) : std::nullopt};
 }
@@ -42,7 +43,9 @@ PlanPtr hourly_counts(const PlanPtr& input) {
 }
 
 // An event of a day in March 2001, long before the time of the simulation.
-std::string sale_on(int day, int hour = 0) { return fmt::format(R"({{"amount":1,"at":"2001-03-{:02}T{:02}:30:00Z"}})", day, hour); }
+std::string sale_on(int day, int hour = 0) {
+  return fmt::format(R"({{"amount":1,"at":"2001-03-{:02}T{:02}:30:00Z"}})", day, hour);
+}
 
 // Stands for a view of another job.
 class MirrorStandIn final : public Part {
@@ -95,7 +98,8 @@ class PartsOfAJob : public testing::Test {
     constexpr std::string_view kKinds[] = {"skipped", "late", "failed"};
     std::vector<std::string> texts;
     for (const RowIssue& issue : status(view).issues)
-      texts.push_back(fmt::format("{}: {} {} at {}", issue.view, kKinds[static_cast<size_t>(issue.kind)], issue.count, issue.location));
+      texts.push_back(
+          fmt::format("{}: {} {} at {}", issue.view, kKinds[static_cast<size_t>(issue.kind)], issue.count, issue.location));
     return texts;
   }
 
@@ -169,7 +173,8 @@ TEST_F(PartsOfAJob, columns_of_neighbours_do_not_show) {
   auto part = std::make_unique<CountingPart>("counts", std::vector<std::string>{"events"});
   const CountingPart& counting = *part;
   at_.server.create("shop");
-  start({events}, {{"notes", fixture::group(scan, {}, {fixture::aggregate("count", fixture::column(scan, "note"))}), {}}}, std::move(part));
+  start({events}, {{"notes", fixture::group(scan, {}, {fixture::aggregate("count", fixture::column(scan, "note"))}), {}}},
+        std::move(part));
   send("shop", {R"({"user":1,"note":"x"})"});
   EXPECT_EQ(total("notes"), 1);
   EXPECT_EQ(counting.table.size(), 1U);
@@ -200,7 +205,8 @@ TEST_F(PartsOfAJob, a_deleted_topic_concerns_its_readers) {
   const SourceDefinition sales = sales_source("sales");
   at_.server.create("trial");
   at_.server.create("sales");
-  start({trial, sales}, {{"trials", sum_over(scan_of(trial), "amount"), {}}, {"revenue", sum_over(scan_of(sales), "amount"), {}}});
+  start({trial, sales},
+        {{"trials", sum_over(scan_of(trial), "amount"), {}}, {"revenue", sum_over(scan_of(sales), "amount"), {}}});
   send("trial", {sale_on(1)});
   at_.server.remove("trial");
   at_.world.run_for(10s);
@@ -238,7 +244,8 @@ TEST_F(PartsOfAJob, only_a_backlog_is_catching_up) {
 TEST_F(PartsOfAJob, a_mirror_passes_its_status_on) {
   auto part = std::make_unique<MirrorStandIn>();
   MirrorStandIn& mirror = *part;
-  start({}, {{"over", sum_over(scan_of("upstream", sales_source("").schema, PlanNode::Kind::kView), "amount"), {}}}, std::move(part));
+  start({}, {{"over", sum_over(scan_of("upstream", sales_source("").schema, PlanNode::Kind::kView), "amount"), {}}},
+        std::move(part));
   at_.world.run_for(2s);
   EXPECT_TRUE(status("over").is_catching_up);
   mirror.status = {.watermark = Watermark({.time = 77}),

@@ -26,8 +26,8 @@ std::string text_field_of(const codec::JsonValue& object, std::string_view name)
 }
 
 // Checks the views of the node at `where`, and returns its id. A guessed address may belong to another program or cluster.
-Task<Result<BrokerId>> check_node_views(command::ClientContext* context, command::NodeArgs where, std::optional<BrokerId> expected,
-                                        Findings* findings) {
+Task<Result<BrokerId>> check_node_views(command::ClientContext* context, command::NodeArgs where,
+                                        std::optional<BrokerId> expected, Findings* findings) {
   runtime::Environment* const plain = context->plain == nullptr ? &context->env : context->plain;
   WEIR_CO_TRY(const codec::JsonValue about, co_await command::get_from_node(plain, where, "/api/about", kViewsTimeout));
   const codec::JsonValue* const node = about.field("node");
@@ -94,7 +94,8 @@ Task<Findings> look_at_views(command::ClientContext* context, const std::map<Bro
     const Result<BrokerId> node = co_await check_node_views(context, typed, std::nullopt, &findings);
     if (node) checked.insert(*node);
     if (!node && !typed.url.empty()) {
-      findings.push_back({Severity::kWarning, "cluster", fmt::format("views were not checked at --url: {}", node.error().message()),
+      findings.push_back({Severity::kWarning, "cluster",
+                          fmt::format("views were not checked at --url: {}", node.error().message()),
                           "give the HTTP address of a node of this cluster"});
     }
   }

@@ -1,4 +1,5 @@
-// What `weir doctor` reports about the views, sinks and alerts of each node. They are read over HTTP: the Kafka protocol has none.
+// What `weir doctor` reports about the views, sinks and alerts of each node. They are read over HTTP: the Kafka protocol has
+// none.
 #pragma once
 
 #include <map>

@@ -241,8 +241,9 @@ TEST_F(LiveTest, lists_and_reasons) {
   EXPECT_THAT(browser.panels["a"]["1"],
               StartsWith("{\"node\":1,\"version\":\"1.2\",\"cluster\":\"c\",\"kafka\":\"broker:9092\""));
   EXPECT_GE(browser.panels["f"].size(), 3u);
-  EXPECT_EQ(browser.panels["o"]["users"],
-            "{\"name\":\"users\",\"kind\":\"materialized view\",\"rows\":1,\"state\":\"up to date\",\"reason\":null}");
+  EXPECT_EQ(
+      browser.panels["o"]["users"],
+      "{\"name\":\"users\",\"kind\":\"materialized view\",\"rows\":1,\"state\":\"up to date\",\"reason\":null,\"warning\":null}");
   EXPECT_EQ(browser.resets.size(), 4u) << "a view that is not there is left out";
   engine.set("missing", 1, 1);
   engine.publish();

@@ -62,7 +62,7 @@ void QueryLines::add(engine::StatementResult result) {
     const auto schema = std::make_shared<const columnar::Schema>(result.rows->schema);
     for (size_t next = 0; next < result.rows->rows.size();) parts_.emplace_back(batch_of(schema, result.rows->rows, next));
   }
-  add_end(result.tag, result.text, result.rows ? result.rows->warning : "");
+  add_end(result.tag, result.text, result.rows ? result.rows->warning : result.warning);
 }
 
 void QueryLines::add(const Error& error) {

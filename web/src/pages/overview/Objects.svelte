@@ -1,6 +1,7 @@
 <!-- What SQL has made: sources, views, alerts. -->
 <script lang="ts">
   import Sql from '../../parts/Sql.svelte';
+  import Warning from '../../parts/Warning.svelte';
   import { curl } from '../../lib/curl.js';
   import { count } from '../../lib/format.js';
   import { login } from '../../lib/login.svelte.js';
@@ -19,7 +20,11 @@
         {#each objects as object (object.name)}
           <tr>
             <td class="m">{object.name}</td><td class="opt muted">{object.kind}</td><td class="n">{object.kind === 'source' ? '-' : count(object.rows)}</td>
-            <td class={tone(object)}>{object.state}{object.reason ? `: ${String(object.reason)}` : ''}</td><td class="n"><Sql of={String(object.name)} /></td>
+            <td class={tone(object)} class:w={object.warning}>
+              {object.state}{object.reason && !object.warning ? `: ${String(object.reason)}` : ''}
+              <Warning text={object.warning ? String(object.warning) : null} />
+            </td>
+            <td class="n"><Sql of={String(object.name)} /></td>
           </tr>
         {/each}
       </tbody>

@@ -2,6 +2,7 @@
 <script lang="ts">
   import Grid from '../../parts/Grid.svelte';
   import Progress from '../../parts/Progress.svelte';
+  import Warning from '../../parts/Warning.svelte';
   import { duration, plural, short } from '../../lib/format.js';
   import { to_csv, to_json } from '../../lib/query.js';
   import { copy, save } from '../../lib/save.js';
@@ -94,10 +95,11 @@
         <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
         <pre class="code" tabindex="0" role="region" aria-label={end.tag}>{end.text}</pre>
       {:else if end}<p class="done"><b>{end.tag}</b>, done.</p>{/if}
+      <Warning text={end?.warning} />
     {/each}
     {#if result}
       {#key result}<Grid columns={result.columns} rows={result.rows} count={rows} />{/key}
-      {#if result.end?.warning}<p class="note warn">{result.end.warning}</p>{/if}
+      <Warning text={result.end?.warning} />
     {/if}
   </div>
   <div role="tabpanel" id="p-plan" aria-labelledby="t-plan" hidden={tab !== 'plan'}>

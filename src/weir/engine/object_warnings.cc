@@ -1,0 +1,48 @@
+#include "weir/engine/object_warnings.h"
+
+#include <algorithm>
+
+namespace weir::engine {
+
+WarningSubject ObjectWarnings::subject(std::string_view name) const {
+  const ObjectEntry* const entry = store_.objects().entry(name);
+  const RunningJob* const job = jobs_.serving(name);
+  if (entry == nullptr || job == nullptr) return {.kind = "", .name = std::string(name), .status = {}};
+  return {.kind = entry->kind, .name = entry->name, .status = job->status(name), .is_paused = job->is_paused()};
+}
+
+Task<std::vector<std::vector<std::string>>> ObjectWarnings::lines(std::vector<WarningSubject> subjects,
+                                                                  const auth::Caller* who) const {
+  std::vector<std::vector<std::string>> found;
+  found.reserve(subjects.size());
+  for (const WarningSubject& one : subjects) found.push_back(view_warnings(one, true));
+  if (!privileges_.is_limited(*who) || std::ranges::all_of(found, [](const auto& some) { return some.empty(); })) co_return found;
+  // Owning an object is not enough: it may inherit warnings from a view whose source the owner may not read.
+  Sight readable;
+  readable.known = co_await privileges_.allowed(who, auth::Right::kRead, names_in(store_.objects().catalog));
+  const sql::Catalog& catalog = store_.objects().catalog;
+  for (size_t i = 0; i < subjects.size(); ++i) {
+    if (found[i].empty()) continue;
+    const sql::ObjectPtr object = catalog.find(subjects[i].name);
+    if (object == nullptr || !readable.reaches_below(*object, catalog)) found[i] = view_warnings(subjects[i], false);
+  }
+  co_return found;
+}
+
+Task<std::string> ObjectWarnings::text(std::vector<WarningSubject> subjects, const auth::Caller* who) const {
+  const std::vector<std::vector<std::string>> found = co_await lines(std::move(subjects), who);
+  std::string warning;
+  for (const std::vector<std::string>& of_one : found) {
+    for (const std::string& line : of_one) append_warning(warning, line);
+  }
+  co_return warning;
+}
+
+Task<std::string> ObjectWarnings::text_for(const sql::Answer* shown, const auth::Caller* who) const {
+  std::vector<WarningSubject> subjects;
+  if (!shown->about.empty()) subjects.push_back(subject(shown->about));
+  for (const std::string& name : shown->listed) subjects.push_back(subject(name));
+  co_return co_await text(std::move(subjects), who);
+}
+
+}  // namespace weir::engine
