@@ -32,6 +32,8 @@ class Outbox {
   virtual bool wants_epoch() const = 0;
   // Records that no broker has yet, as far as is known.
   virtual size_t unsent() const = 0;
+  // The keys of those records, possibly more than once. Between two epochs, and only where records have keys.
+  virtual void each_unsent_key(FunctionRef<void(std::string_view key)> visit) const = 0;
 
   // Memory outside its tables.
   virtual size_t pending_bytes() const = 0;

@@ -105,6 +105,17 @@ std::vector<SinkLoads::Record> SinkLoads::records(uint64_t from) const {
   return found;
 }
 
+void SinkLoads::each_unsent_key(FunctionRef<void(std::string_view key)> visit) const {
+  waiting_.scan_all([&](std::string_view key, std::string_view) {
+    visit(key);
+    return true;
+  });
+  load_.scan_all([&](std::string_view, std::string_view row) {
+    visit(row.substr(sizeof(uint32_t), from_big_endian<uint32_t>(row)));
+    return true;
+  });
+}
+
 void SinkLoads::settled() {
   WEIR_ASSERT(is_ready_ && !is_settled_, number_);
   ++acknowledgements_;

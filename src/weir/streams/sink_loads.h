@@ -31,6 +31,7 @@ class SinkLoads final : public Outbox {
   void durable(uint64_t epoch) override;
   bool wants_epoch() const override { return has_news_ || (writer() && load_.size() == 0 && waiting_.size() > 0); }
   size_t unsent() const override { return fresh_.size() + waiting_.size() + (is_settled_ ? 0 : load_.size()); }
+  void each_unsent_key(FunctionRef<void(std::string_view key)> visit) const override;
   size_t pending_bytes() const override { return fresh_bytes_; }
   size_t backlog_bytes() const override { return waiting_.size() == 0 ? 0 : waiting_.bytes(); }
   uint64_t acknowledgements() const override { return acknowledgements_; }

@@ -5,6 +5,7 @@
 
 #include "weir/base/assert.h"
 #include "weir/client/partitioner.h"
+#include "weir/record/record.h"
 #include "weir/record/sequence.h"
 #include "weir/streams/outbox_rows.h"
 
@@ -207,6 +208,23 @@ size_t SinkOutbox::unsent() const {
   size_t records = fresh_.size() + waiting_.size() + records_under_way_;
   for (const auto& [partition, builder] : builders_) records += static_cast<size_t>(builder.record_count());
   return records;
+}
+
+void SinkOutbox::each_unsent_key(FunctionRef<void(std::string_view key)> visit) const {
+  waiting_.scan_all([&](std::string_view key, std::string_view) {
+    visit(key);
+    return true;
+  });
+  batches_.scan_all([&](std::string_view, std::string_view row) {
+    const Result<record::BatchView> batch = record::BatchView::parse(batch_of(row));
+    WEIR_ASSERT(batch, batch.error().message());  // finish() built it
+    Result<record::Records> records = record::Records::in_place(*batch);
+    WEIR_ASSERT(records, records.error().message());  // without compression
+    for (auto next = records->next(); next && *next; next = records->next()) {
+      if ((*next)->key) visit(as_text(*(*next)->key));
+    }
+    return true;
+  });
 }
 
 std::vector<SinkOutbox::Parcel> SinkOutbox::next() const {

@@ -41,6 +41,7 @@ class SinkOutbox final : public Outbox {
   void durable(uint64_t epoch) override;
   bool wants_epoch() const override { return has_news_ || (writer_ && waiting_.size() > 0 && has_room()); }
   size_t unsent() const override;
+  void each_unsent_key(FunctionRef<void(std::string_view key)> visit) const override;
   size_t pending_bytes() const override { return fresh_bytes_ + bytes_in_builders_; }
   void limit_in_flight(size_t bytes) override;
   size_t backlog_bytes() const override { return waiting_.size() == 0 ? 0 : waiting_.bytes(); }

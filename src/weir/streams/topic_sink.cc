@@ -18,6 +18,12 @@ constexpr size_t kSinkKeysPerStep = 4096;
 // What a key or a value takes among the changes of an epoch.
 size_t sink_change_bytes(const std::string& text) { return kMapEntryBytes + sizeof(std::string) + text.size(); }
 
+// The state of a window is dropped some time after its end, but its keys stay: a list of them would grow without bound.
+bool sweeps_windows(const PlanNode& plan) {
+  if (plan.kind == PlanNode::Kind::kGroup && window_of(plan)) return true;
+  return std::ranges::any_of(plan.inputs, [](const PlanPtr& input) { return sweeps_windows(*input); });
+}
+
 }  // namespace
 
 TopicSink::TopicSink(SinkDefinition definition) : definition_(std::move(definition)), graph_(*definition_.plan) {
@@ -49,7 +55,36 @@ bool TopicSink::reads_column(size_t input, size_t column) const {
 std::vector<Table*> TopicSink::tables() {
   std::vector<Table*> all = graph_.tables();
   std::ranges::copy(outbox_->tables(), std::back_inserter(all));
+  if (definition_.key) std::ranges::copy(keys_.tables(), std::back_inserter(all));
   return all;
+}
+
+void TopicSink::restored() {
+  is_new_ = false;
+  outbox_->restored();
+  keys_.restored();
+}
+
+void TopicSink::initialize() {
+  if (std::exchange(is_new_, false) && definition_.key && !sweeps_windows(*definition_.plan)) keys_.start_tracking();
+}
+
+bool TopicSink::can_inherit(const TopicSink& replaced) const {
+  if (!replaced.definition_.key || replaced.definition_.topic != definition_.topic || replaced.is_new_) return true;
+  return definition_.key && replaced.keys_.is_tracked();
+}
+
+bool TopicSink::inherit(const TopicSink& replaced) {
+  initialize();
+  if (definition_.key && replaced.definition_.key && replaced.definition_.topic == definition_.topic) {
+    const auto add = [&](std::string_view key) { keys_.add_stale(key); };
+    replaced.keys_.each_key(add);
+    // A key whose tombstone was not sent still has a value in the topic.
+    replaced.outbox_->each_unsent_key(add);
+    // In an abandoned epoch such tombstones may be in neither place.
+    if (replaced.stage_ > Stage::kGraph) return false;
+  }
+  return can_inherit(replaced);
 }
 
 size_t TopicSink::pending_bytes() const {
@@ -127,15 +162,24 @@ Step TopicSink::hand_over() {
     std::erase_if(values, [](const auto& one) { return one.second == 0; });
     if (values.empty()) continue;
     const auto now = std::ranges::find_if(values, [](const auto& one) { return one.second > 0; });
+    keys_.note_record(change.key(), now == values.end());
     outbox_->add(std::move(change.key()), now == values.end() ? std::nullopt : std::optional(std::move(now->first)));
   }
   return Step::kDone;
+}
+
+// An epoch takes as many as fit into the backlog.
+Step TopicSink::delete_stale_keys() {
+  if (!deletes_stale_keys() || outbox_->pending_bytes() > backlog_max_bytes_) return Step::kDone;
+  keys_.take_stale([&](std::string_view key) { outbox_->add(std::string(key), std::nullopt); });
+  return Step::kFull;
 }
 
 Step TopicSink::settle(const Frontier& at) {
   constexpr int64_t kUsPerMs = 1000;
   switch (stage_) {
     case Stage::kBegin:
+      initialize();
       outbox_->begin(at.epoch);
       stage_ = Stage::kGraph;
       [[fallthrough]];
@@ -145,6 +189,10 @@ Step TopicSink::settle(const Frontier& at) {
       [[fallthrough]];
     case Stage::kKeys:
       if (hand_over() == Step::kFull) return Step::kFull;
+      stage_ = Stage::kStaleKeys;
+      [[fallthrough]];
+    case Stage::kStaleKeys:
+      if (delete_stale_keys() == Step::kFull) return Step::kFull;
       stage_ = Stage::kRecords;
       [[fallthrough]];
     case Stage::kRecords:

@@ -4,6 +4,7 @@
 // Rules    - with a key, a row is the newest record of its key, and a row that goes leaves a record without a value
 //          - without one, rows only come, and each is a record
 //          - what an epoch changed and changed back is no record
+//          - a sink that replaces another writes tombstones for the keys that only the other has written (sink_keys.h)
 // Format   of the records: row_record.h. Their time is the wall clock's when their epoch ended.
 #pragma once
 
@@ -17,6 +18,7 @@
 #include "weir/streams/graph.h"
 #include "weir/streams/part.h"
 #include "weir/streams/sink_definition.h"
+#include "weir/streams/sink_keys.h"
 #include "weir/streams/sink_loads.h"
 #include "weir/streams/sink_outbox.h"
 
@@ -32,6 +34,14 @@ class TopicSink final : public Part {
   SinkOutbox* batches() { return batches_; }
   SinkLoads* loads() { return loads_; }
 
+  // Takes over the keys that `replaced` has written to the same topic, or still owed to it. Call it before the first epoch, while
+  // the job of `replaced` does not run. False: as for can_inherit().
+  bool inherit(const TopicSink& replaced);
+  // False: rows of `replaced` may stay in the topic although the new query does not have them.
+  bool can_inherit(const TopicSink& replaced) const;
+  // The job has read its sources to their ends: inherited keys that it has not written by now get tombstones.
+  void caught_up() { has_caught_up_ = true; }
+
   const std::string& name() const override { return definition_.name; }
   std::string plan_text() const override;
   const std::vector<std::string>& inputs() const override { return graph_.inputs(); }
@@ -42,28 +52,36 @@ class TopicSink final : public Part {
   void publish(const Frontier& at) override {}
   std::vector<Table*> tables() override;
   RowLosses losses() const override { return graph_.losses(); }
-  void restored() override { outbox_->restored(); }
+  void restored() override;
   size_t pending_bytes() const override;
   void limit_buffers(size_t bytes) override;
   void release_state() override;
   std::optional<uint64_t> backlog_progress() const override;
   bool has_outbox() const override { return outbox_->waits_for_disk(); }
   void durable(uint64_t epoch) override { outbox_->durable(epoch); }
-  bool wants_epoch(TimestampUs now) const override { return outbox_->wants_epoch(); }
+  bool wants_epoch(TimestampUs now) const override { return outbox_->wants_epoch() || deletes_stale_keys(); }
 
  private:
-  enum class Stage : uint8_t { kBegin, kGraph, kKeys, kRecords };
+  enum class Stage : uint8_t { kBegin, kGraph, kKeys, kStaleKeys, kRecords };
   // One step of kGraph.
   Step settle_graph(const Frontier& at);
   void take(const Batch& delta);
   // One step of kKeys.
   Step hand_over();
+  bool deletes_stale_keys() const { return has_caught_up_ && keys_.stale() > 0 && !backlog_progress(); }
+  // One step of kStaleKeys.
+  Step delete_stale_keys();
+  // Does nothing for a sink with stored state.
+  void initialize();
 
   const SinkDefinition definition_;
   Graph graph_;
   std::unique_ptr<Outbox> outbox_;
   SinkOutbox* batches_ = nullptr;  // what outbox_ is
   SinkLoads* loads_ = nullptr;
+  SinkKeys keys_;
+  bool is_new_ = true;
+  bool has_caught_up_ = false;
   const std::vector<Batch> no_changes_;
   Stage stage_ = Stage::kBegin;
   std::deque<Batch> results_;  // of the graph, which are not records yet
