@@ -64,6 +64,11 @@ def free_ports(count):
         return first
 
 
+def pack(archive, folder, *names):
+    """weir-spare is left out: it only reserves disk space, with random bytes."""
+    subprocess.run(["tar", "-C", folder, "--exclude=weir-spare", "-czf", archive, *names], check=True)
+
+
 class Node:
     def __init__(self, weir, work, overrides=(), environment=None):
         self.weir, self.work, self.overrides = weir, work, overrides
