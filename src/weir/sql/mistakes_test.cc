@@ -243,7 +243,7 @@ constexpr Mistake kMistakes[] = {
     {"CREATE VIEW v AS SELECT * FROM »topics.shop.events", "only a query that is asked once reads a topic by its name",
      "a view reads a source: SHOW CREATE topics.shop.events proposes one"},
     {"SELECT * FROM topics.shop»-events", "a name with this sign stands in quotes", "write topics.\"my-topic\""},
-    {"»ALTER VIEW big RENAME TO small", "ALTER changes only the owner", "write CREATE OR REPLACE ..."},
+    {"»ALTER VIEW big RENAME TO small", "ALTER supports only OWNER TO, PAUSE and RESUME", "write CREATE OR REPLACE ..."},
     {"DELETE FROM »events", "\"events\" is a source, which cannot be written to",
      "write CREATE TABLE name (column type, ...) WITH (topic = '...') over the same topic"},
     {"DELETE FROM »notes WHERE a = 1", "\"notes\" has no PRIMARY KEY: each of its records is a row for ever",
