@@ -54,6 +54,7 @@ Task<Result<void>> Job::State::open() {
   for (const StoppedPart& stopped : recovered.stopped) parts.stop(stopped.part, stopped.reason);
   parts.restored();
   durable_told = recovered.epoch;
+  durability->advance(recovered.epoch);
   co_return Result<void>();
 }
 
@@ -106,10 +107,11 @@ PartStatus Job::State::part_status(size_t part) const {
 Job::Job(runtime::Environment& env, client::Cluster& cluster, std::vector<SourceDefinition> sources,
          std::vector<std::unique_ptr<Part>> parts, JobOptions options)
     : state_(std::make_unique<State>(env, cluster, std::move(sources), std::move(parts), std::move(options))) {}
-Job::~Job() = default;
+Job::~Job() { state_->durability->close(); }
 
 Task<Result<void>> Job::open() { return state_->open(); }
 Task<Result<void>> Job::run(runtime::StopToken stop) { return state_->run(std::move(stop)); }
+const std::shared_ptr<Durability>& Job::durability() const { return state_->durability; }
 JobStatus Job::status() const { return state_->status(); }
 
 JobStatus Job::status(std::string_view part) const {
@@ -140,6 +142,13 @@ uint64_t Job::read_ahead_bytes() const {
   const client::ConsumerOptions consumer;
   const uint64_t chunks = std::max<size_t>(state_->feed.positions().size(), 1) * client::Consumer::kChunksMax;
   return std::min<uint64_t>(chunks * static_cast<uint64_t>(consumer.partition_bytes_max), consumer.prefetch_bytes);
+}
+
+Task<Result<void>> Job::store_initial_state() {
+  WEIR_ASSERT(state_->frontier.epoch == 0 && !state_->options.dir.empty(), state_->frontier.epoch);
+  state_->log.prepare({.epoch = 1, .now = state_->wall_us(), .positions = {}, .stopped = {}});
+  WEIR_CO_CHECK(co_await state_->log.write());
+  co_return co_await state_->log.sync();
 }
 
 void Job::release_state() {

@@ -31,6 +31,9 @@ inline constexpr Duration kStopGrace = 2s;
 // A source with a WATERMARK clause that has had no records for this long no longer delays alerts that also read other sources.
 inline constexpr Duration kSourceIdleAfter = 10s;
 
+class Durability;
+class JobInputs;
+
 struct JobOptions {
   std::string dir;               // empty: nothing is kept, and every start begins anew
   uint64_t memory_max = 0;       // of one part; 0: no limit
@@ -38,6 +41,7 @@ struct JobOptions {
   Duration sync_interval = 1s;   // epochs without an outbox; while catching up, epochs are stored no more often either
   std::string client_id = "weir-sql";
   MemoryBudget* budget = nullptr;  // of all jobs and queries; outlives the job. Null: none
+  JobInputs* inputs = nullptr;  // the views of other jobs that it follows; outlives the job. Null: none
 
   // Bugs that the simulator must find. No configuration can set them.
   bool planted_position_before_state = false;
@@ -86,6 +90,8 @@ class Job {
   // Takes the directory and brings the parts to the last whole epoch that is stored. Parts whose plan_text is another than the
   // stored one must not be given: their state begins with a Job of their own.
   Task<Result<void>> open();
+  // After open() of an empty directory, instead of run(): makes what the parts' tables hold durable, as the first epoch.
+  Task<Result<void>> store_initial_state();
   // Reads until `stop`, then makes everything durable. An error of a topic that can pass is waited out, and in status().
   // An epoch that is still being computed kStopGrace after `stop` is abandoned.
   Task<Result<void>> run(runtime::StopToken stop);
@@ -103,6 +109,8 @@ class Job {
   uint64_t read_ahead_bytes() const;
   // Resolves when an epoch after `epoch` is published. Errors: kDeadlineExceeded, kCancelled.
   Task<Result<void>> published(uint64_t epoch, Deadline deadline, runtime::StopToken stop = {});
+  // For the jobs that follow its views.
+  const std::shared_ptr<Durability>& durability() const;
   // Ends an epoch soon although no record came: a part has something to store.
   void wake();
 

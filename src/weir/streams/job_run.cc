@@ -5,6 +5,7 @@
 #include <fmt/core.h>
 
 #include "weir/base/assert.h"
+#include "weir/streams/job_inputs.h"
 #include "weir/streams/job_state.h"
 
 namespace weir::streams {
@@ -47,6 +48,7 @@ Task<void> Job::State::end() {
   is_ending = true;
   sync_news.notify_all();
   (void)co_await tasks.join();
+  durability->close();
   if (!parts.is_abandoned()) tell_durable();
 }
 
@@ -171,11 +173,26 @@ Task<Result<void>> Job::State::end_epoch(runtime::StopToken stop) {
   // Time that passes changes nothing that must be kept.
   Result<void> stored;
   const bool has_news = positions != stored_positions || has_changes();
-  const bool can_wait = !is_last_epoch && !stop.stop_requested() && is_catching_up() &&
-                        now() < stored_at + options.sync_interval && !parts.needs_store();
-  if (has_news && !can_wait) stored = co_await store(std::move(positions), stop);
+  const bool is_awaited = durability->wanted() > log.written_epoch();
+  if (is_awaited || (has_news && !can_defer_store(stop))) stored = co_await store(std::move(positions), stop);
   if (options.planted_position_before_state) co_await flush_all();
   co_return stored;
+}
+
+bool Job::State::can_defer_store(const runtime::StopToken& stop) const {
+  if (is_last_epoch || stop.stop_requested() || parts.needs_store() || now() >= stored_at + options.sync_interval) return false;
+  // Each store of a follower costs the jobs that it follows a sync.
+  return is_catching_up() || (options.inputs != nullptr && !parts.has_outbox());
+}
+
+void Job::State::note_sync_request() {
+  if (durability->wanted() > log.written_epoch()) {
+    is_woken = true;
+    interrupt();
+  } else {
+    sync_is_urgent = true;
+    sync_news.notify_all();
+  }
 }
 
 // Then large epochs follow each other at once and change the same rows again and again. Every sync of a file on this disk waits
@@ -204,6 +221,7 @@ Task<Result<void>> Job::State::store(std::vector<StoredPosition> positions, runt
   }
   for (const PartitionClocks& of_source : clocks) head.source_watermarks.push_back(of_source.watermark());
   log.prepare(std::move(head));
+  if (options.inputs != nullptr) WEIR_CO_CHECK(co_await options.inputs->wait_until_durable(&env, stop));
   for (;;) {
     const Result<void> written = co_await log.write();
     if (written) break;
@@ -214,7 +232,7 @@ Task<Result<void>> Job::State::store(std::vector<StoredPosition> positions, runt
     if (!slept) co_return Result<void>();  // the records will be read again
   }
   disk_trouble.reset();
-  sync_is_urgent = sync_is_urgent || parts.has_outbox();
+  sync_is_urgent = sync_is_urgent || parts.has_outbox() || durability->wanted() > log.durable_epoch();
   sync_news.notify_all();
   co_return Result<void>();
 }
@@ -237,6 +255,7 @@ Task<void> Job::State::keep_synced(State* self) {
       self->interrupt();
       co_return;
     }
+    self->durability->advance(self->log.durable_epoch());
     self->interrupt();  // parts wait to hear of it
   }
 }

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "weir/runtime/task_group.h"
+#include "weir/streams/durability.h"
 #include "weir/streams/job.h"
 #include "weir/streams/job_parts.h"
 #include "weir/streams/source_feed.h"
@@ -37,11 +38,15 @@ struct Job::State {
   Task<Result<void>> store(std::vector<StoredPosition> positions, runtime::StopToken stop);
   // Moves the watermark of each source, and returns the job's.
   TimestampUs advance_watermarks();
+  // Whether this epoch's changes may be stored together with those of later epochs.
+  bool can_defer_store(const runtime::StopToken& stop) const;
   bool is_catching_up() const;
   bool has_changes() const;
   void tell_of_bad_records();
   // Parts hear between two epochs what is on disk, never inside of one.
   void tell_durable();
+  // A follower waits for an epoch to be durable.
+  void note_sync_request();
   static Task<void> keep_synced(State* self);
   Task<void> end();
   // Ends a wait for records, or for a sink.
@@ -78,6 +83,7 @@ struct Job::State {
   MonoTime bad_records_told_at;
 
   EpochLog log;
+  const std::shared_ptr<Durability> durability = std::make_shared<Durability>([this] { note_sync_request(); });
   uint64_t durable_told = 0;
   bool sync_is_urgent = false;
   bool is_ending = false;

@@ -51,6 +51,7 @@ struct View::State {
   size_t change_bytes = 0;
   int64_t growth_bytes = 0;  // an estimate of what `changes` will add to the published rows
   std::vector<Fault> faults;
+  std::vector<ViewObserver*> observers;
   uint64_t changed_epoch = 0;
 };
 
@@ -130,9 +131,15 @@ Step View::settle(const Frontier& at) {
 void View::publish(const Frontier& at) {
   state_->note(std::exchange(state_->faults, {}));
   if (state_->changes.empty()) return;
-  state_->published.apply(state_->take_changes());
+  const std::vector<Batch> changes = state_->take_changes();
+  state_->published.apply(changes);
   state_->changed_epoch = at.epoch;
+  for (ViewObserver* const observer : state_->observers) observer->view_changed(changes);
 }
+
+const Table& View::row_table() const { return state_->published.table(); }
+void View::add_observer(ViewObserver& observer) { state_->observers.push_back(&observer); }
+void View::remove_observer(ViewObserver& observer) { std::erase(state_->observers, &observer); }
 
 std::vector<Table*> View::tables() {
   std::vector<Table*> all = state_->graph.tables();

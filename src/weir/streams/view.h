@@ -28,6 +28,15 @@ struct MissingRows {
   std::string reason;  // of the last one: "division by zero in view \"shares\""
 };
 
+// Is told of a view's changes, after they have been applied to its rows.
+class ViewObserver {
+ public:
+  virtual void view_changed(const std::vector<Batch>& changes) = 0;
+
+ protected:
+  ~ViewObserver() = default;
+};
+
 class View final : public Part {
  public:
   explicit View(ViewDefinition definition);
@@ -43,6 +52,12 @@ class View final : public Part {
   // The epoch that last changed a row.
   uint64_t changed_epoch() const;
   MissingRows missing() const;
+
+  // The published rows, in the format of published_rows.h.
+  const Table& row_table() const;
+  // An observer is removed before either is destroyed.
+  void add_observer(ViewObserver& observer);
+  void remove_observer(ViewObserver& observer);
 
   const std::string& name() const override;
   std::string plan_text() const override;

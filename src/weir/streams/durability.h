@@ -1,0 +1,49 @@
+// How far a job's epochs are on disk, for the jobs that follow its views.
+//
+// Owner       shared by the job and its followers, on one shard; it outlives the job
+// Invariants  - after close(), epochs beyond durable() are lost: the job's successor computes them again, possibly differently
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <utility>
+
+#include "weir/runtime/wait_queue.h"
+
+namespace weir::streams {
+
+class Durability {
+ public:
+  // `on_request` asks the job to store and sync up to wanted().
+  explicit Durability(std::function<void()> on_request) : on_request_(std::move(on_request)) {}
+
+  uint64_t durable() const { return durable_; }
+  uint64_t wanted() const { return wanted_; }
+  bool is_lost(uint64_t epoch) const { return is_closed_ && epoch > durable_; }
+
+  void request(uint64_t epoch) {
+    if (is_closed_ || epoch <= durable_ || epoch <= wanted_) return;
+    wanted_ = epoch;
+    on_request_();
+  }
+  // Notified by advance() and close().
+  runtime::WaitQueue& changes() { return changes_; }
+
+  void advance(uint64_t epoch) {
+    durable_ = epoch;
+    changes_.notify_all();
+  }
+  void close() {
+    is_closed_ = true;
+    changes_.notify_all();
+  }
+
+ private:
+  std::function<void()> on_request_;
+  uint64_t durable_ = 0;
+  uint64_t wanted_ = 0;
+  bool is_closed_ = false;
+  runtime::WaitQueue changes_;
+};
+
+}  // namespace weir::streams

@@ -1,0 +1,13 @@
+// Copies an epoch log, to split a job: each of the two jobs then reads the tables of its own parts and ignores the others.
+#pragma once
+
+#include <string>
+
+#include "weir/runtime/disk.h"
+
+namespace weir::streams {
+
+// No job may write to `from` meanwhile. `to` is an empty directory; the copy is durable afterwards. Errors: those of the disk.
+runtime::Task<Result<void>> copy_epoch_log(runtime::Disk* disk, std::string from, std::string to);
+
+}  // namespace weir::streams

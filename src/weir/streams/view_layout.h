@@ -1,0 +1,17 @@
+// The columns and key of a materialized view: all that its followers depend on.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "weir/columnar/batch.h"
+
+namespace weir::streams {
+
+struct ViewLayout {
+  std::string name;
+  columnar::SchemaPtr schema;
+  std::vector<size_t> key;  // as in ViewDefinition
+};
+
+}  // namespace weir::streams
