@@ -16,14 +16,15 @@ namespace weir {
 struct Question {
   std::string sql;
   std::optional<Result<std::vector<engine::StatementResult>>> answer;
+  engine::ExecuteOptions options = {};
 };
 
 // One life of an engine, from its start to its stop or the crash of its machine.
 struct EngineLife {
   explicit EngineLife(runtime::Environment environment, std::optional<engine::Home> home = {}, engine::Rules* rules = nullptr)
-      : env(environment),
-        cluster(env, {.bootstrap = {{"broker", 9092}}}),
-        engine(env, cluster, {.dir = "/sql", .sender = {}, .home = std::move(home), .rules = rules}) {}
+      : EngineLife(environment, engine::EngineOptions{.dir = "/sql", .sender = {}, .home = std::move(home), .rules = rules}) {}
+  EngineLife(runtime::Environment environment, engine::EngineOptions options)
+      : env(environment), cluster(env, {.bootstrap = {{"broker", 9092}}}), engine(env, cluster, std::move(options)) {}
 
   static runtime::Task<void> live(EngineLife* life) {
     const Result<void> opened = co_await life->engine.open();
@@ -34,7 +35,7 @@ struct EngineLife {
     life->is_over = true;
   }
   static runtime::Task<void> put(EngineLife* life, std::shared_ptr<Question> question) {
-    question->answer = co_await life->engine.execute(question->sql, "");
+    question->answer = co_await life->engine.execute(question->sql, question->options);
   }
 
   runtime::Environment env;

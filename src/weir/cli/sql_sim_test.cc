@@ -4,9 +4,8 @@
 
 #include <fmt/format.h>
 
-#include "weir/cli/engine_life_test.h"
+#include "weir/cli/sql_sim_fixture_test.h"
 #include "weir/client/admin.h"
-#include "weir/node/node_run_test.h"
 
 namespace weir {
 namespace {
@@ -15,55 +14,6 @@ using runtime::Environment;
 using runtime::Task;
 using testing::ElementsAre;
 using testing::HasSubstr;
-
-class SqlSim : public testing::Test {
- protected:
-  SqlSim() : world_(1, quiet()), broker_(world_.add_node("broker")), machine_(world_.add_node("sql")) {}
-  void SetUp() override {
-    ASSERT_TRUE(node::start_node(world_, broker_, node::simulated_node(), run_)) << run_.why();
-    start();
-  }
-  void TearDown() override {
-    if (life_) stop();
-  }
-  static runtime::SimOptions quiet() {
-    runtime::SimOptions options;
-    options.log_level = LogLevel::kError;
-    return options;
-  }
-
-  void start() {
-    life_ = std::make_unique<EngineLife>(machine_.environment());
-    machine_.spawn(&EngineLife::live, life_.get());
-    world_.run_until_true([&] { return life_->is_open; }, 60s);
-    ASSERT_TRUE(life_->is_open);
-  }
-  void stop() {
-    life_->stop.request_stop();
-    world_.run_until_true([&] { return life_->is_over; }, 60s);
-    EXPECT_TRUE(life_->is_over);
-    life_.reset();
-  }
-  void crash() {
-    world_.crash(machine_);
-    life_.reset();
-    world_.restart(machine_);
-  }
-
-  std::vector<std::string> ask(std::string sql) { return answer_of(world_, machine_, *life_, std::move(sql)); }
-  // Asks until the answer is this, as a view needs a moment.
-  void expect_soon(const std::string& sql, const std::vector<std::string>& expected) {
-    std::vector<std::string> answer;
-    for (int i = 0; i < 100 && (answer = ask(sql)) != expected; ++i) world_.run_for(100ms);
-    EXPECT_EQ(answer, expected) << sql;
-  }
-
-  node::NodeRun run_;
-  runtime::SimWorld world_;
-  runtime::SimNode& broker_;
-  runtime::SimNode& machine_;
-  std::unique_ptr<EngineLife> life_;
-};
 
 // Property: what INSERT was answered is there for the next SELECT, after a restart too, and nothing is written of a text that is
 // partly wrong.

@@ -1,11 +1,16 @@
 #include "weir/engine/ddl_executor.h"
 
 #include <algorithm>
-#include <set>
+#include <map>
 
 #include <fmt/format.h>
 
+#include "weir/alert/messages.h"
+#include "weir/base/sql_state.h"
+#include "weir/client/admin.h"
+#include "weir/engine/change_report.h"
 #include "weir/engine/table_topic.h"
+#include "weir/engine/view_warnings.h"
 #include "weir/sql/statements.h"
 
 namespace weir::engine {
@@ -13,6 +18,7 @@ namespace {
 
 constexpr Duration kTopicTimeMax = 30s;  // for a topic to be made
 constexpr Duration kAnnounceTimeMax = 5s;
+constexpr Duration kOffsetsTimeMax = 10s;
 constexpr Duration kOwnerCheck = 1s;
 constexpr std::string_view kSilentPause = "paused: its owner lacks a right";  // for users who may not see what it reads
 
@@ -28,114 +34,52 @@ std::optional<RowTopic> topic_of(const sql::Prepared& prepared) {
                   .partitions = table->partitions};
 }
 
-void give(ObjectEntry& entry, const Owner& owner) {
-  entry.owner = owner.name;
-  entry.host = owner.host;
-  entry.user = owner.user;
+// An alert that is stored already stays valid, even if a later release would reject its notifications.
+Result<void> check_new_alerts(const ChangePlan& plan, const Objects& before) {
+  for (const ObjectChange& change : plan.changes) {
+    const PartDefinition* const part = plan.next.part(change.name);
+    const ObjectEntry* const old = before.entry(change.name);
+    if (part == nullptr || !part->is_alert() || (old != nullptr && old->sql == plan.next.entry(change.name)->sql)) continue;
+    WEIR_CHECK(alert::check_notifications(std::get<alert::Definition>(part->what)));
+  }
+  return {};
 }
 
-// Of what users of a name made who are gone, if there is any, else of what its user has.
-void take_from(const OldOwner& loser, const Owner& heir, ObjectsFile& file) {
-  const auto is_of_today = [&](const ObjectEntry& entry) { return is_same_user(entry.user, loser.today); };
-  const bool has_orphans = std::ranges::any_of(
-      file.objects, [&](const ObjectEntry& entry) { return entry.owner == loser.name && !is_of_today(entry); });
-  for (ObjectEntry& entry : file.objects) {
-    if (entry.owner == loser.name && !(has_orphans && is_of_today(entry))) give(entry, heir);
-  }
-}
-
-void give_all(const sql::ChangeOwner& change, const NewOwner& heir, ObjectsFile& file) {
-  for (const OldOwner& loser : heir.losers) take_from(loser, heir.owner, file);
-  for (ObjectEntry& entry : file.objects) {
-    if (std::ranges::find(change.names, entry.name) != change.names.end()) give(entry, heir.owner);
-  }
-}
-
-// `file` with what the statements do to it, each for its owner. The objects of `unit` have been taken out at `place`. `after` is
-// the catalog then.
-void apply(const std::vector<sql::Prepared>& prepared, const std::string& unit, const Owners& owners, size_t place,
-           const sql::Catalog& after, ObjectsFile& file) {
-  bool is_replaced = false;
-  auto heir = owners.heirs.begin();
-  for (const sql::Prepared& one : prepared) {
-    if (const auto* const change = std::get_if<sql::ChangeOwner>(&one.what)) {
-      give_all(*change, *heir++, file);
-      continue;
-    }
-    if (one.is_skipped) continue;
-    if (const auto* const drop = std::get_if<sql::DropObjects>(&one.what)) {
-      for (const std::string& name : drop->names) {
-        const auto found = std::ranges::find(file.objects, name, &ObjectEntry::name);
-        if (found == file.objects.end()) continue;
-        if (static_cast<size_t>(found - file.objects.begin()) < place) --place;
-        file.objects.erase(found);
-      }
-    } else if (const sql::ObjectPtr object = sql::object_of(one)) {
-      if (const auto found = std::ranges::find(file.objects, object->name, &ObjectEntry::name); found != file.objects.end()) {
-        found->sql = object->text;
-        give(*found, owners.author);
-        is_replaced = true;
-        continue;
-      }
-      const auto at = file.objects.begin() + static_cast<ptrdiff_t>(place++);
-      const auto made = file.objects.insert(
-          at, {.unit = unit, .name = object->name, .kind = std::string(sql::name_of(object->kind)), .sql = object->text});
-      give(*made, owners.author);
-    }
-  }
-  if (!is_replaced) return;
-  // OR REPLACE may let an object read one that came after it.
-  const std::vector<std::string> order = after.in_order();
-  std::ranges::sort(file.objects, {},
-                    [&](const ObjectEntry& entry) { return std::ranges::find(order, entry.name) - order.begin(); });
+// Whether retention or DeleteRecords has removed records. True if that cannot be determined.
+Task<bool> has_lost_records(client::Cluster* cluster, std::string topic, client::Patience patience) {
+  const Result<std::vector<client::TopicPtr>> found = co_await cluster->refresh({topic}, patience);
+  if (found && found->empty()) co_return false;
+  client::Admin admin(*cluster);
+  const auto starts = co_await admin.list_offsets(topic, {}, client::kEarliest, patience);
+  co_return !starts ||
+      std::ranges::any_of(*starts, [](const client::PartitionOffset& start) { return start.offset.value() > 0; });
 }
 
 // An error that somebody gets although all was well as far as he can see: it is about what he may not see. That a name is taken
 // he may know, since he may make such names.
 Error without_names(const Error& error) {
-  if (error.message().starts_with("there is a")) return error;
+  if (error.sql_state() == SqlState::kDuplicateTable) return error;
   return {ErrorCode::kTopicAuthorizationFailed, "permission denied: what you may not see depends on what this would change"};
 }
 
 }  // namespace
 
-Task<Result<void>> DdlExecutor::make_topics(const std::vector<sql::Prepared>* prepared) {
-  for (const sql::Prepared& one : *prepared) {
+Task<Result<void>> DdlExecutor::make_topics(CheckedText* text) {
+  for (size_t i = 0; i < text->prepared.size(); ++i) {
+    const sql::Prepared& one = text->prepared[i];
     std::optional<RowTopic> topic = one.is_skipped ? std::nullopt : topic_of(one);
     if (!topic) continue;
     const client::Patience patience = context_.patience(kTopicTimeMax);
-    const Result<void> there = co_await ensure_topic(&context_.cluster, std::move(*topic), patience);
+    const Result<void> there = co_await ensure_topic(&context_.cluster, *topic, patience);
     if (!there) co_return fail(there.error().within(fmt::format("\"{}\"", sql::object_of(one)->name)));
+    const std::string warning = co_await retention_warning(&context_.cluster, std::move(*topic), patience);
+    append_warning(text->results[i].warning, warning);
   }
   co_return Result<void>();
 }
 
-// What there is without the objects of `unit`: a file that comes again says all that there is of it.
-struct DdlExecutor::Rest {
-  ObjectsFile file;
-  sql::Catalog catalog;
-  size_t place;  // in the file, where they were
-  std::vector<ObjectEntry> gone;
-};
-
-DdlExecutor::Rest DdlExecutor::without(const std::string& unit) const {
-  Rest rest{.file = store_.objects().file,
-            .catalog = store_.objects().catalog,
-            .place = store_.objects().file.objects.size(),
-            .gone = {}};
-  for (size_t i = unit.empty() ? 0 : rest.file.objects.size(); i-- > 0;) {
-    const auto entry = rest.file.objects.begin() + static_cast<ptrdiff_t>(i);
-    if (entry->unit != unit) continue;
-    rest.catalog.remove(entry->name);
-    rest.gone.push_back(std::move(*entry));
-    rest.file.objects.erase(entry);
-    rest.place = i;
-  }
-  return rest;
-}
-
 // All that can be said against the text, and of it, without telling of what `who` may not see.
-Task<Result<std::vector<sql::Prepared>>> DdlExecutor::check_change(const std::string* sql, const Rest* rest,
+Task<Result<std::vector<sql::Prepared>>> DdlExecutor::check_change(const std::string* sql, const Remainder* rest,
                                                                    const auth::Caller* who) {
   sql::Catalog known = co_await privileges_.catalog_for(who);
   for (const ObjectEntry& entry : rest->gone) known.remove(entry.name);
@@ -150,92 +94,113 @@ Task<Result<std::vector<sql::Prepared>>> DdlExecutor::check_change(const std::st
   co_return prepared;
 }
 
-Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_locked(std::string sql, std::string unit,
-                                                                       const auth::Caller* who) {
-  Rest rest = without(unit);
+Task<Result<DdlExecutor::CheckedText>> DdlExecutor::check_text(const std::string* sql, Remainder* rest, const auth::Caller* who) {
   const bool is_limited = privileges_.is_limited(*who);
   std::vector<sql::Prepared> seen;
   if (is_limited) {
-    WEIR_CO_TRY(seen, co_await check_change(&sql, &rest, who));
+    WEIR_CO_TRY(seen, co_await check_change(sql, rest, who));
   }
-  const sql::Catalog whole = is_limited ? rest.catalog : sql::Catalog();
-  const Result<std::vector<sql::Prepared>> readable = co_await names_.prepare(sql, &rest.catalog, who);
-  if (!readable) co_return fail(is_limited ? without_names(readable.error()) : readable.error());
-  const std::vector<sql::Prepared>& prepared = *readable;
-  // CASCADE may take more than he sees.
+  const sql::Catalog whole = is_limited ? rest->catalog : sql::Catalog();
+  Result<std::vector<sql::Prepared>> prepared = co_await names_.prepare(*sql, &rest->catalog, who);
+  if (!prepared) co_return fail(is_limited ? without_names(prepared.error()) : prepared.error());
+  // CASCADE may drop more than the caller sees.
   if (is_limited) {
-    const Result<void> allowed = co_await privileges_.require(who, needs_of(prepared, whole));
+    const Result<void> allowed = co_await privileges_.require(who, needs_of(*prepared, whole));
     if (!allowed) co_return fail(without_names(allowed.error()));
   }
-  std::vector<StatementResult> results;
-  for (const sql::Prepared& one : is_limited ? seen : prepared) {
-    StatementResult& result = results.emplace_back(StatementResult{.tag = one.tag, .text = ""});
+  CheckedText checked{.prepared = std::move(*prepared), .results = {}};
+  for (const sql::Prepared& one : is_limited ? seen : checked.prepared) {
+    StatementResult& result = checked.results.emplace_back(StatementResult{.tag = one.tag, .text = ""});
     if (const auto* const answer = std::get_if<sql::Answer>(&one.what)) result.text = co_await told(answer, who);
     const auto* const change = std::get_if<sql::ChangeOwner>(&one.what);
     if (change != nullptr && !change->from.empty() && names_.has_other_nodes())
       result.warning = "this was done at this node alone: ask the others of the cluster, too";
   }
+  co_return checked;
+}
+
+Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_locked(std::string sql, ExecuteOptions options,
+                                                                       const auth::Caller* who) {
+  const std::vector<std::string> creates = options.unit.empty() ? std::vector<std::string>() : sql::outline_of(sql).creates;
+  Remainder rest = without_unit(store_.objects(), options.unit, who->is_owner ? "" : who->who.text(), creates);
+  WEIR_CO_TRY(CheckedText text, co_await check_text(&sql, &rest, who));
   const auto only_tells = [](const sql::Prepared& one) { return std::holds_alternative<sql::Answer>(one.what); };
-  if (rest.gone.empty() && std::ranges::all_of(prepared, only_tells)) co_return results;
-  WEIR_CO_TRY(const Owners owners, co_await privileges_.owners_after(&prepared, who));
-  apply(prepared, unit, owners, rest.place, rest.catalog, rest.file);
+  if (rest.gone.empty() && std::ranges::all_of(text.prepared, only_tells)) co_return std::move(text.results);
 
-  Result<Objects> possible = Objects::of(std::move(rest.file));
-  if (!possible) co_return fail(is_limited ? without_names(possible.error()) : possible.error());
-  Objects next = std::move(*possible);
-  const uint64_t new_job = next.file.next_job;
-  bool is_job_needed = false;
-  for (ObjectEntry& entry : next.file.objects) {
-    if (next.definitions.part(entry.name) == nullptr) continue;
-    const ObjectEntry* const before = store_.objects().entry(entry.name);
-    const bool existed = before != nullptr && store_.objects().definitions.part(entry.name) != nullptr;
-    if (existed && store_.objects().definitions.fingerprint(entry.name) == next.definitions.fingerprint(entry.name)) {
-      entry.job = before->job;
-      entry.since_us = before->since_us;
-      continue;
-    }
-    entry.job = new_job;
-    if (existed) entry.since_us = context_.env.clock.wall_ms() * 1000;
-    is_job_needed = true;
-  }
-  if (next.file.objects.empty() && store_.objects().file.objects.empty()) co_return results;
-  WEIR_CO_CHECK(co_await names_.claim(&next.file));
-  WEIR_CO_CHECK(co_await store_.take_directory());
-  WEIR_CO_CHECK(co_await make_topics(&prepared));
-  if (is_job_needed) {
-    ++next.file.next_job;
-    std::vector<PartDefinition> parts = next.parts_of(new_job);
-    std::vector<streams::SourceDefinition> sources = next.definitions.sources_of(parts);
-    if (const Result<void> started = co_await jobs_.start_job(new_job, std::move(sources), std::move(parts)); !started) {
-      co_await jobs_.remove_job(new_job);
-      co_return fail(started.error());
-    }
-  }
-  if (const Result<void> kept = co_await store_.commit(std::move(next)); !kept) {
-    if (is_job_needed) co_await jobs_.remove_job(new_job);
-    co_return fail(kept.error());
-  }
+  WEIR_CO_TRY(const Owners owners, co_await privileges_.owners_after(&text.prepared, who));
+  const Names stated = apply_statements(text.prepared, options, owners, rest);
+  apply_pauses(text.prepared, rest.file);  // RESUME lets an invalid object be planned again
+  Result<ChangePlan> plan = plan_change(store_.objects(), std::move(rest.file), stated, context_.env.clock.wall_ms() * 1000);
+  if (!plan) co_return fail(privileges_.is_limited(*who) ? without_names(plan.error()) : plan.error());
+  WEIR_CO_CHECK(check_new_alerts(*plan, store_.objects()));
+  if (!stated.empty()) WEIR_CO_CHECK(store_.check_size(plan->next.file));
+  apply_pauses(text.prepared, plan->next.file);
+  if (plan->next.file.objects.empty() && store_.objects().file.objects.empty()) co_return std::move(text.results);
 
+  co_await mark_lost_records(&*plan);
+  co_await hide_changes(&plan->changes, who);
+  report_change(*plan, text.prepared, options, text.results);
+  if (options.dry_run) co_return std::move(text.results);
+  WEIR_CO_CHECK(co_await names_.claim(&plan->next.file));
   names_.note_change();
-  co_await jobs_.follow_objects(new_job);
-  context_.news.note();
-  co_return results;
+  WEIR_CO_CHECK(co_await store_.take_directory());
+  WEIR_CO_CHECK(co_await make_topics(&text));
+  WEIR_CO_CHECK(co_await jobs_.commit(std::move(plan->next), std::move(plan->fresh)));
+  co_await restart_resumed(&text.prepared);
+  co_return std::move(text.results);
+}
+
+Task<void> DdlExecutor::mark_lost_records(ChangePlan* plan) {
+  std::map<std::string, bool> has_lost;  // by topic
+  for (ObjectChange& change : plan->changes) {
+    const PartDefinition* const part = plan->next.part(change.name);
+    if (change.action != ObjectChange::Action::kRebuilt || part == nullptr) continue;
+    // An alert or a sink that only passes records on needs no history.
+    if (!part->is_view() && streams::is_append_only(*part->plan())) continue;
+    for (const streams::SourceDefinition& source : part->sources) {
+      if (!has_lost.contains(source.topic))
+        has_lost[source.topic] = co_await has_lost_records(&context_.cluster, source.topic, context_.patience(kOffsetsTimeMax));
+      const RunningJob* const old = jobs_.serving(change.name);
+      const bool was_recreated = old != nullptr && old->status().failed_topic == source.topic;
+      change.loses_records = change.loses_records || has_lost[source.topic] || was_recreated;
+    }
+  }
+}
+
+Task<void> DdlExecutor::hide_changes(std::vector<ObjectChange>* changes, const auth::Caller* who) {
+  std::vector<std::string> names;
+  for (const ObjectChange& change : *changes) names.push_back(change.name);
+  const Names known = co_await privileges_.allowed(who, auth::Right::kDescribe, std::move(names));
+  std::erase_if(*changes, [&](const ObjectChange& change) { return !known.contains(change.name); });
+}
+
+// RESUME also retries an object that has failed.
+Task<void> DdlExecutor::restart_resumed(const std::vector<sql::Prepared>* prepared) {
+  for (const sql::Prepared& one : *prepared) {
+    const auto* const change = std::get_if<sql::SetPaused>(&one.what);
+    const ObjectEntry* const entry = change == nullptr || change->is_paused ? nullptr : store_.objects().entry(change->name);
+    const auto job = entry == nullptr ? jobs_.jobs().end() : jobs_.jobs().find(entry->job);
+    if (job != jobs_.jobs().end() && job->second->has_failed()) co_await jobs_.restart(job->first);
+  }
 }
 
 Task<std::string> DdlExecutor::told(const sql::Answer* answer, const auth::Caller* who) {
   const RunningJob* const job = answer->about.empty() ? nullptr : jobs_.serving(answer->about);
-  if (job == nullptr || !job->is_paused()) co_return answer->text;
-  std::string why = job->status().failure->message();
+  if (job == nullptr || (!job->is_paused() && job->is_open())) co_return answer->text;
+  const Error failure = jobs_.status(answer->about).failure.value_or(Error(ErrorCode::kUnavailable));
+  const bool is_unauthorized = failure.code() == ErrorCode::kTopicAuthorizationFailed;
+  std::string why = failure.message().substr(0, failure.message().find_first_of("\r\n"));
   const Sight sight = co_await privileges_.sight_of(who);
   const sql::ObjectPtr object = store_.objects().catalog.find(answer->about);
   const bool may_know = object != nullptr && sight.reaches_below(*object, store_.objects().catalog);
-  if (!may_know) why = kSilentPause;
+  if (!may_know) why = is_unauthorized ? kSilentPause : "paused: its owner can see why";
   co_return fmt::format("-- {}\n{}", why, answer->text);
 }
 
-Task<Result<std::vector<StatementResult>>> DdlExecutor::execute(std::string sql, std::string unit, const auth::Caller* who) {
+Task<Result<std::vector<StatementResult>>> DdlExecutor::execute(std::string sql, ExecuteOptions options,
+                                                                const auth::Caller* who) {
   WEIR_CO_CHECK(co_await lock_.acquire(context_.env.executor, 1, Deadline::never(), context_.stop.token()));
-  auto results = co_await execute_locked(std::move(sql), std::move(unit), who);
+  auto results = co_await execute_locked(std::move(sql), std::move(options), who);
   // Dropped names are released before the response. If the other nodes cannot be told now, maintain() retries.
   (void)co_await names_.announce(kAnnounceTimeMax, context_.stop.token());
   lock_.release();
@@ -244,15 +209,16 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute(std::string sql,
 
 Task<void> DdlExecutor::maintain(runtime::StopToken stopping) {
   if (!lock_.try_acquire()) co_return;
-  co_await jobs_.finish_replacements();
+  co_await supervisor_.check();
   if (names_.is_announcement_due()) {
     const Result<void> announced = co_await names_.announce(kTopicTimeMax, stopping);
     if (!announced && announced.error().code() != ErrorCode::kCancelled)
       context_.env.log.warning("{}", announced.error().message());
   }
   if (context_.options.rules != nullptr && context_.env.executor.now() >= next_owner_check_) {
-    std::map<uint64_t, Error> unauthorized = co_await privileges_.unauthorized_jobs();
-    co_await jobs_.pause_only(std::move(unauthorized), stopping);
+    Unauthorized unauthorized = co_await privileges_.unauthorized_objects();
+    const Result<void> split = co_await jobs_.set_unauthorized(std::move(unauthorized));
+    if (!split) context_.env.log.error("cannot separate paused objects from their jobs: {}", split.error().describe());
     next_owner_check_ = context_.env.executor.now() + kOwnerCheck;
   }
   lock_.release();

@@ -6,13 +6,26 @@
 #include <fmt/format.h>
 
 #include "weir/base/assert.h"
+#include "weir/streams/source_columns.h"
 
 namespace weir::engine {
 namespace {
 
-void collect_sources(const streams::PlanNode& plan, std::set<std::string>& names) {
-  if (plan.kind == streams::PlanNode::Kind::kSource) names.insert(plan.name);
-  for (const streams::PlanPtr& input : plan.inputs) collect_sources(*input, names);
+using streams::PlanNode;
+
+void collect_leaves(const PlanNode& plan, PlanNode::Kind kind, std::set<std::string>& names) {
+  if (plan.kind == kind && !plan.name.empty()) names.insert(plan.name);
+  for (const streams::PlanPtr& input : plan.inputs) collect_leaves(*input, kind, names);
+}
+
+std::set<std::string> leaves_of(const PlanNode& plan, PlanNode::Kind kind) {
+  std::set<std::string> names;
+  collect_leaves(plan, kind, names);
+  return names;
+}
+
+bool is_inlined_view(const PlanNode& step, const std::vector<std::string>& except) {
+  return step.kind == PlanNode::Kind::kView && !step.name.empty() && std::ranges::find(except, step.name) == except.end();
 }
 
 alert::Definition alert_of(const sql::CreateAlert& made) {
@@ -20,7 +33,6 @@ alert::Definition alert_of(const sql::CreateAlert& made) {
       .name = made.object->name,
       .plan = made.plan,
       .key = made.key,
-      .evidence = made.evidence,
       .delay_us = made.delay_us,
       .cooldown_us = made.cooldown_us,
       .text = made.object->text,
@@ -33,13 +45,38 @@ alert::Definition alert_of(const sql::CreateAlert& made) {
   return definition;
 }
 
-std::string text_of_source(const streams::SourceDefinition& source) {
-  std::string text =
-      fmt::format("{} delay {} unit {} time {}:", source.topic, source.delay_us, static_cast<int>(source.time_unit),
-                  source.time_column ? source.schema->fields[*source.time_column].name : "_timestamp");
-  for (const size_t column : source.key) text += fmt::format(" key {}", column);
-  for (const columnar::Field& field : source.schema->fields)
-    text += fmt::format(" {} {}", field.name, columnar::name_of(field.type));
+std::string field_text(const columnar::Field& field) { return fmt::format("{}::{}", field.name, columnar::name_of(field.type)); }
+
+std::string schema_text(const columnar::Schema& schema) {
+  std::string text;
+  for (const columnar::Field& field : schema.fields) text += " " + field_text(field);
+  return text;
+}
+
+// How a source reads its topic, apart from the list of columns.
+std::string source_options_text(const streams::SourceDefinition& source) {
+  std::string text = fmt::format("\nsource {} of {} delay {} unit {} time {}{}", source.name, source.topic, source.delay_us,
+                                 static_cast<int>(source.time_unit),
+                                 source.time_column ? field_text(source.schema->fields[*source.time_column]) : "_timestamp",
+                                 source.is_plain ? " as text" : "");
+  for (const size_t column : source.key) text += " key " + field_text(source.schema->fields[column]);
+  return text;
+}
+
+// Everything that determines a part's rows, except its sources.
+std::string part_text(const PartDefinition& part) {
+  std::string text = streams::text_of(*part.plan()) + schema_text(*part.plan()->schema);
+  if (const auto* const alert = std::get_if<alert::Definition>(&part.what)) {
+    text += fmt::format("\nalert delay {} cooldown {} key {}", alert->delay_us, alert->cooldown_us, fmt::join(alert->key, " "));
+  } else if (const auto* const sink = std::get_if<streams::SinkDefinition>(&part.what)) {
+    text += fmt::format("\nsink to {}{}{}", sink->topic, sink->text ? " as text" : "",
+                        sink->is_transactional ? " in transactions" : "");
+    if (sink->key) text += fmt::format(" key {}", fmt::join(*sink->key, " "));
+  } else {
+    text += fmt::format("\nview key {}", fmt::join(std::get<streams::ViewDefinition>(part.what).key, " "));
+  }
+  for (const streams::ViewLayout& view : part.views)
+    text += fmt::format("\nfollows {} key {}:{}", view.name, fmt::join(view.key, " "), schema_text(*view.schema));
   return text;
 }
 
@@ -49,6 +86,23 @@ const streams::PlanPtr& PartDefinition::plan() const {
   if (const auto* const view = std::get_if<streams::ViewDefinition>(&what)) return view->plan;
   if (const auto* const sink = std::get_if<streams::SinkDefinition>(&what)) return sink->plan;
   return std::get<alert::Definition>(what).plan;
+}
+
+std::string state_signature(const PartDefinition& part) {
+  std::string text = part_text(part) + "\n" + streams::state_text_of(*part.plan());
+  for (const streams::SourceDefinition& source : part.sources) text += source_options_text(source) + schema_text(*source.schema);
+  return text;
+}
+
+std::string result_signature(const PartDefinition& part) {
+  std::string text = part_text(part);
+  for (const streams::SourceDefinition& source : part.sources) {
+    std::set<std::string> read;
+    for (const size_t column : streams::columns_read(*part.plan(), source.name))
+      read.insert(field_text(source.schema->fields[column]));
+    text += fmt::format("{} reads {}", source_options_text(source), fmt::join(read, " "));
+  }
+  return text;
 }
 
 void Definitions::add(const sql::Prepared& prepared) {
@@ -63,16 +117,6 @@ void Definitions::add(const sql::Prepared& prepared) {
   }
 }
 
-void Definitions::remove(std::string_view name) {
-  if (const auto found = sources_.find(name); found != sources_.end()) sources_.erase(found);
-  if (const auto found = parts_.find(name); found != parts_.end()) parts_.erase(found);
-}
-
-const PartDefinition* Definitions::part(std::string_view name) const {
-  const auto found = parts_.find(name);
-  return found == parts_.end() ? nullptr : &found->second;
-}
-
 const streams::SourceDefinition* Definitions::source(std::string_view name) const {
   const auto found = sources_.find(name);
   return found == sources_.end() ? nullptr : &found->second;
@@ -85,59 +129,35 @@ const streams::SourceDefinition* Definitions::source_of_topic(std::string_view t
   return nullptr;
 }
 
-streams::PlanPtr Definitions::inlined(const streams::PlanPtr& plan, const std::vector<std::string>& beside) const {
-  const bool is_view = plan->kind == streams::PlanNode::Kind::kView && !plan->name.empty();
-  if (is_view && std::ranges::find(beside, plan->name) == beside.end()) {
-    const PartDefinition* const view = part(plan->name);
-    WEIR_ASSERT(view != nullptr);
-    return inlined(view->plan(), beside);
-  }
-  auto copy = std::make_shared<streams::PlanNode>(*plan);
-  for (streams::PlanPtr& input : copy->inputs) input = inlined(input, beside);
+streams::PlanPtr Definitions::inlined(const streams::PlanPtr& plan, const std::vector<std::string>& except) const {
+  if (is_inlined_view(*plan, except)) return inlined(parts_.at(plan->name).plan(), except);
+  auto copy = std::make_shared<PlanNode>(*plan);
+  for (streams::PlanPtr& input : copy->inputs) input = inlined(input, except);
   return copy;
 }
 
-PartDefinition Definitions::for_job(std::string_view name, const std::vector<std::string>& beside) const {
-  const PartDefinition* const found = part(name);
-  WEIR_ASSERT(found != nullptr);
-  PartDefinition made = *found;
-  const streams::PlanPtr plan = inlined(made.plan(), beside);
-  if (auto* const view = std::get_if<streams::ViewDefinition>(&made.what)) {
-    view->plan = plan;
-  } else if (auto* const sink = std::get_if<streams::SinkDefinition>(&made.what)) {
-    sink->plan = plan;
-  } else {
-    std::get<alert::Definition>(made.what).plan = plan;
+size_t Definitions::inlined_steps(std::string_view name, const std::vector<std::string>& not_inlined, size_t steps_max) const {
+  size_t steps = 0;
+  for (std::vector<const PlanNode*> open{parts_.find(name)->second.plan().get()}; !open.empty() && steps < steps_max; ++steps) {
+    const PlanNode& step = *open.back();
+    open.pop_back();
+    if (is_inlined_view(step, not_inlined)) open.push_back(parts_.at(step.name).plan().get());
+    for (const streams::PlanPtr& input : step.inputs) open.push_back(input.get());
+  }
+  return steps;
+}
+
+PartDefinition Definitions::for_job(std::string_view name, const std::optional<std::vector<std::string>>& not_inlined) const {
+  const auto found = parts_.find(name);
+  WEIR_ASSERT(found != parts_.end(), name);
+  PartDefinition made = found->second;
+  if (not_inlined) std::visit([&](auto& what) { what.plan = inlined(what.plan, *not_inlined); }, made.what);
+  for (const std::string& source : leaves_of(*made.plan(), PlanNode::Kind::kSource)) made.sources.push_back(sources_.at(source));
+  for (const std::string& followed : leaves_of(*made.plan(), PlanNode::Kind::kView)) {
+    const auto& view = std::get<streams::ViewDefinition>(parts_.at(followed).what);
+    made.views.push_back({view.name, view.plan->schema, view.key});
   }
   return made;
-}
-
-std::vector<streams::SourceDefinition> Definitions::sources_of(const std::vector<PartDefinition>& parts) const {
-  std::set<std::string> names;
-  for (const PartDefinition& part : parts) collect_sources(*part.plan(), names);
-  std::vector<streams::SourceDefinition> sources;
-  for (const std::string& name : names) {
-    const streams::SourceDefinition* const found = source(name);
-    WEIR_ASSERT(found != nullptr);
-    sources.push_back(*found);
-  }
-  return sources;
-}
-
-std::string Definitions::fingerprint(std::string_view name) const {
-  const PartDefinition made = for_job(name, {});
-  std::string text = streams::text_of(*made.plan());
-  if (const auto* const alert = std::get_if<alert::Definition>(&made.what)) {
-    text += fmt::format("\nalert delay {} cooldown {} key", alert->delay_us, alert->cooldown_us);
-    for (const size_t column : alert->key) text += fmt::format(" {}", column);
-  }
-  if (const auto* const sink = std::get_if<streams::SinkDefinition>(&made.what)) {
-    text += fmt::format("\nsink to {}{} key", sink->topic, sink->text ? " as text" : "");
-    if (sink->is_transactional) text += " in transactions";
-    for (const size_t column : sink->key.value_or(std::vector<size_t>())) text += fmt::format(" {}", column);
-  }
-  for (const streams::SourceDefinition& source : sources_of({made})) text += "\n" + text_of_source(source);
-  return text;
 }
 
 }  // namespace weir::engine

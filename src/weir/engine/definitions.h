@@ -1,10 +1,8 @@
-// What each job must carry, worked out from the prepared statements. Pure.
-//
-// A view of another job cannot be read epoch by epoch, so a part that reads one computes it too: its plan is put in the place of
-// the view's name. Two parts are the same when all that they compute is the same, whatever their statements look like.
+// What each job must run, derived from the prepared statements. Pure.
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -14,38 +12,44 @@
 #include "weir/sql/prepare.h"
 #include "weir/streams/plan.h"
 #include "weir/streams/sink_definition.h"
+#include "weir/streams/view_layout.h"
 
 namespace weir::engine {
 
-// A materialized view, an alert or a sink, as a job is given it.
+// A materialized view, an alert or a sink, as a job runs it.
 struct PartDefinition {
   std::string name;
   std::variant<streams::ViewDefinition, alert::Definition, streams::SinkDefinition> what;
+  std::vector<streams::SourceDefinition> sources = {};  // that its plan reads, sorted by name
+  std::vector<streams::ViewLayout> views = {};          // whose changes its plan follows, sorted by name
 
   const streams::PlanPtr& plan() const;
   bool is_alert() const { return std::holds_alternative<alert::Definition>(what); }
+  bool is_view() const { return std::holds_alternative<streams::ViewDefinition>(what); }
 };
 
-// Everything that the statements in force define.
+// Equal for two parts if either can continue from the stored state of the other.
+std::string state_signature(const PartDefinition& part);
+// Equal for two parts that compute the same rows. Columns of a source that a part does not read are ignored.
+std::string result_signature(const PartDefinition& part);
+
+// Everything that a list of statements defines.
 class Definitions {
  public:
   void add(const sql::Prepared& prepared);
-  void remove(std::string_view name);
 
-  const PartDefinition* part(std::string_view name) const;
+  bool has_part(std::string_view name) const { return parts_.contains(name); }
   const streams::SourceDefinition* source(std::string_view name) const;
   // The first source that reads `topic`.
   const streams::SourceDefinition* source_of_topic(std::string_view topic) const;
 
-  // The part for a job that carries the views named `beside` before it.
-  PartDefinition for_job(std::string_view name, const std::vector<std::string>& beside) const;
-  // The sources that `parts` read, each once, by name.
-  std::vector<streams::SourceDefinition> sources_of(const std::vector<PartDefinition>& parts) const;
-  // The same for the same results: state of another one is of no use.
-  std::string fingerprint(std::string_view name) const;
+  // The number of steps of the plan that for_job() would return, up to `steps_max`: inlining can grow exponentially.
+  size_t inlined_steps(std::string_view name, const std::vector<std::string>& not_inlined, size_t steps_max) const;
+  // `not_inlined`: as in PlanRecipe.
+  PartDefinition for_job(std::string_view name, const std::optional<std::vector<std::string>>& not_inlined) const;
 
  private:
-  streams::PlanPtr inlined(const streams::PlanPtr& plan, const std::vector<std::string>& beside) const;
+  streams::PlanPtr inlined(const streams::PlanPtr& plan, const std::vector<std::string>& except) const;
 
   std::map<std::string, streams::SourceDefinition, std::less<>> sources_;
   std::map<std::string, PartDefinition, std::less<>> parts_;

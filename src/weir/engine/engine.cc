@@ -41,7 +41,7 @@ Engine::~Engine() = default;
 Task<Result<void>> Engine::open() {
   WEIR_CO_TRY(const bool exists, co_await state_->store.open());
   if (!exists) co_return Result<void>();
-  std::map<uint64_t, Error> unauthorized = co_await state_->privileges.unauthorized_jobs();
+  Unauthorized unauthorized = co_await state_->privileges.unauthorized_objects();
   co_return co_await state_->jobs.start_stored(std::move(unauthorized));
 }
 
@@ -61,7 +61,7 @@ Task<Result<std::vector<StatementResult>>> Engine::execute(std::string sql, Exec
   if (!questions.asked.empty() && options.dry_run)
     co_return fail(SqlState::kFeatureNotSupported, "a dry run applies only to statements that create, alter or drop objects");
   if (!questions.asked.empty()) co_return co_await state_->queries.answer_all(&questions);
-  co_return co_await state_->ddl.execute(std::move(sql), std::move(options.unit), &who);
+  co_return co_await state_->ddl.execute(std::move(sql), std::move(options), &who);
 }
 
 Task<Result<FetchedRows>> Engine::ask(std::string sql, bool is_tidy, Duration patience, auth::Caller who) {
@@ -82,8 +82,8 @@ std::vector<ObjectStatus> Engine::objects() const {
     ObjectStatus& status = found.emplace_back(
         ObjectStatus{.kind = entry.kind, .name = entry.name, .unit = entry.unit, .sql = entry.sql, .owner = entry.owner});
     const RunningJob* const job = state_->jobs.serving(entry.name);
+    status.job = state_->jobs.status(entry.name);
     if (job == nullptr) continue;
-    status.job = job->status(entry.name);
     if (const streams::View* const view = job->view(entry.name)) status.rows = view->rows();
     if (const alert::AlertPart* const alert = job->alert(entry.name)) status.unsent = alert->unsent();
     if (const streams::TopicSink* const sink = job->sink(entry.name)) status.unsent = sink->outbox().unsent();

@@ -5,78 +5,92 @@
 
 #include <fmt/format.h>
 
+#include "weir/streams/state/copy_log.h"
+
 namespace weir::engine {
 namespace {
 
-// Two definitions of one name whose state is the same may still differ in what is sent.
+// Two definitions of one name in one job have the same state, but an alert's notifications may differ.
 bool is_same_text(const PartDefinition& a, const PartDefinition& b) {
   if (a.name != b.name || a.is_alert() != b.is_alert()) return false;
   return !a.is_alert() || std::get<alert::Definition>(a.what).text == std::get<alert::Definition>(b.what).text;
+}
+
+bool can_keep_running(const RunningJob& job, const JobSpec& wanted) {
+  if (!std::ranges::is_permutation(job.spec().parts, wanted.parts, is_same_text)) return false;
+  if (job.is_paused()) return !wanted.paused.empty();
+  // A failed job may show rows that were never stored.
+  return !job.is_stopped() && (wanted.paused.empty() || !job.has_failed());
+}
+
+// Whether the job builds a view that is to replace another.
+bool builds_replacement(const Objects& objects, uint64_t id) {
+  return std::ranges::any_of(objects.file.objects, [&](const ObjectEntry& entry) { return entry.job == id && entry.previous; });
 }
 
 }  // namespace
 
 std::string JobManager::job_dir(uint64_t id) const { return fmt::format("{}/job-{}", context_.options.dir, id); }
 
-Task<Result<void>> JobManager::start_job(uint64_t id, std::vector<streams::SourceDefinition> sources,
-                                         std::vector<PartDefinition> parts, std::optional<Error> paused) {
-  const streams::JobOptions job_options{.dir = job_dir(id), .memory_max = context_.options.memory_max};
-  auto job = std::make_unique<RunningJob>(context_.env, context_.cluster, courier_, context_.news, job_options,
-                                          std::move(sources), std::move(parts));
-  WEIR_CO_CHECK(co_await job->start(std::move(paused)));
-  WEIR_ASSERT(!jobs_.contains(id), id);
-  jobs_[id] = std::move(job);
+const RunningJob* JobManager::serving(std::string_view name) const {
+  const ObjectEntry* const entry = store_.objects().entry(name);
+  const auto found = entry == nullptr ? jobs_.end() : jobs_.find(entry->serving_job());
+  return found == jobs_.end() ? nullptr : found->second.get();
+}
+
+streams::JobStatus JobManager::status(std::string_view name) const {
+  const Objects& objects = store_.objects();
+  const RunningJob* const job = serving(name);
+  streams::JobStatus status = job == nullptr ? streams::JobStatus() : job->status(name);
+  if (const auto invalid = objects.invalid.find(name); invalid != objects.invalid.end()) status.failure = invalid->second;
+  const ObjectEntry* const entry = objects.entry(name);
+  const auto successor = entry != nullptr && entry->previous ? jobs_.find(entry->job) : jobs_.end();
+  if (status.failure || successor == jobs_.end()) return status;
+  if (const std::optional<Error> reason = successor->second->stop_reason(name))
+    status.failure = reason->within("these rows are of its previous definition, because the new one has stopped");
+  return status;
+}
+
+std::unique_ptr<RunningJob> JobManager::make_job(uint64_t id, JobSpec spec) {
+  return std::make_unique<RunningJob>(context_, courier_, job_dir(id), std::move(spec), [this] { connect_inputs(); });
+}
+
+std::map<uint64_t, JobSpec> JobManager::wanted_jobs() const {
+  std::map<uint64_t, JobSpec> wanted = jobs_of(store_.objects());
+  for (auto& [id, spec] : wanted) {
+    const auto first =
+        std::ranges::find_if(spec.parts, [&](const PartDefinition& part) { return unauthorized_.contains(part.name); });
+    if (first == spec.parts.end()) continue;
+    for (const PartDefinition& part : spec.parts)
+      spec.paused.emplace(part.name, unauthorized_.at(unauthorized_.contains(part.name) ? part.name : first->name));
+  }
+  return wanted;
+}
+
+Task<Result<void>> JobManager::start_stored(Unauthorized unauthorized) {
+  WEIR_CO_CHECK(co_await remove_unused_directories());
+  for (const auto& [name, error] : store_.objects().invalid) context_.env.log.error("cannot load {}", error.message());
+  // Objects may have been paused, or become invalid, since their jobs were stored.
+  Objects next = store_.objects();
+  unauthorized_ = std::move(unauthorized);
+  split_off(next, [&](uint64_t, const PartDefinition& part) { return unauthorized_.contains(part.name); });
+  normalize_jobs(next);
+  if (next.file.next_job == store_.objects().file.next_job) {
+    co_await reconcile();
+  } else if (const Result<void> stored = co_await commit(std::move(next)); !stored) {
+    context_.env.log.error("cannot separate stopped objects from their jobs: {}", stored.error().describe());
+  }
   co_return Result<void>();
 }
 
-Task<void> JobManager::restart_job(uint64_t id, std::vector<PartDefinition> parts) {
-  std::vector<streams::SourceDefinition> sources = jobs_.at(id)->sources();
-  co_await jobs_.at(id)->stop();
-  jobs_.erase(id);
-  if (const Result<void> started = co_await start_job(id, std::move(sources), std::move(parts)); !started) {
-    context_.env.log.error("job {} cannot go on: {}", id, started.error().describe());
-    co_return;
-  }
-  jobs_.at(id)->send();
-}
-
-Task<void> JobManager::remove_job(uint64_t id) {
-  if (const auto found = jobs_.find(id); found != jobs_.end()) {
-    const std::unique_ptr<RunningJob> job = std::move(found->second);
-    jobs_.erase(found);
-    co_await job->stop();
-  }
-  if (const Result<void> removed = co_await context_.env.disk.remove_all(job_dir(id)); !removed) {
-    context_.env.log.warning("cannot remove the state of job {}: {}", id, removed.error().describe());
-  }
-}
-
-Task<Result<void>> JobManager::start_stored(std::map<uint64_t, Error> unauthorized) {
-  std::map<uint64_t, bool> wanted;
-  for (const ObjectEntry& entry : store_.objects().file.objects) {
-    if (entry.job == 0) continue;
-    wanted[entry.job] = true;
-    served_by_[entry.name] = entry.job;
-  }
-  // What a change left that was not finished.
+Task<Result<void>> JobManager::remove_unused_directories() {
+  std::set<std::string> used;
+  for (const ObjectEntry& entry : store_.objects().file.objects) used.insert({job_dir(entry.job), job_dir(entry.serving_job())});
   WEIR_CO_TRY(const std::vector<runtime::DirEntry> entries, co_await context_.env.disk.list(context_.options.dir));
   for (const runtime::DirEntry& entry : entries) {
-    if (!entry.is_directory || !entry.name.starts_with("job-")) continue;
-    const bool is_wanted =
-        std::ranges::any_of(wanted, [&](const auto& one) { return entry.name == fmt::format("job-{}", one.first); });
-    if (!is_wanted) WEIR_CO_CHECK(co_await context_.env.disk.remove_all(context_.options.dir + "/" + entry.name));
-  }
-  for (const auto& [id, is_wanted] : wanted) {
-    const auto paused = unauthorized.find(id);
-    const std::optional<Error> why = paused == unauthorized.end() ? std::nullopt : std::optional(paused->second);
-    std::vector<PartDefinition> parts = store_.objects().parts_of(id);
-    std::vector<streams::SourceDefinition> sources = store_.objects().definitions.sources_of(parts);
-    // One that is damaged must not keep the others down.
-    if (const Result<void> started = co_await start_job(id, std::move(sources), std::move(parts), why); !started) {
-      context_.env.log.error("the views of job {} are not served: {}", id, started.error().describe());
-    } else {
-      jobs_.at(id)->send();
-    }
+    const std::string path = context_.options.dir + "/" + entry.name;
+    if (entry.is_directory && entry.name.starts_with("job-") && !used.contains(path))
+      WEIR_CO_CHECK(co_await context_.env.disk.remove_all(path));
   }
   co_return Result<void>();
 }
@@ -86,83 +100,130 @@ Task<void> JobManager::stop_all() {
   jobs_.clear();
 }
 
-RunningJob* JobManager::serving(std::string_view name) const {
-  const auto served = served_by_.find(name);
-  if (served == served_by_.end()) return nullptr;
-  const auto found = jobs_.find(served->second);
-  return found == jobs_.end() ? nullptr : found->second.get();
+Task<void> JobManager::stop_job(uint64_t id) {
+  if (const auto found = jobs_.find(id); found != jobs_.end()) co_await found->second->stop();
 }
 
-Task<void> JobManager::follow_objects(uint64_t new_job) {
-  std::set<uint64_t> to_adjust;
-  for (const auto& [id, job] : jobs_) to_adjust.insert(id);
-  for (auto served = served_by_.begin(); served != served_by_.end();) {
-    const ObjectEntry* const entry = store_.objects().entry(served->first);
-    const bool is_gone = entry == nullptr || entry->job == 0;
-    served = is_gone ? served_by_.erase(served) : std::next(served);
-  }
-  for (const ObjectEntry& entry : store_.objects().file.objects) {
-    if (entry.job == 0) continue;
-    // An alert's successor takes over at once, or both would send.
-    const bool is_view = store_.objects().catalog.find(entry.name)->kind == sql::ObjectKind::kMaterializedView;
-    if (!is_view || !served_by_.contains(entry.name)) served_by_[entry.name] = entry.job;
-  }
-  for (const uint64_t id : to_adjust) co_await adjust_job(id);
-  // Not before those that it replaces are silent: the last record of a key must be its own.
-  if (const auto made = jobs_.find(new_job); made != jobs_.end()) made->second->send();
+Task<void> JobManager::restart(uint64_t id) {
+  co_await stop_job(id);
+  co_await reconcile();
 }
 
-Task<void> JobManager::adjust_job(uint64_t id) {
-  const auto found = jobs_.find(id);
-  if (found == jobs_.end()) co_return;
-  const RunningJob& running = *found->second;
-  std::vector<PartDefinition> wanted = store_.objects().parts_of(id);
-  // Views that serve until their successors have caught up stay as they are.
-  std::vector<PartDefinition> retiring;
-  for (const PartDefinition& part : running.parts()) {
-    const auto served = served_by_.find(part.name);
-    const bool is_wanted = std::ranges::any_of(wanted, [&](const PartDefinition& one) { return one.name == part.name; });
-    if (!is_wanted && served != served_by_.end() && served->second == id) retiring.push_back(part);
+Task<Result<void>> JobManager::set_unauthorized(Unauthorized unauthorized) {
+  const auto is_same = [](const auto& a, const auto& b) {
+    return a.first == b.first && a.second.message() == b.second.message();
+  };
+  if (std::ranges::equal(unauthorized, unauthorized_, is_same)) co_return Result<void>();
+  for (const auto& [name, reason] : unauthorized) {
+    if (!unauthorized_.contains(name)) context_.env.log.warning("{}: {}", name, reason.message());
   }
-  wanted.insert(wanted.begin(), std::make_move_iterator(retiring.begin()), std::make_move_iterator(retiring.end()));
-  if (wanted.empty()) {
-    co_await remove_job(id);
-    co_return;
-  }
-  if (std::ranges::is_permutation(wanted, running.parts(), is_same_text)) co_return;
-  co_await restart_job(id, std::move(wanted));
+  unauthorized_ = std::move(unauthorized);
+  Objects next = store_.objects();
+  split_off(next, [&](uint64_t, const PartDefinition& part) { return unauthorized_.contains(part.name); });
+  if (next.file.next_job != store_.objects().file.next_job) co_return co_await commit(std::move(next));
+  co_await reconcile();
+  co_return Result<void>();
 }
 
-Task<void> JobManager::finish_replacements() {
-  std::set<uint64_t> left;
-  for (auto& [name, id] : served_by_) {
-    const ObjectEntry* const entry = store_.objects().entry(name);
-    if (entry == nullptr || entry->job == id) continue;
-    const auto successor = jobs_.find(entry->job);
-    if (successor == jobs_.end() || successor->second->status().behind_records != 0) continue;
-    left.insert(std::exchange(id, entry->job));
+Task<Result<void>> JobManager::commit(Objects next, Names fresh) {
+  normalize_jobs(next);
+  Result<void> done = co_await write_new_jobs(&next, &fresh);
+  if (done) {
+    // If this fails, the file may have been replaced all the same: the new directories stay until the next start.
+    done = co_await store_.commit(std::move(next));
+  } else {
+    (void)co_await remove_unused_directories();
   }
-  for (const uint64_t id : left) co_await adjust_job(id);
-  if (!left.empty()) context_.news.note();
+  co_await reconcile();
+  co_return done;
 }
 
-Task<void> JobManager::pause_only(std::map<uint64_t, Error> unauthorized, runtime::StopToken stopping) {
-  std::vector<uint64_t> free;
+Task<Result<void>> JobManager::write_new_jobs(const Objects* next, const Names* fresh) {
+  const std::map<uint64_t, uint64_t> origins = split_origins(store_.objects(), *next, *fresh);
+  for (auto& [id, spec] : jobs_of(*next)) {
+    if (id < store_.objects().file.next_job) continue;
+    WEIR_CO_CHECK(co_await context_.env.disk.remove_all(job_dir(id)));
+    WEIR_CO_CHECK(co_await context_.env.disk.create_directories(job_dir(id)));
+    if (const auto origin = origins.find(id); origin != origins.end()) {
+      co_await stop_job(origin->second);
+      WEIR_CO_CHECK(co_await streams::copy_epoch_log(&context_.env.disk, job_dir(origin->second), job_dir(id)));
+    } else {
+      WEIR_CO_CHECK(co_await write_inherited_state(id, std::move(spec)));
+    }
+  }
+  co_return Result<void>();
+}
+
+// An alert or a sink that replaces another continues with its pending messages.
+Task<Result<void>> JobManager::write_inherited_state(uint64_t id, JobSpec spec) {
+  std::vector<std::string> successors;
+  for (const PartDefinition& part : spec.parts) {
+    const RunningJob* const old = serving(part.name);
+    if (!part.is_view() && old != nullptr && old->view(part.name) == nullptr) successors.push_back(part.name);
+  }
+  if (successors.empty()) co_return Result<void>();
+  spec.paused.clear();
+  const std::unique_ptr<RunningJob> job = make_job(id, std::move(spec));
+  WEIR_CO_CHECK(co_await job->open());
+  for (const std::string& name : successors) {
+    const uint64_t old = store_.objects().entry(name)->job;
+    co_await stop_job(old);
+    job->inherit(name, *jobs_.at(old));
+  }
+  co_return co_await job->store_inherited_state();
+}
+
+Task<void> JobManager::reconcile() {
+  std::map<uint64_t, JobSpec> wanted = wanted_jobs();
+  std::set<uint64_t> obsolete;
   for (const auto& [id, job] : jobs_) {
-    const auto why = unauthorized.find(id);
-    // One that only serves until its successor has caught up stays as it is.
-    const bool is_wanted =
-        std::ranges::find(store_.objects().file.objects, id, &ObjectEntry::job) != store_.objects().file.objects.end();
-    if (why == unauthorized.end() && job->is_paused() && is_wanted) free.push_back(id);
-    if (why == unauthorized.end() || job->is_paused()) continue;
-    context_.env.log.warning("{}: {}", job->parts().front().name, why->second.message());
-    co_await job->pause(why->second);
-    context_.news.note();
+    const auto spec = wanted.find(id);
+    if (spec == wanted.end() || !can_keep_running(*job, spec->second)) {
+      obsolete.insert(id);
+      co_await job->stop();
+    } else if (!spec->second.paused.empty()) {
+      co_await job->pause(spec->second.paused);
+    }
   }
-  for (const uint64_t id : free) {
-    if (stopping.stop_requested()) break;
-    co_await restart_job(id, jobs_.at(id)->parts());
-    context_.news.note();
+  for (const uint64_t id : obsolete) {
+    if (wanted.contains(id)) continue;
+    destroy_job(id);
+    const Result<void> removed = co_await context_.env.disk.remove_all(job_dir(id));
+    if (!removed) context_.env.log.warning("cannot remove the state of job {}: {}", id, removed.error().describe());
+  }
+  for (auto& [id, spec] : wanted) {
+    if (obsolete.contains(id)) destroy_job(id);
+    if (!jobs_.contains(id)) co_await open_job(id, std::move(spec));
+  }
+  connect_inputs();
+  context_.news.note();
+}
+
+void JobManager::destroy_job(uint64_t id) {
+  const auto gone = jobs_.extract(id);
+  for (const auto& [other, job] : jobs_) job->unfollow(*gone.mapped());
+}
+
+Task<void> JobManager::open_job(uint64_t id, JobSpec spec) {
+  std::unique_ptr<RunningJob> job = make_job(id, std::move(spec));
+  // A damaged job must not keep the others down.
+  const Result<void> opened = co_await job->open();
+  if (!opened) context_.env.log.error("the objects of job {} are not served: {}", id, opened.error().describe());
+  job->start();
+  jobs_.emplace(id, std::move(job));
+  context_.news.note();
+}
+
+void JobManager::connect_inputs() {
+  const Objects& objects = store_.objects();
+  for (const auto& [id, job] : jobs_) {
+    for (size_t input = 0; input < job->spec().inputs.size(); ++input) {
+      const ObjectEntry* const view = objects.entry(job->spec().inputs[input].name);
+      // A replacement never follows a version that is itself being replaced: that version could read the replacement.
+      const bool must_wait = view == nullptr || (view->previous && builds_replacement(objects, id));
+      const auto upstream = must_wait ? jobs_.end() : jobs_.find(view->serving_job());
+      job->follow(input, upstream == jobs_.end() || upstream->first == id ? nullptr : upstream->second.get());
+    }
   }
 }
 

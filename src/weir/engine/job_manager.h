@@ -1,13 +1,14 @@
-// The running jobs: starts, replaces and stops them so that they match the stored objects.
+// Keeps the running jobs equal to the stored objects.
 //
-// Owner    Engine, on its shard. All functions but serving() are called under the DDL lock.
+// Owner       Engine, on its shard. All functions but the const ones are called under the DDL lock.
+// Invariants  - a change is atomic: the state of new jobs is written, then the file `objects` is replaced, then jobs start and
+//               obsolete state is removed. A start removes the directories that the file does not name
+//             - a job starts only after the jobs that it replaces have stopped, so a sink never has two writers
 #pragma once
 
 #include <map>
 #include <memory>
-#include <optional>
 #include <string>
-#include <vector>
 
 #include "weir/alert/courier.h"
 #include "weir/engine/object_store.h"
@@ -15,42 +16,49 @@
 
 namespace weir::engine {
 
+// Objects whose owners lack a permission, with the reason.
+using Unauthorized = std::map<std::string, Error, std::less<>>;
+
 class JobManager {
  public:
-  JobManager(EngineContext& context, const ObjectStore& store)
+  JobManager(EngineContext& context, ObjectStore& store)
       : context_(context), store_(store), courier_(context.env, context.options.sender) {}
 
   // The job that serves reads of an object. Null if it has none, or while it starts. Not valid after a co_await.
-  RunningJob* serving(std::string_view name) const;
+  const RunningJob* serving(std::string_view name) const;
+  // Of an object. Its failure also tells of an object that is invalid, and of a replacement that has stopped.
+  streams::JobStatus status(std::string_view name) const;
+  const std::map<uint64_t, std::unique_ptr<RunningJob>>& jobs() const { return jobs_; }
 
-  // `unauthorized`: jobs that start paused, with the reason.
-  Task<Result<void>> start_stored(std::map<uint64_t, Error> unauthorized);
+  Task<Result<void>> start_stored(Unauthorized unauthorized);
   Task<void> stop_all();
 
-  // `paused`: why it must not run.
-  Task<Result<void>> start_job(uint64_t id, std::vector<streams::SourceDefinition> sources, std::vector<PartDefinition> parts,
-                               std::optional<Error> paused = {});
-  // Also deletes its state.
-  Task<void> remove_job(uint64_t id);
-  // After the objects have changed: adjusts the other jobs, then lets `new_job` write to its sinks.
-  Task<void> follow_objects(uint64_t new_job);
-  // Retires views whose successors have caught up.
-  Task<void> finish_replacements();
-  // Pauses these jobs and resumes the others.
-  Task<void> pause_only(std::map<uint64_t, Error> unauthorized, runtime::StopToken stopping);
+  // Stores `next` and adjusts the jobs. `fresh`: its parts that start without state. After an error nothing has changed.
+  Task<Result<void>> commit(Objects next, Names fresh = {});
+  // Reopens the job from its last stored epoch.
+  Task<void> restart(uint64_t id);
+  // Stops these objects, with those of their jobs that read them, and resumes the others.
+  Task<Result<void>> set_unauthorized(Unauthorized unauthorized);
 
  private:
   std::string job_dir(uint64_t id) const;
-  Task<void> restart_job(uint64_t id, std::vector<PartDefinition> parts);
-  // Gives the job the parts that the objects assign to it, and those that still serve.
-  Task<void> adjust_job(uint64_t id);
+  std::unique_ptr<RunningJob> make_job(uint64_t id, JobSpec spec);
+  std::map<uint64_t, JobSpec> wanted_jobs() const;
+  Task<Result<void>> remove_unused_directories();
+  Task<Result<void>> write_new_jobs(const Objects* next, const Names* fresh);
+  Task<Result<void>> write_inherited_state(uint64_t id, JobSpec spec);
+  Task<void> stop_job(uint64_t id);
+  Task<void> reconcile();
+  void destroy_job(uint64_t id);
+  Task<void> open_job(uint64_t id, JobSpec spec);
+  // Points each job's inputs at the views that serve now.
+  void connect_inputs();
 
   EngineContext& context_;
-  const ObjectStore& store_;
+  ObjectStore& store_;
   alert::Courier courier_;
   std::map<uint64_t, std::unique_ptr<RunningJob>> jobs_;
-  // The job that serves a view. It differs from the view's entry while that job catches up.
-  std::map<std::string, uint64_t, std::less<>> served_by_;
+  Unauthorized unauthorized_;
 };
 
 }  // namespace weir::engine

@@ -1,9 +1,16 @@
 #include "weir/engine/object_store.h"
 
+#include <fmt/format.h>
+
+#include "weir/base/sql_state.h"
+#include "weir/engine/file_edit.h"
+
 namespace weir::engine {
 namespace {
 
-constexpr size_t kObjectsFileBytesMax = 64 << 20;
+constexpr size_t kObjectsFileBytesMax = size_t{64} << 20;
+// Larger, because earlier releases wrote files of any size.
+constexpr size_t kObjectsReadBytesMax = size_t{1} << 30;
 
 }  // namespace
 
@@ -12,14 +19,17 @@ Task<Result<bool>> ObjectStore::open() {
   const Result<runtime::DirEntry> there = co_await disk.stat(context_.options.dir);
   if (!there && there.error().code() == ErrorCode::kNotFound) co_return false;
   WEIR_CO_CHECK(co_await take_directory());
-  const Result<Bytes> bytes = co_await runtime::read_file(disk, path(), kObjectsFileBytesMax);
+  const Result<Bytes> bytes = co_await runtime::read_file(disk, path(), kObjectsReadBytesMax);
   if (!bytes && bytes.error().code() == ErrorCode::kNotFound) co_return true;
   if (!bytes) co_return fail(bytes.error());
   Result<ObjectsFile> file = parse_objects_file(as_text(*bytes));
   if (!file) co_return fail(file.error().within(path()));
-  Result<Objects> objects = Objects::of(std::move(*file));
-  if (!objects) co_return fail(objects.error().within(path()));
-  objects_ = std::move(*objects);
+  if (apply_crashes(context_.options.crashed, *file)) {
+    // Stored before anything is planned, in case that crashes too. Without it the pause still holds for this run.
+    const Result<void> stored = co_await runtime::write_file_atomically(disk, path(), to_bytes(text_of(*file)));
+    if (!stored) context_.env.log.warning("cannot store the pause of crashed objects: {}", stored.error().describe());
+  }
+  objects_ = Objects::of(std::move(*file));
   co_return true;
 }
 
@@ -28,6 +38,14 @@ Task<Result<void>> ObjectStore::take_directory() {
   WEIR_CO_CHECK(co_await context_.env.disk.create_directories(context_.options.dir));
   WEIR_CO_TRY(lock_, co_await context_.env.disk.lock(context_.options.dir + "/.lock"));
   co_return Result<void>();
+}
+
+Result<void> ObjectStore::check_size(const ObjectsFile& next) const {
+  const size_t bytes = text_of(next).size();
+  if (bytes <= kObjectsFileBytesMax || bytes <= text_of(objects_.file).size()) return {};
+  return fail(
+      SqlState::kProgramLimitExceeded,
+      fmt::format("the statements of all objects would exceed {} MiB; drop some objects first", kObjectsFileBytesMax >> 20));
 }
 
 Task<Result<void>> ObjectStore::commit(Objects next) {

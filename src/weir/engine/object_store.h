@@ -17,10 +17,13 @@ class ObjectStore {
  public:
   explicit ObjectStore(EngineContext& context) : context_(context) {}
 
-  // Locks the directory and loads the objects. False: the directory does not exist. Errors: kLocked, kDiskError, kMalformedFile.
+  // Locks the directory and loads the objects, pausing EngineOptions::crashed. False: the directory does not exist. Errors:
+  // kLocked, kDiskError, kMalformedFile.
   Task<Result<bool>> open();
   // Creates the directory if necessary, and locks it. Errors: kLocked, those of the disk.
   Task<Result<void>> take_directory();
+  // Errors: 54000 if the file would grow beyond its limit.
+  Result<void> check_size(const ObjectsFile& next) const;
   // Stores `next` and makes it current. After an error the objects are unchanged.
   Task<Result<void>> commit(Objects next);
 

@@ -1,20 +1,110 @@
 #include "weir/engine/objects.h"
 
 #include <algorithm>
+#include <set>
 
 #include <fmt/format.h>
 
-namespace weir::engine {
+#include "weir/base/activity.h"
+#include "weir/base/sql_state.h"
 
-Result<Objects> Objects::of(ObjectsFile file) {
+namespace weir::engine {
+namespace {
+
+Result<void> plan_statement(const std::string& text, int planner, sql::Catalog& catalog, Definitions& definitions) {
+  catalog.set_planner_version(planner);
+  const Result<std::vector<sql::Prepared>> prepared = sql::prepare(text, catalog);
+  catalog.set_planner_version(sql::kPlannerVersion);
+  if (!prepared) return fail(prepared.error());
+  for (const sql::Prepared& one : *prepared) definitions.add(one);
+  return {};
+}
+
+sql::ObjectPtr object_without_plan(const ObjectEntry& entry) {
+  using sql::ObjectKind;
+  auto object = std::make_shared<sql::Object>();
+  for (const ObjectKind kind :
+       {ObjectKind::kTable, ObjectKind::kView, ObjectKind::kMaterializedView, ObjectKind::kAlert, ObjectKind::kSink}) {
+    if (sql::name_of(kind) == entry.kind) object->kind = kind;
+  }
+  object->name = entry.name;
+  object->text = entry.sql;
+  return object;
+}
+
+Result<PartDefinition> plan_part(const Definitions& definitions, const ObjectEntry& entry) {
+  PartDefinition part = definitions.for_job(entry.name, entry.recipe.not_inlined);
+  if (!entry.recipe.statements.empty()) {
+    WEIR_TRY(PartDefinition pinned, plan_recipe(entry.name, entry.recipe));
+    // Notifications have no state: the current statement's apply.
+    if (auto* const alert = std::get_if<alert::Definition>(&pinned.what); alert != nullptr && part.is_alert()) {
+      alert->notifications = std::get<alert::Definition>(part.what).notifications;
+      alert->text = std::get<alert::Definition>(part.what).text;
+    }
+    part = std::move(pinned);
+  }
+  if (auto* const alert = std::get_if<alert::Definition>(&part.what); alert != nullptr && entry.since_us > 0)
+    alert->sends_from_us = entry.since_us;
+  return part;
+}
+
+// Keeps only the names that the plan still reads.
+void trim_not_inlined(PlanRecipe& recipe, const PartDefinition& part) {
+  if (!recipe.not_inlined) return;
+  recipe.not_inlined->clear();
+  for (const streams::ViewLayout& view : part.views) recipe.not_inlined->push_back(view.name);
+}
+
+}  // namespace
+
+Result<PartDefinition> plan_recipe(std::string_view name, const PlanRecipe& recipe) {
+  sql::Catalog catalog;
+  Definitions definitions;
+  for (const StoredStatement& statement : recipe.statements)
+    WEIR_CHECK(plan_statement(statement.sql, statement.planner, catalog, definitions));
+  if (!definitions.has_part(name)) return fail(ErrorCode::kMalformedFile, "its stored statements do not define it");
+  return definitions.for_job(name, recipe.not_inlined);
+}
+
+Objects Objects::of(ObjectsFile file) {
+  Objects objects = without_parts(std::move(file));
+  objects.plan_parts();
+  return objects;
+}
+
+Objects Objects::without_parts(ObjectsFile file) {
   Objects objects;
   for (const ObjectEntry& entry : file.objects) {
-    const Result<std::vector<sql::Prepared>> prepared = sql::prepare(entry.sql, objects.catalog);
-    if (!prepared) return fail(prepared.error().within(fmt::format("{} \"{}\"", entry.kind, entry.name)));
-    for (const sql::Prepared& one : *prepared) objects.definitions.add(one);
+    const ActivityScope activity(Activity::Kind::kObject, entry.name);
+    const bool is_unsafe = entry.pause && entry.pause->cause == Pause::Cause::kCrashWhileLoad;
+    const Result<void> planned = is_unsafe ? fail(SqlState::kObjectNotInPrerequisiteState, entry.pause->reason)
+                                           : plan_statement(entry.sql, entry.planner, objects.catalog, objects.definitions);
+    if (planned) continue;
+    objects.invalid.emplace(entry.name, planned.error().within(fmt::format("{} \"{}\"", entry.kind, entry.name)));
+    objects.catalog.add(object_without_plan(entry));
   }
   objects.file = std::move(file);
   return objects;
+}
+
+void Objects::plan_parts() {
+  for (ObjectEntry& entry : file.objects) {
+    if (!definitions.has_part(entry.name)) continue;
+    const ActivityScope activity(Activity::Kind::kObject, entry.name);
+    Result<PartDefinition> planned = plan_part(definitions, entry);
+    if (!planned) {
+      invalid.emplace(entry.name, planned.error().within(fmt::format("{} \"{}\"", entry.kind, entry.name)));
+      continue;
+    }
+    trim_not_inlined(entry.recipe, *planned);
+    parts.emplace(entry.name, std::move(*planned));
+    if (!entry.previous) continue;
+    Result<PartDefinition> previous = plan_recipe(entry.name, entry.previous->recipe);
+    if (previous)
+      previous_parts.emplace(entry.name, std::move(*previous));
+    else
+      entry.previous.reset();
+  }
 }
 
 const ObjectEntry* Objects::entry(std::string_view name) const {
@@ -22,22 +112,27 @@ const ObjectEntry* Objects::entry(std::string_view name) const {
   return found == file.objects.end() ? nullptr : &*found;
 }
 
-std::vector<PartDefinition> Objects::parts_of(uint64_t id) const {
-  std::vector<PartDefinition> parts;
-  std::vector<std::string> beside;
-  for (const ObjectEntry& entry : file.objects) {
-    if (entry.job != id || id == 0) continue;
-    // What a view changes depends on how epochs were cut. What an alert tells must not: it computes the views that it reads.
-    const bool is_own = definitions.part(entry.name)->is_alert();
-    PartDefinition part = definitions.for_job(entry.name, is_own ? std::vector<std::string>() : beside);
-    if (is_own) {
-      if (entry.since_us > 0) std::get<alert::Definition>(part.what).sends_from_us = entry.since_us;
-    } else {
-      beside.push_back(entry.name);
-    }
-    parts.push_back(std::move(part));
+ObjectEntry* Objects::entry(std::string_view name) {
+  const auto found = std::ranges::find(file.objects, name, &ObjectEntry::name);
+  return found == file.objects.end() ? nullptr : &*found;
+}
+
+const PartDefinition* Objects::part(std::string_view name) const {
+  const auto found = parts.find(name);
+  return found == parts.end() ? nullptr : &found->second;
+}
+
+std::vector<StoredStatement> Objects::statements_of(const ObjectEntry& entry) const {
+  if (!entry.recipe.statements.empty()) return entry.recipe.statements;
+  std::set<std::string_view> needed{entry.name};
+  std::vector<StoredStatement> statements;
+  for (auto one = file.objects.rbegin(); one != file.objects.rend(); ++one) {
+    if (!needed.contains(one->name)) continue;
+    statements.push_back({one->sql, one->planner});
+    for (const std::string& read : catalog.all().find(one->name)->second->reads) needed.insert(read);
   }
-  return parts;
+  std::ranges::reverse(statements);
+  return statements;
 }
 
 }  // namespace weir::engine

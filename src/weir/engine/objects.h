@@ -1,6 +1,11 @@
 // The SQL objects of a node: their stored statements, and the catalog and plans that these produce. A pure value.
+//
+// Invariants  - `file` is in dependency order: an object comes after everything that it reads
+//             - an object that cannot be planned is in `invalid`, and in the catalog without a plan, so that it can be dropped
 #pragma once
 
+#include <map>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -12,13 +17,26 @@ namespace weir::engine {
 struct Objects {
   ObjectsFile file;
   sql::Catalog catalog;
-  Definitions definitions;
+  Definitions definitions;  // of the current statements
+  std::map<std::string, Error, std::less<>> invalid;
+  std::map<std::string, PartDefinition, std::less<>> parts;           // by ObjectEntry::recipe
+  std::map<std::string, PartDefinition, std::less<>> previous_parts;  // by ObjectEntry::previous
 
-  // Errors: those of sql::prepare, when a statement is not valid after those before it.
-  static Result<Objects> of(ObjectsFile file);
+  // Plans the statements and the parts.
+  static Objects of(ObjectsFile file);
+  // Plans the statements only.
+  static Objects without_parts(ObjectsFile file);
+  // Plans `parts` and `previous_parts` from the recipes in `file`.
+  void plan_parts();
+
   const ObjectEntry* entry(std::string_view name) const;
-  // The parts of job `id`, in order.
-  std::vector<PartDefinition> parts_of(uint64_t id) const;
+  ObjectEntry* entry(std::string_view name);
+  const PartDefinition* part(std::string_view name) const;
+  // The statements that give the plan of `entry`'s part, whether or not its recipe lists them.
+  std::vector<StoredStatement> statements_of(const ObjectEntry& entry) const;
 };
+
+// The part `name` as `recipe.statements` define it. Errors: those of sql::prepare; kMalformedFile if they do not define it.
+Result<PartDefinition> plan_recipe(std::string_view name, const PlanRecipe& recipe);
 
 }  // namespace weir::engine

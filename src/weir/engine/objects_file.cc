@@ -1,15 +1,19 @@
 #include "weir/engine/objects_file.h"
 
+#include <algorithm>
+#include <array>
 #include <optional>
 
 #include <fmt/format.h>
 
 #include "weir/codec/json.h"
+#include "weir/sql/catalog.h"
 
 namespace weir::engine {
 namespace {
 
-constexpr int64_t kVersion = 1;
+constexpr uint64_t kVersion = 2;
+constexpr std::array<std::string_view, 4> kCauseNames = {"user", "memory", "crash", "crash_while_load"};  // by Pause::Cause
 
 Result<std::string> text_field(const codec::JsonValue& object, std::string_view name) {
   const codec::JsonValue* const field = object.field(name);
@@ -27,20 +31,113 @@ Result<uint64_t> number_field(const codec::JsonValue& object, std::string_view n
   return static_cast<uint64_t>(*field->whole);
 }
 
+Result<int> planner_field(const codec::JsonValue& object) {
+  WEIR_TRY(const uint64_t planner, number_field(object, "planner"));
+  if (planner >= 1 && planner <= sql::kPlannerVersion) return static_cast<int>(planner);
+  return fail(
+      ErrorCode::kUnsupportedVersion,
+      fmt::format("an object needs planner version {}; this release has versions up to {}", planner, sql::kPlannerVersion));
+}
+
+// Fields of the object that the recipe belongs to.
+std::string recipe_fields(const PlanRecipe& recipe) {
+  std::string text;
+  if (!recipe.statements.empty()) {
+    std::vector<std::string> items;
+    for (const StoredStatement& one : recipe.statements)
+      items.push_back(fmt::format(R"({{"sql":{},"planner":{}}})", codec::json_string(one.sql), one.planner));
+    text += fmt::format(R"(,"statements":[{}])", fmt::join(items, ","));
+  }
+  if (recipe.not_inlined) {
+    std::vector<std::string> items;
+    for (const std::string& name : *recipe.not_inlined) items.push_back(codec::json_string(name));
+    text += fmt::format(R"(,"not_inlined":[{}])", fmt::join(items, ","));
+  }
+  return text;
+}
+
+Result<PlanRecipe> parse_recipe(const codec::JsonValue& object) {
+  PlanRecipe recipe;
+  if (const codec::JsonValue* const statements = object.field("statements")) {
+    for (const codec::JsonValue& item : statements->items) {
+      StoredStatement& statement = recipe.statements.emplace_back();
+      WEIR_TRY(statement.sql, text_field(item, "sql"));
+      WEIR_TRY(statement.planner, planner_field(item));
+    }
+  }
+  if (const codec::JsonValue* const names = object.field("not_inlined")) {
+    recipe.not_inlined.emplace();
+    for (const codec::JsonValue& name : names->items) recipe.not_inlined->push_back(name.text);
+  }
+  return recipe;
+}
+
+Result<Pause> parse_pause(const codec::JsonValue& object) {
+  WEIR_TRY(const std::string cause, text_field(object, "cause"));
+  const auto* const known = std::ranges::find(kCauseNames, cause);
+  if (known == kCauseNames.end()) return fail(ErrorCode::kMalformedFile, fmt::format("unknown cause of a pause: \"{}\"", cause));
+  Pause pause{.cause = static_cast<Pause::Cause>(known - kCauseNames.begin()), .reason = {}};
+  WEIR_TRY(pause.reason, text_field(object, "reason"));
+  WEIR_TRY(pause.bytes, number_field(object, "bytes"));
+  return pause;
+}
+
+std::string entry_text(const ObjectEntry& entry) {
+  std::string text = fmt::format(R"({{"unit":{},"name":{},"kind":{},"sql":{},"job":{},"since":{},"planner":{})",
+                                 codec::json_string(entry.unit), codec::json_string(entry.name), codec::json_string(entry.kind),
+                                 codec::json_string(entry.sql), entry.job, entry.since_us, entry.planner);
+  if (!entry.owner.empty())
+    text += fmt::format(R"(,"owner":{},"host":{})", codec::json_string(entry.owner), codec::json_string(entry.host));
+  if (!entry.user.is_zero()) text += fmt::format(R"(,"user":"{}")", entry.user);
+  if (!entry.origin.empty()) text += fmt::format(R"(,"origin":{})", codec::json_string(entry.origin));
+  text += recipe_fields(entry.recipe);
+  if (entry.previous)
+    text += fmt::format(R"(,"previous":{{"job":{}{}}})", entry.previous->job, recipe_fields(entry.previous->recipe));
+  if (entry.pause) {
+    text +=
+        fmt::format(R"(,"pause":{{"cause":"{}","reason":{},"bytes":{}}})", kCauseNames[static_cast<size_t>(entry.pause->cause)],
+                    codec::json_string(entry.pause->reason), entry.pause->bytes);
+  }
+  return text + '}';
+}
+
+// The fields that version 2 added.
+Result<void> parse_plan_fields(const codec::JsonValue& object, ObjectEntry& entry) {
+  WEIR_TRY(entry.planner, planner_field(object));
+  WEIR_TRY(entry.recipe, parse_recipe(object));
+  if (object.field("origin") != nullptr) {
+    WEIR_TRY(entry.origin, text_field(object, "origin"));
+  }
+  if (const codec::JsonValue* const previous = object.field("previous")) {
+    entry.previous.emplace();
+    WEIR_TRY(entry.previous->job, number_field(*previous, "job"));
+    WEIR_TRY(entry.previous->recipe, parse_recipe(*previous));
+  }
+  if (const codec::JsonValue* const pause = object.field("pause")) {
+    WEIR_TRY(entry.pause, parse_pause(*pause));
+  }
+  return {};
+}
+
+// In version 1 an alert recomputes every view that it reads, and a view or a sink every view of another job.
+void convert_version_1(ObjectsFile& file) {
+  for (auto entry = file.objects.begin(); entry != file.objects.end(); ++entry) {
+    if (entry->job == 0) continue;
+    entry->recipe.not_inlined.emplace();
+    for (auto earlier = file.objects.begin(); earlier != entry && entry->kind != "alert"; ++earlier) {
+      if (earlier->job == entry->job) entry->recipe.not_inlined->push_back(earlier->name);
+    }
+  }
+}
+
 }  // namespace
 
 std::string text_of(const ObjectsFile& file) {
-  std::string text = fmt::format("{{\"version\":{},\"next_job\":{},\"objects\":[", kVersion, file.next_job);
+  std::string text = fmt::format(R"({{"version":{},"next_job":{},"objects":[)", kVersion, file.next_job);
   std::string_view between = "\n";
   for (const ObjectEntry& entry : file.objects) {
     text += between;
-    text += fmt::format("{{\"unit\":{},\"name\":{},\"kind\":{},\"sql\":{},\"job\":{},\"since\":{}",
-                        codec::json_string(entry.unit), codec::json_string(entry.name), codec::json_string(entry.kind),
-                        codec::json_string(entry.sql), entry.job, entry.since_us);
-    if (!entry.owner.empty())
-      text += fmt::format(",\"owner\":{},\"host\":{}", codec::json_string(entry.owner), codec::json_string(entry.host));
-    if (!entry.user.is_zero()) text += fmt::format(",\"user\":\"{}\"", entry.user);
-    text += '}';
+    text += entry_text(entry);
     between = ",\n";
   }
   text += "\n]}\n";
@@ -51,8 +148,9 @@ Result<ObjectsFile> parse_objects_file(std::string_view text) {
   const Result<codec::JsonValue> parsed = codec::parse_json(text);
   if (!parsed) return fail(ErrorCode::kMalformedFile, parsed.error().message());
   WEIR_TRY(const uint64_t version, number_field(*parsed, "version"));
-  if (version != kVersion) {
-    return fail(ErrorCode::kUnsupportedVersion, fmt::format("it has version {}, this Weir reads version {}", version, kVersion));
+  if (version < 1 || version > kVersion) {
+    return fail(ErrorCode::kUnsupportedVersion,
+                fmt::format("it has version {}, this Weir reads versions up to {}", version, kVersion));
   }
   ObjectsFile file;
   WEIR_TRY(file.next_job, number_field(*parsed, "next_job"));
@@ -78,8 +176,10 @@ Result<ObjectsFile> parse_objects_file(std::string_view text) {
       if (!id) return fail(ErrorCode::kMalformedFile, fmt::format("\"{}\" is no id of a user", user));
       entry.user = *id;
     }
+    if (version >= 2) WEIR_CHECK(parse_plan_fields(object, entry));
     file.objects.push_back(std::move(entry));
   }
+  if (version == 1) convert_version_1(file);
   return file;
 }
 

@@ -1,11 +1,10 @@
-// What the engine keeps of its objects: the statements that made them, in order, and which job carries each. `objects` in its
-// directory.
+// The stored form of the engine's objects: the statements that created them, in order, and the job of each.
 //
-// Format   JSON: {"version":1,"next_job":N,"objects":[{"unit","name","kind","sql","job","since","owner","host","user"}]}; job 0:
-//          none (sources and plain views); no owner: it may everything, as in files of before there were owners; no user: zero
-// Errors   kMalformedFile, kUnsupportedVersion for a file of a later Weir
+// Format   docs/formats/sql-objects.md. Version 1 is read and converted; version 2 is written.
+// Errors   kMalformedFile; kUnsupportedVersion for a file of a later release
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -15,16 +14,56 @@
 
 namespace weir::engine {
 
+struct StoredStatement {
+  std::string sql;
+  int planner = 1;  // sql::kPlannerVersion when it was executed
+  friend bool operator==(const StoredStatement&, const StoredStatement&) = default;
+};
+
+// How to reproduce the plan that a stored state belongs to.
+struct PlanRecipe {
+  // The object's statement, after those of everything that it reads. Empty: the current statements give that plan.
+  std::vector<StoredStatement> statements = {};
+  // If set, the plan recomputes every materialized view that it reads except these. If not, it follows all of them.
+  std::optional<std::vector<std::string>> not_inlined = {};
+};
+
+// The earlier definition of a replaced view. It serves reads until the new one has caught up.
+struct PreviousVersion {
+  uint64_t job = 0;
+  PlanRecipe recipe;
+};
+
+struct Pause {
+  enum class Cause : uint8_t {
+    kUser,            // ALTER ... PAUSE
+    kMemory,          // resumes automatically when the limits allow `bytes`
+    kCrash,           // it was executing in two crashes
+    kCrashWhileLoad,  // it crashed the process although it was paused: it is neither planned nor opened
+  };
+  Cause cause = Cause::kUser;
+  std::string reason;
+  uint64_t bytes = 0;
+};
+
 struct ObjectEntry {
   std::string unit;
   std::string name;
   std::string kind;
   std::string sql;
-  uint64_t job = 0;
-  int64_t since_us = 0;    // of an alert that took another's place: when; else 0
-  std::string owner = {};  // "User:alice", who made it or replaced it; empty: this process or its owner
-  std::string host = {};   // from where, as access rules know it
-  Uuid user = {};          // which user of that name he is (auth/gate.h)
+  uint64_t job = 0;         // 0: none (sources, tables and plain views)
+  int64_t since_us = 0;     // of an alert that replaced another: when; else 0
+  std::string owner = {};   // "User:alice", who created or replaced it; empty: this process or its owner
+  std::string host = {};    // the owner's address, for ACLs
+  Uuid user = {};           // the owner's user id (auth/gate.h)
+  std::string origin = {};  // the path of the unit's file on the client; empty: unknown
+  int planner = 1;
+  PlanRecipe recipe = {};
+  std::optional<PreviousVersion> previous = {};
+  std::optional<Pause> pause = {};
+
+  // The job that serves reads.
+  uint64_t serving_job() const { return previous ? previous->job : job; }
 };
 
 struct ObjectsFile {

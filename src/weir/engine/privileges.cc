@@ -17,22 +17,16 @@ auth::Caller owner_of(const ObjectEntry& entry) {
   return {.who = {.type = entry.owner.substr(0, colon), .name = entry.owner.substr(colon + 1)}, .host = entry.host};
 }
 
-std::string as_identifier(std::string_view name) {
-  std::string text = "\"";
-  for (const char c : name) text += c == '"' ? "\"\"" : std::string(1, c);
-  return text + '"';
-}
-
-// What one owner needs so that jobs may run: `needs[i]` is for `jobs[i]`.
+// What one owner needs so that objects may run: `needs[i]` is for `objects[i]`.
 struct Duties {
   const ObjectEntry* first = nullptr;  // of his objects
-  std::vector<uint64_t> jobs;          // also those that need nothing but him
+  std::vector<std::string> objects;    // also those that need nothing but him
   std::vector<Need> needs;
 };
 using DutiesByOwner = std::map<std::tuple<std::string_view, std::string_view, Uuid>, Duties>;
 
-// For job `id`, which computes `entry` and the views that it reads.
-void add_duties(const Objects& objects, const ObjectEntry& entry, uint64_t id, Names& done, DutiesByOwner& duties) {
+// For the object `id`, which is `entry` or reads it.
+void add_duties(const Objects& objects, const ObjectEntry& entry, const std::string& id, Names& done, DutiesByOwner& duties) {
   if (!done.insert(entry.name).second) return;
   const sql::ObjectPtr object = objects.catalog.find(entry.name);
   // What is only a name has no rights of its own.
@@ -41,7 +35,7 @@ void add_duties(const Objects& objects, const ObjectEntry& entry, uint64_t id, N
     if (his.first == nullptr) his.first = &entry;
     std::vector<Need> needs = lasting_needs(*object, objects.catalog);
     if (needs.empty()) needs.push_back({auth::Right::kDescribe, {}});
-    his.jobs.insert(his.jobs.end(), needs.size(), id);
+    his.objects.insert(his.objects.end(), needs.size(), id);
     std::ranges::move(needs, std::back_inserter(his.needs));
   }
   for (const std::string& name : object->reads) {
@@ -50,10 +44,6 @@ void add_duties(const Objects& objects, const ObjectEntry& entry, uint64_t id, N
 }
 
 }  // namespace
-
-bool is_same_user(Uuid then, std::optional<Uuid> now) {
-  return now && (now->is_zero() || then == *now || then == auth::kUserElsewhere);
-}
 
 Task<Names> Privileges::allowed(const auth::Caller* who, auth::Right right, std::vector<std::string> names) {
   if (!is_limited(*who) || names.empty()) co_return Names(names.begin(), names.end());
@@ -164,15 +154,15 @@ Task<Result<void>> Privileges::check_topics(const std::vector<sql::Prepared>* pr
   co_return Result<void>();
 }
 
-Task<std::map<uint64_t, Error>> Privileges::unauthorized_jobs() {
-  std::map<uint64_t, Error> found;
+Task<std::map<std::string, Error, std::less<>>> Privileges::unauthorized_objects() {
+  std::map<std::string, Error, std::less<>> found;
   if (context_.options.rules == nullptr) co_return found;
   DutiesByOwner duties;
-  std::map<uint64_t, Names> done;
   for (const ObjectEntry& entry : store_.objects().file.objects) {
-    if (entry.job != 0) add_duties(store_.objects(), entry, entry.job, done[entry.job], duties);
+    Names done;
+    if (entry.job != 0) add_duties(store_.objects(), entry, entry.name, done, duties);
   }
-  const auto pause = [&](uint64_t id, std::string_view why) {
+  const auto pause = [&](const std::string& id, std::string_view why) {
     found.emplace(id, Error(ErrorCode::kTopicAuthorizationFailed, fmt::format("paused: {}", why)));
   };
   for (const auto& [owner, his] : duties) {
@@ -182,12 +172,12 @@ Task<std::map<uint64_t, Error>> Privileges::unauthorized_jobs() {
     const std::vector<bool> may = co_await context_.options.rules->may(caller, his.needs);
     for (size_t i = 0; i < may.size(); ++i) {
       if (!is_there) {
-        pause(his.jobs[i],
+        pause(his.objects[i],
               fmt::format(
                   "{}, who made it or a view that it reads, was removed{}: REASSIGN OWNED BY {} TO ... gives it to somebody",
                   caller.who.text(), today ? ", and is not the user of that name today" : "", as_identifier(caller.who.name)));
       } else if (!may[i] && !his.needs[i].name.empty()) {
-        pause(his.jobs[i], refusal(caller, {his.needs[i].right, his.needs[i].name}).message());
+        pause(his.objects[i], refusal(caller, {his.needs[i].right, his.needs[i].name}).message());
       }
     }
   }

@@ -10,31 +10,10 @@
 
 #include "weir/engine/needs.h"
 #include "weir/engine/object_store.h"
+#include "weir/engine/owners.h"
 #include "weir/engine/sight.h"
 
 namespace weir::engine {
-
-// The owner of an object, as ObjectEntry stores it.
-struct Owner {
-  std::string name;
-  std::string host;
-  Uuid user;
-};
-struct OldOwner {
-  std::string name;
-  std::optional<Uuid> today;  // the current user of that name, if any
-};
-struct NewOwner {
-  Owner owner;
-  std::vector<OldOwner> losers;
-};
-struct Owners {
-  Owner author;                 // of the objects that are created
-  std::vector<NewOwner> heirs;  // one for each sql::ChangeOwner, in order
-};
-
-// Whether the user id stored with an object is that of the current user of the same name.
-bool is_same_user(Uuid then, std::optional<Uuid> now);
 
 class Privileges {
  public:
@@ -52,8 +31,8 @@ class Privileges {
   Task<Result<void>> check_topics(const std::vector<sql::Prepared>* prepared, const auth::Caller* who);
   // The owners of what the statements create and reassign. Errors: kInvalidArgument, kTopicAuthorizationFailed.
   Task<Result<Owners>> owners_after(const std::vector<sql::Prepared>* prepared, const auth::Caller* who);
-  // Jobs whose owners lack a permission, with the reason. The objects must not change during the call.
-  Task<std::map<uint64_t, Error>> unauthorized_jobs();
+  // Views, sinks and alerts whose owners lack a permission, with the reason. The objects must not change during the call.
+  Task<std::map<std::string, Error, std::less<>>> unauthorized_objects();
 
  private:
   Task<Result<NewOwner>> heir_of(const sql::ChangeOwner* change, const auth::Caller* who, const Owner* caller);

@@ -237,16 +237,19 @@ Task<Result<void>> QueryService::run(QueryRun* query, const sql::SelectRows* que
   co_return co_await query->finish();
 }
 
-// While a view that was replaced is built anew, the old one serves; with other columns it cannot.
+// Waits while the view's job is reopened, and while a replacement with other columns is being built.
 Task<Result<const streams::View*>> QueryService::view_with(std::string name, columnar::SchemaPtr columns) {
   const Deadline patience = Deadline::at(context_.env.executor.now() + kSuccessorMax);
   for (;;) {
     const RunningJob* const job = jobs_.serving(name);
     const streams::View* const view = job == nullptr ? nullptr : job->view(name);
-    if (view == nullptr) co_return fail(ErrorCode::kUnavailable, fmt::format("view \"{}\" is starting", name));
-    if (view->schema() == *columns) co_return view;
+    if (view != nullptr && view->schema() == *columns) co_return view;
+    if (job != nullptr && !job->is_open())
+      co_return fail(SqlState::kObjectNotInPrerequisiteState,
+                     fmt::format("view \"{}\" cannot be read: SHOW CREATE says why", name));
+    const std::string_view state = view == nullptr ? "is starting" : "is being built with other columns: ask again soon";
     if (!co_await context_.news.waiting.wait(context_.env.executor, patience, context_.stop.token()))
-      co_return fail(ErrorCode::kUnavailable, fmt::format("view \"{}\" is being built with other columns: ask again soon", name));
+      co_return fail(ErrorCode::kUnavailable, fmt::format("view \"{}\" {}", name, state));
   }
 }
 

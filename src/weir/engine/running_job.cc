@@ -3,19 +3,30 @@
 #include <algorithm>
 
 namespace weir::engine {
+namespace {
 
-RunningJob::RunningJob(runtime::Environment& env, client::Cluster& cluster, alert::Courier& courier, News& news,
-                       streams::JobOptions options, std::vector<streams::SourceDefinition> sources,
-                       std::vector<PartDefinition> parts)
-    : env_(env),
-      cluster_(cluster),
+template <typename Part>
+Part* part_named(const std::vector<Part*>& parts, std::string_view name) {
+  const auto found = std::ranges::find(parts, name, [](const Part* part) -> std::string_view { return part->name(); });
+  return found == parts.end() ? nullptr : *found;
+}
+
+}  // namespace
+
+RunningJob::RunningJob(EngineContext& context, alert::Courier& courier, std::string dir, JobSpec spec,
+                       std::function<void()> on_followable)
+    : context_(context),
       courier_(courier),
-      news_(news),
-      sources_(std::move(sources)),
-      parts_(std::move(parts)),
-      tasks_(env.executor) {
+      spec_(std::move(spec)),
+      on_followable_(std::move(on_followable)),
+      inputs_([this] {
+        input_changes_.notify_all();
+        job_->wake();
+      }),
+      tasks_(context.env.executor) {
   std::vector<std::unique_ptr<streams::Part>> made;
-  for (const PartDefinition& part : parts_) {
+  for (const streams::ViewLayout& input : spec_.inputs) made.push_back(inputs_.add(input));
+  for (const PartDefinition& part : spec_.parts) {
     if (const auto* const definition = std::get_if<streams::ViewDefinition>(&part.what)) {
       auto view = std::make_unique<streams::View>(*definition);
       views_.push_back(view.get());
@@ -25,94 +36,119 @@ RunningJob::RunningJob(runtime::Environment& env, client::Cluster& cluster, aler
       sinks_.push_back(sink.get());
       made.push_back(std::move(sink));
     } else {
-      auto alert = std::make_unique<alert::AlertPart>(std::get<alert::Definition>(part.what), sources_);
+      auto alert = std::make_unique<alert::AlertPart>(std::get<alert::Definition>(part.what), part.sources);
       alerts_.push_back(alert.get());
       made.push_back(std::move(alert));
     }
   }
-  job_ = std::make_unique<streams::Job>(env, cluster, sources_, std::move(made), std::move(options));
+  streams::JobOptions options{.dir = std::move(dir), .memory_max = context.options.memory_max, .budget = &context.budget};
+  if (!inputs_.is_empty()) options.inputs = &inputs_;
+  job_ = std::make_unique<streams::Job>(context.env, context.cluster, spec_.sources, std::move(made), std::move(options));
 }
 
 RunningJob::~RunningJob() = default;
 
-Task<Result<void>> RunningJob::start(std::optional<Error> paused) {
-  WEIR_CO_CHECK(co_await job_->open());
-  if (paused) {
-    is_paused_ = true;
-    failure_ = std::move(paused);
-    co_return Result<void>();
-  }
+Task<Result<void>> RunningJob::open() {
+  if (spec_.parts.empty()) co_return Result<void>();
+  const Result<void> opened = co_await job_->open();
+  is_open_ = opened.has_value();
+  if (!opened) failure_ = opened.error().within("its state cannot be opened");
+  if (!opened || is_paused()) job_->release_state();
+  co_return opened;
+}
+
+void RunningJob::start() {
+  if (!is_open_ || is_paused()) return;
+  is_started_ = true;
   for (alert::AlertPart* const alert : alerts_) courier_.add(*alert, *job_);
   tasks_.spawn(&RunningJob::drive, this);
   tasks_.spawn(&RunningJob::announce, this);
-  co_return Result<void>();
-}
-
-void RunningJob::send() {
-  if (!senders_.empty() || is_paused_) return;
   for (streams::TopicSink* const sink : sinks_) {
     if (sink->definition().is_transactional)
-      senders_.push_back(std::make_unique<streams::SinkTransactions>(env_, cluster_, *sink, *job_));
+      senders_.push_back(std::make_unique<streams::SinkTransactions>(context_.env, context_.cluster, *sink, *job_));
     else
-      senders_.push_back(std::make_unique<streams::SinkSender>(env_, cluster_, *sink, *job_));
+      senders_.push_back(std::make_unique<streams::SinkSender>(context_.env, context_.cluster, *sink, *job_));
     tasks_.spawn([](streams::SinkCourier* sender, runtime::StopToken stop) -> Task<void> { co_await sender->run(stop); },
                  senders_.back().get(), stop_.token());
   }
 }
 
 Task<void> RunningJob::drive(RunningJob* self) {
-  const Result<void> ended = co_await self->job_->run(self->stop_.token());
-  if (ended || self->stop_.stop_requested()) co_return;
+  const runtime::StopToken stop = self->stop_.token();
+  while (!self->inputs_.can_start()) {
+    const Result<void> woken = co_await self->input_changes_.wait(self->context_.env.executor, Deadline::never(), stop);
+    if (!woken) co_return;
+  }
+  const Result<void> ended = co_await self->job_->run(stop);
+  self->inputs_.close();
+  if (ended || stop.stop_requested()) co_return;
   self->failure_ = ended.error();
-  self->env_.log.error("{} stands still: {}", self->parts_.front().name, ended.error().describe());
+  self->on_followable_();
+  self->context_.news.note();
 }
 
 Task<void> RunningJob::announce(RunningJob* self) {
   const runtime::StopToken stop = self->stop_.token();
-  uint64_t seen = self->status().frontier.epoch;
+  uint64_t seen = self->job_->status().frontier.epoch;
   while (co_await self->job_->published(seen, Deadline::never(), stop)) {
-    seen = self->status().frontier.epoch;
-    self->report_stopped();
-    self->news_.note();
+    seen = self->job_->status().frontier.epoch;
+    self->note_progress();
+    self->context_.news.note();
   }
 }
 
-void RunningJob::report_stopped() {
-  const std::vector<streams::StoppedPartStatus> stopped = job_->status().stopped;
-  if (stopped.size() == stopped_told_) return;
-  for (const streams::StoppedPartStatus& part : stopped) env_.log.error("{} stands still: {}", part.name, part.reason);
-  stopped_told_ = stopped.size();
-}
-
-Task<void> RunningJob::pause(Error why) {
-  co_await stop();
-  is_paused_ = true;
-  failure_ = std::move(why);
+void RunningJob::note_progress() {
+  const size_t before = caught_up_.size();
+  if (before == views_.size()) return;
+  for (const streams::View* const view : views_) {
+    if (!caught_up_.contains(view->name()) && !job_->part_status(view->name()).is_catching_up) caught_up_.insert(view->name());
+  }
+  if (caught_up_.size() > before) on_followable_();
 }
 
 Task<void> RunningJob::stop() {
-  if (is_paused_) co_return;
-  for (alert::AlertPart* const alert : alerts_) co_await courier_.remove(*alert);
+  if (is_stopped()) co_return;
+  if (is_started_) {
+    for (alert::AlertPart* const alert : alerts_) co_await courier_.remove(*alert);
+  }
   stop_.request_stop();
   (void)co_await tasks_.join();
+  inputs_.close();
 }
 
-const streams::View* RunningJob::view(std::string_view name) const {
-  const auto found = std::ranges::find(views_, name, [](const streams::View* view) -> std::string_view { return view->name(); });
-  return found == views_.end() ? nullptr : *found;
+Task<void> RunningJob::pause(std::map<std::string, Error, std::less<>> reasons) {
+  const bool was_paused = is_paused();
+  spec_.paused = std::move(reasons);
+  if (was_paused) co_return;
+  co_await stop();
+  job_->release_state();
 }
 
-const alert::AlertPart* RunningJob::alert(std::string_view name) const {
-  const auto found =
-      std::ranges::find(alerts_, name, [](const alert::AlertPart* alert) -> std::string_view { return alert->name(); });
-  return found == alerts_.end() ? nullptr : *found;
+void RunningJob::inherit(std::string_view name, const RunningJob& predecessor) {
+  alert::AlertPart* const alert = part_named(alerts_, name);
+  if (alert != nullptr && predecessor.alert(name) != nullptr) alert->inherit(*predecessor.alert(name));
 }
 
-const streams::TopicSink* RunningJob::sink(std::string_view name) const {
-  const auto found =
-      std::ranges::find(sinks_, name, [](const streams::TopicSink* sink) -> std::string_view { return sink->name(); });
-  return found == sinks_.end() ? nullptr : *found;
+Task<Result<void>> RunningJob::store_inherited_state() { return job_->store_initial_state(); }
+
+streams::View* RunningJob::followable_view(std::string_view name) const {
+  streams::View* const view = is_open_ ? part_named(views_, name) : nullptr;
+  if (view == nullptr || job_->durability()->is_lost(view->changed_epoch())) return nullptr;
+  return has_caught_up(name) || is_paused() || has_failed() ? view : nullptr;
 }
+
+void RunningJob::follow(size_t input, RunningJob* upstream) {
+  if (!is_open_ || is_paused() || is_stopped() || has_failed()) return;
+  const std::string& name = spec_.inputs[input].name;
+  if (upstream == nullptr) return inputs_.attach(input, {});
+  inputs_.attach(input, {upstream->followable_view(name), upstream->job_.get(), upstream->stop_reason(name)});
+}
+
+const streams::View* RunningJob::view(std::string_view name) const { return is_open_ ? part_named(views_, name) : nullptr; }
+
+const alert::AlertPart* RunningJob::alert(std::string_view name) const { return is_open_ ? part_named(alerts_, name) : nullptr; }
+
+const streams::TopicSink* RunningJob::sink(std::string_view name) const { return is_open_ ? part_named(sinks_, name) : nullptr; }
 
 streams::JobStatus RunningJob::status() const {
   streams::JobStatus status = job_->status();
@@ -120,11 +156,14 @@ streams::JobStatus RunningJob::status() const {
   return status;
 }
 
+std::optional<Error> RunningJob::stop_reason(std::string_view part) const {
+  const auto paused = spec_.paused.find(part);
+  return paused == spec_.paused.end() ? failure_ : paused->second;
+}
+
 streams::JobStatus RunningJob::status(std::string_view part) const {
-  streams::JobStatus status = this->status();
-  for (const streams::StoppedPartStatus& stopped : status.stopped) {
-    if (stopped.name == part && !status.failure) status.failure = Error(ErrorCode::kUnavailable, stopped.reason);
-  }
+  streams::JobStatus status = job_->status(part);
+  if (std::optional<Error> reason = stop_reason(part)) status.failure = std::move(reason);
   for (size_t i = 0; i < senders_.size() && !status.failure; ++i) {
     if (sinks_[i]->name() == part) status.failure = senders_[i]->trouble();
   }

@@ -1,9 +1,11 @@
-// One job with what it carries, from its start to its end.
+// One job with its parts, from its start to its end.
 //
-// Owner    Engine. Shard    the engine's.
-// Holds    - views and alerts may be asked between start() and stop(), also while the job stands still
+// Owner       JobManager, on the engine's shard.
+// Order       open, then either start or store_inherited_state; stop before it is destroyed
+// Invariants  - after a successful open(), its parts can be read, also while the job is paused or has failed
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -11,66 +13,80 @@
 
 #include "weir/alert/alert_part.h"
 #include "weir/alert/courier.h"
-#include "weir/engine/definitions.h"
-#include "weir/engine/news.h"
+#include "weir/engine/context.h"
+#include "weir/engine/job_layout.h"
 #include "weir/runtime/task_group.h"
 #include "weir/streams/job.h"
+#include "weir/streams/job_inputs.h"
 #include "weir/streams/sink_sender.h"
 #include "weir/streams/sink_transactions.h"
 #include "weir/streams/view.h"
 
 namespace weir::engine {
 
-using runtime::Task;
-
 class RunningJob {
  public:
-  // All that is referred to outlives the job.
-  RunningJob(runtime::Environment& env, client::Cluster& cluster, alert::Courier& courier, News& news,
-             streams::JobOptions options, std::vector<streams::SourceDefinition> sources, std::vector<PartDefinition> parts);
+  // `on_followable` is called when followable_view() may return one more view.
+  RunningJob(EngineContext& context, alert::Courier& courier, std::string dir, JobSpec spec, std::function<void()> on_followable);
   ~RunningJob();
 
-  // Brings the parts back to where they were, then goes on in the background. Errors: those of Job::open; what goes wrong later
-  // is in status().
-  // `paused`: why it does not go on.
-  Task<Result<void>> start(std::optional<Error> paused = {});
-  // Lets its sinks write to their topics. Apart from start(), so that a job that is given up, or that takes over from another,
-  // has written nothing yet.
-  void send();
+  // Restores the parts from the epoch log. Errors: those of Job::open; status() reports them too.
+  Task<Result<void>> open();
+  // Runs the job and its sinks in the background, unless it is paused or could not be opened.
+  void start();
   // Everything is durable after it.
   Task<void> stop();
-  // As stop(), but what the job has made can still be read, and status() says why. Another one goes on from there.
-  Task<void> pause(Error why);
-  bool is_paused() const { return is_paused_; }
+  // Stops the job for good, and reports these reasons.
+  Task<void> pause(std::map<std::string, Error, std::less<>> reasons);
 
-  const std::vector<PartDefinition>& parts() const { return parts_; }
-  const std::vector<streams::SourceDefinition>& sources() const { return sources_; }
+  // Takes over what the alert or sink `name` of a stopped job still has to deliver.
+  void inherit(std::string_view name, const RunningJob& predecessor);
+  Task<Result<void>> store_inherited_state();
+
+  const JobSpec& spec() const { return spec_; }
+  bool is_open() const { return is_open_; }
+  bool is_paused() const { return !spec_.paused.empty(); }
+  bool is_stopped() const { return stop_.stop_requested(); }
+  bool has_failed() const { return failure_.has_value(); }
+  // Why the job is paused or has failed.
+  std::optional<Error> stop_reason(std::string_view part) const;
+  // Null if there is none of that name, or the job is not open.
   const streams::View* view(std::string_view name) const;
   const alert::AlertPart* alert(std::string_view name) const;
   const streams::TopicSink* sink(std::string_view name) const;
   streams::JobStatus status() const;
-  // As it is for one of its parts, which may have stopped alone.
   streams::JobStatus status(std::string_view part) const;
+
+  // Whether the view has reached the end of its inputs at some time since the start.
+  bool has_caught_up(std::string_view view) const { return caught_up_.contains(view); }
+  // Connects input `input` of spec() to its view in `upstream`, once that view is complete. Null: disconnects it.
+  void follow(size_t input, RunningJob* upstream);
+  void unfollow(const RunningJob& upstream) { inputs_.detach(*upstream.job_); }
+  // It has taken changes that a job that it follows has lost.
+  bool needs_reopen() const { return inputs_.needs_reopen(); }
 
  private:
   static Task<void> drive(RunningJob* self);
   static Task<void> announce(RunningJob* self);
-  void report_stopped();
+  void note_progress();
+  // Null while the view is backfilling, or shows rows that will never be stored.
+  streams::View* followable_view(std::string_view name) const;
 
-  runtime::Environment& env_;
-  client::Cluster& cluster_;
+  EngineContext& context_;
   alert::Courier& courier_;
-  News& news_;
-  std::vector<streams::SourceDefinition> sources_;
-  std::vector<PartDefinition> parts_;
-  std::vector<streams::View*> views_;       // of the job
-  std::vector<alert::AlertPart*> alerts_;   // of the job
-  std::vector<streams::TopicSink*> sinks_;  // of the job
+  JobSpec spec_;
+  std::function<void()> on_followable_;
+  streams::JobInputs inputs_;
+  runtime::WaitQueue input_changes_;
+  std::vector<streams::View*> views_;       // owned by job_
+  std::vector<alert::AlertPart*> alerts_;   // owned by job_
+  std::vector<streams::TopicSink*> sinks_;  // owned by job_
   std::unique_ptr<streams::Job> job_;
   std::vector<std::unique_ptr<streams::SinkCourier>> senders_;  // by sink
   std::optional<Error> failure_;                                // that ended it
-  bool is_paused_ = false;
-  size_t stopped_told_ = 0;  // parts that stopped alone, told in the log
+  Names caught_up_;
+  bool is_open_ = false;
+  bool is_started_ = false;
   runtime::StopSource stop_;
   runtime::TaskGroup tasks_;
 };

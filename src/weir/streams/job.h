@@ -41,7 +41,7 @@ struct JobOptions {
   Duration sync_interval = 1s;   // epochs without an outbox; while catching up, epochs are stored no more often either
   std::string client_id = "weir-sql";
   MemoryBudget* budget = nullptr;  // of all jobs and queries; outlives the job. Null: none
-  JobInputs* inputs = nullptr;  // the views of other jobs that it follows; outlives the job. Null: none
+  JobInputs* inputs = nullptr;     // the views of other jobs that it follows; outlives the job. Null: none
 
   // Bugs that the simulator must find. No configuration can set them.
   bool planted_position_before_state = false;

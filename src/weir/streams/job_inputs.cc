@@ -153,7 +153,8 @@ Task<Result<void>> JobInputs::wait_until_durable(runtime::Environment* env, runt
     const MonoTime until = began + (is_stopping ? kSyncWaitAtStop : kSyncWaitMax);
     if (upstream->is_lost(epoch) || env->executor.now() >= until) {
       needs_reopen_ = true;
-      co_return fail(ErrorCode::kUnavailable, "restarting from its last stored epoch: a view that it reads did not store its changes");
+      co_return fail(ErrorCode::kUnavailable,
+                     "restarting from its last stored epoch: a view that it reads did not store its changes");
     }
     const runtime::StopToken interrupt = is_stopping ? runtime::StopToken() : stop;
     (void)co_await upstream->changes().wait(env->executor, Deadline::at(until), interrupt);

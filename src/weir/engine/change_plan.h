@@ -1,0 +1,27 @@
+// Decides what a change of the statements means for the stored state: which parts keep it, and which start in a new job. Pure.
+//
+// Rules   - a part keeps its state if it computes the same rows as before; if necessary it keeps its old plan too (PlanRecipe)
+//         - a part is rebuilt with a view that it reads in the same job. One that follows a view of another job keeps its state
+//           and receives the difference, unless that view's columns or key change
+//         - the new parts of one text share a job. An alert recomputes the views of its own job and follows all others
+#pragma once
+
+#include <vector>
+
+#include "weir/engine/object_change.h"
+#include "weir/engine/objects.h"
+#include "weir/engine/sight.h"
+
+namespace weir::engine {
+
+struct ChangePlan {
+  Objects next;
+  Names fresh;                        // parts that start without state
+  std::vector<ObjectChange> changes;  // of the objects that the text names or affects
+};
+
+// `file`: the statements after the change. `stated`: the objects that the text creates or replaces.
+// Errors: those of sql::prepare, for an object that the change makes invalid.
+Result<ChangePlan> plan_change(const Objects& before, ObjectsFile file, const Names& stated, int64_t now_us);
+
+}  // namespace weir::engine

@@ -1,0 +1,58 @@
+#include "weir/engine/change_report.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "weir/engine/view_warnings.h"
+
+namespace weir::engine {
+namespace {
+
+std::string described(const ObjectChange& change) { return fmt::format("{} \"{}\"", change.kind, change.name); }
+
+bool is_dropped_by_name(const std::string& name, const std::vector<sql::Prepared>& prepared) {
+  return std::ranges::any_of(prepared, [&](const sql::Prepared& one) {
+    const auto* const drop = std::get_if<sql::DropObjects>(&one.what);
+    return drop != nullptr && std::ranges::find(drop->names, name) != drop->names.end();
+  });
+}
+
+// Empty unless the statement creates an alert that follows views of other jobs.
+std::string followed_views_notice(const sql::Prepared& statement, const ChangePlan& plan) {
+  const auto* const alert = std::get_if<sql::CreateAlert>(&statement.what);
+  const PartDefinition* const part = alert == nullptr ? nullptr : plan.next.part(alert->object->name);
+  if (part == nullptr || part->views.empty() || !plan.fresh.contains(part->name)) return "";
+  return fmt::format(
+      "alert \"{}\" reads a view that exists already: it starts from the view's current rows and sees its successive states, "
+      "not each record. To evaluate each record, create the alert and the view together, or read the source",
+      part->name);
+}
+
+}  // namespace
+
+void report_change(const ChangePlan& plan, const std::vector<sql::Prepared>& prepared, const ExecuteOptions& options,
+                   std::vector<StatementResult>& results) {
+  for (size_t i = 0; i < prepared.size(); ++i) append_warning(results[i].warning, followed_views_notice(prepared[i], plan));
+  if (results.empty()) results.push_back({.tag = "", .text = ""});
+  StatementResult& last = results.back();
+  last.changes = plan.changes;
+  last.unit = options.unit;
+  std::vector<std::string> lossy;
+  std::vector<std::string> dropped;
+  for (const ObjectChange& change : plan.changes) {
+    if (change.loses_records) lossy.push_back(described(change));
+    if (change.action == ObjectChange::Action::kDropped && !is_dropped_by_name(change.name, prepared))
+      dropped.push_back(described(change));
+  }
+  if (!lossy.empty()) {
+    append_warning(last.warning,
+                   fmt::format("rebuilding {} from topics that no longer have all of their records: the results will lack the "
+                               "deleted records",
+                               fmt::join(lossy, ", ")));
+  }
+  if (!dropped.empty())
+    append_warning(last.warning, fmt::format("dropping {}: no longer defined in \"{}\"", fmt::join(dropped, ", "), options.unit));
+}
+
+}  // namespace weir::engine

@@ -1,0 +1,15 @@
+// Tells the user what a DDL text does beyond its command tags: the list of changes, and warnings. Pure.
+#pragma once
+
+#include <vector>
+
+#include "weir/engine/change_plan.h"
+#include "weir/engine/engine.h"
+
+namespace weir::engine {
+
+// `results` has one entry for each of `prepared`; an empty list gets one.
+void report_change(const ChangePlan& plan, const std::vector<sql::Prepared>& prepared, const ExecuteOptions& options,
+                   std::vector<StatementResult>& results);
+
+}  // namespace weir::engine

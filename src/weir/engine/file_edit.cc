@@ -1,0 +1,147 @@
+#include "weir/engine/file_edit.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "weir/sql/statements.h"
+
+namespace weir::engine {
+namespace {
+
+void give(ObjectEntry& entry, const Owner& owner) {
+  entry.owner = owner.name;
+  entry.host = owner.host;
+  entry.user = owner.user;
+}
+
+// Of what users of a name made who are gone, if there is any, else of what its user has.
+void take_from(const OldOwner& loser, const Owner& heir, ObjectsFile& file) {
+  const auto is_of_today = [&](const ObjectEntry& entry) { return is_same_user(entry.user, loser.today); };
+  const bool has_orphans = std::ranges::any_of(
+      file.objects, [&](const ObjectEntry& entry) { return entry.owner == loser.name && !is_of_today(entry); });
+  for (ObjectEntry& entry : file.objects) {
+    if (entry.owner == loser.name && !(has_orphans && is_of_today(entry))) give(entry, heir);
+  }
+}
+
+void give_all(const sql::ChangeOwner& change, const NewOwner& heir, ObjectsFile& file) {
+  for (const OldOwner& loser : heir.losers) take_from(loser, heir.owner, file);
+  for (ObjectEntry& entry : file.objects) {
+    if (std::ranges::find(change.names, entry.name) != change.names.end()) give(entry, heir.owner);
+  }
+}
+
+void drop_entry(const std::string& name, Remainder& rest) {
+  const auto found = std::ranges::find(rest.file.objects, name, &ObjectEntry::name);
+  if (found == rest.file.objects.end()) return;
+  if (static_cast<size_t>(found - rest.file.objects.begin()) < rest.place) --rest.place;
+  rest.file.objects.erase(found);
+}
+
+// False after a statement has let an object read one that was created later.
+bool is_in_dependency_order(const sql::Catalog& catalog, const ObjectsFile& file) {
+  Names earlier;
+  for (const ObjectEntry& entry : file.objects) {
+    for (const std::string& read : catalog.find(entry.name)->reads) {
+      if (!earlier.contains(read) && catalog.all().contains(read)) return false;
+    }
+    earlier.insert(entry.name);
+  }
+  return true;
+}
+
+// Invalid objects, whose dependencies are unknown, go last.
+void sort_entries(const sql::Catalog& catalog, ObjectsFile& file) {
+  std::map<std::string, size_t, std::less<>> places;
+  for (const std::string& name : catalog.in_order()) {
+    const sql::ObjectPtr object = catalog.find(name);
+    const bool is_invalid = object->plan == nullptr && object->reads.empty();  // or an alert or a sink that reads nothing
+    if (!is_invalid) places.emplace(name, places.size());
+  }
+  for (const ObjectEntry& entry : file.objects) places.emplace(entry.name, places.size());
+  std::ranges::sort(file.objects, {}, [&](const ObjectEntry& entry) { return places.at(entry.name); });
+}
+
+std::string resume_statement(const ObjectEntry& entry) {
+  std::string kind = entry.kind;
+  for (char& c : kind) c = c == ' ' ? c : static_cast<char>(c - 'a' + 'A');
+  const bool is_plain = entry.name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_") == std::string::npos;
+  return fmt::format("ALTER {} {} RESUME", kind, is_plain ? entry.name : as_identifier(entry.name));
+}
+
+}  // namespace
+
+Remainder without_unit(const Objects& objects, const std::string& unit, const std::string& owner,
+                       const std::vector<std::string>& creates) {
+  Remainder rest{.file = objects.file, .catalog = objects.catalog, .place = objects.file.objects.size(), .gone = {}};
+  for (size_t i = unit.empty() ? 0 : rest.file.objects.size(); i-- > 0;) {
+    const auto entry = rest.file.objects.begin() + static_cast<ptrdiff_t>(i);
+    if (entry->unit != unit || (entry->owner != owner && std::ranges::find(creates, entry->name) == creates.end())) continue;
+    rest.catalog.remove(entry->name);
+    rest.gone.push_back(std::move(*entry));
+    rest.file.objects.erase(entry);
+    rest.place = i;
+  }
+  return rest;
+}
+
+Names apply_statements(const std::vector<sql::Prepared>& prepared, const ExecuteOptions& options, const Owners& owners,
+                       Remainder& rest) {
+  Names stated;
+  std::vector<ObjectEntry>& entries = rest.file.objects;
+  auto heir = owners.heirs.begin();
+  for (const sql::Prepared& one : prepared) {
+    if (const auto* const change = std::get_if<sql::ChangeOwner>(&one.what)) give_all(*change, *heir++, rest.file);
+    if (one.is_skipped) continue;
+    if (const auto* const drop = std::get_if<sql::DropObjects>(&one.what)) {
+      for (const std::string& name : drop->names) drop_entry(name, rest);
+    } else if (const sql::ObjectPtr object = sql::object_of(one)) {
+      auto entry = std::ranges::find(entries, object->name, &ObjectEntry::name);
+      if (entry == entries.end()) {
+        ObjectEntry made{.unit = options.unit,
+                         .name = object->name,
+                         .kind = std::string(sql::name_of(object->kind)),
+                         .sql = {},
+                         .origin = options.origin};
+        entry = entries.insert(entries.begin() + static_cast<ptrdiff_t>(rest.place++), std::move(made));
+      }
+      entry->sql = object->text;
+      entry->planner = sql::kPlannerVersion;
+      entry->pause.reset();
+      give(*entry, owners.author);
+      stated.insert(object->name);
+    }
+  }
+  if (!is_in_dependency_order(rest.catalog, rest.file)) sort_entries(rest.catalog, rest.file);
+  return stated;
+}
+
+void apply_pauses(const std::vector<sql::Prepared>& prepared, ObjectsFile& file) {
+  for (const sql::Prepared& one : prepared) {
+    const auto* const change = std::get_if<sql::SetPaused>(&one.what);
+    const auto entry = change == nullptr ? file.objects.end() : std::ranges::find(file.objects, change->name, &ObjectEntry::name);
+    if (entry == file.objects.end()) continue;
+    if (!change->is_paused) {
+      entry->pause.reset();
+    } else if (!entry->pause || entry->pause->cause == Pause::Cause::kMemory) {
+      entry->pause = Pause{Pause::Cause::kUser, fmt::format("paused by a user; {} resumes it", resume_statement(*entry))};
+    }
+  }
+}
+
+bool apply_crashes(const std::map<std::string, std::string>& crashed, ObjectsFile& file) {
+  bool is_changed = false;
+  for (ObjectEntry& entry : file.objects) {
+    const auto crash = crashed.find(entry.name);
+    if (crash == crashed.end()) continue;
+    // What does not run can only have crashed while it was loaded.
+    const Pause::Cause cause = entry.pause || entry.job == 0 ? Pause::Cause::kCrashWhileLoad : Pause::Cause::kCrash;
+    const std::string remedy = entry.job == 0 ? "drop or replace it" : resume_statement(entry) + " tries again";
+    entry.pause = Pause{cause, fmt::format("paused: {}; {}", crash->second, remedy)};
+    is_changed = true;
+  }
+  return is_changed;
+}
+
+}  // namespace weir::engine

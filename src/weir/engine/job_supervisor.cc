@@ -1,0 +1,115 @@
+#include "weir/engine/job_supervisor.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+namespace weir::engine {
+namespace {
+
+constexpr Duration kStoreRetry = 5s;
+constexpr Duration kResumeDelayMin = 5s;
+constexpr Duration kResumeDelayMax = 600s;
+
+bool reads_topic(const PartDefinition& part, std::string_view topic) {
+  return std::ranges::find(part.sources, topic, &streams::SourceDefinition::topic) != part.sources.end();
+}
+
+// `name` is the part itself, or the job's copy of a view that the part follows.
+bool uses_memory_of(const PartDefinition& part, const JobSpec& job, std::string_view name) {
+  const auto has = [&](const std::vector<streams::ViewLayout>& views) {
+    return std::ranges::find(views, name, &streams::ViewLayout::name) != views.end();
+  };
+  return part.name == name || (has(job.inputs) && has(part.views));
+}
+
+}  // namespace
+
+Task<void> JobSupervisor::check() {
+  if (context_.env.executor.now() < retry_at_) co_return;
+  if (std::optional<Objects> next = next_objects()) {
+    const Result<void> stored = co_await jobs_.commit(std::move(*next));
+    if (!stored) {
+      context_.env.log.error("cannot store a change of the SQL jobs; will retry: {}", stored.error().describe());
+      retry_at_ = context_.env.executor.now() + kStoreRetry;
+      handled_failures_.clear();
+    }
+  }
+  const auto rolled_back =
+      std::ranges::find_if(jobs_.jobs(), [](const auto& one) { return one.second->needs_reopen() && one.second->has_failed(); });
+  if (rolled_back != jobs_.jobs().end()) co_await jobs_.restart(rolled_back->first);
+}
+
+std::optional<Objects> JobSupervisor::next_objects() {
+  std::optional<Objects> next;
+  const auto changed = [&]() -> Objects& { return next ? *next : next.emplace(store_.objects()); };
+  std::erase_if(handled_failures_, [&](uint64_t id) { return !jobs_.jobs().contains(id) || !jobs_.jobs().at(id)->has_failed(); });
+  for (const auto& [id, job] : jobs_.jobs()) {
+    if (job->is_open() && job->has_failed() && !job->needs_reopen() && handled_failures_.insert(id).second)
+      isolate_failure(id, *job, changed());
+  }
+  for (const ObjectEntry& entry : store_.objects().file.objects) {
+    if (entry.previous && is_replacement_ready(entry.job)) {
+      changed().entry(entry.name)->previous.reset();
+      changed().previous_parts.erase(entry.name);
+    }
+    if (can_resume(entry)) {
+      context_.env.log.info("{} \"{}\" resumes: the memory limits allow it", entry.kind, entry.name);
+      changed().entry(entry.name)->pause.reset();
+    }
+  }
+  if (next && text_of(next->file) == text_of(store_.objects().file)) return std::nullopt;
+  // A job that is reopened may fail again before the next check.
+  if (next) handled_failures_.clear();
+  return next;
+}
+
+void JobSupervisor::isolate_failure(uint64_t id, const RunningJob& job, Objects& next) {
+  const streams::JobStatus status = job.status();
+  if (status.over_limit) return pause_for_memory(id, job, *status.over_limit, next);
+  const uint64_t jobs_before = next.file.next_job;
+  if (!status.failed_topic.empty())
+    split_off(next, [&](uint64_t of, const PartDefinition& part) { return of == id && reads_topic(part, status.failed_topic); });
+  if (next.file.next_job != jobs_before) return;
+  for (const PartDefinition& part : job.spec().parts)
+    context_.env.log.error("\"{}\" has stopped: {}", part.name, status.failure->describe());
+}
+
+void JobSupervisor::pause_for_memory(uint64_t id, const RunningJob& job, const streams::OverLimit& over, Objects& next) {
+  for (const PartDefinition& part : job.spec().parts) {
+    ObjectEntry* const entry = next.entry(part.name);
+    if (entry == nullptr || !uses_memory_of(part, job.spec(), over.part)) continue;
+    if (entry->job != id) {  // a previous version: its replacement serves from now on
+      entry->previous.reset();
+      next.previous_parts.erase(part.name);
+      continue;
+    }
+    const std::string_view subject = part.name == over.part ? "" : "the copy of a view that it reads is too large: ";
+    entry->pause = Pause{Pause::Cause::kMemory, fmt::format("{}{}", subject, over.reason), over.bytes};
+    context_.env.log.error("{} \"{}\" has stopped: {}", entry->kind, entry->name, entry->pause->reason);
+    Backoff& backoff = resumptions_[entry->name];
+    backoff.delay = std::clamp<Duration>(2 * backoff.delay, kResumeDelayMin, kResumeDelayMax);
+    backoff.next = context_.env.executor.now() + backoff.delay;
+  }
+}
+
+bool JobSupervisor::can_resume(const ObjectEntry& entry) const {
+  if (!entry.pause || entry.pause->cause != Pause::Cause::kMemory) return false;
+  const auto backoff = resumptions_.find(entry.name);
+  if (backoff != resumptions_.end() && context_.env.executor.now() < backoff->second.next) return false;
+  const uint64_t needed = entry.pause->bytes;
+  const uint64_t own_limit = context_.options.memory_max;
+  // With a margin in the budget, or it would stop again at once.
+  return (own_limit == 0 || needed < own_limit) && needed + needed / 4 <= context_.budget.available();
+}
+
+// The views of one job replace their previous versions together, so that they agree at every read.
+bool JobSupervisor::is_replacement_ready(uint64_t id) const {
+  const auto job = jobs_.jobs().find(id);
+  if (job == jobs_.jobs().end()) return false;
+  return std::ranges::all_of(store_.objects().file.objects, [&](const ObjectEntry& entry) {
+    return entry.job != id || !entry.previous || job->second->has_caught_up(entry.name);
+  });
+}
+
+}  // namespace weir::engine

@@ -1,0 +1,44 @@
+// Reacts to what happens to running jobs: isolates the parts that made a job fail, resumes parts that were stopped by a memory
+// limit, and retires the previous versions of replaced views.
+//
+// Owner    DdlExecutor, which calls it periodically under the DDL lock.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "weir/engine/job_manager.h"
+
+namespace weir::engine {
+
+class JobSupervisor {
+ public:
+  JobSupervisor(EngineContext& context, const ObjectStore& store, JobManager& jobs)
+      : context_(context), store_(store), jobs_(jobs) {}
+
+  Task<void> check();
+
+ private:
+  struct Backoff {
+    MonoTime next;
+    Duration delay{};
+  };
+
+  // The objects as they should be. None: nothing is to be changed.
+  std::optional<Objects> next_objects();
+  void isolate_failure(uint64_t id, const RunningJob& job, Objects& next);
+  void pause_for_memory(uint64_t id, const RunningJob& job, const streams::OverLimit& over, Objects& next);
+  bool can_resume(const ObjectEntry& entry) const;
+  bool is_replacement_ready(uint64_t id) const;
+
+  EngineContext& context_;
+  const ObjectStore& store_;
+  JobManager& jobs_;
+  std::set<uint64_t> handled_failures_;                      // jobs that have failed and are as small as they can be
+  std::map<std::string, Backoff, std::less<>> resumptions_;  // of objects that a memory limit stopped
+  MonoTime retry_at_;                                        // after a change could not be stored
+};
+
+}  // namespace weir::engine

@@ -1,0 +1,38 @@
+// The users that SQL objects belong to.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "weir/base/uuid.h"
+
+namespace weir::engine {
+
+// The owner of an object, as ObjectEntry stores it.
+struct Owner {
+  std::string name;
+  std::string host;
+  Uuid user;
+};
+struct OldOwner {
+  std::string name;
+  std::optional<Uuid> today;  // the current user of that name, if any
+};
+struct NewOwner {
+  Owner owner;
+  std::vector<OldOwner> losers;
+};
+struct Owners {
+  Owner author;                 // of the objects that are created
+  std::vector<NewOwner> heirs;  // one for each sql::ChangeOwner, in order
+};
+
+// Whether the user id stored with an object is that of the current user of the same name.
+bool is_same_user(Uuid then, std::optional<Uuid> now);
+
+// The name in double quotes, as SQL writes it.
+std::string as_identifier(std::string_view name);
+
+}  // namespace weir::engine
