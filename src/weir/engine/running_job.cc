@@ -99,9 +99,11 @@ Task<void> RunningJob::announce(RunningJob* self) {
 
 void RunningJob::note_progress() {
   const size_t before = caught_up_.size();
-  if (before == views_.size()) return;
-  for (const streams::View* const view : views_) {
-    if (!caught_up_.contains(view->name()) && !job_->part_status(view->name()).is_catching_up) caught_up_.insert(view->name());
+  if (before == spec_.parts.size()) return;
+  for (const PartDefinition& part : spec_.parts) {
+    if (caught_up_.contains(part.name) || job_->part_status(part.name).is_catching_up) continue;
+    caught_up_.insert(part.name);
+    if (streams::TopicSink* const sink = part_named(sinks_, part.name)) sink->caught_up();
   }
   if (caught_up_.size() > before) on_followable_();
 }
@@ -127,6 +129,8 @@ Task<void> RunningJob::pause(std::map<std::string, Error, std::less<>> reasons) 
 void RunningJob::inherit(std::string_view name, const RunningJob& predecessor) {
   alert::AlertPart* const alert = part_named(alerts_, name);
   if (alert != nullptr && predecessor.alert(name) != nullptr) alert->inherit(*predecessor.alert(name));
+  streams::TopicSink* const sink = part_named(sinks_, name);
+  if (sink != nullptr && predecessor.sink(name) != nullptr) sink->inherit(*predecessor.sink(name));
 }
 
 Task<Result<void>> RunningJob::store_inherited_state() { return job_->store_initial_state(); }
