@@ -238,12 +238,19 @@ std::unexpected<Error> no_such_call(std::string_view name, const std::vector<Exp
 }
 
 Result<void> convert(std::vector<ExpressionPtr>& arguments, size_t index, Type type) {
-  WEIR_TRY(arguments[index], make_cast(std::move(arguments[index]), type, true));
+  const Type from = arguments[index]->type();
+  Result<ExpressionPtr> converted = make_cast(arguments[index], type, true);
+  if (!converted && sql_state_of(converted.error()) == SqlState::kCannotCoerce) {
+    return fail(SqlState::kUndefinedFunction,
+                fmt::format("argument {} must be type {}, not type {}", index + 1, name_of(type), name_of(from)));
+  }
+  WEIR_TRY(arguments[index], std::move(converted));
   return {};
 }
 
 Result<Type> convert_to_array(std::string_view name, std::vector<ExpressionPtr>& arguments, size_t index, TypeKind element) {
   ExpressionPtr& array = arguments[index];
+  if (element == TypeKind::kArray) return no_such_call(name, arguments);  // no element is an array
   if (array->type().kind == TypeKind::kUnknown) {
     WEIR_TRY(array, make_cast(array, array_of(element == TypeKind::kUnknown ? TypeKind::kText : element)));
   }
@@ -299,6 +306,10 @@ Result<ExpressionPtr> make_array_cast(ExpressionPtr value, Type type) {
 
 Result<ExpressionPtr> make_quantified(std::string_view comparison, ExpressionPtr value, ExpressionPtr array, bool is_all) {
   const TypeKind wanted = value->type().kind == TypeKind::kUnknown ? TypeKind::kText : value->type().kind;
+  if (wanted == TypeKind::kArray) {  // no element is an array
+    if (array->type().kind != TypeKind::kUnknown) return no_such_call(comparison, {value, array});
+    return fail(SqlState::kUndefinedObject, fmt::format("could not find array type for data type {}", name_of(value->type())));
+  }
   if (array->type().kind == TypeKind::kUnknown) {
     WEIR_TRY(array, make_cast(std::move(array), array_of(wanted)));
   }
@@ -323,6 +334,8 @@ Result<ExpressionPtr> make_quantified(std::string_view comparison, ExpressionPtr
   }
   WEIR_TRY(ExpressionPtr test, make_call(comparison, {make_column(0, value->type(), "value"),
                                                       make_column(1, element, fmt::format("{} element", comparison))}));
+  if (test->type().kind != TypeKind::kBoolean)
+    return fail(SqlState::kWrongObjectType, "op ANY/ALL (array) requires operator to yield boolean");
   return folded_call(std::make_shared<Quantified>(std::move(value), std::move(array), std::move(test), is_all));
 }
 

@@ -85,9 +85,16 @@ Result<Type> test_of_arrays(std::string_view name, Arguments& arguments) {
   return Type{kBoolean};
 }
 
+// The array, then one or two elements; all get the widest of their types.
 Result<Type> array_and_element(std::string_view name, Arguments& arguments) {
-  WEIR_TRY(const Type array, convert_to_array(name, arguments, 0, arguments[1]->type().kind));
-  WEIR_CHECK(convert(arguments, 1, element_of(array)));
+  WEIR_TRY(Type array, convert_to_array(name, arguments, 0, arguments[1]->type().kind));
+  for (size_t i = 1; i < arguments.size(); ++i) {
+    if (converts_by_itself(array.element, arguments[i]->type().kind)) array = array_of(arguments[i]->type().kind);
+  }
+  if (array.element != arguments[0]->type().element) {
+    WEIR_TRY(arguments[0], make_cast(arguments[0], array));
+  }
+  for (size_t i = 1; i < arguments.size(); ++i) WEIR_CHECK(convert(arguments, i, element_of(array)));
   return array;
 }
 Result<Type> element_place(std::string_view name, Arguments& arguments) {
@@ -97,11 +104,6 @@ Result<Type> element_place(std::string_view name, Arguments& arguments) {
 Result<Type> element_places(std::string_view name, Arguments& arguments) {
   WEIR_CHECK(array_and_element(name, arguments));
   return array_of(kInteger);
-}
-Result<Type> array_and_elements(std::string_view name, Arguments& arguments) {
-  WEIR_TRY(const Type array, array_and_element(name, arguments));
-  WEIR_CHECK(convert(arguments, 2, element_of(array)));
-  return array;
 }
 Result<Type> array_and_count(std::string_view name, Arguments& arguments) {
   WEIR_CHECK(convert(arguments, 1, {kInteger}));
@@ -358,7 +360,7 @@ constexpr ArrayFunction kArrays[] = {
     {"||", 2, 2, put_together, concatenated, false},
     {"array_position", 2, 2, element_place, position_of_element, false},
     {"array_positions", 2, 2, element_places, positions_of_element, false},
-    {"array_replace", 3, 3, array_and_elements, with_replaced, false},
+    {"array_replace", 3, 3, array_and_element, with_replaced, false},
     {"array_dims", 1, 1, array_to<kText>, bounds},
     {"trim_array", 2, 2, array_and_count, without_last},
     {"array_remove", 2, 2, array_and_element, without_element, false},

@@ -54,6 +54,8 @@ void json_object(const ArrayRow& row) {
   for (size_t i = 0; i < row.arguments.size(); i += 2) {
     if (row.is_null(i))
       return row.fail(SqlState::kInvalidParameterValue, fmt::format("argument {}: key must not be null", i + 1));
+    if (const TypeKind kind = row.arguments[i].column().type.kind; kind == kArray || kind == kJsonb)
+      return row.fail(SqlState::kInvalidParameterValue, "key value must be scalar, not array, composite, or json");
     if (i > 0) json += ", ";
     append_json_string(json, text_of(row.value(i)->value(0)));
     json += ": " + json_at(row, i + 1);

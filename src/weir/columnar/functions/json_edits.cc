@@ -156,7 +156,7 @@ void edit_at(std::string_view json, const std::vector<std::string>& path, size_t
 }
 
 void edit_json(std::string_view json, const std::vector<std::string>& path, const JsonEdit& edit, std::string& out, Row& row) {
-  if (path.empty()) {
+  if (path.empty() || (json.size() == 2 && !edit.may_add)) {  // an empty array or object has nothing to change
     out += json;
     return;
   }

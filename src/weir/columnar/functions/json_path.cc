@@ -2,26 +2,17 @@
 
 #include <fmt/core.h>
 
+#include "weir/columnar/array.h"
+
 namespace weir::columnar {
 
 std::optional<std::vector<std::string>> read_json_path(std::string_view text) {
-  if (!text.starts_with('{') || !text.ends_with('}') || text.size() < 2) return std::nullopt;
+  auto elements = parse_array(text);
+  if (!elements) return std::nullopt;
   std::vector<std::string> steps;
-  bool is_quoted = false;
-  text = text.substr(1, text.size() - 2);
-  if (!text.empty()) steps.emplace_back();
-  for (size_t at = 0; at < text.size(); ++at) {
-    if (text[at] == '"') {
-      is_quoted = !is_quoted;
-    } else if (text[at] == ',' && !is_quoted) {
-      steps.emplace_back();
-    } else if (text[at] == '\\' && at + 1 < text.size()) {
-      steps.back() += text[++at];
-    } else if (text[at] != ' ' || is_quoted) {
-      steps.back() += text[at];
-    }
-  }
-  return is_quoted ? std::nullopt : std::optional(steps);
+  steps.reserve(elements->size());
+  for (std::optional<std::string>& element : *elements) steps.push_back(std::move(element).value_or("NULL"));
+  return steps;
 }
 
 const std::vector<std::string>* KnownPath::of(std::string_view text, Row& row) {

@@ -21,14 +21,28 @@ using enum TypeKind;
 
 constexpr int64_t kPatternMemoryMax = int64_t{8} << 20;
 
-// PostgreSQL's flags: i whatever the case, n newlines end lines, s (the default) a dot is any character; g says how often.
+// Of flags that contradict one another, the last one counts.
+bool is_flag_set(std::string_view flags, std::string_view setting, char clearing) {
+  const size_t set = flags.find_last_of(setting);
+  return set != std::string_view::npos && flags.find(clearing, set) == std::string_view::npos;
+}
+
+// Empty if all flags are known.
+std::string fault_of_flags(std::string_view flags) {
+  const size_t unknown = flags.find_first_not_of("cgimns");
+  if (unknown == std::string_view::npos) return {};
+  return fmt::format("invalid regular expression option: \"{}\"", flags.substr(unknown, character_bytes(flags, unknown)));
+}
+
+// PostgreSQL's flags: i ignores case and c does not; with n or m newlines end lines, with s they are ordinary; g finds all
+// matches.
 std::unique_ptr<re2::RE2> compiled(std::string_view pattern, std::string_view flags) {
   re2::RE2::Options options;
   options.set_log_errors(false);
   options.set_max_mem(kPatternMemoryMax);
-  options.set_case_sensitive(flags.find('i') == std::string_view::npos);
+  options.set_case_sensitive(!is_flag_set(flags, "i", 'c'));
   options.set_longest_match(!is_reluctant(pattern));
-  const bool has_lines = flags.find_first_of("nm") != std::string_view::npos;
+  const bool has_lines = is_flag_set(flags, "nm", 's');
   return std::make_unique<re2::RE2>((has_lines ? "(?m)" : "(?s)") + pattern_for_re2(pattern), options);
 }
 
@@ -60,9 +74,8 @@ class Pattern {
       flags_ = flags;
       compiled_ = compiled(pattern, flags);
     }
-    const size_t unknown = flags.find_first_not_of("gimns");
-    if (unknown != std::string_view::npos) {
-      row.fail(SqlState::kInvalidParameterValue, fmt::format("invalid regular expression option: \"{}\"", flags[unknown]));
+    if (std::string fault = fault_of_flags(flags); !fault.empty()) {
+      row.fail(SqlState::kInvalidParameterValue, std::move(fault));
       return nullptr;
     }
     if (compiled_->ok()) return compiled_.get();
@@ -94,8 +107,9 @@ struct Matches {
   Pattern pattern_;
 };
 
-// \1 and \& in the replacement are parts of what was found: RE2 writes \0 for the whole.
-std::string rewrite_of(std::string_view replacement) {
+// \1 and \& in the replacement are parts of what was found: RE2 writes \0 for the whole. A group that the pattern lacks is
+// empty, and any other backslash stays.
+std::string rewrite_of(std::string_view replacement, int groups) {
   std::string rewrite;
   for (size_t i = 0; i < replacement.size(); ++i) {
     const bool is_escape = replacement[i] == '\\' && i + 1 < replacement.size();
@@ -103,9 +117,11 @@ std::string rewrite_of(std::string_view replacement) {
       rewrite += replacement[i] == '\\' ? std::string("\\\\") : std::string(1, replacement[i]);
     } else if (const char next = replacement[++i]; next == '&') {
       rewrite += "\\0";
+    } else if (next >= '1' && next <= '9') {
+      if (next - '0' <= groups) rewrite += {'\\', next};
     } else {
-      rewrite += next >= '0' && next <= '9' ? "\\" : next == '\\' ? "\\" : "";
-      rewrite += next;
+      rewrite += "\\\\";
+      if (next != '\\') rewrite += next;
     }
   }
   return rewrite;
@@ -125,7 +141,7 @@ struct Replaced {
                   std::string& out, Row& row) {
     const re2::RE2* const compiled = pattern_.of(pattern, flags, row);
     if (compiled == nullptr) return;
-    const std::string rewrite = rewrite_of(replacement);
+    const std::string rewrite = rewrite_of(replacement, compiled->NumberOfCapturingGroups());
     std::string problem;
     if (!compiled->CheckRewriteString(rewrite, &problem))
       return row.fail(SqlState::kInvalidRegularExpression, "invalid replacement: " + problem);
@@ -307,6 +323,10 @@ Result<Type> pattern_type(std::string_view, std::vector<ExpressionPtr>& argument
 
 std::unique_ptr<re2::RE2> pattern_of(const ArrayRow& row) {
   const std::string_view flags = row.arguments.size() > 2 ? row.get<std::string_view>(2) : "";
+  if (std::string fault = fault_of_flags(flags); !fault.empty()) {
+    row.fail(SqlState::kInvalidParameterValue, std::move(fault));
+    return nullptr;
+  }
   std::unique_ptr<re2::RE2> pattern = compiled(row.get<std::string_view>(1), flags);
   if (pattern->ok()) return pattern;
   row.fail(SqlState::kInvalidRegularExpression, fault_of(*pattern));
@@ -368,13 +388,13 @@ void split_by_pattern(const ArrayRow& row) {
     const auto place = static_cast<size_t>(found.data() - text.data());
     const size_t end = place + found.size();
     if (found.empty() && (place >= text.size() || place == begin)) {  // between characters, but not at the ends
-      ++at;
       if (place >= text.size()) break;
+      at = behind(found, text);
       continue;
     }
     parts.add_text(text.substr(begin, place - begin));
     begin = end;
-    at = found.empty() ? end + 1 : end;
+    at = behind(found, text);
   }
   parts.add_text(text.substr(begin));
   row.out.add_text(array_from(*parts.finish()));

@@ -39,7 +39,8 @@ double float_logarithm(double value, Row& row) {
 }
 double float_power(double base, double exponent, Row& row) {
   if (base == 0 && exponent < 0) row.fail(SqlState::kInvalidArgumentForPowerFunction, kZeroToNegative);
-  if (base < 0 && std::floor(exponent) != exponent) row.fail(SqlState::kInvalidArgumentForPowerFunction, kComplexPower);
+  if (base < 0 && !std::isnan(exponent) && std::floor(exponent) != exponent)
+    row.fail(SqlState::kInvalidArgumentForPowerFunction, kComplexPower);
   const bool has_infinite = std::isinf(base) || std::isinf(exponent);
   return in_range(std::pow(base, exponent), has_infinite, has_infinite || base == 0, row);
 }

@@ -7,7 +7,7 @@ namespace weir::columnar {
 namespace {
 
 Value zero_of(TypeKind kind) {
-  if (is_text_like(kind)) return {{kind}, std::string(kind == TypeKind::kJsonb ? "null" : "")};
+  if (kind == TypeKind::kJsonb) return {{kind}, std::string("{}")};  // every path can be set in it
   ColumnBuilder builder({kind});
   with_fixed_type(kind, [&](auto zero) { builder.add(zero); });
   return builder.finish()->value(0);
@@ -18,7 +18,9 @@ Value zero_of(TypeKind kind) {
 Result<void> try_literals(const Function& function, std::span<const ExpressionPtr> arguments) {
   std::vector<ExpressionPtr> tried(arguments.begin(), arguments.end());
   for (ExpressionPtr& argument : tried) {
-    if (argument->literal() == nullptr) argument = make_literal(zero_of(argument->type().kind));
+    if (argument->literal() != nullptr) continue;
+    if (argument->type().kind == TypeKind::kText) return {};  // no string is valid as every unit or path
+    argument = make_literal(zero_of(argument->type().kind));
   }
   // Where something is NULL the function is not called at all; a call of literals only is computed, or keeps its error.
   WEIR_CHECK(folded_value(*apply(function, std::move(tried))));
