@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/is_among.h"
 #include "weir/sql/keywords.h"
 #include "weir/sql/parser.h"
 #include "weir/sql/refusals.h"
@@ -21,6 +22,23 @@ Relation join_of(Relation left, Relation right, Join join) {
   both.join = std::make_shared<Join>(std::move(join));
   both.at = at;
   return both;
+}
+
+// Whether the parenthesis that `tokens` begin with encloses a query, as in ((SELECT 1) UNION SELECT 2), and not a join, as in
+// ((SELECT 1) AS a JOIN b ON ...). What follows each of the leading inner parentheses decides.
+bool begins_subquery(std::span<const Token> tokens) {
+  size_t at = 1;
+  while (tokens[at].is_symbol("(")) ++at;
+  if (!tokens[at].is_word("select") && !tokens[at].is_word("with") && !tokens[at].is_word("values")) return false;
+  constexpr std::string_view kContinuations[] = {"union", "intersect", "except", "order", "limit", "offset", "fetch", "for"};
+  for (size_t leading = at, depth = at; leading > 1 && at + 1 < tokens.size(); ++at) {
+    if (tokens[at].is_symbol("(")) ++depth;
+    if (!tokens[at].is_symbol(")") || depth-- > leading) continue;
+    --leading;
+    const Token& next = tokens[at + 1];
+    if (next.kind == TokenKind::kQuotedName || (next.kind == TokenKind::kName && !is_among(kContinuations, next.text))) return false;
+  }
+  return true;
 }
 
 }  // namespace
@@ -91,10 +109,7 @@ Result<Relation> Parser::relation() {
   Relation relation;
   take_words("lateral");
   if (is_at_symbol("(")) {
-    size_t ahead = 1;
-    while (peek(ahead).is_symbol("(")) ++ahead;
-    const Token& inner = peek(ahead);
-    if (!inner.is_word("select") && !inner.is_word("with") && !inner.is_word("values")) {
+    if (!begins_subquery(rest())) {
       WEIR_TRY(relation, deeper_relation());
       return relation;
     }
