@@ -20,7 +20,12 @@ Cursor::Cursor(runtime::Environment& env, Questions questions, streams::MemoryLi
       questions_(std::move(questions)),
       control_(env, limits, questions_.text, [this] { on_stop(); }),
       run_(env, std::get<sql::SelectRows>(questions_.asked.front().what), control_,
-           {.ready_max = std::clamp<uint64_t>(limits.effective() / kReadyShare, 1, kReadyBytesMax), .is_tidy = is_tidy}) {}
+           {.ready_max = questions_.request->session.has_effect_call()
+                             ? 0
+                             : std::clamp<uint64_t>(limits.effective() / kReadyShare, 1, kReadyBytesMax),
+            .is_tidy = is_tidy}) {
+  control_.cancel_on(questions_.request->stop.token());
+}
 
 // A cursor that is stopped for the budget frees its memory without waiting for its client. One that still runs does so in end().
 void Cursor::on_stop() {
@@ -42,14 +47,15 @@ Task<void> Cursor::close() {
 
 Task<Result<FoundRows>> Cursor::fetch(Duration patience) {
   const Deadline deadline = patience == Duration::max() ? Deadline::never() : Deadline::at(env_.executor.now() + patience);
-  while (!has_ended_.is_set() && !run_.rows().has_ready()) {
+  ++fetches_;
+  while (withholds_rows() || (!has_ended_.is_set() && !run_.rows().has_ready())) {
     if (!co_await run_.changed(deadline)) break;
   }
   if (!ended_) co_return fail(ended_.error());
   FoundRows found{.columns = run_.rows().schema(), .batches = {}, .warning = {}, .progress = {run_.records(), run_.behind()}};
   size_t bytes = 0;
   // Rows without columns take no memory here, but do as text.
-  for (size_t rows = 0; bytes + rows < kFetchedBytesMax;) {
+  for (size_t rows = 0; !withholds_rows() && bytes + rows < kFetchedBytesMax;) {
     std::optional<columnar::Batch> batch = run_.take();
     if (!batch) break;
     bytes += streams::memory_bytes(*batch);

@@ -19,6 +19,9 @@ class Cursor {
 
   const Questions& questions() const { return questions_; }
   QueryRun& query() { return run_; }
+  QueryControl& control() { return control_; }
+  // Whether fetch() has been called at most once.
+  bool is_first_fetch() const { return fetches_ <= 1; }
   // What `run` came to.
   void end(Result<void> ended);
   // Rows as soon as there are some, or it is over, or after `patience`.
@@ -27,6 +30,8 @@ class Cursor {
 
  private:
   void on_stop();
+  // A query with effects, such as pg_sleep, returns its rows only when it has ended.
+  bool withholds_rows() const { return questions_.request->session.has_effect_call() && !has_ended_.is_set(); }
 
   runtime::Environment& env_;
   Questions questions_;
@@ -34,6 +39,7 @@ class Cursor {
   QueryRun run_;
   runtime::Event has_ended_;
   Result<void> ended_;
+  uint64_t fetches_ = 0;
 };
 
 }  // namespace weir::engine

@@ -57,21 +57,25 @@ Task<Result<void>> Engine::run(runtime::StopToken stop) {
 }
 
 Task<Result<std::vector<StatementResult>>> Engine::execute(std::string sql, ExecuteOptions options, auth::Caller who) {
-  WEIR_CO_TRY(const Questions questions, co_await state_->queries.questions_of(sql, &who));
+  WEIR_CO_TRY(const Questions questions, co_await state_->queries.questions_of(sql, &who, std::move(options.request)));
+  if (questions.request->stop.stop_requested()) co_return fail(ErrorCode::kCancelled, "canceling statement due to user request");
+  if (questions.request->is_read_only) WEIR_CO_CHECK(co_await state_->queries.check_read_only(sql, &questions));
   if (!questions.asked.empty() && options.dry_run)
     co_return fail(SqlState::kFeatureNotSupported, "a dry run applies only to statements that create, alter or drop objects");
-  if (!questions.asked.empty()) co_return co_await state_->queries.answer_all(&questions);
+  if (!questions.asked.empty()) co_return co_await state_->queries.answer_all(&questions, questions.request->stop.token());
   co_return co_await state_->ddl.execute(std::move(sql), std::move(options), &who);
 }
 
-Task<Result<FetchedRows>> Engine::ask(std::string sql, bool is_tidy, Duration patience, auth::Caller who) {
-  return state_->queries.ask(std::move(sql), is_tidy, patience, std::move(who));
+Task<Result<FetchedRows>> Engine::ask(std::string sql, bool is_tidy, Duration patience, auth::Caller who, RequestPtr request) {
+  return state_->queries.ask(std::move(sql), is_tidy, patience, std::move(who), std::move(request));
 }
 Task<Result<FetchedRows>> Engine::fetch(uint64_t cursor, Duration patience) { return state_->queries.fetch(cursor, patience); }
+Task<Result<void>> Engine::authorize(RequestPtr request) { return state_->queries.authorize(std::move(request)); }
 Task<void> Engine::close_cursor(uint64_t cursor) { return state_->queries.close_cursor(cursor); }
 
-Task<Result<Described>> Engine::describe(std::string sql, std::vector<columnar::Type> parameters, auth::Caller who) {
-  return state_->queries.describe(std::move(sql), std::move(parameters), std::move(who));
+Task<Result<Described>> Engine::describe(std::string sql, std::vector<columnar::Type> parameters, auth::Caller who,
+                                         RequestPtr request) {
+  return state_->queries.describe(std::move(sql), std::move(parameters), std::move(who), std::move(request));
 }
 
 streams::MemoryUsage Engine::memory_usage() const { return state_->context.budget.usage(); }

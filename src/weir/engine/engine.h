@@ -35,6 +35,8 @@ namespace weir::engine {
 
 using runtime::Task;
 
+struct Request;  // request.h
+
 struct EngineOptions {
   std::string dir;
   uint64_t memory_max = 0;  // weir.sql.memory.max
@@ -55,9 +57,10 @@ struct ViewRows {
 };
 
 struct ExecuteOptions {
-  std::string unit = {};    // the text replaces the caller's objects of this unit; empty: none
-  std::string origin = {};  // the path of the unit's file on the client; empty: unknown
-  bool dry_run = false;     // report what DDL would change, and change nothing
+  std::string unit = {};                  // the text replaces the caller's objects of this unit; empty: none
+  std::string origin = {};                // the path of the unit's file on the client; empty: unknown
+  bool dry_run = false;                   // report what DDL would change, and change nothing
+  std::shared_ptr<Request> request = {};  // here and below, null: the statement belongs to no session
 };
 
 struct StatementResult {
@@ -115,13 +118,18 @@ class Engine {
   }
   // A query whose rows are fetched piece by piece: the first of them. `is_tidy`: without ORDER BY, few records come as they lie
   // in their topic; false: as soon as they are found. Errors: kInvalidArgument for what is no query.
-  Task<Result<FetchedRows>> ask(std::string sql, bool is_tidy, Duration patience = Duration::max(), auth::Caller who = itself());
-  // More of them, as soon as there are some, or nothing after `patience`. Errors: kNotFound once all have come.
+  Task<Result<FetchedRows>> ask(std::string sql, bool is_tidy, Duration patience = Duration::max(), auth::Caller who = itself(),
+                                std::shared_ptr<Request> request = {});
+  // More of them, as soon as there are some, or nothing after `patience`. Errors: kNotFound once all have come;
+  // kTopicAuthorizationFailed, which ends the query, once a permission has been revoked.
   Task<Result<FetchedRows>> fetch(uint64_t cursor, Duration patience = Duration::max());
+  // Whether the caller still has the permissions that the query of `request` needs. Errors: kTopicAuthorizationFailed.
+  Task<Result<void>> authorize(std::shared_ptr<Request> request);
   // The rest is not wanted.
   Task<void> close_cursor(uint64_t cursor);
   // What the last statement of `sql` would give. Nothing is done. `parameters`: types of $1, $2 ..., or unknown.
-  Task<Result<Described>> describe(std::string sql, std::vector<columnar::Type> parameters, auth::Caller who = itself());
+  Task<Result<Described>> describe(std::string sql, std::vector<columnar::Type> parameters, auth::Caller who = itself(),
+                                   std::shared_ptr<Request> request = {});
   std::vector<ObjectStatus> objects() const;
   streams::MemoryUsage memory_usage() const;
   Task<std::vector<ObjectStatus>> objects_for(auth::Caller who);

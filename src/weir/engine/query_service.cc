@@ -4,8 +4,10 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/is_among.h"
 #include "weir/engine/query_run.h"
 #include "weir/engine/view_reading.h"
+#include "weir/sql/session_functions.h"
 #include "weir/sql/steps.h"
 #include "weir/sql/syntax.h"
 #include "weir/sql/system_tables.h"
@@ -67,14 +69,18 @@ bool is_as_planned(const streams::PlanNode& plan, std::string_view name, const s
   return now != nullptr && then != nullptr && now->kind == then->kind && *now->schema == *then->schema;
 }
 
+std::shared_ptr<sql::SessionContext> session_of(const RequestPtr& request) { return {request, &request->session}; }
+
 }  // namespace
 
 columnar::Schema text_columns(std::string_view tag) {
   return {{{tag == "EXPLAIN" ? "QUERY PLAN" : "answer", {.kind = columnar::TypeKind::kText}}}};
 }
 
-Task<Result<Described>> QueryService::describe(std::string sql, std::vector<columnar::Type> parameters, auth::Caller who) {
+Task<Result<Described>> QueryService::describe(std::string sql, std::vector<columnar::Type> parameters, auth::Caller who,
+                                               RequestPtr request) {
   sql::Catalog catalog = co_await privileges_.catalog_for(&who);
+  catalog.set_session(session_of(request != nullptr ? request : std::make_shared<Request>()));
   WEIR_CO_CHECK(co_await add_topics(sql::outline_of(sql).topics, &catalog, &who));
   Described described{.columns = std::nullopt, .parameters = std::move(parameters)};
   WEIR_CO_TRY(const std::vector<sql::Prepared> prepared, co_await names_.prepare(sql, &catalog, &who, &described.parameters));
@@ -131,18 +137,22 @@ Task<Error> QueryService::no_such_topic(std::string topic, const auth::Caller* w
   co_return TopicColumns::missing(topic, {known.begin(), known.end()});
 }
 
-Task<Result<Questions>> QueryService::questions_of(std::string sql, const auth::Caller* who) {
+Task<Result<Questions>> QueryService::questions_of(std::string sql, const auth::Caller* who, RequestPtr request) {
   Questions questions;
+  questions.request = request != nullptr ? std::move(request) : std::make_shared<Request>();
+  questions.request->caller = *who;
   const sql::Outline outline = sql::outline_of(sql);
   if (!outline.asks) co_return questions;
   questions.text = sql;
   sql::Catalog catalog = co_await privileges_.catalog_for(who);
+  catalog.set_session(session_of(questions.request));
   WEIR_CO_TRY(questions.topics, co_await add_topics(outline.topics, &catalog, who));
   WEIR_CO_TRY(questions.asked, co_await names_.prepare(sql, &catalog, who, nullptr, context_.env.clock.wall_ms() * 1000));
   if (privileges_.is_limited(*who)) {
     sql::Catalog all = store_.objects().catalog;
     for (const streams::SourceDefinition& topic : questions.topics) all.add(object_of(topic));
-    WEIR_CO_CHECK(co_await privileges_.require(who, needs_of(questions.asked, all)));
+    questions.request->needs = needs_of(questions.asked, all);
+    WEIR_CO_CHECK(co_await authorize(questions.request));
   }
   const auto asks = [](const sql::Prepared& one) {
     return std::holds_alternative<sql::SelectRows>(one.what) || std::holds_alternative<sql::InsertRows>(one.what) ||
@@ -153,6 +163,24 @@ Task<Result<Questions>> QueryService::questions_of(std::string sql, const auth::
   if (std::ranges::all_of(questions.asked, asks)) co_return questions;
   co_return fail(SqlState::kFeatureNotSupported,
                  "a text either makes and drops objects, or reads and writes rows: send the two apart");
+}
+
+Task<Result<void>> QueryService::authorize(RequestPtr request) {
+  co_return co_await privileges_.require(&request->caller, request->needs);
+}
+
+Task<Result<void>> QueryService::check_read_only(std::string_view sql, const Questions* questions) {
+  std::vector<sql::Prepared> definitions;
+  if (questions->asked.empty()) {
+    const auth::Caller* const who = &questions->request->caller;
+    sql::Catalog catalog = co_await privileges_.catalog_for(who);
+    WEIR_CO_TRY(definitions, co_await names_.prepare(sql, &catalog, who));
+  }
+  for (const sql::Prepared& statement : questions->asked.empty() ? definitions : questions->asked) {
+    if (std::holds_alternative<sql::SelectRows>(statement.what) || std::holds_alternative<sql::Answer>(statement.what)) continue;
+    co_return fail(SqlState::kReadOnlySqlTransaction, fmt::format("cannot execute {} in a read-only transaction", statement.tag));
+  }
+  co_return Result<void>();
 }
 
 Task<Result<std::vector<StatementResult>>> QueryService::answer_all(const Questions* questions, runtime::StopToken cancel) {
@@ -187,7 +215,7 @@ Task<Result<std::vector<StatementResult>>> QueryService::answer_all(const Questi
 Task<Result<std::string>> QueryService::find_rows(const sql::SelectRows* question, const Questions* questions,
                                                   QueryControl* control, Consumer consume) {
   QueryRun query(context_.env, *question, *control, {});
-  WEIR_CO_CHECK(co_await run(&query, question, questions));
+  WEIR_CO_CHECK(co_await run(&query, question, questions, control));
   while (const std::optional<columnar::Batch> batch = query.take()) {
     const Result<size_t> bytes = control->step([&] { return consume(*batch); });
     WEIR_CO_CHECK(control->check());
@@ -205,7 +233,9 @@ Task<Result<ViewRows>> QueryService::answer(const sql::SelectRows* question, con
   co_return found;
 }
 
-Task<Result<void>> QueryService::run(QueryRun* query, const sql::SelectRows* question, const Questions* questions) {
+Task<Result<void>> QueryService::run(QueryRun* query, const sql::SelectRows* question, const Questions* questions,
+                                     QueryControl* control) {
+  co_await enable_effects(query, questions);
   std::vector<streams::SourceDefinition> sources;
   std::vector<size_t> system_tables;
   // Nothing is fed in this loop: all views are read at the same moment.
@@ -222,23 +252,45 @@ Task<Result<void>> QueryService::run(QueryRun* query, const sql::SelectRows* que
     } else if (const streams::SourceDefinition* const source = store_.objects().definitions.source(name)) {
       sources.push_back(*source);
     } else {
-      WEIR_CO_TRY(const streams::View* const view, co_await view_with(name, leaf_of(*question->plan, name)->schema));
+      WEIR_CO_TRY(const streams::View* const view, co_await view_with(name, leaf_of(*question->plan, name)->schema, control));
       if (jobs_.serving(name)->is_paused()) query->warn(fmt::format("\"{}\" is paused: SHOW CREATE says why", name));
       WEIR_CO_CHECK(query->add_snapshot(input, *view, read_of(*question, name)));
     }
   }
   for (const size_t input : system_tables) {
-    const sql::Catalog& catalog = questions->known ? *questions->known : store_.objects().catalog;
+    sql::Catalog catalog = questions->known ? *questions->known : store_.objects().catalog;
+    catalog.set_session(session_of(questions->request));
     for (const columnar::Batch& rows : sql::rows_of_system_table(query->inputs()[input], catalog))
       WEIR_CO_CHECK(co_await query->feed(input, &rows));
   }
   WEIR_CO_CHECK(co_await query->feed_snapshots());
   if (!sources.empty()) WEIR_CO_CHECK(co_await query->read(&context_.cluster, std::move(sources)));
-  co_return co_await query->finish();
+  WEIR_CO_CHECK(co_await query->finish());
+  co_return co_await finish_effects(&questions->request->session, control);
+}
+
+Task<void> QueryService::enable_effects(const QueryRun* query, const Questions* questions) {
+  Request& request = *questions->request;
+  request.session.is_running = true;
+  if (!request.session.has_signal_call && !is_among(query->inputs(), "pg_catalog.pg_stat_activity")) co_return;
+  request.session.is_superuser = true;
+  if (privileges_.is_limited(request.caller))
+    request.session.is_superuser = co_await context_.options.rules->may_alter_cluster(request.caller);
+}
+
+Task<Result<void>> QueryService::finish_effects(sql::SessionContext* session, QueryControl* control) {
+  if (!session->has_effect_call()) co_return Result<void>();
+  WEIR_CO_CHECK(sql::check_effects(*session));
+  session->effects.sleeps = 0;
+  constexpr double kSleepSecondsMax = 1e9;  // fits a Duration
+  const std::chrono::duration<double> length(std::clamp(std::exchange(session->effects.sleep_seconds, 0), 0.0, kSleepSecondsMax));
+  runtime::Executor& executor = context_.env.executor;
+  (void)co_await runtime::sleep_until(executor, executor.now() + std::chrono::ceil<Duration>(length), control->token());
+  co_return control->check();
 }
 
 // Waits while the view's job is reopened, and while a replacement with other columns is being built.
-Task<Result<const streams::View*>> QueryService::view_with(std::string name, columnar::SchemaPtr columns) {
+Task<Result<const streams::View*>> QueryService::view_with(std::string name, columnar::SchemaPtr columns, QueryControl* control) {
   const Deadline patience = Deadline::at(context_.env.executor.now() + kSuccessorMax);
   for (;;) {
     const RunningJob* const job = jobs_.serving(name);
@@ -248,14 +300,17 @@ Task<Result<const streams::View*>> QueryService::view_with(std::string name, col
       co_return fail(SqlState::kObjectNotInPrerequisiteState,
                      fmt::format("view \"{}\" cannot be read: SHOW CREATE says why", name));
     const std::string_view state = view == nullptr ? "is starting" : "is being built with other columns: ask again soon";
-    if (!co_await context_.news.waiting.wait(context_.env.executor, patience, context_.stop.token()))
+    if (!co_await context_.news.waiting.wait(context_.env.executor, patience, control->token())) {
+      WEIR_CO_CHECK(control->check());
       co_return fail(ErrorCode::kUnavailable, fmt::format("view \"{}\" {}", name, state));
+    }
   }
 }
 
 Task<void> QueryService::run_cursor(QueryService* self, Cursor* cursor) {
   const Questions& questions = cursor->questions();
-  cursor->end(co_await self->run(&cursor->query(), &std::get<sql::SelectRows>(questions.asked.front().what), &questions));
+  cursor->end(co_await self->run(&cursor->query(), &std::get<sql::SelectRows>(questions.asked.front().what), &questions,
+                                 &cursor->control()));
 }
 
 Task<Result<FetchedRows>> QueryService::fetch(uint64_t id, Duration patience) {
@@ -264,6 +319,10 @@ Task<Result<FetchedRows>> QueryService::fetch(uint64_t id, Duration patience) {
     co_return fail(Error(ErrorCode::kNotFound, "the query is over").with(SqlState::kInvalidCursorName));
   const std::shared_ptr<Cursor> cursor = found->second;
   Result<FoundRows> rows = co_await cursor->fetch(patience);
+  if (rows && !cursor->is_first_fetch()) {
+    const Result<void> allowed = co_await authorize(cursor->questions().request);
+    if (!allowed) rows = fail(allowed.error());
+  }
   const bool is_over = !rows || rows->is_over;
   if (is_over) co_await close_cursor(id);
   if (!rows) co_return fail(rows.error());
@@ -278,12 +337,13 @@ Task<void> QueryService::close_cursor(uint64_t id) {
   co_await cursor->close();
 }
 
-Task<Result<FetchedRows>> QueryService::ask(std::string sql, bool is_tidy, Duration patience, auth::Caller who) {
+Task<Result<FetchedRows>> QueryService::ask(std::string sql, bool is_tidy, Duration patience, auth::Caller who,
+                                            RequestPtr request) {
   constexpr size_t kCursorsMax = 10'000;
   if (cursors_.size() >= kCursorsMax)
     co_return fail(Error(ErrorCode::kUnavailable, fmt::format("{} queries are open already", kCursorsMax))
                        .with(SqlState::kConfigurationLimitExceeded));
-  WEIR_CO_TRY(Questions questions, co_await questions_of(sql, &who));
+  WEIR_CO_TRY(Questions questions, co_await questions_of(sql, &who, std::move(request)));
   if (questions.asked.empty()) {  // it cannot be read, or changes something
     sql::Catalog catalog = co_await privileges_.catalog_for(&who);
     WEIR_CO_CHECK(co_await names_.prepare(sql, &catalog, &who));

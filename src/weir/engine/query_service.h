@@ -23,14 +23,17 @@ class QueryService final : private RowFinder {
       : context_(context), store_(store), privileges_(privileges), names_(names), jobs_(jobs) {}
 
   // No statements: the text is DDL. Errors: those of sql::prepare; the text mixes queries and DDL.
-  Task<Result<Questions>> questions_of(std::string sql, const auth::Caller* who);
+  Task<Result<Questions>> questions_of(std::string sql, const auth::Caller* who, RequestPtr request);
+  // Errors: 25006, if `sql`, of which `questions` were made, would change rows or objects; those of sql::prepare.
+  Task<Result<void>> check_read_only(std::string_view sql, const Questions* questions);
   // `cancel` ends it with kCancelled, except while it writes rows. Errors also: those of QueryControl.
   Task<Result<std::vector<StatementResult>>> answer_all(const Questions* questions, runtime::StopToken cancel = {});
 
-  // These four are described in engine.h.
-  Task<Result<Described>> describe(std::string sql, std::vector<columnar::Type> parameters, auth::Caller who);
-  Task<Result<FetchedRows>> ask(std::string sql, bool is_tidy, Duration patience, auth::Caller who);
+  // These five are described in engine.h.
+  Task<Result<Described>> describe(std::string sql, std::vector<columnar::Type> parameters, auth::Caller who, RequestPtr request);
+  Task<Result<FetchedRows>> ask(std::string sql, bool is_tidy, Duration patience, auth::Caller who, RequestPtr request);
   Task<Result<FetchedRows>> fetch(uint64_t id, Duration patience);
+  Task<Result<void>> authorize(RequestPtr request);
   Task<void> close_cursor(uint64_t id);
 
   // Ends all queries.
@@ -48,10 +51,14 @@ class QueryService final : private RowFinder {
   Task<Result<ViewRows>> answer(const sql::SelectRows* question, const Questions* questions, QueryControl* control);
   streams::MemoryLimits limits() const { return {context_.options.memory_max, &context_.budget}; }
   // Feeds `query` all inputs of `question`, which is one of `questions`.
-  Task<Result<void>> run(QueryRun* query, const sql::SelectRows* question, const Questions* questions);
+  Task<Result<void>> run(QueryRun* query, const sql::SelectRows* question, const Questions* questions, QueryControl* control);
+  // Lets the session functions of `questions` record their effects.
+  Task<void> enable_effects(const QueryRun* query, const Questions* questions);
+  // Checks the recorded effects, and waits as long as pg_sleep has asked.
+  Task<Result<void>> finish_effects(sql::SessionContext* session, QueryControl* control);
   static Task<void> run_cursor(QueryService* self, Cursor* cursor);
   // The serving view, once it has these columns. Read it before the next co_await. Errors: kUnavailable.
-  Task<Result<const streams::View*>> view_with(std::string name, columnar::SchemaPtr columns);
+  Task<Result<const streams::View*>> view_with(std::string name, columnar::SchemaPtr columns, QueryControl* control);
 
   EngineContext& context_;
   const ObjectStore& store_;

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "weir/engine/rules.h"
+#include "weir/engine/request.h"
 #include "weir/sql/prepare.h"
 #include "weir/streams/plan.h"
 
@@ -17,6 +17,7 @@ struct Questions {
   std::shared_ptr<const sql::Catalog> known = {};  // what system tables tell; null: of everything
   std::string text = {};                           // as the client sent it
   auth::Caller who = {};
+  RequestPtr request = {};  // never null in what questions_of() returns
 };
 
 }  // namespace weir::engine

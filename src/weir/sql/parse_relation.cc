@@ -36,7 +36,8 @@ bool begins_subquery(std::span<const Token> tokens) {
     if (!tokens[at].is_symbol(")") || depth-- > leading) continue;
     --leading;
     const Token& next = tokens[at + 1];
-    if (next.kind == TokenKind::kQuotedName || (next.kind == TokenKind::kName && !is_among(kContinuations, next.text))) return false;
+    if (next.kind == TokenKind::kQuotedName || (next.kind == TokenKind::kName && !is_among(kContinuations, next.text)))
+      return false;
   }
   return true;
 }
