@@ -9,6 +9,7 @@
 #include "weir/base/sql_state.h"
 #include "weir/client/admin.h"
 #include "weir/engine/change_report.h"
+#include "weir/engine/object_warnings.h"
 #include "weir/engine/table_topic.h"
 #include "weir/engine/view_warnings.h"
 #include "weir/sql/statements.h"
@@ -111,7 +112,11 @@ Task<Result<DdlExecutor::CheckedText>> DdlExecutor::check_text(const std::string
   CheckedText checked{.prepared = std::move(*prepared), .results = {}};
   for (const sql::Prepared& one : is_limited ? seen : checked.prepared) {
     StatementResult& result = checked.results.emplace_back(StatementResult{.tag = one.tag, .text = ""});
-    if (const auto* const answer = std::get_if<sql::Answer>(&one.what)) result.text = co_await told(answer, who);
+    if (const auto* const answer = std::get_if<sql::Answer>(&one.what)) {
+      const ObjectWarnings warnings(store_, privileges_, jobs_);
+      result.text = co_await told(answer, who);
+      result.warning = co_await warnings.text_for(answer, who);
+    }
     const auto* const change = std::get_if<sql::ChangeOwner>(&one.what);
     if (change != nullptr && !change->from.empty() && names_.has_other_nodes())
       result.warning = "this was done at this node alone: ask the others of the cluster, too";
@@ -210,6 +215,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute(std::string sql,
 Task<void> DdlExecutor::maintain(runtime::StopToken stopping) {
   if (!lock_.try_acquire()) co_return;
   co_await supervisor_.check();
+  co_await table_retention_.check(stopping);
   if (names_.is_announcement_due()) {
     const Result<void> announced = co_await names_.announce(kTopicTimeMax, stopping);
     if (!announced && announced.error().code() != ErrorCode::kCancelled)

@@ -11,6 +11,7 @@
 #include "weir/engine/cluster_names.h"
 #include "weir/engine/file_edit.h"
 #include "weir/engine/job_supervisor.h"
+#include "weir/engine/table_retention.h"
 #include "weir/runtime/semaphore.h"
 
 namespace weir::engine {
@@ -52,6 +53,7 @@ class DdlExecutor {
   ClusterNames& names_;
   JobManager& jobs_;
   JobSupervisor supervisor_{context_, store_, jobs_};
+  TableRetention table_retention_{context_, store_};
   runtime::Semaphore lock_{1};
   MonoTime next_owner_check_;
 };

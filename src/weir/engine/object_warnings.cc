@@ -7,8 +7,9 @@ namespace weir::engine {
 WarningSubject ObjectWarnings::subject(std::string_view name) const {
   const ObjectEntry* const entry = store_.objects().entry(name);
   const RunningJob* const job = jobs_.serving(name);
-  if (entry == nullptr || job == nullptr) return {.kind = "", .name = std::string(name), .status = {}};
-  return {.kind = entry->kind, .name = entry->name, .status = job->status(name), .is_paused = job->is_paused()};
+  if (entry == nullptr) return {.kind = "", .name = std::string(name), .status = {}};
+  return {
+      .kind = entry->kind, .name = entry->name, .status = jobs_.status(name), .is_paused = job != nullptr && job->is_paused()};
 }
 
 Task<std::vector<std::vector<std::string>>> ObjectWarnings::lines(std::vector<WarningSubject> subjects,
