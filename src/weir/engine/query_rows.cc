@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "weir/base/assert.h"
+#include "weir/base/memory_charge.h"
 #include "weir/columnar/row.h"
 #include "weir/streams/batch_bytes.h"
 
@@ -69,7 +70,9 @@ void QueryRows::collect(const Batch& found) {
     for (const sql::SelectRows::Order& by : order_) append_ordered_key(key, *found.columns[by.column], row, by.order);
     collected_bytes_ += heap_bytes_of_key(key);
     collected_rows_ = add_row_counts(collected_rows_, static_cast<uint64_t>(weight));
+    const bool is_allowed = charge_memory(key.size());  // a wide column may be in the order many times
     places_.push_back({std::move(key), batch, row});
+    if (!is_allowed) break;
   }
   collected_bytes_ += memory_bytes(found);
   batches_.push_back(found);

@@ -275,6 +275,7 @@ void PublishedRows::each_row(const ReadRequest& request, FunctionRef<bool(std::s
 std::vector<std::vector<Value>> PublishedRows::read(const ReadRequest& request) {
   std::vector<std::vector<Value>> values;
   each_row(request, [&](std::string_view row, int64_t copies) {
+    if (!charge_memory(row.size() + schema_->fields.size() * sizeof(Value), static_cast<uint64_t>(copies))) return false;
     for (; copies > 0; --copies) values.push_back(*read_row(row, *schema_));
     return true;
   });

@@ -1,6 +1,7 @@
 #include "weir/streams/ops/arguments.h"
 
 #include <algorithm>
+#include "weir/columnar/value_limit.h"
 
 namespace weir::streams {
 
@@ -58,11 +59,12 @@ void Arguments::evaluate(const Batch& batch, const GroupedRows& rows, RowErrors&
     const ColumnPtr passes = filter.condition->evaluate(batch, selection(rows), errors);
     filter.rows = filter.picked.pick(rows, [&](uint32_t row) { return passes->get<bool>(row); });  // false where it is NULL
   }
+  columnar::HeldValues held;
   for (Argument& argument : arguments_) {
     argument.answer = {.values = nullptr, .rows = filters_[argument.filter].rows};
     GroupedRows& wanted = argument.answer.rows;
     if (argument.expression == nullptr || wanted.rows.empty()) continue;
-    argument.answer.values = argument.expression->evaluate(batch, selection(wanted), errors);
+    argument.answer.values = held.hold(argument.expression->evaluate(batch, selection(wanted), errors));
     const columnar::Column& values = *argument.answer.values;
     if (!values.valid.empty()) wanted = argument.picked.pick(wanted, [&](uint32_t row) { return !values.is_null(row); });
   }

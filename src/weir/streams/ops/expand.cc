@@ -5,6 +5,7 @@
 
 #include "weir/base/assert.h"
 #include "weir/columnar/array.h"
+#include "weir/columnar/value_limit.h"
 #include "weir/streams/batch_bytes.h"
 #include "weir/streams/ops/map.h"
 
@@ -29,8 +30,9 @@ Expand::Expand(const PlanNode& plan)
 
 Expand::Open Expand::begin(const Batch& delta, Output& out) const {
   Open open;
+  columnar::HeldValues held;
   RowErrors errors;
-  for (const ExpressionPtr& array : arrays_) open.arrays.push_back(array->evaluate(delta, nullptr, errors));
+  for (const ExpressionPtr& array : arrays_) open.arrays.push_back(held.hold(array->evaluate(delta, nullptr, errors)));
   open.rows.resize(delta.rows);
   std::iota(open.rows.begin(), open.rows.end(), 0);
   leave_out(std::move(errors), delta, open.rows, out);

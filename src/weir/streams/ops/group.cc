@@ -8,6 +8,7 @@
 
 #include "weir/base/assert.h"
 #include "weir/columnar/row.h"
+#include "weir/columnar/value_limit.h"
 #include "weir/streams/ops/map.h"
 
 namespace weir::streams {
@@ -133,9 +134,10 @@ std::vector<Table*> Group::tables() {
 }
 
 Step Group::change(size_t, const Batch& delta, Output& out) {
+  columnar::HeldValues held;
   RowErrors errors;
   std::vector<ColumnPtr> keys;
-  for (const ExpressionPtr& key : keys_) keys.push_back(key->evaluate(delta, nullptr, errors));
+  for (const ExpressionPtr& key : keys_) keys.push_back(held.hold(key->evaluate(delta, nullptr, errors)));
   rows_.resize(delta.rows);
   std::iota(rows_.begin(), rows_.end(), 0);
   leave_out(std::exchange(errors, {}), delta, rows_, out);

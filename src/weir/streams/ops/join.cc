@@ -6,6 +6,7 @@
 #include "weir/base/assert.h"
 #include "weir/base/memory_charge.h"
 #include "weir/columnar/row.h"
+#include "weir/columnar/value_limit.h"
 #include "weir/streams/batch_bytes.h"
 
 namespace weir::streams {
@@ -123,9 +124,11 @@ void Join::touch(const std::string& key, size_t side, std::string_view row, int6
 }
 
 Join::DeltaKeys Join::evaluate_keys(size_t input, const Batch& delta, Output& out) const {
+  columnar::HeldValues held;
   RowErrors errors;
   DeltaKeys keys{.columns = {}, .has_failed = std::vector<char>(delta.rows)};
-  for (const JoinKey& key : keys_) keys.columns.push_back((input == 0 ? key.left : key.right)->evaluate(delta, nullptr, errors));
+  for (const JoinKey& key : keys_)
+    keys.columns.push_back(held.hold((input == 0 ? key.left : key.right)->evaluate(delta, nullptr, errors)));
   for (columnar::RowError& error : errors) {
     keys.has_failed[error.row] = 1;
     out.faults.push_back({std::move(error.reason), delta.weight(error.row), error.state});

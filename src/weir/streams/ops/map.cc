@@ -4,6 +4,9 @@
 #include <numeric>
 
 #include "weir/base/assert.h"
+#include "weir/base/memory_charge.h"
+#include "weir/columnar/value_limit.h"
+#include "weir/streams/batch_bytes.h"
 
 namespace weir::streams {
 
@@ -41,6 +44,7 @@ Map::Map(const PlanNode& plan) : schema_(plan.schema), condition_(plan.condition
 }
 
 Step Map::change(size_t, const Batch& delta, Output& out) {
+  columnar::HeldValues held;
   RowErrors errors;
   if (condition_) {
     select_true(*condition_->evaluate(delta, nullptr, errors), nullptr, selected_);
@@ -51,10 +55,12 @@ Step Map::change(size_t, const Batch& delta, Output& out) {
   Batch result{.schema = schema_, .weights = delta.weights, .rows = delta.rows};
   if (!selected_.empty()) {
     const Selection rows = selected_.size() < delta.rows ? &selected_ : nullptr;
-    for (const ExpressionPtr& column : columns_) result.columns.push_back(column->evaluate(delta, rows, errors));
+    for (const ExpressionPtr& column : columns_) result.columns.push_back(held.hold(column->evaluate(delta, rows, errors)));
   }
   leave_out(std::move(errors), delta, selected_, out);
   if (selected_.empty()) return Step::kDone;
+  // Picking copies a column of the input once for each time that it is selected.
+  if (selected_.size() < delta.rows && !charge_memory(value_bytes(result) / delta.rows, selected_.size())) return Step::kDone;
   out.batches.push_back(selected_.size() < delta.rows ? pick(result, selected_) : std::move(result));
   return Step::kDone;
 }

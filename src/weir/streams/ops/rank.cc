@@ -8,6 +8,7 @@
 #include "weir/base/assert.h"
 #include "weir/base/memory_charge.h"
 #include "weir/columnar/row.h"
+#include "weir/columnar/value_limit.h"
 #include "weir/streams/batch_bytes.h"
 #include "weir/streams/ops/map.h"
 
@@ -57,11 +58,12 @@ Rank::Rank(const PlanNode& plan, const std::string& name)
 }
 
 Step Rank::change(size_t, const Batch& delta, Output& out) {
+  columnar::HeldValues held;
   RowErrors errors;
   std::vector<ColumnPtr> partitions;
   std::vector<ColumnPtr> order;
-  for (const ExpressionPtr& by : partition_by_) partitions.push_back(by->evaluate(delta, nullptr, errors));
-  for (const columnar::SortKey& by : order_) order.push_back(by.value->evaluate(delta, nullptr, errors));
+  for (const ExpressionPtr& by : partition_by_) partitions.push_back(held.hold(by->evaluate(delta, nullptr, errors)));
+  for (const columnar::SortKey& by : order_) order.push_back(held.hold(by.value->evaluate(delta, nullptr, errors)));
   std::vector<uint32_t> rows(delta.rows);
   std::iota(rows.begin(), rows.end(), 0);
   leave_out(std::move(errors), delta, rows, out);

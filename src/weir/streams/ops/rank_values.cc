@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "weir/base/assert.h"
+#include "weir/base/memory_charge.h"
 #include "weir/streams/ops/accumulator.h"
 
 namespace weir::streams {
@@ -140,7 +141,18 @@ std::vector<ColumnPtr> values_of(const RankFunction& function, const RankedParti
   for (const Batch& batch : partition.batches) {
     ColumnBuilder into(function.type);
     into.reserve(batch.rows);
+    // One wide value may be repeated for every row.
+    size_t charged_bytes = 0;
+    bool is_denied = !charge_memory(sizeof(int64_t), batch.rows);
     for (uint32_t i = 0; i < batch.rows; ++i, ++row) {
+      if (into.heap_bytes() > charged_bytes) {
+        is_denied = !charge_memory(into.heap_bytes() - charged_bytes);
+        charged_bytes = into.heap_bytes();
+      }
+      if (is_denied) {
+        into.add_null();
+        continue;
+      }
       const size_t peers = partition.peers_begin[row];
       if (peers == row) ++dense;
       switch (function.kind) {
