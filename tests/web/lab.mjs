@@ -1,6 +1,7 @@
 // A browser and a node to look at, for tests and pictures.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
+import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Pretend, serve } from '../../web/dev/pretend.mjs';
@@ -16,6 +17,20 @@ const fonts = `<?xml version="1.0"?><!DOCTYPE fontconfig SYSTEM "fonts.dtd">
 <fontconfig><include>/etc/fonts/fonts.conf</include>
 <match target="pattern"><test name="family"><string>system-ui</string></test>
 <edit name="family" mode="prepend" binding="strong"><string>Inter</string></edit></match></fontconfig>`;
+
+const is_free = (port) =>
+  new Promise((done) => {
+    const probe = createServer().once('error', () => done(false));
+    probe.listen(port, () => probe.close(() => done(true)));
+  });
+// Of four in a row: Kafka, the controller, HTTP, SQL.
+export const free_port = async () => {
+  for (;;) {
+    const first = 20_000 + Math.floor(Math.random() * 10_000);
+    const free = await Promise.all([0, 1, 2, 3].map((next) => is_free(first + next)));
+    if (free.every(Boolean)) return String(first);
+  }
+};
 
 export const launch = (args = [], env = {}) =>
   puppeteer.launch({

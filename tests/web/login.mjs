@@ -2,29 +2,14 @@
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
-import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { after, afterEach, before, describe, test } from 'node:test';
-import { Lab, launch, text, texts, until } from './lab.mjs';
+import { Lab, free_port, launch, text, texts, until } from './lab.mjs';
 
 const program = process.env.WEIR_WEB_PROGRAM;
 const kHost = 'weir.test';
-
-const is_free = (port) =>
-  new Promise((done) => {
-    const probe = createServer().once('error', () => done(false));
-    probe.listen(port, () => probe.close(() => done(true)));
-  });
-// Of four in a row: Kafka, the controller, HTTP, SQL.
-const free_port = async () => {
-  for (;;) {
-    const first = 20_000 + Math.floor(Math.random() * 10_000);
-    const free = await Promise.all([0, 1, 2, 3].map((next) => is_free(first + next)));
-    if (free.every(Boolean)) return String(first);
-  }
-};
 
 const log_in = async (page, user, password) => {
   await until(page, () => document.activeElement?.autocomplete === 'username', 'the page asks for the user');

@@ -6,6 +6,7 @@ import './desk.mjs';
 import './facts.mjs';
 import './access.mjs';
 import './login.mjs';
+import './links.mjs';
 import './faults.mjs';
 
 after(() => Lab.end());

@@ -8,6 +8,7 @@
 #include "weir/console/json.h"
 #include "weir/console/json_list.h"
 #include "weir/console/sql_error.h"
+#include "weir/console/sql_parameters.h"
 #include "weir/console/sql_results.h"
 #include "weir/console/sql_text.h"
 #include "weir/http/answer.h"
@@ -74,6 +75,7 @@ Task<http::Response> ViewPages::run_sql(http::Request request) {
   const std::string* const unit = request.parameter("unit");
   Result<std::string> sql = sql_of(request);
   if (!sql) co_return sql_error(sql.error());
+  if (const Result<void> allowed = check_read_only(request, *sql); !allowed) co_return sql_error(allowed.error());
   auto results = co_await engine_.execute(std::move(*sql), unit == nullptr ? "" : *unit);
   if (!results) co_return sql_error(results.error());
   co_return results_response(std::move(*results));

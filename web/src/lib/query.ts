@@ -23,7 +23,11 @@ export interface Listener {
   rows?: (rows: Cell[][]) => void;
   progress?: (progress: Progress) => void;
   end?: (end: End) => void;
+  // The text would change something, and was not run.
+  not_read_only?: () => void;
 }
+
+const kReadOnlyViolation = '25006'; // SQLSTATE
 
 const kAway = 'Weir does not answer. Try again when it is back.';
 
@@ -53,16 +57,18 @@ const read_lines = async (body: ReadableStream<Uint8Array>, to: Listener): Promi
 };
 
 // Ends with what was wrong, or null. `stop` cancels it on the node, too, and is no error.
-export const run = async (sql: string, to: Listener, stop: AbortSignal): Promise<string | null> => {
+// Text can come from a link, so the node rejects changes unless `may_change` is set, which only the Run button does.
+export const run = async (sql: string, to: Listener, stop: AbortSignal, may_change = false): Promise<string | null> => {
   try {
-    const answer = await ask_as_reader('/api/query', {
+    const answer = await ask_as_reader(may_change ? '/api/query' : '/api/query?read_only=true', {
       method: 'POST',
       headers: { 'content-type': 'application/sql' },
       body: sql,
       signal: stop,
     });
     if (answer.ok) return await read_lines(answer.body!, to);
-    const { error } = (await answer.json()) as { error?: string };
+    const { error, sqlstate } = (await answer.json()) as { error?: string; sqlstate?: string };
+    if (sqlstate === kReadOnlyViolation) to.not_read_only?.();
     return error ?? `Weir answered ${answer.status}.`;
   } catch {
     return stop.aborted ? null : kAway;
@@ -99,9 +105,16 @@ export const to_json = (columns: Column[], rows: Cell[][]): string => {
   return `[\n${objects.join(',\n')}\n]\n`;
 };
 
+// Spreadsheets evaluate a cell that begins with one of these signs, also in quotes or after white space. Depending on the locale, a
+// cell also begins after a semicolon, a tab or a line break. An apostrophe makes it text.
+const kFormula = /^(?=\s*[=+\-@＝＋－＠]|[\t\r])|[;\t\r\n](?="*[=+\-@＝＋－＠])/g;
+const kPlainNumber = /^-\d+(\.\d+)?(e[+-]?\d+)?$/i;
+const without_formula = (cell: string): string => (kPlainNumber.test(cell) ? cell : cell.replace(kFormula, "$&'"));
+
 const csv_of = (cell: Cell): string => {
   if (cell == null) return '';
-  return cell === '' || /[",\r\n]/.test(cell) ? `"${cell.replaceAll('"', '""')}"` : cell;
+  const text = without_formula(cell);
+  return text === '' || /[",\r\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
 };
 export const to_csv = (columns: Column[], rows: Cell[][]): string =>
   [columns.map(({ name }) => name), ...rows].map((row) => row.map(csv_of).join(',') + '\r\n').join('');

@@ -17,7 +17,7 @@
 
   const run = () => {
     const { text, from } = editor!.chosen();
-    void desk.run(text, from);
+    void desk.run(text, from, 'user');
   };
   const put = (text: string) => {
     editor!.text = text;
@@ -41,7 +41,7 @@
     untrack(() => {
       route.go('/sql', true);
       put(sql);
-      run();
+      void desk.run(sql, 0, 'link');
     });
   });
   $effect(() => editor?.mark(desk.wrong));
@@ -79,6 +79,9 @@
       {/if}
     </div>
 
+    {#if desk.awaits_run}
+      <p class="warn" id="held" role="status">The SQL in this link makes changes, so it was not run. Review it, then choose Run.</p>
+    {/if}
     {#if desk.error != null}
       <Mistake error={desk.error} />
       <p class="row fix">

@@ -3,6 +3,7 @@
 #include "weir/console/json.h"
 #include "weir/console/query/query_lines.h"
 #include "weir/console/sql_error.h"
+#include "weir/console/sql_parameters.h"
 #include "weir/console/sql_text.h"
 #include "weir/http/answer.h"
 
@@ -73,6 +74,7 @@ Task<void> QueryPages::close() { (void)co_await closing_.join(); }
 Task<http::Response> QueryPages::query(http::Request request) {
   Result<std::string> sql = sql_of(request);
   if (!sql) co_return sql_error(sql.error());
+  if (const Result<void> allowed = check_read_only(request, *sql); !allowed) co_return sql_error(allowed.error());
   // X-Accel-Buffering: nginx would gather rows before it passes them on.
   http::Response response{
       .content_type = "application/x-ndjson", .fields = {{"Cache-Control", "no-store"}, {"X-Accel-Buffering", "no"}}, .body = {}};

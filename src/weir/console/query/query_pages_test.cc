@@ -158,5 +158,18 @@ TEST_F(QueryPagesTest, describe) {
   EXPECT_EQ(post("/api/describe", "DROP VIEW x").body, "{\"columns\":null}\n");
 }
 
+// Property: with read_only, a text that would change something does not reach the engine; neither does any text when the
+// parameter is not understood.
+TEST_F(QueryPagesTest, read_only) {
+  for (const std::string route : {"/api/query", "/sql"}) {
+    const http::Response rejected = post(route + "?read_only=true", "SHOW VIEWS; DROP VIEW v");
+    EXPECT_EQ(rejected.status, 400);
+    EXPECT_THAT(rejected.body, testing::HasSubstr(R"("sqlstate":"25006","position":13)"));
+    EXPECT_EQ(post(route + "?read_only=yes", "DROP VIEW v").status, 400);
+    EXPECT_EQ(post(route + "?read_only=true", "SHOW VIEWS").status, 200);
+    EXPECT_EQ(post(route + "?read_only=false", "DROP VIEW v").status, 200);
+  }
+}
+
 }  // namespace
 }  // namespace weir::console

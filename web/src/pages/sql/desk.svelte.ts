@@ -38,6 +38,7 @@ class Desk {
   nearest = $state<string | null>(null);
   took = $state<number | null>(null); // ms; null: nothing has run
   stopped = $state<'' | 'by hand' | 'full'>('');
+  awaits_run = $state(false); // the text came from a link and would change something
   plan = $state.raw<{ of: string; text: string; error: boolean } | null>(null);
 
   #stop: AbortController | null = null;
@@ -49,20 +50,21 @@ class Desk {
     store(kText, text);
   }
 
-  // `from`: where `sql` begins in the text.
-  async run(sql: string, from = 0): Promise<void> {
+  // `from`: where `sql` begins in the text. A text from a link runs only if the node finds that it changes nothing.
+  async run(sql: string, from: number, by: 'user' | 'link'): Promise<void> {
     if (!sql.trim()) return;
     this.#stop?.abort();
     const stop = (this.#stop = new AbortController());
-    this.#remember(sql.trim());
+    if (by === 'user') this.#remember(sql.trim());
     this.#began = performance.now();
     [this.running, this.error, this.wrong, this.nearest, this.progress, this.stopped] = [true, null, null, null, null, ''];
-    [this.results, this.count, this.took] = [[], 0, null];
+    [this.results, this.count, this.took, this.awaits_run] = [[], 0, null, false];
 
     const results: Result[] = [];
     let now: Result | null = null;
     const result = () => (now ??= results[results.push({ columns: [], rows: [], end: null }) - 1]!);
     let progress: Progress | null = null;
+    let is_held = false;
     const show = () => {
       if (stop !== this.#stop) return;
       if (results.length !== this.results.length) this.results = [...results];
@@ -88,14 +90,21 @@ class Desk {
           result().end = end;
           now = null;
         },
+        not_read_only: () => (is_held = by === 'link'),
       },
       stop.signal,
+      by === 'user',
     );
     clearInterval(timer);
     if (stop !== this.#stop) return;
     this.results = [...results];
     show();
     this.running = false;
+    if (is_held) {
+      [this.awaits_run, this.took] = [true, null];
+      return;
+    }
+    if (by === 'link') this.#remember(sql.trim());
     if (error != null) this.#refuse(error, sql, from);
   }
 

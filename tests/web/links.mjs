@@ -1,0 +1,121 @@
+// Links into the console and saved rows, on a real node: neither may do anything that the user has not asked for.
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, afterEach, before, describe, test } from 'node:test';
+import { Lab, free_port, text, until } from './lab.mjs';
+
+const program = process.env.WEIR_WEB_PROGRAM;
+
+const link = (sql) => '/sql#' + encodeURIComponent(sql);
+const click = (page, selector, label) =>
+  page.$$eval(selector, (all, wanted) => all.find((button) => button.innerText === wanted).click(), label);
+const has_rows = (page) =>
+  until(page, () => / in [\d.]+ s/.test(document.querySelector('#ostat').innerText), 'the query has ended');
+const is_held = (page) => until(page, () => document.querySelector('#held'), 'the page says that the statement was not run');
+
+describe('links and CSV', { skip: program ? false : 'no weir is built' }, () => {
+  const home = mkdtempSync(join(tmpdir(), 'weir-links-'));
+  let node;
+  let lab;
+
+  const sql = async (body) => {
+    const answer = await fetch(`${lab.url}/sql`, { method: 'POST', headers: { 'content-type': 'application/sql' }, body });
+    const { results, error } = await answer.json();
+    assert.ok(answer.ok, error);
+    return results.at(-1).rows;
+  };
+  const state = async () => [(await lab.ask('/views')).objects.map(({ name }) => name).sort(), await sql('SELECT id FROM items')];
+  const kUntouched = [['items', 'kept'], [[1]]];
+
+  before(async () => {
+    const port = Number(await free_port());
+    const listeners = [`weir.http.listener=127.0.0.1:${port + 2}`, `weir.postgres.listener=127.0.0.1:${port + 3}`];
+    const options = [
+      '--data-dir',
+      join(home, 'data'),
+      '--port',
+      String(port),
+      ...listeners.flatMap((one) => ['--override', one]),
+    ];
+    node = spawn(program, ['serve', ...options], { env: { HOME: home }, stdio: 'ignore' });
+    lab = await Lab.open({ url: `http://127.0.0.1:${port + 2}` });
+    for (let left = 600; left > 0 && !(await lab.ask('/views').catch(() => null)); --left)
+      await new Promise((done) => setTimeout(done, 100));
+    await sql('CREATE TABLE items (id int PRIMARY KEY); CREATE VIEW kept AS SELECT id FROM items');
+    await sql('INSERT INTO items VALUES (1)');
+  });
+  afterEach(() => lab?.close_pages());
+  after(async () => {
+    const ended = new Promise((done) => node.on('exit', done));
+    if (node.kill()) await ended;
+    rmSync(home, { recursive: true, force: true });
+  });
+
+  // Fails when a link to a query no longer shows its rows.
+  test('a link runs a query', async () => {
+    const page = await lab.page(link("SELECT id, 'DROP VIEW kept' AS words FROM items"));
+    await has_rows(page);
+    assert.match(await text(page, '#ostat'), /^1 row/);
+  });
+
+  // Fails when opening a link changes anything, or when Run does not.
+  test('a link that changes something waits for Run', async () => {
+    for (const statement of ['DROP VIEW kept', 'SELECT 1; DELETE FROM items', 'SELECT pg_terminate_backend(1)']) {
+      await is_held(await lab.page(link(statement)));
+      await lab.close_pages();
+    }
+    const page = await lab.page(link('CREATE VIEW made AS SELECT id FROM items'));
+    await is_held(page);
+    assert.deepEqual(await state(), kUntouched);
+    await click(page, '.acts button', 'Run');
+    await until(page, () => document.querySelector('.done') && !document.querySelector('#held'), 'it is done');
+    await sql('DROP VIEW made');
+  });
+
+  // Fails when the condition in a topic's address can carry a second statement.
+  test('a link to records changes nothing', async () => {
+    const page = await lab.page(
+      '/topics/items#' + new URLSearchParams({ start: 'oldest', where: 'true); DELETE FROM items WHERE (true' }),
+    );
+    await until(page, () => /read-only/.test(document.querySelector('.err').innerText), 'the search is rejected');
+    assert.deepEqual(await state(), kUntouched);
+  });
+
+  // Fails when the Plan tab, which puts EXPLAIN before the first statement only, executes the second.
+  test('a plan changes nothing', async () => {
+    const page = await lab.page(link('SELECT id FROM items'));
+    await has_rows(page);
+    await page.keyboard.down('Control');
+    await page.keyboard.press('End');
+    await page.keyboard.up('Control');
+    await page.keyboard.sendCharacter('; DROP VIEW kept');
+    await page.click('#t-plan');
+    await until(page, () => /read-only/.test(document.querySelector('#p-plan pre').innerText), 'the plan is rejected');
+    assert.deepEqual(await state(), kUntouched);
+  });
+
+  // Fails when a spreadsheet would evaluate a cell or a column name, or when numbers and ordinary text are altered.
+  test('CSV has no formulas', async () => {
+    const cells = [
+      ["'=1+1'", "'=1+1"],
+      ["'+A1'", "'+A1"],
+      ["'-2+3'", "'-2+3"],
+      ["'@SUM(A1)'", "'@SUM(A1)"],
+      ["' =1'", "' =1"],
+      ["'a;=1'", "a;'=1"],
+      [`'=F("a","b")'`, `"'=F(""a"",""b"")"`],
+      ['-1.50', '-1.50'],
+      ["'a-b=c'", 'a-b=c'],
+    ];
+    const page = await lab.page(link('SELECT ' + cells.map(([value], i) => `${value} AS "=${i}"`).join(', ')));
+    await page.browserContext().overridePermissions(lab.url, ['clipboard-read', 'clipboard-write', 'clipboard-sanitized-write']);
+    await has_rows(page);
+    await click(page, '.out-h button', 'Copy');
+    await until(page, () => document.querySelector('[aria-live]').innerText.endsWith('CSV'), 'it is copied');
+    const lines = (await page.evaluate(() => navigator.clipboard.readText())).split(/\r?\n/);
+    assert.deepEqual(lines, [cells.map((_, i) => `'=${i}`).join(','), cells.map(([, saved]) => saved).join(','), '']);
+  });
+});
