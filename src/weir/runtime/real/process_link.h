@@ -1,0 +1,25 @@
+// A ProcessLink over a SOCK_SEQPACKET socket. Each stream is a new socket pair, one end of which is passed as SCM_RIGHTS.
+//
+// Shard    its loop's. Several links may share duplicates of one socket if only one of them accepts.
+#pragma once
+
+#include "weir/runtime/child_process.h"
+#include "weir/runtime/real/loop.h"
+
+namespace weir::runtime {
+
+class RealProcessLink final : public ProcessLink {
+ public:
+  // Takes the non-blocking `fd`.
+  RealProcessLink(RealLoop& loop, int fd) : loop_(loop), watch_(loop, fd) {}
+
+  Task<Result<std::unique_ptr<Stream>>> connect() override;
+  Task<Result<std::unique_ptr<Stream>>> accept() override;
+  void close() override { watch_.close(); }
+
+ private:
+  RealLoop& loop_;
+  FdWatch watch_;
+};
+
+}  // namespace weir::runtime
