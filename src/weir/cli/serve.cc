@@ -7,6 +7,7 @@
 
 #include "weir/cli/load_config.h"
 #include "weir/cli/serving.h"
+#include "weir/cli/sql_child.h"
 #include "weir/command/command.h"
 #include "weir/command/own_process.h"
 #include "weir/node/node.h"
@@ -86,10 +87,10 @@ int serve(const ServeArgs& args) {
   if (!configuration) return kUsage;
   ::signal(SIGPIPE, SIG_IGN);
   share_descriptors(configuration->options, raise_descriptor_limit());
-  // Views and alerts have a shard of their own.
-  runtime::RealProcess process({.shards = 2,
+  const runtime::LogFormat log_format = args.log_json ? runtime::LogFormat::kJson : runtime::LogFormat::kText;
+  runtime::RealProcess process({.shards = 1,
                                 .log_level = level_of(args.log_level),
-                                .log_format = args.log_json ? runtime::LogFormat::kJson : runtime::LogFormat::kText,
+                                .log_format = log_format,
                                 .holds_signals = true,
                                 .sockets = {.backlog = configuration->sockets.backlog.value_or(runtime::kListenBacklog),
                                             .send_buffer_bytes = configuration->sockets.send_buffer_bytes.value_or(-1),
@@ -97,7 +98,8 @@ int serve(const ServeArgs& args) {
   const ServedProcess around(process, args.started_ns);
   configuration->options.process = &around;
   configuration->options.server.busy_clock = [] { return Duration(command::monotonic_ns()); };
-  configuration->options.engine_shards = {&process.shard(0), &process.shard(1), &process.environment(1)};
+  const auto sql_launcher = make_sql_launcher(process, {configuration->input, level_of(args.log_level), log_format});
+  configuration->options.sql_launcher = sql_launcher.get();
   const Serve serve = [&](runtime::StopToken stop) { return run_node(&process.environment(), &*configuration, stop); };
   return process.run(serve_until_signal, &process, &serve);
 }

@@ -4,13 +4,12 @@
 
 namespace weir::console {
 
-Console::Console(runtime::Environment& env, client::Cluster& cluster, EngineAccess& engine, NodeWatch& watch, Visitor visitor)
+Console::Console(runtime::Environment& env, client::Cluster& cluster, EngineReader& engine, SqlRoutes& sql, NodeWatch& watch, Visitor visitor)
     : watch_(watch),
       visitor_(std::move(visitor)),
       lists_(engine, cluster, watch.history(), visitor_),
-      view_pages_(engine),
+      sql_(sql),
       firing_pages_(engine, cluster),
-      query_pages_(env, engine),
       topic_pages_(cluster),
       live_(env, engine, lists_, visitor_),
       tasks_(env.executor) {
@@ -18,9 +17,8 @@ Console::Console(runtime::Environment& env, client::Cluster& cluster, EngineAcce
 }
 
 void Console::add_routes(http::Router& router) {
-  view_pages_.add_routes(router);
+  sql_.add_routes(router);
   firing_pages_.add_routes(router);
-  query_pages_.add_routes(router);
   topic_pages_.add_routes(router);
   live_.add_routes(router);
   router.add("GET", "/api/about", *this, &Console::about);
@@ -29,7 +27,7 @@ void Console::add_routes(http::Router& router) {
 Task<void> Console::close() {
   stop_.request_stop();
   (void)co_await tasks_.join();
-  co_await query_pages_.close();
+  co_await sql_.close();
   co_await live_.close();
 }
 

@@ -1,6 +1,6 @@
 // The console: what pages for people, and programs, ask of views, alerts, topics and the node. docs/http.md.
 //
-//   console = std::make_unique<Console>(environment, cluster, engine, watch, visitor);
+//   console = std::make_unique<Console>(environment, cluster, engine, sql, watch, visitor);
 //   console->add_routes(router);
 //   ...                                     // server.request_stop(), and its serve() returns
 //   co_await console->close();
@@ -12,16 +12,15 @@
 #include "weir/console/firing_pages.h"
 #include "weir/console/lists/node_watch.h"
 #include "weir/console/live/live.h"
-#include "weir/console/query/query_pages.h"
+#include "weir/console/sql_routes.h"
 #include "weir/console/topic/topic_pages.h"
-#include "weir/console/view_pages.h"
 #include "weir/console/visitor.h"
 
 namespace weir::console {
 
 class Console {
  public:
-  Console(runtime::Environment& env, client::Cluster& cluster, EngineAccess& engine, NodeWatch& watch, Visitor visitor);
+  Console(runtime::Environment& env, client::Cluster& cluster, EngineReader& engine, SqlRoutes& sql, NodeWatch& watch, Visitor visitor);
 
   void add_routes(http::Router& router);
   Task<void> close();
@@ -33,9 +32,8 @@ class Console {
   NodeWatch& watch_;
   const Visitor visitor_;
   Lists lists_;
-  ViewPages view_pages_;
+  SqlRoutes& sql_;
   FiringPages firing_pages_;
-  QueryPages query_pages_;
   TopicPages topic_pages_;
   Live live_;
   runtime::StopSource stop_;

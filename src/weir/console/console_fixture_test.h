@@ -9,6 +9,7 @@
 #include "weir/console/console.h"
 #include "weir/console/fake_engine_test.h"
 #include "weir/console/fake_gate_test.h"
+#include "weir/console/local_sql_routes.h"
 #include "weir/console/login/entrance.h"
 #include "weir/http/fetch.h"
 #include "weir/http/server.h"
@@ -132,7 +133,8 @@ struct ConsoleTest : testing::Test {
   PlainFront plain;
   FakeGate gate;
   NodeWatch watch{environment, facts};
-  Console console{environment, cluster, engine, watch, {gate, {}}};
+  LocalSqlRoutes sql_routes{environment, engine};
+  Console console{environment, cluster, engine, sql_routes, watch, {gate, {}}};
   http::Router router{http::Guard({"server"}), &plain};
   OneRoom room{router};
   FakeProvider provider;

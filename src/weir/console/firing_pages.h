@@ -4,7 +4,7 @@
 #pragma once
 
 #include "weir/client/cluster.h"
-#include "weir/console/engine_access.h"
+#include "weir/console/engine_reader.h"
 #include "weir/http/router.h"
 
 namespace weir::console {
@@ -14,7 +14,7 @@ class FiringPages {
   static constexpr size_t kFiringsUsual = 100;
   static constexpr size_t kFiringsMax = 1'000'000;
 
-  FiringPages(EngineAccess& engine, client::Cluster& cluster) : engine_(engine), cluster_(cluster) {}
+  FiringPages(EngineReader& engine, client::Cluster& cluster) : engine_(engine), cluster_(cluster) {}
   void add_routes(http::Router& router);
 
  private:
@@ -22,7 +22,7 @@ class FiringPages {
   Task<http::Response> one(http::Request request);
   Task<std::string> records_of(alert::Firing firing);
 
-  EngineAccess& engine_;
+  EngineReader& engine_;
   client::Cluster& cluster_;
 };
 

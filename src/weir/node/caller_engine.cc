@@ -3,27 +3,28 @@
 #include <fmt/format.h>
 
 #include "weir/node/masked_sql.h"
-#include "weir/security/audit_trail.h"
 
 namespace weir::node {
 
 Task<Result<std::vector<engine::StatementResult>>> CallerEngine::execute(std::string sql, std::string unit) {
+  WEIR_CO_CHECK(admit(sql));
   WEIR_CO_TRY(engine::Engine* const engine, co_await host_.started());
-  if (gate_ == nullptr) co_return co_await host_.call([&] { return engine->execute(std::move(sql), std::move(unit), caller_); });
+  if (!requires_login()) co_return co_await host_.call([&] { return engine->execute(std::move(sql), std::move(unit), caller_); });
   // A text with a unit takes the place of what the unit held, also one that defines nothing.
   const bool is_change = !unit.empty() || defines_objects(sql);
   const std::string asked = (unit.empty() ? "" : fmt::format("unit {}: ", unit)) + masked_sql(sql);
-  if (is_change) WEIR_CO_CHECK(co_await gate_->begin_change(caller_, "SQL", asked));
+  if (is_change) WEIR_CO_CHECK(co_await guard_->begin_change(caller_, asked));
   auto done = co_await host_.call([&] { return engine->execute(std::move(sql), std::move(unit), caller_); });
   const bool is_refused = !done && done.error().code() == ErrorCode::kTopicAuthorizationFailed;
   if (is_refused || is_change) {
     const std::string_view failed = done ? std::string_view() : name_of(done.error().code());
-    co_await gate_->end_change(caller_, "SQL", asked, std::string(is_refused ? "refused" : failed));
+    co_await guard_->end_change(caller_, asked, std::string(is_refused ? "refused" : failed));
   }
   co_return done;
 }
 
 Task<Result<engine::FetchedRows>> CallerEngine::ask(std::string sql, bool is_tidy, Duration patience) {
+  WEIR_CO_CHECK(admit(sql));
   WEIR_CO_TRY(engine::Engine* const engine, co_await host_.started());
   co_return co_await host_.call([&] { return engine->ask(std::move(sql), is_tidy, patience, caller_); });
 }
@@ -40,6 +41,7 @@ Task<void> CallerEngine::close_cursor(uint64_t cursor) {
 }
 
 Task<Result<engine::Described>> CallerEngine::describe(std::string sql, std::vector<columnar::Type> parameters) {
+  WEIR_CO_CHECK(admit(sql));
   WEIR_CO_TRY(engine::Engine* const engine, co_await host_.started());
   co_return co_await host_.call([&] { return engine->describe(std::move(sql), std::move(parameters), caller_); });
 }

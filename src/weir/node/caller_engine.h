@@ -1,6 +1,6 @@
 // The engine as one caller reaches it: what he may not do is refused, and what he may not see does not exist.
 //
-//   CallerEngine engine(host, gate, caller);
+//   CallerEngine engine(host, &guard, caller);
 //   auto rows = co_await engine.read({{.view = "sales"}});      // errors: kTopicAuthorizationFailed, else as EngineAccess has
 //   them
 //
@@ -13,14 +13,15 @@
 #include "weir/auth/gate.h"
 #include "weir/console/engine_access.h"
 #include "weir/node/engine_host.h"
+#include "weir/node/sql/statement_guard.h"
 
 namespace weir::node {
 
 class CallerEngine final : public console::EngineAccess {
  public:
-  // `host` outlives it, and what it is asked. Where `gate` does not ask who comes, everything is allowed.
-  CallerEngine(EngineHost& host, const auth::Gate& gate, auth::Caller caller)
-      : host_(host), gate_(gate.asks() ? &gate : nullptr), caller_(gate.asks() ? std::move(caller) : engine::itself()) {}
+  // `host` and `guard` outlive it and its calls. Without `guard`, or where no login is required, everything is allowed.
+  CallerEngine(EngineHost& host, StatementGuard* guard, auth::Caller caller)
+      : host_(host), guard_(guard), caller_(requires_login() ? std::move(caller) : engine::itself()) {}
   // For the process itself: everything is allowed.
   explicit CallerEngine(EngineHost& host) : host_(host), caller_(engine::itself()) {}
 
@@ -37,8 +38,11 @@ class CallerEngine final : public console::EngineAccess {
   Task<Result<alert::Firing>> firing(uint64_t id) override;
 
  private:
+  bool requires_login() const { return guard_ != nullptr && guard_->requires_login(); }
+  Result<void> admit(std::string_view sql) const { return guard_ == nullptr ? Result<void>() : guard_->admit(sql); }
+
   EngineHost& host_;
-  const auth::Gate* gate_ = nullptr;  // none: nobody is asked, and nothing noted
+  StatementGuard* guard_ = nullptr;
   const auth::Caller caller_;
 };
 

@@ -217,6 +217,7 @@ std::expected<Configuration, Problems> configure(const ConfigInput& input) {
   const Settings& settings = gathered.settings;
   Problems problems = std::move(gathered.problems);
   Configuration chosen;
+  chosen.input = input;
   chosen.warnings = std::move(gathered.warnings);
   warn_of_unused_directories(settings, input, chosen.warnings);
   chosen.notes = std::move(gathered.notes);

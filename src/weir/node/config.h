@@ -60,6 +60,7 @@ struct Configuration {
   SocketChoice sockets;
   std::vector<std::string> warnings;
   std::vector<std::string> notes;  // accepted, but without effect
+  ConfigInput input;               // from which the SQL process makes the same configuration
 };
 
 using Problems = std::vector<std::string>;

@@ -8,6 +8,7 @@ namespace weir::node {
 namespace {
 // State of many gigabytes takes longer to read: then a caller hears that the views are starting.
 constexpr Duration kStartMax = 30s;
+constexpr Duration kLockRetryPause = 20ms;
 }  // namespace
 
 struct EngineHost::Inside {
@@ -27,15 +28,21 @@ struct EngineHost::Inside {
   runtime::TaskGroup tasks;
 };
 
-EngineHost::EngineHost(runtime::Shard& here, runtime::Shard& there, runtime::Environment& environment)
-    : here_(here), there_(there), environment_(environment) {}
+EngineHost::EngineHost(runtime::Shard& here, runtime::Shard& there, runtime::Environment& environment, Duration lock_wait)
+    : here_(here), there_(there), environment_(environment), lock_wait_(lock_wait) {}
 
 EngineHost::~EngineHost() = default;
 
 Task<Result<void>> EngineHost::start(engine::EngineOptions options, client::ClientOptions client,
                                      std::optional<tls::Settings> tls) {
-  const Result<void> opened =
-      co_await runtime::call(here_, there_, [&] { return open(std::move(options), std::move(client), std::move(tls)); });
+  runtime::Executor& executor = here_.executor();
+  const MonoTime give_up = executor.now() + lock_wait_;
+  Result<void> opened;
+  for (;;) {
+    opened = co_await runtime::call(here_, there_, [&] { return open(options, client, tls); });
+    if (opened || opened.error().code() != ErrorCode::kLocked || executor.now() >= give_up) break;
+    (void)co_await runtime::sleep_until(executor, executor.now() + kLockRetryPause);
+  }
   if (opened) {
     engine_ = &inside_->engine;
   } else {
@@ -73,8 +80,9 @@ Task<Result<void>> EngineHost::open(engine::EngineOptions options, client::Clien
 }
 
 Task<void> EngineHost::set_nodes(std::set<BrokerId> nodes) {
-  if (engine_ == nullptr) co_return;
-  co_await runtime::call(here_, there_, [&] { engine_->set_nodes(std::move(nodes)); });
+  co_await runtime::call(here_, there_, [&nodes, engine = engine_] {
+    if (engine != nullptr) engine->set_nodes(std::move(nodes));
+  });
 }
 
 Task<void> EngineHost::stop() {

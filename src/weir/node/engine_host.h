@@ -1,6 +1,6 @@
-// The engine on a shard of its own: a heavy query must not hold up the broker.
+// The engine on a shard of its own: a heavy query must not hold up sessions and their cancellation.
 //
-// Owner    Node, or `weir sql run`. Shard    `here`; all that is inside is made, touched and destroyed on `there`.
+// Owner    the SQL process of a node, or `weir sql run`. Shard    `here`; all that is inside is made, touched and destroyed on `there`.
 #pragma once
 
 #include <memory>
@@ -20,14 +20,15 @@ using runtime::Task;
 // Calls may come before start() has ended: they wait for it, since a node is ready before its views are. CallerEngine makes them.
 class EngineHost {
  public:
-  // What is referred to outlives the host; `environment` is that of `there`.
-  EngineHost(runtime::Shard& here, runtime::Shard& there, runtime::Environment& environment);
+  // What is referred to outlives the host; `environment` is that of `there`. start() waits up to `lock_wait` for
+  // another process to release the engine's directory.
+  EngineHost(runtime::Shard& here, runtime::Shard& there, runtime::Environment& environment, Duration lock_wait = 0s);
   ~EngineHost();
 
   // Opens the engine, which reads and writes the cluster of `client`, over TLS as `tls` says. Errors: those of Engine::open and
   // of Dialer::secure; then every call ends with it.
   Task<Result<void>> start(engine::EngineOptions options, client::ClientOptions client, std::optional<tls::Settings> tls = {});
-  // Nodes that are registered with the cluster now (engine/home.h).
+  // Nodes that are registered with the cluster now (engine/home.h). Passes through the engine's shard even without an engine.
   Task<void> set_nodes(std::set<BrokerId> nodes);
   // Everything is durable after it. May be called when nothing was started; no call may be under way.
   Task<void> stop();
@@ -43,6 +44,7 @@ class EngineHost {
   }
   // The clients of the engine. Unlike the engine, it belongs to `here`.
   engine::SessionRegistry& sessions() { return sessions_; }
+  runtime::Shard& engine_shard() { return there_; }
   // As the engine counts time.
   Deadline deadline_in(Duration within) const { return Deadline::at(environment_.executor.now() + within); }
 
@@ -55,6 +57,7 @@ class EngineHost {
   runtime::Shard& here_;
   runtime::Shard& there_;
   runtime::Environment& environment_;
+  const Duration lock_wait_;
   engine::SessionRegistry sessions_;
   std::unique_ptr<Inside> inside_;
   engine::Engine* engine_ = nullptr;  // while it serves

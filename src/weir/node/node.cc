@@ -6,9 +6,8 @@
 #include "weir/node/broker.h"
 #include "weir/node/encryption.h"
 #include "weir/node/gatekeeper.h"
-#include "weir/node/no_engine.h"
+#include "weir/node/sql/sql_service.h"
 #include "weir/node/sql_door.h"
-#include "weir/node/sql_service.h"
 #include "weir/node/version.h"
 #include "weir/node/web.h"
 
@@ -29,13 +28,11 @@ Node::Node(runtime::Environment environment, NodeOptions options)
   const Gatekeeper& gatekeeper = add<Gatekeeper>(around_, broker);
   entrance_ = std::make_unique<Entrance>(gatekeeper, encryption);
   add<AuditWriter>(around_, broker);
-  SqlService* const views =
-      around_.options.engine_shards.there == nullptr ? nullptr : &add<SqlService>(around_, broker, gatekeeper);
-  console::EngineAccess& engine = views == nullptr ? no_engine() : views->engine();
-  sql_door_ = &add<SqlDoor>(around_.named("sql"), around_.options.postgres, views == nullptr ? nullptr : &views->host(),
-                            entrance_.get(), around_.options.state_dir);
-  if (views != nullptr) views->answers_at(*sql_door_);
-  web_ = &add<Web>(around_, *directories_, *controller_, broker, engine, *entrance_, views == nullptr ? nullptr : &views->host());
+  sql_ = &add<SqlService>(around_, broker, gatekeeper);
+  const std::optional<HttpOptions> postgres = around_.options.sql_launcher == nullptr ? std::nullopt : around_.options.postgres;
+  sql_door_ = &add<SqlDoor>(around_.named("sql"), postgres, *sql_, entrance_.get(), around_.options.state_dir);
+  sql_->answers_at(*sql_door_);
+  web_ = &add<Web>(around_, *directories_, *controller_, broker, *sql_, *entrance_);
 }
 
 Node::~Node() {
@@ -81,7 +78,8 @@ Task<Result<void>> Node::start() {
 }
 
 Task<Result<void>> Node::stop_parts() {
-  Result<void> outcome;
+  // First, so that no session or HTTP request waits for a SQL process that hangs, and while sinks can still write.
+  Result<void> outcome = co_await sql_->stop();
   for (size_t i = parts_.size(); i-- > 0;) {
     const Result<void> stopped = co_await parts_[i]->stop();
     if (outcome) outcome = stopped;

@@ -2,9 +2,9 @@
 //
 // Start    nothing is taken or half made before it is sure: every part looks first. Then directories, metadata, ports; then logs,
 //          registration, clients.
-// Stop     the other way round; at last the marker of a clean stop
+// Stop     the SQL process, then the parts in reverse order; at last the marker of a clean stop
 // Owner    main, or a test. Destroying a Node that runs is a crash.
-// Shard    the broker's; views and alerts run on another one.
+// Shard    the broker's; views and alerts run in a child process.
 #pragma once
 
 #include <memory>
@@ -36,6 +36,7 @@ class Controller;
 class Directories;
 struct Entrance;
 class SqlDoor;
+class SqlService;
 class Web;
 
 class Node {
@@ -87,6 +88,7 @@ class Node {
   Controller* controller_ = nullptr;
   const Broker* broker_ = nullptr;
   std::unique_ptr<Entrance> entrance_;  // to the doors for HTTP and SQL
+  SqlService* sql_ = nullptr;
   SqlDoor* sql_door_ = nullptr;
   Web* web_ = nullptr;
   runtime::Event started_;  // or failed to

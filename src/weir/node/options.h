@@ -19,6 +19,7 @@
 #include "weir/engine/engine.h"
 #include "weir/metadata/service.h"
 #include "weir/metadata/static_config.h"
+#include "weir/runtime/child_process.h"
 #include "weir/runtime/network.h"
 #include "weir/runtime/shard.h"
 #include "weir/server/options.h"
@@ -60,10 +61,10 @@ struct HttpOptions {
   std::string told_host = {};   // by which people reach it, where it is not that of `bind`
 };
 
-// Where views and alerts run: on a shard of their own, so that a heavy query does not hold up the broker. All outlive the node.
+// Where views and alerts run: on a shard of their own, so that a heavy query does not hold up sessions.
 struct EngineShards {
-  runtime::Shard* here = nullptr;               // the broker's
-  runtime::Shard* there = nullptr;              // the engine's; none: this node runs no views
+  runtime::Shard* here = nullptr;               // the sessions'
+  runtime::Shard* there = nullptr;              // the engine's
   runtime::Environment* environment = nullptr;  // the engine's
 };
 
@@ -105,9 +106,9 @@ struct NodeOptions {
   int64_t snapshot_interval_ms = 3'600'000;
   metadata::StaticConfig static_config;
   std::optional<HttpOptions> http;
-  std::optional<HttpOptions> postgres;  // where SQL clients connect; only with engine_shards
+  std::optional<HttpOptions> postgres;  // where SQL clients connect; only with sql_launcher
   engine::EngineOptions engine;  // of views and alerts
-  EngineShards engine_shards;
+  runtime::ChildLauncher* sql_launcher = nullptr;  // starts the SQL process; null: this node has no SQL. Outlives the node
   coordinator::PlantedBugs planted_groups;  // tests of the tests
   coordinator::txn::PlantedBugs planted_transactions;
   Duration drain = 5s;                      // how long a stop waits for requests under way

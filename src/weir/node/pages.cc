@@ -9,8 +9,8 @@
 #include "weir/http/text.h"
 #include "weir/metadata/metrics.h"
 #include "weir/node/process_metrics.h"
+#include "weir/node/sql/sql_service.h"
 #include "weir/node/version.h"
-#include "weir/node/view_metrics.h"
 #include "weir/replication/metrics.h"
 #include "weir/storage/clean/metrics.h"
 #include "weir/storage/recovery_metrics.h"
@@ -86,7 +86,7 @@ runtime::Task<std::string> Pages::metrics_text() const {
   co_await add_disk_metrics(text);
   co_await coordinator::add_lag_metrics(text, of_.environment.executor, of_.groups, of_.partitions, of_.share_states);
   coordinator::add_share_metrics(text, of_.shares);
-  co_await add_view_metrics(text, of_.engine);
+  co_await of_.sql.add_metrics(&text);
   co_return text;
 }
 

@@ -5,7 +5,6 @@
 #pragma once
 
 #include "weir/base/metrics.h"
-#include "weir/console/engine_access.h"
 #include "weir/coordinator/group_coordinator.h"
 #include "weir/coordinator/share/shared_partitions.h"
 #include "weir/http/server.h"
@@ -15,6 +14,8 @@
 #include "weir/storage/clean/cleaner.h"
 
 namespace weir::node {
+
+class SqlService;
 
 // What the pages tell of. All of it outlives them.
 struct PageSources {
@@ -29,7 +30,7 @@ struct PageSources {
   const coordinator::share::SharedPartitions& shares;
   const storage::Cleaner& cleaner;
   server::ClientTelemetry& telemetry;
-  console::EngineAccess& engine;
+  SqlService& sql;
 };
 
 class Pages final : public http::Handler {

@@ -27,9 +27,9 @@ class RegisteredNodes final : public metadata::MetadataSubscriber {
     changed_.reset();
     return nodes_;
   }
-  // Errors: kCancelled.
-  runtime::Task<Result<void>> wait(runtime::Executor& executor, runtime::StopToken stop) {
-    return changed_.wait(executor, Deadline::never(), std::move(stop));
+  // Errors: kDeadlineExceeded, kCancelled.
+  runtime::Task<Result<void>> wait(runtime::Executor& executor, Deadline deadline, runtime::StopToken stop) {
+    return changed_.wait(executor, deadline, std::move(stop));
   }
 
  private:

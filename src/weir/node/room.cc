@@ -8,7 +8,7 @@ Room::Room(const House& house, auth::Caller caller)
     : means_(house.means.means_for(caller)),
       cluster_(house.environment, means_.client),
       node_pages_(house.plain, {house.gate, caller}),
-      console_(house.environment, cluster_, *means_.engine, house.watch, {house.gate, std::move(caller)}),
+      console_(house.environment, cluster_, *means_.engine, *means_.sql, house.watch, {house.gate, std::move(caller)}),
       intake_(cluster_),
       router_(http::Guard(house.names), &node_pages_) {
   console_.add_routes(router_);

@@ -29,8 +29,8 @@ class RoomTransport : public rpc::Transport {
 struct RoomMeans {
   client::ClientOptions client;
   std::unique_ptr<RoomTransport> transport = nullptr;           // of `client`, when it has one of its own
-  std::unique_ptr<console::EngineAccess> own_engine = nullptr;  // behind `engine`, likewise
-  console::EngineAccess* engine = nullptr;
+  std::unique_ptr<console::EngineReader> engine;
+  std::unique_ptr<console::SqlRoutes> sql;
 };
 class MeansSource {
  public:

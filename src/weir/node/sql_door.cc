@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include "weir/node/caller_engine.h"
 #include "weir/node/free_endpoint.h"
 
 namespace weir::node {
@@ -10,34 +9,13 @@ namespace {
 
 constexpr std::string_view kSocketName = ".s.PGSQL.";  // and the port: where PostgreSQL's clients look in a directory
 
-// The engine, for one session.
-class SessionAsker final : public pgwire::Asker {
- public:
-  explicit SessionAsker(CallerEngine engine) : engine_(std::move(engine)) {}
-
-  Task<Result<std::vector<engine::StatementResult>>> execute(std::string sql) override {
-    co_return co_await engine_.execute(std::move(sql), "");
-  }
-  Task<Result<engine::FetchedRows>> ask(std::string sql, Duration patience) override {
-    co_return co_await engine_.ask(std::move(sql), true, patience);
-  }
-  Task<Result<engine::FetchedRows>> fetch(uint64_t cursor) override { co_return co_await engine_.fetch(cursor, Duration::max()); }
-  Task<void> close_cursor(uint64_t cursor) override { co_await engine_.close_cursor(cursor); }
-  Task<Result<engine::Described>> describe(std::string sql, std::vector<columnar::Type> parameters) override {
-    co_return co_await engine_.describe(std::move(sql), std::move(parameters));
-  }
-
- private:
-  CallerEngine engine_;
-};
-
 }  // namespace
 
-SqlDoor::SqlDoor(runtime::Environment environment, std::optional<HttpOptions> where, EngineHost* engine, const Entrance* entrance,
+SqlDoor::SqlDoor(runtime::Environment environment, std::optional<HttpOptions> where, pgwire::SessionBackend& backend, const Entrance* entrance,
                  std::string owner_dir)
     : environment_(environment),
-      where_(engine == nullptr ? std::nullopt : std::move(where)),
-      engine_(engine),
+      where_(std::move(where)),
+      backend_(backend),
       entrance_(entrance),
       owner_dir_(std::move(owner_dir)),
       server_(environment_, *this),
@@ -90,11 +68,6 @@ bool SqlDoor::can_encrypt() const { return entrance_ != nullptr && entrance_->en
 
 std::unique_ptr<runtime::Stream> SqlDoor::encrypt(std::unique_ptr<runtime::Stream> plain) {
   return entrance_->encryption.for_doors()->serve(std::move(plain));
-}
-
-std::unique_ptr<pgwire::Asker> SqlDoor::asker(auth::Caller caller) {
-  if (gate() == nullptr) return std::make_unique<SessionAsker>(CallerEngine(*engine_));
-  return std::make_unique<SessionAsker>(CallerEngine(*engine_, entrance_->gate, std::move(caller)));
 }
 
 }  // namespace weir::node

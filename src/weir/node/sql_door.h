@@ -8,7 +8,6 @@
 #include <string>
 
 #include "weir/node/component.h"
-#include "weir/node/engine_host.h"
 #include "weir/node/entrance.h"
 #include "weir/node/options.h"
 #include "weir/pgwire/server.h"
@@ -18,9 +17,9 @@ namespace weir::node {
 
 class SqlDoor final : public Component, public pgwire::Doorkeeper {
  public:
-  // Without `where` or `engine` it stays shut; without `entrance` it asks nobody who he is. Where it asks, the owner of the
+  // Without `where` it stays shut; without `entrance` it asks nobody who he is. Where it asks, the owner of the
   // process has a socket in `owner_dir`. All outlive it.
-  SqlDoor(runtime::Environment environment, std::optional<HttpOptions> where, EngineHost* engine,
+  SqlDoor(runtime::Environment environment, std::optional<HttpOptions> where, pgwire::SessionBackend& backend,
           const Entrance* entrance = nullptr, std::string owner_dir = {});
 
   Task<Result<void>> open() override;
@@ -32,8 +31,7 @@ class SqlDoor final : public Component, public pgwire::Doorkeeper {
   const auth::Gate* gate() const override;
   bool can_encrypt() const override;
   std::unique_ptr<runtime::Stream> encrypt(std::unique_ptr<runtime::Stream> plain) override;
-  std::unique_ptr<pgwire::Asker> asker(auth::Caller caller) override;
-  engine::SessionRegistry& sessions() override { return engine_->sessions(); }
+  pgwire::SessionBackend& backend() override { return backend_; }
 
  private:
   static Task<void> run(SqlDoor* self) { co_await self->server_.serve(); }
@@ -43,7 +41,7 @@ class SqlDoor final : public Component, public pgwire::Doorkeeper {
 
   runtime::Environment environment_;
   std::optional<HttpOptions> where_;
-  EngineHost* engine_;
+  pgwire::SessionBackend& backend_;
   const Entrance* entrance_;
   const std::string owner_dir_;
   pgwire::Server server_;

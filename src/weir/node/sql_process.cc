@@ -3,10 +3,12 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "weir/console/local_sql_routes.h"
 #include "weir/node/caller_engine.h"
 #include "weir/node/door.h"
 #include "weir/node/open_gate.h"
 #include "weir/node/process_metrics.h"
+#include "weir/node/sql/local_sessions.h"
 #include "weir/node/sql_door.h"
 #include "weir/node/version.h"
 #include "weir/node/view_metrics.h"
@@ -17,15 +19,17 @@ namespace {
 // What programs and health checks are answered, and what the console tells of the process.
 class SqlPages final : public http::Handler, public console::NodeFactsSource, public MeansSource {
  public:
-  SqlPages(const SqlProcessOptions& options, const runtime::Event& ready, console::EngineAccess& engine)
-      : options_(options), ready_(ready), engine_(engine) {}
+  SqlPages(runtime::Environment& environment, const SqlProcessOptions& options, const runtime::Event& ready, CallerEngine& engine)
+      : environment_(environment), options_(options), ready_(ready), engine_(engine) {}
 
   Task<http::Response> handle(http::Request request) override {
     http::Response response;
     if (request.path() == "/metrics") {
       response.content_type = "text/plain; version=0.0.4; charset=utf-8";
       if (options_.process != nullptr) add_process_metrics(response.body, options_.process->stats());
-      co_await add_view_metrics(response.body, engine_);
+      Result<std::vector<engine::ObjectStatus>> objects;
+      if (engine_.is_ready()) objects = co_await engine_.objects();  // a scrape does not wait for recovery
+      add_view_metrics(response.body, std::move(objects).value_or(std::vector<engine::ObjectStatus>()));
     } else if (request.path() == "/healthz") {
       response.body = "alive\n";
     } else if (request.path() == "/readyz") {
@@ -42,7 +46,7 @@ class SqlPages final : public http::Handler, public console::NodeFactsSource, pu
   }
 
   RoomMeans means_for(const auth::Caller& /*caller*/) override {
-    return {.client = {.bootstrap = options_.bootstrap, .client_id = "weir-console"}, .engine = &engine_};
+    return {.client = {.bootstrap = options_.bootstrap, .client_id = "weir-console"}, .engine = std::make_unique<CallerEngine>(engine_), .sql = std::make_unique<console::LocalSqlRoutes>(environment_, engine_)};
   }
 
   console::NodeFacts facts() const override {
@@ -66,9 +70,10 @@ class SqlPages final : public http::Handler, public console::NodeFactsSource, pu
     return addresses;
   }
 
+  runtime::Environment& environment_;
   const SqlProcessOptions& options_;
   const runtime::Event& ready_;
-  console::EngineAccess& engine_;
+  CallerEngine& engine_;
 };
 
 }  // namespace
@@ -81,10 +86,11 @@ Task<Result<void>> SqlProcess::run(runtime::StopToken stop) {
   runtime::Event ready;
   EngineHost host(*shards.here, *shards.there, *shards.environment);
   CallerEngine engine(host);
-  SqlPages pages(options_, ready, engine);
+  SqlPages pages(environment_, options_, ready, engine);
   const OpenGate gate;
   Door door(environment_, {.gate = gate, .means = pages, .facts = pages, .plain = pages});
-  SqlDoor sql_door(environment_, options_.postgres, &host);
+  LocalSessions sessions(environment_, host, nullptr);
+  SqlDoor sql_door(environment_, options_.postgres, sessions);
   Result<void> outcome = co_await door.listen(options_.http);
   if (outcome) {
     door.serve();

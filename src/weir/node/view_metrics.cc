@@ -25,10 +25,7 @@ void add_family(std::string& text, const Objects& objects, std::string_view name
 
 }  // namespace
 
-runtime::Task<void> add_view_metrics(std::string& text, console::EngineAccess& engine) {
-  Result<Objects> found = Objects();
-  if (engine.is_ready()) found = co_await engine.objects();
-  Objects objects = std::move(found).value_or(Objects());
+void add_view_metrics(std::string& text, std::vector<engine::ObjectStatus> objects) {
   std::erase_if(objects, [](const engine::ObjectStatus& object) { return !object.has_job(); });
 
   using Status = engine::ObjectStatus;

@@ -2,12 +2,12 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
-#include "weir/console/engine_access.h"
+#include "weir/engine/engine.h"
 
 namespace weir::node {
 
-// Without values while the engine is starting: a scrape does not wait for it.
-runtime::Task<void> add_view_metrics(std::string& text, console::EngineAccess& engine);
+void add_view_metrics(std::string& text, std::vector<engine::ObjectStatus> objects);
 
 }  // namespace weir::node

@@ -3,22 +3,21 @@
 #include <algorithm>
 
 #include "weir/node/among_brokers.h"
-#include "weir/node/caller_engine.h"
 #include "weir/node/caller_transport.h"
 #include "weir/node/own_transport.h"
+#include "weir/node/sql/sql_service.h"
 #include "weir/node/version.h"
 
 namespace weir::node {
 
 Web::Web(Surroundings& around, const Directories& directories, const Controller& controller, const Broker& broker,
-         console::EngineAccess& engine, const Entrance& entrance, EngineHost* engine_host)
+         SqlService& sql, const Entrance& entrance)
     : around_(around),
       directories_(directories),
       controller_(controller),
       broker_(broker),
-      engine_(engine),
-      entrance_(entrance),
-      engine_host_(engine_host) {}
+      sql_(sql),
+      entrance_(entrance) {}
 
 Task<Result<void>> Web::check() {
   const std::optional<HttpOptions>& http = around_.options.http;
@@ -42,7 +41,7 @@ Task<Result<void>> Web::open() {
                                                .shares = broker_.services().shares,
                                                .cleaner = broker_.cleaner(),
                                                .telemetry = broker_.services().telemetry,
-                                               .engine = engine_});
+                                               .sql = sql_});
   logouts_ = std::make_unique<SharedLogouts>(around_.named("http"), controller_.metadata());
   door_ = std::make_unique<Door>(around_.named("http", around_.to_brokers),
                                  DoorOptions{.gate = entrance_.gate,
@@ -68,11 +67,7 @@ RoomMeans Web::means_for(const auth::Caller& caller) {
   auto transport = std::make_unique<CallerTransport>(around_.to_brokers.environment(), around_.options.to_brokers.identity,
                                                      broker_.services(), std::move(own));
   client.transport = transport.get();
-  RoomMeans means{.client = std::move(client), .transport = std::move(transport), .engine = &engine_};
-  if (engine_host_ == nullptr || !entrance_.gate.asks()) return means;
-  means.own_engine = std::make_unique<CallerEngine>(*engine_host_, entrance_.gate, caller);
-  means.engine = means.own_engine.get();
-  return means;
+  return {.client = std::move(client), .transport = std::move(transport), .engine = sql_.engine_for(caller), .sql = sql_.routes_for(caller)};
 }
 
 // Those that clients are told, and those of the certificate.
@@ -123,6 +118,7 @@ console::NodeFacts Web::facts() const {
   facts.cpu_seconds = stats.cpu_seconds;
   facts.cores = stats.cores;
   facts.memory_bytes = stats.resident_bytes;
+  sql_.add_usage(facts);
   return facts;
 }
 

@@ -8,7 +8,6 @@
 #include "weir/node/broker.h"
 #include "weir/node/component.h"
 #include "weir/node/door.h"
-#include "weir/node/engine_host.h"
 #include "weir/node/entrance.h"
 #include "weir/node/pages.h"
 #include "weir/node/shared_logouts.h"
@@ -20,9 +19,8 @@ inline constexpr std::string_view kWebSocket = "web.sock";
 
 class Web final : public Component, public console::NodeFactsSource, MeansSource {
  public:
-  // `engine` is asked as the node itself; `engine_host`, where there is one, as each caller.
   Web(Surroundings& around, const Directories& directories, const Controller& controller, const Broker& broker,
-      console::EngineAccess& engine, const Entrance& entrance, EngineHost* engine_host);
+      SqlService& sql, const Entrance& entrance);
 
   Task<Result<void>> check() override;
   Task<Result<void>> open() override;
@@ -44,9 +42,8 @@ class Web final : public Component, public console::NodeFactsSource, MeansSource
   const Directories& directories_;
   const Controller& controller_;
   const Broker& broker_;
-  console::EngineAccess& engine_;
+  SqlService& sql_;
   const Entrance& entrance_;
-  EngineHost* engine_host_;
   std::unique_ptr<Pages> pages_;
   std::unique_ptr<SharedLogouts> logouts_;
   std::unique_ptr<Door> door_;

@@ -1,4 +1,4 @@
-// What stands behind the door: whom it lets in, and what answers the SQL that he sends. Implemented by node over the engine.
+// What executes the SQL of a session. Implemented by node over the engine.
 #pragma once
 
 #include <memory>
@@ -27,19 +27,6 @@ class Asker {
   virtual Task<void> close_cursor(uint64_t cursor) = 0;
   // As engine::Engine::describe.
   virtual Task<Result<engine::Described>> describe(std::string sql, std::vector<columnar::Type> parameters) = 0;
-};
-
-class Doorkeeper {
- public:
-  virtual ~Doorkeeper() = default;
-  // Against which logins are checked. Null: nobody is asked who he is.
-  virtual const auth::Gate* gate() const = 0;
-  // False: there is no certificate.
-  virtual bool can_encrypt() const = 0;
-  // The rest of `plain` with TLS.
-  virtual std::unique_ptr<runtime::Stream> encrypt(std::unique_ptr<runtime::Stream> plain) = 0;
-  virtual std::unique_ptr<Asker> asker(auth::Caller caller) = 0;
-  virtual engine::SessionRegistry& sessions() = 0;
 };
 
 }  // namespace weir::pgwire

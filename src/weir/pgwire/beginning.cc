@@ -62,7 +62,7 @@ Task<bool> Startup::begin() {
     if (code == kCancelCode) {
       const int32_t process = reader.i32();
       const int32_t secret = reader.i32();
-      if (!reader.failed()) server_.doorkeeper_.sessions().cancel(process, secret);
+      if (!reader.failed()) co_await server_.doorkeeper_.backend().cancel(process, secret);
       co_return false;
     }
     const Result<void> greeted = co_await greet(&*startup);

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "weir/pgwire/session.h"
 #include "weir/pgwire/startup.h"
 
 namespace weir::pgwire {
@@ -79,11 +78,7 @@ Task<void> Server::serve_session(Server* server, std::unique_ptr<runtime::Stream
   server->sessions_.emplace(number, &startup);
   std::optional<SessionStart> start;
   if (!server->stopping_.stop_requested()) start = co_await startup.run();
-  if (start) {
-    Doorkeeper& doorkeeper = server->doorkeeper_;
-    Session session(server->environment_, connection, *start, doorkeeper.asker(start->caller), doorkeeper.sessions());
-    co_await session.serve();
-  }
+  if (start) co_await server->doorkeeper_.backend().serve_session(&connection, std::move(*start));
   server->sessions_.erase(number);
 }
 

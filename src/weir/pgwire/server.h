@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "weir/pgwire/asker.h"
+#include "weir/pgwire/doorkeeper.h"
 #include "weir/pgwire/guesses.h"
 #include "weir/runtime/environment.h"
 #include "weir/runtime/stop.h"

@@ -16,13 +16,17 @@ constexpr uint16_t kDoorPort = 5433;
 constexpr int32_t kAskForTls = 80877103;
 
 // Asks everybody, and lets nobody in.
-class ShutDoor final : public Doorkeeper, public auth::Gate, public auth::Credentials {
+class ShutDoor final : public Doorkeeper, public SessionBackend, public auth::Gate, public auth::Credentials {
  public:
   const auth::Gate* gate() const override { return this; }
   bool can_encrypt() const override { return false; }
   std::unique_ptr<runtime::Stream> encrypt(std::unique_ptr<runtime::Stream> plain) override { return plain; }
-  std::unique_ptr<Asker> asker(auth::Caller) override { return nullptr; }
-  engine::SessionRegistry& sessions() override { return sessions_; }
+  SessionBackend& backend() override { return *this; }
+  Task<void> serve_session(Connection*, SessionStart) override {
+    ADD_FAILURE() << "a session without a login";
+    co_return;
+  }
+  Task<void> cancel(int32_t, int32_t) override { co_return; }
 
   bool asks() const override { return true; }
   const auth::Credentials& credentials() const override { return *this; }
@@ -34,9 +38,6 @@ class ShutDoor final : public Doorkeeper, public auth::Gate, public auth::Creden
   std::optional<auth::ScramKeys> scram_keys(auth::Hash, std::string_view) const override { return std::nullopt; }
   std::optional<auth::Secret> plain_password(std::string_view) const override { return std::nullopt; }
   Bytes server_secret() const override { return to_bytes("secret"); }
-
- private:
-  engine::SessionRegistry sessions_;
 };
 
 Bytes startup(int32_t code, std::string_view fields = {}) {

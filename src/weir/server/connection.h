@@ -38,6 +38,8 @@ class Connection final : public ListHook, private runtime::Timer {
   Connection(Services& services, const ListenerOptions& listener, std::unique_ptr<runtime::Stream> stream, RefusalLog& refusals,
              LoginLimits& logins);
 
+  // The peer is a part of this node: it has every permission and no quota. Before serve().
+  void trust_as_this_node() { session_.is_this_node = true; }
   // Serves until the peer leaves, something is wrong, no byte moves for too long, or close() is called.
   Task<void> serve();
   // Ends both directions now.

@@ -5,7 +5,7 @@
 
 #include <span>
 
-#include "weir/console/engine_access.h"
+#include "weir/console/engine_reader.h"
 #include "weir/console/lists/cluster_lists.h"
 #include "weir/console/lists/node_history.h"
 #include "weir/console/visitor.h"
@@ -22,7 +22,7 @@ struct ListKind {
 
 class Lists {
  public:
-  Lists(EngineAccess& engine, client::Cluster& cluster, const NodeHistory& history, const Visitor& visitor)
+  Lists(EngineReader& engine, client::Cluster& cluster, const NodeHistory& history, const Visitor& visitor)
       : engine_(engine), cluster_lists_(cluster), history_(history), visitor_(visitor), clock_(cluster.environment().clock) {}
 
   static std::span<const ListKind> kinds();
@@ -36,7 +36,7 @@ class Lists {
   Task<Result<engine::ViewRows>> alerts();
   Task<Result<engine::ViewRows>> firings(engine::Engine::ReadQuery query);
 
-  EngineAccess& engine_;
+  EngineReader& engine_;
   ClusterLists cluster_lists_;
   const NodeHistory& history_;
   const Visitor& visitor_;

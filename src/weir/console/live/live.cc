@@ -60,7 +60,7 @@ class Live::Browser final : public http::EventFeed {
   std::string head_;
 };
 
-Live::Live(runtime::Environment& env, EngineAccess& engine, Lists& lists, const Visitor& visitor)
+Live::Live(runtime::Environment& env, EngineReader& engine, Lists& lists, const Visitor& visitor)
     : env_(env), engine_(engine), lists_(lists), visitor_(visitor), life_(env.random.word() >> 16), tasks_(env.executor) {
   tasks_.spawn(&Live::watch_engine, this);
   tasks_.spawn(&Live::read_views, this);

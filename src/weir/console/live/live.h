@@ -32,7 +32,7 @@ class Live {
   static constexpr Duration kRightsKept = 3s;
 
   // What a visitor with rights is shown is read again after kRightsKept, though nothing in the engine has changed: they may go.
-  Live(runtime::Environment& env, EngineAccess& engine, Lists& lists, const Visitor& visitor);
+  Live(runtime::Environment& env, EngineReader& engine, Lists& lists, const Visitor& visitor);
   ~Live();
 
   void add_routes(http::Router& router);
@@ -81,7 +81,7 @@ class Live {
   void show(Place& place, const Result<engine::ViewRows>& found, uint64_t change);
 
   runtime::Environment& env_;
-  EngineAccess& engine_;
+  EngineReader& engine_;
   Lists& lists_;
   const Visitor& visitor_;
   const uint64_t life_;  // tells this run's revisions from another's

@@ -1,4 +1,4 @@
-#include "weir/node/sql_service.h"
+#include "weir/node/sql/sql_service.h"
 
 #include <gtest/gtest.h>
 

@@ -1,0 +1,83 @@
+#include "weir/cli/sql_child.h"
+
+#include <algorithm>
+#include <cstdlib>
+#include <new>
+
+#include "weir/cli/serving.h"
+#include "weir/command/report.h"
+#include "weir/node/sql/codec.h"
+#include "weir/node/sql/sql_child.h"
+#include "weir/runtime/real/child_launcher.h"
+#include "weir/runtime/real/crash_handler.h"
+#include "weir/streams/memory_budget.h"
+
+namespace weir::cli {
+namespace {
+
+// Above the budget, for what the budget does not count: thread stacks, network buffers, the allocator's free lists.
+constexpr uint64_t kSqlHeadroomBytesMin = 256 << 20;
+constexpr size_t kLargeAllocationBytes = 16 << 20;
+
+// Midway between the budget and the available memory, because an OOM kill may take the whole container. 0: no limit.
+uint64_t sql_heap_limit(uint64_t budget_bytes, uint64_t memory_bytes) {
+  if (memory_bytes == 0) return 0;
+  return std::max(((budget_bytes == 0 ? memory_bytes / 2 : budget_bytes) + memory_bytes) / 2, budget_bytes + kSqlHeadroomBytesMin);
+}
+
+// If memory is left, one allocation was too large and its caller is at fault. Otherwise the largest user is.
+[[noreturn]] void on_sql_allocation_failure() {
+  void* volatile const probe = std::malloc(kLargeAllocationBytes);
+  const bool is_exhausted = probe == nullptr;
+  std::free(probe);
+  const Activity current = current_activity();
+  const Activity largest = streams::largest_memory_account();
+  const bool blames_largest = is_exhausted && current.kind != Activity::Kind::kStatement && largest.kind != Activity::Kind::kNone;
+  runtime::abort_out_of_memory(blames_largest ? largest : current);
+}
+
+runtime::Task<int> run_sql_process(runtime::Environment& environment, const node::SqlChildOptions* options, uint64_t heap_limit) {
+  co_await runtime::call(*options->shards.here, *options->shards.there, [] { runtime::register_thread_for_crash_reports(); });
+  if (heap_limit > 0) runtime::limit_heap_growth(heap_limit);
+  const Result<void> outcome = co_await node::run_sql_child(environment, *options);
+  // A broker that stops at once closes the link before it has sent anything.
+  const bool is_stopped = outcome || outcome.error().code() == ErrorCode::kConnectionClosed;
+  if (!is_stopped) environment.log.error("the SQL process cannot start: {}", outcome.error().describe());
+  co_return is_stopped ? command::kDone : command::kFailed;
+}
+
+}  // namespace
+
+std::unique_ptr<runtime::ChildLauncher> make_sql_launcher(runtime::RealProcess& process, const SqlChildInput& input) {
+  return std::make_unique<runtime::RealChildLauncher>(process.loop(), process.environment().offload,
+                                                      std::vector<std::string>{"weir", std::string(kSqlChildArgument)},
+                                                      node::encode_message(input));
+}
+
+int sql_child_main(int64_t started_ns) {
+  const std::optional<Bytes> bytes = runtime::attach_to_parent("weir-sql");
+  const auto input = node::decode_message<SqlChildInput>(bytes.value_or(Bytes()));
+  if (!input) {
+    command::report("the SQL process is started by weir serve");
+    return command::kUsage;
+  }
+  const auto configuration = node::configure(input->config);
+  if (!configuration) {
+    command::report(configuration.error().front());
+    return command::kUsage;
+  }
+  std::set_new_handler(&on_sql_allocation_failure);
+  runtime::RealProcess process({.shards = 2, .log_level = input->log_level, .log_format = input->log_format});
+  const ServedProcess around(process, started_ns);
+  const std::unique_ptr<runtime::ProcessLink> link = runtime::link_to_parent(process.loop(0));
+  const std::unique_ptr<runtime::ProcessLink> engine_link = runtime::link_to_parent(process.loop(1));
+  const node::SqlChildOptions options{.engine = configuration->options.engine,
+                                      .identity = configuration->options.to_brokers.identity,
+                                      .shards = {&process.shard(0), &process.shard(1), &process.environment(1)},
+                                      .link = link.get(),
+                                      .engine_link = engine_link.get(),
+                                      .process = &around};
+  return process.run(&run_sql_process, &options, sql_heap_limit(options.engine.budget_bytes, input->config.memory_bytes));
+}
+
+}  // namespace weir::cli

@@ -1,0 +1,27 @@
+// The SQL process of `weir serve`: how the broker launches it, and its main function. It is not a command for users.
+#pragma once
+
+#include <memory>
+#include <string_view>
+
+#include "weir/node/config.h"
+#include "weir/runtime/real/process.h"
+
+namespace weir::cli {
+
+// The only argument of the process, as ps shows it.
+inline constexpr std::string_view kSqlChildArgument = "--sql-process";
+
+// The process gets the configuration as the broker read it, so a file that changes later has no effect.
+struct SqlChildInput {
+  node::ConfigInput config;
+  LogLevel log_level = LogLevel::kInfo;
+  runtime::LogFormat log_format = runtime::LogFormat::kText;
+};
+
+std::unique_ptr<runtime::ChildLauncher> make_sql_launcher(runtime::RealProcess& process, const SqlChildInput& input);
+
+// Returns the exit code.
+int sql_child_main(int64_t started_ns);
+
+}  // namespace weir::cli

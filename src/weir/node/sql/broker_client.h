@@ -1,0 +1,51 @@
+// How the engine in the SQL process reaches its own broker: Kafka connections and permission checks, both over the link. Other
+// brokers are reached over the network.
+//
+// Owner    SqlChild. Shard    the engine's. close() after the engine has stopped.
+#pragma once
+
+#include "weir/client/cluster.h"
+#include "weir/engine/rules.h"
+#include "weir/node/sql/call_pool.h"
+
+namespace weir::node {
+
+class BrokerClient final : public rpc::Transport, public engine::Rules {
+ public:
+  // `address` is the broker's advertised inter-broker address. `environment` and `link` outlive the client.
+  BrokerClient(runtime::Environment& environment, runtime::ProcessLink& link, runtime::Endpoint address);
+
+  // Of a Kafka client that uses this transport.
+  client::ClientOptions client_options();
+  Task<void> close();
+
+  bool reaches(const runtime::Endpoint& to) const override { return to == address_; }
+  Task<Result<rpc::ConnectionPtr>> connect(runtime::Endpoint to, rpc::Patience patience) override;
+
+  // If the broker cannot be reached for kAttemptsMax attempts, the permission is denied.
+  Task<std::vector<bool>> may(auth::Caller caller, std::vector<engine::Need> needs) override;
+  Task<std::optional<Uuid>> user_id(auth::Principal user) override;
+  Task<bool> may_alter_cluster(auth::Caller caller) override;
+
+ private:
+  static constexpr int kAttemptsMax = 100;
+
+  // Every connection leads to the broker.
+  struct LinkNetwork final : runtime::Network {
+    explicit LinkNetwork(runtime::ProcessLink& link) : link(link) {}
+    Task<Result<std::unique_ptr<runtime::Listener>>> listen(runtime::Endpoint at) override;
+    Task<Result<runtime::Endpoint>> probe(runtime::Endpoint at) override;
+    Task<Result<std::unique_ptr<runtime::Stream>>> connect(runtime::Endpoint to, Deadline deadline) override;
+    runtime::ProcessLink& link;
+  };
+  template <typename Call>
+  Task<Result<typename Call::Response>> call_with_retries(Call call);
+
+  LinkNetwork network_;
+  runtime::Environment environment_;  // with `network_`
+  const runtime::Endpoint address_;
+  CallPool calls_;
+  runtime::TaskGroup connections_;
+};
+
+}  // namespace weir::node

@@ -1,0 +1,93 @@
+#include "weir/node/sql/broker_service.h"
+
+#include <algorithm>
+
+#include "weir/node/among_brokers.h"
+#include "weir/node/sql/frames.h"
+#include "weir/server/connection.h"
+
+namespace weir::node {
+namespace {
+
+constexpr const char* kAuditedSqlAction = "SQL";
+constexpr const char* kUnknownOutcome = "unknown";
+
+server::ListenerOptions listener_for_sql(const server::Services& services) {
+  const std::vector<server::ListenerOptions>& listeners = services.options.listeners;
+  const server::ListenerOptions& among_brokers = listeners.at(listener_among_brokers(listeners, services.static_config));
+  return {.name = among_brokers.name, .bind = among_brokers.bind};
+}
+
+}  // namespace
+
+BrokerService::BrokerService(server::Services& services, const auth::Gate& gate)
+    : services_(services), gate_(gate), listener_(listener_for_sql(services)), refusals_(services.environment.log) {}
+
+template <typename Call>
+Task<Result<void>> BrokerService::respond_to(runtime::Stream* stream, Call call) {
+  if constexpr (std::is_same_v<Call, OpenKafkaConnection>) {
+    co_return fail(ErrorCode::kInvalidRequest);  // serve_calls takes it
+  } else {
+    Result<typename Call::Response> response = co_await handle(std::move(call));
+    co_return co_await send_response(stream, std::move(response));
+  }
+}
+
+Task<void> BrokerService::serve_stream(BrokerService* self, std::unique_ptr<runtime::Stream> stream, runtime::StopToken stop) {
+  const bool is_kafka = co_await self->serve_calls(stream.get(), stop);
+  if (!is_kafka) co_return;
+  server::Connection connection(self->services_, self->listener_, std::move(stream), self->refusals_, self->logins_);
+  connection.trust_as_this_node();
+  const CloseOnStop closer(connection, stop);
+  co_await connection.serve();
+}
+
+Task<bool> BrokerService::serve_calls(runtime::Stream* stream, runtime::StopToken stop) {
+  const CloseOnStop closer(*stream, stop);
+  const auto dispatch = [&](auto& call) { return respond_to(stream, std::move(call)); };
+  for (;;) {
+    Result<BrokerRequest> request = co_await receive_message<BrokerRequest>(stream);
+    if (!request || std::holds_alternative<OpenKafkaConnection>(*request)) co_return request.has_value();
+    const Result<void> sent = co_await std::visit(dispatch, *request);
+    if (!sent) co_return false;
+  }
+}
+
+Task<Result<Authorize::Response>> BrokerService::handle(Authorize call) {
+  std::vector<bool> allowed;
+  allowed.reserve(call.needs.size());
+  for (const engine::Need& need : call.needs) {
+    const bool is_valid = need.right <= auth::Right::kAlterConfigs;
+    allowed.push_back(is_valid && gate_.may(call.caller, need.right, need.name));
+  }
+  co_return allowed;
+}
+
+Task<Result<AuthorizeAlterCluster::Response>> BrokerService::handle(AuthorizeAlterCluster call) {
+  co_return gate_.may_on_cluster(call.caller, auth::Right::kAlter);
+}
+
+Task<Result<GetUserId::Response>> BrokerService::handle(GetUserId call) { co_return gate_.user_id(call.user); }
+
+Task<Result<void>> BrokerService::handle(BeginChange call) {
+  WEIR_CO_CHECK(co_await gate_.begin_change(call.caller, kAuditedSqlAction, call.statement));
+  unfinished_.push_back(std::move(call));
+  co_return Result<void>();
+}
+
+// A denied query has an end without a beginning.
+Task<Result<void>> BrokerService::handle(EndChange call) {
+  const auto begun = std::ranges::find_if(unfinished_, [&](const BeginChange& one) {
+    return one.caller.who == call.caller.who && one.caller.host == call.caller.host && one.statement == call.statement;
+  });
+  if (begun != unfinished_.end()) unfinished_.erase(begun);
+  co_await gate_.end_change(std::move(call.caller), kAuditedSqlAction, std::move(call.statement), std::move(call.outcome));
+  co_return Result<void>();
+}
+
+void BrokerService::audit_unfinished_changes() {
+  for (BeginChange& change : std::exchange(unfinished_, {}))
+    gate_.note_change(change.caller, kAuditedSqlAction, std::move(change.statement), kUnknownOutcome);
+}
+
+}  // namespace weir::node

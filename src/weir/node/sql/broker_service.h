@@ -1,0 +1,49 @@
+// Serves the requests of one SQL process in the broker: Kafka connections, permission checks and audit entries.
+//
+// Owner    SqlInstance. Shard    the broker's.
+// Holds    every change that the process began gets an audit entry, with the outcome "unknown" if the process did not end it
+#pragma once
+
+#include <vector>
+
+#include "weir/node/sql/messages.h"
+#include "weir/server/context.h"
+#include "weir/server/login_limits.h"
+#include "weir/server/refusal_log.h"
+
+namespace weir::node {
+
+using runtime::Task;
+
+class BrokerService {
+ public:
+  // Both outlive the service.
+  BrokerService(server::Services& services, const auth::Gate& gate);
+
+  // Serves requests until the stream ends or `stop` is requested.
+  static Task<void> serve_stream(BrokerService* self, std::unique_ptr<runtime::Stream> stream, runtime::StopToken stop);
+  // After the process has exited and all its streams have ended.
+  void audit_unfinished_changes();
+
+ private:
+  // True: the rest of the stream is a Kafka connection.
+  Task<bool> serve_calls(runtime::Stream* stream, runtime::StopToken stop);
+  template <typename Call>
+  Task<Result<void>> respond_to(runtime::Stream* stream, Call call);
+
+  Task<Result<Authorize::Response>> handle(Authorize call);
+  Task<Result<AuthorizeAlterCluster::Response>> handle(AuthorizeAlterCluster call);
+  Task<Result<GetUserId::Response>> handle(GetUserId call);
+  Task<Result<void>> handle(BeginChange call);
+  Task<Result<void>> handle(EndChange call);
+
+  server::Services& services_;
+  const auth::Gate& gate_;
+  // Has the name of the inter-broker listener, so that metadata responses carry its addresses, but neither TLS nor a login.
+  const server::ListenerOptions listener_;
+  server::RefusalLog refusals_;
+  server::LoginLimits logins_;
+  std::vector<BeginChange> unfinished_;  // at most one for each session or HTTP request
+};
+
+}  // namespace weir::node

@@ -1,0 +1,53 @@
+#include "weir/node/sql/call_pool.h"
+
+namespace weir::node {
+namespace {
+
+struct CallTimeout final : runtime::Timer {
+  explicit CallTimeout(runtime::Stream& stream) : stream(stream) {}
+  void on_fire() override {
+    has_fired = true;
+    stream.close();
+  }
+  runtime::Stream& stream;
+  bool has_fired = false;
+};
+
+}  // namespace
+
+Error sql_process_lost() {
+  return Error(ErrorCode::kUnavailable,
+               "the SQL process exited before the request completed; a statement that changes something may have been applied")
+      .with(SqlState::kCrashShutdown);
+}
+
+Task<Result<std::unique_ptr<runtime::Stream>>> CallPool::take() {
+  if (idle_.empty()) {
+    Result<std::unique_ptr<runtime::Stream>> opened = co_await link_.connect();
+    if (!opened && opened.error().code() != ErrorCode::kUnavailable) co_return fail(sql_process_lost());
+    co_return opened;
+  }
+  std::unique_ptr<runtime::Stream> stream = std::move(idle_.back());
+  idle_.pop_back();
+  co_return stream;
+}
+
+void CallPool::give_back(std::unique_ptr<runtime::Stream> stream) {
+  if (idle_.size() < kIdleStreamsMax) idle_.push_back(std::move(stream));
+}
+
+Task<Result<std::string>> CallPool::exchange(Bytes request, Deadline deadline) {
+  WEIR_CO_TRY(std::unique_ptr<runtime::Stream> stream, co_await take());
+  CallTimeout timeout(*stream);
+  if (deadline.when != kFarFuture) executor_.arm(timeout, deadline.when);
+  const Result<void> sent = co_await send_frame(stream.get(), request);
+  Result<std::string> response = fail(ErrorCode::kConnectionClosed);
+  if (sent) response = co_await receive_frame(stream.get());
+  timeout.disarm();
+  if (timeout.has_fired) co_return fail(ErrorCode::kDeadlineExceeded, "the SQL process is not responding");
+  if (!response) co_return fail(sql_process_lost());
+  give_back(std::move(stream));
+  co_return response;
+}
+
+}  // namespace weir::node

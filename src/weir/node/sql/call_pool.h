@@ -1,0 +1,46 @@
+// Requests to the other process. Each request in progress has a stream of its own, and idle streams are reused.
+//
+// Shard    that of the link
+// Errors   kUnavailable with SQLSTATE 57P02: the other process exited; kDeadlineExceeded; and those of the response
+#pragma once
+
+#include <memory>
+#include <vector>
+
+#include "weir/node/sql/frames.h"
+
+namespace weir::node {
+
+// The error of a request that the SQL process did not complete.
+Error sql_process_lost();
+
+class CallPool {
+ public:
+  static constexpr size_t kIdleStreamsMax = 8;
+
+  // Both outlive the pool.
+  CallPool(runtime::Executor& executor, runtime::ProcessLink& link) : executor_(executor), link_(link) {}
+
+  // `Request` is the variant that the other process reads, and `Call` one of its alternatives.
+  template <typename Request, typename Call>
+  Task<Result<typename Call::Response>> call(Call call, Deadline deadline = Deadline::never()) {
+    WEIR_CO_TRY(const std::string frame, co_await exchange(encode_message(Request(std::move(call))), deadline));
+    WEIR_CO_TRY(auto response, decode_message<Result<typename Call::Response>>(as_bytes(frame)));
+    co_return response;
+  }
+
+  // A stream with no request in progress.
+  Task<Result<std::unique_ptr<runtime::Stream>>> take();
+  // The response has been read completely.
+  void give_back(std::unique_ptr<runtime::Stream> stream);
+  void close_idle() { idle_.clear(); }
+
+ private:
+  Task<Result<std::string>> exchange(Bytes request, Deadline deadline);
+
+  runtime::Executor& executor_;
+  runtime::ProcessLink& link_;
+  std::vector<std::unique_ptr<runtime::Stream>> idle_;
+};
+
+}  // namespace weir::node

@@ -1,0 +1,155 @@
+#include "weir/node/sql/child_service.h"
+
+#include "weir/base/activity.h"
+#include "weir/console/local_sql_routes.h"
+#include "weir/node/sql/frames.h"
+
+namespace weir::node {
+namespace {
+
+constexpr size_t kBodyFrameBytesMax = 256 << 10;
+
+Task<Result<void>> send_body_piece(runtime::Stream* stream, std::string piece) {
+  for (size_t at = 0; at < piece.size(); at += kBodyFrameBytesMax)
+    WEIR_CO_CHECK(co_await send_frame(stream, as_bytes(std::string_view(piece).substr(at, kBodyFrameBytesMax))));
+  co_return Result<void>();
+}
+
+Task<Result<void>> send_http_response(runtime::Executor* executor, runtime::Stream* stream, http::Response response,
+                                      runtime::StopToken gone) {
+  const bool is_streamed = response.source != nullptr || response.body.size() > ChildService::kWholeBodyBytesMax;
+  HttpResponseHead head{.status = response.status,
+                        .content_type = std::move(response.content_type),
+                        .fields = std::move(response.fields),
+                        .body = is_streamed ? "" : std::exchange(response.body, {}),
+                        .is_streamed = is_streamed};
+  WEIR_CO_CHECK(co_await send_response<HttpResponseHead>(stream, std::move(head)));
+  if (!is_streamed) co_return Result<void>();
+  WEIR_CO_CHECK(co_await send_body_piece(stream, std::move(response.body)));
+  while (response.source != nullptr) {
+    std::string piece = co_await response.source->next(gone);
+    if (piece.empty()) break;
+    WEIR_CO_CHECK(co_await send_body_piece(stream, std::move(piece)));
+    co_await runtime::yield(*executor);
+  }
+  co_return co_await send_frame(stream, {});
+}
+
+// The broker formats these values for the console. If formatting one crashes, it must crash here first.
+void check_formatting(const std::string& object, const columnar::Value& value) {
+  const ActivityScope scope(Activity::Kind::kObject, object);
+  (void)columnar::json_of(value);
+}
+
+void check_formatting(const alert::Firing& firing) {
+  for (const auto& [column, value] : firing.row) check_formatting(firing.alert, value);
+}
+
+}  // namespace
+
+Task<void> ChildService::serve_stream(ChildService* self, std::unique_ptr<runtime::Stream> stream, runtime::StopToken stop) {
+  std::optional<OpenSession> session = co_await self->serve_calls(stream.get(), stop);
+  if (!session) co_return;
+  pgwire::Connection connection(self->environment_.executor, std::move(stream));
+  const CloseOnStop closer(connection, stop);
+  co_await self->sessions_.serve_session(&connection, std::move(session->start));
+}
+
+// Keeps reading while a request runs, to notice that the broker closes the stream.
+Task<std::optional<OpenSession>> ChildService::serve_calls(runtime::Stream* stream, runtime::StopToken stop) {
+  const CloseOnStop closer(*stream, stop);
+  runtime::StopSource gone;
+  runtime::TaskGroup responding(environment_.executor);
+  for (;;) {
+    Result<ChildRequest> request = co_await receive_message<ChildRequest>(stream);
+    if (!request) gone.request_stop();
+    (void)co_await responding.join();
+    if (!request) co_return std::nullopt;
+    if (auto* const session = std::get_if<OpenSession>(&*request)) co_return std::move(*session);
+    responding.spawn(&ChildService::respond, this, Exchange{stream, gone.token()}, std::move(*request));
+  }
+}
+
+template <typename Call>
+Task<Result<void>> ChildService::respond_to(Exchange exchange, Call call) {
+  if constexpr (std::is_same_v<Call, OpenSession>) {
+    co_return fail(ErrorCode::kInvalidRequest);  // serve_calls takes it
+  } else {
+    Result<typename Call::Response> response = co_await handle(std::move(call));
+    co_return co_await send_response(exchange.stream, std::move(response));
+  }
+}
+
+Task<void> ChildService::respond(ChildService* self, Exchange exchange, ChildRequest request) {
+  const auto dispatch = [&](auto& call) { return self->respond_to(exchange, std::move(call)); };
+  const Result<void> sent = co_await std::visit(dispatch, request);
+  if (!sent) exchange.stream->close();
+}
+
+Task<Result<void>> ChildService::respond_to(Exchange exchange, RelayHttp call) {
+  CallerEngine engine = engine_for(std::move(call.caller));
+  console::LocalSqlRoutes routes(environment_, engine);
+  http::Router router{http::Guard({})};
+  routes.add_routes(router);
+  // The broker has checked the host and the origin, and has removed those fields.
+  call.fields.push_back({"Host", "localhost"});
+  http::Response response = co_await router.handle({.method = std::move(call.method),
+                                                    .target = std::move(call.target),
+                                                    .fields = std::move(call.fields),
+                                                    .body = std::move(call.body), .peer = std::move(call.peer), .gone = exchange.gone});
+  const Result<void> sent = co_await send_http_response(&environment_.executor, exchange.stream, std::move(response), exchange.gone);
+  co_await routes.close();
+  co_return sent;
+}
+
+Task<Result<void>> ChildService::handle(AwaitEngine /*call*/) {
+  (void)co_await engine_started_.wait(environment_.executor);
+  WEIR_CO_CHECK(host_.now());
+  co_return Result<void>();
+}
+
+Task<Result<ListObjects::Response>> ChildService::handle(ListObjects call) {
+  CallerEngine engine = engine_for(std::move(call.caller));
+  co_return co_await engine.objects();
+}
+
+Task<Result<ReadViews::Response>> ChildService::handle(ReadViews call) {
+  CallerEngine engine = engine_for(std::move(call.caller));
+  ReadViews::Response views = co_await engine.read(call.queries);
+  for (size_t i = 0; i < views.size(); ++i) {
+    if (!views[i]) continue;
+    for (const std::vector<columnar::Value>& row : views[i]->rows) {
+      for (const columnar::Value& value : row) check_formatting(call.queries[i].view, value);
+    }
+  }
+  co_return views;
+}
+
+Task<Result<AwaitChange::Response>> ChildService::handle(AwaitChange call) {
+  CallerEngine engine(host_);
+  co_return co_await engine.changed(call.change, call.within);
+}
+
+Task<Result<ListFirings::Response>> ChildService::handle(ListFirings call) {
+  CallerEngine engine = engine_for(std::move(call.caller));
+  WEIR_CO_TRY(std::vector<alert::Firing> firings, co_await engine.firings(std::move(call.alert), call.limit));
+  for (alert::Firing& firing : firings) {
+    check_formatting(firing);
+    for (alert::Message& message : firing.messages) message.body.clear();
+  }
+  co_return firings;
+}
+
+Task<Result<GetFiring::Response>> ChildService::handle(GetFiring call) {
+  CallerEngine engine = engine_for(std::move(call.caller));
+  WEIR_CO_TRY(alert::Firing firing, co_await engine.firing(call.id));
+  check_formatting(firing);
+  co_return firing;
+}
+
+Task<Result<void>> ChildService::handle(CancelSession call) {
+  co_await sessions_.cancel(call.pid, call.secret);
+  co_return Result<void>();
+}
+
+}  // namespace weir::node

@@ -1,0 +1,52 @@
+// Serves the broker's requests in the SQL process: PostgreSQL sessions, the HTTP routes of SQL, and the console's reads.
+//
+// Owner    SqlChild. Shard    that of the sessions, which is not the engine's.
+#pragma once
+
+#include "weir/node/caller_engine.h"
+#include "weir/node/sql/local_sessions.h"
+#include "weir/node/sql/messages.h"
+
+namespace weir::node {
+
+class ChildService {
+ public:
+  // A larger HTTP body is streamed, so that the broker never holds it whole.
+  static constexpr size_t kWholeBodyBytesMax = 1 << 20;
+
+  // All arguments outlive the service. `engine_started` is set when the engine has opened, or has failed to.
+  ChildService(runtime::Environment& environment, EngineHost& host, StatementGuard& guard, runtime::Event& engine_started)
+      : environment_(environment), host_(host), guard_(guard), engine_started_(engine_started), sessions_(environment, host, &guard) {}
+
+  // Serves requests until the stream ends or `stop` is requested, and returns when the last one has finished.
+  static Task<void> serve_stream(ChildService* self, std::unique_ptr<runtime::Stream> stream, runtime::StopToken stop);
+
+ private:
+  // A request in progress. `gone`: the broker has closed the stream.
+  struct Exchange {
+    runtime::Stream* stream;
+    runtime::StopToken gone;
+  };
+  Task<std::optional<OpenSession>> serve_calls(runtime::Stream* stream, runtime::StopToken stop);
+  static Task<void> respond(ChildService* self, Exchange exchange, ChildRequest request);
+  Task<Result<void>> respond_to(Exchange exchange, RelayHttp call);
+  template <typename Call>
+  Task<Result<void>> respond_to(Exchange exchange, Call call);
+
+  Task<Result<void>> handle(AwaitEngine call);
+  Task<Result<ListObjects::Response>> handle(ListObjects call);
+  Task<Result<ReadViews::Response>> handle(ReadViews call);
+  Task<Result<AwaitChange::Response>> handle(AwaitChange call);
+  Task<Result<ListFirings::Response>> handle(ListFirings call);
+  Task<Result<GetFiring::Response>> handle(GetFiring call);
+  Task<Result<void>> handle(CancelSession call);
+  CallerEngine engine_for(auth::Caller caller) { return {host_, &guard_, std::move(caller)}; }
+
+  runtime::Environment& environment_;
+  EngineHost& host_;
+  StatementGuard& guard_;
+  runtime::Event& engine_started_;
+  LocalSessions sessions_;
+};
+
+}  // namespace weir::node

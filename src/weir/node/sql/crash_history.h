@@ -1,0 +1,49 @@
+// Counts the crashes of the SQL process by what it was executing, and decides what the next process must not run. Pure.
+//
+// Owner    SqlSupervisor. The counts last until the broker stops.
+// Bounds   kSuspectsMax objects and as many statements; above that, the one whose last crash is oldest is forgotten
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "weir/base/time.h"
+#include "weir/runtime/child_process.h"
+
+namespace weir::node {
+
+struct RejectedStatement {
+  uint64_t hash = 0;  // runtime::activity_hash of its text
+  Duration remaining{0};
+};
+
+class CrashHistory {
+ public:
+  static constexpr int kCrashesMax = 2;
+  static constexpr Duration kRejectionTime = 10min;
+  static constexpr size_t kSuspectsMax = 1000;
+
+  // True if this crash pauses its object or rejects its statement.
+  bool record(const runtime::ChildExit& exit, MonoTime now);
+
+  // By name, with the reason.
+  std::map<std::string, std::string> objects_to_pause() const;
+  // The engine has stored these objects as paused. Their counts start again, so that a restart does not undo a RESUME.
+  void forget_paused();
+  std::vector<RejectedStatement> rejected_statements(MonoTime now) const;
+
+ private:
+  struct Suspect {
+    int crashes = 0;
+    MonoTime last_crash;
+    std::string last_cause;
+  };
+  template <typename Key>
+  static Suspect& suspect_of(std::map<Key, Suspect>& suspects, const Key& key);
+
+  std::map<std::string, Suspect> objects_;
+  std::map<uint64_t, Suspect> statements_;
+};
+
+}  // namespace weir::node

@@ -1,0 +1,39 @@
+// The HTTP routes of SQL in the broker: each request goes to the SQL process as it is, and its response comes back piece by piece.
+//
+// Owner    a caller's Room. Shard    the broker's.
+// Errors   503 if the process exits before the response begins. If it exits later, the body ends with a line {"error": ...}
+#pragma once
+
+#include "weir/auth/gate.h"
+#include "weir/console/sql_routes.h"
+
+namespace weir::node {
+
+using runtime::Task;
+
+class SqlSupervisor;
+
+class HttpRelay final : public console::SqlRoutes {
+ public:
+  // Once this many requests wait for a process that misses its heartbeats, more are rejected, so that /healthz and /metrics still
+  // find a free connection.
+  static constexpr size_t kStalledRequestsMax = 64;
+
+  // `waiting` counts the requests of all relays that have no response yet. Both references outlive the relay.
+  HttpRelay(SqlSupervisor& supervisor, size_t& waiting, auth::Caller caller)
+      : supervisor_(supervisor), waiting_(waiting), caller_(std::move(caller)) {}
+
+  void add_routes(http::Router& router) override;
+  Task<void> close() override { co_return; }
+
+ private:
+  Task<http::Response> list_objects(http::Request request);
+  Task<http::Response> relay(http::Request request);
+  Task<Result<http::Response>> exchange(http::Request request);
+
+  SqlSupervisor& supervisor_;
+  size_t& waiting_;
+  const auth::Caller caller_;
+};
+
+}  // namespace weir::node

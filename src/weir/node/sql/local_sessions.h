@@ -1,0 +1,28 @@
+// PostgreSQL sessions in the process that runs the engine.
+//
+// Owner    ChildService, or `weir sql run`. Shard    that of the EngineHost.
+#pragma once
+
+#include "weir/node/engine_host.h"
+#include "weir/pgwire/doorkeeper.h"
+
+namespace weir::node {
+
+class StatementGuard;
+
+class LocalSessions final : public pgwire::SessionBackend {
+ public:
+  // Without `guard`, every session has all permissions. All arguments outlive the sessions.
+  LocalSessions(runtime::Environment& environment, EngineHost& host, StatementGuard* guard)
+      : environment_(environment), host_(host), guard_(guard) {}
+
+  Task<void> serve_session(pgwire::Connection* connection, pgwire::SessionStart start) override;
+  Task<void> cancel(int32_t pid, int32_t secret) override;
+
+ private:
+  runtime::Environment& environment_;
+  EngineHost& host_;
+  StatementGuard* guard_;
+};
+
+}  // namespace weir::node

@@ -1,0 +1,141 @@
+// What the broker and the SQL process send each other (codec.h), one message per frame (frames.h).
+//
+// The first stream that the broker opens is the control stream: ChildStart, then a Heartbeat and its response once per second.
+// Closing it stops the SQL process. Every other stream carries requests, one at a time, each followed by a Result of its Response.
+// Closing such a stream abandons its request.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "weir/engine/engine.h"
+#include "weir/http/message.h"
+#include "weir/node/options.h"
+#include "weir/node/sql/codec.h"
+#include "weir/node/sql/crash_history.h"
+#include "weir/pgwire/session_start.h"
+
+namespace weir::node {
+
+// The watermarks of single sources are a job's internal state.
+template <>
+struct SentFields<streams::Frontier> {
+  static auto of(auto& frontier) { return std::tie(frontier.epoch, frontier.positions, frontier.watermark, frontier.now); }
+};
+
+// What the SQL process cannot read from the configuration.
+struct ChildStart {
+  engine::Home home;
+  bool requires_login = false;
+  runtime::Endpoint broker;          // this broker's inter-broker address, which the SQL process reaches through the link
+  std::optional<tls::Settings> tls;  // for connections to the other brokers
+  std::map<std::string, std::string> crashed;  // objects to pause, with the reason
+  std::vector<RejectedStatement> rejected;
+};
+
+struct Heartbeat {
+  using Response = ProcessStats;
+  std::set<BrokerId> nodes;  // registered with the cluster
+};
+
+// --- from the broker to the SQL process ---
+
+// Responds when the engine has recovered its objects, or has failed to.
+struct AwaitEngine {
+  using Response = void;
+};
+struct ListObjects {
+  using Response = std::vector<engine::ObjectStatus>;
+  auth::Caller caller;
+};
+struct ReadViews {
+  using Response = std::vector<Result<engine::ViewRows>>;
+  auth::Caller caller;
+  std::vector<engine::Engine::ReadQuery> queries;
+};
+struct AwaitChange {
+  using Response = uint64_t;
+  uint64_t change = 0;
+  Duration within{0};
+};
+// The firings come without the bodies of their messages.
+struct ListFirings {
+  using Response = std::vector<alert::Firing>;
+  auth::Caller caller;
+  std::string alert;
+  size_t limit = 0;
+};
+struct GetFiring {
+  using Response = alert::Firing;
+  auth::Caller caller;
+  uint64_t id = 0;
+};
+struct CancelSession {
+  using Response = void;
+  int32_t pid = 0;
+  int32_t secret = 0;
+};
+
+struct HttpResponseHead {
+  int status = 0;
+  std::string content_type;
+  std::vector<http::Field> fields;
+  std::string body;
+  bool is_streamed = false;  // the body follows in frames instead; an empty frame ends it
+};
+struct RelayHttp {
+  using Response = HttpResponseHead;
+  auth::Caller caller;
+  std::string method;
+  std::string target;
+  std::vector<http::Field> fields;
+  std::string body;
+  runtime::Endpoint peer;
+};
+
+// No response: the rest of the stream is a PostgreSQL session, from AuthenticationOk on.
+struct OpenSession {
+  pgwire::SessionStart start;
+};
+
+using ChildRequest =
+    std::variant<AwaitEngine, ListObjects, ReadViews, AwaitChange, ListFirings, GetFiring, CancelSession, RelayHttp, OpenSession>;
+
+// --- from the SQL process to the broker ---
+
+struct Authorize {
+  using Response = std::vector<bool>;
+  auth::Caller caller;
+  std::vector<engine::Need> needs;
+};
+struct AuthorizeAlterCluster {
+  using Response = bool;
+  auth::Caller caller;
+};
+struct GetUserId {
+  using Response = std::optional<Uuid>;
+  std::string user;
+};
+// For the audit log, as auth::Gate has them. `statement` is masked.
+struct BeginChange {
+  using Response = void;
+  auth::Caller caller;
+  std::string statement;
+};
+struct EndChange {
+  using Response = void;
+  auth::Caller caller;
+  std::string statement;
+  std::string outcome;
+};
+
+// No response: the rest of the stream is a Kafka connection with the permissions of the node itself.
+struct OpenKafkaConnection {};
+
+using BrokerRequest = std::variant<Authorize, AuthorizeAlterCluster, GetUserId, BeginChange, EndChange, OpenKafkaConnection>;
+
+}  // namespace weir::node

@@ -1,0 +1,55 @@
+#include "weir/node/sql/remote_engine.h"
+
+#include <fmt/format.h>
+
+#include "weir/node/sql/sql_supervisor.h"
+
+namespace weir::node {
+namespace {
+
+// Each process counts changes from 1. The number of the process is kept above this many bits.
+constexpr int kChangeNumberBits = 40;
+
+}  // namespace
+
+template <typename Call>
+Task<Result<typename Call::Response>> RemoteEngine::call(Call call) {
+  WEIR_CO_TRY(const std::shared_ptr<SqlInstance> instance, co_await supervisor_.acquire());
+  co_return co_await instance->call(std::move(call));
+}
+
+bool RemoteEngine::is_ready() const { return supervisor_.current() != nullptr && supervisor_.current()->is_ready(); }
+
+Task<Result<std::vector<engine::ObjectStatus>>> RemoteEngine::objects() {
+  if (supervisor_.is_unused()) co_return std::vector<engine::ObjectStatus>();
+  co_return co_await call(ListObjects{caller_});
+}
+
+Task<std::vector<Result<engine::ViewRows>>> RemoteEngine::read(std::vector<engine::Engine::ReadQuery> queries) {
+  const size_t count = queries.size();
+  Result<ReadViews::Response> views = fail(ErrorCode::kNotFound, "this node has no views");
+  if (!supervisor_.is_unused()) views = co_await call(ReadViews{caller_, std::move(queries)});
+  if (views && views->size() != count) views = fail(sql_process_lost());
+  if (!views) co_return ReadViews::Response(count, fail(views.error()));
+  co_return std::move(*views);
+}
+
+Task<Result<uint64_t>> RemoteEngine::changed(uint64_t change, Duration within) {
+  const std::shared_ptr<SqlInstance> instance = co_await supervisor_.await_engine(within);
+  if (instance == nullptr) co_return fail(supervisor_.is_unused() ? ErrorCode::kDeadlineExceeded : ErrorCode::kUnavailable);
+  const uint64_t base = instance->number() << kChangeNumberBits;
+  WEIR_CO_TRY(const uint64_t number, co_await instance->call(AwaitChange{change < base ? 0 : change - base, within}));
+  co_return base + number;
+}
+
+Task<Result<std::vector<alert::Firing>>> RemoteEngine::firings(std::string alert, size_t limit) {
+  if (supervisor_.is_unused()) co_return std::vector<alert::Firing>();
+  co_return co_await call(ListFirings{caller_, std::move(alert), limit});
+}
+
+Task<Result<alert::Firing>> RemoteEngine::firing(uint64_t id) {
+  if (supervisor_.is_unused()) co_return fail(ErrorCode::kNotFound, fmt::format("firing {:016x} does not exist", id));
+  co_return co_await call(GetFiring{caller_, id});
+}
+
+}  // namespace weir::node

@@ -1,0 +1,36 @@
+// The console's reads, as requests to the SQL process. They never start it: until SQL is used there is nothing to read.
+//
+// Owner    a caller's Room. Shard    the broker's.
+// Errors   those of the engine; kUnavailable if the process exits meanwhile
+#pragma once
+
+#include "weir/console/engine_reader.h"
+
+namespace weir::node {
+
+using runtime::Task;
+
+class SqlSupervisor;
+
+class RemoteEngine final : public console::EngineReader {
+ public:
+  // `supervisor` outlives it.
+  RemoteEngine(SqlSupervisor& supervisor, auth::Caller caller) : supervisor_(supervisor), caller_(std::move(caller)) {}
+
+  bool is_ready() const override;
+  Task<Result<std::vector<engine::ObjectStatus>>> objects() override;
+  Task<std::vector<Result<engine::ViewRows>>> read(std::vector<engine::Engine::ReadQuery> queries) override;
+  // The numbers keep growing across restarts of the process.
+  Task<Result<uint64_t>> changed(uint64_t change, Duration within) override;
+  Task<Result<std::vector<alert::Firing>>> firings(std::string alert, size_t limit) override;
+  Task<Result<alert::Firing>> firing(uint64_t id) override;
+
+ private:
+  template <typename Call>
+  Task<Result<typename Call::Response>> call(Call call);
+
+  SqlSupervisor& supervisor_;
+  const auth::Caller caller_;
+};
+
+}  // namespace weir::node

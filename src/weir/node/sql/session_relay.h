@@ -1,0 +1,35 @@
+// A PostgreSQL session in the broker after its login: bytes are copied between the client and the SQL process through fixed buffers.
+// Only message headers are read, to know where an error can be inserted.
+#pragma once
+
+#include "weir/pgwire/connection.h"
+#include "weir/pgwire/session_start.h"
+
+namespace weir::node {
+
+class SqlSupervisor;
+
+// Returns when either side has ended. If the process exits during the session, the client gets FATAL 57P02, or 57P01 when the node
+// is stopping; if there is no process, 57P03.
+runtime::Task<void> relay_session(runtime::Executor* executor, SqlSupervisor* supervisor, pgwire::Connection* client,
+                                  pgwire::SessionStart start);
+
+// Follows the message boundaries in one direction of a session. Pure.
+class MessageBoundaries {
+ public:
+  void feed(ByteView bytes);
+  // The bytes so far are whole messages.
+  bool is_at_boundary() const { return header_bytes_ == 0 && body_left_ == 0; }
+  // Of the last message that has begun; 0 before the first.
+  char last_type() const { return last_type_; }
+
+ private:
+  static constexpr size_t kHeaderBytes = 5;  // the type, and a length that includes itself
+
+  char last_type_ = 0;
+  size_t header_bytes_ = 0;  // seen of an incomplete header
+  uint32_t length_ = 0;
+  size_t body_left_ = 0;
+};
+
+}  // namespace weir::node

@@ -1,0 +1,96 @@
+#include "weir/node/sql/sql_child.h"
+
+#include "weir/node/sql/broker_client.h"
+#include "weir/node/sql/child_service.h"
+#include "weir/node/sql/statement_guard.h"
+
+namespace weir::node {
+namespace {
+
+// The SQL process of a killed broker holds the lock until the kernel has freed its memory.
+constexpr Duration kStateLockWaitMax = 20s;
+
+class SqlChild {
+ public:
+  SqlChild(runtime::Environment& environment, const SqlChildOptions& options, const ChildStart& start)
+      : environment_(environment),
+        options_(options),
+        start_(start),
+        broker_calls_(environment.executor, *options.link),
+        guard_(environment.executor, broker_calls_, start),
+        broker_(*options.shards.environment, *options.engine_link, start.broker),
+        host_(*options.shards.here, *options.shards.there, *options.shards.environment, kStateLockWaitMax),
+        service_(environment, host_, guard_, engine_started_),
+        streams_(environment.executor),
+        tasks_(environment.executor) {}
+
+  Task<void> run(runtime::Stream* control) {
+    tasks_.spawn(&SqlChild::start_engine, this);
+    tasks_.spawn(&SqlChild::accept_streams, this);
+    (void)co_await answer_heartbeats(control);
+    stopping_.request_stop();
+    (void)co_await streams_.join();
+    (void)co_await engine_started_.wait(environment_.executor);
+    co_await host_.stop();
+    co_await host_.call([this] { return broker_.close(); });
+    options_.link->close();
+    (void)co_await tasks_.join();
+  }
+
+ private:
+  static Task<void> start_engine(SqlChild* self) {
+    engine::EngineOptions options = self->options_.engine;
+    options.home = self->start_.home;
+    options.crashed = self->start_.crashed;
+    if (self->start_.requires_login) options.rules = &self->broker_;
+    client::ClientOptions client = self->broker_.client_options();
+    client.identity = self->options_.identity;
+    const Result<void> started = co_await self->host_.start(std::move(options), std::move(client), self->start_.tls);
+    if (!started) self->environment_.log.error("views and alerts are not served: {}", started.error().describe());
+    self->engine_started_.set();
+  }
+
+  static Task<void> accept_streams(SqlChild* self) {
+    for (;;) {
+      std::unique_ptr<runtime::Stream> stream = co_await accept_stream(&self->environment_.executor, self->options_.link);
+      if (stream == nullptr) co_return;
+      if (self->stopping_.stop_requested()) continue;
+      self->streams_.spawn(&ChildService::serve_stream, &self->service_, std::move(stream), self->stopping_.token());
+    }
+  }
+
+  // Returns when the control stream ends.
+  Task<Result<void>> answer_heartbeats(runtime::Stream* control) {
+    for (;;) {
+      WEIR_CO_TRY(Heartbeat heartbeat, co_await receive_message<Heartbeat>(control));
+      co_await host_.set_nodes(std::move(heartbeat.nodes));
+      WEIR_CO_CHECK(co_await send_message(control, options_.process == nullptr ? ProcessStats() : options_.process->stats()));
+    }
+  }
+
+  runtime::Environment& environment_;
+  const SqlChildOptions& options_;
+  const ChildStart& start_;
+  CallPool broker_calls_;
+  StatementGuard guard_;
+  BrokerClient broker_;  // used on the engine's shard only
+  EngineHost host_;
+  runtime::Event engine_started_;
+  ChildService service_;
+  runtime::StopSource stopping_;
+  runtime::TaskGroup streams_;
+  runtime::TaskGroup tasks_;
+};
+
+}  // namespace
+
+Task<Result<void>> run_sql_child(runtime::Environment environment, SqlChildOptions options) {
+  const std::unique_ptr<runtime::Stream> control = co_await accept_stream(&environment.executor, options.link);
+  if (control == nullptr) co_return fail(ErrorCode::kConnectionClosed);
+  WEIR_CO_TRY(const ChildStart start, co_await receive_message<ChildStart>(control.get()));
+  SqlChild child(environment, options, start);
+  co_await child.run(control.get());
+  co_return Result<void>();
+}
+
+}  // namespace weir::node

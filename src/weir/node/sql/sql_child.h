@@ -1,0 +1,27 @@
+// The SQL process of a node: parser, planner, engine, alerts and client sessions. The broker starts it (sql_supervisor.h).
+//
+// Shards   sessions and result formatting run on the first, the engine on the second. A heartbeat passes through both
+#pragma once
+
+#include <memory>
+
+#include "weir/node/options.h"
+#include "weir/runtime/child_process.h"
+
+namespace weir::node {
+
+// All pointers outlive the run.
+struct SqlChildOptions {
+  engine::EngineOptions engine;
+  std::shared_ptr<const auth::Identity> identity;  // for the other brokers
+  EngineShards shards;
+  runtime::ProcessLink* link = nullptr;         // of the first shard
+  runtime::ProcessLink* engine_link = nullptr;  // of the engine's shard
+  const Process* process = nullptr;             // null in a simulation
+};
+
+// Serves until the broker closes the control stream, then makes everything durable. If the engine cannot open, the process keeps
+// running and returns that error to every request. Errors: the broker did not send ChildStart.
+runtime::Task<Result<void>> run_sql_child(runtime::Environment environment, SqlChildOptions options);
+
+}  // namespace weir::node

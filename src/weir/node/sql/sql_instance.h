@@ -1,0 +1,77 @@
+// One run of the SQL process, from its launch to its exit, as the broker sees it.
+//
+// Owner    SqlSupervisor, shared with the requests and sessions that use it. Shard    the broker's.
+// Order    start, wait, close
+// Holds    after kMissedHeartbeatsMax missed heartbeats the process gets SIGABRT, and kAbortHeartbeatsMax later SIGKILL. Heartbeats
+//          are counted, not timed, so a suspended machine is not taken for a hang
+#pragma once
+
+#include <memory>
+
+#include "weir/node/registered_nodes.h"
+#include "weir/node/sql/broker_service.h"
+#include "weir/node/sql/call_pool.h"
+
+namespace weir::node {
+
+// What every instance uses of the broker. All of it outlives them.
+struct SqlInstanceContext {
+  runtime::Environment& environment;
+  server::Services& services;
+  const auth::Gate& gate;
+  RegisteredNodes& nodes;
+  runtime::WaitQueue& state_changed;  // notified when the engine becomes ready
+};
+
+class SqlInstance {
+ public:
+  static constexpr Duration kHeartbeatInterval = 1s;
+  static constexpr int kMissedHeartbeatsMax = 30;
+  static constexpr int kAbortHeartbeatsMax = 5;
+
+  SqlInstance(const SqlInstanceContext& context, std::unique_ptr<runtime::ChildProcess> process, uint64_t number);
+
+  Task<void> start(ChildStart start);
+  // Asks the process to make everything durable and exit. Heartbeats end, so a process that takes too long is killed.
+  void request_stop();
+  // Resolves when the process has exited. Its description says why the broker ended it, if it did.
+  Task<runtime::ChildExit> wait();
+  // Resolves when nothing runs for the process any more.
+  Task<void> close();
+
+  template <typename Call>
+  Task<Result<typename Call::Response>> call(Call call, Deadline deadline = Deadline::never()) {
+    return calls_.call<ChildRequest>(std::move(call), deadline);
+  }
+  CallPool& calls() { return calls_; }
+
+  int64_t pid() const { return process_->pid(); }
+  // Counts launches, from 1.
+  uint64_t number() const { return number_; }
+  // The engine has recovered its objects.
+  bool is_ready() const { return is_ready_; }
+  bool is_responsive() const { return missed_heartbeats_ <= 2; }
+  // As of the last heartbeat.
+  const ProcessStats& stats() const { return stats_; }
+
+ private:
+  static Task<void> send_heartbeats(SqlInstance* self, ChildStart start);
+  static Task<void> watch_heartbeats(SqlInstance* self);
+  static Task<void> accept_streams(SqlInstance* self);
+  static Task<void> await_engine(SqlInstance* self);
+
+  const SqlInstanceContext context_;
+  const std::unique_ptr<runtime::ChildProcess> process_;
+  const uint64_t number_;
+  std::unique_ptr<runtime::Stream> control_;
+  CallPool calls_;
+  BrokerService service_;
+  bool is_ready_ = false;
+  int missed_heartbeats_ = 0;
+  bool is_aborted_ = false;
+  ProcessStats stats_;
+  runtime::StopSource exited_;
+  runtime::TaskGroup tasks_;
+};
+
+}  // namespace weir::node

@@ -1,0 +1,115 @@
+#include "weir/node/sql/sql_service.h"
+
+#include <fmt/format.h>
+
+#include "weir/base/metric_text.h"
+#include "weir/node/among_brokers.h"
+#include "weir/node/broker.h"
+#include "weir/node/sql/http_relay.h"
+#include "weir/node/sql/remote_engine.h"
+#include "weir/node/sql/session_relay.h"
+#include "weir/node/sql/sql_supervisor.h"
+#include "weir/node/sql_door.h"
+#include "weir/node/view_metrics.h"
+
+namespace weir::node {
+namespace {
+
+constexpr Duration kCancelWaitMax = 5s;
+
+bool is_this_machine(const std::string& host) { return host == "localhost" || host == "::1" || host.starts_with("127."); }
+
+}  // namespace
+
+std::string sql_address(const runtime::Endpoint& door, const std::string& host) {
+  const bool is_elsewhere = is_this_machine(door.host) && !is_this_machine(host);
+  return is_elsewhere ? fmt::format("{} on {}", door.text(), host) : door.text();
+}
+
+SqlService::SqlService(Surroundings& around, const Broker& broker, const auth::Gate& gate)
+    : around_(around),
+      broker_(broker),
+      gate_(gate),
+      supervisor_(std::make_unique<SqlSupervisor>(around.named("sql"), around.options.sql_launcher)) {}
+
+SqlService::~SqlService() = default;
+
+Task<Result<void>> SqlService::serve() {
+  const NodeOptions& options = around_.options;
+  if (options.sql_launcher == nullptr) co_return Result<void>();
+  co_await broker_.services().metadata.subscribe(nodes_);
+  is_serving_ = true;
+  supervisor_->start(broker_.services(), gate_, nodes_,
+                     {.home = {.node = options.server.node_id, .address = address()},
+                      .requires_login = gate_.asks(),
+                      .broker = address_among_brokers(options),
+                      .tls = options.to_brokers.tls});
+  // The engine reports any other error of its directory.
+  const Result<runtime::DirEntry> objects = co_await around_.environment.disk.stat(options.engine.dir + "/objects");
+  if (objects || objects.error().code() != ErrorCode::kNotFound) supervisor_->demand();
+  co_return Result<void>();
+}
+
+Task<Result<void>> SqlService::stop() {
+  if (std::exchange(is_serving_, false)) broker_.services().metadata.unsubscribe(nodes_);
+  co_await supervisor_->stop();
+  co_return Result<void>();
+}
+
+std::string SqlService::address() const {
+  const std::optional<runtime::Endpoint> door = door_ == nullptr ? std::nullopt : door_->endpoint();
+  return door ? sql_address(*door, address_for_clients(around_.options).host) : "";
+}
+
+std::unique_ptr<console::EngineReader> SqlService::engine_for(const auth::Caller& caller) {
+  return std::make_unique<RemoteEngine>(*supervisor_, caller);
+}
+
+std::unique_ptr<console::SqlRoutes> SqlService::routes_for(const auth::Caller& caller) {
+  return std::make_unique<HttpRelay>(*supervisor_, waiting_requests_, caller);
+}
+
+Task<void> SqlService::serve_session(pgwire::Connection* connection, pgwire::SessionStart start) {
+  return relay_session(&around_.environment.executor, supervisor_.get(), connection, std::move(start));
+}
+
+Task<void> SqlService::cancel(int32_t pid, int32_t secret) {
+  const std::shared_ptr<SqlInstance> instance = supervisor_->current();
+  if (instance == nullptr) co_return;
+  (void)co_await instance->call(CancelSession{pid, secret}, Deadline::at(around_.environment.executor.now() + kCancelWaitMax));
+}
+
+Task<void> SqlService::refresh_scraped_objects() {
+  const std::shared_ptr<SqlInstance> instance = supervisor_->current();
+  Result<std::vector<engine::ObjectStatus>> objects = fail(ErrorCode::kUnavailable);
+  if (instance != nullptr && instance->is_ready()) {
+    const Deadline deadline = Deadline::at(around_.environment.executor.now() + kScrapeWaitMax);
+    objects = co_await instance->call(ListObjects{engine::itself()}, deadline);
+  }
+  if (objects) {
+    scraped_objects_ = std::move(*objects);
+    co_return;
+  }
+  for (engine::ObjectStatus& object : scraped_objects_) object.job.failure = objects.error();
+}
+
+Task<void> SqlService::add_metrics(std::string* text) {
+  co_await refresh_scraped_objects();
+  const SqlInstance* const instance = supervisor_->current().get();
+  add_metric(*text, "weir_sql_process_up", "gauge", "1 while the SQL process runs and responds. It starts when SQL is first used.",
+             instance != nullptr && instance->is_responsive() ? 1 : 0);
+  add_metric(*text, "weir_sql_process_restarts_total", "counter", "Times the SQL process crashed, hung or was killed.",
+             supervisor_->restarts());
+  add_metric(*text, "weir_sql_process_cpu_seconds_total", "counter", "CPU time of the SQL process, across restarts.",
+             supervisor_->cpu_seconds());
+  add_metric(*text, "weir_sql_process_resident_memory_bytes", "gauge", "Resident memory of the SQL process.",
+             instance == nullptr ? 0 : instance->stats().resident_bytes);
+  add_view_metrics(*text, scraped_objects_);
+}
+
+void SqlService::add_usage(console::NodeFacts& facts) const {
+  facts.cpu_seconds += supervisor_->cpu_seconds();
+  if (supervisor_->current() != nullptr) facts.memory_bytes += supervisor_->current()->stats().resident_bytes;
+}
+
+}  // namespace weir::node

@@ -1,0 +1,70 @@
+// SQL as a part of a node. The engine runs in a child process (sql_child.h); this is everything that the broker has of it.
+//
+// A node is ready before its views are: their state is recovered while clients are served.
+// Shard    the broker's.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "weir/console/engine_reader.h"
+#include "weir/console/node_facts.h"
+#include "weir/console/sql_routes.h"
+#include "weir/node/component.h"
+#include "weir/node/registered_nodes.h"
+#include "weir/node/surroundings.h"
+#include "weir/pgwire/doorkeeper.h"
+
+namespace weir::node {
+
+class Broker;
+class SqlDoor;
+class SqlSupervisor;
+
+class SqlService final : public Component, public pgwire::SessionBackend {
+ public:
+  // How long /metrics waits for the SQL process.
+  static constexpr Duration kScrapeWaitMax = 1s;
+
+  // Without options.sql_launcher, every request fails with kUnavailable. All arguments outlive the service.
+  SqlService(Surroundings& around, const Broker& broker, const auth::Gate& gate);
+  ~SqlService() override;
+
+  // Where other nodes send people who ask them for objects of this one. Before serve(); open by then.
+  void answers_at(const SqlDoor& door) { door_ = &door; }
+  Task<Result<void>> serve() override;
+  // May be called twice.
+  Task<Result<void>> stop() override;
+
+  // With the permissions of `caller`. The service outlives them.
+  std::unique_ptr<console::EngineReader> engine_for(const auth::Caller& caller);
+  std::unique_ptr<console::SqlRoutes> routes_for(const auth::Caller& caller);
+  Task<void> serve_session(pgwire::Connection* connection, pgwire::SessionStart start) override;
+  Task<void> cancel(int32_t pid, int32_t secret) override;
+
+  // Of the process and of the objects. While the process does not respond, the objects of the last scrape are reported as down.
+  Task<void> add_metrics(std::string* text);
+  // Adds the CPU time and memory of the process.
+  void add_usage(console::NodeFacts& facts) const;
+
+ private:
+  std::string address() const;
+  Task<void> refresh_scraped_objects();
+
+  Surroundings& around_;
+  const Broker& broker_;
+  const auth::Gate& gate_;
+  const SqlDoor* door_ = nullptr;
+  RegisteredNodes nodes_;
+  bool is_serving_ = false;
+  size_t waiting_requests_ = 0;
+  std::vector<engine::ObjectStatus> scraped_objects_;
+  std::unique_ptr<SqlSupervisor> supervisor_;
+};
+
+// The address by which people reach SQL at `door` of a node that others call `host`: "localhost:9095 on n2", when only that
+// machine reaches it.
+std::string sql_address(const runtime::Endpoint& door, const std::string& host);
+
+}  // namespace weir::node

@@ -1,0 +1,66 @@
+// Keeps the SQL process running: starts it on first use, logs its crashes and restarts it.
+//
+// Owner    SqlService. Shard    the broker's.
+// Holds    - at most one process runs, and launches are at least kLaunchInterval apart
+//          - nothing is launched before start() or after stop()
+#pragma once
+
+#include <memory>
+
+#include "weir/node/sql/sql_instance.h"
+
+namespace weir::node {
+
+class SqlSupervisor {
+ public:
+  static constexpr Duration kLaunchInterval = 1s;
+  // How long a request waits for a restart.
+  static constexpr Duration kAcquireWaitMax = 5s;
+
+  // Without `launcher`, the node has no SQL.
+  SqlSupervisor(runtime::Environment environment, runtime::ChildLauncher* launcher)
+      : environment_(environment), launcher_(launcher), tasks_(environment.executor) {}
+
+  // `start` is what every process gets, apart from its nodes and the crash history. The references outlive the supervisor.
+  void start(server::Services& services, const auth::Gate& gate, RegisteredNodes& nodes, ChildStart start);
+  // From now on a process runs.
+  void demand() { is_demanded_.set(); }
+  // Resolves when the process has exited. May be called twice.
+  Task<void> stop();
+
+  // The running process, which is started if necessary. Its engine may still be recovering. Errors: kUnavailable.
+  Task<Result<std::shared_ptr<SqlInstance>>> acquire();
+  // The running process once its engine is ready, or null after `within`. Starts nothing.
+  Task<std::shared_ptr<SqlInstance>> await_engine(Duration within);
+  // Null between a crash and the restart.
+  const std::shared_ptr<SqlInstance>& current() const { return current_; }
+
+  // SQL has not been used, so there are no objects.
+  bool is_unused() const { return launcher_ != nullptr && !is_demanded_.is_set(); }
+  bool is_stopping() const { return stopping_.stop_requested(); }
+  uint64_t restarts() const { return restarts_; }
+  // Of all processes so far.
+  double cpu_seconds() const { return past_cpu_seconds_ + (current_ == nullptr ? 0 : current_->stats().cpu_seconds); }
+
+ private:
+  static Task<void> supervise(SqlSupervisor* self);
+  Task<void> run_process();
+  void report(const SqlInstance& instance, const runtime::ChildExit& exit);
+
+  runtime::Environment environment_;
+  runtime::ChildLauncher* const launcher_;
+  std::optional<SqlInstanceContext> context_;
+  ChildStart start_;
+  CrashHistory crashes_;
+  std::shared_ptr<SqlInstance> current_;
+  std::string launch_error_;  // of the last launch
+  uint64_t launches_ = 0;
+  uint64_t restarts_ = 0;
+  double past_cpu_seconds_ = 0;
+  runtime::Event is_demanded_;
+  runtime::WaitQueue state_changed_;
+  runtime::StopSource stopping_;
+  runtime::TaskGroup tasks_;
+};
+
+}  // namespace weir::node

@@ -1,0 +1,38 @@
+// What the SQL process does around a statement: rejects one that crashed it, and sends changes to the broker's audit log.
+//
+// Owner    SqlChild. Shard    that of the sessions.
+#pragma once
+
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "weir/auth/gate.h"
+#include "weir/runtime/executor.h"
+
+namespace weir::node {
+
+class CallPool;
+struct ChildStart;
+
+class StatementGuard {
+ public:
+  // `executor` and `broker` outlive the guard.
+  StatementGuard(runtime::Executor& executor, CallPool& broker, const ChildStart& start);
+
+  // False: every caller has all permissions, and nothing is audited.
+  bool requires_login() const { return requires_login_; }
+  // Errors: SQLSTATE 54000 for a statement that is rejected after crashes.
+  Result<void> admit(std::string_view sql) const;
+  // As auth::Gate has them. If the process exits between the two, the broker records the outcome as unknown.
+  runtime::Task<Result<void>> begin_change(auth::Caller caller, std::string statement);
+  runtime::Task<void> end_change(auth::Caller caller, std::string statement, std::string outcome);
+
+ private:
+  runtime::Executor& executor_;
+  CallPool& broker_;
+  const bool requires_login_;
+  std::map<uint64_t, MonoTime> rejected_until_;  // by the hash of the text
+};
+
+}  // namespace weir::node
