@@ -22,7 +22,8 @@ constexpr size_t kLargeAllocationBytes = 16 << 20;
 // Midway between the budget and the available memory, because an OOM kill may take the whole container. 0: no limit.
 uint64_t sql_heap_limit(uint64_t budget_bytes, uint64_t memory_bytes) {
   if (memory_bytes == 0) return 0;
-  return std::max(((budget_bytes == 0 ? memory_bytes / 2 : budget_bytes) + memory_bytes) / 2, budget_bytes + kSqlHeadroomBytesMin);
+  return std::max(((budget_bytes == 0 ? memory_bytes / 2 : budget_bytes) + memory_bytes) / 2,
+                  budget_bytes + kSqlHeadroomBytesMin);
 }
 
 // If memory is left, one allocation was too large and its caller is at fault. Otherwise the largest user is.

@@ -4,7 +4,8 @@
 
 namespace weir::console {
 
-Console::Console(runtime::Environment& env, client::Cluster& cluster, EngineReader& engine, SqlRoutes& sql, NodeWatch& watch, Visitor visitor)
+Console::Console(runtime::Environment& env, client::Cluster& cluster, EngineReader& engine, SqlRoutes& sql, NodeWatch& watch,
+                 Visitor visitor)
     : watch_(watch),
       visitor_(std::move(visitor)),
       lists_(engine, cluster, watch.history(), visitor_),

@@ -20,7 +20,8 @@ namespace weir::console {
 
 class Console {
  public:
-  Console(runtime::Environment& env, client::Cluster& cluster, EngineReader& engine, SqlRoutes& sql, NodeWatch& watch, Visitor visitor);
+  Console(runtime::Environment& env, client::Cluster& cluster, EngineReader& engine, SqlRoutes& sql, NodeWatch& watch,
+          Visitor visitor);
 
   void add_routes(http::Router& router);
   Task<void> close();

@@ -1,4 +1,5 @@
-// What the console reads from the engine, which runs on another shard or in another process. Every result is a value of bounded size.
+// What the console reads from the engine, which runs on another shard or in another process. Every result is a value of bounded
+// size.
 //
 // Owner    node. Shard    the HTTP server's.
 // Errors   those of engine::Engine; kUnavailable while there is no engine.

@@ -1,5 +1,5 @@
-// The HTTP routes that take SQL or return unbounded results. They run in the engine's process (local_sql_routes.h); a broker relays
-// them.
+// The HTTP routes that take SQL or return unbounded results. They run in the engine's process (local_sql_routes.h); a broker
+// relays them.
 //
 // Owner    node; one for each caller. close() after the HTTP server has stopped.
 #pragma once

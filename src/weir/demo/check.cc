@@ -27,6 +27,12 @@ constexpr uint64_t kChunkEvents = 5000;
 constexpr Duration kSendAllMax = std::chrono::minutes(10);
 constexpr Duration kCompareMax = std::chrono::minutes(5);
 
+Task<Result<void>> kill_process(Play* play, bool is_sql_process, runtime::StopToken stop) {
+  if (is_sql_process) co_return co_await play->stage().kill_sql_process(stop);
+  WEIR_CO_CHECK(co_await play->kill_and_restart(stop));
+  co_return Result<void>();
+}
+
 Task<Result<bool>> check(runtime::Environment& env, Play& play, const DemoCheckArgs& args, runtime::StopToken stop) {
   runtime::Executor& executor = env.executor;
   WEIR_CO_CHECK(co_await play.open(stop));
@@ -36,6 +42,7 @@ Task<Result<bool>> check(runtime::Environment& env, Play& play, const DemoCheckA
   const MonoTime began = executor.now();
   Result<void> sent;
   uint64_t kills = 0;
+  uint64_t sql_kills = 0;
   while (sent && feeder.sent() < args.events) {
     sent = co_await feeder.send(std::min(kChunkEvents, args.events - feeder.sent()),
                                 {Deadline::at(executor.now() + kSendAllMax), stop});
@@ -43,8 +50,9 @@ Task<Result<bool>> check(runtime::Environment& env, Play& play, const DemoCheckA
                   executor.now());
     if (kills < args.kills && feeder.sent() * (args.kills + 1) >= args.events * (kills + 1)) {
       ++kills;
-      const Result<Duration> again = co_await play.kill_and_restart(stop);
-      if (!again) sent = fail(again.error());
+      const bool kills_sql = !args.bootstrap && kills % 2 == 0;
+      sql_kills += kills_sql ? 1 : 0;
+      if (sent) sent = co_await kill_process(&play, kills_sql, stop);
     }
   }
   Result<Audit> audit = sent ? co_await play.compare(feeder, kCompareMax, stop) : Result<Audit>(fail(sent.error()));
@@ -53,6 +61,7 @@ Task<Result<bool>> check(runtime::Environment& env, Play& play, const DemoCheckA
   if (!audit) co_return fail(audit.error());
   const double seconds = std::chrono::duration<double>(executor.now() - began).count();
   print_audit(*audit);
+  if (sql_kills > 0) fmt::print("kills: {} of the broker, {} of the SQL process\n", kills - sql_kills, sql_kills);
   if (audit->is_exact()) {
     fmt::print("exact: {} events, {} kills, {} events a second from the first event to equal numbers\n",
                with_commas(feeder.sent()), kills,
@@ -67,7 +76,7 @@ constexpr std::string_view kCheckPage =
 usage: weir demo check [options]
 
   --events N                  how many (default 1000000), as fast as they are taken
-  --kills N                   SIGKILLs of the process on the way (default 0); it starts again each time
+  --kills N                   SIGKILLs on the way (default 0), of the broker and of its SQL process in turn; each restarts
   -b, --bootstrap-server LIST use the topics of this Kafka; the process is weir sql run then (default: a broker of its own)
   --seed N                    which story (default 1)
   --keep                      leave the directory with data and log

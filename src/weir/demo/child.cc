@@ -10,14 +10,19 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <cstdlib>
+#include <filesystem>
 #include <system_error>
 
 #include <fmt/format.h>
+
+#include "weir/command/proc_files.h"
 
 namespace weir::demo {
 namespace {
 
 constexpr int kPortsTried = 2000;
+constexpr size_t kParentPidField = 4;  // of /proc/PID/stat
 
 bool is_free(uint16_t port) {
   const int fd = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
@@ -63,6 +68,16 @@ Result<Child> Child::start(const std::vector<std::string>& arguments, const std:
 }
 
 Child::~Child() { end(SIGKILL); }
+
+std::optional<pid_t> Child::find_own_child() const {
+  std::error_code error;
+  for (std::filesystem::directory_iterator entry("/proc", error), end; entry != end && !error; entry.increment(error)) {
+    const auto pid = static_cast<pid_t>(std::strtol(entry->path().filename().c_str(), nullptr, 10));
+    const std::string stat = pid > 0 ? command::proc_text(entry->path() / "stat") : "";
+    if (!stat.empty() && !stat.contains(") Z ") && std::cmp_equal(command::stat_field(stat, kParentPidField), pid_)) return pid;
+  }
+  return std::nullopt;
+}
 
 bool Child::has_ended() {
   if (pid_ > 0 && ::waitpid(pid_, nullptr, WNOHANG) == pid_) pid_ = -1;

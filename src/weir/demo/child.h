@@ -3,6 +3,7 @@
 
 #include <sys/types.h>
 
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -24,6 +25,8 @@ class Child {
   ~Child();  // kills it
 
   pid_t pid() const { return pid_; }
+  // A child of that process that has not exited, such as the SQL process of a node.
+  std::optional<pid_t> find_own_child() const;
   bool has_ended();
   // Sends `signal` and waits for the end.
   void end(int signal);

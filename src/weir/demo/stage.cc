@@ -1,5 +1,7 @@
 #include "weir/demo/stage.h"
 
+#include <signal.h>
+
 #include <fmt/format.h>
 
 #include "weir/command/node_client.h"
@@ -15,6 +17,7 @@ namespace {
 
 constexpr Duration kStartMax = 60s;
 constexpr Duration kLookInterval = 2ms;
+constexpr Duration kProcessLookInterval = 25ms;
 constexpr size_t kLogBytesMax = 64 << 20;
 constexpr size_t kLastWordsBytes = 2000;
 
@@ -39,6 +42,24 @@ Task<Result<Duration>> Stage::start(runtime::StopToken stop) {
 
 void Stage::end(int signal) {
   if (child_) child_->end(signal);
+}
+
+Task<Result<void>> Stage::kill_sql_process(runtime::StopToken stop) {
+  WEIR_CO_TRY(const pid_t pid, co_await await_sql_process(0, stop));
+  ::kill(pid, SIGKILL);
+  WEIR_CO_CHECK(co_await await_sql_process(pid, stop));
+  co_return Result<void>();
+}
+
+Task<Result<pid_t>> Stage::await_sql_process(pid_t old, runtime::StopToken stop) {
+  runtime::Executor& executor = env_.executor;
+  const MonoTime give_up = executor.now() + kStartMax;
+  while (child_ && !child_->has_ended() && executor.now() < give_up) {
+    const std::optional<pid_t> pid = child_->find_own_child();
+    if (pid && *pid != old) co_return *pid;
+    WEIR_CO_CHECK(co_await runtime::sleep_until(executor, executor.now() + kProcessLookInterval, stop));
+  }
+  co_return fail(ErrorCode::kUnavailable, fmt::format("weir has no SQL process:\n{}", last_words()));
 }
 
 Task<Result<std::string>> Stage::post(std::string target, std::string body) {

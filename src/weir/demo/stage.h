@@ -27,6 +27,8 @@ class Stage {
   // SIGKILL: nothing is put in order.
   void kill() { end(9); }
   void end(int signal);
+  // Sends SIGKILL to the node's SQL process. Resolves when the node has started another one. Errors: kUnavailable.
+  Task<Result<void>> kill_sql_process(runtime::StopToken stop);
 
   // What the node answers to SQL. Errors: those of NodeContext::ask.
   Task<Result<std::string>> post(std::string target, std::string body);
@@ -34,6 +36,8 @@ class Stage {
   std::string url(std::string_view path) const;
 
  private:
+  // Waits for a SQL process other than `old`.
+  Task<Result<pid_t>> await_sql_process(pid_t old, runtime::StopToken stop);
   std::string last_words() const;
 
   runtime::Environment& env_;

@@ -1,6 +1,7 @@
 // The engine on a shard of its own: a heavy query must not hold up sessions and their cancellation.
 //
-// Owner    the SQL process of a node, or `weir sql run`. Shard    `here`; all that is inside is made, touched and destroyed on `there`.
+// Owner    the SQL process of a node, or `weir sql run`. Shard    `here`; all that is inside is made, touched and destroyed on
+// `there`.
 #pragma once
 
 #include <memory>

@@ -28,7 +28,7 @@ class RoomTransport : public rpc::Transport {
 
 struct RoomMeans {
   client::ClientOptions client;
-  std::unique_ptr<RoomTransport> transport = nullptr;           // of `client`, when it has one of its own
+  std::unique_ptr<RoomTransport> transport = nullptr;  // of `client`, when it has one of its own
   std::unique_ptr<console::EngineReader> engine;
   std::unique_ptr<console::SqlRoutes> sql;
 };

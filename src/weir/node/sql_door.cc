@@ -11,8 +11,8 @@ constexpr std::string_view kSocketName = ".s.PGSQL.";  // and the port: where Po
 
 }  // namespace
 
-SqlDoor::SqlDoor(runtime::Environment environment, std::optional<HttpOptions> where, pgwire::SessionBackend& backend, const Entrance* entrance,
-                 std::string owner_dir)
+SqlDoor::SqlDoor(runtime::Environment environment, std::optional<HttpOptions> where, pgwire::SessionBackend& backend,
+                 const Entrance* entrance, std::string owner_dir)
     : environment_(environment),
       where_(std::move(where)),
       backend_(backend),

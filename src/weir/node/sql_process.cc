@@ -46,7 +46,9 @@ class SqlPages final : public http::Handler, public console::NodeFactsSource, pu
   }
 
   RoomMeans means_for(const auth::Caller& /*caller*/) override {
-    return {.client = {.bootstrap = options_.bootstrap, .client_id = "weir-console"}, .engine = std::make_unique<CallerEngine>(engine_), .sql = std::make_unique<console::LocalSqlRoutes>(environment_, engine_)};
+    return {.client = {.bootstrap = options_.bootstrap, .client_id = "weir-console"},
+            .engine = std::make_unique<CallerEngine>(engine_),
+            .sql = std::make_unique<console::LocalSqlRoutes>(environment_, engine_)};
   }
 
   console::NodeFacts facts() const override {

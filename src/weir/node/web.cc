@@ -12,12 +12,7 @@ namespace weir::node {
 
 Web::Web(Surroundings& around, const Directories& directories, const Controller& controller, const Broker& broker,
          SqlService& sql, const Entrance& entrance)
-    : around_(around),
-      directories_(directories),
-      controller_(controller),
-      broker_(broker),
-      sql_(sql),
-      entrance_(entrance) {}
+    : around_(around), directories_(directories), controller_(controller), broker_(broker), sql_(sql), entrance_(entrance) {}
 
 Task<Result<void>> Web::check() {
   const std::optional<HttpOptions>& http = around_.options.http;
@@ -67,7 +62,10 @@ RoomMeans Web::means_for(const auth::Caller& caller) {
   auto transport = std::make_unique<CallerTransport>(around_.to_brokers.environment(), around_.options.to_brokers.identity,
                                                      broker_.services(), std::move(own));
   client.transport = transport.get();
-  return {.client = std::move(client), .transport = std::move(transport), .engine = sql_.engine_for(caller), .sql = sql_.routes_for(caller)};
+  return {.client = std::move(client),
+          .transport = std::move(transport),
+          .engine = sql_.engine_for(caller),
+          .sql = sql_.routes_for(caller)};
 }
 
 // Those that clients are told, and those of the certificate.

@@ -19,8 +19,8 @@ inline constexpr std::string_view kWebSocket = "web.sock";
 
 class Web final : public Component, public console::NodeFactsSource, MeansSource {
  public:
-  Web(Surroundings& around, const Directories& directories, const Controller& controller, const Broker& broker,
-      SqlService& sql, const Entrance& entrance);
+  Web(Surroundings& around, const Directories& directories, const Controller& controller, const Broker& broker, SqlService& sql,
+      const Entrance& entrance);
 
   Task<Result<void>> check() override;
   Task<Result<void>> open() override;

@@ -1,5 +1,5 @@
-// A child process of the same program, and streams between it and its parent. Real: posix_spawn and Unix socket pairs. Simulated: a
-// second node.
+// A child process of the same program, and streams between it and its parent. Real: posix_spawn and Unix socket pairs. Simulated:
+// a second node.
 //
 // Shard    an object is used on the shard that created it
 #pragma once

@@ -31,7 +31,8 @@ Task<void> BrokerClient::close() {
 }
 
 Task<Result<rpc::ConnectionPtr>> BrokerClient::connect(runtime::Endpoint to, rpc::Patience patience) {
-  return rpc::NetworkConnection::open(environment_, connections_, std::move(to), {.client_id = kSqlClientId}, std::move(patience));
+  return rpc::NetworkConnection::open(environment_, connections_, std::move(to), {.client_id = kSqlClientId},
+                                      std::move(patience));
 }
 
 Task<Result<std::unique_ptr<runtime::Listener>>> BrokerClient::LinkNetwork::listen(runtime::Endpoint /*at*/) {
@@ -42,7 +43,8 @@ Task<Result<runtime::Endpoint>> BrokerClient::LinkNetwork::probe(runtime::Endpoi
   co_return fail(ErrorCode::kInvalidArgument, "the SQL process has no listeners");
 }
 
-Task<Result<std::unique_ptr<runtime::Stream>>> BrokerClient::LinkNetwork::connect(runtime::Endpoint /*to*/, Deadline /*deadline*/) {
+Task<Result<std::unique_ptr<runtime::Stream>>> BrokerClient::LinkNetwork::connect(runtime::Endpoint /*to*/,
+                                                                                  Deadline /*deadline*/) {
   Result<std::unique_ptr<runtime::Stream>> stream = co_await link.connect();
   if (!stream) co_return fail(ErrorCode::kConnectionRefused, stream.error().message());
   WEIR_CO_CHECK(co_await send_message(stream->get(), BrokerRequest(OpenKafkaConnection())));

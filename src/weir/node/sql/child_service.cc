@@ -96,8 +96,11 @@ Task<Result<void>> ChildService::respond_to(Exchange exchange, RelayHttp call) {
   http::Response response = co_await router.handle({.method = std::move(call.method),
                                                     .target = std::move(call.target),
                                                     .fields = std::move(call.fields),
-                                                    .body = std::move(call.body), .peer = std::move(call.peer), .gone = exchange.gone});
-  const Result<void> sent = co_await send_http_response(&environment_.executor, exchange.stream, std::move(response), exchange.gone);
+                                                    .body = std::move(call.body),
+                                                    .peer = std::move(call.peer),
+                                                    .gone = exchange.gone});
+  const Result<void> sent =
+      co_await send_http_response(&environment_.executor, exchange.stream, std::move(response), exchange.gone);
   co_await routes.close();
   co_return sent;
 }

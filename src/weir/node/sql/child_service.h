@@ -16,7 +16,11 @@ class ChildService {
 
   // All arguments outlive the service. `engine_started` is set when the engine has opened, or has failed to.
   ChildService(runtime::Environment& environment, EngineHost& host, StatementGuard& guard, runtime::Event& engine_started)
-      : environment_(environment), host_(host), guard_(guard), engine_started_(engine_started), sessions_(environment, host, &guard) {}
+      : environment_(environment),
+        host_(host),
+        guard_(guard),
+        engine_started_(engine_started),
+        sessions_(environment, host, &guard) {}
 
   // Serves requests until the stream ends or `stop` is requested, and returns when the last one has finished.
   static Task<void> serve_stream(ChildService* self, std::unique_ptr<runtime::Stream> stream, runtime::StopToken stop);

@@ -1,8 +1,8 @@
 // Encodes plain values for the sockets between the broker and the SQL process. Both run the same binary, so the format has no
 // versions and is never stored.
 //
-// A struct is encoded field by field, found by structured bindings: a new field needs no change here, and a field of an unsupported
-// type is a compile error. Decoding accepts any bytes.
+// A struct is encoded field by field, found by structured bindings: a new field needs no change here, and a field of an
+// unsupported type is a compile error. Decoding accepts any bytes.
 #pragma once
 
 #include <memory>
@@ -220,7 +220,8 @@ template <typename T>
 Result<T> decode_message(ByteView bytes) {
   Reader in(bytes);
   Result<T> value(std::in_place, codec_detail::get<T>(in));
-  if (in.failed() || in.remaining() > 0) return fail(ErrorCode::kMalformedFrame, "malformed message between broker and SQL process");
+  if (in.failed() || in.remaining() > 0)
+    return fail(ErrorCode::kMalformedFrame, "malformed message between broker and SQL process");
   return value;
 }
 

@@ -11,10 +11,12 @@ namespace {
 ReadViews::Response sample_views() {
   using columnar::TypeKind;
   engine::ViewRows rows;
-  rows.schema.fields = {{"price", {.kind = TypeKind::kNumeric, .precision = 10, .scale = 2}}, {"note", {.kind = TypeKind::kText}}};
+  rows.schema.fields = {{"price", {.kind = TypeKind::kNumeric, .precision = 10, .scale = 2}},
+                        {"note", {.kind = TypeKind::kText}}};
   rows.key = {1};
-  rows.rows = {{{rows.schema.fields[0].type, columnar::Numeric::of(-1999, 2)}, {rows.schema.fields[1].type, std::string("a\0b", 3)}},
-               {{rows.schema.fields[0].type, {}}, {rows.schema.fields[1].type, std::string()}}};
+  rows.rows = {
+      {{rows.schema.fields[0].type, columnar::Numeric::of(-1999, 2)}, {rows.schema.fields[1].type, std::string("a\0b", 3)}},
+      {{rows.schema.fields[0].type, {}}, {rows.schema.fields[1].type, std::string()}}};
   rows.frontier.epoch = UINT64_MAX;
   rows.warning = "incomplete";
   const Error error = Error(ErrorCode::kNotFound, "no such view")
@@ -63,7 +65,11 @@ TEST(SqlLinkCodec, damaged_messages_are_survived) {
 // Property: the relay knows where PostgreSQL messages end, however reads split them. Fails when an error would be inserted into
 // the middle of a message.
 TEST(SessionRelay, finds_message_boundaries) {
-  const std::string bytes("D\0\0\0\7abc" "n\0\0\0\4" "Z\0\0\0\5I", 19);
+  const std::string bytes(
+      "D\0\0\0\7abc"
+      "n\0\0\0\4"
+      "Z\0\0\0\5I",
+      19);
   for (size_t split = 0; split <= bytes.size(); ++split) {
     MessageBoundaries messages;
     messages.feed(as_bytes(bytes).first(split));

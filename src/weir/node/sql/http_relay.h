@@ -1,4 +1,5 @@
-// The HTTP routes of SQL in the broker: each request goes to the SQL process as it is, and its response comes back piece by piece.
+// The HTTP routes of SQL in the broker: each request goes to the SQL process as it is, and its response comes back piece by
+// piece.
 //
 // Owner    a caller's Room. Shard    the broker's.
 // Errors   503 if the process exits before the response begins. If it exits later, the body ends with a line {"error": ...}

@@ -1,8 +1,8 @@
 // What the broker and the SQL process send each other (codec.h), one message per frame (frames.h).
 //
 // The first stream that the broker opens is the control stream: ChildStart, then a Heartbeat and its response once per second.
-// Closing it stops the SQL process. Every other stream carries requests, one at a time, each followed by a Result of its Response.
-// Closing such a stream abandons its request.
+// Closing it stops the SQL process. Every other stream carries requests, one at a time, each followed by a Result of its
+// Response. Closing such a stream abandons its request.
 #pragma once
 
 #include <map>

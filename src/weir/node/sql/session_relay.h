@@ -1,5 +1,5 @@
-// A PostgreSQL session in the broker after its login: bytes are copied between the client and the SQL process through fixed buffers.
-// Only message headers are read, to know where an error can be inserted.
+// A PostgreSQL session in the broker after its login: bytes are copied between the client and the SQL process through fixed
+// buffers. Only message headers are read, to know where an error can be inserted.
 #pragma once
 
 #include "weir/pgwire/connection.h"
@@ -9,8 +9,8 @@ namespace weir::node {
 
 class SqlSupervisor;
 
-// Returns when either side has ended. If the process exits during the session, the client gets FATAL 57P02, or 57P01 when the node
-// is stopping; if there is no process, 57P03.
+// Returns when either side has ended. If the process exits during the session, the client gets FATAL 57P02, or 57P01 when the
+// node is stopping; if there is no process, 57P03.
 runtime::Task<void> relay_session(runtime::Executor* executor, SqlSupervisor* supervisor, pgwire::Connection* client,
                                   pgwire::SessionStart start);
 

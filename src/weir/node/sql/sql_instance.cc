@@ -78,7 +78,8 @@ Task<void> SqlInstance::watch_heartbeats(SqlInstance* self) {
 
 Task<void> SqlInstance::accept_streams(SqlInstance* self) {
   for (;;) {
-    std::unique_ptr<runtime::Stream> stream = co_await accept_stream(&self->context_.environment.executor, &self->process_->link());
+    std::unique_ptr<runtime::Stream> stream =
+        co_await accept_stream(&self->context_.environment.executor, &self->process_->link());
     if (stream == nullptr) co_return;
     self->tasks_.spawn(&BrokerService::serve_stream, &self->service_, std::move(stream), self->exited_.token());
   }

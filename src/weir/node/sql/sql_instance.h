@@ -2,7 +2,8 @@
 //
 // Owner    SqlSupervisor, shared with the requests and sessions that use it. Shard    the broker's.
 // Order    start, wait, close
-// Holds    after kMissedHeartbeatsMax missed heartbeats the process gets SIGABRT, and kAbortHeartbeatsMax later SIGKILL. Heartbeats
+// Holds    after kMissedHeartbeatsMax missed heartbeats the process gets SIGABRT, and kAbortHeartbeatsMax later SIGKILL.
+// Heartbeats
 //          are counted, not timed, so a suspended machine is not taken for a hang
 #pragma once
 

@@ -96,7 +96,8 @@ Task<void> SqlService::refresh_scraped_objects() {
 Task<void> SqlService::add_metrics(std::string* text) {
   co_await refresh_scraped_objects();
   const SqlInstance* const instance = supervisor_->current().get();
-  add_metric(*text, "weir_sql_process_up", "gauge", "1 while the SQL process runs and responds. It starts when SQL is first used.",
+  add_metric(*text, "weir_sql_process_up", "gauge",
+             "1 while the SQL process runs and responds. It starts when SQL is first used.",
              instance != nullptr && instance->is_responsive() ? 1 : 0);
   add_metric(*text, "weir_sql_process_restarts_total", "counter", "Times the SQL process crashed, hung or was killed.",
              supervisor_->restarts());

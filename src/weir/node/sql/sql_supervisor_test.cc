@@ -33,7 +33,8 @@ struct SimSqlChild final : runtime::SimProgram {
     runtime::LocalShard sessions(runtime::ShardId(0), environment.executor);
     runtime::LocalShard engine(runtime::ShardId(1), environment.executor);
     (void)co_await run_sql_child(
-        environment, {.engine = {.dir = "/sql"}, .shards = {&sessions, &engine, &environment}, .link = parent, .engine_link = parent});
+        environment,
+        {.engine = {.dir = "/sql"}, .shards = {&sessions, &engine, &environment}, .link = parent, .engine_link = parent});
   }
 };
 
@@ -93,12 +94,12 @@ class SupervisedSql : public testing::Test {
   void add_user(const std::string& name) {
     const Bytes salt = to_bytes("salt");
     protocol::AlterUserScramCredentialsRequest request;
-    request.upsertions.push_back(
-        {.name = name,
-         .mechanism = 1,
-         .iterations = auth::kIterationsMin,
-         .salt = SharedBytes::copy_of(salt),
-         .salted_password = SharedBytes::copy_of(auth::salted_password(auth::Hash::kSha256, "secret", salt, auth::kIterationsMin))});
+    request.upsertions.push_back({.name = name,
+                                  .mechanism = 1,
+                                  .iterations = auth::kIterationsMin,
+                                  .salt = SharedBytes::copy_of(salt),
+                                  .salted_password = SharedBytes::copy_of(
+                                      auth::salted_password(auth::Hash::kSha256, "secret", salt, auth::kIterationsMin))});
     ASSERT_TRUE(broker_.connect().call(request, 0));
   }
 
@@ -141,7 +142,8 @@ class SupervisedSql : public testing::Test {
   runtime::SimChildLauncher launcher_{broker_.world, broker_.machine, program_};
 };
 
-// Property: no process runs until SQL is used or objects are stored, whatever monitoring asks. Fails when a plain broker pays for SQL.
+// Property: no process runs until SQL is used or objects are stored, whatever monitoring asks. Fails when a plain broker pays for
+// SQL.
 TEST_F(SupervisedSql, starts_on_first_use) {
   start();
   EXPECT_EQ(get("/views"), "{\"objects\":[]}\n");
@@ -197,8 +199,8 @@ TEST_F(SupervisedSql, views_are_exact_under_kills) {
   EXPECT_THAT(get("/metrics"), HasSubstr(fmt::format("\nweir_sql_process_restarts_total {}\n", kills)));
 }
 
-// Property: a crash ends open sessions with 57P02 and requests in progress with 503; a shutdown ends sessions with 57P01. Fails when
-// a client is left waiting, or only sees its connection close.
+// Property: a crash ends open sessions with 57P02 and requests in progress with 503; a shutdown ends sessions with 57P01. Fails
+// when a client is left waiting, or only sees its connection close.
 TEST_F(SupervisedSql, clients_get_an_error) {
   start();
   const auto session = open_session("SELECT 'before' || 'crash'");

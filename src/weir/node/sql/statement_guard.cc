@@ -9,16 +9,17 @@ namespace weir::node {
 
 StatementGuard::StatementGuard(runtime::Executor& executor, CallPool& broker, const ChildStart& start)
     : executor_(executor), broker_(broker), requires_login_(start.requires_login) {
-  for (const RejectedStatement& statement : start.rejected) rejected_until_[statement.hash] = executor.now() + statement.remaining;
+  for (const RejectedStatement& statement : start.rejected)
+    rejected_until_[statement.hash] = executor.now() + statement.remaining;
 }
 
 Result<void> StatementGuard::admit(std::string_view sql) const {
   if (rejected_until_.empty()) return {};
   const auto found = rejected_until_.find(runtime::activity_hash(sql));
   if (found == rejected_until_.end() || found->second <= executor_.now()) return {};
-  const SqlDetail detail{
-      .summary = "statement rejected because it crashed the SQL process repeatedly",
-      .hint = fmt::format("it is accepted again in {} s; the node's log has the backtrace", (found->second - executor_.now()) / 1s + 1)};
+  const SqlDetail detail{.summary = "statement rejected because it crashed the SQL process repeatedly",
+                         .hint = fmt::format("it is accepted again in {} s; the node's log has the backtrace",
+                                             (found->second - executor_.now()) / 1s + 1)};
   return fail(Error(SqlState::kProgramLimitExceeded, detail.summary + "\n" + detail.hint).with(detail));
 }
 

@@ -92,7 +92,8 @@ class RealChild final : public ChildProcess {
     while ((reaped = ::waitpid(pid_, &status, WNOHANG)) == 0) (void)co_await sleep_until(loop_, loop_.now() + kReapPause);
     is_reaped_ = true;
     // A process that was started with SIGCHLD ignored gets no status.
-    ChildExit exit{.is_success = status == 0 && report.empty(), .description = reaped < 0 ? "exited" : describe_wait_status(status)};
+    ChildExit exit{.is_success = status == 0 && report.empty(),
+                   .description = reaped < 0 ? "exited" : describe_wait_status(status)};
     if (!report.empty()) exit.crash = co_await offload_.run(loop_, [&report] { return parse_crash_report(report); });
     co_return exit;
   }

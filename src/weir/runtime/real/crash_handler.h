@@ -1,5 +1,5 @@
-// On a fatal signal, writes the activity (base/activity.h) and the backtrace of the crashing thread to a pipe. The process then dies
-// of that signal. For a signal from another process, such as the SIGABRT after a hang, every registered thread is reported.
+// On a fatal signal, writes the activity (base/activity.h) and the backtrace of the crashing thread to a pipe. The process then
+// dies of that signal. For a signal from another process, such as the SIGABRT after a hang, every registered thread is reported.
 //
 // Format   lines; crash_report.h reads them
 //            thread NAME                 starts a thread's section
@@ -16,8 +16,8 @@ namespace weir::runtime {
 // Once, on the main thread, which it registers.
 void install_crash_handler(int report_fd);
 
-// Gives the calling thread a stack for the handler, so that a stack overflow is reported, and includes it in the report of a hang.
-// The thread runs until the process exits.
+// Gives the calling thread a stack for the handler, so that a stack overflow is reported, and includes it in the report of a
+// hang. The thread runs until the process exits.
 void register_thread_for_crash_reports();
 
 // Reports a failed allocation, attributed to `cause`, and aborts. Allocates nothing.

@@ -8,8 +8,8 @@
 
 namespace weir::runtime {
 
-// Accepts any bytes: a report may be cut short. The activity is the first one reported. Reads the program file, so call it through
-// Offload. In a stripped program, frames have addresses only.
+// Accepts any bytes: a report may be cut short. The activity is the first one reported. Reads the program file, so call it
+// through Offload. In a stripped program, frames have addresses only.
 CrashReport parse_crash_report(std::string_view text);
 
 }  // namespace weir::runtime

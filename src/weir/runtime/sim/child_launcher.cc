@@ -71,7 +71,8 @@ Task<Result<std::unique_ptr<ChildProcess>>> SimChildLauncher::launch() {
   const Endpoint parent_address{parent_.name(), of_parent->local().port};
   const Endpoint child_address{node_.name(), of_child->local().port};
   node_.spawn(&run_program, this, std::make_unique<SimProcessLink>(child_network, std::move(of_child), parent_address));
-  auto child = std::make_unique<Child>(*this, std::make_unique<SimProcessLink>(parent_network, std::move(of_parent), child_address));
+  auto child =
+      std::make_unique<Child>(*this, std::make_unique<SimProcessLink>(parent_network, std::move(of_parent), child_address));
   child_ = child.get();
   co_return child;
 }
