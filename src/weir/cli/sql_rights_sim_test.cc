@@ -94,6 +94,24 @@ class SqlRightsSim : public testing::Test {
     const auto lines = ask(user, sql);
     return fmt::format("{}", fmt::join(lines, "\n"));
   }
+  // Of a statement; after it, those of the view as read by name, and of the list of objects.
+  std::string warnings_for(const std::string& user, std::string sql, std::string view) {
+    const auto ask_all = [](engine::Engine* engine, auth::Caller who, std::string text,
+                            std::string name) -> runtime::Task<std::string> {
+      const auto results = co_await engine->execute(std::move(text), "", who);
+      if (!results) co_return "!" + results.error().message();
+      std::string all = results->back().rows ? results->back().rows->warning : results->back().warning;
+      const auto rows = co_await engine->read({.view = name, .equals = {}, .order = {}}, who);
+      all += "|" + (rows ? rows->warning : "!");
+      const std::vector<engine::ObjectStatus> objects = co_await engine->objects_for(who);
+      for (const engine::ObjectStatus& one : objects) {
+        if (one.name == name) all += fmt::format("|{}", fmt::join(one.warnings, "\n"));
+      }
+      co_return all;
+    };
+    return world_.run(machine_,
+                      ask_all(&life_->engine, {.who = {.name = user}, .host = "10.0.0.1"}, std::move(sql), std::move(view)));
+  }
   // Soon.
   bool comes_to(const std::string& sql, const std::string& line) {
     for (int i = 0; i < 100; ++i) {
@@ -217,6 +235,21 @@ TEST_F(SqlRightsSim, objects_go_under_way) {
       EXPECT_THAT(text_of_answer("alice", statement), HasSubstr("does not exist any more")) << statement;
       ASSERT_THAT(ask("", drop), ElementsAre("DROP TABLE"));
     }
+  }
+}
+
+// Property: the reader of a view learns that rows failed, but sees their values and their topic only with permission to read the
+// source. Fails when DESCRIBE on the source is enough, or one way of reading lacks the check.
+TEST_F(SqlRightsSim, warnings_quote_records_only_for_their_readers) {
+  ask("", "CREATE TABLE orders (word text); CREATE MATERIALIZED VIEW total AS SELECT word::int AS n FROM orders");
+  ASSERT_THAT(ask("", "INSERT INTO orders VALUES ('secret'), ('7')"), ElementsAre("INSERT 0 2"));
+  ASSERT_TRUE(comes_to("SELECT n FROM total", "7"));
+  rules_.rules = {"alice read total", "alice read orders", "bob read total", "bob describe orders"};
+  const std::string count = "materialized view \"total\" lacks the results of 1 row that could not be computed";
+  for (const std::string sql : {"SELECT * FROM total", "SHOW CREATE total", "SHOW VIEWS"}) {
+    EXPECT_EQ(warnings_for("bob", sql, "total"), fmt::format("{0}|{0}|{0}", count)) << sql;
+    EXPECT_THAT(warnings_for("alice", sql, "total"), testing::ContainsRegex("secret.*orders.*secret.*orders.*secret.*orders"))
+        << sql;
   }
 }
 

@@ -7,6 +7,7 @@
 #include "weir/alert/redaction.h"
 #include "weir/base/sql_state.h"
 #include "weir/engine/ddl_executor.h"
+#include "weir/engine/object_warnings.h"
 #include "weir/engine/query_service.h"
 
 namespace weir::engine {
@@ -29,6 +30,7 @@ struct Engine::State {
   Privileges privileges{context, store};
   ClusterNames names{context, store, privileges};
   JobManager jobs{context, store};
+  ObjectWarnings warnings{store, privileges, jobs};
   QueryService queries{context, store, privileges, names, jobs};
   DdlExecutor ddl{context, store, privileges, names, jobs};
 };
@@ -86,7 +88,9 @@ std::vector<ObjectStatus> Engine::objects() const {
     ObjectStatus& status = found.emplace_back(
         ObjectStatus{.kind = entry.kind, .name = entry.name, .unit = entry.unit, .sql = entry.sql, .owner = entry.owner});
     const RunningJob* const job = state_->jobs.serving(entry.name);
-    status.job = state_->jobs.status(entry.name);
+    WarningSubject subject = state_->warnings.subject(entry.name);
+    status.warnings = view_warnings(subject, true);
+    status.job = std::move(subject.status);
     if (job == nullptr) continue;
     if (const streams::View* const view = job->view(entry.name)) status.rows = view->rows();
     if (const alert::AlertPart* const alert = job->alert(entry.name)) status.unsent = alert->unsent();
@@ -102,10 +106,14 @@ Task<std::vector<ObjectStatus>> Engine::objects_for(auth::Caller who) {
   const sql::Catalog part = sight.part_of(state.store.objects().catalog);
   std::vector<ObjectStatus> found = objects();
   std::erase_if(found, [&](const ObjectStatus& one) { return !part.all().contains(one.name); });
+  std::vector<WarningSubject> subjects;
   for (ObjectStatus& one : found) {
+    subjects.push_back(state.warnings.subject(one.name));
     one.sql = part.find(one.name)->text;
     if (!sight.reaches_below(*state.store.objects().catalog.find(one.name), state.store.objects().catalog)) one.hide_sources();
   }
+  std::vector<std::vector<std::string>> warnings = co_await state.warnings.lines(std::move(subjects), &who);
+  for (size_t i = 0; i < found.size(); ++i) found[i].warnings = std::move(warnings[i]);
   co_return found;
 }
 
@@ -130,9 +138,17 @@ Task<std::vector<Result<ViewRows>>> Engine::read_all(std::vector<ReadQuery> quer
     }
   }
   std::vector<Result<ViewRows>> found;
-  for (size_t i = 0; i < queries.size(); ++i)
+  std::vector<WarningSubject> subjects;
+  for (size_t i = 0; i < queries.size(); ++i) {
     found.push_back(allowed[i] ? read_here(queries[i], known ? *known : state.store.objects().catalog)
                                : fail(allowed[i].error()));
+    subjects.push_back(found[i] ? state.warnings.subject(queries[i].view) : WarningSubject());
+    if (found[i]) found[i]->frontier = subjects[i].status.frontier;
+  }
+  const std::vector<std::vector<std::string>> warnings = co_await state.warnings.lines(std::move(subjects), &who);
+  for (size_t i = 0; i < queries.size(); ++i) {
+    for (const std::string& line : warnings[i]) append_warning(found[i]->warning, line);
+  }
   const auto is_missing = [](const Result<ViewRows>& rows) { return !rows && rows.error().code() == ErrorCode::kNotFound; };
   if (!state.names.has_other_nodes() || std::ranges::none_of(found, is_missing)) co_return found;
   const auto directions = co_await state.names.directions_for(&who);
@@ -180,7 +196,7 @@ Result<ViewRows> Engine::read_here(const ReadQuery& query, const sql::Catalog& k
     WEIR_TRY(const size_t column, column_named(order.column));
     request.order.push_back({column, order.descending});
   }
-  return ViewRows{schema, view->definition().key, view->read(request), job->status().frontier};
+  return ViewRows{schema, view->definition().key, view->read(request), {}};
 }
 
 Task<Result<uint64_t>> Engine::changed(uint64_t change, Deadline deadline, runtime::StopToken stop) {

@@ -96,6 +96,7 @@ struct ObjectStatus {
   void hide_sources() {
     job.last_bad_record.clear();
     job.failed_topic.clear();
+    job.issues.clear();
     if (job.failure) job.failure = Error(job.failure->code(), "it stands still: its owner can see why");
   }
   // Sources, tables and plain views keep nothing up to date.

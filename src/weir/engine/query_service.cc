@@ -144,6 +144,7 @@ Task<Result<Questions>> QueryService::questions_of(std::string sql, const auth::
   const sql::Outline outline = sql::outline_of(sql);
   if (!outline.asks) co_return questions;
   questions.text = sql;
+  questions.who = *who;
   sql::Catalog catalog = co_await privileges_.catalog_for(who);
   catalog.set_session(session_of(questions.request));
   WEIR_CO_TRY(questions.topics, co_await add_topics(outline.topics, &catalog, who));
@@ -193,6 +194,7 @@ Task<Result<std::vector<StatementResult>>> QueryService::answer_all(const Questi
     StatementResult& result = answers.emplace_back(StatementResult{.tag = asked.tag, .text = ""});
     if (const auto* const text = std::get_if<sql::Answer>(&asked.what)) {
       result.text = text->text;
+      result.warning = co_await warnings_.text_for(text, &questions->who);
       continue;
     }
     if (const auto* const rows = std::get_if<sql::InsertRows>(&asked.what)) {
@@ -238,6 +240,7 @@ Task<Result<void>> QueryService::run(QueryRun* query, const sql::SelectRows* que
   co_await enable_effects(query, questions);
   std::vector<streams::SourceDefinition> sources;
   std::vector<size_t> system_tables;
+  std::vector<WarningSubject> views;
   // Nothing is fed in this loop: all views are read at the same moment.
   for (size_t input = 0; input < query->inputs().size(); ++input) {
     const std::string& name = query->inputs()[input];
@@ -253,10 +256,12 @@ Task<Result<void>> QueryService::run(QueryRun* query, const sql::SelectRows* que
       sources.push_back(*source);
     } else {
       WEIR_CO_TRY(const streams::View* const view, co_await view_with(name, leaf_of(*question->plan, name)->schema, control));
-      if (jobs_.serving(name)->is_paused()) query->warn(fmt::format("\"{}\" is paused: SHOW CREATE says why", name));
+      views.push_back(warnings_.subject(name));
       WEIR_CO_CHECK(query->add_snapshot(input, *view, read_of(*question, name)));
     }
   }
+  const std::string warning = co_await warnings_.text(std::move(views), &questions->who);
+  query->warn(warning);
   for (const size_t input : system_tables) {
     sql::Catalog catalog = questions->known ? *questions->known : store_.objects().catalog;
     catalog.set_session(session_of(questions->request));

@@ -11,6 +11,7 @@
 #include "weir/engine/cluster_names.h"
 #include "weir/engine/cursor.h"
 #include "weir/engine/job_manager.h"
+#include "weir/engine/object_warnings.h"
 #include "weir/engine/table_writer.h"
 #include "weir/engine/topic_columns.h"
 
@@ -65,6 +66,7 @@ class QueryService final : private RowFinder {
   Privileges& privileges_;
   ClusterNames& names_;
   const JobManager& jobs_;
+  ObjectWarnings warnings_{store_, privileges_, jobs_};
   TopicColumns topic_columns_{context_.env, context_.cluster};
   TableWriter writer_{context_, store_, *this};
   std::map<uint64_t, std::shared_ptr<Cursor>> cursors_;  // shared with a fetch that is waiting

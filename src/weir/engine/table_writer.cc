@@ -118,11 +118,12 @@ Task<Result<StatementResult>> TableWriter::write_rows(const sql::InsertRows* ins
     WEIR_CO_CHECK(control->check());
     co_return fail(acquired.error());
   }
-  const Result<uint64_t> written = co_await write_rows_now(insert, questions, control);
+  std::string warning;
+  const Result<uint64_t> written = co_await write_rows_now(insert, questions, control, &warning);
   writing_.release(share);
   if (!written) co_return fail(written.error());
   const std::string_view tag = insert->kind == Kind::kInsert ? "INSERT 0" : insert->kind == Kind::kUpdate ? "UPDATE" : "DELETE";
-  co_return StatementResult{.tag = fmt::format("{} {}", tag, *written), .text = ""};
+  co_return StatementResult{.tag = fmt::format("{} {}", tag, *written), .text = "", .warning = std::move(warning)};
 }
 
 Result<std::vector<size_t>> TableWriter::key_of(const sql::InsertRows& insert) const {
@@ -133,13 +134,13 @@ Result<std::vector<size_t>> TableWriter::key_of(const sql::InsertRows& insert) c
 }
 
 Task<Result<uint64_t>> TableWriter::write_rows_now(const sql::InsertRows* insert, const Questions* questions,
-                                                   QueryControl* control) {
+                                                   QueryControl* control, std::string* warning) {
   WEIR_CO_TRY(const std::vector<size_t> key, key_of(*insert));
   const uint64_t earlier_bytes = control->result_bytes();
   std::vector<RowRecord> records;
   if (insert->query) {
     const auto append = [&](const columnar::Batch& found) { return append_row_records(*insert, key, found, records); };
-    WEIR_CO_CHECK(co_await finder_.find_rows(&*insert->query, questions, control, append));
+    WEIR_CO_TRY(*warning, co_await finder_.find_rows(&*insert->query, questions, control, append));
     // Another session may have dropped or replaced the table meanwhile.
     WEIR_CO_TRY(const std::vector<size_t> key_now, key_of(*insert));
     if (key_now != key)

@@ -50,7 +50,9 @@ class TableWriter {
 
   // The columns of the table's primary key. Errors: kNotFound if the table is no longer the one that was planned for.
   Result<std::vector<size_t>> key_of(const sql::InsertRows& insert) const;
-  Task<Result<uint64_t>> write_rows_now(const sql::InsertRows* insert, const Questions* questions, QueryControl* control);
+  // `warning` gets that of the statement's query.
+  Task<Result<uint64_t>> write_rows_now(const sql::InsertRows* insert, const Questions* questions, QueryControl* control,
+                                        std::string* warning);
   // Resolves when all are stored. Errors: the broker's for the first that is not, with the number that are.
   Task<Result<void>> write_records(std::string topic, std::vector<RowRecord> records);
 

@@ -39,9 +39,9 @@ void add_view_metrics(std::string& text, std::vector<engine::ObjectStatus> objec
              });
   add_family(text, objects, "weir_view_records_total", "counter", "Records read since the start.",
              [](const Status& object) -> Value { return object.job.records; });
-  add_family(text, objects, "weir_view_bad_records_total", "counter", "Records left out since the start: not readable as rows.",
+  add_family(text, objects, "weir_view_bad_records_total", "counter", "Records skipped because they could not be read.",
              [](const Status& object) -> Value { return object.job.bad_records; });
-  add_family(text, objects, "weir_view_late_rows_total", "counter", "Rows left out since the start: their window was over.",
+  add_family(text, objects, "weir_view_late_rows_total", "counter", "Rows skipped because their windows were closed.",
              [](const Status& object) -> Value { return object.job.late_rows; });
   add_family(text, objects, "weir_view_state_bytes", "gauge", "Memory of the state that it shares with the views of its file.",
              [](const Status& object) -> Value { return object.job.state_bytes; });
