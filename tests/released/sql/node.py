@@ -124,13 +124,17 @@ class Node:
             raise Failure(f"{path}: {error.code} {error.read().decode().strip()}") from error
 
     def command(self, *words):
+        """The standard output of a command of the program that must succeed."""
+        return self.run(*words).stdout
+
+    def run(self, *words):
         address = ["--url", self.url] if words[0] == "sql" else ["--bootstrap-server", f"127.0.0.1:{self.port}"]
         done = subprocess.run(
             [self.weir, *words, *address], stdin=subprocess.DEVNULL, capture_output=True, text=True, env=self.environment
         )
         if done.returncode != 0:
             raise Failure(f"weir {' '.join(map(str, words))}: {done.stderr.strip()}")
-        return done.stdout
+        return done
 
     def sql(self, text):
         return self.request("/sql", text)["results"][-1]
