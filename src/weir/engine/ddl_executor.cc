@@ -46,6 +46,22 @@ Result<void> check_new_alerts(const ChangePlan& plan, const Objects& before) {
   return {};
 }
 
+// Of a statement that replaces a sink whose keys cannot be deleted from the topic. Empty otherwise.
+std::string old_keys_warning(const sql::Prepared& prepared, const ChangePlan& plan, const JobManager& jobs) {
+  const auto* const create = std::get_if<sql::CreateSink>(&prepared.what);
+  if (create == nullptr) return "";
+  const std::string& name = create->sink.name;
+  const auto change = std::ranges::find(plan.changes, name, &ObjectChange::name);
+  const RunningJob* const job = jobs.serving(name);
+  if (change == plan.changes.end() || change->action != ObjectChange::Action::kRebuilt || job == nullptr) return "";
+  const streams::TopicSink* const old = job->sink(name);
+  if (old == nullptr || streams::TopicSink(create->sink).can_inherit(*old)) return "";
+  return fmt::format(
+      "sink \"{}\" does not delete the keys that only its old query wrote to topic \"{}\": use a new topic if they must not "
+      "remain",
+      name, create->sink.topic);
+}
+
 // Whether retention or DeleteRecords has removed records. True if that cannot be determined.
 Task<bool> has_lost_records(client::Cluster* cluster, std::string topic, client::Patience patience) {
   const Result<std::vector<client::TopicPtr>> found = co_await cluster->refresh({topic}, patience);
@@ -145,6 +161,8 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_locked(std::stri
   co_await mark_lost_records(&*plan);
   co_await hide_changes(&plan->changes, who);
   report_change(*plan, text.prepared, options, text.results);
+  for (size_t i = 0; i < text.prepared.size(); ++i)
+    append_warning(text.results[i].warning, old_keys_warning(text.prepared[i], *plan, jobs_));
   if (options.dry_run) co_return std::move(text.results);
   WEIR_CO_CHECK(co_await names_.claim(&plan->next.file));
   names_.note_change();

@@ -155,17 +155,23 @@ TEST(JobMemory, a_sink_slows_its_source) {
   }
 }
 
-// Property: a sink that cannot send waits without failing when it is alone in its job, but does not hold up other parts.
-TEST(JobMemory, a_stalled_sink_waits_only_when_alone) {
-  for (const bool has_neighbour : {false, true}) {
-    JobWorld at;
-    at.server.create("shop");
-    append_notes(at, kSinkRecords, kWideNoteBytes);
-    auto* const sink = start_with<TopicSink>(at, copying_sink(false), {.dir = "/job", .memory_max = kSinkLimit}, has_neighbour);
-    at.world.run_for(30s);
-    EXPECT_EQ(at.status().over_limit.has_value(), has_neighbour);
-    if (!has_neighbour) drain_sink(at, *sink, kSinkRecords);
-  }
+// Property: a sink that cannot send does not hold up other parts, and in a job of its own it waits and later sends everything.
+// Fails when it leaves the shared job too full to continue under the same limit.
+TEST(JobMemory, a_stalled_sink_continues_alone) {
+  JobWorld at;
+  at.server.create("shop");
+  append_notes(at, kSinkRecords, kWideNoteBytes);
+  const JobOptions options{.dir = "/job", .memory_max = kSinkLimit};
+  start_with<TopicSink>(at, copying_sink(false), options, true);
+  ASSERT_TRUE(at.wait([&] { return at.life->outcome.has_value(); }));
+  ASSERT_TRUE(at.status().over_limit);
+  EXPECT_LT(at.status().over_limit->bytes, kSinkLimit);
+  EXPECT_FALSE(at.stop());
+
+  auto* const sink = start_with<TopicSink>(at, copying_sink(false), options);
+  at.world.run_for(30s);
+  EXPECT_LT(sink->outbox().unsent(), kSinkRecords / 2);
+  drain_sink(at, *sink, kSinkRecords);
 }
 
 }  // namespace

@@ -178,9 +178,20 @@ bool JobParts::waits_for_backlog() {
   for (const Member& member : members_) {
     if (member.stopped) continue;
     const PartMemory::Backlog backlog = member.memory->backlog(env_.executor.now());
-    // A sink that cannot send does not hold up other parts: it buffers until its limit. Alone, it waits before it gets there.
-    const bool is_alone_and_full = members_.size() == 1 && member.memory->is_near_limit();
-    waits = waits || backlog == PartMemory::Backlog::kDraining || (backlog == PartMemory::Backlog::kStalled && is_alone_and_full);
+    waits = waits || backlog == PartMemory::Backlog::kDraining;
+    // A sink that cannot send does not hold up other parts. It buffers up to half of its limit, which leaves it room to send
+    // later. Then it waits if it is alone; otherwise the job ends, so that the sink can continue in a job of its own.
+    if (backlog != PartMemory::Backlog::kStalled || !member.memory->is_half_full()) continue;
+    const auto is_other = [&](const Member& other) {
+      return &other != &member && !other.stopped && other.part->mirrored() == nullptr;
+    };
+    if (std::ranges::none_of(members_, is_other)) {
+      waits = true;
+      continue;
+    }
+    over_limit_ = member.memory->stalled();
+    on_over_limit_();
+    return false;
   }
   return waits;
 }

@@ -59,7 +59,7 @@ class JobParts {
   bool is_epoch_full() const;
   // Storing the epoch frees memory or lets a sink send: it must not be put off.
   bool needs_store() const;
-  // No records should be read until a sink has sent some.
+  // No records should be read until a sink has sent some. May abandon the epoch.
   bool waits_for_backlog();
   // For a job that no longer runs.
   void release_state();

@@ -40,6 +40,16 @@ bool PartMemory::is_near_limit() const {
   return account_.bytes() > limit - limit / kHeadroomShare;
 }
 
+OverLimit PartMemory::stalled() const {
+  return {
+      .part = part_.name(),
+      .reason = fmt::format("it cannot send its records and holds {}, half of its memory limit. It will continue separately from "
+                            "the other objects of its file",
+                            memory_text(account_.bytes())),
+      .bytes = account_.bytes(),
+      .is_of_budget = false};
+}
+
 OverLimit PartMemory::over_limit() const {
   const std::optional<MemoryOverrun>& overrun = account_.overrun();
   WEIR_ASSERT(overrun.has_value(), part_.name());

@@ -47,6 +47,9 @@ class PartMemory {
   uint64_t table_bytes() const;
   bool is_epoch_full() const;
   bool is_near_limit() const;
+  bool is_half_full() const { return account_.bytes() > account_.limits().effective() / 2; }
+  // Of a part that is half full with a stalled backlog.
+  OverLimit stalled() const;
   // Of an account that is overrun.
   OverLimit over_limit() const;
 

@@ -60,17 +60,21 @@ std::vector<Table*> TopicSink::tables() {
 }
 
 void TopicSink::restored() {
-  is_new_ = false;
   outbox_->restored();
   keys_.restored();
 }
 
+bool TopicSink::has_begun() const {
+  return std::ranges::any_of(outbox_->tables(), [](const Table* table) { return table->size() > 0; });
+}
+
 void TopicSink::initialize() {
-  if (std::exchange(is_new_, false) && definition_.key && !sweeps_windows(*definition_.plan)) keys_.start_tracking();
+  if (!std::exchange(is_initialized_, true) && definition_.key && !has_begun() && !sweeps_windows(*definition_.plan))
+    keys_.start_tracking();
 }
 
 bool TopicSink::can_inherit(const TopicSink& replaced) const {
-  if (!replaced.definition_.key || replaced.definition_.topic != definition_.topic || replaced.is_new_) return true;
+  if (!replaced.definition_.key || replaced.definition_.topic != definition_.topic || !replaced.has_begun()) return true;
   return definition_.key && replaced.keys_.is_tracked();
 }
 

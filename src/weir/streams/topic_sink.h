@@ -71,7 +71,8 @@ class TopicSink final : public Part {
   bool deletes_stale_keys() const { return has_caught_up_ && keys_.stale() > 0 && !backlog_progress(); }
   // One step of kStaleKeys.
   Step delete_stale_keys();
-  // Does nothing for a sink with stored state.
+  // Whether it has ever owed a record or opened its topic.
+  bool has_begun() const;
   void initialize();
 
   const SinkDefinition definition_;
@@ -80,7 +81,7 @@ class TopicSink final : public Part {
   SinkOutbox* batches_ = nullptr;  // what outbox_ is
   SinkLoads* loads_ = nullptr;
   SinkKeys keys_;
-  bool is_new_ = true;
+  bool is_initialized_ = false;
   bool has_caught_up_ = false;
   const std::vector<Batch> no_changes_;
   Stage stage_ = Stage::kBegin;
