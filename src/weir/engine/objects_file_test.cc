@@ -35,5 +35,42 @@ TEST(ObjectsFile, keeps_owners) {
   EXPECT_EQ(read->objects[1].since_us, 5);
 }
 
+// Property: in a file of version 1 an alert recomputes all views, and a view those of other jobs. Fails when an upgrade plans
+// them otherwise, so that their stored state no longer fits.
+TEST(ObjectsFile, version_1_inlines_the_views_of_other_jobs) {
+  const auto file = parse_objects_file(R"({"version":1,"next_job":3,"objects":[
+      {"unit":"","name":"a","kind":"materialized view","sql":"","job":1,"since":0},
+      {"unit":"","name":"b","kind":"materialized view","sql":"","job":2,"since":0},
+      {"unit":"","name":"c","kind":"materialized view","sql":"","job":2,"since":0},
+      {"unit":"","name":"d","kind":"alert","sql":"","job":2,"since":0}]})");
+  ASSERT_TRUE(file) << file.error().message();
+  EXPECT_EQ(file->objects[2].recipe.not_inlined, std::vector<std::string>{"b"});
+  EXPECT_EQ(file->objects[3].recipe.not_inlined, std::vector<std::string>{});
+  EXPECT_EQ(file->objects[2].planner, 1);
+}
+
+// Property: recipes, previous versions and pauses are read back, and a planner of a later release is rejected.
+TEST(ObjectsFile, keeps_plans_and_pauses) {
+  ObjectEntry entry{
+      .unit = "u", .name = "v", .kind = "materialized view", .sql = "new", .job = 2, .origin = "/a/u", .planner = 2};
+  entry.recipe.statements = {{"source", 1}, {"view", 2}};
+  entry.previous = PreviousVersion{1, {{{"old", 1}}, std::vector<std::string>{"w"}}};
+  entry.pause = Pause{Pause::Cause::kMemory, "too \"large\"", 77};
+  const auto read = parse_objects_file(text_of({.next_job = 3, .objects = {entry}}));
+  ASSERT_TRUE(read) << read.error().message();
+  const ObjectEntry& back = read->objects.at(0);
+  EXPECT_EQ(back.origin, "/a/u");
+  EXPECT_EQ(back.recipe.statements, entry.recipe.statements);
+  EXPECT_FALSE(back.recipe.not_inlined);
+  EXPECT_EQ(back.serving_job(), 1U);
+  EXPECT_EQ(back.previous->recipe.not_inlined, std::vector<std::string>{"w"});
+  EXPECT_EQ(back.pause->cause, Pause::Cause::kMemory);
+  EXPECT_EQ(back.pause->reason, entry.pause->reason);
+  EXPECT_EQ(back.pause->bytes, 77U);
+
+  entry.planner = 1000;
+  EXPECT_EQ(parse_objects_file(text_of({.next_job = 3, .objects = {entry}})).error().code(), ErrorCode::kUnsupportedVersion);
+}
+
 }  // namespace
 }  // namespace weir::engine

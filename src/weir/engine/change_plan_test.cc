@@ -1,0 +1,110 @@
+#include "weir/engine/change_plan.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "weir/engine/file_edit.h"
+#include "weir/engine/job_layout.h"
+
+namespace weir::engine {
+namespace {
+
+using testing::ElementsAre;
+using testing::IsEmpty;
+
+class ChangePlanTest : public testing::Test {
+ protected:
+  // Returns the parts that start without state. The objects go through their stored form, as at a restart.
+  Names execute(const std::string& sql, const std::string& unit = "", const std::string& user = "") {
+    Remainder rest = without_unit(objects_, unit, user, sql::outline_of(sql).creates);
+    const auto prepared = sql::prepare(sql, rest.catalog);
+    EXPECT_TRUE(prepared) << prepared.error().message();
+    const Owners owners{.author = {.name = user, .host = "", .user = {}}, .heirs = {}};
+    const Names stated = apply_statements(prepared.value(), {.unit = unit}, owners, rest);
+    ChangePlan plan = plan_change(objects_, std::move(rest.file), stated, 1).value();
+    apply_pauses(*prepared, plan.next.file);
+    normalize_jobs(plan.next);
+    origins_ = split_origins(objects_, plan.next, plan.fresh);
+    objects_ = Objects::of(parse_objects_file(text_of(plan.next.file)).value());
+    EXPECT_THAT(objects_.invalid, IsEmpty());
+    return plan.fresh;
+  }
+  uint64_t job(std::string_view name) const { return objects_.entry(name)->job; }
+
+  Objects objects_;
+  std::map<uint64_t, uint64_t> origins_;
+};
+
+std::string sales_source(const std::string& more = "") {
+  return "CREATE SOURCE s (" + more + "k text, v int) WITH (topic = 's');";
+}
+constexpr const char* kSums = "CREATE MATERIALIZED VIEW sums AS SELECT k, sum(v) AS v FROM s GROUP BY k;";
+
+// Property: a new column rebuilds only the views that read it; the others keep the declaration that their state was planned from.
+TEST_F(ChangePlanTest, a_new_column_rebuilds_only_its_readers) {
+  const std::string views = std::string(kSums) + "CREATE MATERIALIZED VIEW everything AS SELECT * FROM s";
+  execute(sales_source() + views, "file");
+  const std::string signature = state_signature(*objects_.part("sums"));
+  EXPECT_THAT(execute(sales_source("note text, ") + views, "file"), ElementsAre("everything"));
+  EXPECT_EQ(state_signature(*objects_.part("sums")), signature);
+  EXPECT_THAT(execute("CREATE OR REPLACE SOURCE s (note text, k text, v bigint) WITH (topic = 's')"),
+              ElementsAre("everything", "sums"));
+}
+
+// Property: a replaced view takes the readers of its own job along. A follower keeps its state unless the columns change, and
+// never joins the view's job, where an alert would see the view's history.
+TEST_F(ChangePlanTest, followers_survive_a_replacement) {
+  execute(sales_source() + kSums + "CREATE MATERIALIZED VIEW beside AS SELECT max(v) FROM sums");
+  execute("CREATE ALERT later AS SELECT k FROM sums WHERE v > 5");
+  EXPECT_THAT(objects_.part("later")->sources, IsEmpty());
+  EXPECT_THAT(execute("CREATE OR REPLACE MATERIALIZED VIEW sums AS SELECT k, sum(v + 1) AS v FROM s GROUP BY k"),
+              ElementsAre("beside", "sums"));
+  EXPECT_EQ(job("beside"), job("sums"));
+  EXPECT_EQ(objects_.entry("sums")->serving_job(), 1U);
+  EXPECT_THAT(execute("CREATE OR REPLACE MATERIALIZED VIEW sums AS SELECT k, sum(v) AS v, count(*) FROM s GROUP BY k"),
+              ElementsAre("beside", "later", "sums"));
+  EXPECT_NE(job("later"), job("sums"));
+  EXPECT_THAT(objects_.part("later")->sources, IsEmpty());
+  EXPECT_EQ(objects_.entry("sums")->serving_job(), 1U);
+}
+
+// Property: an alert that is created with its view reads the source.
+TEST_F(ChangePlanTest, an_alert_recomputes_the_view_of_its_text) {
+  execute(sales_source() + kSums + "CREATE ALERT high AS SELECT k FROM sums WHERE v > 5");
+  EXPECT_THAT(objects_.part("high")->views, IsEmpty());
+  EXPECT_EQ(objects_.part("high")->sources.size(), 1U);
+}
+
+// Property: a paused view leaves its job with its readers, and the new job gets the state of the old one.
+TEST_F(ChangePlanTest, a_paused_view_is_split_off) {
+  execute(sales_source() + kSums +
+          "CREATE MATERIALIZED VIEW best AS SELECT max(v) FROM sums; CREATE MATERIALIZED VIEW other AS SELECT count(*) FROM s");
+  EXPECT_THAT(execute("ALTER MATERIALIZED VIEW sums PAUSE"), IsEmpty());
+  EXPECT_EQ(job("other"), 1U);
+  EXPECT_EQ(job("best"), job("sums"));
+  EXPECT_THAT(origins_, ElementsAre(std::pair(job("sums"), 1U)));
+  EXPECT_EQ(jobs_of(objects_).at(job("sums")).paused.size(), 2U);
+  EXPECT_THAT(jobs_of(objects_).at(1).paused, IsEmpty());
+}
+
+// Property: a replacement that makes two jobs read each other splits them.
+TEST_F(ChangePlanTest, jobs_do_not_follow_each_other) {
+  execute(sales_source() + "CREATE MATERIALIZED VIEW a AS SELECT k, v FROM s");
+  execute("CREATE MATERIALIZED VIEW b AS SELECT k, v FROM a; CREATE MATERIALIZED VIEW z AS SELECT k, v + 1 AS v FROM s");
+  EXPECT_THAT(execute("CREATE OR REPLACE MATERIALIZED VIEW a AS SELECT k, v FROM z"), ElementsAre("a"));
+  EXPECT_NE(job("b"), job("z"));
+  EXPECT_THAT(origins_, ElementsAre(std::pair(job("b"), job("z"))));
+}
+
+// Property: a unit replaces only its own user's objects.
+TEST_F(ChangePlanTest, units_of_different_users_do_not_collide) {
+  execute(sales_source() + kSums, "views.sql", "User:alice");
+  execute("CREATE VIEW one AS SELECT 1", "views.sql", "User:bob");
+  EXPECT_NE(objects_.entry("sums"), nullptr);
+  execute(sales_source(), "views.sql", "User:alice");
+  EXPECT_EQ(objects_.entry("sums"), nullptr);
+  EXPECT_NE(objects_.entry("one"), nullptr);
+}
+
+}  // namespace
+}  // namespace weir::engine
