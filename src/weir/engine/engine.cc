@@ -20,6 +20,17 @@ void redact(alert::Firing& firing, const Sight& sight) {
   if (!sight.own.contains(firing.alert) && !sight.trusted.contains(firing.alert)) alert::hide_keys(firing);
 }
 
+size_t value_rows_bytes(const std::vector<std::vector<columnar::Value>>& rows) {
+  size_t bytes = 0;
+  for (const std::vector<columnar::Value>& row : rows) {
+    bytes += sizeof(std::vector<columnar::Value>) + row.capacity() * sizeof(columnar::Value);
+    for (const columnar::Value& value : row) {
+      if (const auto* const text = std::get_if<std::string>(&value.is)) bytes += text->size();
+    }
+  }
+  return bytes;
+}
+
 }  // namespace
 
 struct Engine::State {
@@ -196,7 +207,12 @@ Result<ViewRows> Engine::read_here(const ReadQuery& query, const sql::Catalog& k
     WEIR_TRY(const size_t column, column_named(order.column));
     request.order.push_back({column, order.descending});
   }
-  return ViewRows{schema, view->definition().key, view->read(request), {}};
+  EngineContext& context = state_->context;
+  QueryControl control(context.env, {context.options.memory_max, &context.budget}, query.view);
+  ViewRows found{schema, view->definition().key, control.step([&] { return view->read(request); }), {}};
+  WEIR_CHECK(control.check());
+  WEIR_TRY(found.memory, control.hand_over(value_rows_bytes(found.rows)));
+  return found;
 }
 
 Task<Result<uint64_t>> Engine::changed(uint64_t change, Deadline deadline, runtime::StopToken stop) {
