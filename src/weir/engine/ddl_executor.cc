@@ -11,6 +11,7 @@
 #include "weir/engine/change_report.h"
 #include "weir/engine/object_warnings.h"
 #include "weir/engine/table_topic.h"
+#include "weir/engine/unit_name.h"
 #include "weir/engine/view_warnings.h"
 #include "weir/sql/statements.h"
 
@@ -142,8 +143,11 @@ Task<Result<DdlExecutor::CheckedText>> DdlExecutor::check_text(const std::string
 
 Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_locked(std::string sql, ExecuteOptions options,
                                                                        const auth::Caller* who) {
+  const std::string owner = who->is_owner ? "" : who->who.text();
+  const UnitChoice unit = choose_unit(store_.objects().file.objects, {owner, options.unit, options.origin, sql});
+  options.unit = unit.name;
   const std::vector<std::string> creates = options.unit.empty() ? std::vector<std::string>() : sql::outline_of(sql).creates;
-  Remainder rest = without_unit(store_.objects(), options.unit, who->is_owner ? "" : who->who.text(), creates);
+  Remainder rest = without_unit(store_.objects(), options.unit, owner, creates);
   WEIR_CO_TRY(CheckedText text, co_await check_text(&sql, &rest, who));
   const auto only_tells = [](const sql::Prepared& one) { return std::holds_alternative<sql::Answer>(one.what); };
   if (rest.gone.empty() && std::ranges::all_of(text.prepared, only_tells)) co_return std::move(text.results);
@@ -161,6 +165,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_locked(std::stri
   co_await mark_lost_records(&*plan);
   co_await hide_changes(&plan->changes, who);
   report_change(*plan, text.prepared, options, text.results);
+  append_warning(text.results.back().warning, unit.warning);
   for (size_t i = 0; i < text.prepared.size(); ++i)
     append_warning(text.results[i].warning, old_keys_warning(text.prepared[i], *plan, jobs_));
   if (options.dry_run) co_return std::move(text.results);
