@@ -1,10 +1,19 @@
 // weir sql load: a file of SQL for a running weir.
+#include <unistd.h>
+
+#include <climits>
+#include <cstdlib>
+
 #include <fmt/format.h>
 
+#include "weir/cli/load_response.h"
 #include "weir/command/command.h"
+#include "weir/command/confirm.h"
 #include "weir/command/node_client.h"
 #include "weir/command/report.h"
+#include "weir/command/terminal_output.h"
 #include "weir/command/whole_file.h"
+#include "weir/sql/prepare.h"
 
 namespace weir::cli {
 
@@ -28,8 +37,12 @@ constexpr std::string_view kLoadPage = R"(weir sql load: gives SQL to a running 
 usage: weir sql load FILE | -e SQL [options]
 
   FILE                   its statements become one unit: loaded again, it replaces what it made before. Views that it did not
-                         change keep their numbers, changed ones are built beside the old ones and take their place
+                         change keep their numbers, changed ones are built beside the old ones and take their place.
+                         Objects that are no longer in the file are dropped, and a warning names them
   -e SQL                 statements by themselves, like 'DROP VIEW carts' or 'EXPLAIN SELECT ...'
+  --unit NAME            the unit to replace (default: the file's name; an unrelated file of the same name gets its own unit)
+  --dry-run              list what would be created, replaced, rebuilt and dropped, and change nothing
+  --yes, -y              on a terminal, do not ask before rebuilding a view from a topic that has lost records
   --url URL              the HTTP address of weir (default http://localhost:8080)
   --command-config FILE  a client.properties: who asks, where weir wants to know (weir user add)
   --data-dir DIR         of a node of yours on this machine, which asks you nothing
@@ -41,6 +54,15 @@ struct LoadArgs {
   NodeArgs node;
   std::optional<std::string> file;
   std::optional<std::string> text;
+  std::optional<std::string> unit;
+  bool is_dry_run = false;
+  bool is_confirmed = false;
+};
+
+struct LoadRequest {
+  std::string sql;
+  std::string unit;
+  std::string path;  // absolute; empty when the unit was named
 };
 
 std::string percent_encoded(std::string_view text) {
@@ -53,22 +75,75 @@ std::string percent_encoded(std::string_view text) {
   return out;
 }
 
-Task<Result<void>> load(NodeContext& node, std::string unit, std::string sql) {
-  const std::string target = unit.empty() ? "/sql" : "/sql?unit=" + percent_encoded(unit);
-  WEIR_CO_TRY(const std::string body, co_await node.ask("POST", target, std::move(sql), "application/sql"));
-  WEIR_CO_TRY(const codec::JsonValue answer, codec::parse_json(body));
-  const codec::JsonValue* const results = answer.field("results");
-  if (results == nullptr) co_return fail(ErrorCode::kMalformedFrame, "the answer is not one of weir");
-  for (const codec::JsonValue& result : results->items) {
-    const codec::JsonValue* const text = result.field("text");
-    const codec::JsonValue* const tag = result.field("tag");
-    const bool has_text = text != nullptr && !text->text.empty();
-    if (has_text)
-      fmt::print("{}{}", text->text, text->text.ends_with('\n') ? "" : "\n");
-    else if (tag != nullptr)
-      fmt::print("{}\n", tag->text);
-  }
+Task<Result<LoadResponse>> post_sql(NodeContext& node, LoadRequest request, bool is_dry_run) {
+  std::string query;
+  if (!request.unit.empty()) query += "&unit=" + percent_encoded(request.unit);
+  if (!request.path.empty()) query += "&file=" + percent_encoded(request.path);
+  if (is_dry_run) query += "&dry_run=true";
+  if (!query.empty()) query[0] = '?';
+  WEIR_CO_TRY(const std::string body, co_await node.ask("POST", "/sql" + query, std::move(request.sql), "application/sql"));
+  co_return parse_load_response(body);
+}
+
+// An earlier version ignores the parameter and would execute the text, so it is first tried with one that changes nothing.
+Task<Result<bool>> supports_dry_run(NodeContext& node) {
+  LoadRequest probe{.sql = "SHOW SINKS", .unit = {}, .path = {}};
+  WEIR_CO_TRY(const LoadResponse response, co_await post_sql(node, std::move(probe), true));
+  co_return response.is_dry_run;
+}
+
+void print_response(const LoadResponse& response) {
+  for (const std::string& warning : response.warnings) command::report_warning(warning);
+  fmt::print("{}", command::text_for_output(output_of(response)));
+}
+
+Task<Result<void>> preview(NodeContext& node, const LoadRequest& request) {
+  WEIR_CO_TRY(const bool is_supported, co_await supports_dry_run(node));
+  if (!is_supported) co_return fail(ErrorCode::kInvalidArgument, "this server does not support --dry-run; nothing was changed");
+  WEIR_CO_TRY(const LoadResponse response, co_await post_sql(node, request, true));
+  print_response(response);
   co_return Result<void>();
+}
+
+// Sets `views` to those that loading would rebuild without all of their records.
+Task<Result<void>> find_views_at_risk(NodeContext& node, const LoadRequest& request, std::vector<std::string>& views) {
+  WEIR_CO_TRY(const bool is_supported, co_await supports_dry_run(node));
+  if (!is_supported) co_return Result<void>();
+  WEIR_CO_TRY(const LoadResponse response, co_await post_sql(node, request, true));
+  views = rebuilt_with_loss(response);
+  co_return Result<void>();
+}
+
+Task<Result<void>> load(NodeContext& node, const LoadRequest& request) {
+  WEIR_CO_TRY(const LoadResponse response, co_await post_sql(node, request, false));
+  print_response(response);
+  co_return Result<void>();
+}
+
+// An exit code. The question is asked between two commands, so that Ctrl-C ends it as it ends any program.
+int confirm_rebuild(const NodeArgs& args, const LoadRequest& request) {
+  std::vector<std::string> views;
+  const int code = run_node_command(args, [&](NodeContext& node) { return find_views_at_risk(node, request, views); });
+  if (code != command::kDone || views.empty()) return code;
+  command::report_warning(
+      fmt::format("the topics have lost records, which will be missing after rebuilding {}", fmt::join(views, ", ")));
+  if (command::confirm("Rebuild from the remaining records?", false).value_or(false)) return command::kDone;
+  report("nothing was changed");
+  return kFailed;
+}
+
+Result<LoadRequest> request_of(const LoadArgs& args) {
+  LoadRequest request{.sql = args.text.value_or(""), .unit = args.unit.value_or(""), .path = {}};
+  if (!args.file) return request;
+  WEIR_TRY(request.sql, read_text_file(*args.file, kSqlBytesMax));
+  if (args.unit) return request;
+  request.unit = args.file->substr(args.file->rfind('/') + 1);
+  // The directory is resolved and the file is not: /dev/stdin is the same file at every load.
+  const std::string directory = args.file->substr(0, args.file->size() - request.unit.size()) + ".";
+  char resolved[PATH_MAX];
+  const bool is_resolved = !directory.starts_with("/dev/") && ::realpath(directory.c_str(), resolved) != nullptr;
+  request.path = is_resolved ? fmt::format("{}/{}", resolved, request.unit) : *args.file;
+  return request;
 }
 
 int run_load(const LoadArgs& args) {
@@ -76,24 +151,31 @@ int run_load(const LoadArgs& args) {
     report("weir sql load wants a FILE, or -e and statements\nweir sql load --help lists the options");
     return kUsage;
   }
-  std::string sql = args.text.value_or("");
-  std::string unit;
-  if (args.file) {
-    Result<std::string> text = read_text_file(*args.file, kSqlBytesMax);
-    if (!text) {
-      report(text.error());
-      return kFailed;
-    }
-    sql = std::move(*text);
-    unit = args.file->substr(args.file->rfind('/') + 1);
+  if (args.unit && args.unit->empty()) {
+    report("--unit must not be empty");
+    return kUsage;
   }
-  return run_node_command(args.node, [&](NodeContext& node) { return load(node, unit, sql); });
+  const Result<LoadRequest> request = request_of(args);
+  if (!request) {
+    report(request.error());
+    return kFailed;
+  }
+  if (args.is_dry_run) return run_node_command(args.node, [&](NodeContext& node) { return preview(node, *request); });
+  const bool can_ask = !args.is_confirmed && ::isatty(STDIN_FILENO) == 1 && ::isatty(STDERR_FILENO) == 1;
+  // Queries and INSERT rebuild nothing, and have no dry run.
+  if (can_ask && !sql::outline_of(request->sql).asks) {
+    if (const int code = confirm_rebuild(args.node, *request); code != command::kDone) return code;
+  }
+  return run_node_command(args.node, [&](NodeContext& node) { return load(node, *request); });
 }
 
 std::function<int()> declare_load(OptionList& options) {
   const auto args = std::make_shared<LoadArgs>();
   options.text("file", args->file);
   options.text("-e,--execute", args->text);
+  options.text("--unit", args->unit);
+  options.flag("--dry-run", args->is_dry_run);
+  options.flag("-y,--yes", args->is_confirmed);
   command::add_node_options(options, args->node);
   return [args] { return run_load(*args); };
 }

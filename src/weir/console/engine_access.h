@@ -13,7 +13,7 @@ namespace weir::console {
 
 class EngineAccess : public EngineReader {
  public:
-  virtual Task<Result<std::vector<engine::StatementResult>>> execute(std::string sql, std::string unit) = 0;
+  virtual Task<Result<std::vector<engine::StatementResult>>> execute(std::string sql, engine::ExecuteOptions options) = 0;
   // As engine::Engine has them.
   virtual Task<Result<engine::FetchedRows>> ask(std::string sql, bool is_tidy, Duration patience) = 0;
   virtual Task<Result<engine::FetchedRows>> fetch(uint64_t cursor, Duration patience) = 0;

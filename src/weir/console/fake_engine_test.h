@@ -33,12 +33,12 @@ class FakeEngine final : public EngineAccess {
   }
 
   bool is_ready() const override { return true; }
-  Task<Result<std::vector<engine::StatementResult>>> execute(std::string sql, std::string unit) override {
+  Task<Result<std::vector<engine::StatementResult>>> execute(std::string sql, engine::ExecuteOptions options) override {
     if (sql.starts_with("BAD")) {
       co_return fail(Error(SqlState::kSyntaxError, "line 1: BAD\n        ^ expected a statement")
                          .with(SqlDetail{.summary = "syntax error", .hint = "expected a statement", .position = 1}));
     }
-    co_return std::vector<engine::StatementResult>{{.tag = "RAN " + unit, .text = sql}};
+    co_return std::vector<engine::StatementResult>{{.tag = "RAN " + options.unit, .text = sql}};
   }
   Task<Result<engine::FetchedRows>> ask(std::string sql, bool is_tidy, Duration patience) override {
     if (sql.starts_with("SELECT bad"))

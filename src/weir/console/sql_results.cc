@@ -8,6 +8,7 @@
 
 #include "weir/codec/json.h"
 #include "weir/console/json.h"
+#include "weir/console/sql_parameters.h"
 #include "weir/http/answer.h"
 
 namespace weir::console {
@@ -33,7 +34,8 @@ std::string result_suffix(const engine::StatementResult& result) {
 
 class ResultsBody final : public http::BodySource {
  public:
-  explicit ResultsBody(std::vector<engine::StatementResult> results) : results_(std::move(results)) {}
+  ResultsBody(std::vector<engine::StatementResult> results, bool is_dry_run)
+      : results_(std::move(results)), is_dry_run_(is_dry_run) {}
 
   runtime::Task<std::string> next(runtime::StopToken gone) override {
     if (!is_over_ && fill(kResultPieceBytes)) text_ += '\n';
@@ -43,7 +45,7 @@ class ResultsBody final : public http::BodySource {
   bool fill(size_t bytes) {
     while (text_.size() < bytes && result_ < results_.size()) add_piece(results_[result_]);
     is_over_ = result_ == results_.size();
-    if (is_over_) text_ += "]}";
+    if (is_over_) text_ += "]" + change_members(results_, is_dry_run_) + "}";
     return is_over_;
   }
   std::string take() { return std::exchange(text_, {}); }
@@ -66,6 +68,7 @@ class ResultsBody final : public http::BodySource {
   }
 
   std::vector<engine::StatementResult> results_;
+  bool is_dry_run_;
   std::string text_ = "{\"results\":[";  // that has not been sent yet
   size_t result_ = 0;
   size_t row_ = 0;
@@ -75,8 +78,8 @@ class ResultsBody final : public http::BodySource {
 
 }  // namespace
 
-http::Response results_response(std::vector<engine::StatementResult> results) {
-  auto body = std::make_unique<ResultsBody>(std::move(results));
+http::Response results_response(std::vector<engine::StatementResult> results, bool is_dry_run) {
+  auto body = std::make_unique<ResultsBody>(std::move(results), is_dry_run);
   if (body->fill(kWholeResultBytesMax)) return http::json_answer(body->take());
   return {.content_type = "application/json", .fields = {}, .body = {}, .source = std::move(body)};
 }

@@ -8,6 +8,6 @@
 
 namespace weir::console {
 
-http::Response results_response(std::vector<engine::StatementResult> results);
+http::Response results_response(std::vector<engine::StatementResult> results, bool is_dry_run);
 
 }  // namespace weir::console

@@ -72,13 +72,14 @@ void ViewPages::add_routes(http::Router& router) {
 }
 
 Task<http::Response> ViewPages::run_sql(http::Request request) {
-  const std::string* const unit = request.parameter("unit");
+  const Result<engine::ExecuteOptions> options = execute_options_of(request);
+  if (!options) co_return sql_error(options.error());
   Result<std::string> sql = sql_of(request);
   if (!sql) co_return sql_error(sql.error());
   if (const Result<void> allowed = check_read_only(request, *sql); !allowed) co_return sql_error(allowed.error());
-  auto results = co_await engine_.execute(std::move(*sql), unit == nullptr ? "" : *unit);
+  auto results = co_await engine_.execute(std::move(*sql), *options);
   if (!results) co_return sql_error(results.error());
-  co_return results_response(std::move(*results));
+  co_return results_response(std::move(*results), options->dry_run);
 }
 
 Task<http::Response> ViewPages::list(http::Request request) {

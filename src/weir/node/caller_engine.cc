@@ -6,15 +6,17 @@
 
 namespace weir::node {
 
-Task<Result<std::vector<engine::StatementResult>>> CallerEngine::execute(std::string sql, std::string unit) {
+Task<Result<std::vector<engine::StatementResult>>> CallerEngine::execute(std::string sql, engine::ExecuteOptions options) {
   WEIR_CO_CHECK(admit(sql));
   WEIR_CO_TRY(engine::Engine* const engine, co_await host_.started());
-  if (!requires_login()) co_return co_await host_.call([&] { return engine->execute(std::move(sql), std::move(unit), caller_); });
+  if (!requires_login())
+    co_return co_await host_.call([&] { return engine->execute(std::move(sql), std::move(options), caller_); });
   // A text with a unit takes the place of what the unit held, also one that defines nothing.
-  const bool is_change = !unit.empty() || defines_objects(sql);
-  const std::string asked = (unit.empty() ? "" : fmt::format("unit {}: ", unit)) + masked_sql(sql);
+  const bool is_change = !options.dry_run && (!options.unit.empty() || defines_objects(sql));
+  const std::string unit = options.unit.empty() ? "" : fmt::format("unit {}: ", options.unit);
+  const std::string asked = (options.dry_run ? "dry run: " : "") + unit + masked_sql(sql);
   if (is_change) WEIR_CO_CHECK(co_await guard_->begin_change(caller_, asked));
-  auto done = co_await host_.call([&] { return engine->execute(std::move(sql), std::move(unit), caller_); });
+  auto done = co_await host_.call([&] { return engine->execute(std::move(sql), std::move(options), caller_); });
   const bool is_refused = !done && done.error().code() == ErrorCode::kTopicAuthorizationFailed;
   if (is_refused || is_change) {
     const std::string_view failed = done ? std::string_view() : name_of(done.error().code());

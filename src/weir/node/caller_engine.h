@@ -26,7 +26,7 @@ class CallerEngine final : public console::EngineAccess {
   explicit CallerEngine(EngineHost& host) : host_(host), caller_(engine::itself()) {}
 
   bool is_ready() const override { return host_.is_ready(); }
-  Task<Result<std::vector<engine::StatementResult>>> execute(std::string sql, std::string unit) override;
+  Task<Result<std::vector<engine::StatementResult>>> execute(std::string sql, engine::ExecuteOptions options) override;
   Task<Result<engine::FetchedRows>> ask(std::string sql, bool is_tidy, Duration patience) override;
   Task<Result<engine::FetchedRows>> fetch(uint64_t cursor, Duration patience) override;
   Task<void> close_cursor(uint64_t cursor) override;

@@ -11,7 +11,7 @@ namespace weir::node {
 namespace {
 
 Task<void> ask(EngineHost* host, std::string* answer) {
-  const auto made = co_await CallerEngine(*host).execute("CREATE SOURCE events (id int) WITH (topic = 'events')", "");
+  const auto made = co_await CallerEngine(*host).execute("CREATE SOURCE events (id int) WITH (topic = 'events')", {});
   *answer = made ? made->front().tag : made.error().describe();
 }
 

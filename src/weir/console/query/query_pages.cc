@@ -84,7 +84,7 @@ Task<http::Response> QueryPages::query(http::Request request) {
     response.source = std::make_unique<Feed>(*this, std::move(*found));
     co_return response;
   }
-  Result<std::vector<engine::StatementResult>> results = co_await engine_.execute(std::move(*sql), "");
+  Result<std::vector<engine::StatementResult>> results = co_await engine_.execute(std::move(*sql), {});
   if (!results) co_return sql_error(results.error());
   auto lines = std::make_unique<ExecutedLines>(std::move(*results));
   if (lines->has_rows()) {

@@ -12,7 +12,7 @@ class SessionAsker final : public pgwire::Asker {
   explicit SessionAsker(CallerEngine engine) : engine_(std::move(engine)) {}
 
   Task<Result<std::vector<engine::StatementResult>>> execute(std::string sql) override {
-    co_return co_await engine_.execute(std::move(sql), "");
+    co_return co_await engine_.execute(std::move(sql), {});
   }
   Task<Result<engine::FetchedRows>> ask(std::string sql, Duration patience) override {
     co_return co_await engine_.ask(std::move(sql), true, patience);

@@ -1,0 +1,68 @@
+#include "weir/cli/load_response.h"
+
+#include <fmt/format.h>
+
+#include "weir/codec/json.h"
+#include "weir/command/text_width.h"
+
+namespace weir::cli {
+namespace {
+
+std::string string_member(const codec::JsonValue& object, std::string_view name) {
+  const codec::JsonValue* const member = object.field(name);
+  return member == nullptr ? "" : member->text;
+}
+
+bool flag_member(const codec::JsonValue& object, std::string_view name) {
+  const codec::JsonValue* const member = object.field(name);
+  return member != nullptr && member->flag;
+}
+
+std::string line_of_change(const LoadResponse::Change& change) {
+  return fmt::format("{} {} would be {}{}\n", change.kind, command::printable(change.name), change.action,
+                     change.loses_records ? " from a topic that has lost records" : "");
+}
+
+}  // namespace
+
+Result<LoadResponse> parse_load_response(std::string_view json) {
+  WEIR_TRY(const codec::JsonValue body, codec::parse_json(json));
+  const codec::JsonValue* const results = body.field("results");
+  if (results == nullptr) return fail(ErrorCode::kMalformedFrame, "the answer is not one of weir");
+  LoadResponse response;
+  response.is_dry_run = flag_member(body, "dry_run");
+  for (const codec::JsonValue& result : results->items) {
+    response.statements.push_back({string_member(result, "tag"), string_member(result, "text")});
+    if (std::string warning = string_member(result, "warning"); !warning.empty()) response.warnings.push_back(std::move(warning));
+  }
+  if (const codec::JsonValue* const changes = body.field("changes")) {
+    for (const codec::JsonValue& change : changes->items) {
+      response.changes.push_back({string_member(change, "name"), string_member(change, "kind"), string_member(change, "action"),
+                                  flag_member(change, "loses_records")});
+    }
+  }
+  return response;
+}
+
+std::string output_of(const LoadResponse& response) {
+  std::string out;
+  for (const auto& [tag, text] : response.statements) {
+    if (!text.empty())
+      out += text.ends_with('\n') ? text : text + "\n";
+    else if (!tag.empty() && !response.is_dry_run)
+      out += tag + "\n";
+  }
+  if (!response.is_dry_run) return out;
+  for (const LoadResponse::Change& change : response.changes) out += line_of_change(change);
+  return out + "dry run: nothing was changed\n";
+}
+
+std::vector<std::string> rebuilt_with_loss(const LoadResponse& response) {
+  std::vector<std::string> names;
+  for (const LoadResponse::Change& change : response.changes) {
+    if (change.loses_records) names.push_back(change.name);
+  }
+  return names;
+}
+
+}  // namespace weir::cli

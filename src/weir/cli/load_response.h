@@ -1,0 +1,38 @@
+// The response to POST /sql (docs/http.md), and what `weir sql load` prints for it. Pure.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "weir/base/error.h"
+
+namespace weir::cli {
+
+struct LoadResponse {
+  struct Statement {
+    std::string tag;
+    std::string text;  // of EXPLAIN and SHOW
+  };
+  struct Change {
+    std::string name;
+    std::string kind;
+    std::string action;  // created, replaced, rebuilt, dropped, kept
+    bool loses_records = false;
+  };
+  std::vector<Statement> statements;
+  std::vector<std::string> warnings;
+  std::vector<Change> changes;
+  bool is_dry_run = false;
+};
+
+// Errors: kMalformedFrame, or that of the JSON parser.
+Result<LoadResponse> parse_load_response(std::string_view json);
+
+// A line for each statement; for a dry run, one for each object.
+std::string output_of(const LoadResponse& response);
+
+// The names of the objects that are rebuilt from a topic that has lost records.
+std::vector<std::string> rebuilt_with_loss(const LoadResponse& response);
+
+}  // namespace weir::cli
