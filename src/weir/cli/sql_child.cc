@@ -74,6 +74,7 @@ int sql_child_main(int64_t started_ns) {
   const std::unique_ptr<runtime::ProcessLink> engine_link = runtime::link_to_parent(process.loop(1));
   const node::SqlChildOptions options{.engine = configuration->options.engine,
                                       .identity = configuration->options.to_brokers.identity,
+                                      .disk_reserve_bytes = configuration->options.logs.disk_reserve_bytes,
                                       .shards = {&process.shard(0), &process.shard(1), &process.environment(1)},
                                       .link = link.get(),
                                       .engine_link = engine_link.get(),

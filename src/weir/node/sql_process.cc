@@ -19,17 +19,16 @@ namespace {
 // What programs and health checks are answered, and what the console tells of the process.
 class SqlPages final : public http::Handler, public console::NodeFactsSource, public MeansSource {
  public:
-  SqlPages(runtime::Environment& environment, const SqlProcessOptions& options, const runtime::Event& ready, CallerEngine& engine)
-      : environment_(environment), options_(options), ready_(ready), engine_(engine) {}
+  SqlPages(runtime::Environment& environment, const SqlProcessOptions& options, const runtime::Event& ready, EngineHost& host)
+      : environment_(environment), options_(options), ready_(ready), host_(host), engine_(host) {}
 
   Task<http::Response> handle(http::Request request) override {
     http::Response response;
     if (request.path() == "/metrics") {
       response.content_type = "text/plain; version=0.0.4; charset=utf-8";
       if (options_.process != nullptr) add_process_metrics(response.body, options_.process->stats());
-      Result<std::vector<engine::ObjectStatus>> objects;
-      if (engine_.is_ready()) objects = co_await engine_.objects();  // a scrape does not wait for recovery
-      add_view_metrics(response.body, std::move(objects).value_or(std::vector<engine::ObjectStatus>()));
+      EngineMetrics metrics = co_await read_engine_metrics(&host_);
+      add_engine_metrics(response.body, std::move(metrics));
     } else if (request.path() == "/healthz") {
       response.body = "alive\n";
     } else if (request.path() == "/readyz") {
@@ -75,7 +74,8 @@ class SqlPages final : public http::Handler, public console::NodeFactsSource, pu
   runtime::Environment& environment_;
   const SqlProcessOptions& options_;
   const runtime::Event& ready_;
-  CallerEngine& engine_;
+  EngineHost& host_;
+  CallerEngine engine_;
 };
 
 }  // namespace
@@ -88,7 +88,7 @@ Task<Result<void>> SqlProcess::run(runtime::StopToken stop) {
   runtime::Event ready;
   EngineHost host(*shards.here, *shards.there, *shards.environment);
   CallerEngine engine(host);
-  SqlPages pages(environment_, options_, ready, engine);
+  SqlPages pages(environment_, options_, ready, host);
   const OpenGate gate;
   Door door(environment_, {.gate = gate, .means = pages, .facts = pages, .plain = pages});
   LocalSessions sessions(environment_, host, nullptr);

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "weir/base/metric_text.h"
+#include "weir/node/engine_host.h"
 
 namespace weir::node {
 namespace {
@@ -23,7 +24,15 @@ void add_family(std::string& text, const Objects& objects, std::string_view name
   }
 }
 
-}  // namespace
+void add_sql_memory_metrics(std::string& text, const streams::MemoryUsage& usage) {
+  add_metric(text, "weir_sql_memory_budget_bytes", "gauge", "weir.sql.memory.budget; 0: no limit.", usage.budget_bytes);
+  MetricRows used(text, "weir_sql_memory_used_bytes", "gauge", "Memory counted against the budget.");
+  used.add(R"(kind="objects")", usage.object_bytes);
+  used.add(R"(kind="queries")", usage.query_bytes);
+  MetricRows exceeded(text, "weir_sql_memory_limit_exceeded_total", "counter", "Objects and queries stopped by a memory limit.");
+  exceeded.add(R"(kind="objects")", usage.object_overruns);
+  exceeded.add(R"(kind="queries")", usage.query_overruns);
+}
 
 void add_view_metrics(std::string& text, std::vector<engine::ObjectStatus> objects) {
   std::erase_if(objects, [](const engine::ObjectStatus& object) { return !object.has_job(); });
@@ -59,6 +68,19 @@ void add_view_metrics(std::string& text, std::vector<engine::ObjectStatus> objec
                if (object.kind != kSink) return std::nullopt;
                return object.unsent;
              });
+}
+
+}  // namespace
+
+Task<EngineMetrics> read_engine_metrics(EngineHost* host) {
+  const Result<engine::Engine*> engine = host->now();
+  if (!engine) co_return EngineMetrics();
+  co_return co_await host->call([&] { return EngineMetrics{(*engine)->objects(), (*engine)->memory_usage()}; });
+}
+
+void add_engine_metrics(std::string& text, EngineMetrics metrics) {
+  add_sql_memory_metrics(text, metrics.memory);
+  add_view_metrics(text, std::move(metrics.objects));
 }
 
 }  // namespace weir::node

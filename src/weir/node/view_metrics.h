@@ -5,9 +5,20 @@
 #include <vector>
 
 #include "weir/engine/engine.h"
+#include "weir/streams/memory_budget.h"
 
 namespace weir::node {
 
-void add_view_metrics(std::string& text, std::vector<engine::ObjectStatus> objects);
+struct EngineMetrics {
+  std::vector<engine::ObjectStatus> objects;
+  streams::MemoryUsage memory;
+};
+
+class EngineHost;
+
+// Empty while the engine is recovering: a scrape does not wait for it.
+runtime::Task<EngineMetrics> read_engine_metrics(EngineHost* host);
+
+void add_engine_metrics(std::string& text, EngineMetrics metrics);
 
 }  // namespace weir::node

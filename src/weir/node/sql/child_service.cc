@@ -116,6 +116,8 @@ Task<Result<ListObjects::Response>> ChildService::handle(ListObjects call) {
   co_return co_await engine.objects();
 }
 
+Task<Result<GetMetrics::Response>> ChildService::handle(GetMetrics /*call*/) { co_return co_await read_engine_metrics(&host_); }
+
 Task<Result<ReadViews::Response>> ChildService::handle(ReadViews call) {
   CallerEngine engine = engine_for(std::move(call.caller));
   ReadViews::Response views = co_await engine.read(call.queries);

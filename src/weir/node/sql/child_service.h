@@ -39,6 +39,7 @@ class ChildService {
 
   Task<Result<void>> handle(AwaitEngine call);
   Task<Result<ListObjects::Response>> handle(ListObjects call);
+  Task<Result<GetMetrics::Response>> handle(GetMetrics call);
   Task<Result<ReadViews::Response>> handle(ReadViews call);
   Task<Result<AwaitChange::Response>> handle(AwaitChange call);
   Task<Result<ListFirings::Response>> handle(ListFirings call);

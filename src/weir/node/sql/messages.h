@@ -17,6 +17,7 @@
 #include "weir/node/options.h"
 #include "weir/node/sql/codec.h"
 #include "weir/node/sql/crash_history.h"
+#include "weir/node/view_metrics.h"
 #include "weir/pgwire/session_start.h"
 
 namespace weir::node {
@@ -51,6 +52,9 @@ struct AwaitEngine {
 struct ListObjects {
   using Response = std::vector<engine::ObjectStatus>;
   auth::Caller caller;
+};
+struct GetMetrics {
+  using Response = EngineMetrics;
 };
 struct ReadViews {
   using Response = std::vector<Result<engine::ViewRows>>;
@@ -103,7 +107,7 @@ struct OpenSession {
 };
 
 using ChildRequest =
-    std::variant<AwaitEngine, ListObjects, ReadViews, AwaitChange, ListFirings, GetFiring, CancelSession, RelayHttp, OpenSession>;
+    std::variant<AwaitEngine, ListObjects, GetMetrics, ReadViews, AwaitChange, ListFirings, GetFiring, CancelSession, RelayHttp, OpenSession>;
 
 // --- from the SQL process to the broker ---
 

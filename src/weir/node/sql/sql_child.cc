@@ -2,6 +2,7 @@
 
 #include "weir/node/sql/broker_client.h"
 #include "weir/node/sql/child_service.h"
+#include "weir/node/sql/state_disk.h"
 #include "weir/node/sql/statement_guard.h"
 
 namespace weir::node {
@@ -9,6 +10,10 @@ namespace {
 
 // The SQL process of a killed broker holds the lock until the kernel has freed its memory.
 constexpr Duration kStateLockWaitMax = 20s;
+
+runtime::Environment with_disk(const runtime::Environment& base, runtime::Disk& disk) {
+  return {base.executor, base.clock, base.random, base.network, disk, base.offload, base.log};
+}
 
 class SqlChild {
  public:
@@ -18,8 +23,10 @@ class SqlChild {
         start_(start),
         broker_calls_(environment.executor, *options.link),
         guard_(environment.executor, broker_calls_, start),
-        broker_(*options.shards.environment, *options.engine_link, start.broker),
-        host_(*options.shards.here, *options.shards.there, *options.shards.environment, kStateLockWaitMax),
+        state_disk_(*options.shards.environment, options.engine.dir, options.disk_reserve_bytes),
+        engine_environment_(with_disk(*options.shards.environment, state_disk_)),
+        broker_(engine_environment_, *options.engine_link, start.broker),
+        host_(*options.shards.here, *options.shards.there, engine_environment_, kStateLockWaitMax),
         service_(environment, host_, guard_, engine_started_),
         streams_(environment.executor),
         tasks_(environment.executor) {}
@@ -73,7 +80,10 @@ class SqlChild {
   const ChildStart& start_;
   CallPool broker_calls_;
   StatementGuard guard_;
-  BrokerClient broker_;  // used on the engine's shard only
+  // These three are used on the engine's shard only.
+  StateDisk state_disk_;
+  runtime::Environment engine_environment_;
+  BrokerClient broker_;
   EngineHost host_;
   runtime::Event engine_started_;
   ChildService service_;

@@ -14,6 +14,7 @@ namespace weir::node {
 struct SqlChildOptions {
   engine::EngineOptions engine;
   std::shared_ptr<const auth::Identity> identity;  // for the other brokers
+  int64_t disk_reserve_bytes = -1;                 // the broker's (state_disk.h)
   EngineShards shards;
   runtime::ProcessLink* link = nullptr;         // of the first shard
   runtime::ProcessLink* engine_link = nullptr;  // of the engine's shard

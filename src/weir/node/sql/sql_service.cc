@@ -10,7 +10,6 @@
 #include "weir/node/sql/session_relay.h"
 #include "weir/node/sql/sql_supervisor.h"
 #include "weir/node/sql_door.h"
-#include "weir/node/view_metrics.h"
 
 namespace weir::node {
 namespace {
@@ -79,22 +78,22 @@ Task<void> SqlService::cancel(int32_t pid, int32_t secret) {
   (void)co_await instance->call(CancelSession{pid, secret}, Deadline::at(around_.environment.executor.now() + kCancelWaitMax));
 }
 
-Task<void> SqlService::refresh_scraped_objects() {
+Task<void> SqlService::refresh_engine_metrics() {
   const std::shared_ptr<SqlInstance> instance = supervisor_->current();
-  Result<std::vector<engine::ObjectStatus>> objects = fail(ErrorCode::kUnavailable);
+  Result<EngineMetrics> metrics = fail(ErrorCode::kUnavailable);
   if (instance != nullptr && instance->is_ready()) {
     const Deadline deadline = Deadline::at(around_.environment.executor.now() + kScrapeWaitMax);
-    objects = co_await instance->call(ListObjects{engine::itself()}, deadline);
+    metrics = co_await instance->call(GetMetrics(), deadline);
   }
-  if (objects) {
-    scraped_objects_ = std::move(*objects);
+  if (metrics) {
+    engine_metrics_ = std::move(*metrics);
     co_return;
   }
-  for (engine::ObjectStatus& object : scraped_objects_) object.job.failure = objects.error();
+  for (engine::ObjectStatus& object : engine_metrics_.objects) object.job.failure = metrics.error();
 }
 
 Task<void> SqlService::add_metrics(std::string* text) {
-  co_await refresh_scraped_objects();
+  co_await refresh_engine_metrics();
   const SqlInstance* const instance = supervisor_->current().get();
   add_metric(*text, "weir_sql_process_up", "gauge",
              "1 while the SQL process runs and responds. It starts when SQL is first used.",
@@ -105,7 +104,7 @@ Task<void> SqlService::add_metrics(std::string* text) {
              supervisor_->cpu_seconds());
   add_metric(*text, "weir_sql_process_resident_memory_bytes", "gauge", "Resident memory of the SQL process.",
              instance == nullptr ? 0 : instance->stats().resident_bytes);
-  add_view_metrics(*text, scraped_objects_);
+  add_engine_metrics(*text, engine_metrics_);
 }
 
 void SqlService::add_usage(console::NodeFacts& facts) const {

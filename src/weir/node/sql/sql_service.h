@@ -6,7 +6,6 @@
 
 #include <memory>
 #include <string>
-#include <vector>
 
 #include "weir/console/engine_reader.h"
 #include "weir/console/node_facts.h"
@@ -14,6 +13,7 @@
 #include "weir/node/component.h"
 #include "weir/node/registered_nodes.h"
 #include "weir/node/surroundings.h"
+#include "weir/node/view_metrics.h"
 #include "weir/pgwire/doorkeeper.h"
 
 namespace weir::node {
@@ -50,7 +50,7 @@ class SqlService final : public Component, public pgwire::SessionBackend {
 
  private:
   std::string address() const;
-  Task<void> refresh_scraped_objects();
+  Task<void> refresh_engine_metrics();
 
   Surroundings& around_;
   const Broker& broker_;
@@ -59,7 +59,7 @@ class SqlService final : public Component, public pgwire::SessionBackend {
   RegisteredNodes nodes_;
   bool is_serving_ = false;
   size_t waiting_requests_ = 0;
-  std::vector<engine::ObjectStatus> scraped_objects_;
+  EngineMetrics engine_metrics_;  // of the last scrape
   std::unique_ptr<SqlSupervisor> supervisor_;
 };
 

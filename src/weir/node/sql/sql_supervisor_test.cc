@@ -23,6 +23,7 @@ namespace {
 using testing::HasSubstr;
 using testing::Not;
 
+constexpr int64_t kTestDiskReserveBytes = 1 << 20;
 constexpr const char* kClickViews =
     "CREATE SOURCE clicks (n int) WITH (topic = 'clicks');"
     "CREATE MATERIALIZED VIEW total AS SELECT count(*) AS records, sum(n) AS sum FROM clicks;"
@@ -34,7 +35,7 @@ struct SimSqlChild final : runtime::SimProgram {
     runtime::LocalShard engine(runtime::ShardId(1), environment.executor);
     (void)co_await run_sql_child(
         environment,
-        {.engine = {.dir = "/sql"}, .shards = {&sessions, &engine, &environment}, .link = parent, .engine_link = parent});
+        {.engine = {.dir = "/sql"}, .disk_reserve_bytes = kTestDiskReserveBytes, .shards = {&sessions, &engine, &environment}, .link = parent, .engine_link = parent});
   }
 };
 
@@ -272,6 +273,23 @@ TEST_F(SupervisedSql, a_crashing_view_is_paused) {
   EXPECT_EQ(sql("ALTER MATERIALIZED VIEW total RESUME").status, 200);
   crash_in(Activity::Kind::kNone, "");
   expect_soon("/views/total", R"("sum":7)");
+}
+
+// Property: jobs wait while the disk still has room for topics, DROP works meanwhile, and they continue when there is space. Fails
+// when SQL state can use up the broker's reserve.
+TEST_F(SupervisedSql, jobs_leave_disk_space_for_topics) {
+  start_with_views();
+  ASSERT_EQ(sql("CREATE VIEW plain AS SELECT n FROM clicks").status, 200);
+  runtime::SimDisk& disk = launcher_.node().disk();
+  disk.options().capacity_bytes = disk.used_bytes() + kTestDiskReserveBytes * 5 / 4;
+  broker_.world.run_for(2s);
+  Wire producer = broker_.connect();
+  produce(producer, 7);
+  expect_soon("/views", "reserved for topics");
+  EXPECT_EQ(sql("DROP VIEW plain").status, 200);
+  disk.options() = {};
+  produce(producer, 8);
+  expect_soon("/views/total", R"("sum":15)");
 }
 
 // Property: a large result reaches the client whole although the broker gets it in pieces. Fails when a piece is lost.

@@ -1,0 +1,61 @@
+#include "weir/node/sql/state_disk.h"
+
+#include <fmt/format.h>
+
+#include "weir/storage/log_manager.h"
+
+namespace weir::node {
+namespace {
+
+constexpr Duration kFreeSpaceAgeMax = 1s;
+
+}  // namespace
+
+class StateDisk::LimitedFile final : public runtime::File {
+ public:
+  LimitedFile(StateDisk& disk, std::unique_ptr<runtime::File> file) : disk_(disk), file_(std::move(file)) {}
+
+  Task<Result<void>> write_at(uint64_t position, std::span<const ByteView> parts) override {
+    int64_t bytes = 0;
+    for (const ByteView part : parts) bytes += std::ssize(part);
+    WEIR_CO_CHECK(co_await disk_.admit_write(bytes));
+    co_return co_await file_->write_at(position, parts);
+  }
+
+  Task<Result<size_t>> read_at(uint64_t position, MutableBytes into) override { return file_->read_at(position, into); }
+  Result<size_t> read_cached(uint64_t position, MutableBytes into) override { return file_->read_cached(position, into); }
+  Task<Result<void>> sync_data() override { return file_->sync_data(); }
+  Task<Result<void>> truncate(uint64_t size) override { return file_->truncate(size); }
+  Result<uint64_t> size() const override { return file_->size(); }
+  const std::string& path() const override { return file_->path(); }
+
+ private:
+  StateDisk& disk_;
+  std::unique_ptr<runtime::File> file_;
+};
+
+Task<Result<std::unique_ptr<runtime::File>>> StateDisk::open(std::string path, runtime::OpenMode mode) {
+  const bool is_limited = path.starts_with(dir_ + "/") && runtime::parent_directory(path) != dir_;
+  WEIR_CO_TRY(std::unique_ptr<runtime::File> file, co_await below_.open(std::move(path), mode));
+  if (is_limited) file = std::make_unique<LimitedFile>(*this, std::move(file));
+  co_return file;
+}
+
+Task<Result<void>> StateDisk::admit_write(int64_t bytes) {
+  if (bytes > room_bytes_ || executor_.now() - measured_at_ > kFreeSpaceAgeMax) {
+    const Result<runtime::DiskSpace> space = co_await below_.space(dir_);
+    if (!space) co_return Result<void>();  // the write reports what is wrong
+    const int64_t reserve = reserve_bytes_ >= 0 ? reserve_bytes_ : storage::disk_reserve(static_cast<int64_t>(space->total_bytes));
+    const uint64_t kept = static_cast<uint64_t>(reserve) / 2 * 3;
+    room_bytes_ = space->usable_bytes > kept ? static_cast<int64_t>(space->usable_bytes - kept) : 0;
+    measured_at_ = executor_.now();
+    if (bytes > room_bytes_) {
+      co_return fail(ErrorCode::kNoSpace,
+                     fmt::format("the disk of {} has {} bytes free, and {} are reserved for topics", dir_, space->usable_bytes, kept));
+    }
+  }
+  room_bytes_ -= bytes;
+  co_return Result<void>();
+}
+
+}  // namespace weir::node
