@@ -64,6 +64,12 @@ groups:
         annotations:
           summary: "{{ $labels.name }} on {{ $labels.instance }} takes no more records"
 
+      - alert: WeirSqlProcessRestarts
+        expr: increase(weir_sql_process_restarts_total[15m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "The SQL process of {{ $labels.instance }} crashed, hung or was killed in the last 15 minutes"
+
       - alert: WeirCertificateEnds
         expr: weir_tls_certificate_days_left < 14
         for: 1h

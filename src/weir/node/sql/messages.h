@@ -106,8 +106,8 @@ struct OpenSession {
   pgwire::SessionStart start;
 };
 
-using ChildRequest =
-    std::variant<AwaitEngine, ListObjects, GetMetrics, ReadViews, AwaitChange, ListFirings, GetFiring, CancelSession, RelayHttp, OpenSession>;
+using ChildRequest = std::variant<AwaitEngine, ListObjects, GetMetrics, ReadViews, AwaitChange, ListFirings, GetFiring,
+                                  CancelSession, RelayHttp, OpenSession>;
 
 // --- from the SQL process to the broker ---
 

@@ -33,9 +33,11 @@ struct SimSqlChild final : runtime::SimProgram {
   Task<void> run(runtime::Environment environment, runtime::ProcessLink* parent) override {
     runtime::LocalShard sessions(runtime::ShardId(0), environment.executor);
     runtime::LocalShard engine(runtime::ShardId(1), environment.executor);
-    (void)co_await run_sql_child(
-        environment,
-        {.engine = {.dir = "/sql"}, .disk_reserve_bytes = kTestDiskReserveBytes, .shards = {&sessions, &engine, &environment}, .link = parent, .engine_link = parent});
+    (void)co_await run_sql_child(environment, {.engine = {.dir = "/sql"},
+                                               .disk_reserve_bytes = kTestDiskReserveBytes,
+                                               .shards = {&sessions, &engine, &environment},
+                                               .link = parent,
+                                               .engine_link = parent});
   }
 };
 
@@ -275,8 +277,8 @@ TEST_F(SupervisedSql, a_crashing_view_is_paused) {
   expect_soon("/views/total", R"("sum":7)");
 }
 
-// Property: jobs wait while the disk still has room for topics, DROP works meanwhile, and they continue when there is space. Fails
-// when SQL state can use up the broker's reserve.
+// Property: jobs wait while the disk still has room for topics, DROP works meanwhile, and they continue when there is space.
+// Fails when SQL state can use up the broker's reserve.
 TEST_F(SupervisedSql, jobs_leave_disk_space_for_topics) {
   start_with_views();
   ASSERT_EQ(sql("CREATE VIEW plain AS SELECT n FROM clicks").status, 200);
