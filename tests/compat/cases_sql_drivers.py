@@ -162,6 +162,7 @@ def sql_odbc(t):
         "tables": [[name, "VIEW"] for name in sorted(RELATIONS)],
         "columns": [[name, kind, 1] for name, kind in TYPES.items()],
         "keys": [],
+        "foreign keys": [[], []],
         "indexes": [],
         "types": True,
         "every type": [*ROW[:7], "1", *ROW[8:11]],

@@ -33,6 +33,10 @@ class FakeEngine final : public EngineAccess {
   }
 
   bool is_ready() const override { return true; }
+  std::unique_ptr<ListedStatement> list_statement(std::string_view, const runtime::Endpoint&,
+                                                  const runtime::StopToken&) override {
+    return std::make_unique<ListedStatement>();
+  }
   Task<Result<std::vector<engine::StatementResult>>> execute(std::string sql, engine::ExecuteOptions options) override {
     if (sql.starts_with("BAD")) {
       co_return fail(Error(SqlState::kSyntaxError, "line 1: BAD\n        ^ expected a statement")
@@ -40,7 +44,8 @@ class FakeEngine final : public EngineAccess {
     }
     co_return std::vector<engine::StatementResult>{{.tag = "RAN " + options.unit, .text = sql}};
   }
-  Task<Result<engine::FetchedRows>> ask(std::string sql, bool is_tidy, Duration patience) override {
+  Task<Result<engine::FetchedRows>> ask(std::string sql, bool is_tidy, Duration patience,
+                                        std::shared_ptr<engine::Request>) override {
     if (sql.starts_with("SELECT bad"))
       co_return fail(SqlState::kUndefinedColumn, "line 1: SELECT bad\n               ^ nearest: bat");
     last_cursor = open_cursor = last_cursor + 1;
@@ -69,7 +74,8 @@ class FakeEngine final : public EngineAccess {
     if (cursor == open_cursor) open_cursor = 0;
     co_return;
   }
-  Task<Result<engine::Described>> describe(std::string sql, std::vector<columnar::Type> parameters) override {
+  Task<Result<engine::Described>> describe(std::string sql, std::vector<columnar::Type> parameters,
+                                           std::shared_ptr<engine::Request>) override {
     engine::Described described;
     if (sql.starts_with("SELECT")) described.columns = {{{"user_id", {.kind = columnar::TypeKind::kBigint}}}};
     co_return described;

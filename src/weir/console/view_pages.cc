@@ -72,13 +72,16 @@ void ViewPages::add_routes(http::Router& router) {
 }
 
 Task<http::Response> ViewPages::run_sql(http::Request request) {
-  const Result<engine::ExecuteOptions> options = execute_options_of(request);
+  Result<engine::ExecuteOptions> options = execute_options_of(request);
   if (!options) co_return sql_error(options.error());
   Result<std::string> sql = sql_of(request);
   if (!sql) co_return sql_error(sql.error());
   if (const Result<void> allowed = check_read_only(request, *sql); !allowed) co_return sql_error(allowed.error());
+  const std::unique_ptr<ListedStatement> listed = engine_.list_statement(*sql, request.peer, request.gone);
+  options->request = listed->request();
   auto results = co_await engine_.execute(std::move(*sql), *options);
   if (!results) co_return sql_error(results.error());
+  listed->complete();
   co_return results_response(std::move(*results), options->dry_run);
 }
 

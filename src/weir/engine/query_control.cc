@@ -39,7 +39,7 @@ void QueryControl::cancel_on(const runtime::StopToken& token) {
 Result<void> QueryControl::check() const {
   if (!is_stopped()) return {};
   const std::optional<streams::MemoryOverrun>& overrun = account_.overrun() ? account_.overrun() : read_ahead_.overrun();
-  if (!overrun) return fail(ErrorCode::kCancelled);
+  if (!overrun) return fail(ErrorCode::kCancelled, "canceling statement due to user request");
   if (!overrun->is_of_budget)
     return fail(out_of_query_memory(overrun->describe(), "Select fewer rows or columns, or raise weir.sql.memory.max."));
   return fail(out_of_query_memory(

@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "weir/engine/rules.h"
-#include "weir/runtime/network.h"
 #include "weir/runtime/stop.h"
 #include "weir/sql/session_context.h"
 
@@ -25,13 +24,5 @@ struct Request {
   std::vector<Need> needs;
 };
 using RequestPtr = std::shared_ptr<Request>;
-
-// The client of a call, on the shard of the sessions.
-struct Client {
-  runtime::StopToken stop = {};  // cancels the call
-  // Null: the client has no session, and one is listed for as long as its statement runs.
-  RequestPtr request = {};
-  runtime::Endpoint address = {};  // of a client without a session
-};
 
 }  // namespace weir::engine

@@ -21,7 +21,7 @@ void cut_to_valid_utf8(std::string& text) {
 
 }  // namespace
 
-SessionRegistry::Entry::Entry(SessionRegistry& registry, sql::SessionActivity activity, int32_t secret,
+SessionRegistry::Entry::Entry(SessionRegistry& registry, sql::SessionActivity activity, std::optional<int32_t> secret,
                               std::function<void(sql::SessionSignal)> on_signal)
     : registry_(registry), secret_(secret), on_signal_(std::move(on_signal)) {
   do {

@@ -7,7 +7,7 @@
 
 #include <functional>
 #include <map>
-#include <vector>
+#include <optional>
 
 #include "weir/engine/request.h"
 
@@ -20,14 +20,15 @@ class SessionRegistry {
   // Lists a session for as long as it exists. The registry outlives it.
   class Entry {
    public:
-    // `secret`: the key that a CancelRequest must present. `on_signal` must not destroy an entry.
-    Entry(SessionRegistry& registry, sql::SessionActivity activity, int32_t secret,
+    // `secret`: the key that a CancelRequest must present; none: no CancelRequest applies.
+    // `on_signal` must not destroy an entry.
+    Entry(SessionRegistry& registry, sql::SessionActivity activity, std::optional<int32_t> secret,
           std::function<void(sql::SessionSignal)> on_signal);
     Entry(const Entry&) = delete;
     Entry& operator=(const Entry&) = delete;
     ~Entry();
 
-    int32_t secret() const { return secret_; }
+    int32_t secret() const { return secret_.value_or(0); }
     const sql::SessionActivity& activity() const { return *activity_; }
     // `activity` has the same pid.
     void update(sql::SessionActivity activity);
@@ -40,7 +41,7 @@ class SessionRegistry {
     friend class SessionRegistry;
     SessionRegistry& registry_;
     std::shared_ptr<const sql::SessionActivity> activity_;  // replaced, never changed: snapshots share it
-    const int32_t secret_;
+    const std::optional<int32_t> secret_;
     std::function<void(sql::SessionSignal)> on_signal_;
   };
 

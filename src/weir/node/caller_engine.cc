@@ -3,8 +3,42 @@
 #include <fmt/format.h>
 
 #include "weir/node/masked_sql.h"
+#include "weir/node/sql/cancel_link.h"
 
 namespace weir::node {
+namespace {
+
+class HttpStatement final : public console::ListedStatement {
+ public:
+  HttpStatement(EngineHost& host, sql::SessionActivity activity, std::string_view sql, const runtime::StopToken& gone)
+      : registry_(host.sessions()),
+        entry_(registry_, std::move(activity), std::nullopt, [this](sql::SessionSignal) { link_->cancel(); }) {
+    entry_.begin_statement(sql, entry_.activity().backend_start_us);
+    request_ = entry_.new_request();
+    link_.emplace(host.engine_shard(), request_, gone);
+  }
+  engine::RequestPtr request() const override { return request_; }
+  void complete() override { registry_.deliver(request_->session.effects); }
+
+ private:
+  engine::SessionRegistry& registry_;
+  engine::SessionRegistry::Entry entry_;
+  engine::RequestPtr request_;
+  std::optional<CancelLink> link_;
+};
+
+}  // namespace
+
+std::unique_ptr<console::ListedStatement> CallerEngine::list_statement(std::string_view sql, const runtime::Endpoint& client,
+                                                                       const runtime::StopToken& gone) {
+  sql::SessionActivity activity{.user = caller_.who.is_anonymous() ? "weir" : caller_.who.name,
+                                .is_node_owner = caller_.is_owner,
+                                .application_name = "HTTP",
+                                .client_address = client.port == 0 ? "" : client.host,
+                                .client_port = client.port == 0 ? -1 : client.port,
+                                .backend_start_us = host_.wall_ms() * 1000};
+  return std::make_unique<HttpStatement>(host_, std::move(activity), sql, gone);
+}
 
 Task<Result<std::vector<engine::StatementResult>>> CallerEngine::execute(std::string sql, engine::ExecuteOptions options) {
   WEIR_CO_CHECK(admit(sql));
@@ -25,10 +59,11 @@ Task<Result<std::vector<engine::StatementResult>>> CallerEngine::execute(std::st
   co_return done;
 }
 
-Task<Result<engine::FetchedRows>> CallerEngine::ask(std::string sql, bool is_tidy, Duration patience) {
+Task<Result<engine::FetchedRows>> CallerEngine::ask(std::string sql, bool is_tidy, Duration patience,
+                                                    engine::RequestPtr request) {
   WEIR_CO_CHECK(admit(sql));
   WEIR_CO_TRY(engine::Engine* const engine, co_await host_.started());
-  co_return co_await host_.call([&] { return engine->ask(std::move(sql), is_tidy, patience, caller_); });
+  co_return co_await host_.call([&] { return engine->ask(std::move(sql), is_tidy, patience, caller_, std::move(request)); });
 }
 
 Task<Result<engine::FetchedRows>> CallerEngine::fetch(uint64_t cursor, Duration patience) {
@@ -42,10 +77,12 @@ Task<void> CallerEngine::close_cursor(uint64_t cursor) {
   co_await host_.call([&] { return (*engine)->close_cursor(cursor); });
 }
 
-Task<Result<engine::Described>> CallerEngine::describe(std::string sql, std::vector<columnar::Type> parameters) {
+Task<Result<engine::Described>> CallerEngine::describe(std::string sql, std::vector<columnar::Type> parameters,
+                                                       engine::RequestPtr request) {
   WEIR_CO_CHECK(admit(sql));
   WEIR_CO_TRY(engine::Engine* const engine, co_await host_.started());
-  co_return co_await host_.call([&] { return engine->describe(std::move(sql), std::move(parameters), caller_); });
+  co_return co_await host_.call(
+      [&] { return engine->describe(std::move(sql), std::move(parameters), caller_, std::move(request)); });
 }
 
 Task<Result<std::vector<engine::ObjectStatus>>> CallerEngine::objects() {

@@ -26,11 +26,15 @@ class CallerEngine final : public console::EngineAccess {
   explicit CallerEngine(EngineHost& host) : host_(host), caller_(engine::itself()) {}
 
   bool is_ready() const override { return host_.is_ready(); }
+  std::unique_ptr<console::ListedStatement> list_statement(std::string_view sql, const runtime::Endpoint& client,
+                                                           const runtime::StopToken& gone) override;
   Task<Result<std::vector<engine::StatementResult>>> execute(std::string sql, engine::ExecuteOptions options) override;
-  Task<Result<engine::FetchedRows>> ask(std::string sql, bool is_tidy, Duration patience) override;
+  Task<Result<engine::FetchedRows>> ask(std::string sql, bool is_tidy, Duration patience,
+                                        std::shared_ptr<engine::Request> request) override;
   Task<Result<engine::FetchedRows>> fetch(uint64_t cursor, Duration patience) override;
   Task<void> close_cursor(uint64_t cursor) override;
-  Task<Result<engine::Described>> describe(std::string sql, std::vector<columnar::Type> parameters) override;
+  Task<Result<engine::Described>> describe(std::string sql, std::vector<columnar::Type> parameters,
+                                           std::shared_ptr<engine::Request> request) override;
   Task<Result<std::vector<engine::ObjectStatus>>> objects() override;
   Task<std::vector<Result<engine::ViewRows>>> read(std::vector<engine::Engine::ReadQuery> queries) override;
   Task<Result<uint64_t>> changed(uint64_t change, Duration within) override;

@@ -52,8 +52,9 @@ Task<Result<void>> EngineHost::start(engine::EngineOptions options, client::Clie
   co_return opened;
 }
 
-Task<Result<engine::Engine*>> EngineHost::started() {
-  (void)co_await has_started_.wait(here_.executor(), Deadline::at(here_.executor().now() + kStartMax));
+Task<Result<engine::Engine*>> EngineHost::started(runtime::StopToken stop) {
+  (void)co_await has_started_.wait(here_.executor(), Deadline::at(here_.executor().now() + kStartMax), stop);
+  if (stop.stop_requested()) co_return fail(ErrorCode::kCancelled);
   if (engine_ == nullptr) co_return fail(absence_);
   co_return engine_;
 }

@@ -35,8 +35,8 @@ class EngineHost {
   Task<void> stop();
 
   bool is_ready() const { return engine_ != nullptr; }
-  // The engine, once it has started, or as it is now. Errors: why there is none.
-  Task<Result<engine::Engine*>> started();
+  // The engine, once it has started, or as it is now. Errors: why there is none; kCancelled.
+  Task<Result<engine::Engine*>> started(runtime::StopToken stop = {});
   Result<engine::Engine*> now() const;
   // Runs `fn`, which may use the engine, on its shard.
   template <typename Fn>
@@ -46,6 +46,7 @@ class EngineHost {
   // The clients of the engine. Unlike the engine, it belongs to `here`.
   engine::SessionRegistry& sessions() { return sessions_; }
   runtime::Shard& engine_shard() { return there_; }
+  int64_t wall_ms() const { return environment_.clock.wall_ms(); }
   // As the engine counts time.
   Deadline deadline_in(Duration within) const { return Deadline::at(environment_.executor.now() + within); }
 

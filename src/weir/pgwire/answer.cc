@@ -1,7 +1,6 @@
 // What came of a statement, as messages.
 #include <fmt/format.h>
 
-#include "weir/base/sql_state.h"
 #include "weir/pgwire/session.h"
 
 namespace weir::pgwire {
@@ -11,6 +10,7 @@ Task<Result<void>> Session::answer(Outcome* outcome, const std::vector<Form>* fo
   uint64_t sent = 0;
   if (outcome->copy) co_return co_await copy(outcome);
   if (rows != nullptr) {
+    WEIR_CO_CHECK(co_await rows->resume());
     if (with_columns) out_.columns(rows->columns(), *forms);
     for (; !outcome->left || *outcome->left > 0; ++sent) {
       if (sent == most) {
@@ -22,14 +22,14 @@ Task<Result<void>> Session::answer(Outcome* outcome, const std::vector<Form>* fo
       out_.row(rows->batch(), rows->row(), *forms);
       rows->advance();
       if (outcome->left) --*outcome->left;
-      WEIR_CO_CHECK(co_await send(false));
+      WEIR_CO_CHECK(co_await connection_.send(false));
     }
-    if (!rows->warning().empty()) out_.warning(rows->warning(), SqlState::kWarning);
+    warn(rows->warning());
   }
-  if (!outcome->warning.empty()) out_.warning(outcome->warning, SqlState::kWarning);
+  warn(outcome->warning);
   const size_t place = outcome->tag.find("{}");
   out_.complete(place == std::string::npos ? outcome->tag : fmt::format("{}{}", outcome->tag.substr(0, place), sent));
-  co_return Result<void>();
+  co_return co_await connection_.send(false);
 }
 
 Task<Result<void>> Session::copy(Outcome* outcome) {
@@ -50,10 +50,10 @@ Task<Result<void>> Session::copy(Outcome* outcome) {
     }
     out_.copy_line(line.take());
     rows.advance();
-    WEIR_CO_CHECK(co_await send(false));
+    WEIR_CO_CHECK(co_await connection_.send(false));
   }
   out_.copy_ends();
-  if (!rows.warning().empty()) out_.warning(rows.warning(), SqlState::kWarning);
+  warn(rows.warning());
   out_.complete(fmt::format("COPY {}", rows.count()));
   co_return Result<void>();
 }

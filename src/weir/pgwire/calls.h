@@ -1,4 +1,4 @@
-// What a session waits for, which its client can cancel: it is answered at once, and what goes on ends by itself.
+// A session's calls to the engine, which a cancellation or the statement timeout can end.
 //
 // Owner    Session. Order    begin() for each statement; join() before it is destroyed
 #pragma once
@@ -15,57 +15,81 @@ namespace weir::pgwire {
 
 class Calls {
  public:
-  explicit Calls(runtime::Environment& environment) : environment_(environment), tasks_(environment.executor) {}
+  Calls(runtime::Executor& executor, std::unique_ptr<Asker> asker)
+      : executor_(executor), asker_(std::move(asker)), tasks_(executor) {}
 
-  // Whom to ask; before anything is asked.
-  void set_asker(std::unique_ptr<Asker> asker) { asker_ = std::move(asker); }
   Asker& asker() { return *asker_; }
   // `most`: how long the statement may take.
-  void begin(Duration most) {
-    cancelled_ = runtime::StopSource();
-    deadline_ = most == Duration::max() ? Deadline::never() : Deadline::at(environment_.executor.now() + most);
-  }
+  void begin(Duration most);
+  // Stops when the current statement is cancelled or has timed out.
+  runtime::StopToken token() const { return cancelled_.token(); }
   void cancel() { cancelled_.request_stop(); }
+  // Cancels the current statement and all later ones.
+  void cancel_all();
+  // Errors: kCancelled, if the statement has been cancelled or its time is over.
+  Result<void> check();
   Task<void> join() { (void)co_await tasks_.join(); }
-  // Whatever of its rows is still to come is not wanted.
-  void close_cursor(uint64_t cursor) {
-    tasks_.spawn([](Asker* asker, uint64_t id) -> Task<void> { co_await asker->close_cursor(id); }, asker_.get(), cursor);
-  }
+  // The rest of its rows is not wanted.
+  void close_cursor(uint64_t cursor);
 
-  // Errors: those of `task`; kCancelled, also when the time is over.
+  // For a call that changes nothing: a cancellation returns at once, and the call ends in the background.
+  // Errors: those of `task` and of check().
   template <typename T>
   Task<Result<T>> wait_for(Task<Result<T>> task) {
-    struct Waited {
-      runtime::Event done;
-      bool is_given_up = false;
-      Result<T> answer = fail(ErrorCode::kCancelled);
-    };
-    const auto waited = std::make_shared<Waited>();
-    tasks_.spawn(
-        [](Asker* asker, Task<Result<T>> task, std::shared_ptr<Waited> waited) -> Task<void> {
-          waited->answer = co_await std::move(task);
-          waited->done.set();
-          if constexpr (std::is_same_v<T, engine::FetchedRows>) {
-            const bool is_open = waited->is_given_up && waited->answer && waited->answer->cursor != 0;
-            if (is_open) co_await asker->close_cursor(waited->answer->cursor);
-          }
-        },
-        asker_.get(), std::move(task), waited);
-    const Result<void> woken = co_await waited->done.wait(environment_.executor, deadline_, cancelled_.token());
-    waited->is_given_up = !woken;
-    if (!woken) {
-      const bool is_late = woken.error().code() == ErrorCode::kDeadlineExceeded;
-      co_return fail(ErrorCode::kCancelled,
-                     is_late ? "canceling statement due to statement timeout" : "canceling statement due to user request");
-    }
-    co_return std::move(waited->answer);
+    WEIR_CO_CHECK(check());
+    const auto call = start(std::move(task));
+    call->is_abandoned = !co_await call->done.wait(executor_, deadline_, token());
+    if (call->is_abandoned) co_return fail(interrupt());
+    co_return explained(std::move(call->result));
+  }
+  // For a call that may change something: the engine decides whether a cancellation came in time, so that the client is never
+  // told of a failure when the change was made.
+  template <typename T>
+  Task<Result<T>> wait_for_outcome(Task<Result<T>> task) {
+    WEIR_CO_CHECK(check());
+    const auto call = start(std::move(task));
+    if (!co_await call->done.wait(executor_, deadline_, token())) (void)interrupt();
+    (void)co_await call->done.wait(executor_);
+    co_return explained(std::move(call->result));
   }
 
  private:
-  runtime::Environment& environment_;
+  template <typename T>
+  struct Call {
+    runtime::Event done;
+    bool is_abandoned = false;
+    Result<T> result = fail(ErrorCode::kCancelled);
+  };
+  template <typename T>
+  std::shared_ptr<Call<T>> start(Task<Result<T>> task) {
+    auto call = std::make_shared<Call<T>>();
+    tasks_.spawn(
+        [](Asker* asker, Task<Result<T>> task, std::shared_ptr<Call<T>> call) -> Task<void> {
+          call->result = co_await std::move(task);
+          call->done.set();
+          if constexpr (std::is_same_v<T, engine::FetchedRows>) {
+            const bool is_open = call->is_abandoned && call->result && call->result->cursor != 0;
+            if (is_open) co_await asker->close_cursor(call->result->cursor);
+          }
+        },
+        asker_.get(), std::move(task), call);
+    return call;
+  }
+  // The engine does not know why a call was cancelled.
+  template <typename T>
+  Result<T> explained(Result<T> result) {
+    if (!result && result.error().code() == ErrorCode::kCancelled && cancelled_.stop_requested()) return fail(interrupt());
+    return result;
+  }
+  // Stops token(), and returns the error for the client.
+  Error interrupt();
+
+  runtime::Executor& executor_;
   std::unique_ptr<Asker> asker_;
   runtime::StopSource cancelled_;
   Deadline deadline_ = Deadline::never();
+  bool has_timed_out_ = false;
+  bool cancels_all_ = false;
   runtime::TaskGroup tasks_;
 };
 

@@ -46,13 +46,13 @@ Task<bool> Connection::read_ahead() {
   co_return received.has_value() && !closing_.stop_requested();
 }
 
-Task<Result<void>> Connection::fill(size_t bytes, Deadline deadline) {
+Task<Result<void>> Connection::fill(size_t bytes, Deadline deadline, runtime::StopToken stop) {
   wanted_ = bytes;
   consumed_.notify_all();
   while (unread().size() < bytes) {
     if (has_ended_) co_return fail(ErrorCode::kConnectionClosed);
     if (is_watched_) {
-      WEIR_CO_CHECK(co_await received_.wait(executor_, deadline));
+      WEIR_CO_CHECK(co_await received_.wait(executor_, deadline, stop));
       continue;
     }
     WEIR_CO_TRY(const bool is_open, co_await receive());
@@ -62,10 +62,10 @@ Task<Result<void>> Connection::fill(size_t bytes, Deadline deadline) {
   co_return Result<void>();
 }
 
-Task<Result<Message>> Connection::read(bool has_type, size_t bytes_max, Deadline deadline) {
+Task<Result<Message>> Connection::read(bool has_type, size_t bytes_max, Deadline deadline, runtime::StopToken stop) {
   if (closing_.stop_requested()) co_return fail(ErrorCode::kConnectionClosed);
   const size_t head = has_type ? 5 : 4;
-  if (unread().size() < head) WEIR_CO_CHECK(co_await fill(head, deadline));
+  if (unread().size() < head) WEIR_CO_CHECK(co_await fill(head, deadline, stop));
   Message message;
   Reader reader(unread());
   if (has_type) message.type = static_cast<char>(reader.i8());
@@ -74,7 +74,7 @@ Task<Result<Message>> Connection::read(bool has_type, size_t bytes_max, Deadline
     co_return fail(ErrorCode::kMalformedFrame,
                    fmt::format("invalid message length {}: the limit is {} bytes", length, bytes_max));
   const size_t size = static_cast<size_t>(length) - 4;
-  if (unread().size() < head + size) WEIR_CO_CHECK(co_await fill(head + size, Deadline::never()));
+  if (unread().size() < head + size) WEIR_CO_CHECK(co_await fill(head + size, Deadline::never(), stop));
   const ByteView fields = unread().subspan(head, size);
   message.fields.assign(fields.begin(), fields.end());
   read_ += head + size;

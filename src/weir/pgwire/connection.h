@@ -30,8 +30,10 @@ class Connection {
   // Received, and not yet returned by read().
   ByteView unread() const { return ByteView(in_).subspan(read_); }
 
-  // Errors: kMalformedFrame (longer than `bytes_max`, or no message), kConnectionClosed; kDeadlineExceeded, only under watch().
-  Task<Result<Message>> read(bool has_type, size_t bytes_max, Deadline deadline = Deadline::never());
+  // Errors: kMalformedFrame (longer than `bytes_max`, or no message), kConnectionClosed; kDeadlineExceeded and kCancelled, only
+  // under watch().
+  Task<Result<Message>> read(bool has_type, size_t bytes_max, Deadline deadline = Deadline::never(),
+                             runtime::StopToken stop = {});
   // Reads ahead until the input ends, so that a disconnect is noticed while a statement runs. True: the client ended its input;
   // false: the connection was reset or closed.
   Task<bool> watch() {
@@ -52,7 +54,7 @@ class Connection {
  private:
   Task<bool> read_ahead();
   // Until unread() has `bytes`.
-  Task<Result<void>> fill(size_t bytes, Deadline deadline);
+  Task<Result<void>> fill(size_t bytes, Deadline deadline, runtime::StopToken stop);
   // False: the client ended its input.
   Task<Result<bool>> receive();
 

@@ -1,6 +1,6 @@
 // Statements that put a query into something else: DECLARE, FETCH, MOVE, CLOSE, COPY ... TO STDOUT. Pure.
 //
-// Errors   kInvalidArgument with what was expected
+// Errors   42601 with what was expected; 0A000
 #pragma once
 
 #include <optional>
@@ -14,8 +14,8 @@ namespace weir::pgwire {
 // DECLARE name [NO SCROLL] CURSOR [WITH HOLD] FOR query
 struct Declaration {
   std::string name;
-  bool is_held = false;  // beyond the transaction
-  std::string query;
+  bool is_held = false;    // beyond the transaction
+  std::string_view query;  // a part of the text
 };
 Result<Declaration> parse_declare(std::string_view text);
 
@@ -30,12 +30,16 @@ Result<FetchWords> parse_fetch(std::string_view text);
 // COPY (query) TO STDOUT [WITH (FORMAT csv, ...)]
 struct CopyWords {
   std::string query;
+  size_t added_bytes = 0;    // at the beginning of `query`, when the statement names a relation
+  size_t source_offset = 0;  // of the rest of `query`, in the statement
   bool is_csv = false;
   bool has_header = false;
   char delimiter = '\t';
   std::string null = "\\N";
 };
 Result<CopyWords> parse_copy(std::string_view text);
+// An error in `copy.query` as an error in the statement `text`.
+Error in_copy_statement(const Error& error, const CopyWords& copy, std::string_view text);
 // One row's cells as a line; nothing: NULL.
 class CopyLine {
  public:

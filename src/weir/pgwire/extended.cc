@@ -3,80 +3,95 @@
 
 #include <fmt/format.h>
 
+#include "weir/pgwire/positions.h"
 #include "weir/pgwire/session.h"
 
 namespace weir::pgwire {
 namespace {
 
-constexpr size_t kPreparedMax = 10'000;  // of one session
-constexpr size_t kPortalsMax = 1'000;
-
 std::unexpected<Error> malformed(std::string_view message) {
-  return fail(ErrorCode::kInvalidArgument, fmt::format("the {} message cannot be read", message));
+  return fail(SqlState::kProtocolViolation, fmt::format("invalid {} message", message));
 }
-std::unexpected<Error> missing(std::string_view kind, std::string_view name) {
-  return fail(ErrorCode::kNotFound, fmt::format("{} \"{}\" does not exist", kind, name));
+std::unexpected<Error> missing_statement(std::string_view name) {
+  return fail(SqlState::kInvalidSqlStatementName, fmt::format("prepared statement \"{}\" does not exist", name));
+}
+std::unexpected<Error> missing_portal(std::string_view name) {
+  return fail(SqlState::kInvalidCursorName, fmt::format("portal \"{}\" does not exist", name));
 }
 
-bool have_same_types(const columnar::Schema& a, const columnar::Schema& b) {
-  const auto kind_of = [](const columnar::Field& field) { return field.type.kind; };
-  return std::ranges::equal(a.fields, b.fields, {}, kind_of, kind_of);
-}
+// The protocol's counts are unsigned.
+size_t read_count(Reader& fields) { return static_cast<uint16_t>(fields.i16()); }
 
 Result<std::vector<Form>> read_forms(Reader& fields) {
-  std::vector<Form> forms(static_cast<size_t>(std::max<int16_t>(0, fields.i16())));
+  std::vector<Form> forms(read_count(fields));
   for (Form& form : forms) {
     const int16_t code = fields.i16();
-    if (code != 0 && code != 1) return malformed("Bind");
+    if (code != 0 && code != 1) return fail(SqlState::kInvalidParameterValue, fmt::format("unsupported format code: {}", code));
     form = static_cast<Form>(code);
   }
   return forms;
+}
+
+// There is no format code, one for all, or one for each.
+Result<void> check_forms(const std::vector<Form>& forms, size_t count, std::string_view of_what) {
+  if (forms.size() <= 1 || forms.size() == count) return {};
+  return fail(SqlState::kProtocolViolation, fmt::format("bind message has {} formats for {} {}", forms.size(), count, of_what));
 }
 
 }  // namespace
 
 Task<Result<void>> Session::extended(const Message* message) {
   const auto request = static_cast<Request>(message->type);
-  if (request == Request::kSync) {
-    skips_until_sync_ = false;
-    if (transaction_ == Transaction::kNone) end_transaction();
-    out_.ready(transaction_);
-    co_return co_await send();
-  }
-  if (request == Request::kFlush) co_return co_await send();
+  if (request == Request::kSync) co_return co_await ready();
+  if (request == Request::kFlush) co_return co_await connection_.send();
   if (skips_until_sync_) co_return Result<void>();
   Reader fields(message->fields);
   Result<void> outcome;
   switch (request) {
     case Request::kParse: outcome = parse(fields); break;
     case Request::kBind: outcome = bind(fields); break;
-    case Request::kClose: outcome = close_named(fields); break;
     case Request::kDescribe: outcome = co_await describe(&fields); break;
     case Request::kExecute: outcome = co_await execute(&fields); break;
-    default: outcome = fail(ErrorCode::kInvalidArgument, fmt::format("message '{}' is not known here", message->type)); break;
+    case Request::kClose: {
+      const bool is_statement = fields.i8() == 'S';
+      const std::string name(read_text(fields));
+      if (fields.failed()) {
+        outcome = malformed("Close");
+        break;
+      }
+      (void)(is_statement ? prepared_.erase(name) : portals_.erase(name));
+      out_.bare('3');
+      break;
+    }
+    default:
+      outcome = fail(SqlState::kProtocolViolation,
+                     fmt::format("invalid frontend message type {}", static_cast<uint8_t>(message->type)));
   }
   if (connection_.is_lost()) co_return outcome;
-  if (!outcome) {
-    refuse(outcome.error());
-    skips_until_sync_ = true;
-  }
-  co_return Result<void>();
+  if (outcome) co_return Result<void>();
+  refuse(outcome.error());
+  skips_until_sync_ = true;
+  co_return co_await connection_.send();
 }
 
 Result<void> Session::parse(Reader& fields) {
   const std::string name(read_text(fields));
-  Prepared made{.text = std::string(read_text(fields)), .parameters = {}};
-  made.parameters.resize(static_cast<size_t>(std::max<int16_t>(0, fields.i16())));
+  const std::string_view text = read_text(fields);
+  Prepared made;
+  made.parameters.resize(read_count(fields));
   for (Oid& type : made.parameters) type = fields.i32();
   if (fields.failed()) return malformed("Parse");
-  if (prepared_.size() >= kPreparedMax)
-    return fail(ErrorCode::kOutputTooLarge, fmt::format("there are {} prepared statements already", kPreparedMax));
-  const std::vector<ScriptStatement> statements = statements_of(made.text);
-  if (statements.size() > 1)
-    return fail(ErrorCode::kInvalidArgument, "cannot insert multiple commands into a prepared statement");
-  made.text = statements.empty() ? "" : std::string(statements.front().text);
-  made.parameters.resize(std::max(made.parameters.size(), parameter_count(made.text)), kUnknownOid);
-  prepared_.insert_or_assign(name, std::move(made));
+  entry_.begin_statement(text, now_us());
+  WEIR_CHECK(check_statement_size(text.size()));
+  Script script(text);
+  if (const std::optional<ScriptStatement> statement = script.next()) {
+    if (script.next()) return fail(SqlState::kSyntaxError, "cannot insert multiple commands into a prepared statement");
+    made.text = text;
+    // The parameters of a PREPARE statement get their values from EXECUTE.
+    WEIR_TRY(const size_t count, parameter_count(statement->kind == StatementKind::kPrepare ? "" : text));
+    made.parameters.resize(std::max(made.parameters.size(), count), kUnknownOid);
+  }
+  WEIR_CHECK(add_prepared(name, std::move(made)));
   out_.bare('1');
   return {};
 }
@@ -85,93 +100,69 @@ Result<void> Session::bind(Reader& fields) {
   const std::string name(read_text(fields));
   const std::string_view statement = read_text(fields);
   const auto prepared = prepared_.find(statement);
-  if (prepared == prepared_.end()) return missing("prepared statement", statement);
+  if (prepared == prepared_.end()) return missing_statement(statement);
   WEIR_TRY(const std::vector<Form> forms, read_forms(fields));
-  const auto count = static_cast<size_t>(std::max<int16_t>(0, fields.i16()));
+  const size_t count = read_count(fields);
   const std::vector<Oid>& types = prepared->second.parameters;
   if (count != types.size()) {
-    return fail(ErrorCode::kInvalidArgument,
-                fmt::format("the statement has {} parameters, and {} were given", types.size(), count));
+    return fail(SqlState::kProtocolViolation,
+                fmt::format("bind message supplies {} parameters, but prepared statement \"{}\" requires {}", count, statement,
+                            types.size()));
   }
+  WEIR_CHECK(check_forms(forms, count, "parameters"));
   std::vector<std::string> literals;
   for (size_t i = 0; i < count; ++i) {
     const int32_t length = fields.i32();
     const std::optional<ByteView> bytes = length < 0 ? std::nullopt : std::optional(fields.bytes(static_cast<size_t>(length)));
     if (fields.failed()) return malformed("Bind");
-    const Form form = forms.empty() ? Form::kText : forms.size() == 1 ? forms[0] : i < forms.size() ? forms[i] : Form::kText;
-    WEIR_TRY(std::string literal, literal_of(types[i], form, bytes));
-    literals.push_back(std::move(literal));
+    Result<std::string> literal = literal_of(types[i], form_at(forms, i), bytes);
+    if (!literal) return fail(literal.error().within(fmt::format("parameter ${}", i + 1)));
+    literals.push_back(std::move(*literal));
   }
-  Portal portal;
-  portal.told = prepared->second.told;
+  Portal portal{.told = prepared->second.told};
   WEIR_TRY(portal.forms, read_forms(fields));
   if (fields.failed()) return malformed("Bind");
-  WEIR_TRY(portal.text, with_parameters(prepared->second.text, literals));
-  if (portals_.size() >= kPortalsMax)
-    return fail(ErrorCode::kOutputTooLarge, fmt::format("there are {} portals already", kPortalsMax));
+  WEIR_TRY(portal.statement, BoundText::of(prepared->second.text, literals));
+  if (portals_.size() >= kPortalsMax && !name.empty())
+    return fail(SqlState::kProgramLimitExceeded, fmt::format("a session can have at most {} open portals", kPortalsMax));
   portals_.insert_or_assign(name, std::move(portal));
   out_.bare('2');
   return {};
 }
 
-Result<void> Session::close_named(Reader& fields) {
-  const auto what = static_cast<char>(fields.i8());
-  const std::string name(read_text(fields));
-  if (fields.failed()) return malformed("Close");
-  if (what == 'S')
-    prepared_.erase(name);
-  else
-    portals_.erase(name);
-  out_.bare('3');
-  return {};
-}
-
 Task<Result<void>> Session::describe(Reader* fields) {
-  const auto what = static_cast<char>(fields->i8());
+  const bool is_statement = fields->i8() == 'S';
   const std::string name(read_text(*fields));
   if (fields->failed()) co_return malformed("Describe");
-  std::string text;
+  begin_statement();
+  Told columns;
   std::vector<Form> forms;
-  std::vector<columnar::Type> types;
-  Prepared* described = nullptr;
-  Portal* opened = nullptr;
-  if (what == 'S') {
-    const auto prepared = prepared_.find(name);
-    if (prepared == prepared_.end()) co_return missing("prepared statement", name);
-    described = &prepared->second;
-    text = described->text;
-    for (const Oid type : described->parameters) types.push_back(type_of(type));
+  if (is_statement) {
+    const auto found = prepared_.find(name);
+    if (found == prepared_.end()) co_return missing_statement(name);
+    Prepared& prepared = found->second;
+    WEIR_CO_TRY(columns, co_await describe_text(prepared.text, &prepared.parameters));
+    prepared.told = columns;
+    out_.parameters(prepared.parameters);
   } else {
-    const auto portal = portals_.find(name);
-    if (portal == portals_.end()) co_return missing("portal", name);
-    opened = &portal->second;
-    text = opened->text;
-    forms = opened->forms;
-  }
-  const std::vector<ScriptStatement> statements = statements_of(text);
-  std::optional<columnar::Schema> columns;
-  const StatementKind kind = statements.empty() ? StatementKind::kSession : statements.front().kind;
-  if (kind == StatementKind::kQuery || kind == StatementKind::kWrite || kind == StatementKind::kOther) {
-    WEIR_CO_TRY(engine::Described found, co_await calls_.asker().describe(text, std::move(types)));
-    columns = std::move(found.columns);
-    // What the client did not say, the use of a parameter does: it sends them as it is told.
-    for (size_t i = 0; described != nullptr && i < described->parameters.size(); ++i) {
-      Oid& type = described->parameters[i];
-      if (type == kUnknownOid && i < found.parameters.size()) type = oid_of(found.parameters[i]);
+    const auto found = portals_.find(name);
+    if (found == portals_.end()) co_return missing_portal(name);
+    Portal& portal = found->second;
+    if (!portal.outcomes || !portal.told) {
+      std::vector<Oid> none;
+      Result<Told> described = co_await describe_text(portal.statement.text(), &none);
+      if (!described) co_return fail(portal.statement.in_original(described.error()));
+      portal.told = std::move(*described);
     }
-  } else if (kind == StatementKind::kFetch) {
-    WEIR_CO_TRY(const Outcome fetched, fetch(text));
-    columns = fetched.rows->columns();
-  } else if (!statements.empty() && kind == StatementKind::kSession && statements.front().words.front() == "show") {
-    WEIR_CO_TRY(const Outcome shown, run_session_words(statements.front().words));
-    columns = shown.rows->columns();
+    columns = portal.told;
+    forms = portal.forms;
   }
-  (described != nullptr ? described->told : opened->told) = columns;
-  if (described != nullptr) out_.parameters(described->parameters);
-  if (columns)
-    out_.columns(*columns, forms);
-  else
+  if (!columns) {
     out_.bare('n');
+    co_return Result<void>();
+  }
+  WEIR_CO_CHECK(check_forms(forms, columns->fields.size(), "columns"));
+  out_.columns(*columns, forms);
   co_return Result<void>();
 }
 
@@ -179,32 +170,34 @@ Task<Result<void>> Session::execute(Reader* fields) {
   const std::string name(read_text(*fields));
   const int32_t most = fields->i32();
   if (fields->failed()) co_return malformed("Execute");
-  const auto found = portals_.find(name);
-  if (found == portals_.end()) co_return missing("portal", name);
-  calls_.begin(settings_.timeout("statement_timeout"));
+  auto found = portals_.find(name);
+  if (found == portals_.end()) co_return missing_portal(name);
+  entry_.begin_statement(found->second.statement.original(), now_us());
+  begin_statement();
+  const std::vector<Form> forms = found->second.forms;
+  Outcomes orphaned;  // of a statement that closes its own portal, such as COMMIT
   if (!found->second.outcomes) {
-    const std::string text = found->second.text;
-    const std::vector<ScriptStatement> statements = statements_of(text);
-    if (statements.empty()) {
+    const BoundText bound = found->second.statement;
+    const Told told = found->second.told;
+    const std::optional<ScriptStatement> statement = Script(bound.text()).next();
+    if (!statement) {
       out_.bare('I');
       co_return Result<void>();
     }
-    const Told told = found->second.told;
-    WEIR_CO_TRY(Outcomes outcomes, co_await run(&statements.front()));
-    if (told && !outcomes.empty() && outcomes.back().rows && !have_same_types(*told, outcomes.back().rows->columns()))
-      co_return fail(ErrorCode::kUnsupportedFeature, "cached plan must not change result type");
-    const auto still = portals_.find(name);  // COMMIT closes them
-    if (still == portals_.end()) {
-      for (const Outcome& outcome : outcomes) out_.complete(outcome.tag);
-      co_return Result<void>();
+    Result<Outcomes> outcomes = co_await run(*statement);
+    if (!outcomes) co_return fail(bound.in_original(positioned_in(outcomes.error(), statement->text, bound.text())));
+    if (const RowReader* const rows = outcomes->empty() ? nullptr : outcomes->back().rows.get()) {
+      WEIR_CO_CHECK(check_result_types(told, rows));
     }
-    still->second.outcomes = std::move(outcomes);
+    found = portals_.find(name);
+    (found == portals_.end() ? orphaned : found->second.outcomes.emplace()) = std::move(*outcomes);
   }
-  Portal& portal = portals_.at(name);
-  const uint64_t rows_max = most <= 0 ? UINT64_MAX : static_cast<uint64_t>(most);
   Result<void> answered;
-  for (size_t i = 0; answered && i < portal.outcomes->size(); ++i)
-    answered = co_await answer(&(*portal.outcomes)[i], &portal.forms, false, rows_max);
+  for (Outcome& outcome : found == portals_.end() ? orphaned : *found->second.outcomes) {
+    if (outcome.rows != nullptr) answered = check_forms(forms, outcome.rows->columns().fields.size(), "columns");
+    if (answered) answered = co_await answer(&outcome, &forms, false, most <= 0 ? UINT64_MAX : static_cast<uint64_t>(most));
+    if (!answered) break;
+  }
   if (!answered) portals_.erase(name);  // its query ends
   co_return answered;
 }

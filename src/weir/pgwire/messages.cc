@@ -79,12 +79,10 @@ void Answers::negotiate(int32_t version, std::span<const std::string_view> unkno
   end();
 }
 
-namespace {
 Form form_at(std::span<const Form> forms, size_t column) {
   if (forms.empty()) return Form::kText;
   return forms.size() == 1 ? forms[0] : forms[column];
 }
-}  // namespace
 
 void Answers::columns(const columnar::Schema& schema, std::span<const Form> forms) {
   begin('T');
@@ -137,10 +135,8 @@ void Answers::complete(std::string_view tag) {
 }
 
 void Answers::report(std::string_view severity, const Error& error) {
-  const std::string whole = error.message().empty() ? std::string(name_of(error.code())) : error.message();
-  const size_t line = whole.find('\n');
   begin('E');
-  if (severity == "NOTICE" || severity == "WARNING") out_.patch(begun_ - 1, static_cast<int8_t>('N'));
+  if (severity == "WARNING") out_.patch(begun_ - 1, static_cast<int8_t>('N'));
   const auto field = [&](char name, std::string_view value) {
     out_.i8(name);
     text(value);
@@ -148,8 +144,16 @@ void Answers::report(std::string_view severity, const Error& error) {
   field('S', severity);
   field('V', severity);
   field('C', code_of(sql_state_of(error)));
-  field('M', std::string_view(whole).substr(0, line));
-  if (line != std::string::npos) field('D', std::string_view(whole).substr(line + 1));  // the place, with a caret
+  const std::string_view whole = error.message().empty() ? name_of(error.code()) : error.message();
+  if (const SqlDetail* const detail = error.sql_detail()) {
+    field('M', detail->summary);
+    if (!detail->hint.empty()) field('H', detail->hint);
+    if (detail->position > 0) field('P', std::to_string(detail->position));
+  } else {
+    const size_t line = whole.find('\n');
+    field('M', whole.substr(0, line));
+    if (line != std::string_view::npos) field('D', whole.substr(line + 1));
+  }
   out_.i8(0);
   end();
 }

@@ -34,6 +34,9 @@ enum class Transaction : char { kNone = 'I', kOpen = 'T', kFailed = 'E' };
 // A text that ends with a zero byte. The reader fails when there is none.
 std::string_view read_text(Reader& reader);
 
+// Of a column or a parameter. `forms` is empty (all text), has one for all, or has one for each.
+Form form_at(std::span<const Form> forms, size_t column);
+
 class Answers {
  public:
   void authenticated();

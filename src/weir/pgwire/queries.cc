@@ -1,16 +1,16 @@
-// Queries sent as text, and what comes of each statement.
+// The simple query protocol, and the execution of each kind of statement.
 #include <algorithm>
 
 #include <fmt/format.h>
 
-#include "weir/base/sql_state.h"
+#include "weir/pgwire/positions.h"
 #include "weir/pgwire/session.h"
-#include "weir/pgwire/sqlstate.h"
 
 namespace weir::pgwire {
 namespace {
 
-constexpr std::string_view kFailedSentence = "current transaction is aborted, commands ignored until end of transaction block";
+// Most queries are over by then, and take one call.
+constexpr Duration kFirstRowsWait = 20ms;
 
 columnar::Value text_value(std::string text) { return {.type = {.kind = columnar::TypeKind::kText}, .is = std::move(text)}; }
 
@@ -25,107 +25,164 @@ std::shared_ptr<RowReader> rows_of_text(const engine::StatementResult& result) {
   return std::make_shared<RowReader>(std::make_shared<const columnar::Schema>(engine::text_columns(result.tag)), rows, "");
 }
 
+// DDL statements that come together are executed together: a file of views is one unit.
+bool is_one_unit(const ScriptStatement& first, Script rest) {
+  if (first.kind != StatementKind::kOther) return false;
+  size_t count = 1;
+  for (; const std::optional<ScriptStatement> statement = rest.next(); ++count) {
+    if (statement->kind != StatementKind::kOther) return false;
+  }
+  return count > 1;
+}
+
+bool mentions(std::string_view sql, std::string_view lowercase_name) {
+  const auto lowercase = [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; };
+  return !std::ranges::search(sql, lowercase_name, {}, lowercase).empty();
+}
+
 }  // namespace
 
-void Session::refuse(const Error& error) {
-  out_.report("ERROR", error.sql_state() == SqlState::kNone ? error.with(sqlstate_of(error)) : error);
-  if (transaction_ == Transaction::kOpen) transaction_ = Transaction::kFailed;
-}
-
-Task<Result<void>> Session::query(std::string text) {
-  const std::vector<ScriptStatement> statements = statements_of(text);
-  if (statements.empty()) out_.bare('I');
-  // Statements that change something and come together are done together: a file of views is one unit.
-  const bool are_one =
-      statements.size() > 1 && transaction_ != Transaction::kFailed &&
-      std::ranges::all_of(statements, [](const ScriptStatement& one) { return one.kind == StatementKind::kOther; });
-  const ScriptStatement whole{.text = text, .kind = StatementKind::kOther, .words = {}};
-  const size_t count = are_one ? 1 : statements.size();
-  bool goes_on = true;
-  for (size_t i = 0; goes_on && i < count; ++i) {
-    Result<Outcomes> outcomes = co_await run(are_one ? &whole : &statements[i]);
-    Result<void> answered = outcomes ? Result<void>() : fail(outcomes.error());
+Task<Result<void>> Session::query(std::string_view text) {
+  entry_.begin_statement(text, now_us());
+  Script script(text);
+  std::optional<ScriptStatement> statement = script.next();
+  if (!statement) out_.bare('I');
+  if (statement && is_one_unit(*statement, script)) {
+    statement->text = text;
+    script = Script("");
+  }
+  while (statement) {
+    const std::optional<ScriptStatement> next = script.next();
+    is_in_script_ = is_in_script_ || next;
+    begin_statement();
+    Result<Outcomes> outcomes = co_await run(*statement);
+    Result<void> answered = outcomes ? Result<void>() : fail(positioned_in(outcomes.error(), statement->text, text));
     const std::vector<Form> as_text;
-    for (size_t next = 0; answered && next < outcomes->size(); ++next)
-      answered = co_await answer(&(*outcomes)[next], &as_text, true, UINT64_MAX);
+    for (size_t i = 0; answered && i < outcomes->size(); ++i)
+      answered = co_await answer(&(*outcomes)[i], &as_text, true, UINT64_MAX);
     if (connection_.is_lost()) co_return answered;
     if (!answered) refuse(answered.error());
-    goes_on = answered.has_value();
+    statement = answered ? next : std::nullopt;
   }
-  out_.ready(transaction_);
-  co_return co_await send();
+  is_in_script_ = false;
+  co_return co_await ready();
 }
 
-Task<Result<Session::Outcomes>> Session::run(const ScriptStatement* statement) {
-  const std::string first = statement->words.empty() ? "" : statement->words.front();
-  const bool ends = first == "rollback" || first == "abort" || first == "commit" || first == "end";
-  if (transaction_ == Transaction::kFailed && !ends)
-    co_return fail(Error(ErrorCode::kInvalidRequest, std::string(kFailedSentence)));
-  calls_.begin(settings_.timeout("statement_timeout"));
-  Outcomes outcomes;
-  switch (statement->kind) {
-    case StatementKind::kWrite:
-    case StatementKind::kOther: co_return co_await execute_text(std::string(statement->text));
-    case StatementKind::kQuery: {
-      WEIR_CO_TRY(std::shared_ptr<RowReader> rows, co_await open_rows(&calls_, std::string(statement->text)));
-      outcomes.push_back({.tag = "SELECT {}", .rows = std::move(rows)});
-      break;
-    }
-    case StatementKind::kSession: {
-      WEIR_CO_TRY(Outcome outcome, run_session_words(statement->words));
-      outcomes.push_back(std::move(outcome));
-      break;
-    }
-    case StatementKind::kDeclare: {
-      WEIR_CO_TRY(Outcome outcome, co_await declare(std::string(statement->text)));
-      outcomes.push_back(std::move(outcome));
-      break;
-    }
-    case StatementKind::kFetch: {
-      WEIR_CO_TRY(Outcome outcome, fetch(statement->text));
-      outcomes.push_back(std::move(outcome));
-      break;
-    }
-    case StatementKind::kCopy: {
-      WEIR_CO_TRY(CopyWords words, parse_copy(statement->text));
-      WEIR_CO_TRY(std::shared_ptr<RowReader> rows, co_await open_rows(&calls_, words.query));
-      outcomes.push_back({.tag = "COPY {}", .rows = std::move(rows), .copy = std::move(words)});
-      break;
-    }
+Task<Result<Session::Outcomes>> Session::run(ScriptStatement statement) {
+  WEIR_CO_CHECK(check_statement_size(statement.text.size()));
+  std::optional<SessionCommand> command;
+  if (statement.kind == StatementKind::kCommand) {
+    WEIR_CO_TRY(command, parse_command(statement.text));
+  }
+  if (transaction_.status() == Transaction::kFailed && !(command && command->is_allowed_after_error())) {
+    co_return fail(SqlState::kInFailedSqlTransaction,
+                   "current transaction is aborted, commands ignored until end of transaction block");
+  }
+  if (!command) transaction_.note_query();
+  if (statement.kind == StatementKind::kWrite || statement.kind == StatementKind::kOther)
+    co_return co_await execute_text(statement.text);
+  if (statement.kind == StatementKind::kExecute) co_return co_await execute_prepared(statement.text);
+  Outcomes outcomes(1);
+  if (command) {
+    WEIR_CO_TRY(outcomes.front(), run_command(*command));
+  } else {
+    WEIR_CO_TRY(outcomes.front(), co_await run_one(statement));
   }
   co_return outcomes;
 }
 
-Task<Result<Session::Outcomes>> Session::execute_text(std::string sql) {
-  WEIR_CO_TRY(std::vector<engine::StatementResult> results, co_await calls_.wait_for(calls_.asker().execute(std::move(sql))));
+Task<Result<Session::Outcome>> Session::run_one(ScriptStatement statement) {
+  if (statement.kind == StatementKind::kPrepare) co_return co_await prepare(statement.text);
+  if (statement.kind == StatementKind::kDeclare) co_return co_await declare(statement.text);
+  if (statement.kind == StatementKind::kFetch) co_return fetch(statement.text);
+  if (statement.kind == StatementKind::kCopy) {
+    WEIR_CO_TRY(CopyWords words, parse_copy(statement.text));
+    Result<std::shared_ptr<RowReader>> rows = co_await open_rows(words.query);
+    if (!rows) co_return fail(in_copy_statement(rows.error(), words, statement.text));
+    co_return Outcome{.tag = "COPY {}", .rows = std::move(*rows), .copy = std::move(words)};
+  }
+  WEIR_CO_TRY(std::shared_ptr<RowReader> rows, co_await open_rows(statement.text));
+  co_return Outcome{.tag = "SELECT {}", .rows = std::move(rows)};
+}
+
+Submission Session::submission_of(std::string_view sql) {
+  engine::RequestPtr request = entry_.new_request();
+  request->is_read_only = settings().is_read_only();
+  request->session.settings = settings().overrides();
+  // There can be thousands: they are copied only for a statement that can read them.
+  if (!prepared_.empty() && mentions(sql, "pg_prepared_statements")) {
+    for (const auto& [name, prepared] : prepared_) {
+      if (name.empty()) continue;
+      const bool is_from_sql = !prepared.declaration.empty();
+      request->session.prepared.push_back({name,
+                                           is_from_sql ? prepared.declaration : prepared.text,
+                                           prepared.prepare_time_us,
+                                           {prepared.parameters.begin(), prepared.parameters.end()},
+                                           is_from_sql});
+    }
+  }
+  return {.request = std::move(request), .stop = calls_.token()};
+}
+
+Result<void> Session::apply_effects(const sql::SessionContext& context) {
+  for (const std::string& warning : context.effects.warnings) warn(warning);
+  for (const sql::SessionEffects::SettingChange& change : context.effects.settings)
+    WEIR_CHECK(assign({{change.name, change.value}}, change.is_local));
+  registry_.deliver(context.effects);
+  return {};
+}
+
+Task<Result<std::shared_ptr<RowReader>>> Session::open_rows(std::string_view sql) {
+  const Submission submission = submission_of(sql);
+  WEIR_CO_TRY(engine::FetchedRows first,
+              co_await calls_.wait_for(calls_.asker().ask(std::string(sql), kFirstRowsWait, submission)));
+  auto rows = std::make_shared<RowReader>(calls_, std::move(first), submission.request);
+  const sql::SessionContext& context = submission.request->session;
+  if (context.has_signal_call || context.has_setting_call) {
+    WEIR_CO_CHECK(co_await rows->has_next());  // such a query returns rows only when it has ended
+    WEIR_CO_CHECK(apply_effects(context));
+    if (calls_.token().stop_requested()) WEIR_CO_CHECK(calls_.check());  // it may have signalled its own session
+  }
+  co_return rows;
+}
+
+Task<Result<Session::Outcomes>> Session::execute_text(std::string_view sql) {
+  const Submission submission = submission_of(sql);
+  WEIR_CO_TRY(std::vector<engine::StatementResult> results,
+              co_await calls_.wait_for_outcome(calls_.asker().execute(std::string(sql), submission)));
+  WEIR_CO_CHECK(apply_effects(submission.request->session));
   Outcomes outcomes;
   for (engine::StatementResult& result : results) {
-    Outcome& outcome = outcomes.emplace_back(Outcome{.tag = result.tag, .rows = nullptr});
-    outcome.warning = result.warning;
+    Outcome& outcome = outcomes.emplace_back(Outcome{.tag = result.tag, .warning = result.warning});
     if (result.rows) {
       outcome.rows = std::make_shared<RowReader>(std::make_shared<const columnar::Schema>(std::move(result.rows->schema)),
                                                  result.rows->rows, result.rows->warning);
     } else if (!result.text.empty()) {
       outcome.rows = rows_of_text(result);
+    } else if (result.tag != "SHOW" && !result.tag.ends_with(" 0")) {
+      transaction_.note_change();
     }
   }
   co_return outcomes;
 }
 
-Task<Result<Session::Outcome>> Session::declare(std::string text) {
+Task<Result<Session::Outcome>> Session::declare(std::string_view text) {
   WEIR_CO_TRY(const Declaration declared, parse_declare(text));
-  if (transaction_ == Transaction::kNone && !declared.is_held) {
-    co_return fail(ErrorCode::kInvalidArgument,
-                   "DECLARE CURSOR can only be used in transaction blocks\nwrite BEGIN before it, or WITH HOLD");
+  if (transaction_.status() == Transaction::kNone && !is_in_script_ && !declared.is_held) {
+    co_return fail_with_hint(SqlState::kNoActiveSqlTransaction, "DECLARE CURSOR can only be used in transaction blocks",
+                             "Write BEGIN before it, or declare the cursor WITH HOLD.");
   }
   if (portals_.contains(declared.name))
-    co_return fail(ErrorCode::kInvalidArgument, fmt::format("cursor \"{}\" already exists", declared.name));
-  WEIR_CO_TRY(std::shared_ptr<RowReader> rows, co_await open_rows(&calls_, declared.query));
-  Portal portal{
-      .text = declared.query, .forms = {}, .told = rows->columns(), .outcomes = Outcomes(), .is_held = declared.is_held};
-  portal.outcomes->push_back({.tag = "SELECT {}", .rows = std::move(rows)});
+    co_return fail(SqlState::kDuplicateCursor, fmt::format("cursor \"{}\" already exists", declared.name));
+  if (portals_.size() >= kPortalsMax)
+    co_return fail(SqlState::kProgramLimitExceeded, fmt::format("a session can have at most {} open cursors", kPortalsMax));
+  Result<std::shared_ptr<RowReader>> rows = co_await open_rows(declared.query);
+  if (!rows) co_return fail(positioned_in(rows.error(), declared.query, text));
+  (*rows)->suspend();
+  Portal portal{.told = (*rows)->columns(), .outcomes = Outcomes(), .is_held = declared.is_held};
+  portal.outcomes->push_back({.tag = "SELECT {}", .rows = std::move(*rows)});
   portals_.insert_or_assign(declared.name, std::move(portal));
-  co_return Outcome{.tag = "DECLARE CURSOR", .rows = nullptr};
+  co_return Outcome{.tag = "DECLARE CURSOR"};
 }
 
 Result<Session::Outcome> Session::fetch(std::string_view text) {
@@ -133,8 +190,9 @@ Result<Session::Outcome> Session::fetch(std::string_view text) {
   const auto portal = portals_.find(words.name);
   const bool is_open = portal != portals_.end() && portal->second.outcomes && !portal->second.outcomes->empty() &&
                        portal->second.outcomes->front().rows;
-  if (!is_open) return fail(ErrorCode::kNotFound, fmt::format("cursor \"{}\" does not exist", words.name));
-  if (words.is_move) return fail(ErrorCode::kUnsupportedFeature, "MOVE is not there: write FETCH, and leave the rows");
+  if (!is_open) return fail(SqlState::kInvalidCursorName, fmt::format("cursor \"{}\" does not exist", words.name));
+  if (words.is_move)
+    return fail_with_hint(SqlState::kFeatureNotSupported, "MOVE is not supported", "Use FETCH, and discard the rows.");
   return Outcome{.tag = "FETCH {}", .rows = portal->second.outcomes->front().rows, .left = words.count};
 }
 

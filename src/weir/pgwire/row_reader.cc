@@ -1,13 +1,8 @@
 #include "weir/pgwire/row_reader.h"
 
+#include "weir/base/sql_state.h"
+
 namespace weir::pgwire {
-
-namespace {
-
-// Most queries are over by then, and take one call.
-constexpr Duration kFirstRowsWait = 20ms;
-
-}  // namespace
 
 RowReader::RowReader(columnar::SchemaPtr columns, const std::vector<std::vector<columnar::Value>>& rows, std::string warning) {
   found_.columns = columns;
@@ -21,16 +16,37 @@ RowReader::RowReader(columnar::SchemaPtr columns, const std::vector<std::vector<
   if (builder.rows() > 0) found_.batches.push_back(builder.finish());
 }
 
-RowReader::RowReader(Calls& calls, engine::FetchedRows first) : calls_(&calls), found_(std::move(first)) {}
+RowReader::RowReader(Calls& calls, engine::FetchedRows first, engine::RequestPtr request)
+    : calls_(&calls), request_(std::move(request)), found_(std::move(first)) {}
 
-RowReader::~RowReader() {
-  if (found_.cursor != 0) calls_->close_cursor(found_.cursor);
+RowReader::~RowReader() { close(); }
+
+void RowReader::close() {
+  if (found_.cursor != 0) calls_->close_cursor(std::exchange(found_.cursor, 0));
+}
+
+std::unexpected<Error> RowReader::end_with(Error error) {
+  close();
+  found_.batches.clear();
+  batch_ = 0;
+  has_failed_ = true;
+  return fail(std::move(error));
+}
+
+Task<Result<void>> RowReader::resume() {
+  if (has_failed_) co_return fail(SqlState::kObjectNotInPrerequisiteState, "the cursor cannot be used after an error");
+  if (std::exchange(is_new_, false) || request_ == nullptr || request_->needs.empty()) co_return Result<void>();
+  const Result<void> allowed = co_await calls_->wait_for(calls_->asker().authorize(request_));
+  if (!allowed) co_return end_with(allowed.error());
+  co_return Result<void>();
 }
 
 Task<Result<bool>> RowReader::has_next() {
   while (batch_ == found_.batches.size()) {
     if (found_.cursor == 0) co_return false;
-    WEIR_CO_TRY(found_, co_await calls_->wait_for(calls_->asker().fetch(found_.cursor)));
+    Result<engine::FetchedRows> more = co_await calls_->wait_for(calls_->asker().fetch(found_.cursor));
+    if (!more) co_return end_with(more.error());  // an abandoned fetch may have taken rows
+    found_ = std::move(*more);
     batch_ = 0;
   }
   co_return true;
@@ -41,11 +57,6 @@ void RowReader::advance() {
   if (++row_ < batch().rows) return;
   row_ = 0;
   ++batch_;
-}
-
-Task<Result<std::unique_ptr<RowReader>>> open_rows(Calls* calls, std::string sql) {
-  WEIR_CO_TRY(engine::FetchedRows first, co_await calls->wait_for(calls->asker().ask(std::move(sql), kFirstRowsWait)));
-  co_return std::make_unique<RowReader>(*calls, std::move(first));
 }
 
 }  // namespace weir::pgwire

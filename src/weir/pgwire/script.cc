@@ -5,6 +5,8 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/is_among.h"
+#include "weir/pgwire/positions.h"
 #include "weir/sql/lexer.h"
 
 namespace weir::pgwire {
@@ -13,85 +15,119 @@ namespace {
 using sql::Token;
 using sql::TokenKind;
 
-constexpr std::string_view kSessionWords[] = {"set",     "reset",      "begin",    "start",     "commit",
+constexpr std::string_view kCommandWords[] = {"set",     "reset",      "begin",    "start",     "commit",
                                               "end",     "rollback",   "abort",    "savepoint", "release",
                                               "discard", "deallocate", "unlisten", "listen",    "close"};
 
-StatementKind kind_of(const std::vector<Token>& tokens, size_t first) {
-  const Token& word = tokens[first];
+// EXPLAIN [(options) | ANALYZE | VERBOSE] EXECUTE
+bool explains_execute(const std::vector<Token>& tokens) {
+  size_t at = 1;
+  if (tokens[at].is_symbol("(")) {
+    while (at + 1 < tokens.size() && !tokens[at - 1].is_symbol(")")) ++at;
+  }
+  while (tokens[at].is_word("analyze") || tokens[at].is_word("analyse") || tokens[at].is_word("verbose")) ++at;
+  return tokens[at].is_word("execute");
+}
+
+StatementKind kind_of(const std::vector<Token>& tokens) {
+  const Token& word = tokens.front();
   if (word.is_word("select") || word.is_word("with") || word.is_word("values") || word.is_symbol("("))
     return StatementKind::kQuery;
-  constexpr std::string_view kWriting[] = {"insert", "update", "delete"};
-  if (word.kind == TokenKind::kName && std::ranges::find(kWriting, word.text) != std::end(kWriting)) return StatementKind::kWrite;
   if (word.kind != TokenKind::kName) return StatementKind::kOther;
+  if (word.is_word("insert") || word.is_word("update") || word.is_word("delete")) return StatementKind::kWrite;
   if (word.is_word("declare")) return StatementKind::kDeclare;
   if (word.is_word("fetch") || word.is_word("move")) return StatementKind::kFetch;
   if (word.is_word("copy")) return StatementKind::kCopy;
-  if (std::ranges::find(kSessionWords, word.text) != std::end(kSessionWords)) return StatementKind::kSession;
+  if (word.is_word("prepare")) return StatementKind::kPrepare;
+  if (word.is_word("execute") || (word.is_word("explain") && explains_execute(tokens))) return StatementKind::kExecute;
+  if (is_among(kCommandWords, word.text)) return StatementKind::kCommand;
   // SHOW SOURCES asks the engine, SHOW timezone the session.
   constexpr std::string_view kObjects[] = {"create", "sources", "tables", "sinks", "views", "materialized", "alerts"};
-  const bool is_setting = word.is_word("show") && std::ranges::find(kObjects, tokens[first + 1].text) == std::end(kObjects);
-  return is_setting ? StatementKind::kSession : StatementKind::kOther;
+  return word.is_word("show") && !is_among(kObjects, tokens[1].text) ? StatementKind::kCommand : StatementKind::kOther;
+}
+
+// Enough tokens for kind_of(): those of the statement's beginning, if that suffices.
+std::vector<Token> first_tokens(std::string_view statement) {
+  constexpr size_t kBeginningBytes = 128;
+  std::vector<Token> tokens = sql::tokens_of(statement.substr(0, kBeginningBytes));
+  const bool suffices = statement.size() <= kBeginningBytes || (tokens.size() > 3 && !tokens.front().is_word("explain"));
+  return suffices ? std::move(tokens) : sql::tokens_of(statement);
+}
+
+Result<size_t> parameter_number(std::string_view text, const Token& parameter, size_t most) {
+  size_t number = 0;
+  const std::string_view written = text.substr(parameter.at.begin, parameter.at.end - parameter.at.begin);
+  std::from_chars(written.data() + 1, written.data() + written.size(), number);
+  if (number >= 1 && number <= most) return number;
+  return sql::SourceText(text).refuse(parameter.at, SqlState::kUndefinedParameter,
+                                      fmt::format("there is no parameter {}", written),
+                                      fmt::format("parameters are numbered from $1 to ${}", kParametersMax));
 }
 
 }  // namespace
 
-std::vector<ScriptStatement> statements_of(std::string_view text) {
-  const std::vector<Token> tokens = sql::tokens_of(text);
-  std::vector<ScriptStatement> statements;
-  for (size_t first = 0; first < tokens.size();) {
-    size_t end = first;
-    while (end < tokens.size() && !tokens[end].is_symbol(";") && tokens[end].kind != TokenKind::kEnd &&
-           tokens[end].kind != TokenKind::kBad)
-      ++end;
-    const bool is_bad = end < tokens.size() && tokens[end].kind == TokenKind::kBad;
-    if (end > first || is_bad) {
-      // What cannot be read on is given whole: the engine says where it is wrong.
-      // Errors name lines, and the first statement is mostly the only one: they are the lines of what was sent.
-      const uint32_t begin = first == 0 ? 0 : tokens[first].at.begin;
-      const size_t until = is_bad ? text.size() : tokens[end - 1].at.end;
-      ScriptStatement& statement = statements.emplace_back();
-      statement.text = text.substr(begin, until - begin);
-      statement.kind = is_bad ? StatementKind::kOther : kind_of(tokens, first);
-      if (statement.kind == StatementKind::kSession) {
-        for (size_t i = first; i < end && statement.words.size() < kSessionWordsMax; ++i)
-          statement.words.push_back(tokens[i].text);
-      }
-    }
-    if (is_bad || end >= tokens.size() || tokens[end].kind == TokenKind::kEnd) break;
-    first = end + 1;
+std::optional<ScriptStatement> Script::next() {
+  for (;;) {
+    const size_t begin = text_.find_first_not_of("; \t\r\n", place_);
+    if (begin == std::string_view::npos) return std::nullopt;
+    const size_t end = sql::statement_end(text_, begin);
+    const std::string_view text = text_.substr(begin, end - begin);
+    const bool is_first = std::exchange(place_, end) == 0;
+    if (text.size() > sql::kTextBytesMax) return ScriptStatement{text, StatementKind::kOther};
+    // A script of DDL that ends in a malformed statement is still one unit, and fails as a whole.
+    const bool may_be_malformed = !is_first && end == text_.size();
+    const std::vector<Token> tokens = may_be_malformed ? sql::tokens_of(text) : first_tokens(text);
+    if (tokens.front().kind == TokenKind::kEnd) continue;
+    const bool is_malformed = may_be_malformed && tokens.back().kind == TokenKind::kBad;
+    return ScriptStatement{text.substr(tokens.front().at.begin), is_malformed ? StatementKind::kOther : kind_of(tokens)};
   }
-  return statements;
 }
 
-size_t parameter_count(std::string_view text) {
+Result<void> check_statement_size(size_t bytes) {
+  if (bytes <= sql::kTextBytesMax) return {};
+  return fail_with_hint(SqlState::kProgramLimitExceeded,
+                        fmt::format("the statement is longer than {} MiB", sql::kTextBytesMax >> 20),
+                        "Split it into several statements. The values of parameters count, too.");
+}
+
+Result<size_t> parameter_count(std::string_view text) {
   size_t most = 0;
+  if (!text.contains('$')) return most;
   for (const Token& token : sql::tokens_of(text)) {
     if (token.kind != TokenKind::kParameter) continue;
-    size_t number = 0;
-    const std::string_view digits = text.substr(token.at.begin + 1, token.at.end - token.at.begin - 1);
-    std::from_chars(digits.data(), digits.data() + digits.size(), number);
+    WEIR_TRY(const size_t number, parameter_number(text, token, kParametersMax));
     most = std::max(most, number);
   }
   return most;
 }
 
-Result<std::string> with_parameters(std::string_view text, const std::vector<std::string>& literals) {
-  std::string out;
+Result<BoundText> BoundText::of(std::string original, const std::vector<std::string>& literals) {
+  BoundText bound;
+  bound.original_ = std::move(original);
+  if (literals.empty()) return bound;
+  const std::string_view text = bound.original_;
   size_t copied = 0;
   for (const Token& token : sql::tokens_of(text)) {
     if (token.kind != TokenKind::kParameter) continue;
-    size_t number = 0;
-    const std::string_view digits = text.substr(token.at.begin + 1, token.at.end - token.at.begin - 1);
-    std::from_chars(digits.data(), digits.data() + digits.size(), number);
-    if (number < 1 || number > literals.size()) {
-      return fail(ErrorCode::kInvalidArgument, fmt::format("there is no parameter ${}", digits));
-    }
-    out += text.substr(copied, token.at.begin - copied);
-    out += literals[number - 1];
+    WEIR_TRY(const size_t number, parameter_number(text, token, literals.size()));
+    bound.text_ += text.substr(copied, token.at.begin - copied);
+    const size_t begin = bound.text_.size();
+    bound.text_ += literals[number - 1];
+    WEIR_CHECK(check_statement_size(bound.text_.size()));
+    bound.replacements_.push_back({begin, bound.text_.size(), token.at.begin, token.at.end});
     copied = token.at.end;
   }
-  return out + std::string(text.substr(copied));
+  bound.text_ += text.substr(copied);
+  return bound;
+}
+
+Error BoundText::in_original(const Error& error) const {
+  const std::optional<size_t> offset = error_offset(error, text());
+  if (!offset) return error;
+  const auto next = std::ranges::upper_bound(replacements_, *offset, {}, &Replacement::begin);
+  if (next == replacements_.begin()) return error;
+  const Replacement& last = *std::prev(next);
+  return positioned(error, original_, *offset < last.end ? last.original_begin : last.original_end + (*offset - last.end));
 }
 
 }  // namespace weir::pgwire

@@ -1,39 +1,72 @@
-// What a client sends as one text, statement by statement; and the words of a session, which mean something to PostgreSQL's
-// clients and change nothing here: SET, BEGIN, SHOW timezone. Pure.
+// A text that a client sent, statement by statement; and literals in the place of a statement's parameters. Pure.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "weir/base/error.h"
-#include "weir/pgwire/messages.h"
 
 namespace weir::pgwire {
 
 enum class StatementKind : uint8_t {
-  kQuery,  // gives rows
-  kWrite,  // INSERT, UPDATE, DELETE
-  kOther,  // changes what there is, or tells of it
-  kSession,
+  kQuery,    // returns rows
+  kWrite,    // INSERT, UPDATE, DELETE
+  kOther,    // DDL, EXPLAIN, SHOW of objects, and whatever is malformed
+  kCommand,  // session_command.h
+  kPrepare,  // prepare_command.h
+  kExecute,
   kDeclare,  // cursor_words.h
   kFetch,
   kCopy,
 };
 
 struct ScriptStatement {
-  std::string_view text;  // without the semicolon; of the first one with what stands before it
+  std::string_view text;  // a substring of the script, without the semicolon
   StatementKind kind = StatementKind::kOther;
-  std::vector<std::string> words;  // of kSession: in lower case, texts without their quotes, at most kSessionWordsMax
 };
-inline constexpr size_t kSessionWordsMax = 16;
 
-// Without what is empty or a comment.
-std::vector<ScriptStatement> statements_of(std::string_view text);
+// Needs constant memory, and lexes no statement that is too long.
+class Script {
+ public:
+  explicit Script(std::string_view text) : text_(text) {}
+  // Skips what is empty or only a comment. A malformed or overlong statement extends to the end of the text.
+  std::optional<ScriptStatement> next();
 
-// `text` with literals in the place of $1, $2 ... Errors: kInvalidArgument when one is missing.
-Result<std::string> with_parameters(std::string_view text, const std::vector<std::string>& literals);
-// The highest number of a parameter.
-size_t parameter_count(std::string_view text);
+ private:
+  std::string_view text_;
+  size_t place_ = 0;
+};
+
+// Errors: 54000.
+Result<void> check_statement_size(size_t bytes);
+
+inline constexpr size_t kParametersMax = 65'535;  // the protocol counts them in 16 bits
+// The highest number of a parameter. Errors: 42P02.
+Result<size_t> parameter_count(std::string_view text);
+
+// A statement with literals in the place of $1, $2 ...
+class BoundText {
+ public:
+  BoundText() = default;
+  // Errors: 42P02, 54000.
+  static Result<BoundText> of(std::string original, const std::vector<std::string>& literals);
+
+  const std::string& original() const { return original_; }
+  const std::string& text() const { return replacements_.empty() ? original_ : text_; }
+  // An error in text() as an error in original(): one in a literal points at its parameter.
+  Error in_original(const Error& error) const;
+
+ private:
+  struct Replacement {
+    size_t begin, end;                    // in text_
+    size_t original_begin, original_end;  // of the parameter
+  };
+
+  std::string original_;
+  std::string text_;
+  std::vector<Replacement> replacements_;
+};
 
 }  // namespace weir::pgwire

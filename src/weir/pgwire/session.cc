@@ -6,6 +6,24 @@ namespace weir::pgwire {
 namespace {
 
 constexpr size_t kMessageBytesMax = 64u << 20;
+// A client may send its last statement and disconnect at once: a short statement still completes.
+constexpr Duration kDisconnectGrace = 1s;
+// How long a terminated session may take to send its FATAL error to a client that does not read.
+constexpr Duration kFarewellMax = 1s;
+
+sql::SessionActivity activity_of(const SessionStart& start, int64_t now_us) {
+  const bool has_address = !start.caller.is_owner && start.client_port != 0;
+  return {.user = start.user,
+          .is_node_owner = start.caller.is_owner,
+          .client_address = has_address ? start.caller.host : "",
+          .client_port = has_address ? start.client_port : -1,
+          .backend_start_us = now_us};
+}
+
+Task<void> close_after(runtime::Executor* executor, Connection* connection, Duration delay) {
+  (void)co_await runtime::sleep_until(*executor, executor->now() + delay, connection->closing());
+  connection->close();
+}
 
 }  // namespace
 
@@ -15,63 +33,120 @@ Session::Session(runtime::Environment& environment, Connection& connection, Sess
       connection_(connection),
       out_(connection.out()),
       start_(std::move(start)),
-      entry_(registry, {.user = start_.user}, static_cast<int32_t>(environment.random.word()),
-             [this](sql::SessionSignal) { calls_.cancel(); }),
-      calls_(environment) {
-  calls_.set_asker(std::move(asker));
+      registry_(registry),
+      entry_(registry, activity_of(start_, now_us()), static_cast<int32_t>(environment.random.word()),
+             [this](sql::SessionSignal signal) {
+               if (signal == sql::SessionSignal::kTerminate)
+                 terminate(Error(SqlState::kAdminShutdown, "terminating connection due to administrator command"));
+               calls_.cancel();
+             }),
+      calls_(environment.executor, std::move(asker)),
+      watching_(environment.executor) {}
+
+Task<void> Session::serve() {
+  watching_.spawn(&Session::watch, this, connection_.watch());
+  const Result<void> greeted = greet();
+  if (!greeted) terminate(greeted.error());
+  if (greeted) co_await handle_messages();
+  if (fatal_) {
+    out_.report("FATAL", *fatal_);
+    (void)co_await connection_.send();
+  }
+  ending_.request_stop();
+  connection_.close();
+  portals_.clear();
+  (void)co_await watching_.join();
+  co_await calls_.join();
 }
 
 Result<void> Session::greet() {
   out_.authenticated();
-  WEIR_TRY(const std::vector<std::string> warnings, settings_.start(start_));
-  for (const std::string& warning : warnings) out_.warning(warning, SqlState::kWarning);
-  for (const auto& [name, value] : settings_.all()) {
-    if (Settings::is_reported(name)) out_.parameter(Settings::shown_name(name), value);
-  }
+  Settings initial;
+  WEIR_TRY(const std::vector<std::string> warnings, initial.start(start_));
+  transaction_ = TransactionState(std::move(initial));
+  for (const std::string& warning : warnings) warn(warning);
   out_.key(entry_.activity().pid, entry_.secret());
-  out_.ready(transaction_);
   return {};
 }
 
-Task<void> Session::watch(Session* session, Task<bool> input_ends) {
-  runtime::Executor& executor = session->environment_.executor;
-  // A client may send its last statement and disconnect at once: a short statement still completes.
-  const bool is_orderly = co_await std::move(input_ends);
-  if (is_orderly) (void)co_await runtime::sleep_until(executor, executor.now() + 1s, session->connection_.closing());
-  session->connection_.close();
-  session->calls_.cancel();
-}
-
-Task<void> Session::serve() {
-  runtime::TaskGroup watching(environment_.executor);
-  watching.spawn(&Session::watch, this, connection_.watch());
-  const Result<void> greeted = greet();
-  if (!greeted) out_.report("FATAL", greeted.error());
-  const Result<void> sent = co_await send();
-  for (bool goes_on = greeted && sent; goes_on;) {
-    const Result<Message> message = co_await connection_.read(true, kMessageBytesMax);
-    if (!message && message.error().code() == ErrorCode::kMalformedFrame) {
-      out_.report("FATAL", message.error().with(SqlState::kProtocolViolation));
-      (void)co_await send();
+Task<void> Session::handle_messages() {
+  for (Result<void> handled = co_await ready(); handled && !fatal_;) {
+    const bool is_in_block = transaction_.status() != Transaction::kNone;
+    const Duration idle_max =
+        entry_.activity().state == "active"
+            ? Duration::max()
+            : settings().timeout(is_in_block ? "idle_in_transaction_session_timeout" : "idle_session_timeout");
+    const Deadline deadline =
+        idle_max == Duration::max() ? Deadline::never() : Deadline::at(environment_.executor.now() + idle_max);
+    const Result<Message> message = co_await connection_.read(true, kMessageBytesMax, deadline, ending_.token());
+    if (!message && message.error().code() == ErrorCode::kMalformedFrame)
+      terminate(message.error().with(SqlState::kProtocolViolation));
+    if (!message && message.error().code() == ErrorCode::kDeadlineExceeded) {
+      terminate(is_in_block ? Error(SqlState::kIdleInTransactionSessionTimeout,
+                                    "terminating connection due to idle-in-transaction timeout")
+                            : Error(SqlState::kIdleSessionTimeout, "terminating connection due to idle-session timeout"));
     }
     if (!message || message->type == static_cast<char>(Request::kTerminate)) break;
-    const Result<void> handled = co_await handle(&*message);
-    goes_on = handled.has_value();
+    if (message->type == static_cast<char>(Request::kQuery)) {
+      Reader reader(message->fields);
+      handled = co_await query(read_text(reader));
+    } else {
+      handled = co_await extended(&*message);
+    }
   }
-  connection_.close();
-  portals_.clear();
-  (void)co_await watching.join();
-  co_await calls_.join();
 }
 
-Task<Result<void>> Session::handle(const Message* message) {
-  if (message->type == static_cast<char>(Request::kQuery)) {
-    Reader reader(message->fields);
-    const std::string text(read_text(reader));
-    skips_until_sync_ = false;
-    co_return co_await query(text);
+Task<void> Session::watch(Session* session, Task<bool> input_ends) {
+  const bool is_orderly = co_await std::move(input_ends);
+  co_await close_after(&session->environment_.executor, &session->connection_, is_orderly ? kDisconnectGrace : 0s);
+  session->calls_.cancel_all();
+}
+
+void Session::terminate(Error reason) {
+  if (ending_.stop_requested()) return;
+  fatal_ = std::move(reason);
+  ending_.request_stop();
+  calls_.cancel_all();
+  watching_.spawn(&close_after, &environment_.executor, &connection_, kFarewellMax);
+}
+
+void Session::begin_statement() { calls_.begin(settings().timeout("statement_timeout")); }
+
+void Session::warn(std::string_view message, SqlState state) {
+  if (!message.empty() && settings().find("client_min_messages") != "error") out_.warning(message, state);
+}
+
+void Session::refuse(const Error& error) {
+  if (!fatal_) out_.report("ERROR", error);
+  transaction_.note_error();
+}
+
+Task<Result<void>> Session::ready() {
+  if (fatal_) co_return fail(*fatal_);
+  skips_until_sync_ = false;
+  const Transaction status = transaction_.status();
+  sql::SessionActivity activity = entry_.activity();
+  if (status == Transaction::kNone) {
+    (void)transaction_.end(true);
+    std::erase_if(portals_, [](const auto& portal) { return !portal.second.is_held; });
+    activity.transaction_start_us = 0;
   }
-  co_return co_await extended(message);
+  if (reported_ != transaction_.settings()) {
+    for (const std::string_view name : Settings::reported()) {
+      const std::optional<std::string> value = settings().find(name);
+      if (reported_ == nullptr || reported_->find(name) != value) out_.parameter(name, value.value_or(""));
+    }
+    reported_ = transaction_.settings();
+    constexpr size_t kNameBytesMax = 63;  // as in PostgreSQL
+    activity.application_name = settings().find("application_name").value_or("").substr(0, kNameBytesMax);
+  }
+  activity.state = status == Transaction::kNone   ? "idle"
+                   : status == Transaction::kOpen ? "idle in transaction"
+                                                  : "idle in transaction (aborted)";
+  activity.state_change_us = now_us();
+  entry_.update(std::move(activity));
+  out_.ready(status);
+  co_return co_await connection_.send();
 }
 
 }  // namespace weir::pgwire

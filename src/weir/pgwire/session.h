@@ -1,8 +1,8 @@
 // The session of one client, from AuthenticationOk until the connection ends.
 //
 // Owner    whoever owns the connection.
-// Holds    - answers go out in the order of the requests; after an error in the extended protocol nothing is done until Sync
-//          - a transaction is a word: each statement is done when it has been answered, and ROLLBACK takes nothing back
+// Holds    - responses are sent in the order of the requests; after an error in the extended protocol nothing is done until Sync
+//          - a function that takes a statement's text returns errors with positions in that text (positions.h)
 #pragma once
 
 #include <map>
@@ -11,18 +11,21 @@
 #include <string>
 #include <vector>
 
+#include "weir/engine/session_registry.h"
 #include "weir/pgwire/connection.h"
 #include "weir/pgwire/cursor_words.h"
-#include "weir/pgwire/messages.h"
 #include "weir/pgwire/row_reader.h"
 #include "weir/pgwire/script.h"
-#include "weir/pgwire/settings.h"
-#include "weir/runtime/event.h"
+#include "weir/pgwire/session_command.h"
+#include "weir/pgwire/transaction_state.h"
 
 namespace weir::pgwire {
 
 class Session {
  public:
+  static constexpr size_t kPreparedMax = 10'000;
+  static constexpr size_t kPortalsMax = 1'000;
+
   // `environment`, `connection` and `registry` outlive the session.
   Session(runtime::Environment& environment, Connection& connection, SessionStart start, std::unique_ptr<Asker> asker,
           engine::SessionRegistry& registry);
@@ -31,55 +34,72 @@ class Session {
   Task<void> serve();
 
  private:
-  // What came of a statement.
+  // The result of a statement.
   struct Outcome {
-    std::string tag;                    // with "{}" for the number of rows
-    std::shared_ptr<RowReader> rows;    // null: it gives none
-    std::optional<uint64_t> left = {};  // of the rows that it gives; none: all
+    std::string tag;                       // with "{}" for the number of rows
+    std::shared_ptr<RowReader> rows = {};  // null: it returns none
+    std::optional<uint64_t> left = {};     // of the rows that it returns; none: all
     std::optional<CopyWords> copy = {};
-    std::string warning = {};  // beside that of the rows
+    std::string warning = {};  // besides that of the rows
   };
   using Outcomes = std::vector<Outcome>;
-  // The columns that a client was told of, and reads rows by; none: it did not ask.
+  // The columns that a client was told of, and decodes rows by; none: it did not ask, or there are no rows.
   using Told = std::optional<columnar::Schema>;
   struct Prepared {
-    std::string text;
-    std::vector<Oid> parameters;
-    Told told;
+    std::string text;  // with at most one statement
+    std::vector<Oid> parameters = {};
+    Told told = {};
+    std::string declaration = {};  // the PREPARE statement; empty: it came from a Parse message
+    int64_t prepare_time_us = 0;
   };
   struct Portal {
-    std::string text;
-    std::vector<Form> forms;
-    Told told;
-    std::optional<Outcomes> outcomes;  // once executed
-    bool is_held = false;              // beyond the transaction
+    BoundText statement = {};
+    std::vector<Form> forms = {};
+    Told told = {};
+    std::optional<Outcomes> outcomes = {};  // once executed
+    bool is_held = false;                   // beyond the transaction
   };
 
   // session.cc: the life of the session
   Result<void> greet();
+  Task<void> handle_messages();
   static Task<void> watch(Session* session, Task<bool> input_ends);
-  Task<Result<void>> send(bool is_last = true) { return connection_.send(is_last); }
-  Task<Result<void>> handle(const Message* message);
-  // queries.cc
-  Task<Result<void>> query(std::string text);
-  Task<Result<Outcomes>> run(const ScriptStatement* statement);
-  Task<Result<Outcomes>> execute_text(std::string sql);
-  Task<Result<Outcome>> declare(std::string text);
+  void terminate(Error reason);
+  void begin_statement();
+  void warn(std::string_view message, SqlState state = SqlState::kWarning);
+  void refuse(const Error& error);
+  // Ends an implicit transaction, and sends ReadyForQuery.
+  Task<Result<void>> ready();
+  int64_t now_us() const { return environment_.clock.wall_ms() * 1000; }
+  const Settings& settings() const { return *transaction_.settings(); }
+  // queries.cc: statements
+  Task<Result<void>> query(std::string_view text);
+  Task<Result<Outcomes>> run(ScriptStatement statement);
+  Task<Result<Outcome>> run_one(ScriptStatement statement);
+  Submission submission_of(std::string_view sql);
+  Result<void> apply_effects(const sql::SessionContext& context);
+  Task<Result<std::shared_ptr<RowReader>>> open_rows(std::string_view sql);
+  Task<Result<Outcomes>> execute_text(std::string_view sql);
+  Task<Result<Outcome>> declare(std::string_view text);
   Result<Outcome> fetch(std::string_view text);
-  // answer.cc: at most `most` rows, then what was done when that was all
+  // answer.cc: at most `most` rows, then the command tag if that was all
   Task<Result<void>> answer(Outcome* outcome, const std::vector<Form>* forms, bool with_columns, uint64_t most);
   Task<Result<void>> copy(Outcome* outcome);
-  // settings.cc
-  Result<Outcome> run_session_words(const std::vector<std::string>& words);
-  void end_transaction();
-  Result<std::string> set(const std::vector<std::string>& words);
-  void tell_changes(const Settings& before);
-  void refuse(const Error& error);
+  // session_commands.cc
+  Result<Outcome> run_command(const SessionCommand& command);
+  Result<void> assign(const std::vector<SettingAssignment>& assignments, bool is_local);
+  Result<void> end_block(const EndCommand& end);
+  Result<void> use_savepoint(const SavepointCommand& savepoint, std::string_view tag);
+  // prepared_statements.cc
+  Result<void> add_prepared(const std::string& name, Prepared prepared);
+  // Infers the types of `parameters` that are unknown.
+  Task<Result<Told>> describe_text(std::string_view text, std::vector<Oid>* parameters);
+  Task<Result<Outcome>> prepare(std::string_view text);
+  Task<Result<Outcomes>> execute_prepared(std::string_view text);
   // extended.cc
   Task<Result<void>> extended(const Message* message);
   Result<void> parse(Reader& fields);
   Result<void> bind(Reader& fields);
-  Result<void> close_named(Reader& fields);
   Task<Result<void>> describe(Reader* fields);
   Task<Result<void>> execute(Reader* fields);
 
@@ -87,13 +107,21 @@ class Session {
   Connection& connection_;
   Answers& out_;
   const SessionStart start_;
+  engine::SessionRegistry& registry_;
   engine::SessionRegistry::Entry entry_;
-  Settings settings_;
-  Transaction transaction_ = Transaction::kNone;
+  TransactionState transaction_;
+  std::shared_ptr<const Settings> reported_;  // as the client knows them
   bool skips_until_sync_ = false;
+  bool is_in_script_ = false;   // the Query message has several statements
+  std::optional<Error> fatal_;  // why the server ends the session
+  runtime::StopSource ending_;
   Calls calls_;
   std::map<std::string, Prepared, std::less<>> prepared_;
   std::map<std::string, Portal, std::less<>> portals_;
+  runtime::TaskGroup watching_;
 };
+
+// Errors: 0A000, when a prepared statement's columns no longer have the types that the client was told.
+Result<void> check_result_types(const std::optional<columnar::Schema>& told, const RowReader* rows);
 
 }  // namespace weir::pgwire

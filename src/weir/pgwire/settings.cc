@@ -15,20 +15,18 @@ namespace {
 
 using Parameters = std::vector<std::pair<std::string, std::string>>;
 
-constexpr std::string_view kReported[] = {
-    "application_name",
-    "client_encoding",
-    "datestyle",
-    "default_transaction_read_only",
-    "integer_datetimes",
-    "intervalstyle",
-    "is_superuser",
-    "server_encoding",
-    "server_version",
-    "session_authorization",
-    "standard_conforming_strings",
-    "timezone",
-};
+constexpr std::string_view kReported[] = {"application_name",
+                                          "client_encoding",
+                                          "DateStyle",
+                                          "default_transaction_read_only",
+                                          "integer_datetimes",
+                                          "IntervalStyle",
+                                          "is_superuser",
+                                          "server_encoding",
+                                          "server_version",
+                                          "session_authorization",
+                                          "standard_conforming_strings",
+                                          "TimeZone"};
 // Each has a setting "default_" + name, and lasts for one transaction.
 constexpr std::string_view kTransactionModes[] = {"transaction_read_only", "transaction_isolation", "transaction_deferrable"};
 
@@ -103,7 +101,7 @@ Result<std::vector<std::string>> Settings::start(const SessionStart& start) {
   for (const auto& [name, value] : settings) {
     Result<std::string> warning = set(name, value);
     // Clients send these from their locale, unasked, and adopt the value that is reported back.
-    if (!warning && warning.error().sql_state() == SqlState::kFeatureNotSupported && is_reported(name))
+    if (!warning && warning.error().sql_state() == SqlState::kFeatureNotSupported && is_among(kReported, shown_name(name)))
       warning = fmt::format("{} \"{}\" is not supported: the session uses {}", name, value, find(name).value_or(""));
     if (!warning) return fail(warning.error());
     if (!warning->empty()) warnings.push_back(std::move(*warning));
@@ -189,7 +187,8 @@ Duration Settings::timeout(std::string_view name) const {
   return length == 0ms ? Duration::max() : length;
 }
 
-bool Settings::is_reported(std::string_view name) { return is_among(kReported, columnar::in_small_letters(name)); }
+std::span<const std::string_view> Settings::reported() { return kReported; }
+std::span<const std::string_view> Settings::transaction_modes() { return kTransactionModes; }
 
 std::string_view Settings::shown_name(std::string_view name) {
   const sql::SystemSetting* const known = sql::system_setting(name);

@@ -6,6 +6,7 @@
 
 #include <map>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -42,8 +43,9 @@ class Settings {
   Duration timeout(std::string_view name) const;
   bool is_read_only() const { return find("transaction_read_only") == "on"; }
 
-  // Whether a client is told at the beginning, and at each change.
-  static bool is_reported(std::string_view name);
+  // The settings that a client is told at the beginning and at each change, as PostgreSQL writes them.
+  static std::span<const std::string_view> reported();
+  static std::span<const std::string_view> transaction_modes();
   // As PostgreSQL writes it: "TimeZone".
   static std::string_view shown_name(std::string_view name);
 

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "weir/base/is_among.h"
 #include "weir/base/sql_state.h"
 
 namespace weir::pgwire {
@@ -76,8 +77,8 @@ TEST(PgSettings, honoured_or_rejected) {
 // Property: the names that drivers compare are PostgreSQL's. Fails when pgjdbc is told "datestyle", which it does not know.
 TEST(PgSettings, names_that_clients_are_told) {
   EXPECT_EQ(Settings::shown_name("datestyle"), "DateStyle");
-  EXPECT_TRUE(Settings::is_reported("server_version"));
-  EXPECT_FALSE(Settings::is_reported("search_path"));
+  EXPECT_TRUE(is_among(Settings::reported(), "DateStyle"));
+  EXPECT_FALSE(is_among(Settings::reported(), "search_path"));
 }
 
 // Property: a timeout is read and displayed as PostgreSQL does; 0 disables it. Fails when an invalid value disables it, too.

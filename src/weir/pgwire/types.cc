@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "weir/base/reader.h"
+#include "weir/base/sql_state.h"
 #include "weir/columnar/array.h"
 
 namespace weir::pgwire {
@@ -96,7 +97,7 @@ Result<std::string> numeric_text(Reader& reader) {
   constexpr int kGroupsMax = 40;
   if (reader.failed() || count < 0 || count > kGroupsMax || weight > kGroupsMax || weight < -kGroupsMax || scale < 0 ||
       scale > 1000 || (sign != 0 && sign != 0x4000)) {
-    return fail(ErrorCode::kInvalidArgument, "a numeric parameter is none that can be read");
+    return fail(SqlState::kInvalidBinaryRepresentation, "invalid binary numeric value");
   }
   std::vector<int16_t> groups(static_cast<size_t>(count));
   for (int16_t& group : groups) group = reader.i16();
@@ -177,14 +178,14 @@ Result<std::string> array_text(Reader& reader) {
   reader.i32();
   const Oid element = reader.i32();
   if (reader.failed() || dimensions < 0 || dimensions > 1)
-    return fail(ErrorCode::kInvalidArgument, "an array parameter has one dimension");
+    return fail(SqlState::kFeatureNotSupported, "only one-dimensional arrays are supported");
   const int32_t count = dimensions == 0 ? 0 : reader.i32();
   if (dimensions == 1) reader.i32();
   std::string text = "{";
   for (int32_t i = 0; i < count; ++i) {
     const int32_t length = reader.i32();
     if (reader.failed() || length > static_cast<int64_t>(reader.remaining()))
-      return fail(ErrorCode::kInvalidArgument, "an array parameter ends too early");
+      return fail(SqlState::kInvalidBinaryRepresentation, "incomplete binary array");
     if (i > 0) text += ',';
     if (length < 0) {
       text += "NULL";
@@ -232,10 +233,10 @@ Result<std::string> binary_text(Oid type, ByteView bytes) {
         break;
       }
       if (is_text(type)) return std::string(as_text(bytes));
-      return fail(ErrorCode::kInvalidArgument, fmt::format("parameters of type {} are not there in binary", type));
+      return fail(SqlState::kFeatureNotSupported, fmt::format("the binary format of type {} is not supported", type));
   }
   if (reader.failed() || reader.remaining() > 0) {
-    return fail(ErrorCode::kInvalidArgument, fmt::format("a parameter of type {} has the wrong length", type));
+    return fail(SqlState::kInvalidBinaryRepresentation, fmt::format("wrong length for a binary value of type {}", type));
   }
   return text;
 }
@@ -274,16 +275,20 @@ std::string quoted(std::string_view text) {
   return out + "'";
 }
 
-Result<std::string> literal_of(Oid type, Form form, std::optional<ByteView> bytes) {
+std::string cast_to(Oid type) {
+  if (const TypeRow* const array = row_of_array(type)) return fmt::format("::{}[]", array->name);
   const auto known = std::ranges::find(kTypes, type, &TypeRow::oid);
-  std::string cast = known == std::end(kTypes) || is_text(type) ? "" : fmt::format("::{}", known->name);
-  if (const TypeRow* const array = row_of_array(type)) cast = fmt::format("::{}[]", array->name);
+  return known == std::end(kTypes) || is_text(type) ? "" : fmt::format("::{}", known->name);
+}
+
+Result<std::string> literal_of(Oid type, Form form, std::optional<ByteView> bytes) {
+  const std::string cast = cast_to(type);
   if (!bytes) return "NULL" + cast;
   std::string text(as_text(*bytes));
   if (form == Form::kBinary) {
     WEIR_TRY(text, binary_text(type, *bytes));
   }
-  if (text.contains('\0')) return fail(ErrorCode::kInvalidArgument, "a text cannot have a zero byte");
+  if (text.contains('\0')) return fail(SqlState::kCharacterNotInRepertoire, "invalid byte sequence for encoding \"UTF8\": 0x00");
   // A space before: a parameter may touch the word before it.
   return " " + quoted(text) + cast;
 }

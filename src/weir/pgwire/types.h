@@ -31,9 +31,11 @@ int32_t modifier_of(const columnar::Type& type);
 // Length and bytes, as in a row: -1 for NULL.
 void add_value(Writer& out, const columnar::Value& value, Form form);
 
-// A parameter as it stands in SQL: 'a text', '7'::bigint, NULL. What a person typed stays a text. Errors: kInvalidArgument for
-// bytes that are no value of the type, and for types that are not there.
+// A parameter as it stands in SQL: 'a text', '7'::bigint, NULL. What a person typed stays a text. Errors: 22P03, 22021 for
+// bytes that are not a value of the type; 0A000.
 Result<std::string> literal_of(Oid type, Form form, std::optional<ByteView> bytes);
+// "::bigint"; empty for text, and for types that Weir does not have.
+std::string cast_to(Oid type);
 std::string quoted(std::string_view text);
 
 }  // namespace weir::pgwire

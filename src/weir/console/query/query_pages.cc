@@ -17,7 +17,10 @@ constexpr Duration kNewsWithin = 250ms;
 
 class QueryPages::Feed final : public http::BodySource {
  public:
-  Feed(QueryPages& pages, engine::FetchedRows found) : pages_(pages), cursor_(found.cursor) { lines_.add(std::move(found)); }
+  Feed(QueryPages& pages, std::unique_ptr<ListedStatement> listed, engine::FetchedRows found)
+      : pages_(pages), listed_(std::move(listed)) {
+    add(std::move(found));
+  }
   ~Feed() override {
     if (cursor_ == 0) return;
     pages_.closing_.spawn([](EngineAccess* engine, uint64_t cursor) -> Task<void> { co_await engine->close_cursor(cursor); },
@@ -28,18 +31,22 @@ class QueryPages::Feed final : public http::BodySource {
     std::string piece = lines_.take();
     if (!piece.empty() || cursor_ == 0) co_return piece;
     Result<engine::FetchedRows> found = co_await pages_.engine_.fetch(cursor_, kNewsWithin);
-    cursor_ = found ? found->cursor : 0;
-    if (found)
-      lines_.add(std::move(*found));
-    else
-      lines_.add(found.error());
+    add(std::move(found));
     co_return lines_.take();
   }
 
  private:
+  void add(Result<engine::FetchedRows> found) {
+    cursor_ = found ? found->cursor : 0;
+    if (!found) return lines_.add(found.error());
+    if (cursor_ == 0) listed_->complete();
+    lines_.add(std::move(*found));
+  }
+
   QueryPages& pages_;
+  std::unique_ptr<ListedStatement> listed_;
   QueryLines lines_;
-  uint64_t cursor_;  // 0: the query is over
+  uint64_t cursor_ = 0;  // 0: the query is over
 };
 
 namespace {
@@ -78,14 +85,17 @@ Task<http::Response> QueryPages::query(http::Request request) {
   // X-Accel-Buffering: nginx would gather rows before it passes them on.
   http::Response response{
       .content_type = "application/x-ndjson", .fields = {{"Cache-Control", "no-store"}, {"X-Accel-Buffering", "no"}}, .body = {}};
+  std::unique_ptr<ListedStatement> listed = engine_.list_statement(*sql, request.peer, request.gone);
   if (is_query(*sql)) {
-    Result<engine::FetchedRows> found = co_await engine_.ask(std::move(*sql), false, kNewsWithin);
+    Result<engine::FetchedRows> found = co_await engine_.ask(std::move(*sql), false, kNewsWithin, listed->request());
     if (!found) co_return sql_error(found.error());
-    response.source = std::make_unique<Feed>(*this, std::move(*found));
+    response.source = std::make_unique<Feed>(*this, std::move(listed), std::move(*found));
     co_return response;
   }
-  Result<std::vector<engine::StatementResult>> results = co_await engine_.execute(std::move(*sql), {});
+  Result<std::vector<engine::StatementResult>> results =
+      co_await engine_.execute(std::move(*sql), {.request = listed->request()});
   if (!results) co_return sql_error(results.error());
+  listed->complete();
   auto lines = std::make_unique<ExecutedLines>(std::move(*results));
   if (lines->has_rows()) {
     response.source = std::move(lines);
@@ -98,7 +108,7 @@ Task<http::Response> QueryPages::query(http::Request request) {
 Task<http::Response> QueryPages::describe(http::Request request) {
   Result<std::string> sql = sql_of(request);
   if (!sql) co_return sql_error(sql.error());
-  const Result<engine::Described> described = co_await engine_.describe(std::move(*sql), {});
+  const Result<engine::Described> described = co_await engine_.describe(std::move(*sql), {}, nullptr);
   if (!described) co_return sql_error(described.error());
   co_return http::json_answer("{\"columns\":" + (described->columns ? json_of_columns(*described->columns) : "null") + "}");
 }

@@ -1,6 +1,7 @@
 #include "weir/node/sql/local_sessions.h"
 
 #include "weir/node/caller_engine.h"
+#include "weir/node/sql/cancel_link.h"
 #include "weir/pgwire/session.h"
 
 namespace weir::node {
@@ -9,28 +10,38 @@ namespace {
 // The engine, for one session.
 class SessionAsker final : public pgwire::Asker {
  public:
-  explicit SessionAsker(CallerEngine engine) : engine_(std::move(engine)) {}
+  SessionAsker(EngineHost& host, CallerEngine engine) : host_(host), engine_(std::move(engine)) {}
 
-  Task<Result<std::vector<engine::StatementResult>>> execute(std::string sql) override {
-    co_return co_await engine_.execute(std::move(sql), {});
+  Task<Result<std::vector<engine::StatementResult>>> execute(std::string sql, pgwire::Submission submission) override {
+    WEIR_CO_CHECK(co_await host_.started(submission.stop));
+    CancelLink link(host_.engine_shard(), submission.request, submission.stop);
+    co_return co_await engine_.execute(std::move(sql), {.request = submission.request});
   }
-  Task<Result<engine::FetchedRows>> ask(std::string sql, Duration patience) override {
-    co_return co_await engine_.ask(std::move(sql), true, patience);
+  Task<Result<engine::FetchedRows>> ask(std::string sql, Duration patience, pgwire::Submission submission) override {
+    WEIR_CO_CHECK(co_await host_.started(submission.stop));
+    CancelLink link(host_.engine_shard(), submission.request, submission.stop);
+    co_return co_await engine_.ask(std::move(sql), true, patience, submission.request);
+  }
+  Task<Result<void>> authorize(engine::RequestPtr request) override {
+    WEIR_CO_TRY(engine::Engine* const engine, host_.now());
+    co_return co_await host_.call([&] { return engine->authorize(std::move(request)); });
   }
   Task<Result<engine::FetchedRows>> fetch(uint64_t cursor) override { co_return co_await engine_.fetch(cursor, Duration::max()); }
   Task<void> close_cursor(uint64_t cursor) override { co_await engine_.close_cursor(cursor); }
-  Task<Result<engine::Described>> describe(std::string sql, std::vector<columnar::Type> parameters) override {
-    co_return co_await engine_.describe(std::move(sql), std::move(parameters));
+  Task<Result<engine::Described>> describe(std::string sql, std::vector<columnar::Type> parameters,
+                                           pgwire::Submission submission) override {
+    co_return co_await engine_.describe(std::move(sql), std::move(parameters), std::move(submission.request));
   }
 
  private:
+  EngineHost& host_;
   CallerEngine engine_;
 };
 
 }  // namespace
 
 Task<void> LocalSessions::serve_session(pgwire::Connection* connection, pgwire::SessionStart start) {
-  auto asker = std::make_unique<SessionAsker>(CallerEngine(host_, guard_, start.caller));
+  auto asker = std::make_unique<SessionAsker>(host_, CallerEngine(host_, guard_, start.caller));
   pgwire::Session session(environment_, *connection, std::move(start), std::move(asker), host_.sessions());
   co_await session.serve();
 }

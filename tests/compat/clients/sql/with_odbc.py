@@ -25,6 +25,7 @@ answers = {
     "tables": sorted((row.table_name, row.table_type) for row in look.tables(schema="public")),
     "columns": [[row.column_name, row.type_name, row.nullable] for row in look.columns(table="every_type")],
     "keys": [row.column_name for row in look.primaryKeys(table="per_customer")],
+    "foreign keys": [look.foreignKeys(table="sales").fetchall(), look.foreignKeys(foreignTable="sales").fetchall()],
     "indexes": [row.index_name for row in look.statistics(table="per_customer")],
     "types": "numeric" in [row.type_name for row in look.getTypeInfo()],
     "every type": list(

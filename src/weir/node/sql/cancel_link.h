@@ -1,0 +1,25 @@
+// Carries a cancellation from the shard of the sessions to a statement on the engine's shard.
+//
+// Owner    whoever waits for the statement. Shard    that of the sessions.
+#pragma once
+
+#include "weir/engine/request.h"
+#include "weir/runtime/shard.h"
+
+namespace weir::node {
+
+class CancelLink final : private runtime::StopCallback {
+ public:
+  // Cancels `request` when `stop` stops, for as long as the link exists.
+  CancelLink(runtime::Shard& engine_shard, engine::RequestPtr request, const runtime::StopToken& stop);
+
+  void cancel();
+
+ private:
+  void on_stop() override { cancel(); }
+
+  runtime::Shard& engine_shard_;
+  engine::RequestPtr request_;
+};
+
+}  // namespace weir::node

@@ -1,0 +1,184 @@
+// Prepared statements: their description, and PREPARE and EXECUTE, which share their names with the extended protocol.
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "weir/pgwire/positions.h"
+#include "weir/pgwire/prepare_command.h"
+#include "weir/pgwire/session.h"
+
+namespace weir::pgwire {
+namespace {
+
+std::unexpected<Error> no_such_statement(std::string_view name) {
+  return fail(SqlState::kInvalidSqlStatementName, fmt::format("prepared statement \"{}\" does not exist", name));
+}
+
+// A query whose select list is made of pieces of the client's statement, so that the engine resolves or evaluates them.
+class SelectList {
+ public:
+  // The item is `before`, `piece`, `after`.
+  void add(std::string_view before, std::string_view piece, std::string_view after) {
+    sql_ += fmt::format("{} {}", pieces_.empty() ? "SELECT" : ",", before);
+    pieces_.emplace_back(sql_.size(), piece);
+    sql_.append(piece).append(after);
+  }
+  const std::string& sql() const { return sql_; }
+  // An error in sql() as an error in `statement`, which contains the pieces.
+  Error in_statement(const Error& error, std::string_view statement) const {
+    const std::optional<size_t> offset = error_offset(error, sql_);
+    if (!offset) return error;
+    auto found = std::ranges::upper_bound(pieces_, *offset, {}, &Piece::first);
+    if (found != pieces_.begin()) --found;
+    const auto& [begin, piece] = *found;
+    const size_t within = *offset >= begin && *offset < begin + piece.size() ? *offset - begin : 0;
+    return positioned(error, statement, static_cast<size_t>(piece.data() - statement.data()) + within);
+  }
+
+ private:
+  using Piece = std::pair<size_t, std::string_view>;  // its offset in sql_
+  std::string sql_;
+  std::vector<Piece> pieces_;
+};
+
+// Items of one SelectList; well below the engine's limit of columns.
+constexpr size_t kSelectListMax = 500;
+
+// Appends the values of the current row, as literals of the next types.
+Result<void> add_literals(const RowReader& row, const std::vector<Oid>& types, std::vector<std::string>& literals) {
+  for (const columnar::ColumnPtr& column : row.batch().columns) {
+    const columnar::Value value = column->value(row.row());
+    const std::string text = value.is_null() ? "" : text_of(value);
+    const std::optional<ByteView> bytes = value.is_null() ? std::nullopt : std::optional(as_bytes(text));
+    WEIR_TRY(std::string literal, literal_of(types[literals.size()], Form::kText, bytes));
+    literals.push_back(std::move(literal));
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<void> check_result_types(const std::optional<columnar::Schema>& told, const RowReader* rows) {
+  const auto kind_of = [](const columnar::Field& field) { return field.type.kind; };
+  if (!told || rows == nullptr || std::ranges::equal(told->fields, rows->columns().fields, {}, kind_of, kind_of)) return {};
+  return fail(SqlState::kFeatureNotSupported, "cached plan must not change result type");
+}
+
+Result<void> Session::add_prepared(const std::string& name, Prepared prepared) {
+  if (prepared_.size() >= kPreparedMax && !name.empty() && !prepared_.contains(name)) {
+    return fail_with_hint(SqlState::kProgramLimitExceeded,
+                          fmt::format("a session can have at most {} prepared statements", kPreparedMax),
+                          "Release some with DEALLOCATE.");
+  }
+  prepared.prepare_time_us = now_us();
+  prepared_.insert_or_assign(name, std::move(prepared));
+  return {};
+}
+
+Task<Result<Session::Told>> Session::describe_text(std::string_view text, std::vector<Oid>* parameters) {
+  const std::optional<ScriptStatement> statement = Script(text).next();
+  if (!statement) co_return Told();
+  const auto in_text = [&](const Error& error) { return fail(positioned_in(error, statement->text, text)); };
+  const StatementKind kind = statement->kind;
+  if (kind == StatementKind::kQuery || kind == StatementKind::kWrite || kind == StatementKind::kOther) {
+    std::vector<columnar::Type> types(parameters->size());
+    std::ranges::transform(*parameters, types.begin(), type_of);
+    WEIR_CO_TRY(engine::Described found,
+                co_await calls_.wait_for(calls_.asker().describe(std::string(text), std::move(types), submission_of(""))));
+    for (size_t i = 0; i < std::min(parameters->size(), found.parameters.size()); ++i) {
+      if ((*parameters)[i] == kUnknownOid) (*parameters)[i] = oid_of(found.parameters[i]);
+    }
+    co_return std::move(found.columns);
+  }
+  if (kind == StatementKind::kExecute) {
+    const Result<ExecuteCommand> execute = parse_execute(statement->text);
+    if (!execute) co_return in_text(execute.error());
+    const auto found = prepared_.find(execute->name);
+    if (found == prepared_.end()) co_return no_such_statement(execute->name);
+    if (found->second.told && execute->explain.empty()) co_return found->second.told;
+    if (Script(found->second.text).next().value_or(ScriptStatement{}).kind == StatementKind::kExecute) co_return Told();
+    const std::string sql = std::string(execute->explain) + found->second.text;
+    std::vector<Oid> types = found->second.parameters;
+    const Result<Told> told = co_await describe_text(sql, &types);
+    co_return told ? told : fail(unpositioned(told.error()));
+  }
+  Result<Outcome> outcome = Outcome{};
+  if (kind == StatementKind::kFetch) outcome = fetch(statement->text);
+  if (kind == StatementKind::kCommand) {
+    const Result<SessionCommand> command = parse_command(statement->text);
+    if (command && std::holds_alternative<ShowCommand>(command->what)) outcome = run_command(*command);
+  }
+  if (!outcome) co_return in_text(outcome.error());
+  co_return outcome->rows == nullptr ? Told() : outcome->rows->columns();
+}
+
+Task<Result<Session::Outcome>> Session::prepare(std::string_view text) {
+  WEIR_CO_TRY(const PrepareCommand command, parse_prepare(text));
+  if (prepared_.contains(command.name))
+    co_return fail(SqlState::kDuplicatePreparedStatement, fmt::format("prepared statement \"{}\" already exists", command.name));
+  WEIR_CO_TRY(const size_t count, parameter_count(text));
+  Prepared prepared{.text = std::string(command.statement), .declaration = std::string(text)};
+  prepared.parameters.resize(std::max(count, command.types.size()), kUnknownOid);
+  for (size_t first = 0; first < command.types.size(); first += kSelectListMax) {
+    const size_t end = std::min(first + kSelectListMax, command.types.size());
+    SelectList list;
+    for (size_t i = first; i < end; ++i)
+      list.add(command.types[i] == "unknown" ? "(NULL /* " : "CAST(NULL AS ", command.types[i],
+               command.types[i] == "unknown" ? " */)" : ")");
+    std::vector<Oid> none;
+    const Result<Told> columns = co_await describe_text(list.sql(), &none);
+    if (!columns) co_return fail(list.in_statement(columns.error(), text));
+    const columnar::Schema schema = columns->value_or(columnar::Schema());
+    for (size_t i = first; i < std::min(end, first + schema.fields.size()); ++i) {
+      if (command.types[i] != "unknown") prepared.parameters[i] = oid_of(schema.fields[i - first].type);
+    }
+  }
+  Result<Told> told = co_await describe_text(command.statement, &prepared.parameters);
+  if (!told) co_return fail(positioned_in(told.error(), command.statement, text));
+  prepared.told = std::move(*told);
+  WEIR_CO_CHECK(add_prepared(command.name, std::move(prepared)));
+  co_return Outcome{.tag = "PREPARE"};
+}
+
+// The arguments are evaluated first, once and outside the statement's scope, and then bound as a Bind message would.
+Task<Result<Session::Outcomes>> Session::execute_prepared(std::string_view text) {
+  WEIR_CO_TRY(const ExecuteCommand command, parse_execute(text));
+  const auto found = prepared_.find(command.name);
+  if (found == prepared_.end()) co_return no_such_statement(command.name);
+  const Prepared prepared = found->second;
+  const size_t count = prepared.parameters.size();
+  if (command.arguments.size() != count) {
+    co_return fail_with_hint(SqlState::kSyntaxError,
+                             fmt::format("wrong number of parameters for prepared statement \"{}\"", command.name),
+                             fmt::format("Expected {} parameters but got {}.", count, command.arguments.size()));
+  }
+  std::vector<std::string> literals;
+  while (literals.size() < count) {
+    SelectList list;
+    for (size_t i = literals.size(); i < std::min(literals.size() + kSelectListMax, count); ++i)
+      list.add("(", command.arguments[i], ")" + cast_to(prepared.parameters[i]));
+    const Result<std::shared_ptr<RowReader>> rows = co_await open_rows(list.sql());
+    if (!rows) co_return fail(list.in_statement(rows.error(), text));
+    WEIR_CO_TRY(const bool has_row, co_await (*rows)->has_next());
+    if (has_row) {
+      WEIR_CO_CHECK(add_literals(**rows, prepared.parameters, literals));
+      (*rows)->advance();
+    }
+    WEIR_CO_TRY(const bool has_more, co_await (*rows)->has_next());
+    if (!has_row || has_more)
+      co_return fail(SqlState::kFeatureNotSupported, "set-returning functions are not allowed in EXECUTE parameters");
+  }
+  const Result<BoundText> bound = BoundText::of(std::string(command.explain) + prepared.text, literals);
+  if (!bound) co_return fail(unpositioned(bound.error()));
+  const std::optional<ScriptStatement> statement = Script(bound->text()).next();
+  if (!statement || statement->kind == StatementKind::kExecute)
+    co_return fail(SqlState::kFeatureNotSupported,
+                   fmt::format("prepared statement \"{}\" cannot be used with EXECUTE", command.name));
+  Result<Outcomes> outcomes = co_await run(*statement);
+  if (!outcomes) co_return fail(unpositioned(outcomes.error()));
+  if (command.explain.empty() && !outcomes->empty())
+    WEIR_CO_CHECK(check_result_types(prepared.told, outcomes->back().rows.get()));
+  co_return outcomes;
+}
+
+}  // namespace weir::pgwire

@@ -1,0 +1,190 @@
+#include "weir/pgwire/session_command.h"
+
+#include <fmt/format.h>
+
+#include "weir/columnar/field_name.h"
+#include "weir/pgwire/token_reader.h"
+
+namespace weir::pgwire {
+namespace {
+
+using Assignments = std::vector<SettingAssignment>;
+
+// `prefix` makes them the modes of later transactions.
+Result<Assignments> transaction_modes(TokenReader& tokens, std::string_view prefix) {
+  struct Mode {
+    std::string_view words, setting, value;
+  };
+  constexpr Mode kModes[] = {
+      {"read only", "read_only", "on"},
+      {"read write", "read_only", "off"},
+      {"deferrable", "deferrable", "on"},
+      {"not deferrable", "deferrable", "off"},
+      {"isolation level serializable", "isolation", "serializable"},
+      {"isolation level repeatable read", "isolation", "repeatable read"},
+      {"isolation level read committed", "isolation", "read committed"},
+      {"isolation level read uncommitted", "isolation", "read uncommitted"},
+  };
+  Assignments modes;
+  do {
+    const auto* const mode = std::ranges::find_if(kModes, [&](const Mode& one) { return tokens.take_words(one.words); });
+    if (mode == std::end(kModes)) return tokens.unexpected("READ ONLY, READ WRITE, ISOLATION LEVEL or DEFERRABLE");
+    modes.push_back({fmt::format("{}transaction_{}", prefix, mode->setting), std::string(mode->value)});
+  } while (tokens.take_symbol(",") || !tokens.is_at_end());
+  return modes;
+}
+
+Result<std::string> setting_name(TokenReader& tokens) {
+  constexpr std::pair<std::string_view, std::string_view> kSpellings[] = {
+      {"time zone", "timezone"},
+      {"transaction isolation level", "transaction_isolation"},
+      {"session authorization", "session_authorization"},
+      {"xml option", "xmloption"}};
+  for (const auto& [words, name] : kSpellings) {
+    if (tokens.take_words(words)) return std::string(name);
+  }
+  WEIR_TRY(std::string name, tokens.name("the name of a setting"));
+  while (tokens.take_symbol(".")) {
+    WEIR_TRY(const std::string part, tokens.name("the name of a setting"));
+    name += "." + part;
+  }
+  return columnar::in_small_letters(name);
+}
+
+// Words, strings and signed numbers, separated by commas.
+Result<std::string> setting_value(TokenReader& tokens) {
+  std::string value;
+  for (;; value += ", ") {
+    if (tokens.take_symbol("-"))
+      value += '-';
+    else
+      tokens.take_symbol("+");
+    const sql::TokenKind kind = tokens.peek().kind;
+    if (tokens.is_at_end() || kind == sql::TokenKind::kSymbol || kind == sql::TokenKind::kParameter)
+      return tokens.unexpected("a value; a duration with a unit needs quotes, as in '5s'");
+    value += tokens.take().text;
+    if (!tokens.take_symbol(",")) return value;
+  }
+}
+
+// INTERVAL '2:00' HOUR TO MINUTE is one value.
+Result<std::string> time_zone_value(TokenReader& tokens) {
+  if (!tokens.take_words("interval")) return setting_value(tokens);
+  WEIR_TRY(std::string value, setting_value(tokens));
+  while (tokens.peek().kind == sql::TokenKind::kName) tokens.take();
+  return value;
+}
+
+Result<SettingAssignment> setting_assignment(TokenReader& tokens) {
+  SettingAssignment assignment;
+  WEIR_TRY(assignment.name, setting_name(tokens));
+  const bool has_operator = tokens.take_words("to") || tokens.take_symbol("=");
+  if (!has_operator && assignment.name == "schema") assignment.name = "search_path";
+  if (!has_operator && assignment.name == "names") assignment.name = "client_encoding";
+  const bool is_time_zone = assignment.name == "timezone";
+  if (tokens.take_words("default") || (is_time_zone && tokens.take_words("local"))) return assignment;
+  WEIR_TRY(assignment.value, is_time_zone ? time_zone_value(tokens) : setting_value(tokens));
+  return assignment;
+}
+
+Result<SessionCommand> parse_set(TokenReader& tokens) {
+  SetCommand set{.assignments = {}, .is_local = tokens.take_words("local")};
+  if (!tokens.peek(1).is_word("authorization")) tokens.take_words("session");
+  if (tokens.take_words("constraints")) {
+    while (!tokens.is_at_end()) tokens.take();
+    return SessionCommand{"SET CONSTRAINTS", InertCommand{}};
+  }
+  if (tokens.take_words("characteristics as transaction") || tokens.take_words("session characteristics as transaction")) {
+    WEIR_TRY(set.assignments, transaction_modes(tokens, "default_"));
+  } else if (tokens.take_words("transaction")) {
+    if (tokens.peek().is_word("snapshot")) return tokens.reject(SqlState::kFeatureNotSupported, "snapshots are not supported");
+    set.is_local = true;
+    WEIR_TRY(set.assignments, transaction_modes(tokens, ""));
+  } else {
+    WEIR_TRY(SettingAssignment assignment, setting_assignment(tokens));
+    set.assignments.push_back(std::move(assignment));
+  }
+  return SessionCommand{"SET", std::move(set)};
+}
+
+Result<SessionCommand> parse_begin(TokenReader& tokens, std::string tag) {
+  BeginCommand begin;
+  if (!tokens.take_words("work")) tokens.take_words("transaction");
+  if (!tokens.is_at_end()) {
+    WEIR_TRY(begin.modes, transaction_modes(tokens, ""));
+  }
+  return SessionCommand{std::move(tag), std::move(begin)};
+}
+
+Result<SessionCommand> parse_savepoint(TokenReader& tokens, std::string tag, SavepointCommand::Action action) {
+  if (tokens.peek(1).kind != sql::TokenKind::kEnd) tokens.take_words("savepoint");
+  WEIR_TRY(std::string name, tokens.name("the name of a savepoint"));
+  return SessionCommand{std::move(tag), SavepointCommand{action, std::move(name)}};
+}
+
+Result<SessionCommand> parse_end(TokenReader& tokens, bool commits) {
+  if (tokens.peek().is_word("prepared"))
+    return tokens.reject(SqlState::kFeatureNotSupported, "prepared transactions are not supported");
+  if (!tokens.take_words("work")) tokens.take_words("transaction");
+  if (!commits && tokens.take_words("to")) return parse_savepoint(tokens, "ROLLBACK", SavepointCommand::Action::kRollBack);
+  const bool chains = !tokens.take_words("and no chain") && tokens.take_words("and chain");
+  return SessionCommand{commits ? "COMMIT" : "ROLLBACK", EndCommand{.commits = commits, .chains = chains}};
+}
+
+Result<SessionCommand> parse_discard(TokenReader& tokens) {
+  if (tokens.take_words("all")) return SessionCommand{"DISCARD ALL", DiscardAllCommand{}};
+  if (tokens.take_words("plans")) return SessionCommand{"DISCARD PLANS", InertCommand{}};
+  if (tokens.take_words("sequences")) return SessionCommand{"DISCARD SEQUENCES", InertCommand{}};
+  if (tokens.take_words("temp") || tokens.take_words("temporary")) return SessionCommand{"DISCARD TEMP", InertCommand{}};
+  return tokens.unexpected("ALL, PLANS, SEQUENCES or TEMP");
+}
+
+Result<SessionCommand> parse_by_first_word(TokenReader& tokens) {
+  if (tokens.take_words("set")) return parse_set(tokens);
+  if (tokens.take_words("reset all")) return SessionCommand{"RESET", ResetAllCommand{}};
+  if (tokens.peek().is_word("reset") || tokens.peek().is_word("show")) {
+    const bool shows = tokens.take().is_word("show");
+    WEIR_TRY(std::string name, setting_name(tokens));
+    if (shows) return SessionCommand{"SHOW", ShowCommand{std::move(name)}};
+    return SessionCommand{"RESET", SetCommand{.assignments = {{std::move(name), std::nullopt}}}};
+  }
+  if (tokens.take_words("begin")) return parse_begin(tokens, "BEGIN");
+  if (tokens.take_words("start")) return parse_begin(tokens, "START TRANSACTION");
+  if (tokens.take_words("commit") || tokens.take_words("end")) return parse_end(tokens, true);
+  if (tokens.take_words("rollback") || tokens.take_words("abort")) return parse_end(tokens, false);
+  if (tokens.take_words("savepoint")) return parse_savepoint(tokens, "SAVEPOINT", SavepointCommand::Action::kCreate);
+  if (tokens.take_words("release")) return parse_savepoint(tokens, "RELEASE", SavepointCommand::Action::kRelease);
+  if (tokens.take_words("discard")) return parse_discard(tokens);
+  if (tokens.take_words("deallocate")) {
+    if (tokens.peek(1).kind != sql::TokenKind::kEnd) tokens.take_words("prepare");
+    if (tokens.take_words("all")) return SessionCommand{"DEALLOCATE ALL", DeallocateCommand{}};
+    WEIR_TRY(std::string name, tokens.name("the name of a prepared statement, or ALL"));
+    return SessionCommand{"DEALLOCATE", DeallocateCommand{std::move(name)}};
+  }
+  if (tokens.take_words("close")) {
+    if (tokens.take_words("all")) return SessionCommand{"CLOSE CURSOR ALL", CloseCommand{}};
+    WEIR_TRY(std::string name, tokens.name("the name of a cursor, or ALL"));
+    return SessionCommand{"CLOSE CURSOR", CloseCommand{std::move(name)}};
+  }
+  const bool listens = tokens.take_words("listen");
+  if (!listens && !tokens.take_words("unlisten")) return tokens.unexpected("a statement");
+  if (listens || !tokens.take_symbol("*")) WEIR_CHECK(tokens.name("the name of a channel"));
+  return SessionCommand{listens ? "LISTEN" : "UNLISTEN", InertCommand{}};
+}
+
+}  // namespace
+
+bool SessionCommand::is_allowed_after_error() const {
+  const auto* const savepoint = std::get_if<SavepointCommand>(&what);
+  return std::holds_alternative<EndCommand>(what) ||
+         (savepoint != nullptr && savepoint->action == SavepointCommand::Action::kRollBack);
+}
+
+Result<SessionCommand> parse_command(std::string_view text) {
+  TokenReader tokens(text);
+  WEIR_TRY(SessionCommand command, parse_by_first_word(tokens));
+  WEIR_CHECK(tokens.expect_end());
+  return command;
+}
+
+}  // namespace weir::pgwire

@@ -1,0 +1,62 @@
+// The statements that concern only the session: settings, transactions, DEALLOCATE, CLOSE, DISCARD. Pure.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+#include "weir/base/error.h"
+
+namespace weir::pgwire {
+
+struct SettingAssignment {
+  std::string name;
+  std::optional<std::string> value;  // none: DEFAULT
+};
+
+// SET and RESET; also SET TRANSACTION and SET SESSION CHARACTERISTICS, whose modes are settings.
+struct SetCommand {
+  std::vector<SettingAssignment> assignments;
+  bool is_local = false;
+};
+struct ResetAllCommand {};
+struct ShowCommand {
+  std::string name;  // "all": every setting
+};
+struct BeginCommand {
+  std::vector<SettingAssignment> modes;
+};
+struct EndCommand {
+  bool commits = false;
+  bool chains = false;
+};
+struct SavepointCommand {
+  enum class Action : uint8_t { kCreate, kRelease, kRollBack };
+  Action action;
+  std::string name;
+};
+struct DeallocateCommand {
+  std::optional<std::string> name;  // none: ALL
+};
+struct CloseCommand {
+  std::optional<std::string> name;  // none: ALL
+};
+struct DiscardAllCommand {};
+// It concerns what Weir does not have: LISTEN, SET CONSTRAINTS, DISCARD TEMP.
+struct InertCommand {};
+
+struct SessionCommand {
+  std::string tag;
+  std::variant<InertCommand, SetCommand, ResetAllCommand, ShowCommand, BeginCommand, EndCommand, SavepointCommand,
+               DeallocateCommand, CloseCommand, DiscardAllCommand>
+      what;
+
+  bool is_allowed_after_error() const;
+};
+
+// Errors: 42601, 0A000.
+Result<SessionCommand> parse_command(std::string_view text);
+
+}  // namespace weir::pgwire

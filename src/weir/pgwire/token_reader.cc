@@ -1,0 +1,80 @@
+#include "weir/pgwire/token_reader.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+namespace weir::pgwire {
+
+bool TokenReader::take_words(std::string_view words) {
+  size_t count = 0;
+  for (size_t at = 0; at < words.size(); ++count) {
+    const size_t end = std::min(words.find(' ', at), words.size());
+    if (!peek(count).is_word(words.substr(at, end - at))) return false;
+    at = end + 1;
+  }
+  place_ += count;
+  return true;
+}
+
+bool TokenReader::take_symbol(std::string_view symbol) {
+  if (!peek().is_symbol(symbol)) return false;
+  ++place_;
+  return true;
+}
+
+Result<std::string> TokenReader::name(std::string_view expected) {
+  if (peek().kind != sql::TokenKind::kName && peek().kind != sql::TokenKind::kQuotedName) return unexpected(expected);
+  return take().text;
+}
+
+Result<void> TokenReader::expect_end() const {
+  if (peek().kind == sql::TokenKind::kEnd) return {};
+  return unexpected("the end of the statement");
+}
+
+Result<std::string_view> TokenReader::balanced(bool ends_at_comma) {
+  const uint32_t begin = peek().at.begin;
+  for (int depth = 0; depth > 0 || !(peek().is_symbol(")") || (ends_at_comma && peek().is_symbol(",")));) {
+    if (is_at_end()) return unexpected(")");
+    const sql::Token& token = take();
+    if (token.is_symbol("(") || token.is_symbol("[")) ++depth;
+    if (token.is_symbol(")") || token.is_symbol("]")) --depth;
+  }
+  if (peek().at.begin == begin) return unexpected("a value");
+  return text_.substr(begin, tokens_[place_ - 1].at.end - begin);
+}
+
+Result<std::string_view> TokenReader::parenthesised() {
+  take();
+  WEIR_TRY(const std::string_view inside, balanced(false));
+  take();
+  return inside;
+}
+
+Result<std::vector<std::string_view>> TokenReader::parenthesised_list() {
+  std::vector<std::string_view> items;
+  take();
+  do {
+    WEIR_TRY(const std::string_view item, balanced(true));
+    items.push_back(item);
+  } while (take().is_symbol(","));
+  return items;
+}
+
+std::unexpected<Error> TokenReader::reject(SqlState state, std::string_view summary, std::string_view hint) const {
+  return sql::SourceText(text_).refuse(peek().at, state, summary, hint);
+}
+
+std::unexpected<Error> TokenReader::unexpected(std::string_view expected) const {
+  const sql::Token& next = peek();
+  if (next.kind == sql::TokenKind::kBad) return reject(next.state, next.text, next.hint);
+  constexpr size_t kShownBytesMax = 80;
+  const size_t size = next.at.end - next.at.begin;
+  const std::string summary = next.kind == sql::TokenKind::kEnd ? "syntax error at end of input"
+                              : size > kShownBytesMax           ? "syntax error"
+                                                      : fmt::format("syntax error at \"{}\"", text_.substr(next.at.begin, size));
+  return reject(SqlState::kSyntaxError, summary, fmt::format("expected {}", expected));
+}
+
+}  // namespace weir::pgwire

@@ -1,0 +1,91 @@
+#include "weir/pgwire/transaction_state.h"
+
+#include <fmt/format.h>
+
+#include "weir/base/sql_state.h"
+
+namespace weir::pgwire {
+
+TransactionState::TransactionState(Settings settings)
+    : current_{std::make_shared<const Settings>(std::move(settings))}, at_start_(current_) {}
+
+Result<std::string> TransactionState::set(std::string_view name, std::optional<std::string_view> value, Settings::Scope scope) {
+  auto next = std::make_shared<Settings>(*current_.settings);
+  WEIR_TRY(std::string warning, next->set(name, value, scope));
+  const bool becomes_writable = status_ != Transaction::kNone && current_.settings->is_read_only() && !next->is_read_only();
+  if (becomes_writable && (has_queried_ || !savepoints_.empty()))
+    return fail(SqlState::kActiveSqlTransaction, "transaction read-write mode must be set before any query");
+  current_.settings = std::move(next);
+  return warning;
+}
+
+void TransactionState::reset_all() {
+  auto next = std::make_shared<Settings>(*current_.settings);
+  next->reset_all();
+  current_.settings = std::move(next);
+}
+
+void TransactionState::note_error() {
+  if (status_ == Transaction::kNone)
+    (void)end(false);
+  else
+    status_ = Transaction::kFailed;
+}
+
+void TransactionState::begin() {
+  auto next = std::make_shared<Settings>(*current_.settings);
+  next->begin_transaction();
+  current_.settings = std::move(next);
+  status_ = Transaction::kOpen;
+}
+
+std::string TransactionState::restore(const Snapshot& snapshot) {
+  const uint64_t kept = current_.changes - snapshot.changes;
+  current_ = snapshot;
+  if (kept == 0) return "";
+  return fmt::format("a rollback does not undo changes: {} {} already taken effect", kept,
+                     kept == 1 ? "statement has" : "statements have");
+}
+
+std::string TransactionState::end(bool commits) {
+  std::string warning = commits && status_ != Transaction::kFailed ? "" : restore(at_start_);
+  if (current_.settings != at_start_.settings) {
+    auto next = std::make_shared<Settings>(*current_.settings);
+    next->end_transaction();
+    current_.settings = std::move(next);
+  }
+  at_start_ = current_;
+  status_ = Transaction::kNone;
+  savepoints_.clear();
+  has_queried_ = false;
+  return warning;
+}
+
+Result<void> TransactionState::create_savepoint(std::string name) {
+  if (savepoints_.size() >= kSavepointsMax)
+    return fail(SqlState::kProgramLimitExceeded, fmt::format("a transaction can have at most {} savepoints", kSavepointsMax));
+  savepoints_.push_back({std::move(name), current_});
+  return {};
+}
+
+Result<size_t> TransactionState::find_savepoint(std::string_view name) const {
+  for (size_t place = savepoints_.size(); place > 0; --place) {
+    if (savepoints_[place - 1].name == name) return place - 1;
+  }
+  return fail(SqlState::kInvalidSavepointSpecification, fmt::format("savepoint \"{}\" does not exist", name));
+}
+
+Result<void> TransactionState::release_savepoint(std::string_view name) {
+  WEIR_TRY(const size_t place, find_savepoint(name));
+  savepoints_.resize(place);
+  return {};
+}
+
+Result<std::string> TransactionState::roll_back_to(std::string_view name) {
+  WEIR_TRY(const size_t place, find_savepoint(name));
+  savepoints_.resize(place + 1);
+  status_ = Transaction::kOpen;
+  return restore(savepoints_.back().snapshot);
+}
+
+}  // namespace weir::pgwire

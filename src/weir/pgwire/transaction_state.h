@@ -1,0 +1,64 @@
+// A session's transaction block and the settings that it scopes. Data is not transactional: each statement takes effect when it
+// completes, and a rollback restores only settings. Outside a block, the statements of one Query message, or those before a Sync,
+// form an implicit transaction. Pure.
+//
+// Results  a string is a warning for the client, or empty
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "weir/pgwire/messages.h"
+#include "weir/pgwire/settings.h"
+
+namespace weir::pgwire {
+
+class TransactionState {
+ public:
+  static constexpr size_t kSavepointsMax = 1'000'000;  // drivers can create one per statement
+
+  explicit TransactionState(Settings settings = {});
+
+  Transaction status() const { return status_; }
+  // Replaced whenever a setting may have changed.
+  const std::shared_ptr<const Settings>& settings() const { return current_.settings; }
+
+  // Errors: those of Settings::set; 25001.
+  Result<std::string> set(std::string_view name, std::optional<std::string_view> value, Settings::Scope scope);
+  void reset_all();
+
+  void note_query() { has_queried_ = true; }
+  void note_change() { ++current_.changes; }
+  void note_error();
+
+  void begin();
+  // Ends the block, or the implicit transaction. A block that has failed is rolled back.
+  std::string end(bool commits);
+  // Only in a block. Errors: 54000; 3B001.
+  Result<void> create_savepoint(std::string name);
+  Result<void> release_savepoint(std::string_view name);
+  Result<std::string> roll_back_to(std::string_view name);
+
+ private:
+  struct Snapshot {
+    std::shared_ptr<const Settings> settings;
+    uint64_t changes = 0;  // statements so far that changed data or objects
+  };
+  struct Savepoint {
+    std::string name;
+    Snapshot snapshot;
+  };
+
+  Result<size_t> find_savepoint(std::string_view name) const;
+  std::string restore(const Snapshot& snapshot);
+
+  Transaction status_ = Transaction::kNone;
+  Snapshot current_;
+  Snapshot at_start_;  // of the transaction
+  std::vector<Savepoint> savepoints_;
+  bool has_queried_ = false;
+};
+
+}  // namespace weir::pgwire
