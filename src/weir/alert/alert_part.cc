@@ -192,7 +192,7 @@ Step AlertPart::settle(const Frontier& at) {
   }
   rows_.end();
   view_rows_.end();
-  if (!has_event_time_ && timers_from_ != kNever) inheritance_.end_replay(until_);
+  if (!has_event_time_) inheritance_.end_replay(until_);
   inheritance_.expire(until_);
   outbox_.stored();
   settled_at_ = at.now;
@@ -219,7 +219,6 @@ void AlertPart::begin_epoch(const Frontier& at) {
   }
   // The first tick also gives the rows that a plan has without any input, such as a count of 0.
   if (view_rows_.is_empty() && (has_event_time_ || tick_ != streams::kNoTime)) view_tick_.reset();
-  if (is_view_behind_ && is_view_behind_()) timers_from_ = kNever;
 }
 
 void AlertPart::advance_event_time(const Frontier& at) {

@@ -11,7 +11,6 @@
 //            view join the next tick of event time
 #pragma once
 
-#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -35,16 +34,13 @@ class AlertPart final : public streams::Part {
  public:
   static constexpr int64_t kLateMaxUs = int64_t{3600} * 1'000'000;
 
-  // `sources`: at least those that the plan reads. Its other inputs are views, whose first changes are their snapshot.
+  // `sources`: at least those that the plan reads. Its other inputs are views, whose snapshot comes in the first epoch.
   AlertPart(Definition definition, const std::vector<streams::SourceDefinition>& sources);
 
   // Takes over the history, the pending messages and the cooldowns of the alert that this one replaces, and learns which rows
   // that one has notified (inheritance.h). Call it before the first epoch, while the predecessor's job is stopped. All of it goes
   // into tables(). The pending messages are in outbox() at once: no courier may have it before the predecessor is gone for good.
   void inherit(const AlertPart& predecessor);
-  // While `is_behind` is true at the end of an epoch, a view that the alert follows has not given its snapshot yet or is still
-  // catching up: no row fires.
-  void wait_for_views(std::function<bool()> is_behind) { is_view_behind_ = std::move(is_behind); }
 
   // Newest first, without evidence and the bodies of messages: those are of one.
   std::vector<Firing> firings(size_t limit) const { return firings_.newest(limit); }
@@ -99,7 +95,6 @@ class AlertPart final : public streams::Part {
   FiringStore firings_;
   Outbox outbox_;
   const std::vector<streams::Batch> no_changes_;
-  std::function<bool()> is_view_behind_;
 
   Stage stage_ = Stage::kBegin;
   std::optional<TickRows::Piece> piece_;        // that the plan has not finished

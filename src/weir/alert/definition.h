@@ -22,8 +22,6 @@ struct Definition {
   std::string name;
   streams::PlanPtr plan;    // a row of it that lasts is what fires
   std::vector<size_t> key;  // columns of the plan that tell firings apart
-  std::vector<size_t>
-      evidence;  // of the source's schema, as many as `key`: rows with the same values caused the firing; empty: unknown
   int64_t delay_us = 0;
   int64_t cooldown_us = 0;
   // Of an alert that replaced another without AlertPart::inherit(): firings due earlier are kMissed.

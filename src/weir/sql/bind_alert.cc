@@ -114,28 +114,6 @@ Result<std::vector<size_t>> bind_key(const SourceText& text, const CreateAlertSt
   return key;
 }
 
-// The source's column that a column of `plan` is, passed on unchanged.
-std::optional<size_t> source_column(const PlanNode& plan, size_t column) {
-  if (plan.kind == PlanNode::Kind::kSource) return column;
-  if (plan.kind == PlanNode::Kind::kWindow) {
-    return column < plan.inputs[0]->schema->fields.size() ? source_column(*plan.inputs[0], column) : std::nullopt;
-  }
-  const bool passes_on = plan.kind == PlanNode::Kind::kMap || plan.kind == PlanNode::Kind::kGroup;
-  if (!passes_on || column >= plan.columns.size()) return std::nullopt;
-  const std::optional<size_t> below = as_column(*plan.columns[column]);
-  return below ? source_column(*plan.inputs[0], *below) : std::nullopt;
-}
-
-std::vector<size_t> evidence_of(const PlanNode& plan, const std::vector<size_t>& key) {
-  std::vector<size_t> evidence;
-  for (const size_t column : key) {
-    const std::optional<size_t> from = source_column(plan, column);
-    if (!from) return {};
-    evidence.push_back(*from);
-  }
-  return evidence;
-}
-
 }  // namespace
 
 Result<Prepared> bind_statement(const Context& context, const CreateAlertStatement& statement) {
@@ -160,7 +138,6 @@ Result<Prepared> bind_statement(const Context& context, const CreateAlertStateme
     WEIR_TRY(Notification notification, bind_notification(text, call, *query.plan->schema));
     alert.notifications.push_back(std::move(notification));
   }
-  alert.evidence = evidence_of(*query.plan, alert.key);
   alert.plan = std::move(query.plan);
   auto object = std::make_shared<Object>();
   object->kind = ObjectKind::kAlert;

@@ -38,8 +38,7 @@ struct CreateAlert {
   };
   ObjectPtr object;
   streams::PlanPtr plan;
-  std::vector<size_t> key;       // columns of the plan
-  std::vector<size_t> evidence;  // the source's columns that they are, when each is one; else empty
+  std::vector<size_t> key;  // columns of the plan
   int64_t delay_us = 0;
   int64_t cooldown_us = 0;
   std::vector<Notification> notifications;

@@ -72,7 +72,6 @@ TEST(SqlPrepare, parts_of_the_shop) {
   EXPECT_THAT(std::get<CreateMaterializedView>((*prepared)[3].what).view.key, IsEmpty());
   const auto& alert = std::get<CreateAlert>(prepared->back().what);
   EXPECT_THAT(alert.key, ElementsAre(0, 1));
-  EXPECT_THAT(alert.evidence, ElementsAre(source.schema->find("user_id"), source.schema->find("product_id")));
   EXPECT_EQ(alert.delay_us, 20'000'000);
   EXPECT_EQ(alert.cooldown_us, 86'400'000'000);
   ASSERT_EQ(alert.notifications.size(), 1U);
