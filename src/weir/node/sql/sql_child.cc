@@ -10,6 +10,8 @@ namespace {
 
 // The SQL process of a killed broker holds the lock until the kernel has freed its memory.
 constexpr Duration kStateLockWaitMax = 20s;
+// Recovery of a large state may have long steps. Until it ends, and at most this long, heartbeats skip the engine's shard.
+constexpr Duration kUnwatchedRecoveryMax = 10min;
 
 runtime::Environment with_disk(const runtime::Environment& base, runtime::Disk& disk) {
   return {base.executor, base.clock, base.random, base.network, disk, base.offload, base.log};
@@ -68,9 +70,11 @@ class SqlChild {
 
   // Returns when the control stream ends.
   Task<Result<void>> answer_heartbeats(runtime::Stream* control) {
+    const MonoTime recovery_end = environment_.executor.now() + kUnwatchedRecoveryMax;
     for (;;) {
       WEIR_CO_TRY(Heartbeat heartbeat, co_await receive_message<Heartbeat>(control));
-      co_await host_.set_nodes(std::move(heartbeat.nodes));
+      const bool is_recovering = !engine_started_.is_set() && environment_.executor.now() < recovery_end;
+      if (!is_recovering) co_await host_.set_nodes(std::move(heartbeat.nodes));
       WEIR_CO_CHECK(co_await send_message(control, options_.process == nullptr ? ProcessStats() : options_.process->stats()));
     }
   }

@@ -22,7 +22,12 @@ class StateDisk::LimitedFile final : public runtime::File {
     co_return co_await file_->write_at(position, parts);
   }
 
-  Task<Result<size_t>> read_at(uint64_t position, MutableBytes into) override { return file_->read_at(position, into); }
+  // A read from the page cache does not suspend.
+  Task<Result<size_t>> read_at(uint64_t position, MutableBytes into) override {
+    co_await runtime::yield(disk_.executor_);
+    co_return co_await file_->read_at(position, into);
+  }
+
   Result<size_t> read_cached(uint64_t position, MutableBytes into) override { return file_->read_cached(position, into); }
   Task<Result<void>> sync_data() override { return file_->sync_data(); }
   Task<Result<void>> truncate(uint64_t size) override { return file_->truncate(size); }

@@ -3,6 +3,7 @@
 // Owner    SqlChild. Shard    the engine's.
 // Holds    - files in subdirectories of `dir` are written only while one and a half times the broker's reserve stays free
 //          - files in `dir` itself are always written, so that DROP can free space
+//          - every read of a job's file yields, so that heartbeats pass while a large state is recovered
 #pragma once
 
 #include <string>
