@@ -56,8 +56,7 @@ Task<Result<void>> AuditWriter::serve() {
                         "1 while changes are refused, because the audit log takes no records and weir.audit.required is true.",
                         {}, [&trail] { return trail.is_required() && trail.is_stuck() ? 1.0 : 0.0; });
   if (!trail.is_on()) co_return Result<void>();
-  transport_.emplace(environment_.executor, nullptr, nullptr, broker_.services(), address_among_brokers(around_.options),
-                     "weir-audit");
+  transport_.emplace(environment_.executor, broker_.services(), address_among_brokers(around_.options), "weir-audit");
   client::ClientOptions client = transport_->client();
   client.identity = around_.options.to_brokers.identity;
   cluster_ = std::make_unique<client::Cluster>(environment_, std::move(client));

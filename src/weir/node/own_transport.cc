@@ -15,10 +15,10 @@ namespace {
 const runtime::Endpoint kSelf{"localhost", 0};
 
 // One call on its way: when the caller has no more patience, the handler is told.
-class Visit final : public runtime::Timer, public runtime::ShardMessage {
+class Visit final : public runtime::Timer {
  public:
-  Visit(runtime::Executor& executor, runtime::Shard* there, const rpc::Patience& patience, const runtime::StopToken& closing)
-      : there_(there), called_off_(*this, ErrorCode::kCancelled), closed_(*this, ErrorCode::kConnectionClosed) {
+  Visit(runtime::Executor& executor, const rpc::Patience& patience, const runtime::StopToken& closing)
+      : called_off_(*this, ErrorCode::kCancelled), closed_(*this, ErrorCode::kConnectionClosed) {
     if (patience.deadline.when != Deadline::never().when) executor.arm(*this, patience.deadline.when);
     called_off_.attach(patience.stop);
     closed_.attach(closing);
@@ -27,14 +27,6 @@ class Visit final : public runtime::Timer, public runtime::ShardMessage {
   runtime::StopToken token() const { return stop_.token(); }
   // Why the handler was told to end; none when it was not.
   std::optional<ErrorCode> given_up() const { return given_up_; }
-  // No message is on its way any more, or comes.
-  Task<void> settle(runtime::Shard* here) {
-    disarm();
-    called_off_.detach();
-    closed_.detach();
-    // Messages arrive in order.
-    if (given_up_ && there_ != nullptr) co_await runtime::call(*here, *there_, [] {});
-  }
 
  private:
   struct End final : runtime::StopCallback {
@@ -45,19 +37,13 @@ class Visit final : public runtime::Timer, public runtime::ShardMessage {
   };
 
   void on_fire() override { give_up(ErrorCode::kDeadlineExceeded); }
-  void deliver() noexcept override { stop_.request_stop(); }
   void give_up(ErrorCode why) {
     if (given_up_) return;
     given_up_ = why;
-    if (there_ != nullptr) {
-      there_->post(*this);
-    } else {
-      stop_.request_stop();
-    }
+    stop_.request_stop();
   }
 
-  runtime::Shard* there_;
-  runtime::StopSource stop_;  // of the broker's shard
+  runtime::StopSource stop_;
   std::optional<ErrorCode> given_up_;
   End called_off_;
   End closed_;
@@ -82,14 +68,8 @@ class OwnConnection final : public rpc::Connection, public std::enable_shared_fr
     if (in_flight_ >= kInFlightMax) co_return fail(ErrorCode::kUnavailable, "too many requests under way");
     WEIR_CO_TRY(const int16_t version, version_of(static_cast<protocol::ApiKey>(call.request_type.key), version_max));
     ++in_flight_;
-    Visit visit(transport_.executor_, transport_.there_, patience, closing_.token());
-    Result<void> done;
-    if (transport_.there_ == nullptr) {
-      done = co_await serve(call, version, &visit);
-    } else {
-      done = co_await runtime::call(*transport_.here_, *transport_.there_, [&] { return serve(call, version, &visit); });
-    }
-    co_await visit.settle(transport_.here_);
+    Visit visit(transport_.executor_, patience, closing_.token());
+    Result<void> done = co_await serve(call, version, &visit);
     --in_flight_;
     if (visit.given_up()) co_return fail(*visit.given_up());
     co_return done;
@@ -104,7 +84,6 @@ class OwnConnection final : public rpc::Connection, public std::enable_shared_fr
   size_t in_flight() const override { return in_flight_; }
 
  private:
-  // On the broker's shard.
   Task<Result<void>> serve(rpc::Call call, int16_t version, const Visit* visit) {
     server::RequestInfo info{.api_key = call.request_type.key,
                              .version = version,
@@ -115,16 +94,14 @@ class OwnConnection final : public rpc::Connection, public std::enable_shared_fr
   }
 
   OwnTransport& transport_;
-  std::unique_ptr<server::Session> session_;  // touched on the broker's shard alone
+  std::unique_ptr<server::Session> session_;
   runtime::StopSource closing_;
   size_t in_flight_ = 0;
 };
 
-OwnTransport::OwnTransport(runtime::Executor& executor, runtime::Shard* here, runtime::Shard* there, server::Services& services,
-                           runtime::Endpoint advertised, std::string client_id, auth::Caller caller)
+OwnTransport::OwnTransport(runtime::Executor& executor, server::Services& services, runtime::Endpoint advertised,
+                           std::string client_id, auth::Caller caller)
     : executor_(executor),
-      here_(here),
-      there_(there),
       services_(services),
       listener_(services.options.listeners.at(listener_among_brokers(services.options.listeners, services.static_config))),
       advertised_(std::move(advertised)),

@@ -1,12 +1,11 @@
-// How parts of a node reach its own broker: by calling its handlers, from whichever shard they live on. No address is needed, and
+// How parts of a node reach its own broker: by calling its handlers. No address is needed, and
 // nothing is encoded. They ask as the node itself, or as somebody who came through another door: then he gets what he may have.
 //
-// Owner    whoever has the client; outlives it, and ends before the broker stops. Shard    the client's.
+// Owner    whoever has the client; outlives it, and ends before the broker stops. Shard    the broker's.
 #pragma once
 
 #include "weir/auth/gate.h"
 #include "weir/client/cluster.h"
-#include "weir/runtime/shard.h"
 #include "weir/server/request.h"
 
 namespace weir::server {
@@ -17,11 +16,9 @@ namespace weir::node {
 
 class OwnTransport final : public rpc::Transport {
  public:
-  // `here` is the client's shard, `there` the broker's; both null when they are the same.
   // `advertised` is where other clients reach this broker; to the others of the cluster the network leads.
   // `caller`: as whom it asks.
-  OwnTransport(runtime::Executor& executor, runtime::Shard* here, runtime::Shard* there, server::Services& services,
-               runtime::Endpoint advertised, std::string client_id,
+  OwnTransport(runtime::Executor& executor, server::Services& services, runtime::Endpoint advertised, std::string client_id,
                auth::Caller caller = {.who = {}, .host = {}, .is_owner = true});
 
   // What a client is made with to use it.
@@ -37,8 +34,6 @@ class OwnTransport final : public rpc::Transport {
   friend class OwnConnection;
 
   runtime::Executor& executor_;
-  runtime::Shard* here_;
-  runtime::Shard* there_;
   server::Services& services_;
   const server::ListenerOptions& listener_;
   runtime::Endpoint advertised_;

@@ -56,7 +56,7 @@ Task<Result<void>> Web::open() {
 }
 
 RoomMeans Web::means_for(const auth::Caller& caller) {
-  auto own = std::make_unique<OwnTransport>(around_.environment.executor, nullptr, nullptr, broker_.services(),
+  auto own = std::make_unique<OwnTransport>(around_.environment.executor, broker_.services(),
                                             address_among_brokers(around_.options), "weir-console", caller);
   client::ClientOptions client = own->client();
   auto transport = std::make_unique<CallerTransport>(around_.to_brokers.environment(), around_.options.to_brokers.identity,
