@@ -66,6 +66,8 @@ class ChangePlanner {
     const PlanRecipe unpinned{.not_inlined = old.recipe.not_inlined};
     const PartDefinition wanted = plan_.next.definitions.for_job(entry.name, unpinned.not_inlined);
     if (state_signature(wanted) == state_signature(*running)) return unpinned;
+    // Queries are planned against the current statement's columns.
+    if (*wanted.plan()->schema != *running->plan()->schema) return std::nullopt;
     const PlanRecipe pinned{before_.statements_of(old), unpinned.not_inlined};
     const PlanRecipe current{plan_.next.statements_of(entry), unpinned.not_inlined};
     if (current_signature(*running, pinned) == current_signature(wanted, current)) return pinned;

@@ -106,8 +106,11 @@ Names apply_statements(const std::vector<sql::Prepared>& prepared, const Execute
                          .origin = options.origin};
         entry = entries.insert(entries.begin() + static_cast<ptrdiff_t>(rest.place++), std::move(made));
       }
+      // A statement that is repeated as it was keeps its planner version, and so its columns.
+      const auto gone = std::ranges::find(rest.gone, object->name, &ObjectEntry::name);
+      const ObjectEntry& old = gone == rest.gone.end() ? *entry : *gone;
+      entry->planner = old.sql == object->text ? old.planner : sql::kPlannerVersion;
       entry->sql = object->text;
-      entry->planner = sql::kPlannerVersion;
       entry->pause.reset();
       give(*entry, owners.author);
       stated.insert(object->name);
