@@ -81,6 +81,22 @@ TEST(QueryLimits, streams_or_rejects_large_results) {
   });
 }
 
+// Property: more equal rows than a bigint can count are an error. Fails when a weight or a count wraps around.
+TEST(QueryLimits, rejects_more_rows_than_can_be_counted) {
+  run_on_a_shard([](runtime::Environment& env) -> Task<int> {
+    TestCursors cursors(env, {});
+    std::string from = "(SELECT 1 FROM generate_series(1, 1000)) AS t";
+    for (int tables = 2; tables <= 9; ++tables) {
+      from += fmt::format(", (SELECT 1 FROM generate_series(1, 1000)) AS t{}", tables);
+      if (tables < 7) continue;
+      const auto count = co_await fetch_integers(cursors.open("SELECT (count(*) % 10)::int FROM " + from));
+      EXPECT_EQ(count ? SqlState::kNone : sql_state_of(count.error()), SqlState::kNumericValueOutOfRange) << tables;
+    }
+    co_await cursors.close();
+    co_return 0;
+  });
+}
+
 // Property: rows are in order across the runs that are sorted one at a time.
 TEST(QueryLimits, merges_sorted_runs) {
   run_on_a_shard([](runtime::Environment& env) -> Task<int> {

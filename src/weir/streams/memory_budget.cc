@@ -26,8 +26,11 @@ std::string memory_text(uint64_t bytes) {
 }
 
 std::string MemoryOverrun::describe() const {
-  if (!is_of_budget)
+  if (!is_of_budget) {
+    if (memory_text(bytes) == memory_text(limit))
+      return fmt::format("it holds more than the {} that {} allows", memory_text(limit), option());
     return fmt::format("it holds {}, more than the {} that {} allows", memory_text(bytes), memory_text(limit), option());
+  }
   return fmt::format("it holds {} and is the largest consumer of the {} that {} allows for all of SQL", memory_text(bytes),
                      memory_text(limit), option());
 }

@@ -40,9 +40,12 @@ int64_t read_count(const char* from) {
   std::memcpy(&count, from, sizeof count);
   return count;
 }
-void add_to_count(char* at, int64_t more) {
-  const int64_t count = read_count(at) + more;
+// False: the count overflowed.
+bool add_to_count(char* at, int64_t more) {
+  int64_t count = 0;
+  const bool has_overflowed = __builtin_add_overflow(read_count(at), more, &count);
   std::memcpy(at, &count, sizeof count);
+  return !has_overflowed;
 }
 
 // Rows `rows` of `batch`, each with `weight`.
@@ -153,7 +156,10 @@ Step Group::change(size_t, const Batch& delta, Output& out) {
   for (const uint32_t row : rows_) weights_.push_back(delta.weight(row));
   const GroupStates states{state_keys_, state_rows_};
   const GroupedRows grouped{rows_, weights_, numbers_.of_rows()};
-  for (size_t i = 0; i < rows_.size(); ++i) add_to_count(state_rows_[grouped.groups[i]] + kRowsOffset, weights_[i]);
+  for (size_t i = 0; i < rows_.size(); ++i) {
+    if (!add_to_count(state_rows_[grouped.groups[i]] + kRowsOffset, weights_[i]))
+      out.faults.push_back({"a group has more than 2^63 rows", 1, SqlState::kNumericValueOutOfRange});
+  }
   arguments_.evaluate(delta, grouped, errors);
   for (const Result& result : results_) {
     if (!result.argument) continue;

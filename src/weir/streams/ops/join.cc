@@ -26,6 +26,9 @@ int64_t weight_of(std::string_view row) {
   return weight;
 }
 
+// Equal rows are only counted, so a few cross joins of them reach this quickly.
+Fault too_many_join_rows() { return {"a join has more than 2^63 rows", 1, SqlState::kNumericValueOutOfRange}; }
+
 }  // namespace
 
 class Join::Pairs {
@@ -164,17 +167,24 @@ Step Join::change(size_t input, const Batch& delta, Output& out) {
         is_full = true;
         return false;
       }
-      if (weight_of(row) == 0) return true;
+      int64_t pair_weight = 0;
+      if (__builtin_mul_overflow(weight, weight_of(row), &pair_weight)) {
+        out.faults.push_back(too_many_join_rows());
+        return false;
+      }
+      if (pair_weight == 0) return true;
       pairs.add(input, delta, next_row_);
       pairs.add(other, found.substr(key.size()));
-      pairs.end(weight * weight_of(row), place.size() + found.size());
+      pairs.end(pair_weight, place.size() + found.size());
       return true;
     });
     if (is_full) return Step::kFull;
     next_match_.clear();
     if (keeps_any_) touch(key, input, std::string_view(place).substr(key.size()), weight);
     const std::span<char> count = own.rows.edit(place, sizeof(int64_t)).row;
-    const int64_t copies = weight_of({count.data(), count.size()}) + weight;
+    int64_t copies = 0;
+    if (__builtin_add_overflow(weight_of({count.data(), count.size()}), weight, &copies))
+      out.faults.push_back(too_many_join_rows());
     std::memcpy(count.data(), &copies, sizeof copies);
     if (copies == 0) own.rows.erase(place);
   }
