@@ -99,7 +99,7 @@ Task<Result<void>> SqlProcess::run(runtime::StopToken stop) {
     outcome = co_await host.start(options_.engine, {.bootstrap = options_.bootstrap, .client_id = "weir-sql"});
   }
   if (outcome) {
-    const auto made = co_await engine.execute(options_.sql, options_.unit);
+    const auto made = co_await engine.execute(options_.sql, {.unit = options_.unit});
     if (!made) outcome = fail(made.error());
   }
   if (outcome) outcome = co_await sql_door.open();
