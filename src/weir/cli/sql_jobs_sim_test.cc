@@ -100,6 +100,26 @@ TEST_F(SqlJobsSim, an_alert_does_not_see_the_history_of_a_view) {
   EXPECT_EQ(firings_of("seen").size(), 1U);
 }
 
+// Property: an edited alert keeps its firings and fires for what newly matches, once, through crashes: over records, over groups
+// and over a view. Fails when the inherited state is not durable with the statement. CREATE rejects an invalid address.
+TEST_F(SqlJobsSim, an_edited_alert_fires_each_row_once) {
+  execute(fmt::format("{}{}", kSales, kTotals));
+  execute("INSERT INTO sales VALUES ('north', 9), ('south', 5), ('west', 1)");
+  for (const auto& [least, count] : {std::pair(8, 1U), std::pair(4, 2U), std::pair(7, 2U), std::pair(0, 3U)}) {
+    execute(
+        fmt::format("CREATE OR REPLACE ALERT of_records AS SELECT shop FROM sales WHERE amount > {0} NOTIFY email(to => 'a@x');"
+                    "CREATE OR REPLACE ALERT of_groups AS SELECT shop FROM sales GROUP BY shop HAVING sum(amount) > {0};"
+                    "CREATE OR REPLACE ALERT of_view AS SELECT shop FROM totals WHERE total > {0}",
+                    least));
+    crash();
+    start();
+    world_.run_for(30s);
+    for (const char* alert : {"of_records", "of_groups", "of_view"}) EXPECT_EQ(firings_of(alert).size(), count) << alert << least;
+  }
+  EXPECT_THAT(ask("CREATE ALERT wrong AS SELECT shop FROM sales NOTIFY email(to => 'ops')").front(),
+              HasSubstr("not a valid e-mail address"));
+}
+
 // Property: a column that a view does not read can be added to its table without touching its rows, also for a keyed table,
 // whose whole rows are stored. A change that must rebuild from a topic that has lost records says so, also in a dry run.
 TEST_F(SqlJobsSim, an_unused_column_keeps_the_state) {
