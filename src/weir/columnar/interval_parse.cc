@@ -126,6 +126,7 @@ class IntervalReader {
     if (!years || !take('-')) return false;
     const auto months = number();
     if (!months || months->whole >= 12 || months->fraction != 0 || years->fraction != 0 || is_signed_) return false;
+    if (rest_.starts_with('-')) return false;  // a date
     const __int128 sum = __int128{years->whole} * 12 + months->whole;
     months_ += is_negative ? -sum : sum;
     return true;

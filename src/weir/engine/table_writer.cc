@@ -23,7 +23,7 @@ RowRecord record_of_row(const sql::InsertRows& insert, const std::vector<size_t>
   const columnar::Schema& schema = *insert.table->plan->schema;
   RowRecord record;
   if (!key.empty()) record.key = streams::record_key(schema, row, key);
-  if (insert.kind != sql::InsertRows::Kind::kDelete) record.value = streams::record_value(schema, row);
+  if (insert.kind != sql::InsertRows::Kind::kDelete) record.value = streams::table_record_value(schema, row);
   return record;
 }
 

@@ -146,6 +146,13 @@ Result<ExpressionPtr> Binder::composed(const Term& term) {
   }
   WEIR_TRY(std::vector<SortKey> by, order(term.order));
   if (name == "string_agg") return string_aggregate(term, std::move(value), std::move(by));
+  if (name.starts_with("bit_") && !columnar::is_integer(value->type().kind)) {
+    return text_.refuse(term.words[0].at, SqlState::kUndefinedFunction,
+                        fmt::format("function {}({}) does not exist", name, name_of(value->type())));
+  }
+  if (name.starts_with("json") && value->type().kind == TypeKind::kArray) {
+    WEIR_TRY(value, call(term, term.words[0].at, "to_jsonb", {std::move(value)}));
+  }
   WEIR_TRY(ExpressionPtr all, collected(term, std::move(value), std::move(by), true));
   if (name == "array_agg") return all;
   if (name.starts_with("bit_")) {
@@ -295,6 +302,11 @@ Result<ExpressionPtr> Binder::percentile(const Term& term) {
   }
   WEIR_TRY(std::vector<SortKey> by, order(term.order));
   ExpressionPtr value = by[0].value;
+  const columnar::Type type = value->type();
+  const bool is_array = type.kind == TypeKind::kArray && name.text != "percentile_cont";
+  if (is_array) {  // an array cannot hold arrays, but it can hold their text
+    WEIR_TRY(value, columnar::make_cast(std::move(value), {TypeKind::kText}));
+  }
   WEIR_TRY(ExpressionPtr all, collected(term, std::move(value), std::move(by), false));
   std::vector<ExpressionPtr> arguments = {std::move(all)};
   if (wanted == 1) {
@@ -302,7 +314,8 @@ Result<ExpressionPtr> Binder::percentile(const Term& term) {
     WEIR_TRY(ExpressionPtr part, bind(*term.operands[0]));
     arguments.push_back(std::move(part));
   }
-  return call(term, name.at, name.text, std::move(arguments));
+  WEIR_TRY(ExpressionPtr result, call(term, name.at, name.text, std::move(arguments)));
+  return is_array ? made(term, name.at, columnar::make_cast(std::move(result), type)) : result;
 }
 
 }  // namespace weir::sql

@@ -21,6 +21,9 @@ constexpr std::pair<std::string_view, std::string_view> kIdentity[] = {
 
 constexpr std::string_view kUserNames[] = {"current_user", "session_user", "user", "current_role"};
 
+constexpr std::string_view kWindowOnlyFunctions[] = {"row_number", "rank", "dense_rank",  "percent_rank", "cume_dist", "ntile",
+                                                     "lag",        "lead", "first_value", "last_value",   "nth_value"};
+
 // Each of their elements is a row, in SELECT and behind FROM.
 constexpr std::string_view kRowFunctions[] = {
     "unnest",
@@ -178,6 +181,10 @@ Result<ExpressionPtr> Binder::function(const Term& term) {
                           "compute it in a query within FROM, then ask for it");
     }
     return around_->over_window(term, *this);
+  }
+  if (std::ranges::find(kWindowOnlyFunctions, name.text) != std::end(kWindowOnlyFunctions)) {
+    return text_.refuse(name.at, SqlState::kWrongObjectType, fmt::format("window function {} requires an OVER clause", name.text),
+                        "write OVER (PARTITION BY ... ORDER BY ...)");
   }
   if (is_aggregate_name(name.text)) return aggregate(term);
   if (gives_rows(name.text)) {

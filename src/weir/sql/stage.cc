@@ -60,10 +60,6 @@ Result<ExpressionPtr> Stage::nested(const Term& term, Binder& binder, bool is_co
   }
   // EXISTS (SELECT FROM ...) has no column.
   const columnar::Type column = nested.query.shown == 0 ? columnar::Type{} : nested.query.plan->schema->fields[0].type;
-  if (term.kind == Term::Kind::kQuery && column.kind == TypeKind::kArray && !nested.query.is_single) {
-    return text.refuse(term.at, SqlState::kFeatureNotSupported, "a query as a value cannot give an array of a row",
-                       "write ARRAY(SELECT ...), or an aggregate");
-  }
   nested.type = {TypeKind::kBoolean};
   if (term.kind == Term::Kind::kQuery) nested.type = column;
   if (term.kind == Term::Kind::kArrayQuery) {

@@ -38,7 +38,10 @@ Aggregate array_of_values(const Query& query) {
   const columnar::Schema& schema = *query.plan->schema;
   std::vector<columnar::SortKey> order;
   for (const ResultOrder& by : query.order) order.push_back({column_of(schema, by.column), by.order});
-  Result<Aggregate> all = columnar::make_collection(column_of(schema, 0), std::move(order), false, nullptr);
+  ExpressionPtr value = column_of(schema, 0);
+  // An array cannot hold arrays, but it can hold their text.
+  if (value->type().kind == TypeKind::kArray) value = made(columnar::make_cast(std::move(value), {TypeKind::kText}));
+  Result<Aggregate> all = columnar::make_collection(std::move(value), std::move(order), false, nullptr);
   WEIR_ASSERT(all.has_value(), all.error().message());
   return std::move(*all);
 }
@@ -99,6 +102,7 @@ PlanPtr Stage::attach(PlanPtr plan, const PlanPtr& outer_rows, const std::vector
     *nested.slot = made(columnar::make_call("coalesce", {found, empty}));
   } else {
     *nested.slot = made(columnar::make_call("only", {found}));
+    if (nested.type.kind == TypeKind::kArray) *nested.slot = made(columnar::make_cast(*nested.slot, nested.type));
   }
   return plan;
 }

@@ -61,8 +61,16 @@ Result<Type> subscript_type(std::string_view name, Arguments& arguments) {
   if (arguments[0]->type().kind == kJsonb) {
     return fail(SqlState::kUndefinedFunction, "jsonb is no array: take one value with column->0 or column->>'name'");
   }
+  if (const Type& type = arguments[0]->type(); type.kind != kArray && type.kind != kUnknown) {
+    return fail(SqlState::kDatatypeMismatch,
+                fmt::format("cannot subscript type {} because it does not support subscripting", name_of(type)));
+  }
   WEIR_TRY(const Type array, convert_to_array(name, arguments, 0));
-  for (size_t i = 1; i < arguments.size(); ++i) WEIR_CHECK(convert(arguments, i, {kInteger}));
+  for (size_t i = 1; i < arguments.size(); ++i) {
+    if (const TypeKind kind = arguments[i]->type().kind; !is_number(kind) && kind != kUnknown)
+      return fail(SqlState::kDatatypeMismatch, "array subscript must have type integer");
+    WEIR_TRY(arguments[i], make_cast(arguments[i], {kInteger}));
+  }
   return arguments.size() == 2 ? element_of(array) : array;
 }
 

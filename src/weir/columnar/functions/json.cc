@@ -1,5 +1,6 @@
 // jsonb: its operators, and casts from and to it.
 #include <charconv>
+#include <functional>
 #include <limits>
 
 #include <fmt/core.h>
@@ -9,6 +10,7 @@
 #include "weir/columnar/functions/json_path.h"
 #include "weir/columnar/json_parts.h"
 #include "weir/columnar/json_text.h"
+#include "weir/columnar/row.h"
 
 namespace weir::columnar {
 namespace {
@@ -95,6 +97,16 @@ bool equal_json(std::string_view a, std::string_view b) {
   return same_json(a, b) == wanted;
 }
 
+// In the order of ORDER BY.
+template <typename Compare>
+bool compare_json(std::string_view a, std::string_view b) {
+  std::string left;
+  std::string right;
+  append_ordered_text(left, a, {kJsonb});
+  append_ordered_text(right, b, {kJsonb});
+  return Compare()(left, right);
+}
+
 void type_of_json(std::string_view json, std::string& out) { out += json_type(json); }
 
 int32_t length_of_json(std::string_view json, Row& row) {
@@ -165,6 +177,10 @@ constexpr Function kJson[] = {
     {"<@", {kJsonb, kJsonb}, kBoolean, each<is_contained>, false},
     {"=", {kJsonb, kJsonb}, kBoolean, each<equal_json<true>>, false},
     {"<>", {kJsonb, kJsonb}, kBoolean, each<equal_json<false>>, false},
+    {"<", {kJsonb, kJsonb}, kBoolean, each<compare_json<std::less<>>>, false},
+    {"<=", {kJsonb, kJsonb}, kBoolean, each<compare_json<std::less_equal<>>>, false},
+    {">", {kJsonb, kJsonb}, kBoolean, each<compare_json<std::greater<>>>, false},
+    {">=", {kJsonb, kJsonb}, kBoolean, each<compare_json<std::greater_equal<>>>, false},
     {"jsonb_typeof", {kJsonb}, kText, each<type_of_json>, false},
     {"json_typeof", {kJsonb}, kText, each<type_of_json>, false},
     {"jsonb_array_length", {kJsonb}, kInteger, each<length_of_json>},

@@ -50,7 +50,7 @@ void readable_bytes(int64_t bytes, std::string& out) {
   constexpr int64_t kUnitFrom = 10 * 1024;
   size_t unit = 0;
   int64_t halves = bytes;  // from the second unit on, twice the number: for rounding
-  if (std::abs(bytes) >= kUnitFrom) {
+  if (bytes >= kUnitFrom || bytes <= -kUnitFrom) {
     halves = bytes / 512;
     for (unit = 1; unit + 1 < kUnits.size() && std::abs(halves) >= 2 * kUnitFrom - 1; ++unit) halves /= 1024;
     halves = (halves + (halves < 0 ? -1 : 1)) / 2;
