@@ -277,8 +277,17 @@ Result<ExpressionPtr> make_array_call(const ArrayFunction& function, std::vector
   if (arguments.size() < function.arguments_min || arguments.size() > function.arguments_max) {
     return no_such_call(function.name, arguments);
   }
-  WEIR_TRY(const Type result, function.resolve(function.name, arguments));
-  return folded_call(std::make_shared<ArrayCall>(function, std::move(arguments), result));
+  const std::vector<ExpressionPtr> given = arguments;
+  const Result<Type> result = function.resolve(function.name, arguments);
+  if (result) return folded_call(std::make_shared<ArrayCall>(function, std::move(arguments), *result));
+  // ARRAY[...] and subscripts are syntax with errors of their own. For a function, arguments that do not fit mean that there is
+  // none.
+  const SqlState state = result.error().sql_state();
+  if (function.name == "[]" && state == SqlState::kUndefinedFunction)
+    return fail(result.error().with(SqlState::kDatatypeMismatch));
+  const bool is_mismatch = state == SqlState::kCannotCoerce || state == SqlState::kDatatypeMismatch;
+  if (is_mismatch && function.name != "array" && function.name != "[]") return no_such_call(function.name, given);
+  return fail(result.error());
 }
 
 Result<ExpressionPtr> make_array_cast(ExpressionPtr value, Type type) {

@@ -156,7 +156,9 @@ Result<ExpressionPtr> make_in(std::string_view, std::vector<ExpressionPtr> argum
 
 // NULLIF(a, b) is CASE WHEN a = b THEN NULL ELSE a END.
 Result<ExpressionPtr> make_nullif(std::string_view, std::vector<ExpressionPtr> arguments) {
-  WEIR_TRY(const Type type, common_type("NULLIF", arguments));
+  const Result<Type> common = common_type("NULLIF", arguments);
+  if (!common) return fail(common.error().with(SqlState::kUndefinedFunction));  // there is no = for the two types
+  const Type type = *common;
   const Type first = arguments[0]->type();
   if (!(is_integer(first.kind) && is_integer(type.kind)) && first.kind != type.kind) {
     WEIR_TRY(arguments[0], make_cast(std::move(arguments[0]), plain(type), true));

@@ -111,6 +111,9 @@ Result<ExpressionPtr> make_call(std::string_view name, std::vector<ExpressionPtr
     return check_depth(std::move(made));
   }
   if (name == "||") WEIR_CHECK(make_texts(arguments));
+  if (arguments.size() == 1 && name.starts_with("is ") && !name.ends_with(" null")) {
+    WEIR_TRY(arguments[0], as_condition("IS TRUE, IS FALSE or IS UNKNOWN", std::move(arguments[0])));
+  }
   if (name == "not" && arguments.size() == 1) {
     WEIR_TRY(arguments[0], as_condition("NOT", std::move(arguments[0])));
   }

@@ -7,6 +7,7 @@
 #include "weir/base/terminal_text.h"
 #include "weir/base/utf8.h"
 #include "weir/command/text_width.h"
+#include "weir/shell/statement_scan.h"
 
 namespace weir::shell {
 namespace {
@@ -25,12 +26,12 @@ std::string place_of(std::string_view sql, size_t position) {
   size_t line = 1;
   size_t begin = 0;
   for (size_t i = 0; i < at; ++i) {
-    if (sql[i] != '\n') continue;
+    if (!ends_line_at(sql, i)) continue;
     ++line;
     begin = i + 1;
   }
   while (at - begin > kBeforePlaceMax) begin += first_character(sql.substr(begin)).bytes;
-  const size_t end = std::min(sql.find('\n', at), sql.size());
+  const size_t end = std::min(sql.find_first_of("\r\n", at), sql.size());
   const std::string before = fmt::format("line {}: {}", line, command::printable(sql.substr(begin, at - begin)));
   return fmt::format("{}{}\n{:{}}^", before, command::printable(sql.substr(at, end - at)), "", command::columns_of(before));
 }

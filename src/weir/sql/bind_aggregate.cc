@@ -85,7 +85,9 @@ Result<ExpressionPtr> Binder::aggregate(const Term& term) {
 Result<Aggregate> Binder::aggregate_of(const Term& term) {
   const Word& name = term.words[0];
   if (term.operands.size() > 1 || (term.operands.empty() && !term.has_first)) {
-    return text_.refuse(name.at, SqlState::kUndefinedFunction, fmt::format("{} takes one argument", name.text),
+    const bool lacks_star = name.text == "count" && term.operands.empty();
+    return text_.refuse(name.at, lacks_star ? SqlState::kWrongObjectType : SqlState::kUndefinedFunction,
+                        fmt::format("{} takes one argument", name.text),
                         name.text == "count" ? "write count(*) to count rows" : "");
   }
   ExpressionPtr argument;
@@ -296,8 +298,10 @@ Result<ExpressionPtr> Binder::percentile(const Term& term) {
   const Word& name = term.words[0];
   const size_t wanted = name.text == "mode" ? 0 : 1;
   if (term.order.size() != 1 || term.operands.size() != wanted) {
+    const bool has_all_arguments = term.order.empty() && term.operands.size() == wanted + 1;
     return text_.refuse(
-        name.at, SqlState::kUndefinedFunction, fmt::format("{} needs WITHIN GROUP (ORDER BY value)", name.text),
+        name.at, has_all_arguments ? SqlState::kWrongObjectType : SqlState::kUndefinedFunction,
+        fmt::format("{} needs WITHIN GROUP (ORDER BY value)", name.text),
         wanted == 0 ? "write mode() WITHIN GROUP (ORDER BY price)" : "write percentile_cont(0.5) WITHIN GROUP (ORDER BY price)");
   }
   WEIR_TRY(std::vector<SortKey> by, order(term.order));

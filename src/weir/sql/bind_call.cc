@@ -187,6 +187,10 @@ Result<ExpressionPtr> Binder::function(const Term& term) {
                         "write OVER (PARTITION BY ... ORDER BY ...)");
   }
   if (is_aggregate_name(name.text)) return aggregate(term);
+  if (is_window_function_name(name.text)) {
+    return text_.refuse(name.at, SqlState::kWrongObjectType, fmt::format("window function {} requires an OVER clause", name.text),
+                        "add OVER (ORDER BY ...)");
+  }
   if (gives_rows(name.text)) {
     WEIR_TRY(ExpressionPtr array, array_of_rows(term));
     if (gives_pairs(name.text))

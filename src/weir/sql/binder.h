@@ -138,6 +138,7 @@ class Binder {
 Result<columnar::Type> bind_type(const SourceText& text, const TypeName& name);
 // What kind of function a name is, without its arguments.
 bool is_aggregate_name(std::string_view name);
+bool is_window_function_name(std::string_view name);
 bool gives_rows(std::string_view function);
 // Of those: a name and a value in each row.
 bool gives_pairs(std::string_view function);

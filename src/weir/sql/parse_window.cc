@@ -76,6 +76,10 @@ Result<std::optional<int64_t>> Parser::frame_edge(bool is_begin) {
     WEIR_CHECK(expect_words(is_begin ? "preceding" : "following"));
     return std::optional<int64_t>();
   }
+  if (is_at_symbol("-") && peek(1).kind == TokenKind::kNumber) {
+    return refuse(peek(), SqlState::kInvalidPrecedingOrFollowingSize, "frame offset must not be negative");
+  }
+  if (is_at("null")) return refuse(peek(), SqlState::kNullValueNotAllowed, "frame offset must not be null");
   const Token& number = peek();
   int64_t rows = 0;
   const auto [end, problem] = std::from_chars(number.text.data(), number.text.data() + number.text.size(), rows);

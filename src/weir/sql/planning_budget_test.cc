@@ -64,11 +64,14 @@ TEST(PlanningBudget, shared_expressions) {
   }
 }
 
-// Property: a query that is planned twice at each level, here to type its NULL, runs out of budget although its plan is small.
+// Property: a query that is planned twice at each level, here to type its NULL, runs out of budget although its plan fits.
 TEST(PlanningBudget, repeated_planning) {
-  const std::string wide = wrapped("SELECT x", "{0}, x AS c{1}", 1000) + " FROM s";
-  EXPECT_EQ(planning_outcome(wrapped(wide, "SELECT NULL AS x FROM ({0}) q UNION ALL SELECT 1", 3)), "planned");
-  EXPECT_EQ(planning_outcome(wrapped(wide, "SELECT NULL AS x FROM ({0}) q UNION ALL SELECT 1", 40)), "54001");
+  const auto query = [](int levels) {
+    return doubling_with(9) + " UNION ALL " +
+           wrapped("SELECT x FROM w9", "SELECT NULL AS x FROM ({0}) q UNION ALL SELECT 1", levels);
+  };
+  EXPECT_EQ(planning_outcome(query(3)), "planned");
+  EXPECT_EQ(planning_outcome(query(40)), "54001");
 }
 
 // Property: join ordering visits each nested subquery once.

@@ -202,9 +202,17 @@ Result<Query> QueryPlanner::ordered_set(const Select& query, Place place, Query 
     if (term.kind == Term::Kind::kNumber) {
       const std::string& written = term.words[0].text;
       std::from_chars(written.data(), written.data() + written.size(), column);
-      --column;
+      if (--column >= made.shown) {
+        return text_.refuse(term.at, SqlState::kInvalidColumnReference,
+                            fmt::format("ORDER BY position {} is not in select list", written),
+                            fmt::format("it has {}", made.shown));
+      }
     } else if (term.kind == Term::Kind::kName && term.words.size() == 1) {
       column = static_cast<size_t>(std::ranges::find(made.names, term.words[0].text) - made.names.begin());
+      if (column >= made.shown) {
+        return text_.refuse(term.at, SqlState::kUndefinedColumn, fmt::format("column \"{}\" does not exist", term.words[0].text),
+                            hint_of_names(term.words[0].text, {made.names.begin(), made.names.end()}));
+      }
     }
     if (column >= made.shown) {
       return text_.refuse(term.at, SqlState::kFeatureNotSupported, "here ORDER BY takes names and numbers of columns",
@@ -225,6 +233,10 @@ Result<QueryPlanner::Limits> QueryPlanner::limits(const Select& query) const {
     const Scope nothing = Scope::nothing();
     WEIR_TRY(const ExpressionPtr bound, Binder(text_, nothing, clause).value(*term));
     const Result<ExpressionPtr> whole = columnar::make_cast(bound, {TypeKind::kBigint});
+    if (!whole && whole.error().sql_state() == SqlState::kCannotCoerce) {
+      return text_.refuse(term->at, SqlState::kDatatypeMismatch,
+                          fmt::format("argument of {} must be type bigint, not type {}", clause, name_of(bound->type())));
+    }
     const Result<columnar::Value> value = whole ? columnar::constant(**whole) : fail(whole.error());
     if (!value) return text_.refuse(term->at, value.error());
     if (value->is_null()) return std::nullopt;

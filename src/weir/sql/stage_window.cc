@@ -64,6 +64,10 @@ Result<int64_t> number_of(const SourceText& text, const Term& term) {
 
 }  // namespace
 
+bool is_window_function_name(std::string_view name) {
+  return std::ranges::find(kFunctions, name, &FunctionRow::name) != std::end(kFunctions);
+}
+
 Result<ExpressionPtr> Stage::over_window(const Term& term, Binder& binder) {
   constexpr size_t kWindowsMax = 200;
   const SourceText& text = planner_.text();

@@ -70,7 +70,7 @@ void json_object_of_arrays(const ArrayRow& row) {
   if (names->rows != values->rows) return row.fail(SqlState::kArraySubscriptError, "mismatched array dimensions");
   std::string json = "{";
   for (uint32_t i = 0; i < names->rows; ++i) {
-    if (names->is_null(i)) return row.fail(SqlState::kNullValueNotAllowed, "field name must not be null");
+    if (names->is_null(i)) return row.fail(SqlState::kInvalidParameterValue, "field name must not be null");
     if (i > 0) json += ", ";
     append_json_string(json, text_of(names->value(i)));
     json += ": " + json_with_zone(values->value(i));
