@@ -51,16 +51,21 @@ def find_programs():
     return places[-1]
 
 
+def account_for(directory):
+    """Arguments for subprocess that run PostgreSQL as a user who owns `directory`: root may not run it."""
+    if os.geteuid() != 0:
+        return {}
+    account = pwd.getpwnam("postgres")
+    os.chown(directory, account.pw_uid, account.pw_gid)
+    return {"user": account.pw_uid, "group": account.pw_gid, "extra_groups": []}
+
+
 class Postgres:
     def __init__(self, directory):
         self.programs = find_programs()
         self.directory = directory
         self.data = os.path.join(directory, "cluster")
-        self.user = None  # root may not run it
-        if os.geteuid() == 0:
-            account = pwd.getpwnam("postgres")
-            self.user = {"user": account.pw_uid, "group": account.pw_gid, "extra_groups": []}
-            os.chown(directory, account.pw_uid, account.pw_gid)
+        self.user = account_for(directory)
         self.call("initdb", "-D", self.data, "--locale=C.UTF-8", "--encoding=UTF8", "--no-sync", "--auth=reject")
         self.version = re.search(r"[\d.]+", self.call("postgres", "--version"))[0]
 
@@ -72,7 +77,7 @@ class Postgres:
             text=True,
             stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT,
-            **(self.user or {}),
+            **self.user,
         )
         if done.returncode != 0 or "ERROR:" in done.stdout:
             raise SystemExit(f"sql: {program} failed\n{done.stdout[-3000:]}")

@@ -40,13 +40,13 @@ class Postgres:
         psql("postgres", f"DROP DATABASE {self.database};\n")
 
 
-def ask_weir(queries: list[str]) -> list[str]:
+def ask_weir(program: Path, queries: list[str]) -> list[str]:
     """The same from Weir. The answer of a query that ends the process is "ended"."""
     answers: list[str] = []
     while len(answers) < len(queries):
         rest = "".join(query + "\0" for query in queries[len(answers) :])
         done = subprocess.run(
-            [ANSWER, TABLES], input=rest.encode(), stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, check=False
+            [program, TABLES], input=rest.encode(), stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, check=False
         )
         answers += done.stdout.decode(errors="replace").split("\0")[:-1]
         if len(answers) < len(queries):

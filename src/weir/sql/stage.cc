@@ -25,10 +25,11 @@ ExpressionPtr Stage::later(const columnar::Type& type, std::string text, Slot sl
 }
 
 Result<ExpressionPtr> Stage::outer_column(const Term& name) {
-  if (outer_ == nullptr || outer_->domain != nullptr) return nullptr;  // then they are columns of the scope
+  if (outer_ == nullptr) return nullptr;
   Result<ExpressionPtr> found = outer_->around->part(name);
   if (!found) return nullptr;
-  if ((*found)->literal() != nullptr) return found;
+  if ((*found)->literal() != nullptr) return found;  // of a query further out, which is in its first pass
+  if (outer_->domain != nullptr) return nullptr;     // in the second pass, the scope has the columns that may be used
   const std::string relation = name.words.size() > 1 ? name.words[name.words.size() - 2].text : "";
   const std::string& column = name.words.back().text;
   const auto is_same = [&](const Outer::Column& one) { return one.relation == relation && one.name == column; };

@@ -1,0 +1,176 @@
+"""Runs the steps of a scenario on PostgreSQL and on a new Weir node, and reports where they disagree."""
+
+import re
+import signal
+import time
+from collections import Counter
+from collections.abc import Iterator
+from dataclasses import dataclass
+from pathlib import Path
+
+from scenario import Kind, Step
+from servers import Weir
+from verdict import documented, same_rows
+from wire import Connection, ConnectionLostError, Outcome
+
+CRASH = "crash"
+WINDOWS = re.compile(r"(?:TUMBLE|HOP)\((\w+), (\w+), (INTERVAL '[^']*')(?:, (INTERVAL '[^']*'))?\)")
+
+
+def for_postgres(sql: str) -> str:
+    """TUMBLE and HOP in standard SQL."""
+
+    def windows(call: re.Match[str]) -> str:
+        relation, column, slide, length = call[1], call[2], call[3], call[4] or call[3]
+        last = f"date_bin({slide}, {column}, TIMESTAMPTZ '1970-01-01 00:00:00+00')"
+        starts = f"generate_series({last} - {length} + {slide}, {last}, {slide}) AS window_start"
+        return f"(SELECT *, window_start + {length} AS window_end FROM {relation}, {starts})"
+
+    return WINDOWS.sub(windows, sql)
+
+
+@dataclass
+class Failure:
+    """A step with different outcomes. For a view with wrong rows, the step is the one that created it."""
+
+    step: Step
+    theirs: Outcome
+    ours: Outcome
+    at: int  # the number of the step that showed it
+
+    def symptom(self) -> tuple[str, str, bool]:
+        """What a reduced statement must still show."""
+        return self.theirs.state, self.ours.state, self.theirs.types == self.ours.types
+
+
+class Trial:
+    """Both databases, in the same state."""
+
+    def __init__(self, postgres: Connection, program: Path, patience_s: float) -> None:
+        """`patience_s`: how long views may take to catch up."""
+        self.postgres = postgres
+        self.weir = Weir(program)
+        self.patience_s = patience_s
+        self.views: list[Step] = []
+        self.counts: Counter[str] = Counter()
+        self.at = 0
+
+    def __enter__(self) -> "Trial":
+        """Both are empty."""
+        self.postgres.run("DROP SCHEMA public CASCADE; CREATE SCHEMA public")
+        try:
+            self.weir.start()
+        except ConnectionLostError:
+            log = self.weir.log_end()
+            self.weir.remove()
+            raise SystemExit(f"differential: the node does not start\n{log}") from None
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        """Ends the node."""
+        self.weir.remove()
+
+    def ask(self, sql: str) -> Outcome:
+        """Weir's outcome. After a crash, the node is started again if it can be."""
+        try:
+            return self.weir.session.run(sql)
+        except ConnectionLostError as error:
+            time.sleep(0.5)  # for the backtrace
+            crash = Outcome(state=CRASH, message=f"{error}\n{self.weir.log_end()}")
+        self.restart(signal.SIGKILL)
+        return crash
+
+    def restart(self, how: signal.Signals) -> Outcome:
+        """An error if the node had crashed, does not stop cleanly, or does not start."""
+        code = self.weir.stop(how)
+        try:
+            self.weir.start()
+        except ConnectionLostError as error:
+            return Outcome(state=CRASH, message=f"the node does not start: {error}\n{self.weir.log_end()}")
+        is_expected = code == (-how if how == signal.SIGKILL else 0)
+        return Outcome() if is_expected else Outcome(state=CRASH, message=f"exit code {code}\n{self.weir.log_end()}")
+
+    def judge(self, step: Step, theirs: Outcome, ours: Outcome) -> Failure | None:
+        """Counts the statement by its verdict."""
+        is_probe = step.kind == Kind.PROBE
+        if ours.state in (CRASH, "XX000"):
+            verdict = "failed"
+        elif step.kind == Kind.MUTATED:
+            verdict = "survived"
+        elif same_rows(theirs, ours, is_sorted=is_probe or step.kind == Kind.SORTED, is_exact=is_probe):
+            verdict = "same error" if ours.state else "same rows"
+        elif not is_probe and theirs.state[:2] in ("22", "57"):
+            verdict = "undecided"  # whether a query reaches a row that fails, and in time, depends on its plan
+        else:
+            verdict = "documented" if documented(step.text(), theirs, ours) else "failed"
+        self.counts[verdict] += 1
+        return Failure(step, theirs, ours, self.at) if verdict == "failed" else None
+
+    def compare(self, step: Step) -> Failure | None:
+        """Runs a statement that changes nothing."""
+        theirs = Outcome() if step.kind == Kind.MUTATED else self.postgres.run(for_postgres(step.text()))
+        return self.judge(step, theirs, self.ask(step.text()))
+
+    def write(self, step: Step) -> Failure | None:
+        """A statement that PostgreSQL rejects is not sent to Weir."""
+        theirs = self.postgres.run(step.postgres or step.text())
+        if theirs.state:
+            self.counts["undecided"] += 1
+            return None
+        if step.kind == Kind.RECORDS:
+            for (record,) in theirs.rows:
+                self.weir.produce(step.name, str(record))
+            return None
+        ours = self.ask(step.text())
+        self.counts["writes"] += 1
+        is_same = not ours.state and (ours.tag == theirs.tag or ours.tag.startswith("CREATE"))
+        return None if is_same else Failure(step, theirs, ours, self.at)
+
+    def create_view(self, step: Step) -> Failure | None:
+        """Afterwards both have the view, or neither."""
+        theirs = self.postgres.run(f"CREATE VIEW {step.name} AS {for_postgres(step.text())}")
+        if theirs.state:
+            return self.judge(step, theirs, self.ask(step.text()))
+        ours = self.ask(step.statement())
+        if not ours.state:
+            self.views.append(step)
+            return None
+        theirs = self.postgres.run(f"SELECT * FROM {step.name}")
+        self.postgres.run(f"DROP VIEW {step.name}")
+        return self.judge(step, theirs, ours)
+
+    def check_views(self) -> Iterator[Failure]:
+        """Views follow their topics with a delay, so each is read until it agrees."""
+        deadline = time.monotonic() + self.patience_s
+        for view in list(self.views):
+            query = f"SELECT * FROM {view.name}"
+            theirs, ours = self.postgres.run(query), self.ask(query)
+            while not theirs.state and ours.state != CRASH and not same_rows(theirs, ours) and time.monotonic() < deadline:
+                time.sleep(0.02)
+                ours = self.ask(query)
+            if failure := self.judge(view, theirs, ours):
+                self.views.remove(view)
+                yield failure
+
+    def run(self, steps: list[Step]) -> Iterator[Failure]:
+        """Yields each failure while the databases are still in the state that showed it."""
+        for at, step in enumerate(steps):
+            self.at, failure = at, None
+            match step.kind:
+                case Kind.TOPIC:
+                    self.weir.create_topic(step.name, int(step.text()))
+                case Kind.WRITE | Kind.RECORDS:
+                    failure = self.write(step)
+                case Kind.VIEW:
+                    failure = self.create_view(step)
+                case Kind.STOP | Kind.KILL:
+                    self.counts["restarts"] += 1
+                    alive = self.ask("SELECT 1")
+                    ours = alive if alive.state else self.restart(signal.SIGTERM if step.kind == Kind.STOP else signal.SIGKILL)
+                    failure = Failure(step, Outcome(), ours, at) if ours.state else None
+                case Kind.CHECK:
+                    yield from self.check_views()
+                case _:
+                    failure = self.compare(step)
+            if failure:
+                yield failure
