@@ -105,7 +105,7 @@ TEST_F(SqlJobsSim, an_alert_does_not_see_the_history_of_a_view) {
 TEST_F(SqlJobsSim, an_edited_alert_fires_each_row_once) {
   execute(fmt::format("{}{}", kSales, kTotals));
   execute("INSERT INTO sales VALUES ('north', 9), ('south', 5), ('west', 1)");
-  for (const auto& [least, count] : {std::pair(8, 1U), std::pair(4, 2U), std::pair(7, 2U), std::pair(0, 3U)}) {
+  for (const auto& [least, count] : {std::pair(8, 1U), std::pair(3, 2U), std::pair(4, 2U), std::pair(0, 3U)}) {
     execute(
         fmt::format("CREATE OR REPLACE ALERT of_records AS SELECT shop FROM sales WHERE amount > {0} NOTIFY email(to => 'a@x');"
                     "CREATE OR REPLACE ALERT of_groups AS SELECT shop FROM sales GROUP BY shop HAVING sum(amount) > {0};"
