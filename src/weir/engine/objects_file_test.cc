@@ -56,7 +56,7 @@ TEST(ObjectsFile, keeps_plans_and_pauses) {
   entry.recipe.statements = {{"source", 1}, {"view", 2}};
   entry.previous = PreviousVersion{1, {{{"old", 1}}, std::vector<std::string>{"w"}}};
   entry.pause = Pause{Pause::Cause::kMemory, "too \"large\"", 77};
-  const auto read = parse_objects_file(text_of({.next_job = 3, .objects = {entry}}));
+  const auto read = parse_objects_file(engine::text_of({.next_job = 3, .objects = {entry}}));
   ASSERT_TRUE(read) << read.error().message();
   const ObjectEntry& back = read->objects.at(0);
   EXPECT_EQ(back.origin, "/a/u");
@@ -69,7 +69,8 @@ TEST(ObjectsFile, keeps_plans_and_pauses) {
   EXPECT_EQ(back.pause->bytes, 77U);
 
   entry.planner = 1000;
-  EXPECT_EQ(parse_objects_file(text_of({.next_job = 3, .objects = {entry}})).error().code(), ErrorCode::kUnsupportedVersion);
+  EXPECT_EQ(parse_objects_file(engine::text_of({.next_job = 3, .objects = {entry}})).error().code(),
+            ErrorCode::kUnsupportedVersion);
 }
 
 }  // namespace

@@ -96,10 +96,10 @@ TEST(JobMemory, stops_the_largest_part_of_the_budget) {
   MemoryBudget budget(kPartLimit);
   JobWorld at;
   at.server.create("shop");
-  append_notes(at, 2500, kWideNoteBytes);
+  append_notes(at, 2300, kWideNoteBytes);
   const ViewDefinition notes{.name = "notes", .plan = event_columns({"_offset", "note"}), .key = {0}};
   const View* const view = start_with<View>(at, notes, {.dir = "/job", .budget = &budget}, true);
-  ASSERT_TRUE(at.wait([&] { return view->rows() == 2500; }));
+  ASSERT_TRUE(at.wait([&] { return view->rows() == 2300; }));
   at.world.run_for(100ms);
   MemoryAccount other({0, &budget}, {Activity::Kind::kObject, "other"});
   EXPECT_TRUE(other.update(kPartLimit / 2));

@@ -162,8 +162,9 @@ void JobParts::note_overrun(size_t part) {
   on_over_limit_();
 }
 
-bool JobParts::is_epoch_full() const {
-  return std::ranges::any_of(members_, [](const Member& member) { return !member.stopped && member.memory->is_epoch_full(); });
+bool JobParts::is_epoch_full(size_t record_bytes) const {
+  return std::ranges::any_of(members_,
+                             [&](const Member& member) { return !member.stopped && member.memory->is_epoch_full(record_bytes); });
 }
 
 bool JobParts::needs_store() const {

@@ -55,8 +55,9 @@ class JobParts {
   // The current epoch must be neither published nor stored.
   bool is_abandoned() const { return over_limit_.has_value() || is_past_grace_; }
   const std::optional<OverLimit>& over_limit() const { return over_limit_; }
-  // A part holds so much for this epoch that no more records should be added to it.
-  bool is_epoch_full() const;
+  // No more records should be added to this epoch, which has `record_bytes` of them: they, or what a part holds for it, are
+  // large for the memory limit.
+  bool is_epoch_full(size_t record_bytes) const;
   // Storing the epoch frees memory or lets a sink send: it must not be put off.
   bool needs_store() const;
   // No records should be read until a sink has sent some. May abandon the epoch.

@@ -81,7 +81,8 @@ Task<Result<void>> Job::State::gather(runtime::StopToken stop) {
   while (!parts.is_abandoned()) {
     MonoTime until = settled_at + kSettleEvery;
     if (count > 0) {
-      if (count >= kEpochRowsMax || bytes >= kEpochBytesMax || now() >= first + kEpochTimeMax || parts.is_epoch_full()) break;
+      if (count >= kEpochRowsMax || bytes >= kEpochBytesMax || now() >= first + kEpochTimeMax || parts.is_epoch_full(bytes))
+        break;
       until = std::min(first + kEpochTimeMax, now() + kEpochQuiet);
     } else {
       if (is_woken || parts.wants_epoch(wall_us())) until = std::min(until, settled_at + kEpochQuiet);

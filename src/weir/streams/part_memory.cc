@@ -33,7 +33,9 @@ uint64_t PartMemory::table_bytes() const {
   return bytes;
 }
 
-bool PartMemory::is_epoch_full() const { return part_.pending_bytes() > account_.limits().effective() / kBufferShare; }
+bool PartMemory::is_epoch_full(size_t record_bytes) const {
+  return std::max(record_bytes, part_.pending_bytes()) > account_.limits().effective() / kBufferShare;
+}
 
 bool PartMemory::is_near_limit() const {
   const uint64_t limit = account_.limits().effective();

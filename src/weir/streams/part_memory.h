@@ -45,7 +45,7 @@ class PartMemory {
   void release_state();
 
   uint64_t table_bytes() const;
-  bool is_epoch_full() const;
+  bool is_epoch_full(size_t record_bytes) const;
   bool is_near_limit() const;
   bool is_half_full() const { return account_.bytes() > account_.limits().effective() / 2; }
   // Of a part that is half full with a stalled backlog.
