@@ -119,7 +119,9 @@ def sql_read_only(t):
     assert results(t, *changes, options="-c default_transaction_read_only=on") == ["25006"] * len(changes)
     assert results(t, "BEGIN READ ONLY", "SELECT 1", "SET TRANSACTION READ WRITE") == ["1", "25001"]
     assert results(t, "BEGIN READ ONLY", "COMMIT", "UPDATE guarded SET n = n + 1", "SELECT * FROM guarded") == ["1|2"]
-    assert results(t, "BEGIN READ WRITE", "DROP TABLE guarded", "ROLLBACK", options="-c default_transaction_read_only=on") == ["01000"]
+    assert results(t, "BEGIN READ WRITE", "DROP TABLE guarded", "ROLLBACK", options="-c default_transaction_read_only=on") == [
+        "01000"
+    ]
 
 
 @case(limit=60)
