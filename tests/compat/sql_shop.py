@@ -76,8 +76,13 @@ PAGES = [IDS[0:4], IDS[4:8], IDS[8:10]]
 
 def door(t):
     """Where the broker's log says that SQL clients connect."""
-    with open(os.path.join(t.side.folder, "weir.log"), encoding="utf-8") as log:
-        return re.findall(r"SQL (\S*):(\d+)", log.read())[-1]
+
+    def listeners():
+        with open(os.path.join(t.side.folder, "weir.log"), encoding="utf-8") as log:
+            return re.findall(r"SQL (\S*):(\d+)", log.read())
+
+    t.until(listeners)  # the Kafka port opens before that line is logged
+    return listeners()[-1]
 
 
 def psql(t, *words, **options):

@@ -22,8 +22,8 @@ void cut_to_valid_utf8(std::string& text) {
 }  // namespace
 
 SessionRegistry::Entry::Entry(SessionRegistry& registry, sql::SessionActivity activity, std::optional<int32_t> secret,
-                              std::function<void(sql::SessionSignal)> on_signal)
-    : registry_(registry), secret_(secret), on_signal_(std::move(on_signal)) {
+                              SignalTarget& target)
+    : registry_(registry), secret_(secret), target_(target) {
   do {
     registry_.last_pid_ = registry_.last_pid_ == INT32_MAX ? 1 : registry_.last_pid_ + 1;
   } while (!registry_.entries_.emplace(registry_.last_pid_, this).second);
@@ -57,13 +57,13 @@ RequestPtr SessionRegistry::Entry::new_request() const {
 
 void SessionRegistry::cancel(int32_t pid, int32_t secret) {
   const auto found = entries_.find(pid);
-  if (found != entries_.end() && found->second->secret_ == secret) found->second->on_signal_(sql::SessionSignal::kCancel);
+  if (found != entries_.end() && found->second->secret_ == secret) found->second->target_.on_signal(sql::SessionSignal::kCancel);
 }
 
 void SessionRegistry::deliver(const sql::SessionEffects& effects) {
   for (const auto& [signal, count] : effects.signals) {
     const auto found = entries_.find(signal.first);
-    if (count > 0 && found != entries_.end()) found->second->on_signal_(signal.second);
+    if (count > 0 && found != entries_.end()) found->second->target_.on_signal(signal.second);
   }
 }
 

@@ -5,13 +5,21 @@
 // Holds    every open session has a distinct positive pid
 #pragma once
 
-#include <functional>
 #include <map>
 #include <optional>
 
 #include "weir/engine/request.h"
 
 namespace weir::engine {
+
+class SignalTarget {
+ public:
+  // Must not destroy an entry of the registry.
+  virtual void on_signal(sql::SessionSignal signal) = 0;
+
+ protected:
+  ~SignalTarget() = default;
+};
 
 class SessionRegistry {
  public:
@@ -21,9 +29,8 @@ class SessionRegistry {
   class Entry {
    public:
     // `secret`: the key that a CancelRequest must present; none: no CancelRequest applies.
-    // `on_signal` must not destroy an entry.
-    Entry(SessionRegistry& registry, sql::SessionActivity activity, std::optional<int32_t> secret,
-          std::function<void(sql::SessionSignal)> on_signal);
+    // `target` outlives the entry.
+    Entry(SessionRegistry& registry, sql::SessionActivity activity, std::optional<int32_t> secret, SignalTarget& target);
     Entry(const Entry&) = delete;
     Entry& operator=(const Entry&) = delete;
     ~Entry();
@@ -42,7 +49,7 @@ class SessionRegistry {
     SessionRegistry& registry_;
     std::shared_ptr<const sql::SessionActivity> activity_;  // replaced, never changed: snapshots share it
     const std::optional<int32_t> secret_;
-    std::function<void(sql::SessionSignal)> on_signal_;
+    SignalTarget& target_;
   };
 
   // A CancelRequest. Does nothing unless both numbers match.

@@ -8,11 +8,10 @@
 namespace weir::node {
 namespace {
 
-class HttpStatement final : public console::ListedStatement {
+class HttpStatement final : public console::ListedStatement, private engine::SignalTarget {
  public:
   HttpStatement(EngineHost& host, sql::SessionActivity activity, std::string_view sql, const runtime::StopToken& gone)
-      : registry_(host.sessions()),
-        entry_(registry_, std::move(activity), std::nullopt, [this](sql::SessionSignal) { link_->cancel(); }) {
+      : registry_(host.sessions()), entry_(registry_, std::move(activity), std::nullopt, *this) {
     entry_.begin_statement(sql, entry_.activity().backend_start_us);
     request_ = entry_.new_request();
     link_.emplace(host.engine_shard(), request_, gone);
@@ -21,6 +20,8 @@ class HttpStatement final : public console::ListedStatement {
   void complete() override { registry_.deliver(request_->session.effects); }
 
  private:
+  void on_signal(sql::SessionSignal) override { link_->cancel(); }
+
   engine::SessionRegistry& registry_;
   engine::SessionRegistry::Entry entry_;
   engine::RequestPtr request_;

@@ -34,12 +34,7 @@ Session::Session(runtime::Environment& environment, Connection& connection, Sess
       out_(connection.out()),
       start_(std::move(start)),
       registry_(registry),
-      entry_(registry, activity_of(start_, now_us()), static_cast<int32_t>(environment.random.word()),
-             [this](sql::SessionSignal signal) {
-               if (signal == sql::SessionSignal::kTerminate)
-                 terminate(Error(SqlState::kAdminShutdown, "terminating connection due to administrator command"));
-               calls_.cancel();
-             }),
+      entry_(registry, activity_of(start_, now_us()), static_cast<int32_t>(environment.random.word()), *this),
       calls_(environment.executor, std::move(asker)),
       watching_(environment.executor) {}
 
@@ -100,6 +95,12 @@ Task<void> Session::watch(Session* session, Task<bool> input_ends) {
   const bool is_orderly = co_await std::move(input_ends);
   co_await close_after(&session->environment_.executor, &session->connection_, is_orderly ? kDisconnectGrace : 0s);
   session->calls_.cancel_all();
+}
+
+void Session::on_signal(sql::SessionSignal signal) {
+  if (signal == sql::SessionSignal::kTerminate)
+    terminate(Error(SqlState::kAdminShutdown, "terminating connection due to administrator command"));
+  calls_.cancel();
 }
 
 void Session::terminate(Error reason) {

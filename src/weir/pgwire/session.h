@@ -21,7 +21,7 @@
 
 namespace weir::pgwire {
 
-class Session {
+class Session final : private engine::SignalTarget {
  public:
   static constexpr size_t kPreparedMax = 10'000;
   static constexpr size_t kPortalsMax = 1'000;
@@ -64,6 +64,7 @@ class Session {
   Result<void> greet();
   Task<void> handle_messages();
   static Task<void> watch(Session* session, Task<bool> input_ends);
+  void on_signal(sql::SessionSignal signal) override;
   void terminate(Error reason);
   void begin_statement();
   void warn(std::string_view message, SqlState state = SqlState::kWarning);
