@@ -25,6 +25,7 @@ ValueLimit ValueLimit::of_memory(size_t memory_bytes) {
 }
 
 RowError ValueLimit::too_large(uint32_t row, size_t before, size_t bytes) const {
+  if (bytes > kValueBytesMax) return {row, SqlState::kProgramLimitExceeded, "requested length too large"};
   if (bytes > value_bytes) {
     return {row, SqlState::kProgramLimitExceeded, "value is too large for the memory limit (weir.sql.memory.max)"};
   }
