@@ -7,10 +7,13 @@
 namespace weir::node {
 namespace {
 
-constexpr size_t kRelayToClientBytes = 128 << 10;
+constexpr size_t kRelayToClientBytes = 256 << 10;
 constexpr size_t kRelayToProcessBytes = 16 << 10;
 // A client that has only closed its sending side still gets the result of a short statement.
 constexpr Duration kHalfCloseGrace = 250ms;
+
+// A message's length includes itself.
+size_t body_bytes_of(uint32_t length) { return length < sizeof length ? 0 : length - sizeof length; }
 
 // One direction of a session.
 struct RelayDirection {
@@ -76,13 +79,17 @@ void MessageBoundaries::feed(ByteView bytes) {
       const size_t skipped = std::min(body_left_, static_cast<size_t>(end - at));
       body_left_ -= skipped;
       at += skipped;
+    } else if (header_bytes_ == 0 && static_cast<size_t>(end - at) >= kHeaderBytes) {
+      last_type_ = static_cast<char>(*at);
+      body_left_ = body_bytes_of(load_be<uint32_t>(at + 1));
+      at += kHeaderBytes;
     } else if (header_bytes_++ == 0) {
       last_type_ = static_cast<char>(*at++);
     } else {
       length_ = length_ << 8 | static_cast<uint8_t>(*at++);
       if (header_bytes_ < kHeaderBytes) continue;
       header_bytes_ = 0;
-      body_left_ = std::max<size_t>(length_, sizeof length_) - sizeof length_;
+      body_left_ = body_bytes_of(length_);
     }
   }
 }
