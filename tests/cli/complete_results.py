@@ -46,7 +46,9 @@ class Warnings(NodeTest):
             self.assertEqual(self.node.sql(statement).get("warning"), text, statement)
         self.assertNotIn("warning", self.node.sql("SELECT * FROM revenue"))
         shell = [self.node.weir, "sql", "--server", f"127.0.0.1:{self.node.port + 3}", "-c", "SELECT * FROM prices"]
-        self.assertIn(failed, subprocess.run(shell, capture_output=True, text=True, env=self.node.environment, check=True).stderr)
+        notices = subprocess.run(shell, capture_output=True, text=True, env=self.node.environment, check=True).stderr
+        self.assertIn(failed, notices)
+        self.assertEqual(notices.lower().count("warning"), 2, notices)
         doctor = [self.node.weir, "doctor", "--json", "--bootstrap-server", f"127.0.0.1:{self.node.port}"]
         findings = subprocess.run(doctor, capture_output=True, text=True, env=self.node.environment, check=False).stdout
         self.assertIn(skipped, [json.loads(line)["what"] for line in findings.splitlines()])
@@ -55,7 +57,8 @@ class Warnings(NodeTest):
         self.sell(("two", 1), (3, 1))
         self.node.sql("CREATE MATERIALIZED VIEW doubled AS SELECT 2 * total AS total FROM revenue")
         self.wait_for(lambda: self.node.rows("doubled"), ["[6]"])
-        self.wait_for(lambda: ['reads view "revenue", which skipped 1 record' in line for line in self.warnings("doubled")], [True])
+        inherited = 'reads view "revenue", which skipped 1 record'
+        self.wait_for(lambda: [inherited in line for line in self.warnings("doubled")], [True])
 
     def test_a_paused_view_warns(self):
         self.node.sql("ALTER MATERIALIZED VIEW revenue PAUSE")

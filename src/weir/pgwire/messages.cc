@@ -158,7 +158,14 @@ void Answers::report(std::string_view severity, const Error& error) {
   end();
 }
 
-void Answers::warning(std::string_view message, SqlState state) { report("WARNING", Error(state, std::string(message))); }
+// One notice for each line: in a single one, later lines would be its DETAIL, which many drivers do not show.
+void Answers::warning(std::string_view message, SqlState state) {
+  while (!message.empty()) {
+    const std::string_view line = message.substr(0, message.find('\n'));
+    report("WARNING", Error(state, std::string(line)));
+    message.remove_prefix(std::min(line.size() + 1, message.size()));
+  }
+}
 
 void Answers::bare(char type) {
   begin(type);
