@@ -58,6 +58,9 @@ class AlertPart final : public streams::Part {
   void publish(const streams::Frontier& at) override {}
   std::vector<streams::Table*> tables() override;
   void restored() override;
+  size_t pending_bytes() const override { return graph_.pending_bytes(); }
+  void release_state() override { graph_.release_state(); }
+  size_t releasable_bytes() const override { return graph_.table_bytes(); }
   bool has_outbox() const override { return outbox_.waits_for_disk(); }
   void durable(uint64_t epoch) override { outbox_.durable(epoch); }
   bool wants_epoch(TimestampUs now) const override;

@@ -100,7 +100,9 @@ bool JobSupervisor::can_resume(const ObjectEntry& entry) const {
   const uint64_t needed = entry.pause->bytes;
   const uint64_t own_limit = context_.options.memory_max;
   // With a margin in the budget, or it would stop again at once.
-  return (own_limit == 0 || needed < own_limit) && needed + needed / 4 <= context_.budget.available();
+  const uint64_t wanted = needed + needed / 4;
+  const uint64_t held = jobs_.status(entry.name).state_bytes;  // counts already
+  return (own_limit == 0 || needed < own_limit) && wanted - std::min(wanted, held) <= context_.budget.available();
 }
 
 // The views of one job replace their previous versions together, so that they agree at every read.

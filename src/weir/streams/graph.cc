@@ -256,6 +256,14 @@ size_t Graph::pending_bytes() const {
   return bytes;
 }
 
+size_t Graph::table_bytes() const {
+  size_t bytes = 0;
+  for (const Node& node : state_->nodes) {
+    for (const Table* const table : node.op->tables()) bytes += table->bytes();
+  }
+  return bytes;
+}
+
 void Graph::release_state() {
   auto released = std::make_unique<State>();
   released->inputs = std::move(state_->inputs);

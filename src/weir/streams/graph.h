@@ -35,6 +35,7 @@ class Graph {
   size_t pending_bytes() const;
   // Frees all operators and their tables. It must not run afterwards.
   void release_state();
+  size_t table_bytes() const;
 
  private:
   struct State;

@@ -24,7 +24,7 @@ PlanPtr event_columns(const std::vector<std::string_view>& names) {
   return fixture::map(events, nullptr, std::move(columns));
 }
 
-PlanPtr pairs_by_user(const PlanPtr& side) {
+PlanPtr pairs_by_first_column(const PlanPtr& side) {
   return fixture::join(side, side, {{fixture::column(side, 0), fixture::column(side, 0)}}, false, false);
 }
 
@@ -53,7 +53,7 @@ Kind* start_with(JobWorld& at, Definition definition, JobOptions options, bool h
 TEST(JobMemory, stops_a_join_inside_the_epoch_and_continues_later) {
   JobWorld at;
   at.server.create("shop");
-  const ViewDefinition pairs{.name = "pairs", .plan = pairs_by_user(event_columns({"user", "_offset"})), .key = {}};
+  const ViewDefinition pairs{.name = "pairs", .plan = pairs_by_first_column(event_columns({"user", "_offset"})), .key = {}};
   append_notes(at, 100, 1);
   const View* view = start_with<View>(at, pairs, {.dir = "/job", .memory_max = kPartLimit}, true);
   ASSERT_TRUE(at.wait([&] { return view->rows() == 10'000; }));
@@ -76,10 +76,10 @@ TEST(JobMemory, stops_a_join_inside_the_epoch_and_continues_later) {
 // Property: no step multiplies wide rows, or expands equal ones, to far beyond the limit. Fails when steps are bounded in rows
 // only.
 TEST(JobMemory, bounds_wide_and_repeated_rows) {
-  const PlanPtr repeated = pairs_by_user(pairs_by_user(event_columns({"user"})));
+  const PlanPtr repeated = pairs_by_first_column(pairs_by_first_column(event_columns({"user"})));
   const PlanPtr numbered =
       fixture::with_fields({.kind = PlanNode::Kind::kRank, .inputs = {repeated}}, fixture::types_of(repeated));
-  for (const PlanPtr& plan : {pairs_by_user(event_columns({"user", "_offset", "note"})), numbered}) {
+  for (const PlanPtr& plan : {pairs_by_first_column(event_columns({"user", "_offset", "note"})), numbered}) {
     JobWorld at;
     at.server.create("shop");
     append_notes(at, 200, 5000);
@@ -93,21 +93,23 @@ TEST(JobMemory, bounds_wide_and_repeated_rows) {
 
 // Property: when another account fills the budget, an idle job that is the largest consumer ends and gives its memory back.
 TEST(JobMemory, stops_the_largest_part_of_the_budget) {
-  MemoryBudget budget(kPartLimit);
+  constexpr size_t kRows = 20'000;
+  MemoryBudget budget(14 << 20);
   JobWorld at;
   at.server.create("shop");
-  append_notes(at, 2300, kWideNoteBytes);
-  const ViewDefinition notes{.name = "notes", .plan = event_columns({"_offset", "note"}), .key = {0}};
-  const View* const view = start_with<View>(at, notes, {.dir = "/job", .budget = &budget}, true);
-  ASSERT_TRUE(at.wait([&] { return view->rows() == 2300; }));
+  append_notes(at, kRows, 100);
+  const PlanPtr count =
+      fixture::group(pairs_by_first_column(event_columns({"_offset", "note"})), {}, {fixture::aggregate("count", nullptr)});
+  start_with<View>(at, ViewDefinition{.name = "notes", .plan = count, .key = {}}, {.dir = "/job", .budget = &budget}, true);
+  ASSERT_TRUE(at.wait([&] { return at.status().records == kRows; }));
   at.world.run_for(100ms);
   MemoryAccount other({0, &budget}, {Activity::Kind::kObject, "other"});
-  EXPECT_TRUE(other.update(kPartLimit / 2));
+  EXPECT_TRUE(other.update(budget.available() + 1));
   ASSERT_TRUE(at.wait([&] { return at.life->outcome.has_value(); }, 100ms));
   ASSERT_TRUE(at.status().over_limit);
   EXPECT_EQ(at.status().over_limit->part, "notes");
   EXPECT_TRUE(at.status().over_limit->is_of_budget);
-  EXPECT_EQ(budget.usage().object_bytes, other.bytes());
+  EXPECT_LT(budget.usage().object_bytes, other.bytes() + (1 << 20));
 }
 
 // Acknowledges what a sink may send, as a slow broker would, until all `count` records have gone or the job has ended.

@@ -205,10 +205,6 @@ void JobParts::set_idle() {
   for (const Member& member : members_) member.memory->set_idle();
 }
 
-void JobParts::leave_budget() {
-  for (const Member& member : members_) member.memory->leave_budget();
-}
-
 bool JobParts::has_outbox() const {
   return std::ranges::any_of(members_, [](const Member& member) { return !member.stopped && member.part->has_outbox(); });
 }

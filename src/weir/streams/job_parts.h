@@ -65,7 +65,6 @@ class JobParts {
   // For a job that no longer runs.
   void release_state();
   void set_idle();
-  void leave_budget();
 
   bool has_outbox() const;
   bool wants_epoch(TimestampUs now) const;

@@ -30,12 +30,8 @@ Task<Result<void>> Job::State::run(runtime::StopToken stop) {
   while (running && !stop.stop_requested() && !parts.is_abandoned()) running = co_await run_epoch(stop);
   if (running && parts.over_limit()) running = fail(ErrorCode::kOutputTooLarge, parts.over_limit()->reason);
   if (!running) failure = running.error();
-  if (parts.over_limit()) {
-    release_state();
-    parts.leave_budget();  // its successor is opened while its rows are still being read
-  } else {
-    parts.set_idle();
-  }
+  if (parts.over_limit()) release_state();
+  parts.set_idle();
   co_await end();
   if (!running) co_return running;
   if (sync_failure) co_return fail(*sync_failure);

@@ -13,6 +13,8 @@ namespace {
 // Query memory that does not count: at most this much, and at most this share of the budget.
 constexpr uint64_t kQueryReserveBytes = 8 << 20;
 constexpr uint64_t kQueryReserveShare = 8;
+// The share of its size that a growing object leaves free.
+constexpr uint64_t kGrowthHeadroomShare = 8;
 // Results up to this size are always lent.
 constexpr uint64_t kSmallLoanBytes = 64 << 10;
 
@@ -31,7 +33,7 @@ std::string MemoryOverrun::describe() const {
       return fmt::format("it holds more than the {} that {} allows", memory_text(limit), option());
     return fmt::format("it holds {}, more than the {} that {} allows", memory_text(bytes), memory_text(limit), option());
   }
-  return fmt::format("it holds {} and is the largest consumer of the {} that {} allows for all of SQL", memory_text(bytes),
+  return fmt::format("it holds {}, and SQL as a whole is running out of the {} that {} allows", memory_text(bytes),
                      memory_text(limit), option());
 }
 
@@ -84,25 +86,33 @@ uint64_t MemoryBudget::available() {
   return usage_.budget_bytes == 0 ? UINT64_MAX : usage_.budget_bytes - std::min(usage_.budget_bytes, counted());
 }
 
-MemoryAccount* MemoryBudget::largest_consumer() const {
+MemoryAccount* MemoryBudget::account_to_stop(MemoryAccount& grown) const {
+  const bool queries_count = counted() > usage_.object_bytes;
+  if (grown.is_query() && !queries_count) return nullptr;
   MemoryAccount* object = nullptr;
+  uint64_t object_bytes = 0;
   MemoryAccount* query = nullptr;
   for (MemoryAccount* const account : accounts_) {
-    if (account->is_idle_ || account->counted_ == 0) continue;
-    MemoryAccount*& largest = account->is_query() ? query : object;
-    if (largest == nullptr || account->counted_ > largest->counted_) largest = account;
+    if (account->is_idle_ || account->overrun_ || account->counted_ == 0) continue;
+    if (account->is_query()) {
+      if (query == nullptr || account->counted_ > query->counted_) query = account;
+      continue;
+    }
+    const uint64_t bytes = account == &grown ? account->counted_ : account->releasable();
+    if (bytes <= object_bytes) continue;
+    object = account;
+    object_bytes = bytes;
   }
-  const bool queries_count = query != nullptr && counted() > usage_.object_bytes;
-  return queries_count && (object == nullptr || usage_.query_bytes >= object->counted_) ? query : object;
+  return query != nullptr && queries_count && usage_.query_bytes >= object_bytes ? query : object;
 }
 
-void MemoryBudget::enforce() {
-  if (usage_.budget_bytes == 0 || counted() <= usage_.budget_bytes) return;
-  collect_loans();
-  while (counted() > usage_.budget_bytes) {
-    MemoryAccount* const largest = largest_consumer();
-    if (largest == nullptr) return;
-    largest->exceed({.bytes = largest->counted_, .limit = usage_.budget_bytes, .is_of_budget = true});
+void MemoryBudget::enforce(MemoryAccount& grown, uint64_t headroom) {
+  const auto is_exceeded = [&] { return usage_.budget_bytes > 0 && counted() + headroom > usage_.budget_bytes; };
+  if (is_exceeded()) collect_loans();
+  while (is_exceeded() && !grown.overrun_) {
+    MemoryAccount* const account = account_to_stop(grown);
+    if (account == nullptr) return;
+    account->exceed({.bytes = account->counted_, .limit = usage_.budget_bytes, .is_of_budget = true});
   }
 }
 
@@ -112,8 +122,9 @@ Activity largest_memory_account() {
   return std::ranges::max(budget_of_thread->accounts_, {}, held)->owner();
 }
 
-MemoryAccount::MemoryAccount(MemoryLimits limits, Activity owner, std::function<void()> on_overrun)
-    : limits_(limits), owner_(owner), on_overrun_(std::move(on_overrun)) {
+MemoryAccount::MemoryAccount(MemoryLimits limits, Activity owner, std::function<void()> on_overrun,
+                             std::function<uint64_t()> retained)
+    : limits_(limits), owner_(owner), on_overrun_(std::move(on_overrun)), retained_(std::move(retained)) {
   if (limits_.budget == nullptr) return;
   index_ = limits_.budget->accounts_.size();
   limits_.budget->accounts_.push_back(this);
@@ -143,6 +154,8 @@ void MemoryAccount::set_idle(uint64_t bytes) {
 
 bool MemoryAccount::allows(uint64_t bytes) { return hold(measured_ + bytes); }
 
+uint64_t MemoryAccount::releasable() const { return retained_ ? counted_ - std::min(counted_, retained_()) : counted_; }
+
 bool MemoryAccount::hold(uint64_t bytes) {
   if (overrun_) return false;
   if (limits_.account_max > 0 && bytes > limits_.account_max) {
@@ -150,8 +163,11 @@ bool MemoryAccount::hold(uint64_t bytes) {
     return false;
   }
   const bool has_grown = bytes > counted_;
+  // What it starts with, or has held before, was admitted already.
+  const bool needs_headroom = !is_query() && peak_ > 0 && bytes > peak_;
+  peak_ = std::max(peak_, bytes);
   count(bytes);
-  if (has_grown && limits_.budget != nullptr) limits_.budget->enforce();
+  if (has_grown && limits_.budget != nullptr) limits_.budget->enforce(*this, needs_headroom ? bytes / kGrowthHeadroomShare : 0);
   return !overrun_;
 }
 
@@ -166,7 +182,7 @@ void MemoryAccount::count(uint64_t bytes) {
 
 void MemoryAccount::exceed(MemoryOverrun overrun) {
   overrun_ = overrun;
-  count(0);
+  count(counted_ - releasable());
   if (limits_.budget != nullptr) ++(is_query() ? limits_.budget->usage_.query_overruns : limits_.budget->usage_.object_overruns);
   if (on_overrun_) on_overrun_();
 }

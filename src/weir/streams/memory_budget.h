@@ -2,10 +2,12 @@
 //
 // Owner       the engine owns the budget, which outlives its accounts. Shard    the engine's.
 // Invariants  - an account that exceeds its own limit is overrun, and stays so
-//             - when the accounts together exceed the budget, the largest consumer is overrun, whichever account grew. All
-//               queries count as one consumer, of which the largest query is overrun
-//             - an overrun account no longer counts, because its owner is about to free the memory
-//             - an idle account counts but is never overrun: stopping it would free nothing
+//             - an account that grows beyond the budget is overrun, unless stopping another one frees more than it holds; then
+//               that one is. All queries count as one consumer, of which the largest query is overrun
+//             - a view keeps its rows when it stops. So an object grows only while an eighth of its size stays free, and the
+//               largest one stops while there is still room for the others
+//             - an overrun account counts only with what it retains, because its owner is about to free the rest
+//             - an idle account counts but is never overrun
 //             - the first few megabytes of queries do not count, so that the catalog can be read when the budget is full
 #pragma once
 
@@ -59,9 +61,10 @@ class MemoryBudget {
   };
   void collect_loans();
   uint64_t counted() const;
-  void enforce();
-  // Null when no account can be stopped.
-  MemoryAccount* largest_consumer() const;
+  // After `grown` has grown. `headroom` must stay free.
+  void enforce(MemoryAccount& grown, uint64_t headroom);
+  // Null: no account needs to stop for the sake of `grown`.
+  MemoryAccount* account_to_stop(MemoryAccount& grown) const;
 
   MemoryUsage usage_;
   std::vector<MemoryAccount*> accounts_;
@@ -94,8 +97,9 @@ struct MemoryLimits {
 class MemoryAccount final : public MemoryLimit {
  public:
   // The name of `owner` outlives the account. `on_overrun` is called once, possibly in the middle of this or another account's
-  // work: it may only set flags and wake tasks.
-  MemoryAccount(MemoryLimits limits, Activity owner, std::function<void()> on_overrun = {});
+  // work: it may only set flags and wake tasks. `retained` returns what the owner would keep if it stopped; empty: nothing.
+  MemoryAccount(MemoryLimits limits, Activity owner, std::function<void()> on_overrun = {},
+                std::function<uint64_t()> retained = {});
   MemoryAccount(const MemoryAccount&) = delete;
   MemoryAccount& operator=(const MemoryAccount&) = delete;
   ~MemoryAccount();
@@ -116,6 +120,7 @@ class MemoryAccount final : public MemoryLimit {
   friend Activity largest_memory_account();
 
   bool is_query() const { return owner_.kind == Activity::Kind::kStatement; }
+  uint64_t releasable() const;
   bool hold(uint64_t bytes);
   void count(uint64_t bytes);
   void exceed(MemoryOverrun overrun);
@@ -123,6 +128,8 @@ class MemoryAccount final : public MemoryLimit {
   MemoryLimits limits_;
   Activity owner_;
   std::function<void()> on_overrun_;
+  std::function<uint64_t()> retained_;
+  uint64_t peak_ = 0;
   uint64_t measured_ = 0;  // by the last update
   uint64_t counted_ = 0;   // in the budget: also the charges of the current step
   size_t index_ = 0;       // in the budget's list

@@ -23,11 +23,29 @@ TEST(MemoryBudget, stops_the_largest_consumer) {
   EXPECT_TRUE(small.update(11 * kMiB));
   ASSERT_TRUE(large.overrun());
   EXPECT_EQ(large.overrun()->describe(),
-            "it holds 90 MB and is the largest consumer of the 100 MB that weir.sql.memory.budget allows for all of SQL");
+            "it holds 90 MB, and SQL as a whole is running out of the 100 MB that weir.sql.memory.budget allows");
   EXPECT_FALSE(large.update(91 * kMiB));
   EXPECT_TRUE(small.update(50 * kMiB));
   EXPECT_EQ(calls, 1);
   EXPECT_EQ(budget.usage().object_overruns, 1U);
+}
+
+// Property: a view that grows without end and keeps its rows when it stops leaves room for the others, and no view is stopped in
+// vain. Fails when one stop leads to the next, or when a query stops a view that would free nothing.
+TEST(MemoryBudget, a_runaway_view_leaves_room_for_others) {
+  MemoryBudget budget(100 * kMiB);
+  const auto keeps_everything = [] { return UINT64_MAX; };
+  MemoryAccount steady({0, &budget}, kSomeView, {}, keeps_everything);
+  MemoryAccount small({0, &budget}, kSomeView, {}, keeps_everything);
+  MemoryAccount runaway({0, &budget}, kSomeView, {}, keeps_everything);
+  ASSERT_TRUE(steady.update(30 * kMiB) && small.update(kMiB));
+  for (uint64_t bytes = kMiB; runaway.update(bytes);) bytes += kMiB;
+  EXPECT_GT(runaway.overrun()->bytes, 60 * kMiB);
+  EXPECT_TRUE(small.update(5 * kMiB));
+  MemoryAccount query({0, &budget}, kSomeQuery);
+  EXPECT_FALSE(query.update(20 * kMiB));
+  EXPECT_EQ(budget.usage().object_overruns, 1U);
+  EXPECT_LE(budget.usage().object_bytes, 100 * kMiB);
 }
 
 // Property: many small queries do not stop a view that is larger than each of them, and closed accounts give their memory back.

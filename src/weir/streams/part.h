@@ -48,6 +48,8 @@ class Part {
   virtual void limit_buffers(size_t bytes) {}
   // It will take no more epochs: frees what neither its readers nor its sender need. tables() returns fewer from then on.
   virtual void release_state() {}
+  // Of the tables that release_state() frees.
+  virtual size_t releasable_bytes() const { return 0; }
   // Set while so much of its output waits to leave the process that the job should not read: a count that grows as some leaves.
   virtual std::optional<uint64_t> backlog_progress() const { return std::nullopt; }
 

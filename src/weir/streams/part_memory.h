@@ -41,7 +41,6 @@ class PartMemory {
   }
   void update() { account_.update(table_bytes() + part_.pending_bytes()); }
   void set_idle() { account_.set_idle(table_bytes() + part_.pending_bytes()); }
-  void leave_budget() { account_.set_idle(0); }
   void release_state();
 
   uint64_t table_bytes() const;

@@ -56,6 +56,7 @@ class TopicSink final : public Part {
   size_t pending_bytes() const override;
   void limit_buffers(size_t bytes) override;
   void release_state() override;
+  size_t releasable_bytes() const override { return graph_.table_bytes(); }
   std::optional<uint64_t> backlog_progress() const override;
   bool has_outbox() const override { return outbox_->waits_for_disk(); }
   void durable(uint64_t epoch) override { outbox_->durable(epoch); }

@@ -152,6 +152,8 @@ size_t View::pending_bytes() const {
   return state_->graph.pending_bytes() + state_->change_bytes + static_cast<size_t>(std::max<int64_t>(state_->growth_bytes, 0));
 }
 
+size_t View::releasable_bytes() const { return state_->graph.table_bytes(); }
+
 void View::release_state() {
   state_->graph.release_state();
   state_->take_changes();

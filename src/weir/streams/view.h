@@ -70,6 +70,7 @@ class View final : public Part {
   void restored() override;
   size_t pending_bytes() const override;
   void release_state() override;
+  size_t releasable_bytes() const override;
   RowLosses losses() const override;
 
  private:
