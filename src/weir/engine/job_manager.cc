@@ -168,6 +168,14 @@ Task<Result<void>> JobManager::write_inherited_state(uint64_t id, JobSpec spec) 
   for (const std::string& name : successors) {
     const uint64_t old = store_.objects().entry(name)->job;
     co_await stop_job(old);
+    if (jobs_.at(old)->has_abandoned_epoch()) {
+      // Its successors take over from its last stored epoch.
+      std::unique_ptr<RunningJob> stored = make_job(old, jobs_.at(old)->spec());
+      destroy_job(old);
+      WEIR_CO_CHECK(co_await stored->open());
+      co_await stored->stop();
+      jobs_.emplace(old, std::move(stored));
+    }
     job->inherit(name, *jobs_.at(old));
   }
   co_return co_await job->store_inherited_state();

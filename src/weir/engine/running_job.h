@@ -46,6 +46,7 @@ class RunningJob {
   const JobSpec& spec() const { return spec_; }
   bool is_open() const { return is_open_; }
   bool is_paused() const { return !spec_.paused.empty(); }
+  bool has_abandoned_epoch() const { return job_->has_abandoned_epoch(); }
   bool is_stopped() const { return stop_.stop_requested(); }
   bool has_failed() const { return failure_.has_value(); }
   // Why the job is paused or has failed.

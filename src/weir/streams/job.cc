@@ -151,6 +151,8 @@ Task<Result<void>> Job::store_initial_state() {
   co_return co_await state_->log.sync();
 }
 
+bool Job::has_abandoned_epoch() const { return state_->parts.is_abandoned(); }
+
 void Job::release_state() {
   state_->release_state();
   state_->parts.set_idle();

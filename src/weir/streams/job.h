@@ -100,6 +100,8 @@ class Job {
   void release_state();
 
   JobStatus status() const;
+  // The job has ended inside an epoch: its parts are in no consistent state, except for their published rows.
+  bool has_abandoned_epoch() const;
   // As it is for one part: lag, failure, watermark and counts of rows are those of what the part reads, and its counts of
   // skipped and late rows survive restarts. For an unknown name, the status of the job.
   JobStatus status(std::string_view part) const;
