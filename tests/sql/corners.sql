@@ -103,3 +103,13 @@ SELECT id[1] FROM shoppers;
 SELECT s.id FROM shoppers s WHERE EXISTS (SELECT FROM events e WHERE e.shopper = s.id AND EXISTS (SELECT FROM products p WHERE p.product = e.product AND p.stock > s.id * 10)) ORDER BY 1;
 --> 1
 --> 3
+SELECT coalesce(ARRAY[id], ARRAY[0.5]), to_char(INTERVAL '-3 days', 'DD'), pg_size_pretty(-2.50), pg_size_pretty(1e25) FROM shoppers WHERE id = 1;
+--> {1}|-3|-2.50 bytes|8881784197 PB
+SELECT coalesce(ARRAY[id], to_jsonb(id)) FROM shoppers;
+--> error: COALESCE types integer[] and jsonb cannot be matched
+SELECT ARRAY[id] IS DISTINCT FROM '{2}' FROM shoppers ORDER BY id;
+--> t
+--> f
+--> t
+--> t
+--> t

@@ -344,8 +344,21 @@ class Queries:
         """An invalid statement."""
         return Node("query", self.fill(self.rng.choice(OWN["mistakes"]["any"]), lambda sort: self.leaf(sort, Scope()), Scope()))
 
+    def careless(self, scope: Scope, depth: int, sort: str = "int") -> Node:
+        """Calls of any kind within one another, with arguments that often have other types than their parameters."""
+        if depth == 0 or (depth == 1 and self.chance(0.75)):
+            if self.chance(0.15):
+                return Node(sort, [quoted(any_value(self.rng, sort))])
+            return self.leaf(self.rng.choice(list(SORTS)) if self.chance(0.3) else sort, scope, has_edges=True)
+        use = self.rng.choice(["probes", "probes", "calls", "calls", "aggregates", "windows"])
+        pattern = self.rng.choice([one for some in OWN[use].values() for one in some if "{same} +" not in one])
+        return Node(sort, ["(", *self.fill(pattern, lambda of: self.careless(scope, depth - 1, of), scope), ")"])
+
     def mutated(self) -> Node:
         """A query with a token removed, repeated or replaced, or with a random expression in a random place."""
+        if self.chance(0.35):
+            table = self.rng.choice(self.relations)
+            return Node("query", ["SELECT ", self.careless(Scope(table.columns, list(table.columns)), 2), f" FROM {table.name}"])
         query = self.select(1).node
         if self.chance(0.6):
             scope, sort = Scope({"k": "int", "s": "text"}, ["k"]), any_sort(self.rng)

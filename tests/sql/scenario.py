@@ -152,4 +152,4 @@ class Scenario:
             self.steps.append(Step(Kind.SORTED, Node("query", parts)))
         self.steps += [Step(Kind.PROBE, self.queries.probe()) for _ in range(100)]
         self.steps += [Step(Kind.PROBE, self.queries.mistake()) for _ in range(6)]
-        self.steps += [Step(Kind.MUTATED, self.queries.mutated()) for _ in range(12)]
+        self.steps += [Step(Kind.MUTATED, self.queries.mutated()) for _ in range(20)]

@@ -62,6 +62,16 @@ Result<void> make_path(std::string_view& name, std::vector<ExpressionPtr>& argum
   return {};
 }
 
+// A quoted literal beside an array is an array of the same type.
+Result<void> make_array_literal(std::vector<ExpressionPtr>& sides) {
+  for (size_t i = 0; sides.size() == 2 && i < 2; ++i) {
+    const Type other = sides[1 - i]->type();
+    if (other.kind != TypeKind::kArray || sides[i]->type().kind != TypeKind::kUnknown || sides[i]->literal()->is_null()) continue;
+    WEIR_TRY(sides[i], make_cast(sides[i], plain(other)));
+  }
+  return {};
+}
+
 // jsonb_extract_path(json, 'a', 'b') is json #> '{a,b}'.
 Result<ExpressionPtr> make_extract_path(std::string_view name, std::vector<ExpressionPtr> arguments) {
   ExpressionPtr json = std::move(arguments.front());
@@ -118,6 +128,7 @@ Result<ExpressionPtr> make_call(std::string_view name, std::vector<ExpressionPtr
     WEIR_TRY(arguments[0], as_condition("NOT", std::move(arguments[0])));
   }
   WEIR_CHECK(make_path(name, arguments));
+  if (name.ends_with("distinct from")) WEIR_CHECK(make_array_literal(arguments));
   std::vector<TypeKind> kinds;
   for (const ExpressionPtr& argument : arguments) kinds.push_back(argument->type().kind);
   WEIR_TRY(const Function* const function, find_function(name, kinds));

@@ -259,7 +259,12 @@ Result<Type> common_type(std::string_view what, std::span<const ExpressionPtr> v
     if (type == common || type.kind == kUnknown) continue;
     if (common.kind == kUnknown) {
       common = type;
-    } else if (common.kind == kArray && type.kind == kArray) {
+    } else if (common.kind == kArray) {
+      if (type.kind == kArray && converts_by_itself(type.element, common.element)) continue;
+      if (type.kind == kArray && converts_by_itself(common.element, type.element)) {
+        common = plain(type);
+        continue;
+      }
       return fail(SqlState::kDatatypeMismatch,
                   fmt::format("{} types {} and {} cannot be matched", what, name_of(common), name_of(type)));
     } else if (common.kind == type.kind) {

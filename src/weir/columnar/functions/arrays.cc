@@ -59,7 +59,7 @@ Result<Type> elements_to_array(std::string_view, Arguments& arguments) {
 
 Result<Type> subscript_type(std::string_view name, Arguments& arguments) {
   if (arguments[0]->type().kind == kJsonb) {
-    return fail(SqlState::kUndefinedFunction, "jsonb is no array: take one value with column->0 or column->>'name'");
+    return fail(SqlState::kDatatypeMismatch, "jsonb is no array: take one value with column->0 or column->>'name'");
   }
   if (const Type& type = arguments[0]->type(); type.kind != kArray && type.kind != kUnknown) {
     return fail(SqlState::kDatatypeMismatch,

@@ -10,6 +10,7 @@
 #include "weir/columnar/functions/each.h"
 #include "weir/columnar/functions/families.h"
 #include "weir/columnar/functions/letters.h"
+#include "weir/columnar/power_of_ten.h"
 
 namespace weir::columnar {
 namespace {
@@ -45,20 +46,24 @@ void quote_text(std::string_view text, std::string& out) {
 }
 
 // As PostgreSQL: a unit is taken from ten times the next on.
-void readable_bytes(int64_t bytes, std::string& out) {
+constexpr int64_t kUnitFrom = int64_t{10} * 1024;
+
+void append_readable_bytes(__int128 bytes, std::string& out) {
   constexpr std::array<std::string_view, 6> kUnits = {"bytes", "kB", "MB", "GB", "TB", "PB"};
-  constexpr int64_t kUnitFrom = 10 * 1024;
   size_t unit = 0;
-  int64_t halves = bytes;  // from the second unit on, twice the number: for rounding
+  __int128 halves = bytes;  // from the second unit on, twice the number: for rounding
   if (bytes >= kUnitFrom || bytes <= -kUnitFrom) {
     halves = bytes / 512;
-    for (unit = 1; unit + 1 < kUnits.size() && std::abs(halves) >= 2 * kUnitFrom - 1; ++unit) halves /= 1024;
+    for (unit = 1; unit + 1 < kUnits.size() && (halves < 0 ? -halves : halves) >= 2 * kUnitFrom - 1; ++unit) halves /= 1024;
     halves = (halves + (halves < 0 ? -1 : 1)) / 2;
   }
-  out += fmt::format("{} {}", halves, kUnits[unit]);
+  out += fmt::format("{} {}", text_of(Numeric::of(halves)), kUnits[unit]);
 }
+void readable_bytes(int64_t bytes, std::string& out) { append_readable_bytes(bytes, out); }
 void readable_numeric_bytes(Numeric bytes, std::string& out) {
-  readable_bytes(static_cast<int64_t>(std::strtoll(text_of(bytes).c_str(), nullptr, 10)), out);
+  const __int128 whole = bytes.units() / static_cast<__int128>(detail::power_of_ten(static_cast<int>(bytes.scale)));
+  if (whole >= kUnitFrom || whole <= -kUnitFrom) return append_readable_bytes(whole, out);
+  out += text_of(bytes) + " bytes";
 }
 
 constexpr Function kQuoting[] = {

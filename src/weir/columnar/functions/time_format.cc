@@ -26,10 +26,13 @@ std::string_view ordinal_of(int64_t number, bool is_capital) {
 void write_piece(const TimePiece& piece, const ClockFace& at, std::string& out) {
   if (piece.number != nullptr) {
     const int64_t value = piece.number->value(at);
-    if (piece.number->name == "Y,YYY")
+    // In days and fractions of a second, PostgreSQL counts the sign as a digit.
+    const std::string_view name = piece.number->name;
+    const bool has_extra_sign = value < 0 && name != "DD" && name != "MS" && name != "US";
+    if (name == "Y,YYY")
       out += fmt::format("{},{:03}", value / 1000, value % 1000);
     else
-      out += fmt::format("{:0{}}", value, piece.is_filled ? piece.number->digits + (value < 0 ? 1 : 0) : 0);
+      out += fmt::format("{:0{}}", value, piece.is_filled ? piece.number->digits + (has_extra_sign ? 1 : 0) : 0);
     if (!piece.ordinal.empty()) out += ordinal_of(value, piece.ordinal == "TH");
   } else if (piece.word != nullptr) {
     const std::string_view word = piece.word->value(at);
