@@ -21,7 +21,9 @@ class NodeTest(unittest.TestCase):
         self.node.start()
 
     def on_terminal(self, *words):
-        return Screen([self.node.weir, *map(str, words)], {**self.node.environment, "NO_COLOR": "1"})
+        """The window is wide, because tables are cut to fit it."""
+        widened = ["/bin/sh", "-c", 'stty cols 300 && exec "$@"', "sh"]
+        return Screen([*widened, self.node.weir, *map(str, words)], {**self.node.environment, "NO_COLOR": "1"})
 
     def wait_for(self, read, wanted):
         deadline = time.monotonic() + LIMIT
