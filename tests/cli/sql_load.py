@@ -55,7 +55,7 @@ class SqlLoad(NodeTest):
         self.assertIn("materialized view more would be created", output)
         self.assertIn("materialized view total would be dropped\n", self.load("shop.sql", views("shop"), "--dry-run"))
         self.assertEqual({name: entry["sql"] for name, entry in self.node.objects().items()}, before)
-        self.assertNotIn("t", [json.loads(line)["name"] for line in self.node.command("topic", "list", "--json").splitlines()])
+        self.assertNotIn("t", [json.loads(line)["topic"] for line in self.node.command("topic", "list", "--json").splitlines()])
         self.assertEqual(self.node.rows("total"), ["[10]"])
 
     def test_a_misspelled_dry_run_executes_nothing(self):
