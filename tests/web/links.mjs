@@ -101,8 +101,11 @@ describe('links and CSV', { skip: program ? false : 'no weir is built' }, () => 
   test('an incomplete view is marked', async () => {
     const headers = { 'content-type': 'application/json' };
     await fetch(`${lab.url}/topics/sales`, { method: 'POST', headers, body: '{"amount":1} {"amount":"two"}' });
-    await sql("CREATE SOURCE sales (amount int) WITH (topic = 'sales'); CREATE MATERIALIZED VIEW total AS SELECT sum(amount) FROM sales");
-    const is_marked = (page) => until(page, () => /skipped 1 record/.test(document.querySelector('main').innerText), 'it is marked');
+    await sql(
+      "CREATE SOURCE sales (amount int) WITH (topic = 'sales'); CREATE MATERIALIZED VIEW total AS SELECT sum(amount) FROM sales",
+    );
+    const is_marked = (page) =>
+      until(page, () => /skipped 1 record/.test(document.querySelector('main').innerText), 'it is marked');
     await is_marked(await lab.page('/overview'));
     await is_marked(await lab.page(link('SELECT * FROM total')));
     await sql('DROP SOURCE sales CASCADE');
