@@ -1,15 +1,17 @@
 """SQL sessions through psql and psycopg: error positions, prepared statements, settings, read-only transactions, cancellation."""
 
+import base64
 import contextlib
 import http.client
 import json
 import os
 import re
 import socket
+import ssl
 import struct
 import subprocess
 
-from cases_security import SECURE
+from cases_security import SECURE, certificate
 from cases_sql_access import PASSWORD, add_user, address, allow, ask
 from harness import HERE, case
 from sql_shop import door, psql, same
@@ -40,6 +42,17 @@ def background(target, *arguments):
 def named(t, application):
     host, port = door(t)
     return f"host={host} port={port} user=me dbname=weir application_name={application}"
+
+
+def web(t):
+    """A connection to the HTTP listener that the broker's log names."""
+    with open(os.path.join(t.side.folder, "weir.log"), encoding="utf-8") as log:
+        scheme, port = re.findall(r"SQL \S+, (https?)://\S*:(\d+)", log.read())[-1]
+    if scheme == "http":
+        return http.client.HTTPConnection("localhost", int(port), timeout=t.left())
+    return http.client.HTTPSConnection(
+        "localhost", int(port), timeout=t.left(), context=ssl.create_default_context(cafile=certificate(t))
+    )
 
 
 def active(t, application):
@@ -89,7 +102,7 @@ def sql_prepared_statements(t):
         return
     series = "PREPARE p (int) AS SELECT n * $1, $2 || '!' FROM generate_series(1, 2) n"
     assert results(t, series, "EXECUTE p(2 + 1, 'it''s')", "EXECUTE p(NULL, '$1')") == ["3|it's!", "6|it's!", "|$1!", "|$1!"]
-    assert results(t, series, "SELECT name, from_sql, parameter_types::text FROM pg_prepared_statements")[0].startswith("p|t|")
+    assert results(t, series, "SELECT name, from_sql, parameter_types[1]::regtype FROM pg_prepared_statements") == ["p|t|integer"]
     mistakes = [series, "EXECUTE p(1)", "EXECUTE p('x', 'y')", "EXECUTE p(n, 'y')", "DEALLOCATE p", "EXECUTE p(1, 'y')"]
     assert results(t, series, *mistakes, "PREPARE q AS DROP TABLE t") == ["42P05", "42601", "22P02", "42703", "26000", "42601"]
     table = ["CREATE TABLE prepared (id int, note text)", "PREPARE add AS INSERT INTO prepared VALUES ($1, $2)"]
@@ -167,14 +180,12 @@ def sql_query_ends_with_client(t):
     if t.is_kafka:
         return
     psql(t, "-c", "CREATE TABLE abandoned (n bigint)")
-    with open(os.path.join(t.side.folder, "weir.log"), encoding="utf-8") as log:
-        web = re.findall(r"http://([^/\s,]+)", log.read())[-1]
     for sql in (ENDLESS, f"INSERT INTO abandoned {ENDLESS}", "INSERT INTO abandoned SELECT 1 FROM pg_sleep(600)"):
         with background(named(t, "leaver"), "-c", sql):
             t.until(lambda sql=sql: active(t, "leaver") == [sql])
         t.until(lambda: active(t, "leaver") == [])
         for path in ("/sql", "/api/query"):
-            with contextlib.closing(http.client.HTTPConnection(web)) as connection:
+            with contextlib.closing(web(t)) as connection:
                 connection.request("POST", path, sql)
                 t.until(lambda sql=sql: active(t, "HTTP") == [sql])
             t.until(lambda: active(t, "HTTP") == [])
@@ -235,6 +246,25 @@ def sql_session_permissions(t):
         t.until(lambda: ask(t, "vic", f"SELECT query {hers}") == "FETCH c;")
         assert ask(t, "vic", f"SELECT pg_terminate_backend(pid) {hers}") == "t"
         t.until(lambda: ask(t, "vic", f"SELECT count(*) {hers}") == "0")
+
+
+@case(limit=60, settings=SECURE)
+def sql_http_query_ends_with_permission(t):
+    """A running POST /api/query fails once its user may no longer read the topic."""
+    if t.is_kafka:
+        return
+    topic = t.topic("streamed")
+    t.kcat("-P", "-t", topic, input='{"id": 1}\n')
+    add_user(t, "wes")
+    allow(t, "wes", "read", topic)
+    assert ask(t, "wes", f'SELECT id FROM topics."{topic}"') == "1"
+    login = {"Authorization": "Basic " + base64.b64encode(f"wes:{PASSWORD}".encode()).decode()}
+    with contextlib.closing(web(t)) as connection:
+        connection.request("POST", "/api/query", f'{SLEEP} FROM topics."{topic}"', login)
+        response = connection.getresponse()
+        assert "columns" in json.loads(response.readline())
+        t.weir("acl", "remove", "wes", "read", "topic", topic)
+        assert json.loads(response.read().splitlines()[-1])["sqlstate"] == "42501"
 
 
 @case(limit=90, smoke=False, needs="python")

@@ -128,8 +128,11 @@ Result<std::string> Settings::set(std::string_view name, std::optional<std::stri
   // DEFAULT is valid for every setting that can be changed.
   if (!checked && (wanted || checked.error().sql_state() == SqlState::kUndefinedObject)) return fail(checked.error());
   const bool is_role = key == "role" || key == "session_authorization";
-  if (is_role && value && !authenticated_user_.empty() && *value != authenticated_user_ && *value != "none")
-    return fail(SqlState::kInsufficientPrivilege, fmt::format("permission denied to become \"{}\"", *value));
+  if (is_role && value && *value != "none" && (authenticated_user_.empty() || *value != authenticated_user_)) {
+    if (!authenticated_user_.empty())
+      return fail(SqlState::kInsufficientPrivilege, fmt::format("permission denied to become \"{}\"", *value));
+    checked->warning = "this node does not require authentication: every role has all permissions";
+  }
   local_.erase(key);
   if (!wanted) {
     layer.erase(key);

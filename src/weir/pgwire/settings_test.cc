@@ -62,6 +62,8 @@ TEST(PgSettings, honoured_or_rejected) {
   EXPECT_EQ(outcome_of("timezone", "GMT+10"), "UTC, with a warning");
   EXPECT_EQ(outcome_of("datestyle", "iso"), "ISO, MDY");
   EXPECT_EQ(outcome_of("datestyle", "German"), "0A000");
+  EXPECT_EQ(outcome_of("datestyle", "ISO, DMY"), "0A000");
+  EXPECT_EQ(outcome_of("role", "reader"), "reader, with a warning");
   EXPECT_EQ(outcome_of("intervalstyle", "iso_8601"), "0A000");
   EXPECT_EQ(outcome_of("client_encoding", "'utf-8'"), "UTF8");
   EXPECT_EQ(outcome_of("client_encoding", "LATIN1"), "0A000");

@@ -107,19 +107,15 @@ Result<CheckedSetting> check_client_encoding(const Assignment& set) {
   return set.unsupported("Text is always sent and received as UTF8.");
 }
 
-// The field order only applies to ambiguous input such as 1/2/2024, which is always rejected.
 Result<CheckedSetting> check_date_style(const Assignment& set) {
-  std::string_view order = "MDY";
+  constexpr std::string_view kSupported[] = {"iso", "mdy", "us", "noneuro", "noneuropean", "default"};
+  constexpr std::string_view kOthers[] = {"sql", "postgres", "german", "dmy", "euro", "european", "ymd"};
+  const std::string hint = "Dates are always written in ISO format, and 1/2/2024 is always read as January 2: use 'ISO, MDY'.";
   for (const std::string_view item : list_items(set.lowercase, ", ")) {
-    if (item == "sql" || item == "postgres" || item == "german") return set.unsupported("Dates are always in ISO format.");
-    if (item == "ymd")
-      order = "YMD";
-    else if (item == "dmy" || item.starts_with("euro"))
-      order = "DMY";
-    else if (item != "iso" && item != "mdy" && item != "us" && item != "default" && !item.starts_with("noneuro"))
-      return set.invalid("Use ISO, optionally followed by MDY, DMY or YMD.");
+    if (is_among(kOthers, item)) return set.unsupported(hint);
+    if (!is_among(kSupported, item)) return set.invalid(hint);
   }
-  return CheckedSetting{fmt::format("ISO, {}", order)};
+  return CheckedSetting{"ISO, MDY"};
 }
 
 Result<CheckedSetting> check_interval_style(const Assignment& set) {

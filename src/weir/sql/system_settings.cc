@@ -39,6 +39,7 @@ constexpr SystemSetting kSystemSettings[] = {
     {"lock_timeout", "0", "integer"},
     {"max_identifier_length", "63", "integer", "internal"},
     {"max_index_keys", "32", "integer", "internal"},
+    {"role", "none"},
     {"row_security", "on", "bool"},
     {"search_path", "public"},
     {"server_encoding", "UTF8", "string", "internal"},
