@@ -27,8 +27,8 @@ std::map<std::string, std::string> CrashHistory::objects_to_pause() const {
   std::map<std::string, std::string> reasons;
   for (const auto& [name, suspect] : objects_) {
     if (suspect.crashes < kCrashesMax) continue;
-    reasons[name] =
-        fmt::format("it was executing in {} crashes of the SQL process, which last {}", suspect.crashes, suspect.last_cause);
+    reasons[name] = fmt::format("it was executing in {} crashes of the SQL process (in the last one, the process {})",
+                                suspect.crashes, suspect.last_cause);
   }
   return reasons;
 }
