@@ -267,11 +267,18 @@ def sql_http_query_ends_with_permission(t):
         assert json.loads(response.read().splitlines()[-1])["sqlstate"] == "42501"
 
 
-@case(limit=90, smoke=False, needs="python")
+@case(limit=120, smoke=False, needs="python")
 def sql_sessions_psycopg(t):
     """psycopg 3: 65,535 parameters, error positions with parameters, read-only connections, PREPARE by the extended protocol."""
     if t.is_kafka:
         return
     done = t.run([t.clients.get("python"), os.path.join(HERE, "clients", "sql", "sessions.py"), *door(t)])
-    wanted = {"rows": [21845, 65535], "positions": ["oops", "$2"], "read-only": "25006", "prepared": [42], "timeout": "57014"}
+    wanted = {
+        "rows": [21845, 65535],
+        "in": [21844],
+        "positions": ["oops", "$2"],
+        "read-only": "25006",
+        "prepared": [42],
+        "timeout": "57014",
+    }
     same(json.loads(done.out), wanted)

@@ -9,7 +9,8 @@
 namespace weir::columnar {
 namespace {
 
-constexpr size_t kArgumentsMax = 10000;  // of IN, AND, OR
+constexpr size_t kArgumentsMax = 10000;      // of AND, OR and variadic functions
+constexpr size_t kInArgumentsMax = 100'001;  // the value and its list, which a driver can fill with 65,535 parameters
 
 Result<ExpressionPtr> make_extract_path(std::string_view name, std::vector<ExpressionPtr> arguments);
 Result<ExpressionPtr> make_in_zone(std::string_view name, std::vector<ExpressionPtr> arguments);
@@ -17,7 +18,7 @@ Result<ExpressionPtr> make_in_zone(std::string_view name, std::vector<Expression
 constexpr Special kSpecials[] = {
     {"and", 1, kArgumentsMax, make_junction},
     {"or", 1, kArgumentsMax, make_junction},
-    {"in", 2, kArgumentsMax, make_in},
+    {"in", 2, kInArgumentsMax, make_in},
     {"coalesce", 1, kArgumentsMax, make_coalesce},
     {"nullif", 2, 2, make_nullif},
     {"greatest", 1, kArgumentsMax, make_extreme},
@@ -103,7 +104,7 @@ const Special* find_special(std::string_view name) {
 Result<ExpressionPtr> make_call(std::string_view name, std::vector<ExpressionPtr> arguments) {
   if (const Special* special = find_special(name)) {
     if (arguments.size() < special->arguments_min || arguments.size() > special->arguments_max) {
-      return fail(arguments.size() > special->arguments_max && special->arguments_max == kArgumentsMax
+      return fail(arguments.size() > special->arguments_max && special->arguments_max >= kArgumentsMax
                       ? SqlState::kTooManyArguments
                       : SqlState::kUndefinedFunction,
                   fmt::format("{} cannot take {} arguments", name, arguments.size()));

@@ -27,6 +27,10 @@ with psycopg.connect(TARGET, autocommit=True) as session:
     rows = ",".join(["(%s,%s,%s)"] * (PARAMETERS_MAX // 3))
     session.execute(f"INSERT INTO triples VALUES {rows}", range(1, PARAMETERS_MAX + 1))
     answers["rows"] = list(session.execute("SELECT count(*), max(c) FROM triples").fetchone())
+    listed = ",".join(["%s"] * PARAMETERS_MAX)
+    answers["in"] = list(
+        session.execute(f"SELECT count(*) FROM triples WHERE a IN ({listed})", range(2, PARAMETERS_MAX + 2)).fetchone()
+    )
     answers["positions"] = [
         word_at_error(session, "SELECT %s, %s, oops", ["a long value, żółć", 7]),
         word_at_error(session, "SELECT %s, 1 + %s", ["a long value", "not a number"]),
