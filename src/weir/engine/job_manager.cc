@@ -30,6 +30,11 @@ bool builds_replacement(const Objects& objects, uint64_t id) {
 
 }  // namespace
 
+// Jobs are left only after a simulated crash. They are destroyed in any order.
+JobManager::~JobManager() {
+  for (const auto& [id, job] : jobs_) job->unfollow_all();
+}
+
 std::string JobManager::job_dir(uint64_t id) const { return fmt::format("{}/job-{}", context_.options.dir, id); }
 
 const RunningJob* JobManager::serving(std::string_view name) const {

@@ -24,6 +24,8 @@ class JobManager {
   JobManager(EngineContext& context, ObjectStore& store)
       : context_(context), store_(store), courier_(context.env, context.options.sender) {}
 
+  ~JobManager();
+
   // The job that serves reads of an object. Null if it has none, or while it starts. Not valid after a co_await.
   const RunningJob* serving(std::string_view name) const;
   // Of an object. Its failure also tells of an object that is invalid, and of a replacement that has stopped.

@@ -18,10 +18,9 @@ Error out_of_query_memory(const std::string& why, std::string_view hint) {
 
 }  // namespace
 
-QueryControl::QueryControl(runtime::Environment& env, streams::MemoryLimits limits, std::string_view text,
-                           std::function<void()> on_stop)
+QueryControl::QueryControl(runtime::Environment& env, streams::MemoryLimits limits, std::string_view text, Callback<> on_stop)
     : env_(env),
-      on_stop_(std::move(on_stop)),
+      on_stop_(on_stop),
       account_(limits, {Activity::Kind::kStatement, text}, [this] { cancel(); }),
       read_ahead_({.account_max = 0, .budget = limits.budget}, {Activity::Kind::kStatement, text}, [this] { cancel(); }) {}
 

@@ -6,11 +6,11 @@
 // Errors      kOutputTooLarge (53200): a memory limit was exceeded. kCancelled (57014).
 #pragma once
 
-#include <functional>
 #include <list>
 #include <memory>
 #include <string_view>
 
+#include "weir/base/callback.h"
 #include "weir/runtime/environment.h"
 #include "weir/runtime/stop.h"
 #include "weir/streams/memory_budget.h"
@@ -20,8 +20,7 @@ namespace weir::engine {
 class QueryControl {
  public:
   // `text` outlives it. `on_stop` is called once, possibly in the middle of a step.
-  QueryControl(runtime::Environment& env, streams::MemoryLimits limits, std::string_view text,
-               std::function<void()> on_stop = {});
+  QueryControl(runtime::Environment& env, streams::MemoryLimits limits, std::string_view text, Callback<> on_stop = {});
 
   void cancel();
   void cancel_on(const runtime::StopToken& token);
@@ -59,7 +58,7 @@ class QueryControl {
   };
 
   runtime::Environment& env_;
-  std::function<void()> on_stop_;
+  Callback<> on_stop_;
   runtime::StopSource stop_;
   std::list<Link> links_;
   streams::MemoryAccount account_;

@@ -13,12 +13,11 @@ Part* part_named(const std::vector<Part*>& parts, std::string_view name) {
 
 }  // namespace
 
-RunningJob::RunningJob(EngineContext& context, alert::Courier& courier, std::string dir, JobSpec spec,
-                       std::function<void()> on_followable)
+RunningJob::RunningJob(EngineContext& context, alert::Courier& courier, std::string dir, JobSpec spec, Callback<> on_followable)
     : context_(context),
       courier_(courier),
       spec_(std::move(spec)),
-      on_followable_(std::move(on_followable)),
+      on_followable_(on_followable),
       inputs_([this] {
         input_changes_.notify_all();
         job_->wake();

@@ -5,7 +5,6 @@
 // Invariants  - after a successful open(), its parts can be read, also while the job is paused or has failed
 #pragma once
 
-#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -13,6 +12,7 @@
 
 #include "weir/alert/alert_part.h"
 #include "weir/alert/courier.h"
+#include "weir/base/callback.h"
 #include "weir/engine/context.h"
 #include "weir/engine/job_layout.h"
 #include "weir/runtime/task_group.h"
@@ -27,7 +27,7 @@ namespace weir::engine {
 class RunningJob {
  public:
   // `on_followable` is called when followable_view() may return one more view.
-  RunningJob(EngineContext& context, alert::Courier& courier, std::string dir, JobSpec spec, std::function<void()> on_followable);
+  RunningJob(EngineContext& context, alert::Courier& courier, std::string dir, JobSpec spec, Callback<> on_followable);
   ~RunningJob();
 
   // Restores the parts from the epoch log. Errors: those of Job::open; status() reports them too.
@@ -63,6 +63,7 @@ class RunningJob {
   // Connects input `input` of spec() to its view in `upstream`, once that view is complete. Null: disconnects it.
   void follow(size_t input, RunningJob* upstream);
   void unfollow(const RunningJob& upstream) { inputs_.detach(*upstream.job_); }
+  void unfollow_all() { inputs_.close(); }
   // It has taken changes that a job that it follows has lost.
   bool needs_reopen() const { return inputs_.needs_reopen(); }
 
@@ -76,7 +77,7 @@ class RunningJob {
   EngineContext& context_;
   alert::Courier& courier_;
   JobSpec spec_;
-  std::function<void()> on_followable_;
+  Callback<> on_followable_;
   streams::JobInputs inputs_;
   runtime::WaitQueue input_changes_;
   std::vector<streams::View*> views_;       // owned by job_

@@ -5,9 +5,8 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
-#include <utility>
 
+#include "weir/base/callback.h"
 #include "weir/runtime/wait_queue.h"
 
 namespace weir::streams {
@@ -15,7 +14,7 @@ namespace weir::streams {
 class Durability {
  public:
   // `on_request` asks the job to store and sync up to wanted().
-  explicit Durability(std::function<void()> on_request) : on_request_(std::move(on_request)) {}
+  explicit Durability(Callback<> on_request) : on_request_(on_request) {}
 
   uint64_t durable() const { return durable_; }
   uint64_t wanted() const { return wanted_; }
@@ -39,7 +38,7 @@ class Durability {
   }
 
  private:
-  std::function<void()> on_request_;
+  Callback<> on_request_;
   uint64_t durable_ = 0;
   uint64_t wanted_ = 0;
   bool is_closed_ = false;

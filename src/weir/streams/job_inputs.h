@@ -8,12 +8,12 @@
 //             - a view is detached before it is destroyed
 #pragma once
 
-#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
 #include <vector>
 
+#include "weir/base/callback.h"
 #include "weir/runtime/environment.h"
 #include "weir/streams/durability.h"
 #include "weir/streams/part.h"
@@ -38,7 +38,7 @@ class JobInputs {
   static constexpr Duration kSyncWaitMax = 60s;
 
   // `wake` is called when the job has something to take in.
-  explicit JobInputs(std::function<void()> wake) : wake_(std::move(wake)) {}
+  explicit JobInputs(Callback<> wake) : wake_(wake) {}
   JobInputs(const JobInputs&) = delete;
   JobInputs& operator=(const JobInputs&) = delete;
 
@@ -68,7 +68,7 @@ class JobInputs {
   // Before an input changes its view: a half-compared copy is a state that the view never had.
   void finish_comparison();
 
-  std::function<void()> wake_;
+  Callback<> wake_;
   std::vector<Input*> inputs_;
   Stage stage_ = Stage::kIdle;
   std::map<std::shared_ptr<Durability>, uint64_t> needed_;  // the epoch of each upstream job

@@ -29,8 +29,8 @@ std::vector<size_t> columns_read_by(const Part& part, size_t input, size_t colum
 }  // namespace
 
 JobParts::JobParts(runtime::Environment& env, std::vector<std::unique_ptr<Part>> parts,
-                   const std::vector<SourceDefinition>& sources, MemoryLimits limits, std::function<void()> on_over_limit)
-    : env_(env), pace_(env), on_over_limit_(std::move(on_over_limit)), source_readers_(sources.size()) {
+                   const std::vector<SourceDefinition>& sources, MemoryLimits limits, Callback<> on_over_limit)
+    : env_(env), pace_(env), on_over_limit_(on_over_limit), source_readers_(sources.size()) {
   std::vector<const Part*> all;
   for (std::unique_ptr<Part>& part : parts) {
     const size_t number = members_.size();

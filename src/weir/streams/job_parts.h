@@ -6,12 +6,12 @@
 //          - memory is checked after every step of a part; once an epoch is abandoned, no part is called again
 #pragma once
 
-#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "weir/base/callback.h"
 #include "weir/streams/job.h"
 #include "weir/streams/job_pace.h"
 #include "weir/streams/part.h"
@@ -27,7 +27,7 @@ class JobParts {
   // Every input of a part is one of `sources`, which outlive it, or an earlier part.
   // `on_over_limit` wakes the job, which may be idle then.
   JobParts(runtime::Environment& env, std::vector<std::unique_ptr<Part>> parts, const std::vector<SourceDefinition>& sources,
-           MemoryLimits limits, std::function<void()> on_over_limit);
+           MemoryLimits limits, Callback<> on_over_limit);
   JobParts(const JobParts&) = delete;
   JobParts& operator=(const JobParts&) = delete;
 
@@ -93,7 +93,7 @@ class JobParts {
 
   runtime::Environment& env_;
   Pace pace_;
-  std::function<void()> on_over_limit_;
+  Callback<> on_over_limit_;
   std::optional<OverLimit> over_limit_;
   runtime::StopToken stop_;
   std::optional<MonoTime> stop_seen_at_;

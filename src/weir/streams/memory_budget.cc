@@ -122,9 +122,8 @@ Activity largest_memory_account() {
   return std::ranges::max(budget_of_thread->accounts_, {}, held)->owner();
 }
 
-MemoryAccount::MemoryAccount(MemoryLimits limits, Activity owner, std::function<void()> on_overrun,
-                             std::function<uint64_t()> retained)
-    : limits_(limits), owner_(owner), on_overrun_(std::move(on_overrun)), retained_(std::move(retained)) {
+MemoryAccount::MemoryAccount(MemoryLimits limits, Activity owner, Callback<> on_overrun, Callback<uint64_t> retained)
+    : limits_(limits), owner_(owner), on_overrun_(on_overrun), retained_(retained) {
   if (limits_.budget == nullptr) return;
   index_ = limits_.budget->accounts_.size();
   limits_.budget->accounts_.push_back(this);

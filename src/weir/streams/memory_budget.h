@@ -12,7 +12,6 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -20,6 +19,7 @@
 #include <vector>
 
 #include "weir/base/activity.h"
+#include "weir/base/callback.h"
 #include "weir/base/memory_charge.h"
 #include "weir/columnar/value_limit.h"
 
@@ -98,8 +98,7 @@ class MemoryAccount final : public MemoryLimit {
  public:
   // The name of `owner` outlives the account. `on_overrun` is called once, possibly in the middle of this or another account's
   // work: it may only set flags and wake tasks. `retained` returns what the owner would keep if it stopped; empty: nothing.
-  MemoryAccount(MemoryLimits limits, Activity owner, std::function<void()> on_overrun = {},
-                std::function<uint64_t()> retained = {});
+  MemoryAccount(MemoryLimits limits, Activity owner, Callback<> on_overrun = {}, Callback<uint64_t> retained = {});
   MemoryAccount(const MemoryAccount&) = delete;
   MemoryAccount& operator=(const MemoryAccount&) = delete;
   ~MemoryAccount();
@@ -127,8 +126,8 @@ class MemoryAccount final : public MemoryLimit {
 
   MemoryLimits limits_;
   Activity owner_;
-  std::function<void()> on_overrun_;
-  std::function<uint64_t()> retained_;
+  Callback<> on_overrun_;
+  Callback<uint64_t> retained_;
   uint64_t peak_ = 0;
   uint64_t measured_ = 0;  // by the last update
   uint64_t counted_ = 0;   // in the budget: also the charges of the current step

@@ -17,11 +17,10 @@ constexpr uint64_t kHeadroomShare = 4;
 
 }  // namespace
 
-PartMemory::PartMemory(Part& part, MemoryLimits limits, std::function<void()> on_overrun)
-    : part_(part),
-      tables_(part.tables()),
-      account_(limits, {Activity::Kind::kObject, part.name()}, std::move(on_overrun),
-               [this] { return table_bytes() - part_.releasable_bytes(); }) {
+PartMemory::PartMemory(Part& part, MemoryLimits limits, Callback<> on_overrun)
+    : part_(part), tables_(part.tables()), account_(limits, {Activity::Kind::kObject, part.name()}, on_overrun, [this] {
+        return table_bytes() - part_.releasable_bytes();
+      }) {
   part_.limit_buffers(limits.effective() / kBufferShare);
 }
 

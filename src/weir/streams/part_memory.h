@@ -3,10 +3,10 @@
 // Owner    JobParts. Shard    the job's.
 #pragma once
 
-#include <functional>
 #include <optional>
 #include <vector>
 
+#include "weir/base/callback.h"
 #include "weir/streams/job.h"
 #include "weir/streams/memory_budget.h"
 #include "weir/streams/part.h"
@@ -19,7 +19,7 @@ class PartMemory {
   static constexpr Duration kStalledAfter = 5s;
 
   // `part` outlives it. `on_overrun`: as MemoryAccount has it.
-  PartMemory(Part& part, MemoryLimits limits, std::function<void()> on_overrun);
+  PartMemory(Part& part, MemoryLimits limits, Callback<> on_overrun);
 
   // Runs one synchronous call into the part, then checks its memory.
   template <typename Call>
