@@ -3,8 +3,10 @@
 
 #include <gtest/gtest.h>
 
-#include "weir/node/no_engine.h"
 #include "weir/node/open_gate.h"
+#include "weir/node/sql/http_relay.h"
+#include "weir/node/sql/remote_engine.h"
+#include "weir/node/sql/sql_supervisor.h"
 #include "weir/runtime/sim/world.h"
 
 namespace weir::node {
@@ -26,15 +28,22 @@ class AskingGate final : public auth::Gate {
 // All that rooms need, and nothing behind it.
 class EmptyHouse final : public MeansSource, public console::NodeFactsSource, public http::Handler {
  public:
+  explicit EmptyHouse(const runtime::Environment& environment) : no_sql_(environment, nullptr) {}
   RoomMeans means_for(const auth::Caller& caller) override {
     asked.push_back(caller.who.name);
-    return {.client = {.bootstrap = {{"nowhere", 9092}}}, .engine = &no_engine()};
+    return {.client = {.bootstrap = {{"nowhere", 9092}}},
+            .engine = std::make_unique<RemoteEngine>(no_sql_, caller),
+            .sql = std::make_unique<HttpRelay>(no_sql_, waiting_, caller)};
   }
   console::NodeFacts facts() const override { return {}; }
   Task<http::Response> handle(http::Request request) override {
     co_return http::Response{.fields = {}, .body = "plain " + request.target};
   }
   std::vector<std::string> asked;
+
+ private:
+  SqlSupervisor no_sql_;
+  size_t waiting_ = 0;
 };
 
 class RoomsTest : public testing::Test {
@@ -59,7 +68,7 @@ class RoomsTest : public testing::Test {
   runtime::SimNode& machine_ = world_.add_node("node");
   runtime::Environment environment_ = machine_.environment();
   AskingGate gate_;
-  EmptyHouse house_;
+  EmptyHouse house_{environment_};
   console::NodeWatch watch_{environment_, house_};
   Rooms rooms_{{environment_, gate_, house_, watch_, house_, {}}};
 };
