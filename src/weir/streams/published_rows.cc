@@ -212,7 +212,8 @@ void PublishedRows::rank_all(const RowOrder& order, RankedRows& into, size_t cha
     if (builder.is_full()) rank();
     return !is_denied;
   };
-  if (const auto key = whole_key(order)) {
+  const std::optional<std::string> key = whole_key(order);  // `keys` refers to it until the last rank()
+  if (key) {
     if (const auto row = table_.find(*key)) visit(*key, *row);
   } else {
     table_.scan_all(visit);
