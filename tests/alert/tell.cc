@@ -94,7 +94,9 @@ runtime::Task<int> tell(runtime::Environment& env, Settings settings) {
       env.executor.now() + std::chrono::milliseconds(std::atoi(setting(settings, "patience_ms", "50000").c_str()));
   const auto tries = static_cast<uint32_t>(std::atoi(setting(settings, "tries", "1000").c_str()));
   const auto is_pending = [&](const Firing& firing) {
-    return firing.state == Firing::State::kPending && firing.attempts < tries;
+    // A firing fails with its first message, while the others may still be on their way.
+    const bool is_open = firing.state == Firing::State::kPending || (firing.state == Firing::State::kFailed && part.unsent() > 0);
+    return is_open && firing.attempts < tries;
   };
   std::vector<Firing> firings = part.firings(SIZE_MAX);
   while (std::ranges::any_of(firings, is_pending) && env.executor.now() < until) {
