@@ -73,7 +73,7 @@ Task<void> Connection::serve() {
 }
 
 Task<Result<size_t>> Connection::read_some() {
-  if (!reading_ahead_.empty()) (void)co_await reading_ahead_.join();
+  if (ahead_.empty() && !reading_ahead_.empty()) (void)co_await reading_ahead_.join();
   if (ahead_.empty()) co_return co_await stream_->read_some(buffer_);
   std::ranges::copy(ahead_, buffer_.begin());
   co_return std::exchange(ahead_, {}).size();
