@@ -136,7 +136,8 @@ class Lexer {
         --depth;
         at_ += 2;
       } else {
-        ++at_;
+        // Both marks contain a star: continue at the byte before the next one.
+        at_ = std::max(at_ + 1, std::min(text_.find('*', at_ + 1), text_.size()) - 1);
       }
     } while (depth > 0);
     return true;
