@@ -15,6 +15,7 @@ namespace weir::node {
 namespace {
 
 constexpr Duration kCancelWaitMax = 5s;
+constexpr Duration kSessionsEndWaitMax = 1s;
 
 bool is_this_machine(const std::string& host) { return host == "localhost" || host == "::1" || host.starts_with("127."); }
 
@@ -52,6 +53,10 @@ Task<Result<void>> SqlService::serve() {
 Task<Result<void>> SqlService::stop() {
   if (std::exchange(is_serving_, false)) broker_.services().metadata.unsubscribe(nodes_);
   co_await supervisor_->stop();
+  // The relays tell their clients why the session ends, before the listener closes the connections.
+  runtime::Executor& executor = around_.environment.executor;
+  const Deadline deadline = Deadline::at(executor.now() + kSessionsEndWaitMax);
+  for (Result<void> woken; woken && sessions_ > 0;) woken = co_await session_ended_.wait(executor, deadline);
   co_return Result<void>();
 }
 
@@ -69,7 +74,10 @@ std::unique_ptr<console::SqlRoutes> SqlService::routes_for(const auth::Caller& c
 }
 
 Task<void> SqlService::serve_session(pgwire::Connection* connection, pgwire::SessionStart start) {
-  return relay_session(&around_.environment.executor, supervisor_.get(), connection, std::move(start));
+  ++sessions_;
+  co_await relay_session(&around_.environment.executor, supervisor_.get(), connection, std::move(start));
+  --sessions_;
+  session_ended_.notify_all();
 }
 
 Task<void> SqlService::cancel(int32_t pid, int32_t secret) {

@@ -59,6 +59,8 @@ class SqlService final : public Component, public pgwire::SessionBackend {
   RegisteredNodes nodes_;
   bool is_serving_ = false;
   size_t waiting_requests_ = 0;
+  size_t sessions_ = 0;
+  runtime::WaitQueue session_ended_;
   EngineMetrics engine_metrics_;  // of the last scrape
   std::unique_ptr<SqlSupervisor> supervisor_;
 };
