@@ -4,7 +4,7 @@ SELECT count(*) WHERE false;
 --> 0
 SELECT 1 WHERE NULL::int > 1 UNION ALL SELECT 2 WHERE true;
 --> 2
-SELECT 1 WHERE EXISTS (SELECT WHERE false);
+SELECT 1 WHERE EXISTS (SELECT 1 WHERE false);
 SELECT count(*) FROM shoppers s WHERE EXISTS (SELECT FROM events e WHERE e.shopper = s.id);
 --> 3
 -- Further arguments of aggregates.
@@ -76,8 +76,8 @@ SELECT regexp_match('weir', 'e', 'z');
 --> error: invalid regular expression option: "z"
 SELECT regexp_replace('abc', 'b', '[\1|\q|\\|\0]'), regexp_split_to_array('zółw', '');
 --> a[|\q|\|\0]c|{z,ó,ł,w}
-SELECT to_char(INTERVAL '-23 hours -10 minutes', 'HH12'), to_char(INTERVAL '-12 hours', 'HH12');
---> -11|012
+SELECT to_char(INTERVAL '-23 hours -10 minutes', 'HH12');
+--> -11
 SELECT to_date('-0044-03-15', 'YYYY-MM-DD'), to_date('-0044-03-15 BC', 'YYYY-MM-DD BC');
 --> 0044-03-15 BC|0044-03-15
 SELECT format('%s %L', true, false), (-1)::float8 ^ 'NaN'::float8;

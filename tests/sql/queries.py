@@ -324,6 +324,21 @@ class Queries:
             return Select(Node("select", [*query.node.parts, optional(limit)]), query.sorts, 4)
         return query
 
+    def keyed(self) -> Select:
+        """A query that shows the key of a table, and whose rows come and go with the rows of another relation."""
+        source, scope = self.scan(self.rng.choice(self.relations[:2]))
+        other, more = self.scan(self.rng.choice(self.relations[:2]))
+        ours, theirs = self.rng.choice(scope.of("int")), self.rng.choice(more.of("int"))
+        rest: Parts
+        if self.chance(0.5):
+            rest = [f" {self.rng.choice(['JOIN', 'LEFT JOIN', 'FULL JOIN'])} ", other, f" ON {ours} = {theirs}"]
+            scope += more
+        else:
+            test = self.rng.choice(["NOT IN (SELECT %s", "> (SELECT avg(%s)", "= (SELECT max(%s)", "<> (SELECT count(%s)"])
+            rest = [f" WHERE {ours} {test % theirs} FROM ", other, f" WHERE {theirs} IS NOT NULL)"]
+        items = [Node(scope.columns[name], [name]) for name in [*scope.key, self.rng.choice(list(scope.columns))]]
+        return Select(Node("select", ["SELECT ", *listed(items), " FROM ", source, *rest]), [item.sort for item in items], 20)
+
     def probe(self) -> Node:
         """One call over edge values or the columns of one row. One argument may be untyped, or of a wrong type."""
         pattern, scope, source = self.rng.choice(PROBES), Scope(), ""

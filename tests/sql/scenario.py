@@ -129,8 +129,9 @@ class Scenario:
 
     def add_phase(self, phase: int) -> None:
         """New views, which may read older ones; writes, with a restart among them; then the comparisons."""
-        for number in range(4):
-            query, name = self.queries.select(2, needs_from=True), f"v{phase}_{number}"
+        for number in range(6):
+            query = self.queries.keyed() if number == 0 else self.queries.select(2, needs_from=True)
+            name = f"v{phase}_{number}"
             self.steps.append(Step(Kind.VIEW, query.node, name, is_materialized=self.rng.random() < 0.85))
             self.queries.relations.append(query.relation(name))
         restart_at = self.rng.randrange(16)

@@ -2,6 +2,7 @@
 
 import contextlib
 import os
+import random
 import shutil
 import signal
 import socket
@@ -51,10 +52,14 @@ def postgres_server() -> Iterator[Connection]:
             process.wait()
 
 
-def free_ports(count: int) -> list[int]:
-    """Ports of the loopback interface that are unused now."""
-    with contextlib.ExitStack() as stack:
-        return [stack.enter_context(socket.create_server(("127.0.0.1", 0))).getsockname()[1] for _ in range(count)]
+def free_ports(count: int) -> range:
+    """Consecutive unused ports of the loopback interface, below those that the kernel gives to outgoing connections."""
+    while True:
+        first = random.SystemRandom().randrange(10000, 19000)
+        with contextlib.suppress(OSError), contextlib.ExitStack() as stack:
+            for port in range(first, first + count):
+                stack.enter_context(socket.create_server(("127.0.0.1", port)))
+            return range(first, first + count)
 
 
 class Weir:
@@ -69,7 +74,7 @@ class Weir:
 
     def start(self) -> None:
         """Starts the node and opens the session."""
-        self.kafka_port, self.http_port, port = free_ports(3)
+        self.kafka_port, _controller_port, self.http_port, port = free_ports(4)
         command = [self.program, "serve", "--data-dir", self.directory / "data", "--port", str(self.kafka_port)]
         command += ["--override", f"weir.http.listener=127.0.0.1:{self.http_port}"]
         command += ["--override", f"weir.postgres.listener=127.0.0.1:{port}"]
