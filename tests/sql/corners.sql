@@ -113,3 +113,7 @@ SELECT ARRAY[id] IS DISTINCT FROM '{2}' FROM shoppers ORDER BY id;
 --> t
 --> t
 --> t
+SELECT ARRAY[id] FROM shoppers WHERE id = 1 UNION ALL SELECT CASE WHEN id = 1 THEN ARRAY[0.5] ELSE ARRAY[id] END FROM shoppers WHERE id < 3 ORDER BY 1;
+--> {0.5}
+--> {1}
+--> {2}

@@ -145,7 +145,8 @@ Result<ExpressionPtr> make_cast(ExpressionPtr value, Type type, bool implicit) {
   const Value* known = value->literal();
   if (Type* const decided = value->parameter(); decided != nullptr && decided->kind == TypeKind::kUnknown) *decided = type;
   if (known != nullptr && known->is_null()) return make_literal({type, {}});
-  if (type == from || (implicit && from.kind == type.kind && type.precision == 0)) return value;
+  const bool has_other_elements = type.element != TypeKind::kUnknown && type.element != from.element;
+  if (type == from || (implicit && from.kind == type.kind && type.precision == 0 && !has_other_elements)) return value;
   const bool can_be_numbered = type.kind == TypeKind::kBigint || type.kind == TypeKind::kArray;
   if (can_be_numbered && plain(from) == plain(type)) return make_numbered(std::move(value), type);
   if (type.kind == TypeKind::kArray || from.kind == TypeKind::kArray) return make_array_cast(std::move(value), type);
