@@ -270,6 +270,29 @@ TEST_F(SqlJobsSim, a_cycle_of_jobs_is_split) {
   expect_soon("SELECT amount FROM topics.c", {"11"});
 }
 
+// Property: what a follower has sent is durable in the view that it follows. Fails when the follower stores ahead of the view:
+// after a power cut the paused view lacks the row, and RESUME makes the sink write it again.
+TEST_F(SqlJobsSim, a_follower_does_not_store_ahead_of_its_view) {
+  execute("CREATE TABLE log (n int) WITH (partitions = 1); CREATE MATERIALIZED VIEW copied AS SELECT n FROM log");
+  execute("CREATE SINK copied_out FROM copied");
+  for (int n = 1; n <= 5; ++n) {
+    world_.run_for(3s);
+    for (int copy = 0; copy < 2; ++copy) {  // the second one is within the sync interval of the first
+      execute(fmt::format("INSERT INTO log VALUES ({})", n));
+      world_.run_for(200ms);
+    }
+    EXPECT_THAT(ask("SELECT count(*) FROM topics.copied_out"), ElementsAre(std::to_string(2 * n)));
+    crash();
+    options_.crashed = {{"copied", "it crashed twice"}};
+    start();
+    world_.run_for(3s);
+    EXPECT_THAT(ask("SELECT count(*) FROM copied"), ElementsAre(std::to_string(2 * n)));
+    execute("ALTER MATERIALIZED VIEW copied RESUME");
+  }
+  world_.run_for(3s);
+  EXPECT_THAT(ask("SELECT count(*) FROM topics.copied_out"), ElementsAre("10"));
+}
+
 class SqlChainsSim : public SqlJobsSim, public testing::WithParamInterface<uint64_t> {
  protected:
   SqlChainsSim() : SqlJobsSim(GetParam()), state_(GetParam()) {}
@@ -284,7 +307,7 @@ class SqlChainsSim : public SqlJobsSim, public testing::WithParamInterface<uint6
 };
 
 // Property: through power cuts, restarts, pauses and replacements, every view of a random chain equals its query run ad hoc, and
-// a sink without a key at the end of a chain writes each row once. Fails when a follower stores changes that its view then loses.
+// a sink without a key at the end of a chain writes each row once. Fails when a change is lost or counts twice.
 TEST_P(SqlChainsSim, chains_equal_ad_hoc_queries) {
   constexpr std::string_view kQueries[] = {
       "SELECT k, v FROM {0} WHERE v % 3 <> 0",
