@@ -21,6 +21,22 @@ int compare_constants(TypeKind kind, const ColumnPtr& a, const ColumnPtr& b) {
   return compare_at(kind, Operand(a.get(), true), 0, Operand(b.get(), true), 0);
 }
 
+// Each value becomes a column once, not for every comparison: a list can have 100,000 values.
+void sort_distinct(TypeKind kind, std::vector<Value>& list) {
+  std::vector<std::pair<ColumnPtr, Value>> items;
+  items.reserve(list.size());
+  for (Value& value : list) {
+    ColumnPtr column = one_row(value);
+    items.emplace_back(std::move(column), std::move(value));
+  }
+  std::sort(items.begin(), items.end(),
+            [&](const auto& a, const auto& b) { return compare_constants(kind, a.first, b.first) < 0; });
+  list.clear();
+  for (size_t i = 0; i < items.size(); ++i) {
+    if (i == 0 || compare_constants(kind, items[i - 1].first, items[i].first) != 0) list.push_back(std::move(items[i].second));
+  }
+}
+
 // A value in a list of literals, all of its type.
 class InList final : public Compound {
  public:
@@ -148,9 +164,7 @@ Result<ExpressionPtr> make_in(std::string_view, std::vector<ExpressionPtr> argum
     }
   }
   if (list.empty()) return make_literal({{TypeKind::kBoolean}, {}});
-  const auto order = [&](const Value& a, const Value& b) { return compare_constants(type->kind, one_row(a), one_row(b)); };
-  std::sort(list.begin(), list.end(), [&](const Value& a, const Value& b) { return order(a, b) < 0; });
-  list.erase(std::unique(list.begin(), list.end(), [&](const Value& a, const Value& b) { return order(a, b) == 0; }), list.end());
+  sort_distinct(type->kind, list);
   return std::make_shared<InList>(arguments.front(), std::move(list), has_null);
 }
 
