@@ -49,7 +49,9 @@ std::unexpected<Error> no_key(std::string_view key, std::string_view wanted) {
 // What stands between the brackets of an object with the key's columns.
 Result<std::string> key_fields(const columnar::Schema& schema, std::span<const size_t> key, std::string_view text) {
   const columnar::Field& first = schema.fields[key.front()];
-  const bool is_text = first.type.kind == TypeKind::kText;
+  // Any key is a valid string, except the one that record_key() writes for NULL.
+  const bool is_text = first.type.kind == TypeKind::kText &&
+                       !(text.ends_with(":null}") && text == fmt::format("{{{}:null}}", codec::json_string(first.name)));
   if (key.size() == 1 && (is_text || !is_object(trimmed(text)))) {
     if (is_bare(first.type.kind) ? !is_token(text) : !is_utf8(text)) return no_key(text, name_of(first.type));
     return fmt::format("{}:{}", codec::json_string(first.name),

@@ -95,6 +95,16 @@ TEST(RowRecord, rows_come_back) {
   }
 }
 
+// Property: a NULL key is read back as NULL, whatever its type. Fails when a string column gets the key's JSON as its value.
+TEST(RowRecord, a_null_key_comes_back) {
+  for (const Kind& kind : kKinds) {
+    const columnar::Schema schema{{{"k", kind.type}}};
+    const Value row[] = {{kind.type, {}}};
+    const size_t key[] = {0};
+    EXPECT_EQ(record_fields(schema, key, record_key(schema, row, key), std::nullopt), R"({"k":null})") << name_of(kind.type);
+  }
+}
+
 // Property: a key that is none of the columns' is refused with what it should be, and cannot add a column.
 TEST(RowRecord, strange_keys_are_refused) {
   const columnar::Schema schema{{{"id", {TypeKind::kBigint}}, {"word", {TypeKind::kText}}}};
