@@ -56,6 +56,11 @@ std::optional<Objects> JobSupervisor::next_objects() {
     if (can_resume(entry)) {
       context_.env.log.info("{} \"{}\" resumes: the memory limits allow it", entry.kind, entry.name);
       changed().entry(entry.name)->pause.reset();
+    } else if (waits_for_budget(entry) && resumptions_.try_emplace(entry.name).second) {
+      // It stopped before this start, possibly at another limit.
+      changed().entry(entry.name)->pause->reason =
+          fmt::format("it needs at least {}, and weir.sql.memory.budget has no room for that. Raise it, or drop other objects",
+                      streams::memory_text(entry.pause->bytes));
     }
   }
   if (next && text_of(next->file) == text_of(store_.objects().file)) return std::nullopt;
@@ -93,16 +98,19 @@ void JobSupervisor::pause_for_memory(uint64_t id, const RunningJob& job, const s
   }
 }
 
+bool JobSupervisor::waits_for_budget(const ObjectEntry& entry) const {
+  const uint64_t own_limit = context_.options.memory_max;
+  return entry.pause && entry.pause->cause == Pause::Cause::kMemory && (own_limit == 0 || entry.pause->bytes < own_limit);
+}
+
 bool JobSupervisor::can_resume(const ObjectEntry& entry) const {
-  if (!entry.pause || entry.pause->cause != Pause::Cause::kMemory) return false;
+  if (!waits_for_budget(entry)) return false;
   const auto backoff = resumptions_.find(entry.name);
   if (backoff != resumptions_.end() && context_.env.executor.now() < backoff->second.next) return false;
-  const uint64_t needed = entry.pause->bytes;
-  const uint64_t own_limit = context_.options.memory_max;
-  // With a margin in the budget, or it would stop again at once.
-  const uint64_t wanted = needed + needed / 4;
+  // With a margin, or it would stop again at once.
+  const uint64_t wanted = entry.pause->bytes + entry.pause->bytes / 4;
   const uint64_t held = jobs_.status(entry.name).state_bytes;  // counts already
-  return (own_limit == 0 || needed < own_limit) && wanted - std::min(wanted, held) <= context_.budget.available();
+  return wanted - std::min(wanted, held) <= context_.budget.available();
 }
 
 // The views of one job replace their previous versions together, so that they agree at every read.

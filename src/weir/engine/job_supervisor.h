@@ -30,6 +30,8 @@ class JobSupervisor {
   std::optional<Objects> next_objects();
   void isolate_failure(uint64_t id, const RunningJob& job, Objects& next);
   void pause_for_memory(uint64_t id, const RunningJob& job, const streams::OverLimit& over, Objects& next);
+  // A memory limit stopped it, and its own limit is no obstacle.
+  bool waits_for_budget(const ObjectEntry& entry) const;
   bool can_resume(const ObjectEntry& entry) const;
   bool is_replacement_ready(uint64_t id) const;
 

@@ -24,6 +24,13 @@ Task<void> TableRetention::check(runtime::StopToken stopping) {
     const streams::SourceDefinition* const table = store_.objects().definitions.source(entry.name);
     if (table == nullptr || !table->key.empty() || checked_.contains(table->topic)) continue;
     const client::Patience patience{Deadline::at(env.executor.now() + kRetentionRequestMax), stopping};
+    if (table->topic != entry.name) {  // the user chose this topic, and may rely on its retention
+      const std::string warning =
+          co_await retention_warning(&context_.cluster, {.name = table->topic, .keeps_all_rows = true}, patience);
+      if (!warning.empty()) env.log.warning("table \"{}\": {}", entry.name, warning);
+      checked_.insert(table->topic);
+      continue;
+    }
     const Result<bool> changed = co_await disable_default_retention(&context_.cluster, table->topic, patience);
     if (!changed && is_worth_retrying(changed.error().code())) {
       next_check_ = env.executor.now() + kRetentionRetry;

@@ -1,5 +1,6 @@
 // Earlier releases created the topics of tables without a key with the broker's default retention, which deletes their rows. This
-// turns retention off for those topics, once after each start, unless a topic has retention settings of its own.
+// turns retention off for those topics, once after each start, unless a topic has retention settings of its own. A
+// topic with another name than its table only gets a warning.
 //
 // Owner    DdlExecutor, on the engine's shard. Called under the DDL lock.
 #pragma once
