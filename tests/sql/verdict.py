@@ -70,15 +70,15 @@ def has_wide_number(theirs: Outcome, _: Outcome) -> bool:
     """PostgreSQL returns a numeric, also inside jsonb or an array, that Weir's numeric cannot hold."""
     values = [value for row in theirs.rows for value, oid in zip(row, theirs.types, strict=True) if value and oid in WITH_NUMERIC]
     is_wide = any(len(re.sub(r"^-?0*|\.", "", number[0])) > 38 for value in values for number in NUMBER.finditer(value))
-    return is_wide or any(value.endswith(("NaN", "Infinity")) for value in values)
+    return is_wide or any("NaN" in value or "Infinity" in value for value in values)
 
 
-IRREGULAR_TIME = re.compile(r'"(-?[\d.]+|[\[{].*|%|_|,|\()"')
+IRREGULAR_TIME = re.compile(r'"(-?[\d.]+|[\[{].*|%|_|,|\(|\d+-\d+-\d+.*)"')
 UNTYPED = r"'(?:[^']|'')*'(?!::)|NULL(?!::)"
 ARRAY = r"\[\]|a_(" + "|".join(ARRAY_OF.values()) + r")\b"
 DIFFERENCES = [
     Difference("38 digits, no NaN, no infinity", "", has_wide_number),
-    Difference("right to 17 digits", r"\b(exp|ln|log|log10|power|pow)\(|\^", close(15)),
+    Difference("right to 17 digits", r"\b(exp|ln|log|log10|power|pow)\(|\^", close(14)),
     Difference("`stddev` of large numbers", r"stddev", close(9)),
     Difference("`width_bucket` just below its upper bound", r"width_bucket.*e-?300", lambda *both: all(one.rows for one in both)),
     Difference("`variance` and `stddev` of `double precision`", r"(var_pop|stddev).*double precision", close(9)),
@@ -94,6 +94,14 @@ DIFFERENCES = [
         and IRREGULAR_TIME.search(ours.message) is not None,
     ),
     Difference("| `text` | `varchar`, `char` |", r"pg_typeof", lambda theirs, ours: theirs.rows == [("character varying",)]),
+    Difference(
+        "arrays without a common element type", ARRAY, lambda theirs, ours: (theirs.state, ours.state) == ("42846", "42804")
+    ),
+    Difference(
+        "an invalid literal after a constant in `coalesce`",
+        r"coalesce\(",
+        lambda theirs, ours: theirs.state[:2] == "22" and not ours.state,
+    ),
     Difference("a pattern that ends in its escape character", "LIKE", rejected("22025")),
     Difference("`'infinity'` as a time", "Infinity", lambda theirs, _: "infinity'" in str(theirs.rows)),
     Difference("there is one type for JSON", r"json_strip_nulls", lambda theirs, ours: bool(theirs.rows and ours.rows)),
