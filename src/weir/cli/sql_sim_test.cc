@@ -62,6 +62,14 @@ TEST_F(SqlSim, a_key_has_one_row) {
   expect_soon("SELECT * FROM worth", {});
 }
 
+// Property: the topic of a table with a key has a row for each record with a value. Fails when a tombstone retracts a row that
+// the query never had.
+TEST_F(SqlSim, the_topic_of_a_table_has_its_records) {
+  ASSERT_THAT(ask("CREATE TABLE goods (id int PRIMARY KEY, price int)"), ElementsAre("CREATE TABLE"));
+  ASSERT_THAT(ask("INSERT INTO goods VALUES (1, 5); DELETE FROM goods"), ElementsAre("INSERT 0 1", "DELETE 1"));
+  EXPECT_THAT(ask("SELECT id, price FROM topics.goods"), ElementsAre("1|5"));
+}
+
 // Property: a view that was made anew with other columns answers with these at once. Fails when the old one's rows are taken for
 // its.
 TEST_F(SqlSim, a_replaced_view_has_its_new_columns) {

@@ -107,6 +107,7 @@ Task<Result<std::vector<streams::SourceDefinition>>> QueryService::add_topics(st
     if (const streams::SourceDefinition* const declared = store_.objects().definitions.source_of_topic(topic)) {
       topics.push_back(*declared);
       topics.back().name = relation;
+      topics.back().skips_tombstones = true;
     } else {
       Result<streams::SourceDefinition> found = co_await topic_columns_.find(topic);
       if (!found && found.error().code() == ErrorCode::kUnknownTopicOrPartition && privileges_.is_limited(*who))

@@ -43,6 +43,7 @@ struct SourceDefinition {
   // Columns that are read from the record's key (row_record.h), not from its value. With them a record without a value is a row
   // of weight -1 that has these columns alone: what had this key is gone.
   std::vector<size_t> key = {};
+  bool skips_tombstones = false;  // also with a key: each record is a row, and no row goes
 };
 // After the declared columns: _key text, _partition integer, _offset bigint, _timestamp timestamptz, _headers jsonb.
 inline constexpr size_t kHiddenColumns = 5;

@@ -69,7 +69,7 @@ void SourceRows::begin(PartitionIndex partition, size_t clock) {
 void SourceRows::add(const record::Record& record) {
   WEIR_ASSERT(!runs_.empty() && !is_full());
   if (!record.value) ++counts_.tombstones;
-  if (!record.value && definition_.key.empty()) return;
+  if (!record.value && (definition_.key.empty() || definition_.skips_tombstones)) return;
   field_errors_.clear();
   const Result<void> read = read_value(record);
   if (!read) {
