@@ -9,6 +9,6 @@ add_test(NAME sql_scripts_compare COMMAND ${here}/compare)
 add_test(NAME sql_random COMMAND ${here}/random --seeds 600 --answer $<TARGET_FILE:weir_answer>)
 add_test(NAME sql_manual_coverage COMMAND ${here}/manual_coverage)
 # The seeds are fixed, so a faster machine runs no statement that a slower one has not passed.
-add_test(NAME sql_differential COMMAND ${here}/differential --weir $<TARGET_FILE:weir> --seed 1 --seeds 30 --seconds 120)
+add_test(NAME sql_differential COMMAND ${here}/differential --weir $<TARGET_FILE:weir> --seed 1 --seeds 40 --seconds 120)
 set_tests_properties(sql_differences sql_scripts_compare sql_random sql_manual_coverage PROPERTIES TIMEOUT 300)
 set_tests_properties(sql_differential PROPERTIES TIMEOUT 600)

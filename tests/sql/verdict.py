@@ -1,5 +1,6 @@
 """Whether Weir's outcome of a statement agrees with PostgreSQL's, and the documented differences."""
 
+import math
 import re
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -15,11 +16,11 @@ WITH_NUMBERS = WITH_NUMERIC | {FLOAT8, FLOAT8_ARRAY}
 NUMBER = re.compile(r"-?\d+(\.\d+)?(e[-+]?\d+)?")
 
 
-def by_value(outcome: Outcome, digits: int = 38) -> list[Row]:
+def by_value(outcome: Outcome) -> list[Row]:
     """The rows with each number in one form: of equal values, 1.0 and 1.00, a group may show either."""
 
     def plain(number: re.Match[str]) -> str:
-        return f"{Decimal(number[0]):.{digits - 1}e}" if Decimal(number[0]) else "0"
+        return f"{Decimal(number[0]):.37e}" if Decimal(number[0]) else "0"
 
     def cell(value: str | None, oid: int) -> str | None:
         return NUMBER.sub(plain, value) if value is not None and oid in WITH_NUMBERS else value
@@ -62,8 +63,15 @@ def accepted(*states: str) -> Callable[[Outcome, Outcome], bool]:
 
 
 def close(digits: int) -> Callable[[Outcome, Outcome], bool]:
-    """Both return rows, which agree in the first digits."""
-    return lambda theirs, ours: not theirs.state and not ours.state and by_value(theirs, digits) == by_value(ours, digits)
+    """Both return one number, and the numbers agree in the first digits."""
+
+    def applies(theirs: Outcome, ours: Outcome) -> bool:
+        values = [str(value) for outcome in (theirs, ours) for row in outcome.rows for value in row]
+        if not same_types(theirs, ours) or len(values) != 2 or not all(map(NUMBER.fullmatch, values)):
+            return False
+        return math.isclose(float(values[0]), float(values[1]), rel_tol=10.0**-digits)
+
+    return applies
 
 
 def has_wide_number(theirs: Outcome, _: Outcome) -> bool:
@@ -102,6 +110,7 @@ DIFFERENCES = [
         r"coalesce\(",
         lambda theirs, ours: theirs.state[:2] == "22" and not ours.state,
     ),
+    Difference("`\\b` in a regular expression", r"SIMILAR TO .*\\b", lambda *both: all(one.rows for one in both)),
     Difference("a pattern that ends in its escape character", "LIKE", rejected("22025")),
     Difference("`'infinity'` as a time", "Infinity", lambda theirs, _: "infinity'" in str(theirs.rows)),
     Difference("there is one type for JSON", r"json_strip_nulls", lambda theirs, ours: bool(theirs.rows and ours.rows)),
