@@ -1,5 +1,7 @@
 #include "weir/pgwire/session_command.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include "weir/columnar/field_name.h"
