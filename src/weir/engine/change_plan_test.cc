@@ -99,7 +99,7 @@ TEST_F(ChangePlanTest, jobs_do_not_follow_each_other) {
 // Property: a unit replaces only its own user's objects.
 TEST_F(ChangePlanTest, units_of_different_users_do_not_collide) {
   execute(sales_source() + kSums, "views.sql", "User:alice");
-  execute("CREATE VIEW one AS SELECT 1", "views.sql", "User:bob");
+  execute("CREATE VIEW one AS SELECT k FROM s", "views.sql", "User:bob");
   EXPECT_NE(objects_.entry("sums"), nullptr);
   execute(sales_source(), "views.sql", "User:alice");
   EXPECT_EQ(objects_.entry("sums"), nullptr);

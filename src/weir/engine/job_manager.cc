@@ -49,6 +49,9 @@ streams::JobStatus JobManager::status(std::string_view name) const {
   streams::JobStatus status = job == nullptr ? streams::JobStatus() : job->status(name);
   if (const auto invalid = objects.invalid.find(name); invalid != objects.invalid.end()) status.failure = invalid->second;
   const ObjectEntry* const entry = objects.entry(name);
+  // While its job is being reopened.
+  if (!status.failure && job == nullptr && entry != nullptr && entry->pause)
+    status.failure = Error(ErrorCode::kUnavailable, entry->pause->reason);
   const auto successor = entry != nullptr && entry->previous ? jobs_.find(entry->job) : jobs_.end();
   if (status.failure || successor == jobs_.end()) return status;
   if (const std::optional<Error> reason = successor->second->stop_reason(name))
