@@ -31,15 +31,29 @@ std::optional<std::string> message_of(const Response& answer) {
   return std::nullopt;
 }
 
+template <typename Response>
+std::optional<Error> controller_error(const Response& response) {
+  if (response.error_code != ErrorCode::kNone) return told(response.error_code, message_of(response)).error();
+  // During a controller failover, DescribeQuorum reports NOT_LEADER_OR_FOLLOWER for its one partition.
+  if constexpr (std::is_same_v<Response, protocol::DescribeQuorumResponse>) {
+    for (const auto& topic : response.topics) {
+      for (const auto& partition : topic.partitions) {
+        if (partition.error_code != ErrorCode::kNone) return told(partition.error_code, partition.error_message).error();
+      }
+    }
+  }
+  return std::nullopt;
+}
+
 // A controller that just changed, or has too much to do, is asked again.
 template <typename Request>
 Task<Result<typename Request::Response>> ask_controller(Cluster& cluster, Request request, Patience patience) {
   for (int attempt = 0;; ++attempt) {
     WEIR_CO_TRY(typename Request::Response answer, co_await cluster.call_any(request, patience));
-    if (answer.error_code == ErrorCode::kNone) co_return answer;
-    Error why = told(answer.error_code, message_of(answer)).error();
-    if (reaction_to(answer.error_code) == Reaction::kFail) co_return fail(std::move(why));
-    WEIR_CO_CHECK(co_await cluster.back_off(attempt, std::move(why), patience));
+    std::optional<Error> why = controller_error(answer);
+    if (!why) co_return answer;
+    if (reaction_to(why->code()) == Reaction::kFail) co_return fail(std::move(*why));
+    WEIR_CO_CHECK(co_await cluster.back_off(attempt, std::move(*why), patience));
   }
 }
 
@@ -88,7 +102,6 @@ Task<Result<QuorumState>> ClusterAdmin::quorum(Patience patience) {
   if (answer.topics.size() != 1 || answer.topics[0].partitions.size() != 1)
     co_return fail(ErrorCode::kMalformedFrame, "the cluster does not describe its quorum");
   const auto& told_of = answer.topics[0].partitions[0];
-  if (told_of.error_code != ErrorCode::kNone) co_return told(told_of.error_code, told_of.error_message);
   QuorumState state{.leader = told_of.leader_id, .epoch = told_of.leader_epoch};
   for (const auto& voter : told_of.current_voters) state.voters.push_back(replica_of(voter));
   for (const auto& observer : told_of.observers) state.observers.push_back(replica_of(observer));
