@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "weir/cli/line_fates.h"
+#include "weir/cli/line_outcomes.h"
 #include "weir/runtime/environment.h"
 #include "weir/runtime/stop.h"
 

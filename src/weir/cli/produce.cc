@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include "weir/cli/input_lines.h"
-#include "weir/cli/line_fates.h"
+#include "weir/cli/line_outcomes.h"
 #include "weir/cli/produce_line.h"
 #include "weir/cli/record_format.h"
 #include "weir/cli/record_time.h"

@@ -6,8 +6,8 @@
 
 #include <fmt/format.h>
 
-#include "weir/command/missing_right.h"
-#include "weir/command/way.h"
+#include "weir/command/missing_permission.h"
+#include "weir/command/connection_options.h"
 #include "weir/command/words.h"
 #include "weir/tls/dialer.h"
 

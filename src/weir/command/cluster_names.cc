@@ -6,7 +6,7 @@
 #include "weir/client/admin_groups.h"
 #include "weir/client/admin_transactions.h"
 #include "weir/command/client_command.h"
-#include "weir/command/way.h"
+#include "weir/command/connection_options.h"
 #include "weir/tls/dialer.h"
 
 namespace weir::command {

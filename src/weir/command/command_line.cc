@@ -6,7 +6,7 @@
 #include "weir/command/complete.h"
 #include "weir/command/output.h"
 #include "weir/command/report.h"
-#include "weir/command/usage_sentence.h"
+#include "weir/command/usage_error.h"
 
 namespace weir::command {
 namespace {

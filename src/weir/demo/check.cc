@@ -3,8 +3,8 @@
 
 #include "weir/command/command.h"
 #include "weir/command/progress.h"
-#include "weir/demo/play.h"
-#include "weir/demo/words.h"
+#include "weir/demo/demo_session.h"
+#include "weir/demo/runner.h"
 
 namespace weir::demo {
 

@@ -14,7 +14,7 @@
 #include "weir/command/report.h"
 #include "weir/demo/shop_events.h"
 #include "weir/demo/shop_tally.h"
-#include "weir/demo/story.h"
+#include "weir/demo/scenario.h"
 
 namespace weir::demo {
 

@@ -7,8 +7,8 @@
 #include "weir/codec/json.h"
 #include "weir/command/command.h"
 #include "weir/command/progress.h"
-#include "weir/demo/play.h"
-#include "weir/demo/words.h"
+#include "weir/demo/demo_session.h"
+#include "weir/demo/runner.h"
 #include "weir/http/fetch.h"
 
 namespace weir::demo {

@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "weir/shell/line_editor.h"
-#include "weir/shell/names.h"
+#include "weir/shell/relations.h"
 
 namespace weir::shell {
 

@@ -14,7 +14,7 @@
 #include "weir/base/bytes.h"
 #include "weir/base/error.h"
 #include "weir/runtime/environment.h"
-#include "weir/shell/answer.h"
+#include "weir/shell/result_handler.h"
 
 namespace weir::tls {
 class Network;

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "weir/shell/answer.h"
+#include "weir/shell/result_handler.h"
 #include "weir/shell/table_text.h"
 
 namespace weir::shell {

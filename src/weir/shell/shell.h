@@ -8,8 +8,8 @@
 
 #include "weir/shell/client.h"
 #include "weir/shell/line_editor.h"
-#include "weir/shell/names.h"
 #include "weir/shell/printer.h"
+#include "weir/shell/relations.h"
 #include "weir/shell/statement_scan.h"
 
 namespace weir::shell {

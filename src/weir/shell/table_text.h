@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "weir/shell/answer.h"
+#include "weir/shell/result_handler.h"
 
 namespace weir::shell {
 

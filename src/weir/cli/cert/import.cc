@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "weir/cli/cert/own_node.h"
+#include "weir/cli/cert/local_node.h"
 #include "weir/command/client_file.h"
 #include "weir/command/command.h"
 #include "weir/command/data_dir.h"

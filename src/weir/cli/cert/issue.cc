@@ -4,7 +4,7 @@
 #include <fmt/format.h>
 
 #include "weir/base/utf8.h"
-#include "weir/cli/cert/own_node.h"
+#include "weir/cli/cert/local_node.h"
 #include "weir/command/command.h"
 #include "weir/command/json_text.h"
 #include "weir/command/report.h"

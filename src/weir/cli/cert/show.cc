@@ -6,14 +6,14 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "weir/cli/cert/own_node.h"
+#include "weir/cli/cert/local_node.h"
 #include "weir/client/bootstrap.h"
 #include "weir/command/client_file.h"
 #include "weir/command/client_properties.h"
 #include "weir/command/command.h"
 #include "weir/command/json_text.h"
-#include "weir/command/kept_login.h"
 #include "weir/command/report.h"
+#include "weir/command/saved_login.h"
 #include "weir/command/text_width.h"
 #include "weir/command/when.h"
 #include "weir/command/whole_file.h"

@@ -3,13 +3,13 @@
 
 #include <fmt/format.h>
 
-#include "weir/cli/cert/own_node.h"
+#include "weir/cli/cert/local_node.h"
 #include "weir/cli/cert/trust_stores.h"
 #include "weir/command/client_properties.h"
 #include "weir/command/command.h"
 #include "weir/command/data_dir.h"
-#include "weir/command/kept_login.h"
 #include "weir/command/report.h"
+#include "weir/command/saved_login.h"
 #include "weir/command/whole_file.h"
 #include "weir/tls/facts.h"
 

@@ -3,7 +3,7 @@
 
 #include <fmt/format.h>
 
-#include "weir/cli/config/subject.h"
+#include "weir/cli/config/target.h"
 #include "weir/command/command.h"
 #include "weir/command/json_text.h"
 #include "weir/command/table.h"

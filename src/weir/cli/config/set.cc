@@ -1,7 +1,7 @@
 // weir config set.
 #include <fmt/format.h>
 
-#include "weir/cli/config/subject.h"
+#include "weir/cli/config/target.h"
 #include "weir/command/amounts.h"
 #include "weir/command/command.h"
 #include "weir/command/words.h"

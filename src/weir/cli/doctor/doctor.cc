@@ -10,7 +10,7 @@
 #include "weir/base/internal_topics.h"
 #include "weir/cli/doctor/findings.h"
 #include "weir/cli/doctor/security.h"
-#include "weir/cli/doctor/shown_certificate.h"
+#include "weir/cli/doctor/served_certificate.h"
 #include "weir/cli/doctor/views.h"
 #include "weir/client/admin_brokers.h"
 #include "weir/command/broker_probe.h"

@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "weir/cli/doctor/shown_certificate.h"
+#include "weir/cli/doctor/served_certificate.h"
 
 namespace weir::cli {
 namespace {

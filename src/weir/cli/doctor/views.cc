@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "weir/cli/doctor/shown_certificate.h"
+#include "weir/cli/doctor/served_certificate.h"
 
 namespace weir::cli {
 namespace {

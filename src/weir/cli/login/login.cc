@@ -3,15 +3,15 @@
 
 #include <fmt/format.h>
 
-#include "weir/cli/login/server_asked.h"
+#include "weir/cli/login/server_probe.h"
 #include "weir/cli/login/terminal.h"
 #include "weir/client/bootstrap.h"
 #include "weir/command/client_file.h"
 #include "weir/command/client_properties.h"
 #include "weir/command/command.h"
 #include "weir/command/confirm.h"
-#include "weir/command/kept_login.h"
 #include "weir/command/report.h"
+#include "weir/command/saved_login.h"
 #include "weir/command/text_width.h"
 #include "weir/command/whole_file.h"
 #include "weir/runtime/private_file.h"

@@ -7,8 +7,8 @@
 #include <fmt/format.h>
 
 #include "weir/command/command.h"
-#include "weir/command/kept_login.h"
 #include "weir/command/report.h"
+#include "weir/command/saved_login.h"
 
 namespace weir::cli {
 

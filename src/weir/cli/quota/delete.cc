@@ -3,7 +3,7 @@
 
 #include <fmt/format.h>
 
-#include "weir/cli/quota/subject.h"
+#include "weir/cli/quota/entity.h"
 #include "weir/command/amounts.h"
 #include "weir/command/command.h"
 

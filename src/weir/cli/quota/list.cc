@@ -1,7 +1,7 @@
 // weir quota list.
 #include <fmt/format.h>
 
-#include "weir/cli/quota/subject.h"
+#include "weir/cli/quota/entity.h"
 #include "weir/command/amounts.h"
 #include "weir/command/command.h"
 #include "weir/command/json_text.h"

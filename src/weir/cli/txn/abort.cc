@@ -7,7 +7,7 @@
 
 #include <fmt/format.h>
 
-#include "weir/cli/txn/subject.h"
+#include "weir/cli/txn/target.h"
 #include "weir/command/amounts.h"
 #include "weir/command/command.h"
 #include "weir/command/json_text.h"

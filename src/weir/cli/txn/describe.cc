@@ -1,7 +1,7 @@
 // weir txn describe.
 #include <fmt/format.h>
 
-#include "weir/cli/txn/subject.h"
+#include "weir/cli/txn/target.h"
 #include "weir/command/amounts.h"
 #include "weir/command/command.h"
 #include "weir/command/group_command.h"

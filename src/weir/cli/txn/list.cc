@@ -1,7 +1,7 @@
 // weir txn list.
 #include <fmt/format.h>
 
-#include "weir/cli/txn/subject.h"
+#include "weir/cli/txn/target.h"
 #include "weir/command/command.h"
 #include "weir/command/json_text.h"
 #include "weir/command/table.h"

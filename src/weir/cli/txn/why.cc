@@ -1,7 +1,7 @@
 // weir txn why: who keeps readers waiting, and for how long.
 #include <fmt/format.h>
 
-#include "weir/cli/txn/subject.h"
+#include "weir/cli/txn/target.h"
 #include "weir/command/amounts.h"
 #include "weir/command/command.h"
 #include "weir/command/json_text.h"

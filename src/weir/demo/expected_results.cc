@@ -1,4 +1,4 @@
-#include "weir/demo/ledger.h"
+#include "weir/demo/expected_results.h"
 
 namespace weir::demo {
 namespace {

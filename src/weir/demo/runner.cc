@@ -1,4 +1,4 @@
-#include "weir/demo/words.h"
+#include "weir/demo/runner.h"
 
 #include <fmt/format.h>
 

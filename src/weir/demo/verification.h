@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "weir/demo/ledger.h"
+#include "weir/demo/expected_results.h"
 #include "weir/http/fetch.h"
 
 namespace weir::demo {

@@ -1,4 +1,4 @@
-#include "weir/demo/stage.h"
+#include "weir/demo/demo_node.h"
 
 #include <signal.h>
 

@@ -1,4 +1,4 @@
-#include "weir/cli/txn/subject.h"
+#include "weir/cli/txn/target.h"
 
 #include <charconv>
 

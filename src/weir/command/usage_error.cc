@@ -1,4 +1,4 @@
-#include "weir/command/usage_sentence.h"
+#include "weir/command/usage_error.h"
 
 #include <algorithm>
 #include <cctype>

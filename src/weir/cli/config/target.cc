@@ -1,4 +1,4 @@
-#include "weir/cli/config/subject.h"
+#include "weir/cli/config/target.h"
 
 namespace weir::cli {
 

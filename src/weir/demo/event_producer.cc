@@ -1,4 +1,4 @@
-#include "weir/demo/feeder.h"
+#include "weir/demo/event_producer.h"
 
 #include <fmt/format.h>
 

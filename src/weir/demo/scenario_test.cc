@@ -1,10 +1,10 @@
 // The story keeps its word, so that what the ledger expects is what a shop would see.
-#include "weir/demo/story.h"
+#include "weir/demo/scenario.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "weir/demo/ledger.h"
+#include "weir/demo/expected_results.h"
 
 namespace weir::demo {
 namespace {

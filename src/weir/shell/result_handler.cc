@@ -1,4 +1,4 @@
-#include "weir/shell/answer.h"
+#include "weir/shell/result_handler.h"
 
 #include <algorithm>
 

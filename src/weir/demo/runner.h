@@ -4,7 +4,7 @@
 #include <functional>
 #include <string>
 
-#include "weir/demo/play.h"
+#include "weir/demo/demo_session.h"
 
 namespace weir::demo {
 

@@ -1,4 +1,4 @@
-#include "weir/cli/cert/own_node.h"
+#include "weir/cli/cert/local_node.h"
 
 #include <fmt/format.h>
 

@@ -1,4 +1,4 @@
-#include "weir/command/kept_login.h"
+#include "weir/command/saved_login.h"
 
 #include <unistd.h>
 

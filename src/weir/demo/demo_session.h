@@ -9,9 +9,9 @@
 #include <string>
 
 #include "weir/client/cluster.h"
-#include "weir/demo/auditor.h"
-#include "weir/demo/feeder.h"
-#include "weir/demo/stage.h"
+#include "weir/demo/demo_node.h"
+#include "weir/demo/event_producer.h"
+#include "weir/demo/verification.h"
 
 namespace weir::demo {
 

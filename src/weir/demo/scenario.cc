@@ -1,4 +1,4 @@
-#include "weir/demo/story.h"
+#include "weir/demo/scenario.h"
 
 #include <algorithm>
 

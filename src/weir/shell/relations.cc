@@ -1,4 +1,4 @@
-#include "weir/shell/names.h"
+#include "weir/shell/relations.h"
 
 #include <algorithm>
 #include <map>

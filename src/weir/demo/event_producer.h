@@ -8,7 +8,7 @@
 #include <string>
 
 #include "weir/client/producer.h"
-#include "weir/demo/ledger.h"
+#include "weir/demo/expected_results.h"
 
 namespace weir::demo {
 

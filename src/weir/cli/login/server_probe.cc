@@ -1,4 +1,4 @@
-#include "weir/cli/login/server_asked.h"
+#include "weir/cli/login/server_probe.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "weir/demo/play.h"
+#include "weir/demo/demo_session.h"
 
 #include <signal.h>
 #include <unistd.h>

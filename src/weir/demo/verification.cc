@@ -1,4 +1,4 @@
-#include "weir/demo/auditor.h"
+#include "weir/demo/verification.h"
 
 #include <charconv>
 

@@ -1,4 +1,4 @@
-#include "weir/cli/line_fates.h"
+#include "weir/cli/line_outcomes.h"
 
 #include <gtest/gtest.h>
 

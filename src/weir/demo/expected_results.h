@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "weir/demo/story.h"
+#include "weir/demo/scenario.h"
 
 namespace weir::demo {
 

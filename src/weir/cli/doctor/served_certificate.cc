@@ -1,4 +1,4 @@
-#include "weir/cli/doctor/shown_certificate.h"
+#include "weir/cli/doctor/served_certificate.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "weir/command/way.h"
+#include "weir/command/connection_options.h"
 
 #include <optional>
 
@@ -6,7 +6,7 @@
 
 #include "weir/command/client_command.h"
 #include "weir/command/data_dir.h"
-#include "weir/command/kept_login.h"
+#include "weir/command/saved_login.h"
 
 namespace weir::command {
 

@@ -1,4 +1,4 @@
-#include "weir/command/missing_right.h"
+#include "weir/command/missing_permission.h"
 
 #include <gtest/gtest.h>
 

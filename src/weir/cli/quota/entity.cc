@@ -1,4 +1,4 @@
-#include "weir/cli/quota/subject.h"
+#include "weir/cli/quota/entity.h"
 
 #include <fmt/format.h>
 
