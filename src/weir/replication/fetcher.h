@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "weir/protocol/fetch.h"
-#include "weir/replication/following.h"
+#include "weir/replication/follower_state.h"
 #include "weir/replication/partition.h"
 #include "weir/rpc/pool.h"
 #include "weir/runtime/event.h"

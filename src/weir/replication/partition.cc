@@ -5,8 +5,8 @@
 #include <fmt/ranges.h>
 
 #include "weir/record/gap.h"
-#include "weir/replication/following.h"
-#include "weir/replication/leading.h"
+#include "weir/replication/follower_state.h"
+#include "weir/replication/leader_state.h"
 
 namespace weir::replication {
 

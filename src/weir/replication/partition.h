@@ -24,7 +24,7 @@
 #include "weir/metadata/image.h"
 #include "weir/record/validate.h"
 #include "weir/replication/fetch_plan.h"
-#include "weir/replication/in_sync.h"
+#include "weir/replication/isr_state.h"
 #include "weir/replication/partition_config.h"
 #include "weir/runtime/environment.h"
 #include "weir/runtime/wait_queue.h"

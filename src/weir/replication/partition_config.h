@@ -5,7 +5,7 @@
 
 #include "weir/metadata/topic_config.h"
 #include "weir/record/validate.h"
-#include "weir/storage/clean/choice.h"
+#include "weir/storage/clean/selection.h"
 #include "weir/storage/log_options.h"
 
 namespace weir::replication {

@@ -2,7 +2,7 @@
 #include <algorithm>
 
 #include "weir/record/batches.h"
-#include "weir/replication/following.h"
+#include "weir/replication/follower_state.h"
 #include "weir/replication/partition.h"
 
 namespace weir::replication {

@@ -1,5 +1,5 @@
 // Leading a partition of which others keep copies.
-#include "weir/replication/leading.h"
+#include "weir/replication/leader_state.h"
 #include "weir/replication/partition.h"
 
 namespace weir::replication {

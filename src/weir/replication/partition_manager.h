@@ -18,7 +18,7 @@
 #include <vector>
 
 #include "weir/metadata/service.h"
-#include "weir/replication/copy_throttle.h"
+#include "weir/replication/replication_quota.h"
 #include "weir/replication/log_moves.h"
 #include "weir/replication/partition.h"
 #include "weir/replication/replication.h"

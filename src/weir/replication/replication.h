@@ -11,7 +11,7 @@
 
 #include "weir/metadata/delta.h"
 #include "weir/metadata/static_config.h"
-#include "weir/replication/directory_reports.h"
+#include "weir/replication/directory_assignments.h"
 #include "weir/replication/fetcher.h"
 #include "weir/replication/isr_changes.h"
 #include "weir/runtime/task_group.h"

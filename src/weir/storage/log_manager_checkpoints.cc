@@ -2,7 +2,7 @@
 #include <fmt/format.h>
 
 #include "weir/runtime/executor.h"
-#include "weir/storage/clean/log_to_clean.h"
+#include "weir/storage/clean/cleanable_log.h"
 #include "weir/storage/log_manager_core.h"
 
 namespace weir::storage {

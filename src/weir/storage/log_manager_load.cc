@@ -4,7 +4,7 @@
 
 #include "weir/base/assert.h"
 #include "weir/base/internal_topics.h"
-#include "weir/storage/clean/log_to_clean.h"
+#include "weir/storage/clean/cleanable_log.h"
 #include "weir/storage/log_manager_core.h"
 #include "weir/storage/partition_metadata.h"
 #include "weir/storage/segment_files.h"

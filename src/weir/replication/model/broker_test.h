@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "weir/replication/fetch_plan.h"
-#include "weir/replication/in_sync.h"
+#include "weir/replication/isr_state.h"
 #include "weir/replication/model/controller_test.h"
 #include "weir/replication/model/events_test.h"
 #include "weir/replication/model/history_test.h"

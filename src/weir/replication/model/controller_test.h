@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "weir/metadata/image.h"
-#include "weir/replication/in_sync.h"
+#include "weir/replication/isr_state.h"
 
 namespace weir::replication::model {
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "weir/record/record.h"
-#include "weir/storage/clean/pass.h"
+#include "weir/storage/clean/cleaning_pass.h"
 #include "weir/storage/testing/log_kit.h"
 
 namespace weir::storage::testing {

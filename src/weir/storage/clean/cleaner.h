@@ -14,7 +14,7 @@
 #include <set>
 #include <string_view>
 
-#include "weir/storage/clean/pass.h"
+#include "weir/storage/clean/cleaning_pass.h"
 #include "weir/storage/log_manager.h"
 
 namespace weir::storage {

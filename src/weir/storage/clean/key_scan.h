@@ -9,7 +9,7 @@
 
 #include "weir/record/batches.h"
 #include "weir/storage/clean/key_table.h"
-#include "weir/storage/clean/outcomes.h"
+#include "weir/storage/clean/transaction_tracker.h"
 
 namespace weir::storage {
 

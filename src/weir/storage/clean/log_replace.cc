@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "weir/base/assert.h"
-#include "weir/storage/clean/log_to_clean.h"
+#include "weir/storage/clean/cleanable_log.h"
 #include "weir/storage/log_core.h"
 
 namespace weir::storage {

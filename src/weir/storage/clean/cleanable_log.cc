@@ -1,4 +1,4 @@
-#include "weir/storage/clean/log_to_clean.h"
+#include "weir/storage/clean/cleanable_log.h"
 
 #include <algorithm>
 

@@ -2,7 +2,7 @@
 // does.
 #include <gtest/gtest.h>
 
-#include "weir/replication/following.h"
+#include "weir/replication/follower_state.h"
 #include "weir/replication/partition.h"
 #include "weir/replication/partition_state_test.h"
 #include "weir/runtime/task_group.h"

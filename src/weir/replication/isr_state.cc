@@ -1,4 +1,4 @@
-#include "weir/replication/in_sync.h"
+#include "weir/replication/isr_state.h"
 
 #include <algorithm>
 #include <utility>

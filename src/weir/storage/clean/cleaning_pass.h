@@ -9,10 +9,10 @@
 //          - a pass that ends early, for whatever reason, leaves a log that reads as before
 #pragma once
 
-#include "weir/storage/clean/choice.h"
 #include "weir/storage/clean/chunk_reader.h"
-#include "weir/storage/clean/keep.h"
-#include "weir/storage/clean/log_to_clean.h"
+#include "weir/storage/clean/cleanable_log.h"
+#include "weir/storage/clean/record_filter.h"
+#include "weir/storage/clean/selection.h"
 #include "weir/storage/clean/throttle.h"
 
 namespace weir::storage {

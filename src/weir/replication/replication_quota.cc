@@ -1,4 +1,4 @@
-#include "weir/replication/copy_throttle.h"
+#include "weir/replication/replication_quota.h"
 
 #include <algorithm>
 #include <charconv>

@@ -1,5 +1,5 @@
 // Throttled copying, without brokers.
-#include "weir/replication/copy_throttle.h"
+#include "weir/replication/replication_quota.h"
 
 #include <gtest/gtest.h>
 

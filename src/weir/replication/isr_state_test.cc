@@ -1,6 +1,6 @@
 #include <gtest/gtest.h>
 
-#include "weir/replication/in_sync.h"
+#include "weir/replication/isr_state.h"
 #include "weir/replication/partition_state_test.h"
 
 namespace weir::replication {

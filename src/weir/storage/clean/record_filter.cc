@@ -1,4 +1,4 @@
-#include "weir/storage/clean/keep.h"
+#include "weir/storage/clean/record_filter.h"
 
 #include <algorithm>
 #include <limits>

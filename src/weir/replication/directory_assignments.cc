@@ -1,4 +1,4 @@
-#include "weir/replication/directory_reports.h"
+#include "weir/replication/directory_assignments.h"
 
 #include <algorithm>
 

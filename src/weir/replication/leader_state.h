@@ -7,7 +7,7 @@
 #include <optional>
 
 #include "weir/replication/followers.h"
-#include "weir/replication/in_sync.h"
+#include "weir/replication/isr_state.h"
 
 namespace weir::replication {
 

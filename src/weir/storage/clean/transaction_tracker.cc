@@ -1,4 +1,4 @@
-#include "weir/storage/clean/outcomes.h"
+#include "weir/storage/clean/transaction_tracker.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "weir/storage/clean/choice.h"
+#include "weir/storage/clean/selection.h"
 
 #include <algorithm>
 

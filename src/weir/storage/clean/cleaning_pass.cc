@@ -1,4 +1,4 @@
-#include "weir/storage/clean/pass.h"
+#include "weir/storage/clean/cleaning_pass.h"
 
 #include <algorithm>
 
