@@ -11,12 +11,12 @@ using protocol::AssignReplicasToDirsRequest;
 using protocol::AssignReplicasToDirsResponse;
 using runtime::Task;
 
-Uuid DirectoryReports::directory_of(const Partition& partition) const {
+Uuid DirectoryAssignments::directory_of(const Partition& partition) const {
   return logs_.directories().at(logs_.directory_of(partition.name().topic, partition.name().partition)).id;
 }
 
-void DirectoryReports::compare(const Partition& partition, const metadata::Partition& state) {
-  if (!has_several_) return;
+void DirectoryAssignments::compare(const Partition& partition, const metadata::Partition& state) {
+  if (!has_multiple_dirs_) return;
   const auto own = std::ranges::find(state.replicas, self_);
   const auto place = static_cast<size_t>(own - state.replicas.begin());
   if (place >= state.directories.size()) return;
@@ -24,30 +24,31 @@ void DirectoryReports::compare(const Partition& partition, const metadata::Parti
   moved(partition.id());
 }
 
-void DirectoryReports::moved(const PartitionId& partition) {
+void DirectoryAssignments::moved(const PartitionId& partition) {
   due_.insert(partition);
   has_due_.set();
 }
 
-Task<void> DirectoryReports::run(metadata::ControllerLink& controller, runtime::StopToken stop) {
+Task<void> DirectoryAssignments::run(metadata::ControllerLink& controller, runtime::StopToken stop) {
   for (;;) {
     const Result<void> woken = co_await has_due_.wait(environment_.executor, Deadline::never(), stop);
     if (!woken) co_return;
     const bool done = co_await report(controller, stop);
     if (due_.empty()) has_due_.reset();
     if (done) continue;
-    const Result<void> slept = co_await runtime::sleep_until(environment_.executor, environment_.executor.now() + kPause, stop);
+    const Result<void> slept =
+        co_await runtime::sleep_until(environment_.executor, environment_.executor.now() + kRetryBackoff, stop);
     if (!slept) co_return;
   }
 }
 
 // What is answered, with whatever result, is not asked again: a change of the image is compared anew.
-Task<bool> DirectoryReports::report(metadata::ControllerLink& controller, runtime::StopToken stop) {
+Task<bool> DirectoryAssignments::report(metadata::ControllerLink& controller, runtime::StopToken stop) {
   std::map<Uuid, std::map<Uuid, std::vector<PartitionIndex>>> found;
-  std::vector<PartitionId> asked;
+  std::vector<PartitionId> requested;
   for (const PartitionId& id : due_) {
-    if (asked.size() == kReplicasPerRequest) break;
-    asked.push_back(id);
+    if (requested.size() == kReplicasPerRequest) break;
+    requested.push_back(id);
     const PartitionRef partition = partitions_.find(id.topic_id, id.index);
     if (partition) found[directory_of(*partition)][id.topic_id].push_back(id.index);
   }
@@ -64,11 +65,11 @@ Task<bool> DirectoryReports::report(metadata::ControllerLink& controller, runtim
     }
   }
   if (!found.empty()) {
-    const Deadline deadline = Deadline::at(environment_.executor.now() + kPatience);
-    const Result<AssignReplicasToDirsResponse> answer = co_await controller.ask(std::move(request), {deadline, stop});
-    if (!answer || answer->error_code != ErrorCode::kNone) co_return false;
+    const Deadline deadline = Deadline::at(environment_.executor.now() + kRequestTimeout);
+    const Result<AssignReplicasToDirsResponse> response = co_await controller.ask(std::move(request), {deadline, stop});
+    if (!response || response->error_code != ErrorCode::kNone) co_return false;
   }
-  for (const PartitionId& id : asked) due_.erase(id);
+  for (const PartitionId& id : requested) due_.erase(id);
   co_return true;
 }
 

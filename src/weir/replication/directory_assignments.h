@@ -17,19 +17,19 @@ namespace weir::replication {
 
 class PartitionManager;
 
-class DirectoryReports {
+class DirectoryAssignments {
  public:
   static constexpr size_t kReplicasPerRequest = 2000;
-  static constexpr Duration kPatience = 10s;
-  static constexpr Duration kPause = 1s;  // after an error
+  static constexpr Duration kRequestTimeout = 10s;
+  static constexpr Duration kRetryBackoff = 1s;  // after an error
 
-  DirectoryReports(runtime::Environment& environment, PartitionManager& partitions, const storage::LogManager& logs,
-                   BrokerId self)
+  DirectoryAssignments(runtime::Environment& environment, PartitionManager& partitions, const storage::LogManager& logs,
+                       BrokerId self)
       : environment_(environment),
         partitions_(partitions),
         logs_(logs),
         self_(self),
-        has_several_(logs.directories().size() > 1) {}
+        has_multiple_dirs_(logs.directories().size() > 1) {}
 
   // `state` is the image's of a partition that is here.
   void compare(const Partition& partition, const metadata::Partition& state);
@@ -49,7 +49,7 @@ class DirectoryReports {
   PartitionManager& partitions_;
   const storage::LogManager& logs_;
   BrokerId self_;
-  bool has_several_;
+  bool has_multiple_dirs_;
   BrokerEpoch epoch_ = kNoBrokerEpoch;
   std::set<PartitionId> due_;
   runtime::Event has_due_;

@@ -29,17 +29,17 @@ struct FollowerLog {
   LeaderEpoch latest_epoch;  // Log::latest_epoch()
 };
 
-enum class AskFor : uint8_t {
+enum class RequestKind : uint8_t {
   kRecords,  // Fetch
   kRange,    // ListOffsets: where the leader's log starts and ends
 };
 
-struct Question {
-  AskFor what = AskFor::kRecords;
+struct FetchPosition {
+  RequestKind kind = RequestKind::kRecords;
   LeaderEpoch leader_epoch;  // current_leader_epoch
   Offset offset;             // the end of this log
   LeaderEpoch last_fetched_epoch = kNoLeaderEpoch;
-  friend bool operator==(const Question&, const Question&) = default;
+  friend bool operator==(const FetchPosition&, const FetchPosition&) = default;
 };
 
 // A batch of an answer whose CRC is right.
@@ -55,7 +55,7 @@ struct Divergence {
   storage::EpochEnd here;    // Log::end_offset_for_epoch(leader.leader_epoch) of this replica
 };
 
-struct Answer {
+struct FetchOutcome {
   ErrorCode error = ErrorCode::kNone;  // also why there was no answer
   std::optional<Divergence> diverging;
   std::vector<FetchedBatch> batches;
@@ -66,17 +66,17 @@ struct Answer {
 
 // What to do with the log, in this order. Empty: nothing.
 struct LogChange {
-  std::optional<Offset> truncate_to;    // Log::truncate_to(), and the high watermark goes no further than the new end
-  std::optional<Offset> start_anew_at;  // Log::truncate_fully_and_start_at()
-  size_t append = 0;                    // so many batches of the answer, from the first
-  std::optional<Offset> log_start;      // moves up to here
+  std::optional<Offset> truncate_to;  // Log::truncate_to(), and the high watermark goes no further than the new end
+  std::optional<Offset> restart_at;   // Log::truncate_fully_and_start_at()
+  size_t append = 0;                  // so many batches of the answer, from the first
+  std::optional<Offset> log_start;    // moves up to here
   std::optional<Offset> high_watermark;
 };
 
 class FetchPlan {
  public:
-  static constexpr Duration kFirstDelay = 50ms;
-  static constexpr Duration kLongestDelay = 1s;
+  static constexpr Duration kInitialBackoff = 50ms;
+  static constexpr Duration kMaxBackoff = 1s;
 
   explicit FetchPlan(LeaderEpoch leader_epoch) : leader_epoch_(leader_epoch) {}
 
@@ -85,20 +85,20 @@ class FetchPlan {
 
   // nullopt: not before ready_at(), or, with `synced_only` (see counts_synced_end), not before all of the log is synced. The
   // offset of a question tells the leader what this replica has.
-  std::optional<Question> next(const FollowerLog& log, bool synced_only, MonoTime now) const;
+  std::optional<FetchPosition> next(const FollowerLog& log, bool synced_only, MonoTime now) const;
   MonoTime ready_at() const { return ready_at_; }
 
   // An answer to a question that is no longer what would be asked changes nothing.
-  LogChange accept(const Question& asked, const Answer& answer, const FollowerLog& log, MonoTime now);
+  LogChange accept(const FetchPosition& requested, const FetchOutcome& response, const FollowerLog& log, MonoTime now);
 
  private:
-  Question question(const FollowerLog& log) const;
+  FetchPosition position(const FollowerLog& log) const;
   void back_off(MonoTime now);
-  LogChange take_range(const Answer& answer, const FollowerLog& log, MonoTime now);
-  LogChange take_records(const Answer& answer, const FollowerLog& log, MonoTime now);
+  LogChange accept_range(const FetchOutcome& response, const FollowerLog& log, MonoTime now);
+  LogChange accept_records(const FetchOutcome& response, const FollowerLog& log, MonoTime now);
 
   LeaderEpoch leader_epoch_;
-  AskFor what_ = AskFor::kRecords;
+  RequestKind kind_ = RequestKind::kRecords;
   Duration delay_{0};
   MonoTime ready_at_;
 };

@@ -14,14 +14,14 @@ constexpr LeaderEpoch kEpoch{5};
 // From 10 to 100, committed up to 40, all synced, the last record of epoch 4.
 constexpr FollowerLog kLogTo100{Offset(10), Offset(100), Offset(100), Offset(40), LeaderEpoch(4)};
 
-Question asked_by(const FetchPlan& plan, const FollowerLog& log, MonoTime now = at(0s)) {
-  const std::optional<Question> question = plan.next(log, false, now);
-  EXPECT_TRUE(question.has_value());
-  return question.value_or(Question{});
+FetchPosition next_position(const FetchPlan& plan, const FollowerLog& log, MonoTime now = at(0s)) {
+  const std::optional<FetchPosition> position = plan.next(log, false, now);
+  EXPECT_TRUE(position.has_value());
+  return position.value_or(FetchPosition{});
 }
 
 bool is_nothing(const LogChange& change) {
-  return !change.truncate_to && !change.start_anew_at && change.append == 0 && !change.log_start && !change.high_watermark;
+  return !change.truncate_to && !change.restart_at && change.append == 0 && !change.log_start && !change.high_watermark;
 }
 
 // Property: the last fetched epoch is in every question. Fails when an empty answer makes the follower forget it: the leader
@@ -29,9 +29,9 @@ bool is_nothing(const LogChange& change) {
 TEST(FetchPlan, asks_by_what_the_log_has) {
   FetchPlan plan(kEpoch);
   for (int i = 0; i < 3; ++i) {
-    const Question question = asked_by(plan, kLogTo100);
-    EXPECT_EQ(question, (Question{AskFor::kRecords, kEpoch, Offset(100), LeaderEpoch(4)}));
-    EXPECT_TRUE(is_nothing(plan.accept(question, {.log_start = Offset(10), .high_watermark = Offset(40)}, kLogTo100, at(0s))));
+    const FetchPosition position = next_position(plan, kLogTo100);
+    EXPECT_EQ(position, (FetchPosition{RequestKind::kRecords, kEpoch, Offset(100), LeaderEpoch(4)}));
+    EXPECT_TRUE(is_nothing(plan.accept(position, {.log_start = Offset(10), .high_watermark = Offset(40)}, kLogTo100, at(0s))));
   }
 }
 
@@ -56,14 +56,14 @@ TEST(FetchPlan, cuts_where_the_logs_part) {
   for (const auto& [leader_end, end_here, cut] : kDivergences) {
     FetchPlan plan(kEpoch);
     const Divergence divergence{{LeaderEpoch(3), Offset(leader_end)}, {LeaderEpoch(3), Offset(end_here)}};
-    const Answer answer{.diverging = divergence,
-                        .batches = {{Offset(100), Offset(101), kEpoch}},
-                        .log_start = Offset(20),
-                        .high_watermark = Offset(100)};
-    const LogChange change = plan.accept(asked_by(plan, kLogTo100), answer, kLogTo100, at(0s));
+    const FetchOutcome response{.diverging = divergence,
+                                .batches = {{Offset(100), Offset(101), kEpoch}},
+                                .log_start = Offset(20),
+                                .high_watermark = Offset(100)};
+    const LogChange change = plan.accept(next_position(plan, kLogTo100), response, kLogTo100, at(0s));
     EXPECT_EQ(change.truncate_to, Offset(cut));
     EXPECT_EQ(change.append, 0u);
-    EXPECT_FALSE(change.high_watermark || change.log_start || change.start_anew_at);
+    EXPECT_FALSE(change.high_watermark || change.log_start || change.restart_at);
   }
 }
 
@@ -71,19 +71,20 @@ TEST(FetchPlan, cuts_where_the_logs_part) {
 // election is appended.
 TEST(FetchPlan, ignores_answers_to_older_questions) {
   FetchPlan plan(kEpoch);
-  const Question now = asked_by(plan, kLogTo100);
-  Question of_older_epoch = now;
+  const FetchPosition now = next_position(plan, kLogTo100);
+  FetchPosition of_older_epoch = now;
   of_older_epoch.leader_epoch = LeaderEpoch(4);
-  Question from_elsewhere = now;
+  FetchPosition from_elsewhere = now;
   from_elsewhere.offset = Offset(99);
-  Question after_another = now;
+  FetchPosition after_another = now;
   after_another.last_fetched_epoch = LeaderEpoch(3);
-  const Answer answer{.batches = {{Offset(100), Offset(105), kEpoch}}, .log_start = Offset(10), .high_watermark = Offset(103)};
-  for (const Question& old : {of_older_epoch, from_elsewhere, after_another}) {
-    EXPECT_TRUE(is_nothing(plan.accept(old, answer, kLogTo100, at(0s))));
+  const FetchOutcome response{
+      .batches = {{Offset(100), Offset(105), kEpoch}}, .log_start = Offset(10), .high_watermark = Offset(103)};
+  for (const FetchPosition& old : {of_older_epoch, from_elsewhere, after_another}) {
+    EXPECT_TRUE(is_nothing(plan.accept(old, response, kLogTo100, at(0s))));
     EXPECT_TRUE(is_nothing(plan.accept(old, {.error = ErrorCode::kOffsetOutOfRange}, kLogTo100, at(0s))));
   }
-  const LogChange change = plan.accept(now, answer, kLogTo100, at(0s));
+  const LogChange change = plan.accept(now, response, kLogTo100, at(0s));
   EXPECT_EQ(change.append, 1u);
   EXPECT_EQ(change.high_watermark, Offset(103));
 }
@@ -93,8 +94,9 @@ TEST(FetchPlan, ignores_answers_to_older_questions) {
 TEST(FetchPlan, takes_batches_in_order) {
   FetchPlan plan(kEpoch);
   const auto accept = [&](std::vector<FetchedBatch> batches, int64_t log_start, int64_t high_watermark) {
-    const Answer answer{.batches = std::move(batches), .log_start = Offset(log_start), .high_watermark = Offset(high_watermark)};
-    return plan.accept(asked_by(plan, kLogTo100, at(99s)), answer, kLogTo100, at(0s));
+    const FetchOutcome response{
+        .batches = std::move(batches), .log_start = Offset(log_start), .high_watermark = Offset(high_watermark)};
+    return plan.accept(next_position(plan, kLogTo100, at(99s)), response, kLogTo100, at(0s));
   };
   const FetchedBatch first{Offset(100), Offset(105), LeaderEpoch(4)};
   const FetchedBatch after_gap{Offset(110), Offset(120), kEpoch};
@@ -118,13 +120,13 @@ TEST(FetchPlan, backs_off) {
   FetchPlan plan(kEpoch);
   MonoTime now = at(0s);
   for (const Duration delay : {50ms, 100ms, 200ms, 400ms, 800ms, 1000ms, 1000ms}) {
-    plan.accept(asked_by(plan, kLogTo100, now), {.error = ErrorCode::kNotLeaderOrFollower}, kLogTo100, now);
+    plan.accept(next_position(plan, kLogTo100, now), {.error = ErrorCode::kNotLeaderOrFollower}, kLogTo100, now);
     EXPECT_EQ(plan.ready_at(), now + delay);
     EXPECT_FALSE(plan.next(kLogTo100, false, now));
     now = plan.ready_at();
   }
-  plan.accept(asked_by(plan, kLogTo100, now), {}, kLogTo100, now);
-  plan.accept(asked_by(plan, kLogTo100, now), {.error = ErrorCode::kRequestTimedOut}, kLogTo100, now);
+  plan.accept(next_position(plan, kLogTo100, now), {}, kLogTo100, now);
+  plan.accept(next_position(plan, kLogTo100, now), {.error = ErrorCode::kRequestTimedOut}, kLogTo100, now);
   EXPECT_EQ(plan.ready_at(), now + 50ms);
 }
 
@@ -140,14 +142,15 @@ TEST(FetchPlan, finds_back_into_range) {
   } kRanges[] = {{200, 300, Offset(200), std::nullopt}, {0, 90, std::nullopt, Offset(90)}, {50, 150, std::nullopt, std::nullopt}};
   for (const auto& [start, end, anew, cut] : kRanges) {
     FetchPlan plan(kEpoch);
-    EXPECT_TRUE(is_nothing(plan.accept(asked_by(plan, kLogTo100), {.error = ErrorCode::kOffsetOutOfRange}, kLogTo100, at(0s))));
-    const Question range = asked_by(plan, kLogTo100);
-    EXPECT_EQ(range.what, AskFor::kRange);
+    EXPECT_TRUE(
+        is_nothing(plan.accept(next_position(plan, kLogTo100), {.error = ErrorCode::kOffsetOutOfRange}, kLogTo100, at(0s))));
+    const FetchPosition range = next_position(plan, kLogTo100);
+    EXPECT_EQ(range.kind, RequestKind::kRange);
     const LogChange change = plan.accept(range, {.log_start = Offset(start), .log_end = Offset(end)}, kLogTo100, at(0s));
-    EXPECT_EQ(change.start_anew_at, anew);
+    EXPECT_EQ(change.restart_at, anew);
     EXPECT_EQ(change.high_watermark, anew);
     EXPECT_EQ(change.truncate_to, cut);
-    EXPECT_EQ(asked_by(plan, kLogTo100, at(1s)).what, AskFor::kRecords);
+    EXPECT_EQ(next_position(plan, kLogTo100, at(1s)).kind, RequestKind::kRecords);
   }
 }
 
@@ -156,11 +159,11 @@ TEST(FetchPlan, finds_back_into_range) {
 TEST(FetchPlan, begins_within_a_batch) {
   FetchPlan plan(kEpoch);
   const FollowerLog empty{Offset(105), Offset(105), Offset(105), Offset(105), kNoLeaderEpoch};
-  const Answer answer{.batches = {{Offset(100), Offset(110), LeaderEpoch(3)}, {Offset(110), Offset(111), LeaderEpoch(3)}},
-                      .log_start = Offset(105),
-                      .high_watermark = Offset(111)};
-  const LogChange change = plan.accept(asked_by(plan, empty), answer, empty, at(0s));
-  EXPECT_EQ(change.start_anew_at, Offset(100));
+  const FetchOutcome response{.batches = {{Offset(100), Offset(110), LeaderEpoch(3)}, {Offset(110), Offset(111), LeaderEpoch(3)}},
+                              .log_start = Offset(105),
+                              .high_watermark = Offset(111)};
+  const LogChange change = plan.accept(next_position(plan, empty), response, empty, at(0s));
+  EXPECT_EQ(change.restart_at, Offset(100));
   EXPECT_EQ(change.append, 2u);
   EXPECT_EQ(change.log_start, Offset(105));
   EXPECT_EQ(change.high_watermark, Offset(111));

@@ -19,16 +19,16 @@ constexpr int64_t kEarliestOffset = -2;
 constexpr int64_t kLatestOffset = -1;
 constexpr int16_t kFirstFetchWithReplicaState = 15;
 
-LeaderAnswer answer_of(FetchResponse::PartitionData data) {
-  LeaderAnswer answer{.error = data.error_code,
-                      .diverging = {},
-                      .records = std::move(data.records),
-                      .log_start = data.log_start_offset,
-                      .high_watermark = data.high_watermark};
+LeaderResponse response_of(FetchResponse::PartitionData data) {
+  LeaderResponse result{.error = data.error_code,
+                        .diverging = {},
+                        .records = std::move(data.records),
+                        .log_start = data.log_start_offset,
+                        .high_watermark = data.high_watermark};
   if (data.diverging_epoch.end_offset != kNoOffset) {
-    answer.diverging = storage::EpochEnd{data.diverging_epoch.epoch, data.diverging_epoch.end_offset};
+    result.diverging = storage::EpochEnd{data.diverging_epoch.epoch, data.diverging_epoch.end_offset};
   }
-  return answer;
+  return result;
 }
 
 }  // namespace
@@ -65,44 +65,44 @@ void Fetcher::forget(const PartitionId& partition) {
 // The next request opens a new one, with everything in it.
 void Fetcher::reset_session() {
   session_id_ = session_epoch_ = 0;
-  asked_count_ = 0;
+  session_size_ = 0;
   for (auto& [id, followed] : followed_) {
-    followed.asked.reset();
+    followed.requested.reset();
     make_due(id, followed);
   }
 }
 
 Task<void> Fetcher::run(runtime::StopToken stop) {
   runtime::Executor& executor = environment_.executor;
-  bool is_reached = true;
+  bool is_reachable = true;
   while (!stop.stop_requested()) {
     changed_.reset();
     co_await begin_due();
-    if (!endpoint_ || (due_.empty() && asked_count_ == 0)) {
+    if (!endpoint_ || (due_.empty() && session_size_ == 0)) {
       (void)co_await changed_.wait(executor, Deadline::never(), stop);
       continue;
     }
     const Result<rpc::ConnectionPtr> connection =
-        co_await pool_.connection(*endpoint_, rpc::Lane::kOwn, {Deadline::at(executor.now() + kPatience), stop});
-    if (!connection && std::exchange(is_reached, false) && !stop.stop_requested()) {
+        co_await pool_.connection(*endpoint_, rpc::Lane::kOwn, {Deadline::at(executor.now() + kRequestTimeout), stop});
+    if (!connection && std::exchange(is_reachable, false) && !stop.stop_requested()) {
       environment_.log.warning("cannot fetch from broker {}: {}", leader_, connection.error().describe());
     }
-    bool is_answered = connection.has_value();
+    bool has_response = connection.has_value();
     if (connection) {
-      is_reached = true;
+      is_reachable = true;
       if (*connection != connection_) reset_session();
       connection_ = *connection;
       Round round = next_round();
       if (!round.ranges.empty()) co_await find_ranges(**connection, std::move(round.ranges), stop);
-      if (asked_count_ == 0) {
+      if (session_size_ == 0) {
         session_id_ = session_epoch_ = 0;
         (void)co_await changed_.wait(executor, Deadline::at(executor.now() + round.wait), stop);
         continue;
       }
       round.fetch.max_wait_ms = static_cast<int32_t>(std::chrono::duration_cast<std::chrono::milliseconds>(round.wait).count());
-      is_answered = co_await fetch(**connection, std::move(round.fetch), stop);
+      has_response = co_await fetch(**connection, std::move(round.fetch), stop);
     }
-    if (!is_answered) (void)co_await runtime::sleep_until(executor, executor.now() + kPause, stop);
+    if (!has_response) (void)co_await runtime::sleep_until(executor, executor.now() + kRetryBackoff, stop);
   }
 }
 
@@ -137,43 +137,43 @@ Fetcher::Round Fetcher::next_round() {
 
 void Fetcher::add(Round& round, const PartitionId& id, Followed& followed) {
   const PartitionRef partition = followed.is_wanted ? partitions_.find(id.topic_id, id.index) : PartitionRef();
-  std::optional<Question> question = partition ? partition->next_question() : std::nullopt;
+  std::optional<FetchPosition> position = partition ? partition->next_fetch() : std::nullopt;
   const MonoTime now = environment_.executor.now();
-  const bool must_wait = question && partitions_.fetched().holds_back(id, partitions_.described(id), self_.id, now);
-  if (must_wait) question.reset();
-  if (!question || question->what == AskFor::kRange) drop(round, id, followed);
+  const bool is_throttled = position && partitions_.fetched().must_wait(id, partitions_.described(id), self_.id, now);
+  if (is_throttled) position.reset();
+  if (!position || position->kind == RequestKind::kRange) drop(round, id, followed);
   if (!partition) return;
-  if (!question) {
-    const MonoTime at = must_wait ? now + kThrottlePause : partition->asks_at();
+  if (!position) {
+    const MonoTime at = is_throttled ? now + kThrottleBackoff : partition->next_fetch_time();
     if (at == kFarFuture) return;
     // Else it waits for its disk.
-    round.wait = std::clamp<Duration>(at - now, kPause, round.wait);
+    round.wait = std::clamp<Duration>(at - now, kRetryBackoff, round.wait);
     make_due(id, followed);
     return;
   }
-  if (question->what == AskFor::kRange) {
-    round.ranges.emplace_back(id, *question);
+  if (position->kind == RequestKind::kRange) {
+    round.ranges.emplace_back(id, *position);
     make_due(id, followed);
     return;
   }
-  if (followed.asked == question) return;
-  if (!followed.asked) ++asked_count_;
-  followed.asked = question;
+  if (followed.requested == position) return;
+  if (!followed.requested) ++session_size_;
+  followed.requested = position;
   if (round.fetch.topics.empty() || round.fetch.topics.back().topic_id != id.topic_id) {
     round.fetch.topics.push_back({.topic = partition->name().topic, .topic_id = id.topic_id, .partitions = {}});
   }
   round.fetch.topics.back().partitions.push_back({.partition = id.index,
-                                                  .current_leader_epoch = question->leader_epoch,
-                                                  .fetch_offset = question->offset,
-                                                  .last_fetched_epoch = question->last_fetched_epoch,
+                                                  .current_leader_epoch = position->leader_epoch,
+                                                  .fetch_offset = position->offset,
+                                                  .last_fetched_epoch = position->last_fetched_epoch,
                                                   .log_start_offset = partition->log_start_offset(),
                                                   .partition_max_bytes = kPartitionBytesMax});
 }
 
 void Fetcher::drop(Round& round, const PartitionId& id, Followed& followed) {
-  if (!followed.asked) return;
-  --asked_count_;
-  followed.asked.reset();
+  if (!followed.requested) return;
+  --session_size_;
+  followed.requested.reset();
   auto& topics = round.fetch.forgotten_topics_data;
   if (topics.empty() || topics.back().topic_id != id.topic_id) topics.emplace_back().topic_id = id.topic_id;
   topics.back().partitions.push_back(id.index);
@@ -187,7 +187,7 @@ Task<bool> Fetcher::fetch(rpc::Connection& connection, FetchRequest request, run
     reset_session();
     co_return false;
   }
-  const Deadline deadline = Deadline::at(environment_.executor.now() + kPatience);
+  const Deadline deadline = Deadline::at(environment_.executor.now() + kRequestTimeout);
   Result<FetchResponse> response = co_await connection.call(std::move(request), {deadline, stop});
   if (!response || response->error_code != ErrorCode::kNone) {
     reset_session();
@@ -207,51 +207,51 @@ Task<void> Fetcher::take(FetchResponse response) {
       const PartitionId id{topic.topic_id, data.partition_index};
       const auto found = followed_.find(id);
       partitions_.fetched().count(id, data.records.size(), environment_.executor.now());
-      if (found == followed_.end() || !found->second.asked) continue;
+      if (found == followed_.end() || !found->second.requested) continue;
       make_due(id, found->second);
-      const Question asked = *found->second.asked;
+      const FetchPosition requested = *found->second.requested;
       PartitionRef partition = partitions_.find(id.topic_id, id.index);
       if (!partition) continue;
       const bool has_records = !data.records.empty();
-      co_await partition->take_answer(asked, answer_of(std::move(data)));
+      co_await partition->apply_response(requested, response_of(std::move(data)));
       if (has_records) grown.push_back(std::move(partition));
     }
   }
-  const Deadline deadline = Deadline::at(environment_.executor.now() + kSyncPatience);
-  for (const PartitionRef& partition : grown) (void)co_await partition->copy_counts(deadline);
+  const Deadline deadline = Deadline::at(environment_.executor.now() + kSyncTimeout);
+  for (const PartitionRef& partition : grown) (void)co_await partition->wait_persisted(deadline);
 }
 
-Task<void> Fetcher::find_ranges(rpc::Connection& connection, std::vector<std::pair<PartitionId, Question>> ranges,
+Task<void> Fetcher::find_ranges(rpc::Connection& connection, std::vector<std::pair<PartitionId, FetchPosition>> ranges,
                                 runtime::StopToken stop) {
-  std::map<std::pair<std::string, PartitionIndex>, LeaderAnswer> answers;
-  for (const int64_t mark : {kEarliestOffset, kLatestOffset}) {
+  std::map<std::pair<std::string, PartitionIndex>, LeaderResponse> responses;
+  for (const int64_t timestamp : {kEarliestOffset, kLatestOffset}) {
     ListOffsetsRequest request;
     request.replica_id = self_.id;
-    for (const auto& [id, question] : ranges) {
+    for (const auto& [id, position] : ranges) {
       const PartitionRef partition = partitions_.find(id.topic_id, id.index);
       if (!partition) continue;
       const std::string& name = partition->name().topic;
       if (request.topics.empty() || request.topics.back().name != name) request.topics.emplace_back().name = name;
       request.topics.back().partitions.push_back(
-          {.partition_index = id.index, .current_leader_epoch = question.leader_epoch, .timestamp = mark});
-      if (mark == kEarliestOffset) answers[{name, id.index}].error = ErrorCode::kRequestTimedOut;
+          {.partition_index = id.index, .current_leader_epoch = position.leader_epoch, .timestamp = timestamp});
+      if (timestamp == kEarliestOffset) responses[{name, id.index}].error = ErrorCode::kRequestTimedOut;
     }
-    const Deadline deadline = Deadline::at(environment_.executor.now() + kPatience);
+    const Deadline deadline = Deadline::at(environment_.executor.now() + kRequestTimeout);
     const Result<ListOffsetsResponse> response = co_await connection.call(std::move(request), {deadline, stop});
     if (!response) break;
     for (const auto& topic : response->topics) {
       for (const auto& row : topic.partitions) {
-        LeaderAnswer& answer = answers[{topic.name, row.partition_index}];
-        (mark == kEarliestOffset ? answer.log_start : answer.log_end) = row.offset;
-        if (mark == kLatestOffset || row.error_code != ErrorCode::kNone) answer.error = row.error_code;
+        LeaderResponse& result = responses[{topic.name, row.partition_index}];
+        (timestamp == kEarliestOffset ? result.log_start : result.log_end) = row.offset;
+        if (timestamp == kLatestOffset || row.error_code != ErrorCode::kNone) result.error = row.error_code;
       }
     }
   }
-  for (const auto& [id, question] : ranges) {
+  for (const auto& [id, position] : ranges) {
     const PartitionRef partition = partitions_.find(id.topic_id, id.index);
     if (!partition) continue;
-    const auto found = answers.find({partition->name().topic, id.index});
-    if (found != answers.end()) co_await partition->take_answer(question, found->second);
+    const auto found = responses.find({partition->name().topic, id.index});
+    if (found != responses.end()) co_await partition->apply_response(position, found->second);
   }
 }
 

@@ -37,10 +37,10 @@ class Fetcher {
   static constexpr int32_t kBytesMin = 1;                 // replica.fetch.min.bytes
   static constexpr int32_t kBytesMax = 10 << 20;          // replica.fetch.response.max.bytes
   static constexpr int32_t kPartitionBytesMax = 1 << 20;  // replica.fetch.max.bytes
-  static constexpr Duration kPatience = 30s;              // with an answer: replica.socket.timeout.ms
-  static constexpr Duration kPause = 50ms;                // after an error of the whole answer
-  static constexpr Duration kThrottlePause = 100ms;       // before a copy that is held back is looked at again
-  static constexpr Duration kSyncPatience = 500ms;        // others wait no longer for a slow disk
+  static constexpr Duration kRequestTimeout = 30s;        // with an answer: replica.socket.timeout.ms
+  static constexpr Duration kRetryBackoff = 50ms;         // after an error of the whole answer
+  static constexpr Duration kThrottleBackoff = 100ms;     // before a copy that is held back is looked at again
+  static constexpr Duration kSyncTimeout = 500ms;         // others wait no longer for a slow disk
 
   Fetcher(runtime::Environment& environment, PartitionManager& partitions, rpc::Pool& pool, const ReplicaIdentity& self,
           BrokerId leader);
@@ -56,13 +56,13 @@ class Fetcher {
  private:
   struct Followed {
     bool is_wanted = true;
-    bool is_due = false;            // in due_
-    std::optional<Question> asked;  // as the leader's session has it
+    bool is_due = false;                     // in due_
+    std::optional<FetchPosition> requested;  // as the leader's session has it
   };
   // What the next request takes up.
   struct Round {
     protocol::FetchRequest fetch;
-    std::vector<std::pair<PartitionId, Question>> ranges;
+    std::vector<std::pair<PartitionId, FetchPosition>> ranges;
     Duration wait = std::chrono::milliseconds(kWaitMs);
   };
 
@@ -74,7 +74,7 @@ class Fetcher {
   void drop(Round& round, const PartitionId& id, Followed& followed);
   runtime::Task<bool> fetch(rpc::Connection& connection, protocol::FetchRequest request, runtime::StopToken stop);
   runtime::Task<void> take(protocol::FetchResponse response);
-  runtime::Task<void> find_ranges(rpc::Connection& connection, std::vector<std::pair<PartitionId, Question>> ranges,
+  runtime::Task<void> find_ranges(rpc::Connection& connection, std::vector<std::pair<PartitionId, FetchPosition>> ranges,
                                   runtime::StopToken stop);
 
   runtime::Environment& environment_;
@@ -89,7 +89,7 @@ class Fetcher {
   rpc::ConnectionPtr connection_;  // that the session was opened on
   int32_t session_id_ = 0;
   int32_t session_epoch_ = 0;
-  size_t asked_count_ = 0;  // partitions in the session
+  size_t session_size_ = 0;  // partitions in the session
 };
 
 }  // namespace weir::replication

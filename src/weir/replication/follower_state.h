@@ -10,7 +10,7 @@
 namespace weir::replication {
 
 // What the leader said of one partition, in Fetch or, to a question for the range, in ListOffsets.
-struct LeaderAnswer {
+struct LeaderResponse {
   ErrorCode error = ErrorCode::kNone;  // also why there was no answer
   std::optional<storage::EpochEnd> diverging;
   protocol::Records records;
@@ -19,8 +19,8 @@ struct LeaderAnswer {
   Offset high_watermark = kNoOffset;
 };
 
-struct Following {
-  explicit Following(LeaderEpoch epoch) : plan(epoch) {}
+struct FollowerState {
+  explicit FollowerState(LeaderEpoch epoch) : plan(epoch) {}
   FetchPlan plan;
   bool has_begun = false;
 };

@@ -22,7 +22,7 @@ bool Follower::is_caught_up(Offset log_end, MonoTime now, Duration lag_max) cons
 Followers::Followers(const metadata::Partition& state, BrokerId leader, MonoTime now) : leader_(leader) {
   apply(state);
   for (Follower& follower : followers_) {
-    if (is_among(state.isr, follower.id)) follower.caught_up = now;
+    if (contains_broker(state.isr, follower.id)) follower.caught_up = now;
   }
 }
 
@@ -36,7 +36,7 @@ void Followers::apply(const metadata::Partition& state) {
   followers_ = std::move(followers);
 }
 
-void Followers::log_grows_from(Offset end, MonoTime now) {
+void Followers::on_log_growth(Offset end, MonoTime now) {
   for (Follower& follower : followers_) {
     if (follower.end >= end) follower.caught_up = now;
   }

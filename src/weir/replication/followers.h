@@ -17,7 +17,7 @@
 
 namespace weir::replication {
 
-inline bool is_among(const std::vector<BrokerId>& brokers, BrokerId broker) {
+inline bool contains_broker(const std::vector<BrokerId>& brokers, BrokerId broker) {
   return std::ranges::find(brokers, broker) != brokers.end();
 }
 
@@ -81,7 +81,7 @@ class Followers {
 
   // More was written behind `end`: who had all until then was caught up until now. A follower that waits for records says nothing
   // meanwhile.
-  void log_grows_from(Offset end, MonoTime now);
+  void on_log_growth(Offset end, MonoTime now);
 
   const std::vector<Follower>& all() const { return followers_; }
   // nullptr when it is none.

@@ -17,16 +17,16 @@ void IsrChanges::consider(const PartitionId& partition) {
   has_due_.set();
 }
 
-std::vector<IsrChanges::Asked> IsrChanges::collect() {
-  std::vector<Asked> asked;
-  while (!due_.empty() && asked.size() < kPartitionsPerRequest) {
+std::vector<IsrChanges::PendingProposal> IsrChanges::collect() {
+  std::vector<PendingProposal> requested;
+  while (!due_.empty() && requested.size() < kPartitionsPerRequest) {
     const PartitionId id = due_.extract(due_.begin()).value();
     const PartitionRef partition = partitions_.find(id.topic_id, id.index);
     if (!partition) continue;
-    if (std::optional<IsrProposal> proposal = partition->propose_isr()) asked.push_back({id, std::move(*proposal)});
+    if (std::optional<IsrProposal> proposal = partition->propose_isr()) requested.push_back({id, std::move(*proposal)});
   }
   if (due_.empty()) has_due_.reset();
-  return asked;
+  return requested;
 }
 
 Task<void> IsrChanges::run(metadata::ControllerLink& controller, runtime::StopToken stop) {
@@ -34,24 +34,25 @@ Task<void> IsrChanges::run(metadata::ControllerLink& controller, runtime::StopTo
   for (;;) {
     const Result<void> woken = co_await has_due_.wait(environment_.executor, Deadline::never(), stop);
     if (!woken) co_return;
-    const std::vector<Asked> asked = collect();
-    if (asked.empty()) continue;
-    const bool done = co_await ask(controller, asked, stop);
+    const std::vector<PendingProposal> requested = collect();
+    if (requested.empty()) continue;
+    const bool done = co_await send(controller, requested, stop);
     if (done) {
       delay = {};
       continue;
     }
-    delay = std::clamp(delay * 2, kFirstDelay, kLongestDelay);
+    delay = std::clamp(delay * 2, kInitialBackoff, kMaxBackoff);
     const Result<void> slept = co_await runtime::sleep_until(environment_.executor, environment_.executor.now() + delay, stop);
     if (!slept) co_return;
   }
 }
 
-Task<bool> IsrChanges::ask(metadata::ControllerLink& controller, const std::vector<Asked>& asked, runtime::StopToken stop) {
+Task<bool> IsrChanges::send(metadata::ControllerLink& controller, const std::vector<PendingProposal>& requested,
+                            runtime::StopToken stop) {
   AlterPartitionRequest request;
   request.broker_id = self_;
   request.broker_epoch = epoch_;
-  for (const auto& [id, proposal] : asked) {
+  for (const auto& [id, proposal] : requested) {
     if (request.topics.empty() || request.topics.back().topic_id != id.topic_id)
       request.topics.emplace_back().topic_id = id.topic_id;
     auto& row = request.topics.back().partitions.emplace_back();
@@ -62,23 +63,23 @@ Task<bool> IsrChanges::ask(metadata::ControllerLink& controller, const std::vect
       row.new_isr_with_epochs.push_back({.broker_id = member.id, .broker_epoch = member.id == self_ ? epoch_ : member.epoch});
     }
   }
-  const Deadline deadline = Deadline::at(environment_.executor.now() + kPatience);
-  const Result<AlterPartitionResponse> answer = co_await controller.ask(std::move(request), {deadline, stop});
-  const ErrorCode of_all = answer ? answer->error_code : answer.error().code();
+  const Deadline deadline = Deadline::at(environment_.executor.now() + kRequestTimeout);
+  const Result<AlterPartitionResponse> response = co_await controller.ask(std::move(request), {deadline, stop});
+  const ErrorCode of_all = response ? response->error_code : response.error().code();
   std::map<PartitionId, ErrorCode> errors;
-  if (answer) {
-    for (const auto& topic : answer->topics) {
+  if (response) {
+    for (const auto& topic : response->topics) {
       for (const auto& row : topic.partitions) errors[{topic.topic_id, row.partition_index}] = row.error_code;
     }
   }
   if (of_all != ErrorCode::kNone) environment_.log.warning("the controller did not change in-sync sets: {}", name_of(of_all));
   bool is_done = true;
-  for (const auto& [id, proposal] : asked) {
+  for (const auto& [id, proposal] : requested) {
     const auto found = errors.find(id);
     const ErrorCode missing = of_all == ErrorCode::kNone ? ErrorCode::kUnknownServerError : of_all;
     const ErrorCode error = found == errors.end() ? missing : found->second;
     const PartitionRef partition = partitions_.find(id.topic_id, id.index);
-    if (partition) partition->isr_answered(proposal, error, answer.has_value());
+    if (partition) partition->on_isr_response(proposal, error, response.has_value());
     if (error == ErrorCode::kNone) continue;
     // It knows whether there is anything to ask before the image says more.
     consider(id);

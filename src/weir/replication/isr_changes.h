@@ -20,9 +20,9 @@ class PartitionManager;
 class IsrChanges final : public IsrProposer {
  public:
   static constexpr size_t kPartitionsPerRequest = 1000;
-  static constexpr Duration kPatience = 10s;  // with the controller
-  static constexpr Duration kFirstDelay = 50ms;
-  static constexpr Duration kLongestDelay = 1s;
+  static constexpr Duration kRequestTimeout = 10s;  // with the controller
+  static constexpr Duration kInitialBackoff = 50ms;
+  static constexpr Duration kMaxBackoff = 1s;
 
   IsrChanges(runtime::Environment& environment, PartitionManager& partitions, BrokerId self)
       : environment_(environment), partitions_(partitions), self_(self) {}
@@ -33,13 +33,14 @@ class IsrChanges final : public IsrProposer {
   runtime::Task<void> run(metadata::ControllerLink& controller, runtime::StopToken stop);
 
  private:
-  struct Asked {
+  struct PendingProposal {
     PartitionId partition;
     IsrProposal proposal;
   };
-  std::vector<Asked> collect();
+  std::vector<PendingProposal> collect();
   // Whether nobody has to be asked again because of an error.
-  runtime::Task<bool> ask(metadata::ControllerLink& controller, const std::vector<Asked>& asked, runtime::StopToken stop);
+  runtime::Task<bool> send(metadata::ControllerLink& controller, const std::vector<PendingProposal>& requested,
+                           runtime::StopToken stop);
 
   runtime::Environment& environment_;
   PartitionManager& partitions_;

@@ -8,7 +8,7 @@
 namespace weir::replication {
 namespace {
 
-constexpr size_t kCopiesWithoutSync = 3;
+constexpr size_t kIsrSizeWithoutSync = 3;
 
 // The controller will not grant the proposal, because the partition has moved on: the image is about to say how.
 bool awaits_image(ErrorCode error) {
@@ -26,37 +26,37 @@ bool awaits_image(ErrorCode error) {
 
 }  // namespace
 
-bool counts_synced_end(metadata::FlushOnAck setting, size_t isr) {
-  if (setting == metadata::FlushOnAck::kAuto) return isr < kCopiesWithoutSync;
+bool requires_sync(metadata::FlushOnAck setting, size_t isr) {
+  if (setting == metadata::FlushOnAck::kAuto) return isr < kIsrSizeWithoutSync;
   return setting == metadata::FlushOnAck::kAlways;
 }
 
-InSync::InSync(const metadata::Partition& state, IsrMember leader)
+IsrState::IsrState(const metadata::Partition& state, IsrMember leader)
     : leader_(leader),
       leader_epoch_(state.leader_epoch),
       partition_epoch_(state.partition_epoch),
       replicas_(state.replicas.size()),
       committed_(state.isr),
-      size_to_come_(state.isr.size()) {
+      target_size_(state.isr.size()) {
   WEIR_ASSERT(state.leader == leader.id, state.leader, leader.id);
-  WEIR_ASSERT(is_among(committed_, leader.id), leader.id);
+  WEIR_ASSERT(contains_broker(committed_, leader.id), leader.id);
 }
 
-void InSync::apply(const metadata::Partition& state) {
+void IsrState::apply(const metadata::Partition& state) {
   WEIR_ASSERT(state.leader_epoch == leader_epoch_, state.leader_epoch, leader_epoch_);
   if (state.partition_epoch <= partition_epoch_) return;
-  WEIR_ASSERT(is_among(state.isr, leader_.id), leader_.id);
+  WEIR_ASSERT(contains_broker(state.isr, leader_.id), leader_.id);
   partition_epoch_ = state.partition_epoch;
   replicas_ = state.replicas.size();
   committed_ = state.isr;
-  size_to_come_ = committed_.size();
+  target_size_ = committed_.size();
   // Granted, or asked of a partition epoch that is over: it cannot be granted any more.
   pending_.reset();
-  newcomer_ = refused_ = kNoBroker;
-  repeat_ = false;
+  joining_ = last_rejected_ = kNoBroker;
+  must_retry_ = false;
 }
 
-std::vector<BrokerId> InSync::without_laggards(const LeaderView& view) const {
+std::vector<BrokerId> IsrState::without_laggards(const LeaderView& view) const {
   std::vector<BrokerId> kept;
   for (const BrokerId member : committed_) {
     const Follower* follower = view.followers.find(member);
@@ -67,18 +67,18 @@ std::vector<BrokerId> InSync::without_laggards(const LeaderView& view) const {
 }
 
 // One at a time: the controller refuses a set for any single member.
-BrokerId InSync::next_newcomer(const LeaderView& view) const {
+BrokerId IsrState::next_joining_replica(const LeaderView& view) const {
   BrokerId found = kNoBroker;
   for (const Follower& follower : view.followers.all()) {
-    if (is_among(committed_, follower.id) || !view.eligible.contains(follower.id, follower.epoch)) continue;
+    if (contains_broker(committed_, follower.id) || !view.eligible.contains(follower.id, follower.epoch)) continue;
     if (follower.end < view.high_watermark || follower.end < view.epoch_start) continue;
     if (!follower.is_caught_up(view.written_end, view.now, view.lag_max)) continue;
-    if (found == kNoBroker || found == refused_) found = follower.id;
+    if (found == kNoBroker || found == last_rejected_) found = follower.id;
   }
   return found;
 }
 
-IsrProposal InSync::proposal_of(const std::vector<BrokerId>& isr, const Followers& followers) const {
+IsrProposal IsrState::proposal_of(const std::vector<BrokerId>& isr, const Followers& followers) const {
   IsrProposal proposal{.leader_epoch = leader_epoch_, .partition_epoch = partition_epoch_, .isr = {}};
   for (const BrokerId member : isr) {
     const Follower* follower = followers.find(member);
@@ -88,19 +88,19 @@ IsrProposal InSync::proposal_of(const std::vector<BrokerId>& isr, const Follower
   return proposal;
 }
 
-std::optional<IsrProposal> InSync::propose(const LeaderView& view) {
-  if (pending_ && !std::exchange(repeat_, false)) return std::nullopt;
+std::optional<IsrProposal> IsrState::propose(const LeaderView& view) {
+  if (pending_ && !std::exchange(must_retry_, false)) return std::nullopt;
   if (!pending_) {
     std::vector<BrokerId> wanted = without_laggards(view);
-    size_to_come_ = wanted.size();
+    target_size_ = wanted.size();
     const bool shrinks = wanted.size() < committed_.size();
     // Else a power cut of this broker, just when it is the last one in the set, takes what three copies in memory had vouched
     // for.
-    if (shrinks && counts_synced_end(view.flush) && view.durable_end < view.high_watermark) return std::nullopt;
+    if (shrinks && requires_sync(view.flush) && view.durable_end < view.high_watermark) return std::nullopt;
     if (!shrinks) {
-      newcomer_ = next_newcomer(view);
-      if (newcomer_ == kNoBroker) return std::nullopt;
-      wanted.push_back(newcomer_);
+      joining_ = next_joining_replica(view);
+      if (joining_ == kNoBroker) return std::nullopt;
+      wanted.push_back(joining_);
     }
     pending_ = proposal_of(wanted, view.followers);
   }
@@ -108,28 +108,28 @@ std::optional<IsrProposal> InSync::propose(const LeaderView& view) {
   return pending_;
 }
 
-void InSync::answered(const IsrProposal& asked, ErrorCode error) {
-  if (!pending_ || asked.leader_epoch != leader_epoch_ || asked.attempt != pending_->attempt) return;
-  repeat_ = !awaits_image(error) && error != ErrorCode::kIneligibleReplica;
+void IsrState::on_response(const IsrProposal& requested, ErrorCode error) {
+  if (!pending_ || requested.leader_epoch != leader_epoch_ || requested.attempt != pending_->attempt) return;
+  must_retry_ = !awaits_image(error) && error != ErrorCode::kIneligibleReplica;
   if (error != ErrorCode::kIneligibleReplica) return;
-  refused_ = std::exchange(newcomer_, kNoBroker);
-  size_to_come_ = committed_.size();
+  last_rejected_ = std::exchange(joining_, kNoBroker);
+  target_size_ = committed_.size();
   pending_.reset();
 }
 
-bool InSync::counts_synced_end(metadata::FlushOnAck setting) const {
-  return replication::counts_synced_end(setting, std::min(committed_.size(), size_to_come_));
+bool IsrState::requires_sync(metadata::FlushOnAck setting) const {
+  return replication::requires_sync(setting, std::min(committed_.size(), target_size_));
 }
 
-bool InSync::has_enough(int min_insync_replicas) const {
+bool IsrState::meets_min_isr(int min_insync_replicas) const {
   const size_t wanted = std::min(static_cast<size_t>(std::max(min_insync_replicas, 1)), replicas_);
   return committed_.size() >= wanted;
 }
 
-Offset InSync::high_watermark(const LeaderView& view, int min_insync_replicas) const {
+Offset IsrState::high_watermark(const LeaderView& view, int min_insync_replicas) const {
   WEIR_ASSERT(view.durable_end <= view.written_end, view.durable_end, view.written_end);
-  if (!has_enough(min_insync_replicas)) return view.high_watermark;
-  Offset end = counts_synced_end(view.flush) ? view.durable_end : view.written_end;
+  if (!meets_min_isr(min_insync_replicas)) return view.high_watermark;
+  Offset end = requires_sync(view.flush) ? view.durable_end : view.written_end;
   for (const Follower& follower : view.followers.all()) {
     // Who is about to join is waited for already: else it would never reach a high watermark that runs ahead of it.
     const bool about_to_join =

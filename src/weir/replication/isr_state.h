@@ -27,7 +27,7 @@ namespace weir::replication {
 // Whether a copy counts only as far as it is synced (weir.flush.on.ack): followers ask with the ISR of the image, the leader has
 // InSync::counts_synced_end(). `auto` goes by the size of the ISR: with three copies, a power cut of one takes nothing that the
 // others do not have.
-bool counts_synced_end(metadata::FlushOnAck setting, size_t isr);
+bool requires_sync(metadata::FlushOnAck setting, size_t isr);
 
 // What the leader decides by at one moment.
 struct LeaderView {
@@ -56,10 +56,10 @@ struct IsrProposal {
   std::vector<IsrMember> isr;
 };
 
-class InSync {
+class IsrState {
  public:
   // `state` is the image's, with `leader` as its leader.
-  InSync(const metadata::Partition& state, IsrMember leader);
+  IsrState(const metadata::Partition& state, IsrMember leader);
 
   // The image's newer state of the same leader epoch. An older one, or the same again, changes nothing.
   void apply(const metadata::Partition& state);
@@ -69,22 +69,22 @@ class InSync {
   // Who repeats a request must know that the earlier one will not be handled any more.
   std::optional<IsrProposal> propose(const LeaderView& view);
   // The partition's error in the answer to `asked`, or why there was no answer. Answers to earlier attempts change nothing.
-  void answered(const IsrProposal& asked, ErrorCode error);
+  void on_response(const IsrProposal& requested, ErrorCode error);
 
   const std::vector<BrokerId>& committed() const { return committed_; }
-  bool is_in_maximal(BrokerId broker) const { return broker == newcomer_ || is_among(committed_, broker); }
+  bool is_in_maximal(BrokerId broker) const { return broker == joining_ || contains_broker(committed_, broker); }
   bool is_pending() const { return pending_.has_value(); }
   // Whether this copy is to be synced at once, and counts only as far as it is: by the committed set, or the smaller one to come.
-  bool counts_synced_end(metadata::FlushOnAck setting) const;
+  bool requires_sync(metadata::FlushOnAck setting) const;
 
   // Whether the committed set is large enough for acks=all, and for the high watermark to move.
-  bool has_enough(int min_insync_replicas) const;
+  bool meets_min_isr(int min_insync_replicas) const;
   // Where the high watermark stands now: never below view.high_watermark.
   Offset high_watermark(const LeaderView& view, int min_insync_replicas) const;
 
  private:
   std::vector<BrokerId> without_laggards(const LeaderView& view) const;
-  BrokerId next_newcomer(const LeaderView& view) const;
+  BrokerId next_joining_replica(const LeaderView& view) const;
   IsrProposal proposal_of(const std::vector<BrokerId>& isr, const Followers& followers) const;
 
   IsrMember leader_;
@@ -93,10 +93,10 @@ class InSync {
   size_t replicas_ = 0;
   std::vector<BrokerId> committed_;
   std::optional<IsrProposal> pending_;
-  size_t size_to_come_ = 0;        // of the set that is asked for, or will be
-  BrokerId newcomer_ = kNoBroker;  // whom the pending proposal adds
-  BrokerId refused_ = kNoBroker;   // whom the controller refused last: others go first
-  bool repeat_ = false;            // nobody knows what became of the pending proposal: ask the same again
+  size_t target_size_ = 0;              // of the set that is asked for, or will be
+  BrokerId joining_ = kNoBroker;        // whom the pending proposal adds
+  BrokerId last_rejected_ = kNoBroker;  // whom the controller refused last: others go first
+  bool must_retry_ = false;             // nobody knows what became of the pending proposal: ask the same again
   uint64_t attempts_ = 0;
 };
 

@@ -24,19 +24,21 @@ struct LeaderOfThree {
   }
   LeaderView view() const { return {followers, eligible, epoch_start, end, durable_end, high_watermark, flush, now}; }
   std::vector<BrokerId> proposed() {
-    last = in_sync.propose(view());
+    last = isr_state.propose(view());
     std::vector<BrokerId> isr;
     if (last) {
       for (const IsrMember& member : last->isr) isr.push_back(member.id);
     }
     return isr;
   }
-  void answer(ErrorCode error) { in_sync.answered(*last, error); }
-  int64_t committed_end(int min_insync_replicas = 1) const { return in_sync.high_watermark(view(), min_insync_replicas).value(); }
+  void answer(ErrorCode error) { isr_state.on_response(*last, error); }
+  int64_t committed_end(int min_insync_replicas = 1) const {
+    return isr_state.high_watermark(view(), min_insync_replicas).value();
+  }
 
   metadata::Partition state;
   Followers followers{state, BrokerId(1), at(0s)};
-  InSync in_sync{state, {BrokerId(1), kFirstStart}};
+  IsrState isr_state{state, {BrokerId(1), kFirstStart}};
   EligibleBrokers eligible;
   Offset epoch_start{50};
   Offset end{100};
@@ -49,7 +51,7 @@ struct LeaderOfThree {
 
 // Property: a follower joins when it has what is committed and the beginning of this leadership, is eligible and has not started
 // again since. Fails when one of the conditions is not asked: who lacks something could be elected.
-TEST(InSync, takes_in_who_has_everything) {
+TEST(IsrState, takes_in_who_has_everything) {
   const struct {
     int64_t follower_end;
     int64_t high_watermark;
@@ -72,7 +74,7 @@ TEST(InSync, takes_in_who_has_everything) {
 
 // Property: who has not been caught up for 30 s leaves, all at once; the leader never does. Fails when the limit is passed over,
 // or when a follower without a fetch yet has no time to begin.
-TEST(InSync, lets_go_who_lags) {
+TEST(IsrState, lets_go_who_lags) {
   LeaderOfThree leader({1, 2, 3});
   leader.now = at(30s);
   EXPECT_EQ(leader.proposed(), brokers({}));
@@ -89,28 +91,28 @@ TEST(InSync, lets_go_who_lags) {
 
 // Property: until the image shows a change, whoever may be in the set by then has to have a record before it is committed. Fails
 // when the proposal, or the controller's answer, counts: a leader elected from the old set lacks what was committed by the new.
-TEST(InSync, waits_for_the_image) {
+TEST(IsrState, waits_for_the_image) {
   LeaderOfThree leader({1, 2, 3});
   leader.now = at(31s);
   leader.fetched(2, 100);
   leader.fetched(3, 60);
   ASSERT_EQ(leader.proposed(), brokers({1, 2}));
-  for (const bool is_answered : {false, true}) {
-    if (is_answered) leader.answer(ErrorCode::kNone);
+  for (const bool has_response : {false, true}) {
+    if (has_response) leader.answer(ErrorCode::kNone);
     EXPECT_EQ(leader.committed_end(), 60);
-    EXPECT_TRUE(leader.in_sync.is_in_maximal(BrokerId(3)));
+    EXPECT_TRUE(leader.isr_state.is_in_maximal(BrokerId(3)));
     EXPECT_EQ(leader.proposed(), brokers({}));
   }
-  leader.in_sync.apply(partition_state({1, 2}, 1));
+  leader.isr_state.apply(partition_state({1, 2}, 1));
   EXPECT_EQ(leader.committed_end(), 100);
-  EXPECT_FALSE(leader.in_sync.is_pending());
-  leader.in_sync.apply(partition_state({1, 2, 3}, 0));  // an older one
-  EXPECT_EQ(leader.in_sync.committed(), brokers({1, 2}));
+  EXPECT_FALSE(leader.isr_state.is_pending());
+  leader.isr_state.apply(partition_state({1, 2, 3}, 0));  // an older one
+  EXPECT_EQ(leader.isr_state.committed(), brokers({1, 2}));
 }
 
 // Property: each answer of AlterPartition does what the protocol says. Fails when a refused proposal blocks the next, when one
 // whose fate is unknown is given up, or when the leader goes on asking a controller that has moved on.
-TEST(InSync, obeys_each_answer) {
+TEST(IsrState, obeys_each_answer) {
   enum class Then { kFree, kWaits, kAsksAgain };
   const std::pair<ErrorCode, Then> kAnswers[] = {
       {ErrorCode::kNone, Then::kWaits},
@@ -131,19 +133,19 @@ TEST(InSync, obeys_each_answer) {
     ASSERT_EQ(leader.proposed(), brokers({1, 2, 3}));
     const IsrProposal first = *leader.last;
     leader.answer(error);
-    EXPECT_EQ(leader.in_sync.is_pending(), then != Then::kFree) << static_cast<int>(error);
-    EXPECT_EQ(leader.in_sync.is_in_maximal(BrokerId(3)), then != Then::kFree);
+    EXPECT_EQ(leader.isr_state.is_pending(), then != Then::kFree) << static_cast<int>(error);
+    EXPECT_EQ(leader.isr_state.is_in_maximal(BrokerId(3)), then != Then::kFree);
     leader.eligible = {};  // nothing new to ask for
     EXPECT_EQ(leader.proposed(), then == Then::kAsksAgain ? brokers({1, 2, 3}) : brokers({}));
     // What comes late for the first request says nothing about the second.
-    leader.in_sync.answered(first, ErrorCode::kIneligibleReplica);
-    if (then == Then::kAsksAgain) EXPECT_TRUE(leader.in_sync.is_in_maximal(BrokerId(3)));
+    leader.isr_state.on_response(first, ErrorCode::kIneligibleReplica);
+    if (then == Then::kAsksAgain) EXPECT_TRUE(leader.isr_state.is_in_maximal(BrokerId(3)));
   }
 }
 
 // Property: a replica that the controller refuses does not keep others out. Fails when the first in order is asked for again and
 // again.
-TEST(InSync, asks_for_another_after_a_refusal) {
+TEST(IsrState, asks_for_another_after_a_refusal) {
   LeaderOfThree leader({1});
   leader.fetched(2, 100);
   leader.fetched(3, 100);
@@ -155,7 +157,7 @@ TEST(InSync, asks_for_another_after_a_refusal) {
 
 // Property: the high watermark is the smallest end of all who are or may soon be in the set, and stands still below
 // min.insync.replicas. Fails when a record is committed that one of them lacks, or when it waits for a broker that is leaving.
-TEST(InSync, moves_the_high_watermark) {
+TEST(IsrState, moves_the_high_watermark) {
   LeaderOfThree leader({1, 2});
   EXPECT_EQ(leader.committed_end(), 40) << "before the first fetch of 2";
   leader.fetched(2, 90);
@@ -173,18 +175,18 @@ TEST(InSync, moves_the_high_watermark) {
 
   LeaderOfThree alone({1});
   alone.state.replicas = brokers({1});
-  alone.in_sync = InSync(alone.state, {BrokerId(1), kFirstStart});
+  alone.isr_state = IsrState(alone.state, {BrokerId(1), kFirstStart});
   EXPECT_EQ(alone.committed_end(2), 100) << "a minimum above the number of replicas counts as that number";
 }
 
 // Property: below three copies in sync, each counts only as far as it is synced, whatever the number of replicas; and a set that
 // shrinks below three does so once the leader has synced what is committed. Fails when one power cut can take an acknowledged
 // record.
-TEST(InSync, counts_what_is_synced) {
-  EXPECT_TRUE(counts_synced_end(FlushOnAck::kAuto, 2));
-  EXPECT_FALSE(counts_synced_end(FlushOnAck::kAuto, 3));
-  EXPECT_TRUE(counts_synced_end(FlushOnAck::kAlways, 3));
-  EXPECT_FALSE(counts_synced_end(FlushOnAck::kNever, 1));
+TEST(IsrState, counts_what_is_synced) {
+  EXPECT_TRUE(requires_sync(FlushOnAck::kAuto, 2));
+  EXPECT_FALSE(requires_sync(FlushOnAck::kAuto, 3));
+  EXPECT_TRUE(requires_sync(FlushOnAck::kAlways, 3));
+  EXPECT_FALSE(requires_sync(FlushOnAck::kNever, 1));
 
   LeaderOfThree leader({1, 2, 3});
   leader.fetched(2, 100);
@@ -194,10 +196,10 @@ TEST(InSync, counts_what_is_synced) {
   EXPECT_EQ(leader.high_watermark, Offset(80));
   leader.now = at(32s);
   EXPECT_EQ(leader.proposed(), brokers({}));
-  EXPECT_TRUE(leader.in_sync.counts_synced_end(FlushOnAck::kAuto));
+  EXPECT_TRUE(leader.isr_state.requires_sync(FlushOnAck::kAuto));
   leader.durable_end = Offset(90);
   EXPECT_EQ(leader.proposed(), brokers({1, 2}));
-  leader.in_sync.apply(partition_state({1, 2}, 1));
+  leader.isr_state.apply(partition_state({1, 2}, 1));
   EXPECT_EQ(leader.committed_end(), 90);
 }
 

@@ -11,9 +11,9 @@
 
 namespace weir::replication {
 
-struct Leading {
+struct LeaderState {
   Followers followers;
-  InSync in_sync;
+  IsrState isr_state;
   EligibleBrokers eligible;
   Offset epoch_start;                  // where the log ended when this leadership began
   Offset written_end;                  // the last that was told to followers

@@ -27,13 +27,13 @@ LogMoves::LogMoves(runtime::Environment& environment, PartitionManager& partitio
                    Replication& replication)
     : environment_(environment), partitions_(partitions), logs_(logs), replication_(replication), tasks_(environment.executor) {}
 
-bool LogMoves::is_wished(const storage::TopicPartition& partition, size_t directory) const {
-  const auto wish = wishes_.find(partition);
-  return wish != wishes_.end() && wish->second == directory && !stop_.stop_requested();
+bool LogMoves::is_requested(const storage::TopicPartition& partition, size_t directory) const {
+  const auto target = targets_.find(partition);
+  return target != targets_.end() && target->second == directory && !stop_.stop_requested();
 }
 
-bool LogMoves::goes_on(const Partition& partition, size_t directory) const {
-  return is_wished(partition.name(), directory) && !partition.is_retired();
+bool LogMoves::should_continue(const Partition& partition, size_t directory) const {
+  return is_requested(partition.name(), directory) && !partition.is_retired();
 }
 
 Result<void> LogMoves::move(const storage::TopicPartition& partition, std::string_view path) {
@@ -52,19 +52,19 @@ Result<void> LogMoves::move(const storage::TopicPartition& partition, std::strin
   }
   if (held->log().failure()) return fail(ErrorCode::kKafkaStorageError, held->log().failure()->message());
   const bool is_there = logs_.directory_of(partition.topic, partition.partition) == directory;
-  if (is_there && !wishes_.contains(partition)) return {};
+  if (is_there && !targets_.contains(partition)) return {};
   // One that is offline may hold another copy.
   if (!is_there && std::ranges::any_of(directories, [](const auto& one) { return one.failure.has_value(); })) {
     return fail(ErrorCode::kKafkaStorageError, "a log directory is offline");
   }
-  wishes_[partition] = directory;
-  begin_next();
+  targets_[partition] = directory;
+  start_next();
   return {};
 }
 
-void LogMoves::take_up_left() {
-  for (const storage::LogManager::MoveLeft& left : logs_.moves_left()) wishes_.try_emplace(left.partition, left.directory);
-  begin_next();
+void LogMoves::resume_interrupted() {
+  for (const storage::LogManager::MoveLeft& left : logs_.moves_left()) targets_.try_emplace(left.partition, left.directory);
+  start_next();
 }
 
 Task<void> LogMoves::stop() {
@@ -72,34 +72,34 @@ Task<void> LogMoves::stop() {
   (void)co_await tasks_.join();
 }
 
-void LogMoves::begin_next() {
-  if (wishes_.empty() || stop_.stop_requested()) return;
+void LogMoves::start_next() {
+  if (targets_.empty() || stop_.stop_requested()) return;
   const auto directories = static_cast<int64_t>(logs_.directories().size());
   const int64_t wanted = partitions_.number_set("num.replica.alter.log.dirs.threads").value_or(directories);
-  const auto at_once = static_cast<size_t>(std::clamp<int64_t>(wanted, 1, kAtOnceMax));
-  for (const auto& [partition, directory] : wishes_) {
-    if (under_way_.size() >= at_once) return;
-    if (under_way_.insert(partition).second) tasks_.spawn(&LogMoves::run, this, partition);
+  const auto at_once = static_cast<size_t>(std::clamp<int64_t>(wanted, 1, kConcurrentMovesMax));
+  for (const auto& [partition, directory] : targets_) {
+    if (running_.size() >= at_once) return;
+    if (running_.insert(partition).second) tasks_.spawn(&LogMoves::run, this, partition);
   }
 }
 
 // Until the partition has no wish any more, which may change on the way.
 Task<void> LogMoves::run(LogMoves* self, storage::TopicPartition partition) {
-  for (auto wish = self->wishes_.find(partition); wish != self->wishes_.end(); wish = self->wishes_.find(partition)) {
-    const size_t directory = wish->second;
-    const Result<void> done = co_await self->carry_out(partition, directory);
+  for (auto target = self->targets_.find(partition); target != self->targets_.end(); target = self->targets_.find(partition)) {
+    const size_t directory = target->second;
+    const Result<void> done = co_await self->execute(partition, directory);
     if (self->stop_.stop_requested()) co_return;
-    if (!self->is_wished(partition, directory) || (done && !self->has_arrived(partition, directory))) continue;
-    self->wishes_.erase(partition);
+    if (!self->is_requested(partition, directory) || (done && !self->has_arrived(partition, directory))) continue;
+    self->targets_.erase(partition);
     if (done) continue;
     self->environment_.log.error("{}-{} stays where it is, its move to {} has ended: {}", partition.topic, partition.partition,
                                  self->logs_.directories()[directory].path, done.error().describe());
   }
-  self->under_way_.erase(partition);
-  self->begin_next();
+  self->running_.erase(partition);
+  self->start_next();
 }
 
-Task<Result<void>> LogMoves::carry_out(storage::TopicPartition partition, size_t directory) {
+Task<Result<void>> LogMoves::execute(storage::TopicPartition partition, size_t directory) {
   const PartitionRef held = partitions_.find(partition.topic, partition.partition);
   if (!held) {
     // Else it is being recovered, or cannot be read: the copy waits.
@@ -141,12 +141,12 @@ bool LogMoves::has_arrived(const storage::TopicPartition& partition, size_t dire
 Task<Result<void>> LogMoves::fill(Partition& partition, size_t directory, storage::Log& copy) {
   size_t unsynced = 0;
   int flushes = 0;
-  while (goes_on(partition, directory)) {
+  while (should_continue(partition, directory)) {
     WEIR_CO_TRY(const storage::CopyStep step, co_await storage::copy_some(partition.log(), copy, step_bytes()));
     unsynced += step.bytes;
     co_await runtime::yield(environment_.executor);  // the disk may have answered at once, all the time
     co_await pace(step.bytes, partition, directory);
-    if (!step.is_level || !goes_on(partition, directory)) continue;
+    if (!step.is_caught_up || !should_continue(partition, directory)) continue;
     if (unsynced <= kUnsyncedBytesMax || flushes == kFlushesMax) co_return co_await logs_.finish_move(partition.name());
     WEIR_CO_CHECK(co_await copy.flush());
     unsynced = 0;
@@ -164,7 +164,7 @@ size_t LogMoves::step_bytes() const { return static_cast<size_t>(std::clamp<int6
 // Waits until what was copied is allowed. The limit may change meanwhile; what was not used lasts for a second.
 Task<void> LogMoves::pace(size_t bytes, const Partition& partition, size_t directory) {
   allowance_ -= static_cast<double>(bytes);
-  while (goes_on(partition, directory)) {
+  while (should_continue(partition, directory)) {
     const MonoTime now = environment_.executor.now();
     const auto per_second = static_cast<double>(limit());
     const std::chrono::duration<double> passed = std::min<Duration>(now - std::exchange(allowed_at_, now), 1s);

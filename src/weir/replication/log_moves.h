@@ -24,7 +24,7 @@ class Replication;
 
 class LogMoves {
  public:
-  static constexpr size_t kAtOnceMax = 16;
+  static constexpr size_t kConcurrentMovesMax = 16;
   static constexpr size_t kStepBytes = size_t{1} << 20;          // copied before others get their turn
   static constexpr size_t kUnsyncedBytesMax = size_t{16} << 20;  // that a partition may have to wait for when it changes over
   static constexpr int kFlushesMax = 20;                         // before it changes over with more
@@ -36,31 +36,31 @@ class LogMoves {
   // kKafkaStorageError (a directory is offline), and what PartitionManager::absence() says.
   Result<void> move(const storage::TopicPartition& partition, std::string_view path);
   // What is under way or in line: the directories' indexes.
-  const std::map<storage::TopicPartition, size_t>& wishes() const { return wishes_; }
+  const std::map<storage::TopicPartition, size_t>& targets() const { return targets_; }
 
   // Goes on with what the last run left, as far as its partitions are here.
-  void take_up_left();
+  void resume_interrupted();
   // Resolves when nothing is under way. For good.
   runtime::Task<void> stop();
 
  private:
-  void begin_next();
+  void start_next();
   static runtime::Task<void> run(LogMoves* self, storage::TopicPartition partition);
-  runtime::Task<Result<void>> carry_out(storage::TopicPartition partition, size_t directory);
+  runtime::Task<Result<void>> execute(storage::TopicPartition partition, size_t directory);
   runtime::Task<Result<void>> fill(Partition& partition, size_t directory, storage::Log& copy);
   int64_t limit() const;  // bytes a second
   size_t step_bytes() const;
   runtime::Task<void> pace(size_t bytes, const Partition& partition, size_t directory);
   bool has_arrived(const storage::TopicPartition& partition, size_t directory) const;
-  bool is_wished(const storage::TopicPartition& partition, size_t directory) const;
-  bool goes_on(const Partition& partition, size_t directory) const;
+  bool is_requested(const storage::TopicPartition& partition, size_t directory) const;
+  bool should_continue(const Partition& partition, size_t directory) const;
 
   runtime::Environment& environment_;
   PartitionManager& partitions_;
   storage::LogManager& logs_;
   Replication& replication_;
-  std::map<storage::TopicPartition, size_t> wishes_;
-  std::set<storage::TopicPartition> under_way_;
+  std::map<storage::TopicPartition, size_t> targets_;
+  std::set<storage::TopicPartition> running_;
   double allowance_ = 0;  // bytes that may be copied now; less than none: how many were too many
   MonoTime allowed_at_{};
   runtime::StopSource stop_;

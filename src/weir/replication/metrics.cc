@@ -52,7 +52,7 @@ void add_metrics(std::string& text, const PartitionManager& partitions) {
   add_metric(text, "kafka_server_replicamanager_underminisrpartitioncount", "gauge", "Partitions that refuse records with acks=all.",
              under_min_isr);
   add_metric(text, "kafka_server_replicamanager_offlinereplicacount", "gauge", "Partitions whose log failed.", offline);
-  const auto [sent, fetched] = partitions.copied_per_second();
+  const auto [sent, fetched] = partitions.throttled_bytes_per_second();
   add_metric(text, "kafka_server_leaderreplication_byte_rate", "gauge", "Bytes a second sent to throttled copies.", sent);
   add_metric(text, "kafka_server_followerreplication_byte_rate", "gauge", "Bytes a second fetched for throttled copies.", fetched);
   add_traffic(text, partitions);

@@ -49,7 +49,7 @@ void Partition::apply(const metadata::Partition& state, BrokerId self) {
     if (has_new_role) log_.begin_epoch(leader_epoch_);
     lead(state, has_new_role);
   } else if (leader_ != kNoBroker && following_ == nullptr) {
-    following_ = std::make_unique<Following>(leader_epoch_);
+    following_ = std::make_unique<FollowerState>(leader_epoch_);
   }
   keep_flushing_as_needed();
   advance_high_watermark();
@@ -70,7 +70,7 @@ void Partition::configure(const PartitionConfig& config) {
 
 // The log syncs at once for as long as this copy counts only as far as it is synced.
 void Partition::keep_flushing_as_needed() {
-  const bool is_needed = leading_ ? leading_->in_sync.counts_synced_end(flush_on_ack_) : counts_synced_end(flush_on_ack_, isr_);
+  const bool is_needed = leading_ ? leading_->isr_state.requires_sync(flush_on_ack_) : requires_sync(flush_on_ack_, isr_);
   if (log_.options().flush_on_ack == is_needed) return;
   storage::LogOptions options = log_.options();
   options.flush_on_ack = is_needed;
@@ -235,7 +235,7 @@ void Partition::on_failed(const Error& error) {
 
 void Partition::advance_high_watermark() {
   if (!is_leader()) return;
-  if (leading_) return raise_high_watermark(leading_->in_sync.high_watermark(leader_view(), min_insync_replicas_));
+  if (leading_) return raise_high_watermark(leading_->isr_state.high_watermark(leader_view(), min_insync_replicas_));
   // A log that this broker alone holds is committed as far as it reaches.
   raise_high_watermark(log_.options().flush_on_ack ? log_.durable_end() : log_.written_end());
 }

@@ -35,9 +35,9 @@ namespace weir::replication {
 
 using runtime::Task;
 
-struct Leading;
-struct Following;
-struct LeaderAnswer;
+struct LeaderState;
+struct FollowerState;
+struct LeaderResponse;
 
 // By its topic's id: a topic of the same name may come after it.
 struct PartitionId {
@@ -135,7 +135,7 @@ class Partition final : private storage::LogObserver {
   // Takes the role the image gives: leader or follower of `state`, in its epoch. Not while its log is being cut.
   void apply(const metadata::Partition& state, BrokerId self);
   // The log is being cut to follow a leader; the role waits for settled().
-  bool is_cutting() const { return cutting_; }
+  bool is_truncating() const { return cutting_; }
   Task<void> settled();
   void configure(const PartitionConfig& config);
   const record::ValidationRules& rules() const { return rules_; }
@@ -197,26 +197,26 @@ class Partition final : private storage::LogObserver {
   // A follower's fetch came: see Followers::fetched(). It may commit something.
   Result<std::optional<storage::EpochEnd>> follower_fetched(const FollowerFetch& fetch);
   // Whole batches from `from`, up to what is written. Errors as fetch().
-  Task<Result<FetchedRecords>> fetch_copy(Offset from, size_t bytes_max, bool at_least_one_batch);
+  Task<Result<FetchedRecords>> fetch_for_follower(Offset from, size_t bytes_max, bool at_least_one_batch);
   // What to ask of the controller now, and what it said: see InSync.
   std::optional<IsrProposal> propose_isr();
-  void isr_answered(const IsrProposal& asked, ErrorCode error, bool is_answer);
+  void on_isr_response(const IsrProposal& requested, ErrorCode error, bool has_response);
 
   // --- keeping a copy ---
   // Before the first question of a leader epoch.
   bool must_begin_following() const;
   Task<void> begin_following();
   // What to ask the leader now. Nothing: it leads itself, or see FetchPlan::next(); asks_at() is then the earliest.
-  std::optional<Question> next_question() const;
-  MonoTime asks_at() const;
+  std::optional<FetchPosition> next_fetch() const;
+  MonoTime next_fetch_time() const;
   // Makes of the log what the answer says; one at a time. What was appended may not be written yet.
-  Task<void> take_answer(Question asked, LeaderAnswer answer);
+  Task<void> apply_response(FetchPosition requested, LeaderResponse response);
   // Resolves when all of the copy counts, so that the leader may be told. Errors: kDeadlineExceeded, those of the log.
-  Task<Result<void>> copy_counts(Deadline deadline);
+  Task<Result<void>> wait_persisted(Deadline deadline);
 
   void watch(PartitionWatch& watch) { watches_.push_back(watch); }
   // Of a follower: also told when something was written.
-  void watch_copy(PartitionWatch& watch) { copy_watches_.push_back(watch); }
+  void watch_as_follower(PartitionWatch& watch) { copy_watches_.push_back(watch); }
   PartitionTraffic& traffic() { return traffic_; }
   const PartitionTraffic& traffic() const { return traffic_; }
   storage::Log& log() { return log_; }
@@ -268,8 +268,8 @@ class Partition final : private storage::LogObserver {
   record::ValidationRules rules_;
   Offset high_watermark_{0};
   IsrProposer* proposer_;
-  std::unique_ptr<Leading> leading_;
-  std::unique_ptr<Following> following_;
+  std::unique_ptr<LeaderState> leading_;
+  std::unique_ptr<FollowerState> following_;
   bool cutting_ = false;
   bool retired_ = false;
   ErrorCode retired_reason_ = ErrorCode::kNone;

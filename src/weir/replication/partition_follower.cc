@@ -41,40 +41,40 @@ Task<void> Partition::begin_following() {
   if (done && following_ != nullptr && epoch == leader_epoch_) following_->has_begun = true;
 }
 
-std::optional<Question> Partition::next_question() const {
+std::optional<FetchPosition> Partition::next_fetch() const {
   if (following_ == nullptr || !following_->has_begun || cutting_ || !check_usable()) return std::nullopt;
   // What is not written would go with this process alone.
   if (log_.written_end() < log_.end_offset() || log_.latest_epoch() > leader_epoch_) return std::nullopt;
   return following_->plan.next(follower_log(), log_.options().flush_on_ack, environment_.executor.now());
 }
 
-MonoTime Partition::asks_at() const {
+MonoTime Partition::next_fetch_time() const {
   return following_ == nullptr || !check_usable() ? kFarFuture : following_->plan.ready_at();
 }
 
-Task<void> Partition::take_answer(Question asked, LeaderAnswer given) {
+Task<void> Partition::apply_response(FetchPosition requested, LeaderResponse given) {
   if (following_ == nullptr || cutting_ || !check_usable()) co_return;
   const SharedBytes records = given.records.joined();
-  Answer answer{.error = given.error,
-                .diverging = {},
-                .batches = batches_of(records),
-                .log_start = given.log_start,
-                .log_end = given.log_end,
-                .high_watermark = given.high_watermark};
+  FetchOutcome answer{.error = given.error,
+                      .diverging = {},
+                      .batches = batches_of(records),
+                      .log_start = given.log_start,
+                      .log_end = given.log_end,
+                      .high_watermark = given.high_watermark};
   if (given.diverging) answer.diverging = {*given.diverging, log_.end_offset_for_epoch(given.diverging->leader_epoch)};
-  const LogChange change = following_->plan.accept(asked, answer, follower_log(), environment_.executor.now());
+  const LogChange change = following_->plan.accept(requested, answer, follower_log(), environment_.executor.now());
   const LeaderEpoch epoch = leader_epoch_;
   const Result<void> done =
       co_await change_log(change, change.append > 0 ? records.slice(0, bytes_of(records, change.append)) : SharedBytes());
   if (done || following_ == nullptr || epoch != leader_epoch_) co_return;
   environment_.log.warning("{}-{} cannot follow broker {}: {}", name_.topic, name_.partition, leader_, done.error().describe());
-  (void)following_->plan.accept(asked, {.error = done.error().code()}, follower_log(), environment_.executor.now());
+  (void)following_->plan.accept(requested, {.error = done.error().code()}, follower_log(), environment_.executor.now());
 }
 
 // In the order of LogChange.
 Task<Result<void>> Partition::change_log(LogChange change, SharedBytes records) {
   if (change.truncate_to) WEIR_CO_CHECK(co_await cut(*change.truncate_to, false));
-  if (change.start_anew_at) WEIR_CO_CHECK(co_await cut(*change.start_anew_at, true));
+  if (change.restart_at) WEIR_CO_CHECK(co_await cut(*change.restart_at, true));
   if (!records.empty()) WEIR_CO_CHECK(log_.append_replicated(std::move(records), leader_epoch_));
   if (change.high_watermark) raise_high_watermark(*change.high_watermark);
   if (change.log_start) WEIR_CO_CHECK(co_await log_.advance_start_offset(*change.log_start, high_watermark_));
@@ -98,7 +98,7 @@ Task<Result<void>> Partition::cut(Offset offset, bool is_anew) {
   co_return done;
 }
 
-Task<Result<void>> Partition::copy_counts(Deadline deadline) {
+Task<Result<void>> Partition::wait_persisted(Deadline deadline) {
   const Offset end = log_.end_offset();
   WEIR_CO_CHECK(co_await log_.written(end, deadline));
   if (!log_.options().flush_on_ack) co_return Result<void>();

@@ -6,7 +6,7 @@ namespace weir::replication {
 namespace {
 
 // A request that was given up may still lie with the controller, which would handle it as if it were new.
-constexpr Duration kHandledLate = 10s;
+constexpr Duration kLateRequestWindow = 10s;
 
 }  // namespace
 
@@ -18,16 +18,16 @@ void Partition::lead(const metadata::Partition& state, bool is_new_epoch) {
     const MonoTime now = environment_.executor.now();
     // Replicas that are added to a partition without any begin in the middle of an epoch, of which all is known to be committed.
     const Offset epoch_start = is_new_epoch ? log_.end_offset() : high_watermark_;
-    leading_ = std::make_unique<Leading>(Leading{.followers = {state, self_, now},
-                                                 .in_sync = {state, {self_, kNoBrokerEpoch}},
-                                                 .eligible = {},
-                                                 .epoch_start = epoch_start,
-                                                 .written_end = log_.written_end(),
-                                                 .late_until = {}});
+    leading_ = std::make_unique<LeaderState>(LeaderState{.followers = {state, self_, now},
+                                                         .isr_state = {state, {self_, kNoBrokerEpoch}},
+                                                         .eligible = {},
+                                                         .epoch_start = epoch_start,
+                                                         .written_end = log_.written_end(),
+                                                         .late_until = {}});
   } else {
     leading_->followers.apply(state);
-    leading_->in_sync.apply(state);
-    if (!leading_->in_sync.is_pending()) leading_->late_until.reset();
+    leading_->isr_state.apply(state);
+    if (!leading_->isr_state.is_pending()) leading_->late_until.reset();
   }
   if (leading_ != nullptr && isr_ < replicas_) consider_isr();
 }
@@ -49,7 +49,7 @@ LeaderView Partition::leader_view() const {
 }
 
 void Partition::tell_followers(Offset written_end) {
-  leading_->followers.log_grows_from(leading_->written_end, environment_.executor.now());
+  leading_->followers.on_log_growth(leading_->written_end, environment_.executor.now());
   leading_->written_end = written_end;
   copy_watches_.for_each([](PartitionWatch& watch) { watch.on_progress(); });
 }
@@ -75,31 +75,31 @@ Result<std::optional<storage::EpochEnd>> Partition::follower_fetched(const Follo
            leading_->followers.fetched(fetch, known, log, environment_.executor.now()));
   if (diverging) return diverging;
   advance_high_watermark();
-  if (!is_among(leading_->in_sync.committed(), fetch.broker)) consider_isr();
+  if (!contains_broker(leading_->isr_state.committed(), fetch.broker)) consider_isr();
   return std::nullopt;
 }
 
 // What is committed stays whatever becomes of this leader: only that is lent from files, so that nobody has to copy them for it.
-Task<Result<FetchedRecords>> Partition::fetch_copy(Offset from, size_t bytes_max, bool at_least_one_batch) {
+Task<Result<FetchedRecords>> Partition::fetch_for_follower(Offset from, size_t bytes_max, bool at_least_one_batch) {
   return read(from, {.below = log_.written_end(), .by_file_below = high_watermark_}, bytes_max, at_least_one_batch);
 }
 
 std::optional<IsrProposal> Partition::propose_isr() {
   if (leading_ == nullptr || !check_usable()) return std::nullopt;
-  std::optional<IsrProposal> proposal = leading_->in_sync.propose(leader_view());
+  std::optional<IsrProposal> proposal = leading_->isr_state.propose(leader_view());
   keep_flushing_as_needed();
-  const bool may_shrink = !proposal && !leading_->in_sync.is_pending();
+  const bool may_shrink = !proposal && !leading_->isr_state.is_pending();
   leading_->awaits_sync = may_shrink && log_.durable_end() < high_watermark_ && log_.options().flush_on_ack;
   return proposal;
 }
 
-void Partition::isr_answered(const IsrProposal& asked, ErrorCode error, bool is_answer) {
-  if (leading_ == nullptr || asked.leader_epoch != leader_epoch_) return;
+void Partition::on_isr_response(const IsrProposal& requested, ErrorCode error, bool has_response) {
+  if (leading_ == nullptr || requested.leader_epoch != leader_epoch_) return;
   const MonoTime now = environment_.executor.now();
-  if (!is_answer) leading_->late_until = now + kHandledLate;
+  if (!has_response) leading_->late_until = now + kLateRequestWindow;
   // The same request as before may be granted after this refusal: until then whom it adds is waited for.
   const bool may_be_granted = error == ErrorCode::kIneligibleReplica && leading_->late_until && now < *leading_->late_until;
-  leading_->in_sync.answered(asked, may_be_granted ? ErrorCode::kRequestTimedOut : error);
+  leading_->isr_state.on_response(requested, may_be_granted ? ErrorCode::kRequestTimedOut : error);
   advance_high_watermark();
 }
 

@@ -44,7 +44,7 @@ PartitionRef PartitionManager::find(Uuid topic_id, PartitionIndex index) const {
 
 void PartitionManager::start_replication(metadata::ControllerLink& controller, BrokerEpoch epoch) {
   replication_.start(controller, epoch);
-  moves_.take_up_left();
+  moves_.resume_interrupted();
 }
 
 Task<void> PartitionManager::stop_replication() {
@@ -61,14 +61,14 @@ const metadata::Partition* PartitionManager::described(const PartitionId& id) co
   return image_ == nullptr ? nullptr : image_->partition(id.topic_id, id.index);
 }
 
-std::pair<double, double> PartitionManager::copied_per_second() const {
+std::pair<double, double> PartitionManager::throttled_bytes_per_second() const {
   const MonoTime now = environment_.executor.now();
   return {sent_.bytes_per_second(now), fetched_.bytes_per_second(now)};
 }
 
-void PartitionManager::throttle_copies(const metadata::MetadataImage& image) {
+void PartitionManager::update_quotas(const metadata::MetadataImage& image) {
   const metadata::ConfigContext context{image, static_config_, self_};
-  CopyThrottle::Rule rule;
+  ReplicationQuota::Rule rule;
   rule.samples = effective_broker_number(context, "replication.quota.window.num");
   rule.sample_length = std::chrono::seconds(effective_broker_number(context, "replication.quota.window.size.seconds"));
   rule.bytes_per_second_max = effective_broker_number(context, "leader.replication.throttled.rate");
@@ -131,7 +131,7 @@ Task<void> PartitionManager::on_recovered(storage::TopicPartition found) {
   WEIR_ASSERT(alone.has_value());
   if (image_ != nullptr) co_await take_up_recovered(std::move(found));
   changing_.release();
-  moves_.take_up_left();
+  moves_.resume_interrupted();
 }
 
 Task<void> PartitionManager::take_up_recovered(storage::TopicPartition found) {
@@ -199,14 +199,14 @@ Task<void> PartitionManager::follow(const metadata::MetadataDelta& delta, metada
     co_await remove_topic(gone->name, id);
   }
   const bool is_first_image = image_ == nullptr;
-  if (is_first_image || !delta.changed_configs().empty()) throttle_copies(*image);
+  if (is_first_image || !delta.changed_configs().empty()) update_quotas(*image);
   if (is_first_image) co_await set_aside_strays(image);
   std::vector<NewPartition> missing;
   for (const std::string& name : touched_topics(delta, *image)) {
     co_await update_topic(is_first_image ? nullptr : &delta, image, *image->topics_by_name.find(name), &missing);
   }
   co_await create_partitions(std::move(missing), image);
-  if (!delta.changed_brokers().empty()) replication_.follow_brokers(*image);
+  if (!delta.changed_brokers().empty()) replication_.update_brokers(*image);
 }
 
 namespace {
@@ -293,8 +293,8 @@ Task<void> PartitionManager::update_topic(const metadata::MetadataDelta* delta, 
     const std::string* const replicas = overrides.find(std::string(option));
     return replicas == nullptr ? std::string_view() : std::string_view(*replicas);
   };
-  sent_.mark(described->id, throttled("leader.replication.throttled.replicas"), self_);
-  fetched_.mark(described->id, throttled("follower.replication.throttled.replicas"), self_);
+  sent_.set_throttled_replicas(described->id, throttled("leader.replication.throttled.replicas"), self_);
+  fetched_.set_throttled_replicas(described->id, throttled("follower.replication.throttled.replicas"), self_);
   std::unique_ptr<Topic>& slot = topics_[described->name];
   if (slot == nullptr) {
     slot = std::make_unique<Topic>();
@@ -316,7 +316,7 @@ Task<void> PartitionManager::update_topic(const metadata::MetadataDelta* delta, 
     }
     if (Partition* partition = held.get()) {
       if (partition->is_retired()) continue;  // the node stops
-      if (partition->is_cutting()) co_await partition->settled();
+      if (partition->is_truncating()) co_await partition->settled();
       if (partition->is_retired()) continue;
       partition->configure(config);
       partition->apply(*state, self_);

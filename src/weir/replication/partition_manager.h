@@ -80,9 +80,9 @@ class PartitionManager final : public metadata::MetadataSubscriber {
   void abandon_replication() { replication_.abandon(); }
   LogMoves& moves() { return moves_; }
   // What this broker sends to followers, and what it fetches of leaders, where an operator throttles it.
-  CopyThrottle& sent() { return sent_; }
-  CopyThrottle& fetched() { return fetched_; }
-  std::pair<double, double> copied_per_second() const;  // bytes: sent, fetched
+  ReplicationQuota& sent() { return sent_; }
+  ReplicationQuota& fetched() { return fetched_; }
+  std::pair<double, double> throttled_bytes_per_second() const;  // bytes: sent, fetched
   // As the last image has it; nullptr: it does not.
   const metadata::Partition* described(const PartitionId& id) const;
   // Of this broker as it is configured now; nullopt where nobody has set it.
@@ -106,7 +106,7 @@ class PartitionManager final : public metadata::MetadataSubscriber {
     PartitionConfig config;
     storage::LogManager::Existence existence;
   };
-  void throttle_copies(const metadata::MetadataImage& image);
+  void update_quotas(const metadata::MetadataImage& image);
   static std::set<std::string> touched_topics(const metadata::MetadataDelta& delta, const metadata::MetadataImage& image);
   bool is_assigned(const metadata::Partition* partition) const;
   PartitionConfig config_of(const metadata::MetadataImage& image, const metadata::Topic& topic) const;
@@ -130,8 +130,8 @@ class PartitionManager final : public metadata::MetadataSubscriber {
   std::map<std::string, std::unique_ptr<Topic>, std::less<>> topics_;
   std::unordered_map<Uuid, Topic*> by_id_;
   PartitionTraffic traffic_of_deleted_;
-  CopyThrottle sent_;
-  CopyThrottle fetched_;
+  ReplicationQuota sent_;
+  ReplicationQuota fetched_;
   Replication replication_;
   LogMoves moves_;
 };

@@ -178,19 +178,19 @@ TEST(PartitionCopies, demoted_leader_follows) {
     EXPECT_EQ(partition.log_end_offset(), Offset(2));
     EXPECT_TRUE(partition.must_begin_following());
     co_await partition.begin_following();
-    EXPECT_TRUE(co_await partition.copy_counts(Deadline::never()));
-    std::optional<Question> question = partition.next_question();
-    EXPECT_TRUE(question && question->offset == Offset(2) && question->last_fetched_epoch == LeaderEpoch(5));
-    if (!question) co_return;
-    co_await partition.take_answer(*question,
-                                   {.diverging = storage::EpochEnd{LeaderEpoch(5), Offset(1)}, .high_watermark = Offset(9)});
+    EXPECT_TRUE(co_await partition.wait_persisted(Deadline::never()));
+    std::optional<FetchPosition> position = partition.next_fetch();
+    EXPECT_TRUE(position && position->offset == Offset(2) && position->last_fetched_epoch == LeaderEpoch(5));
+    if (!position) co_return;
+    co_await partition.apply_response(*position,
+                                      {.diverging = storage::EpochEnd{LeaderEpoch(5), Offset(1)}, .high_watermark = Offset(9)});
     EXPECT_EQ(partition.log_end_offset(), Offset(1));
-    question = partition.next_question();
-    EXPECT_TRUE(question && question->offset == Offset(1));
-    if (!question) co_return;
-    co_await partition.take_answer(
-        *question, {.records = protocol::Records(theirs(1, 6)), .log_start = Offset(0), .high_watermark = Offset(2)});
-    EXPECT_TRUE(co_await partition.copy_counts(Deadline::never()));
+    position = partition.next_fetch();
+    EXPECT_TRUE(position && position->offset == Offset(1));
+    if (!position) co_return;
+    co_await partition.apply_response(
+        *position, {.records = protocol::Records(theirs(1, 6)), .log_start = Offset(0), .high_watermark = Offset(2)});
+    EXPECT_TRUE(co_await partition.wait_persisted(Deadline::never()));
     EXPECT_EQ(partition.log_end_offset(), Offset(2));
     EXPECT_EQ(partition.high_watermark(), Offset(2));
     EXPECT_EQ(kit.log->latest_epoch(), LeaderEpoch(6));
@@ -214,11 +214,11 @@ TEST(PartitionCopies, refusal_after_a_lost_answer_is_not_final) {
     const std::optional<IsrProposal> first = kit.partition->propose_isr();
     EXPECT_TRUE(first && first->isr.size() == 3);
     if (!first) co_return;
-    kit.partition->isr_answered(*first, ErrorCode::kDeadlineExceeded, false);
+    kit.partition->on_isr_response(*first, ErrorCode::kDeadlineExceeded, false);
     const std::optional<IsrProposal> second = kit.partition->propose_isr();
     EXPECT_TRUE(second && second->isr == first->isr);
     if (!second) co_return;
-    kit.partition->isr_answered(*second, ErrorCode::kIneligibleReplica, true);
+    kit.partition->on_isr_response(*second, ErrorCode::kIneligibleReplica, true);
     kit.partition->set_eligible({});  // only the question under way makes the third be waited for now
     (void)co_await kit.append();
     kit.fetch(kSecond, 1);
@@ -228,7 +228,7 @@ TEST(PartitionCopies, refusal_after_a_lost_answer_is_not_final) {
     const std::optional<IsrProposal> third = kit.partition->propose_isr();
     EXPECT_TRUE(third);
     if (!third) co_return;
-    kit.partition->isr_answered(*third, ErrorCode::kIneligibleReplica, true);
+    kit.partition->on_isr_response(*third, ErrorCode::kIneligibleReplica, true);
     EXPECT_EQ(kit.partition->high_watermark(), Offset(1));
     co_await kit.close();
   });

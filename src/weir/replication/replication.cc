@@ -14,7 +14,7 @@ Replication::Replication(runtime::Environment& environment, PartitionManager& pa
       config_(config),
       self_{.id = self},
       isr_changes_(environment, partitions, self),
-      reports_(environment, partitions, logs, self),
+      assignments_(environment, partitions, logs, self),
       identity_(std::move(identity)),
       tasks_(environment.executor) {}
 
@@ -25,20 +25,20 @@ void Replication::start(metadata::ControllerLink& controller, BrokerEpoch epoch)
   controller_ = &controller;
   self_.epoch = epoch;
   isr_changes_.set_epoch(epoch);
-  reports_.set_epoch(epoch);
-  run_what_is_needed();
+  assignments_.set_epoch(epoch);
+  start_needed_tasks();
 }
 
-void Replication::run_what_is_needed() {
+void Replication::start_needed_tasks() {
   if (controller_ == nullptr || stop_.stop_requested()) return;
   for (auto& [id, peer] : peers_) {
     if (!std::exchange(peer.is_running, true)) tasks_.spawn(&run_fetcher, peer.fetcher.get(), stop_.token());
   }
-  if (leads_copied_ && !std::exchange(leader_side_runs_, true)) {
+  if (has_led_replicated_ && !std::exchange(leader_tasks_running_, true)) {
     tasks_.spawn(&run_isr_changes, this, stop_.token());
-    tasks_.spawn(&look_for_laggards, this, stop_.token());
+    tasks_.spawn(&check_follower_lag, this, stop_.token());
   }
-  if (!reports_.empty() && !std::exchange(reports_run_, true)) tasks_.spawn(&run_reports, this, stop_.token());
+  if (!assignments_.empty() && !std::exchange(assignments_running_, true)) tasks_.spawn(&run_assignments, this, stop_.token());
 }
 
 Task<void> Replication::stop() {
@@ -52,11 +52,11 @@ Task<void> Replication::run_fetcher(Fetcher* fetcher, runtime::StopToken stop) {
 Task<void> Replication::run_isr_changes(Replication* self, runtime::StopToken stop) {
   co_await self->isr_changes_.run(*self->controller_, stop);
 }
-Task<void> Replication::run_reports(Replication* self, runtime::StopToken stop) {
-  co_await self->reports_.run(*self->controller_, stop);
+Task<void> Replication::run_assignments(Replication* self, runtime::StopToken stop) {
+  co_await self->assignments_.run(*self->controller_, stop);
 }
 
-Task<void> Replication::look_for_laggards(Replication* self, runtime::StopToken stop) {
+Task<void> Replication::check_follower_lag(Replication* self, runtime::StopToken stop) {
   runtime::Executor& executor = self->environment_.executor;
   while (co_await runtime::sleep_until(executor, executor.now() + kLagCheck, stop)) {
     self->partitions_.for_each([self](const Partition& partition) {
@@ -95,29 +95,29 @@ void Replication::follow(Partition& partition, const metadata::Partition& state,
     leaders_[id] = leader;
   }
   if (partition.has_followers()) {
-    leads_copied_ = true;
+    has_led_replicated_ = true;
     partition.set_eligible({image, state.replicas});
   }
-  reports_.compare(partition, state);
-  run_what_is_needed();
+  assignments_.compare(partition, state);
+  start_needed_tasks();
 }
 
 void Replication::moved(const PartitionId& partition) {
-  reports_.moved(partition);
-  run_what_is_needed();
+  assignments_.moved(partition);
+  start_needed_tasks();
 }
 
 void Replication::forget(const PartitionId& partition) {
-  reports_.forget(partition);
+  assignments_.forget(partition);
   const auto found = leaders_.find(partition);
   if (found == leaders_.end()) return;
   peers_.at(found->second).fetcher->forget(partition);
   leaders_.erase(found);
 }
 
-void Replication::follow_brokers(const metadata::MetadataImage& image) {
+void Replication::update_brokers(const metadata::MetadataImage& image) {
   for (auto& [id, peer] : peers_) peer.fetcher->set_endpoint(endpoint_of(id, image));
-  if (!leads_copied_) return;
+  if (!has_led_replicated_) return;
   partitions_.for_each([&](Partition& partition) {
     if (!partition.has_followers()) return;
     const metadata::Partition* state = image.partition(partition.topic_id(), partition.name().partition);

@@ -39,18 +39,18 @@ class Replication {
   // It is not here any more.
   void forget(const PartitionId& partition);
   // Brokers came, went or moved.
-  void follow_brokers(const metadata::MetadataImage& image);
+  void update_brokers(const metadata::MetadataImage& image);
 
   IsrProposer& proposer() { return isr_changes_; }
 
  private:
-  void run_what_is_needed();
+  void start_needed_tasks();
   Fetcher& fetcher_of(BrokerId leader, const metadata::MetadataImage& image);
   std::optional<runtime::Endpoint> endpoint_of(BrokerId broker, const metadata::MetadataImage& image) const;
   static runtime::Task<void> run_fetcher(Fetcher* fetcher, runtime::StopToken stop);
   static runtime::Task<void> run_isr_changes(Replication* self, runtime::StopToken stop);
-  static runtime::Task<void> run_reports(Replication* self, runtime::StopToken stop);
-  static runtime::Task<void> look_for_laggards(Replication* self, runtime::StopToken stop);
+  static runtime::Task<void> run_assignments(Replication* self, runtime::StopToken stop);
+  static runtime::Task<void> check_follower_lag(Replication* self, runtime::StopToken stop);
 
   struct Peer {
     std::unique_ptr<Fetcher> fetcher;
@@ -63,14 +63,14 @@ class Replication {
   ReplicaIdentity self_;
   metadata::ControllerLink* controller_ = nullptr;  // from start() to stop()
   IsrChanges isr_changes_;
-  DirectoryReports reports_;
+  DirectoryAssignments assignments_;
   const std::shared_ptr<const auth::Identity> identity_;  // for brokers that ask who comes
   std::unique_ptr<rpc::Pool> pool_;
   std::map<BrokerId, Peer> peers_;
   std::map<PartitionId, BrokerId> leaders_;  // of the partitions that are followed
-  bool leads_copied_ = false;                // some partition here was led while others have copies of it
-  bool leader_side_runs_ = false;
-  bool reports_run_ = false;
+  bool has_led_replicated_ = false;          // some partition here was led while others have copies of it
+  bool leader_tasks_running_ = false;
+  bool assignments_running_ = false;
   runtime::StopSource stop_;
   runtime::TaskGroup tasks_;
 };

@@ -23,35 +23,35 @@ std::optional<PartitionIndex> throttled_here(std::string_view word, BrokerId sel
 
 }  // namespace
 
-void CopyThrottle::mark(Uuid topic, std::string_view replicas, BrokerId self) {
-  Marked marked{.all = replicas == "*", .partitions = {}};
-  while (!marked.all && !replicas.empty()) {
+void ReplicationQuota::set_throttled_replicas(Uuid topic, std::string_view replicas, BrokerId self) {
+  ThrottledPartitions throttled{.all = replicas == "*", .partitions = {}};
+  while (!throttled.all && !replicas.empty()) {
     const size_t comma = std::min(replicas.find(','), replicas.size());
-    if (const auto partition = throttled_here(replicas.substr(0, comma), self)) marked.partitions.push_back(*partition);
+    if (const auto partition = throttled_here(replicas.substr(0, comma), self)) throttled.partitions.push_back(*partition);
     replicas.remove_prefix(std::min(comma + 1, replicas.size()));
   }
-  if (marked.all || !marked.partitions.empty()) {
-    marked_[topic] = std::move(marked);
+  if (throttled.all || !throttled.partitions.empty()) {
+    throttled_[topic] = std::move(throttled);
   } else {
-    marked_.erase(topic);
+    throttled_.erase(topic);
   }
 }
 
-bool CopyThrottle::is_marked(const PartitionId& id) const {
-  if (marked_.empty()) return false;
-  const auto found = marked_.find(id.topic_id);
-  return found != marked_.end() &&
+bool ReplicationQuota::is_throttled(const PartitionId& id) const {
+  if (throttled_.empty()) return false;
+  const auto found = throttled_.find(id.topic_id);
+  return found != throttled_.end() &&
          (found->second.all || std::ranges::find(found->second.partitions, id.index) != found->second.partitions.end());
 }
 
-void CopyThrottle::count(const PartitionId& id, size_t bytes, MonoTime now) {
-  if (bytes == 0 || !is_marked(id)) return;
+void ReplicationQuota::count(const PartitionId& id, size_t bytes, MonoTime now) {
+  if (bytes == 0 || !is_throttled(id)) return;
   while (!samples_.empty() && now - samples_.front().began >= rule_.window()) samples_.pop_front();
   if (samples_.empty() || now - samples_.back().began >= rule_.sample_length) samples_.push_back({.began = now});
   samples_.back().bytes += static_cast<double>(bytes);
 }
 
-double CopyThrottle::bytes_per_second(MonoTime now) const {
+double ReplicationQuota::bytes_per_second(MonoTime now) const {
   double bytes = 0;
   Duration passed = rule_.sample_length;
   for (const Sample& sample : samples_) {
@@ -62,8 +62,8 @@ double CopyThrottle::bytes_per_second(MonoTime now) const {
   return bytes / std::chrono::duration<double>(passed).count();
 }
 
-bool CopyThrottle::holds_back(const PartitionId& id, const metadata::Partition* state, BrokerId replica, MonoTime now) const {
-  if (!is_marked(id) || (state != nullptr && is_among(state->isr, replica))) return false;
+bool ReplicationQuota::must_wait(const PartitionId& id, const metadata::Partition* state, BrokerId replica, MonoTime now) const {
+  if (!is_throttled(id) || (state != nullptr && contains_broker(state->isr, replica))) return false;
   return bytes_per_second(now) > static_cast<double>(rule_.bytes_per_second_max);
 }
 

@@ -16,7 +16,7 @@
 
 namespace weir::replication {
 
-class CopyThrottle {
+class ReplicationQuota {
  public:
   struct Rule {
     int64_t bytes_per_second_max = INT64_MAX;
@@ -27,18 +27,18 @@ class CopyThrottle {
   void set_rule(const Rule& rule) { rule_ = rule; }
 
   // `replicas` as the topic's option has it: partition:broker,... or * for all; those of `self` count.
-  void mark(Uuid topic, std::string_view replicas, BrokerId self);
-  void forget(Uuid topic) { marked_.erase(topic); }
-  bool is_marked(const PartitionId& id) const;
+  void set_throttled_replicas(Uuid topic, std::string_view replicas, BrokerId self);
+  void forget(Uuid topic) { throttled_.erase(topic); }
+  bool is_throttled(const PartitionId& id) const;
 
   // Copied, of whatever partition: what is not marked does not count.
   void count(const PartitionId& id, size_t bytes, MonoTime now);
   // Whether the copy that `replica` makes of the partition, which is in `state`, must wait.
-  bool holds_back(const PartitionId& id, const metadata::Partition* state, BrokerId replica, MonoTime now) const;
+  bool must_wait(const PartitionId& id, const metadata::Partition* state, BrokerId replica, MonoTime now) const;
   double bytes_per_second(MonoTime now) const;
 
  private:
-  struct Marked {
+  struct ThrottledPartitions {
     bool all = false;
     std::vector<PartitionIndex> partitions;
   };
@@ -48,7 +48,7 @@ class CopyThrottle {
   };
 
   Rule rule_;
-  std::map<Uuid, Marked> marked_;
+  std::map<Uuid, ThrottledPartitions> throttled_;
   std::deque<Sample> samples_;
 };
 

@@ -12,26 +12,26 @@ const Uuid kThrottledTopic = Uuid{1, 2};
 const PartitionId kFirstThrottled{kThrottledTopic, PartitionIndex(0)};
 const PartitionId kSecondThrottled{kThrottledTopic, PartitionIndex(1)};
 
-metadata::Partition state_with(std::vector<BrokerId> in_sync) {
+metadata::Partition state_with(std::vector<BrokerId> isr_state) {
   metadata::Partition state;
   state.replicas = {kThrottling, kCopying};
-  state.isr = std::move(in_sync);
+  state.isr = std::move(isr_state);
   return state;
 }
 
 // Property: a copy that takes a piece whenever it may gets as much as the rate allows, and not more than that and one piece.
 // Fails when time that nobody used is saved up, when a wait does not end, or when a piece is not counted.
-TEST(CopyThrottle, a_copy_that_catches_up_stays_below_the_rate) {
+TEST(ReplicationQuota, a_copy_that_catches_up_stays_below_the_rate) {
   constexpr int64_t kRate = 1'000'000;
   constexpr size_t kPiece = 100'000;
-  CopyThrottle throttle;
+  ReplicationQuota throttle;
   throttle.set_rule({.bytes_per_second_max = kRate});
-  throttle.mark(kThrottledTopic, "0:1", kThrottling);
+  throttle.set_throttled_replicas(kThrottledTopic, "0:1", kThrottling);
   const metadata::Partition state = state_with({kThrottling});
   const MonoTime began = MonoTime() + 3600s;
   int64_t copied = 0;
   for (MonoTime now = began; now < began + 60s; now = now + 10ms) {
-    if (!throttle.holds_back(kFirstThrottled, &state, kCopying, now)) {
+    if (!throttle.must_wait(kFirstThrottled, &state, kCopying, now)) {
       throttle.count(kFirstThrottled, kPiece, now);
       copied += kPiece;
     }
@@ -43,21 +43,21 @@ TEST(CopyThrottle, a_copy_that_catches_up_stays_below_the_rate) {
 
 // Property: only replicas that the option names wait, and none that is in sync. Fails when the option of another broker counts,
 // or when a copy in sync falls behind because others are made.
-TEST(CopyThrottle, holds_back_only_what_is_named_and_not_in_sync) {
-  CopyThrottle throttle;
+TEST(ReplicationQuota, holds_back_only_what_is_named_and_not_in_sync) {
+  ReplicationQuota throttle;
   throttle.set_rule({.bytes_per_second_max = 1});
   const MonoTime now = MonoTime() + 3600s;
   const metadata::Partition behind = state_with({kThrottling});
-  const metadata::Partition in_sync = state_with({kThrottling, kCopying});
-  throttle.mark(kThrottledTopic, "0:1, 1:2", kThrottling);
+  const metadata::Partition isr_state = state_with({kThrottling, kCopying});
+  throttle.set_throttled_replicas(kThrottledTopic, "0:1, 1:2", kThrottling);
   throttle.count(kFirstThrottled, 1'000'000, now);
-  EXPECT_TRUE(throttle.holds_back(kFirstThrottled, &behind, kCopying, now));
-  EXPECT_FALSE(throttle.holds_back(kFirstThrottled, &in_sync, kCopying, now));
-  EXPECT_FALSE(throttle.holds_back(kSecondThrottled, &behind, kCopying, now));
-  throttle.mark(kThrottledTopic, "*", kThrottling);
-  EXPECT_TRUE(throttle.holds_back(kSecondThrottled, &behind, kCopying, now));
-  throttle.mark(kThrottledTopic, "", kThrottling);
-  EXPECT_FALSE(throttle.holds_back(kFirstThrottled, &behind, kCopying, now));
+  EXPECT_TRUE(throttle.must_wait(kFirstThrottled, &behind, kCopying, now));
+  EXPECT_FALSE(throttle.must_wait(kFirstThrottled, &isr_state, kCopying, now));
+  EXPECT_FALSE(throttle.must_wait(kSecondThrottled, &behind, kCopying, now));
+  throttle.set_throttled_replicas(kThrottledTopic, "*", kThrottling);
+  EXPECT_TRUE(throttle.must_wait(kSecondThrottled, &behind, kCopying, now));
+  throttle.set_throttled_replicas(kThrottledTopic, "", kThrottling);
+  EXPECT_FALSE(throttle.must_wait(kFirstThrottled, &behind, kCopying, now));
 }
 
 }  // namespace

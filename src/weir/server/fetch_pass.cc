@@ -135,7 +135,7 @@ bool FetchPass::is_held_back(const replication::Partition& partition) const {
   if (!replica_) return false;
   const replication::PartitionId id = partition.id();
   const metadata::Partition* const state = context_.image().partition(id.topic_id, id.index);
-  return context_.services().partitions.sent().holds_back(id, state, replica_->id, context_.now());
+  return context_.services().partitions.sent().must_wait(id, state, replica_->id, context_.now());
 }
 
 Result<replication::PartitionRef> FetchPass::resolve(const FetchKey& key) const {
@@ -152,7 +152,7 @@ Result<std::optional<storage::EpochEnd>> FetchPass::divergence(replication::Part
 Result<void> FetchPass::check_role(const replication::Partition& partition, LeaderEpoch expected) const {
   const Result<void> leads = partition.check_leader(expected);
   const bool is_follower = !leads && leads.error().code() == ErrorCode::kNotLeaderOrFollower && partition.leader() != kNoBroker;
-  if (rack_.empty() || !is_follower || partition.is_retired() || partition.is_cutting()) return leads;
+  if (rack_.empty() || !is_follower || partition.is_retired() || partition.is_truncating()) return leads;
   return {};
 }
 
@@ -186,7 +186,7 @@ Task<Result<FetchPartitionData>> FetchPass::read(replication::Partition& partiti
   if (is_held_back(partition)) co_return watermarks_of(partition, index);
   const size_t limit = std::min(room, static_cast<size_t>(std::max(wish.bytes_max, 0)));
   const bool is_at_records = wish.fetch_offset < end_for_reader(partition);
-  Task<Result<replication::FetchedRecords>> reading = replica_ ? partition.fetch_copy(wish.fetch_offset, limit, bytes_ == 0)
+  Task<Result<replication::FetchedRecords>> reading = replica_ ? partition.fetch_for_follower(wish.fetch_offset, limit, bytes_ == 0)
                                                                : partition.fetch(wish.fetch_offset, isolation_, limit, bytes_ == 0, true);
   WEIR_CO_TRY(replication::FetchedRecords fetched, co_await std::move(reading));
   FetchPartitionData data = data_of(std::move(fetched), index);

@@ -21,7 +21,7 @@ int32_t next_epoch(int32_t epoch) { return epoch == INT32_MAX ? 1 : epoch + 1; }
 void CachedPartition::follow(replication::Partition& partition, bool for_replica) {
   if (is_linked() && followed_ == &partition) return;
   unlink();   // a topic of the same name may have taken the place of the one before
-  if (for_replica) partition.watch_copy(*this);
+  if (for_replica) partition.watch_as_follower(*this);
   else partition.watch(*this);
   followed_ = &partition;
   stable_end_ = partition.last_stable_offset();

@@ -38,7 +38,8 @@ TEST(ReplicaCluster, follows_reassignments) {
     cluster.world.run_for(1s);
     cluster.script.controller.assign(0, replicas);
     cluster.world.run_for(3s);
-    for (const BrokerId id : all) EXPECT_EQ(static_cast<bool>(cluster.partition(id, 0)), replication::is_among(replicas, id));
+    for (const BrokerId id : all)
+      EXPECT_EQ(static_cast<bool>(cluster.partition(id, 0)), replication::contains_broker(replicas, id));
   }
   cluster.produce();
   cluster.world.run_for(2s);

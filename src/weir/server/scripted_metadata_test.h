@@ -83,8 +83,8 @@ class ScriptedController {
     metadata::Partition& state = partitions_[index];
     state.replicas = std::move(replicas);
     state.directories.resize(state.replicas.size());
-    std::erase_if(state.isr, [&](BrokerId id) { return !replication::is_among(state.replicas, id); });
-    if (!replication::is_among(state.isr, state.leader)) elect(state, kNoBroker);
+    std::erase_if(state.isr, [&](BrokerId id) { return !replication::contains_broker(state.replicas, id); });
+    if (!replication::contains_broker(state.isr, state.leader)) elect(state, kNoBroker);
     commit();
   }
 

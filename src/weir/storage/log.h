@@ -38,7 +38,7 @@ using runtime::Task;
 class LogDirectory;
 class FileCache;
 class TailCache;
-class LogToClean;
+class CleanableLog;
 
 // Fewer bytes are read and sent from memory: finding a range costs three small reads.
 inline constexpr size_t kRangeBytesMin = 32 << 10;
@@ -246,7 +246,7 @@ class Log {
   void go_on_in(Log& copy);
 
  private:
-  friend class LogToClean;   // clean/log_to_clean.h: what compaction is to know and do
+  friend class CleanableLog;   // clean/log_to_clean.h: what compaction is to know and do
   class Core;
   explicit Log(std::shared_ptr<Core> core);
   // What `call` of the files gives; when they were replaced meanwhile and it failed for that, of the new ones.

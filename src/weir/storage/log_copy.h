@@ -10,8 +10,8 @@
 namespace weir::storage {
 
 struct CopyStep {
-  size_t bytes = 0;       // that were copied
-  bool is_level = false;  // the copy has all that was written when the step began
+  size_t bytes = 0;           // that were copied
+  bool is_caught_up = false;  // the copy has all that was written when the step began
 };
 
 // Makes the copy agree with the log, and appends up to `bytes_max` bytes of what it lacks; they are written when this returns.

@@ -80,13 +80,13 @@ Task<void> follow(runtime::Environment& env, uint64_t seed) {
   changes.spawn(&change_all_the_time, log->get(), seed, 150, &done);
   Prng prng(seed + 1);
   int steps = 0;
-  for (bool is_level = false; !done || !is_level; ++steps) {
+  for (bool is_caught_up = false; !done || !is_caught_up; ++steps) {
     (void)co_await runtime::sleep_until(env.executor, env.executor.now() + Duration(prng.below(500'000)));
     const bool was_done = done;
     const Result<CopyStep> step = co_await copy_some(**log, **copy, 1 + prng.below(5000));
     EXPECT_TRUE(step) << step.error().describe();
     if (!step || steps > 10'000) break;
-    is_level = was_done && step->is_level;
+    is_caught_up = was_done && step->is_caught_up;
   }
   EXPECT_LE(steps, 10'000);
   EXPECT_TRUE(co_await changes.join());

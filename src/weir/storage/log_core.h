@@ -89,7 +89,7 @@ class Log::Core final : public Flushable, private runtime::TurnHook, private Dir
   mutable ProducerState producers;   // last_stable_offset() forgets what became replicated
 
  private:
-  friend class LogToClean;
+  friend class CleanableLog;
 
   // A batch on its way to the file; with `rolled_snapshot` set, a new segment begins with it.
   struct Queued {

@@ -11,7 +11,7 @@ namespace {
 constexpr size_t kNotedPerTurn = 8;   // logs: cold in the cache they take some microseconds each
 
 void note_cleaned_end(Checkpoint& checkpoint, const TopicPartition& partition, const Log& log) {
-  const Offset end = LogToClean::cleaned_end(log);
+  const Offset end = CleanableLog::cleaned_end(log);
   if (end != kNoOffset) checkpoint[partition] = end;
 }
 

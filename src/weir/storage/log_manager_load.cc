@@ -222,7 +222,7 @@ Task<Result<void>> LogManager::Core::load_one(LoadJob& job) {
   WEIR_CO_TRY(std::unique_ptr<Log> log, co_await Log::open(services(job.dir), path, options.defaults, recovery));
   WEIR_CO_CHECK(lies_nowhere_else(job.partition));   // both may have been opened at once
   const Checkpoint& cleaned = dir.on_disk[kCleanerFile];
-  if (const auto row = cleaned.find(job.partition); row != cleaned.end()) LogToClean(*log).note_cleaned(row->second);
+  if (const auto row = cleaned.find(job.partition); row != cleaned.end()) CleanableLog(*log).note_cleaned(row->second);
   dir.has_lost_records |= log->end_offset() < recovery.high_watermark;
   logs[job.partition] = Entry{std::move(log), job.topic_id, job.dir};
   ++logs_changes;

@@ -43,7 +43,7 @@ Error as_storage_error(const Error& error) { return {ErrorCode::kKafkaStorageErr
 Task<Result<void>> copy_rest(runtime::Executor& executor, Log& log, Log& copy) {
   for (;;) {
     WEIR_CO_TRY(const CopyStep step, co_await copy_some(log, copy, kRestStepBytes));
-    if (step.is_level) break;
+    if (step.is_caught_up) break;
     co_await runtime::yield(executor);
   }
   co_return co_await copy.flush();

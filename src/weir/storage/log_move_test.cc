@@ -31,7 +31,7 @@ Task<Result<void>> fill_and_finish(LogManager& manager, Log& log, const TopicPar
   WEIR_CO_TRY(Log * copy, co_await manager.begin_move(partition, kNewDisk));
   for (;;) {
     WEIR_CO_TRY(const CopyStep step, co_await copy_some(log, *copy, 500));
-    if (step.is_level) co_return co_await manager.finish_move(partition);
+    if (step.is_caught_up) co_return co_await manager.finish_move(partition);
   }
 }
 

@@ -95,11 +95,11 @@ Task<Result<int>> Log::Core::apply_retention(Offset high_watermark, TimestampMs 
   const runtime::HeldPermit held(maintenance_);
   WEIR_CO_CHECK(ready());
   if (removing_) co_return 0;   // what the last call found is still on its way out
-  std::vector<SegmentFacts> facts;
+  std::vector<SegmentSummary> facts;
   const std::vector<std::shared_ptr<Segment>> segments = segments_;
   for (size_t i = 0; i < segments.size(); ++i) {
     WEIR_CO_TRY(const TimestampOffset largest, co_await segments[i]->load_largest_timestamp());
-    SegmentFacts& fact = facts.emplace_back();
+    SegmentSummary& fact = facts.emplace_back();
     fact = {segments[i]->base_offset(), i + 1 < segments.size() ? segments[i + 1]->base_offset() : end, segments[i]->size_bytes(), largest.timestamp};
     if (largest.timestamp < 0) fact.largest_timestamp = co_await segments[i]->last_write_ms();
   }
@@ -118,8 +118,8 @@ Task<Result<int>> Log::Core::apply_retention(Offset high_watermark, TimestampMs 
   // The writer may not have come to the newest segments yet.
   count = std::min(count, segment_index(writing_->base_offset()));
   if (count == 0) co_return 0;
-  for (const RemovalNote& note : describe_removal(facts, std::span(rules).first(count), options, log_start)) {
-    if (note.is_odd) services.environment.log.warning("log {}: {}", path, note.text);
+  for (const RemovalMessage& note : describe_removal(facts, std::span(rules).first(count), options, log_start)) {
+    if (note.is_warning) services.environment.log.warning("log {}: {}", path, note.text);
     else services.environment.log.info("log {}: {}", path, note.text);
   }
   move_start(std::max(log_start, segments_[count]->base_offset()));

@@ -121,7 +121,7 @@ TEST(LeaderEpochs, answers) {
 TEST(Retention, chooses) {
   using enum RetentionRule;
   using Rules = std::vector<RetentionRule>;
-  const std::vector<SegmentFacts> segments{{Offset(0), Offset(10), 100, 1000}, {Offset(10), Offset(20), 100, 5000},
+  const std::vector<SegmentSummary> segments{{Offset(0), Offset(10), 100, 1000}, {Offset(10), Offset(20), 100, 5000},
                                            {Offset(20), Offset(30), 100, 2000}, {Offset(30), Offset(31), 10, 9000}};
   LogOptions options{.retention_ms = -1};
   EXPECT_EQ(expired_segments(segments, options, Offset(0), Offset(31), 1'000'000), Rules());
@@ -132,7 +132,7 @@ TEST(Retention, chooses) {
   options.retention_bytes = 0;
   EXPECT_EQ(expired_segments(segments, options, Offset(0), Offset(31), 0), Rules(4, kSize));
   EXPECT_EQ(expired_segments(segments, options, Offset(0), Offset(25), 0), Rules(2, kSize));
-  EXPECT_EQ(expired_segments(std::vector<SegmentFacts>{{Offset(31), Offset(31)}}, options, Offset(0), Offset(31), 0), Rules());
+  EXPECT_EQ(expired_segments(std::vector<SegmentSummary>{{Offset(31), Offset(31)}}, options, Offset(0), Offset(31), 0), Rules());
   options = {.retention_ms = 2000};
   EXPECT_EQ(expired_segments(segments, options, Offset(0), Offset(31), 4000), Rules{kTime});
   EXPECT_EQ(expired_segments(segments, options, Offset(0), Offset(31), 8000), Rules(3, kTime));
@@ -146,16 +146,16 @@ TEST(Retention, chooses) {
 TEST(Retention, says_why) {
   using enum RetentionRule;
   constexpr TimestampMs kNow = 1'764'000'000'000;
-  const std::vector<SegmentFacts> segments{{Offset(0), Offset(10), 100, kNow - 9000, kNow - 8990}, {Offset(10), Offset(20), 50, kNow / 1000, kNow},
+  const std::vector<SegmentSummary> segments{{Offset(0), Offset(10), 100, kNow - 9000, kNow - 8990}, {Offset(10), Offset(20), 50, kNow / 1000, kNow},
                                            {Offset(20), Offset(30), 25, kNow, kNow}, {Offset(30), Offset(31), 10, kNow, kNow}};
   const LogOptions options{.retention_ms = 5000, .retention_bytes = 20};
   const auto old = describe_removal(segments, std::vector{kTime}, options, Offset(0));
   ASSERT_EQ(old.size(), 1u);
-  EXPECT_FALSE(old[0].is_odd);
+  EXPECT_FALSE(old[0].is_warning);
   EXPECT_EQ(old[0].text, "the records below offset 10 are removed (segments: 1, bytes: 100): the newest record is of "
                          "2025-11-24 15:59:51 UTC, retention.ms = 5000");
   const auto seconds = describe_removal(std::span(segments).subspan(1), std::vector{kTime}, options, Offset(0));
-  EXPECT_TRUE(seconds[0].is_odd);
+  EXPECT_TRUE(seconds[0].is_warning);
   EXPECT_THAT(seconds[0].text, HasSubstr("1970-01-21"));
   const auto mixed = describe_removal(segments, std::vector{kLogStart, kSize, kSize}, options, Offset(12));
   ASSERT_EQ(mixed.size(), 2u);

@@ -23,23 +23,23 @@ std::string date_text(TimestampMs timestamp) {
                      clock.hours().count(), clock.minutes().count(), clock.seconds().count());
 }
 
-int64_t total_bytes(std::span<const SegmentFacts> segments) {
+int64_t total_bytes(std::span<const SegmentSummary> segments) {
   int64_t size = 0;
-  for (const SegmentFacts& segment : segments) size += segment.size_bytes;
+  for (const SegmentSummary& segment : segments) size += segment.size_bytes;
   return size;
 }
 
 // Of segments that go by time.
-RemovalNote describe_old(std::span<const SegmentFacts> gone, int64_t retention_ms) {
-  const SegmentFacts& newest = *std::ranges::max_element(gone, {}, &SegmentFacts::largest_timestamp);
-  RemovalNote note{
+RemovalMessage describe_old(std::span<const SegmentSummary> gone, int64_t retention_ms) {
+  const SegmentSummary& newest = *std::ranges::max_element(gone, {}, &SegmentSummary::largest_timestamp);
+  RemovalMessage note{
       fmt::format("the newest record is of {}, retention.ms = {}", date_text(newest.largest_timestamp), retention_ms)};
   // In 128 bits: a producer's timestamp may be anything.
-  const auto came_old = [&](const SegmentFacts& segment) {
+  const auto came_old = [&](const SegmentSummary& segment) {
     return segment.written_ms >= 0 && static_cast<__int128>(segment.written_ms) - segment.largest_timestamp > retention_ms;
   };
-  note.is_odd = std::ranges::any_of(gone, came_old);
-  if (note.is_odd)
+  note.is_warning = std::ranges::any_of(gone, came_old);
+  if (note.is_warning)
     note.text +=
         "; records were older than that when they came: look at the timestamps that their producer sends, in milliseconds";
   return note;
@@ -47,11 +47,11 @@ RemovalNote describe_old(std::span<const SegmentFacts> gone, int64_t retention_m
 
 }  // namespace
 
-std::vector<RetentionRule> expired_segments(std::span<const SegmentFacts> segments, const LogOptions& options, Offset log_start,
+std::vector<RetentionRule> expired_segments(std::span<const SegmentSummary> segments, const LogOptions& options, Offset log_start,
                                             Offset high_watermark, TimestampMs now) {
   int64_t size = total_bytes(segments);
   std::vector<RetentionRule> rules;
-  for (const SegmentFacts& segment : segments) {
+  for (const SegmentSummary& segment : segments) {
     WEIR_ASSERT(segment.base_offset <= segment.next_offset, segment.base_offset, segment.next_offset);
     const bool is_last = rules.size() + 1 == segments.size();
     if (segment.next_offset > high_watermark || (is_last && segment.size_bytes == 0)) break;
@@ -74,15 +74,15 @@ std::vector<RetentionRule> expired_segments(std::span<const SegmentFacts> segmen
   return rules;
 }
 
-std::vector<RemovalNote> describe_removal(std::span<const SegmentFacts> segments, std::span<const RetentionRule> rules,
-                                          const LogOptions& options, Offset log_start) {
+std::vector<RemovalMessage> describe_removal(std::span<const SegmentSummary> segments, std::span<const RetentionRule> rules,
+                                             const LogOptions& options, Offset log_start) {
   WEIR_ASSERT(rules.size() <= segments.size(), rules.size(), segments.size());
-  std::vector<RemovalNote> notes;
+  std::vector<RemovalMessage> notes;
   for (size_t begin = 0; begin < rules.size();) {
     size_t end = begin + 1;
     while (end < rules.size() && rules[end] == rules[begin]) ++end;
-    const std::span<const SegmentFacts> gone = segments.subspan(begin, end - begin);
-    RemovalNote why;
+    const std::span<const SegmentSummary> gone = segments.subspan(begin, end - begin);
+    RemovalMessage why;
     switch (rules[begin]) {
       case RetentionRule::kTime: why = describe_old(gone, options.retention_ms); break;
       case RetentionRule::kSize:

@@ -11,7 +11,7 @@
 
 namespace weir::storage {
 
-struct SegmentFacts {
+struct SegmentSummary {
   Offset base_offset;
   Offset next_offset;  // of the segment after it, or the end of the log
   int64_t size_bytes = 0;
@@ -23,16 +23,16 @@ enum class RetentionRule : uint8_t { kTime, kSize, kLogStart };
 
 // Those of `segments`, oldest first, that may go: by which rule, one for each. All of them are never proposed unless the last one
 // holds records that have expired too: it must then be rolled first. Segments that end above `high_watermark` stay.
-std::vector<RetentionRule> expired_segments(std::span<const SegmentFacts> segments, const LogOptions& options, Offset log_start,
+std::vector<RetentionRule> expired_segments(std::span<const SegmentSummary> segments, const LogOptions& options, Offset log_start,
                                             Offset high_watermark, TimestampMs now);
 
-struct RemovalNote {
+struct RemovalMessage {
   std::string text;
-  bool is_odd = false;  // records were older than retention.ms when they came: they are lost to who expected them to stay
+  bool is_warning = false;  // records were older than retention.ms when they came: they are lost to who expected them to stay
 };
 
 // Why the first segments go, a note for each run of one rule; `rules` may name fewer than there are.
-std::vector<RemovalNote> describe_removal(std::span<const SegmentFacts> segments, std::span<const RetentionRule> rules,
-                                          const LogOptions& options, Offset log_start);
+std::vector<RemovalMessage> describe_removal(std::span<const SegmentSummary> segments, std::span<const RetentionRule> rules,
+                                             const LogOptions& options, Offset log_start);
 
 }  // namespace weir::storage

@@ -21,7 +21,7 @@ enum class PlantedBug : uint8_t {
   kHwBeforeTruncate,     // takes the leader's high watermark from an answer that tells of a divergence
   kIsrCountsProposal,    // commits by the in-sync set that it has only asked for
   kKeepEpochsAtEnd,      // truncates no epochs where no record goes
-  kIsrFromAnswer,        // takes the in-sync set from the controller's answer, whenever that comes
+  kIsrFromResponse,      // takes the in-sync set from the controller's answer, whenever that comes
   kFlushByReplicaCount,  // syncs by the number of replicas, not by the size of the in-sync set
 };
 
@@ -39,7 +39,7 @@ class ModelNetwork {
  public:
   using OnFetched = std::function<void(const FetchReply&)>;
   using OnAltered = std::function<void(ErrorCode)>;
-  virtual void fetch(BrokerId leader, const Question& question, const FollowerFetch& fetch, OnFetched done) = 0;
+  virtual void fetch(BrokerId leader, const FetchPosition& position, const FollowerFetch& fetch, OnFetched done) = 0;
   virtual void alter_partition(BrokerId from, const IsrProposal& proposal, OnAltered done) = 0;
 
  protected:
@@ -49,7 +49,7 @@ class ModelNetwork {
 class ModelBroker {
  public:
   static constexpr Duration kTick = 10ms;
-  static constexpr Duration kPatience = 1s;  // with an answer
+  static constexpr Duration kRequestTimeout = 1s;  // with an answer
   static constexpr Duration kLagMax = 1s;
   static constexpr size_t kRecordsPerFetch = 10;
 
@@ -69,7 +69,7 @@ class ModelBroker {
   void crash(bool loses_disk) {
     running_ = busy_ = syncing_ = false;
     ++life_;
-    waiting_for_answer_ = 0;
+    pending_request_ = 0;
     image_ = {};
     waiting_image_.reset();
     leading_.reset();
@@ -95,14 +95,14 @@ class ModelBroker {
       take_role();
     } else if (leading_) {
       leading_->followers.apply(image.partition);
-      leading_->in_sync.apply(image.partition);
+      leading_->isr_state.apply(image.partition);
       leading_->proposed.reset();
     }
     advance();
   }
 
   void produce(int64_t value) {
-    if (!is_leader() || !leading_->in_sync.has_enough(min_insync_replicas_)) return;
+    if (!is_leader() || !leading_->isr_state.meets_min_isr(min_insync_replicas_)) return;
     leading_->unacknowledged.push_back(log_.end());
     log_.append({image_.partition.leader_epoch, value});
   }
@@ -110,12 +110,12 @@ class ModelBroker {
     if (is_leader()) log_.move_start(Offset(events_.prng.between(log_.start().value(), high_watermark_.value())));
   }
 
-  FetchReply answer(const Question& question, const FollowerFetch& fetch) {
+  FetchReply answer(const FetchPosition& position, const FollowerFetch& fetch) {
     if (!is_leader()) return {.error = ErrorCode::kNotLeaderOrFollower};
-    if (question.leader_epoch < image_.partition.leader_epoch) return {.error = ErrorCode::kFencedLeaderEpoch};
-    if (question.leader_epoch > image_.partition.leader_epoch) return {.error = ErrorCode::kUnknownLeaderEpoch};
+    if (position.leader_epoch < image_.partition.leader_epoch) return {.error = ErrorCode::kFencedLeaderEpoch};
+    if (position.leader_epoch > image_.partition.leader_epoch) return {.error = ErrorCode::kUnknownLeaderEpoch};
     FetchReply reply{.log_start = log_.start(), .log_end = log_.end()};
-    if (question.what == AskFor::kRange) return reply;
+    if (position.kind == RequestKind::kRange) return reply;
     const auto known = log_.end_offset_for_epoch(fetch.last_fetched_epoch);
     const auto diverging = leading_->followers.fetched(fetch, known, {log_.start(), log_.end()}, events_.now());
     if (!diverging) return {.error = diverging.error().code()};
@@ -130,12 +130,12 @@ class ModelBroker {
   }
 
  private:
-  struct Leading {
+  struct LeaderState {
     Followers followers;
-    InSync in_sync;
+    IsrState isr_state;
     Offset epoch_start;
     std::vector<Offset> unacknowledged;
-    std::optional<InSync> proposed;  // kIsrCountsProposal
+    std::optional<IsrState> proposed;  // kIsrCountsProposal
   };
 
   // `what`, unless the broker has stopped by then.
@@ -151,7 +151,7 @@ class ModelBroker {
     const metadata::Partition& state = image_.partition;
     if (state.leader == id_) {
       log_.begin_epoch(state.leader_epoch);
-      leading_.emplace(Leading{{state, id_, events_.now()}, {state, {id_, broker_epoch_}}, log_.end(), {}, {}});
+      leading_.emplace(LeaderState{{state, id_, events_.now()}, {state, {id_, broker_epoch_}}, log_.end(), {}, {}});
       history_.check_leader(log_);
     } else if (state.leader != kNoBroker) {
       following_.emplace(state.leader_epoch);
@@ -165,7 +165,7 @@ class ModelBroker {
       advance();
       propose();
     } else if (following_) {
-      ask();
+      send_request();
     }
     events_.after(kTick, in_this_life([this] { tick(); }));
   }
@@ -174,7 +174,7 @@ class ModelBroker {
     return bug_ == PlantedBug::kFlushByReplicaCount ? metadata::FlushOnAck::kNever : metadata::FlushOnAck::kAuto;
   }
   bool syncs_at_once() const {
-    return leading_ ? leading_->in_sync.counts_synced_end(flush()) : counts_synced_end(flush(), image_.partition.isr.size());
+    return leading_ ? leading_->isr_state.requires_sync(flush()) : requires_sync(flush(), image_.partition.isr.size());
   }
   void sync() {
     if (syncing_ || busy_ || log_.durable_end() == log_.end()) return;
@@ -193,7 +193,7 @@ class ModelBroker {
   }
   void advance() {
     if (!leading_) return;
-    const InSync& counted = leading_->proposed ? *leading_->proposed : leading_->in_sync;
+    const IsrState& counted = leading_->proposed ? *leading_->proposed : leading_->isr_state;
     raise_high_watermark(counted.high_watermark(view(), min_insync_replicas_));
     std::erase_if(leading_->unacknowledged, [&](Offset offset) {
       if (offset >= high_watermark_) return false;
@@ -202,21 +202,21 @@ class ModelBroker {
     });
   }
   void propose() {
-    const std::optional<IsrProposal> proposal = leading_->in_sync.propose(view());
+    const std::optional<IsrProposal> proposal = leading_->isr_state.propose(view());
     if (!proposal) return;
     if (bug_ == PlantedBug::kIsrCountsProposal) leading_->proposed = in_sync_as(*proposal);
-    const auto answered = [this, proposal = *proposal](ErrorCode error) {
+    const auto on_response = [this, proposal = *proposal](ErrorCode error) {
       if (!leading_ || proposal.leader_epoch != image_.partition.leader_epoch) return;
-      if (bug_ == PlantedBug::kIsrFromAnswer && error == ErrorCode::kNone) leading_->in_sync = in_sync_as(proposal);
-      leading_->in_sync.answered(proposal, error);
+      if (bug_ == PlantedBug::kIsrFromResponse && error == ErrorCode::kNone) leading_->isr_state = in_sync_as(proposal);
+      leading_->isr_state.on_response(proposal, error);
     };
-    network_.alter_partition(id_, *proposal, [this, answered, life = life_](ErrorCode error) {
-      if (running_ && life == life_) answered(error);
+    network_.alter_partition(id_, *proposal, [this, on_response, life = life_](ErrorCode error) {
+      if (running_ && life == life_) on_response(error);
     });
-    events_.after(kPatience, in_this_life([answered] { answered(ErrorCode::kRequestTimedOut); }));
+    events_.after(kRequestTimeout, in_this_life([on_response] { on_response(ErrorCode::kRequestTimedOut); }));
   }
   // The in-sync set as if the proposal were in the image.
-  InSync in_sync_as(const IsrProposal& proposal) const {
+  IsrState in_sync_as(const IsrProposal& proposal) const {
     metadata::Partition state = image_.partition;
     state.partition_epoch = proposal.partition_epoch + 1;
     state.isr.clear();
@@ -228,36 +228,36 @@ class ModelBroker {
   FollowerLog follower_log() const {
     return {log_.start(), log_.end(), log_.durable_end(), high_watermark_, log_.latest_epoch()};
   }
-  void ask() {
-    if (busy_ || waiting_for_answer_ != 0) return;
-    const auto question = following_->next(follower_log(), syncs_at_once(), events_.now());
-    if (!question) return;
-    const uint64_t number = waiting_for_answer_ = ++questions_;
-    const auto answered = [this, number, question = *question, life = life_](const FetchReply& reply) {
+  void send_request() {
+    if (busy_ || pending_request_ != 0) return;
+    const auto position = following_->next(follower_log(), syncs_at_once(), events_.now());
+    if (!position) return;
+    const uint64_t number = pending_request_ = ++questions_;
+    const auto on_response = [this, number, position = *position, life = life_](const FetchReply& reply) {
       if (!running_ || life != life_) return;
-      if (waiting_for_answer_ == number) waiting_for_answer_ = 0;
-      take(question, reply);
+      if (pending_request_ == number) pending_request_ = 0;
+      take(position, reply);
     };
-    network_.fetch(image_.partition.leader, *question, {id_, broker_epoch_, question->offset, question->last_fetched_epoch},
-                   answered);
-    events_.after(kPatience, [this, number, answered] {
-      if (waiting_for_answer_ == number) answered({.error = ErrorCode::kRequestTimedOut});
+    network_.fetch(image_.partition.leader, *position, {id_, broker_epoch_, position->offset, position->last_fetched_epoch},
+                   on_response);
+    events_.after(kRequestTimeout, [this, number, on_response] {
+      if (pending_request_ == number) on_response({.error = ErrorCode::kRequestTimedOut});
     });
   }
-  void take(const Question& question, const FetchReply& reply) {
+  void take(const FetchPosition& position, const FetchReply& reply) {
     if (!following_ || busy_) return;
-    Answer answer{
+    FetchOutcome answer{
         .error = reply.error, .log_start = reply.log_start, .log_end = reply.log_end, .high_watermark = reply.high_watermark};
     if (reply.diverging) answer.diverging = {*reply.diverging, log_.end_offset_for_epoch(reply.diverging->leader_epoch)};
-    Offset at = question.offset;
+    Offset at = position.offset;
     for (const Record& record : reply.records) {
       answer.batches.push_back({at, at.next(), record.epoch});
       at = at.next();
     }
-    if (bug_ == PlantedBug::kHwBeforeTruncate && question.leader_epoch == image_.partition.leader_epoch) {
+    if (bug_ == PlantedBug::kHwBeforeTruncate && position.leader_epoch == image_.partition.leader_epoch) {
       raise_high_watermark(std::min(reply.high_watermark, log_.end()));
     }
-    change(following_->accept(question, answer, follower_log(), events_.now()), reply.records);
+    change(following_->accept(position, answer, follower_log(), events_.now()), reply.records);
   }
   void change(const LogChange& change, const std::vector<Record>& records) {
     if (change.truncate_to) {
@@ -265,9 +265,9 @@ class ModelBroker {
       events_.soon(20ms, in_this_life([this, to = *change.truncate_to] { truncate(to); }));
       return;
     }
-    if (change.start_anew_at) {
+    if (change.restart_at) {
       ++cuts_;
-      log_.start_anew_at(*change.start_anew_at);
+      log_.restart_at(*change.restart_at);
     }
     for (size_t i = 0; i < change.append; ++i) log_.append(records[i]);
     if (change.log_start) log_.move_start(*change.log_start);
@@ -303,13 +303,13 @@ class ModelBroker {
   ModelImage image_;
   std::optional<ModelImage> waiting_image_;
   EligibleBrokers eligible_;
-  std::optional<Leading> leading_;
+  std::optional<LeaderState> leading_;
   std::optional<FetchPlan> following_;
   bool busy_ = false;  // the log is being cut
   bool syncing_ = false;
   uint64_t cuts_ = 0;
   uint64_t questions_ = 0;
-  uint64_t waiting_for_answer_ = 0;  // to this question
+  uint64_t pending_request_ = 0;  // to this question
 };
 
 }  // namespace weir::replication::model

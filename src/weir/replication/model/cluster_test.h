@@ -136,12 +136,12 @@ class ModelCluster final : ModelNetwork {
     events_.soon(4s, [this, link] { cut_links_.erase(link); });
   }
 
-  void fetch(BrokerId leader, const Question& question, const FollowerFetch& fetch, OnFetched done) override {
+  void fetch(BrokerId leader, const FetchPosition& position, const FollowerFetch& fetch, OnFetched done) override {
     const Link link = link_between(leader, fetch.broker);
     if (cut_links_.contains(link)) return;
-    events_.send([this, leader, link, question, fetch, done = std::move(done)] {
+    events_.send([this, leader, link, position, fetch, done = std::move(done)] {
       if (!brokers_[leader]->is_running() || cut_links_.contains(link)) return;
-      events_.send([reply = brokers_[leader]->answer(question, fetch), done] { done(reply); });
+      events_.send([reply = brokers_[leader]->answer(position, fetch), done] { done(reply); });
     });
   }
 
@@ -149,12 +149,13 @@ class ModelCluster final : ModelNetwork {
   void alter_partition(BrokerId from, const IsrProposal& proposal, OnAltered done) override {
     if (events_.prng.chance(20)) events_.soon(500ms, [this, from] { crash(from); });
     if (events_.prng.chance(calm_ ? 0 : 15)) return;
-    events_.soon(events_.prng.chance(30) ? ModelBroker::kPatience - 1ms : 5ms, [this, from, proposal, done = std::move(done)] {
-      if (from == isolated_ || !brokers_[from]->is_running()) return;
-      const ErrorCode error = controller_.alter(from, proposal);
-      if (error == ErrorCode::kNone) publish();
-      events_.soon(events_.prng.chance(30) ? 4s : 5ms, [done, error] { done(error); });
-    });
+    events_.soon(events_.prng.chance(30) ? ModelBroker::kRequestTimeout - 1ms : 5ms,
+                 [this, from, proposal, done = std::move(done)] {
+                   if (from == isolated_ || !brokers_[from]->is_running()) return;
+                   const ErrorCode error = controller_.alter(from, proposal);
+                   if (error == ErrorCode::kNone) publish();
+                   events_.soon(events_.prng.chance(30) ? 4s : 5ms, [done, error] { done(error); });
+                 });
   }
 
   void check_equal() {

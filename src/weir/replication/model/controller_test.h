@@ -41,7 +41,7 @@ class ModelController {
   }
 
   const ModelImage& image() const { return image_; }
-  bool is_in_isr(BrokerId broker) const { return is_among(image_.partition.isr, broker); }
+  bool is_in_isr(BrokerId broker) const { return contains_broker(image_.partition.isr, broker); }
 
   // No heartbeat. The last one in the set stays in it: nobody else has all that is committed.
   void fence(BrokerId broker) {

@@ -47,12 +47,12 @@ class ModelLog {
   // `keep_epochs_at_end` plants the fault of KAFKA-10706.
   void truncate_to(Offset offset, bool keep_epochs_at_end) {
     if (offset >= end() && keep_epochs_at_end) return;
-    if (offset < start_) return start_anew_at(offset);
+    if (offset < start_) return restart_at(offset);
     if (offset < end()) records_.resize(static_cast<size_t>(offset - base_));
     durable_end_ = std::min(durable_end_, end());
     epochs_.truncate_from_end(end());
   }
-  void start_anew_at(Offset offset) {
+  void restart_at(Offset offset) {
     records_.clear();
     epochs_.clear();
     base_ = start_ = durable_end_ = offset;

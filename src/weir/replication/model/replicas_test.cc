@@ -42,7 +42,7 @@ INSTANTIATE_TEST_SUITE_P(ReplicasModel, PlantedBugs,
                          ::testing::Values(std::pair("hw_before_truncate", PlantedBug::kHwBeforeTruncate),
                                            std::pair("isr_counts_proposal", PlantedBug::kIsrCountsProposal),
                                            std::pair("keep_epochs_at_end", PlantedBug::kKeepEpochsAtEnd),
-                                           std::pair("isr_from_answer", PlantedBug::kIsrFromAnswer),
+                                           std::pair("isr_from_answer", PlantedBug::kIsrFromResponse),
                                            std::pair("flush_by_replica_count", PlantedBug::kFlushByReplicaCount)),
                          [](const auto& info) { return std::string(info.param.first); });
 

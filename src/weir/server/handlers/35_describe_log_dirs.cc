@@ -43,7 +43,7 @@ PartitionRow& add_row(std::map<std::string, TopicRow>& directory, const storage:
 
 // Partitions on their way into a directory, with what their copy lacks; one whose turn has not come lacks everything.
 void add_moves(Services& services, const std::optional<std::set<storage::TopicPartition>>& wanted, Rows& rows) {
-  for (const auto& [partition, directory] : services.partitions.moves().wishes()) {
+  for (const auto& [partition, directory] : services.partitions.moves().targets()) {
     const storage::Log* log = services.logs.find(partition.topic, partition.partition);
     if (log == nullptr || (wanted && !wanted->contains(partition))) continue;
     if (services.logs.directory_of(partition.topic, partition.partition) == directory) continue;

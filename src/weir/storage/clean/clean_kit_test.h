@@ -58,7 +58,7 @@ struct Consumed {
 struct Replayed {
   std::vector<Consumed> committed;    // what read_committed sees
   std::vector<Consumed> uncommitted;  // and read_uncommitted
-  std::string wrong;
+  std::string corrupt;
 
   // The last value of each key, without those that were deleted.
   std::map<std::string, std::string> table() const {
@@ -86,7 +86,7 @@ inline void consume(const ReadResult& read, std::vector<AbortedTransaction> abor
     const auto batch = batches.next();
     if (!batch || !*batch) return;
     const record::BatchView& view = *(*batch)->v2();
-    if (!view.crc_matches()) seen.wrong = fmt::format("the checksum of {} is wrong", view.base_offset());
+    if (!view.crc_matches()) seen.corrupt = fmt::format("the checksum of {} is wrong", view.base_offset());
     while (next_aborted < aborted.size() && aborted[next_aborted].first_offset <= view.last_offset())
       open.insert(aborted[next_aborted++].producer_id);
     if (view.is_control()) {
@@ -96,13 +96,13 @@ inline void consume(const ReadResult& read, std::vector<AbortedTransaction> abor
     }
     const bool is_aborted = view.is_transactional() && open.contains(view.producer_id());
     const auto records = record::read_records(view, codecs, 1 << 20, scratch);
-    if (!records) seen.wrong = records.error().describe();
+    if (!records) seen.corrupt = records.error().describe();
     for (size_t i = 0; records && i < records->size(); ++i) {
       const record::Record& record = (*records)[i];
       if (record.offset < at) continue;
       Consumed one{record.offset.value(), record.timestamp, std::string(as_text(*record.key)), std::nullopt};
       if (record.value) one.value = std::string(as_text(*record.value));
-      if (record.headers.count() != 1) seen.wrong = fmt::format("the header of {} is gone", record.offset);
+      if (record.headers.count() != 1) seen.corrupt = fmt::format("the header of {} is gone", record.offset);
       seen.uncommitted.push_back(one);
       if (!is_aborted) seen.committed.push_back(std::move(one));
     }
@@ -113,15 +113,15 @@ inline void consume(const ReadResult& read, std::vector<AbortedTransaction> abor
 inline Task<Replayed> replay(Log& log, Offset at, size_t fetch_bytes = 700) {
   Replayed seen;
   const Offset end = log.last_stable_offset(log.noted_high_watermark());
-  while (at < end && seen.wrong.empty()) {
+  while (at < end && seen.corrupt.empty()) {
     const Result<ReadResult> read = co_await log.read(at, end, fetch_bytes, true);
     if (!read || read->next_offset <= at) {
-      seen.wrong = fmt::format("read at {} of {}: {}", at, end, read ? "nothing" : read.error().describe());
+      seen.corrupt = fmt::format("read at {} of {}: {}", at, end, read ? "nothing" : read.error().describe());
       break;
     }
     const auto aborted = co_await log.aborted_transactions(at, read->next_offset);
     if (!aborted)
-      seen.wrong = aborted.error().describe();
+      seen.corrupt = aborted.error().describe();
     else
       consume(*read, *aborted, at, seen);
     at = read->next_offset;
@@ -131,8 +131,8 @@ inline Task<Replayed> replay(Log& log, Offset at, size_t fetch_bytes = 700) {
 
 inline Task<std::shared_ptr<CleaningPass>> clean_once(runtime::Environment& env, Log& log, PassOptions options) {
   const auto pass = std::make_shared<CleaningPass>(options, std::make_shared<Throttle>());
-  EXPECT_TRUE(LogToClean(log).begin(pass));
-  EXPECT_TRUE(co_await pass->over.wait(env.executor));
+  EXPECT_TRUE(CleanableLog(log).begin(pass));
+  EXPECT_TRUE(co_await pass->finished.wait(env.executor));
   co_return pass;
 }
 

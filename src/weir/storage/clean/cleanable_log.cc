@@ -6,52 +6,52 @@
 
 namespace weir::storage {
 
-Task<void> LogToClean::run(Log::Core* core, std::shared_ptr<LogErrand> errand) {
-  co_await errand->run(LogToClean(core));
-  errand->over.set();
+Task<void> CleanableLog::run(Log::Core* core, std::shared_ptr<LogTask> task) {
+  co_await task->run(CleanableLog(core));
+  task->finished.set();
 }
 
-bool LogToClean::begin(std::shared_ptr<LogErrand> errand) {
+bool CleanableLog::begin(std::shared_ptr<LogTask> task) {
   if (!core_->ready()) return false;
-  core_->tasks_.spawn(&LogToClean::run, core_, std::move(errand));
+  core_->tasks_.spawn(&CleanableLog::run, core_, std::move(task));
   return true;
 }
 
-runtime::StopToken LogToClean::stop() const { return core_->stop_.token(); }
-const LogServices& LogToClean::services() const { return core_->services; }
-const std::string& LogToClean::path() const { return core_->path; }
-const LogOptions& LogToClean::options() const { return core_->options; }
-uint64_t LogToClean::cuts() const { return core_->cuts_; }
+runtime::StopToken CleanableLog::stop() const { return core_->stop_.token(); }
+const LogServices& CleanableLog::services() const { return core_->services; }
+const std::string& CleanableLog::path() const { return core_->path; }
+const LogOptions& CleanableLog::options() const { return core_->options; }
+uint64_t CleanableLog::generation() const { return core_->cuts_; }
 
-Offset LogToClean::cleaned_end(const Log& log) { return log.core_->cleaned_end; }
+Offset CleanableLog::cleaned_end(const Log& log) { return log.core_->cleaned_end; }
 // A checkpoint beyond the end is of records that are lost: others will have their offsets.
-void LogToClean::note_cleaned(Offset end) { core_->cleaned_end = end <= core_->end ? end : kNoOffset; }
-Offset LogToClean::dirty() const { return std::max(core_->cleaned_end, core_->log_start); }
+void CleanableLog::note_cleaned(Offset end) { core_->cleaned_end = end <= core_->end ? end : kNoOffset; }
+Offset CleanableLog::dirty() const { return std::max(core_->cleaned_end, core_->log_start); }
 
-Offset LogToClean::decided() const {
+Offset CleanableLog::stable_end() const {
   const Offset high_watermark = std::min(core_->noted_high_watermark, core_->durable_end);
   const std::optional<Offset> unstable = core_->producers.first_unstable(high_watermark);
   return std::min(high_watermark, unstable.value_or(high_watermark));
 }
 
-Offset LogToClean::sealed_end() const { return core_->writing_->base_offset(); }
+Offset CleanableLog::sealed_end() const { return core_->writing_->base_offset(); }
 
-std::vector<std::shared_ptr<Segment>> LogToClean::sealed() const {
+std::vector<std::shared_ptr<Segment>> CleanableLog::sealed() const {
   const auto count = static_cast<ptrdiff_t>(core_->segment_index(sealed_end()));
   return {core_->segments_.begin(), core_->segments_.begin() + count};
 }
 
-LastOfProducers LogToClean::producers() const {
-  LastOfProducers last;
+ProducerLastBatches CleanableLog::producers() const {
+  ProducerLastBatches last;
   for (const auto& [id, entry] : core_->producers.producers()) {
-    LastOfProducer& one = last[id];
+    ProducerLastBatch& one = last[id];
     one.epoch = entry.epoch;
     if (entry.batch_count > 0) one.data = entry.batches[entry.batch_count - 1].last_offset;
   }
   return last;
 }
 
-Task<Result<std::vector<AbortedTransaction>>> LogToClean::aborted(Offset below) const {
+Task<Result<std::vector<AbortedTransaction>>> CleanableLog::aborted(Offset below) const {
   return core_->aborted_transactions(core_->segments_.front()->base_offset(), below);
 }
 

@@ -22,19 +22,19 @@
 namespace weir::storage {
 
 // Something that takes a while and needs the log to be there. The one who begins it waits for `over`, not for the log.
-class LogErrand {
+class LogTask {
  public:
-  virtual ~LogErrand() = default;
-  virtual Task<void> run(LogToClean log) = 0;
-  runtime::Event over;  // also when the log went meanwhile
+  virtual ~LogTask() = default;
+  virtual Task<void> run(CleanableLog log) = 0;
+  runtime::Event finished;  // also when the log went meanwhile
 };
 
-class LogToClean {
+class CleanableLog {
  public:
-  explicit LogToClean(Log& log) : core_(log.core_.get()) {}
+  explicit CleanableLog(Log& log) : core_(log.core_.get()) {}
 
   // False when the log is closed or has failed.
-  bool begin(std::shared_ptr<LogErrand> errand);
+  bool begin(std::shared_ptr<LogTask> task);
   runtime::StopToken stop() const;
   const LogServices& services() const;
   const std::string& path() const;
@@ -45,16 +45,16 @@ class LogToClean {
   static Offset cleaned_end(const Log& log);  // as the checkpoint has it; kNoOffset: not there
   void note_cleaned(Offset end);
   // Every record below is decided, replicated and durable: what it replaces may go.
-  Offset decided() const;
+  Offset stable_end() const;
 
   // Those that take no more records, oldest first; and where the last of them ends.
   std::vector<std::shared_ptr<Segment>> sealed() const;
   Offset sealed_end() const;
-  LastOfProducers producers() const;
+  ProducerLastBatches producers() const;
   Task<Result<std::vector<AbortedTransaction>>> aborted(Offset below) const;
 
   // Changes with each truncation and exchange; what was read before one may not be true.
-  uint64_t cuts() const;
+  uint64_t generation() const;
   // A segment that is to replace others, from `base` on: its files are called .cleaned, and there is none of them.
   Task<Result<std::shared_ptr<Segment>>> begin_segment(Offset base);
   // Removes the files of one that came to nothing; not after exchange(), which does it where it must.
@@ -62,15 +62,16 @@ class LogToClean {
   // Puts `cleaned`, whose files are whole and synced, in the place of `old`, a run of sealed() as it was at `cuts`; returns the
   // new cuts(). Errors: kCancelled (the log is another one since: truncated, or some of them are gone), kKafkaStorageError,
   // kNoSpace, kUnavailable.
-  Task<Result<uint64_t>> exchange(std::vector<std::shared_ptr<Segment>> old, std::shared_ptr<Segment> cleaned, uint64_t cuts);
+  Task<Result<uint64_t>> replace_segments(std::vector<std::shared_ptr<Segment>> old, std::shared_ptr<Segment> cleaned,
+                                          uint64_t generation);
 
  private:
-  static Task<void> run(Log::Core* core, std::shared_ptr<LogErrand> errand);
-  explicit LogToClean(Log::Core* core) : core_(core) {}
+  static Task<void> run(Log::Core* core, std::shared_ptr<LogTask> task);
+  explicit CleanableLog(Log::Core* core) : core_(core) {}
   Task<Result<void>> commit(Segment& cleaned);
   Task<Result<void>> drop_unfinished(const Segment& but);
-  Task<Result<void>> give_names(const std::vector<std::shared_ptr<Segment>>& old, Segment& cleaned);
-  Task<Result<void>> settle(const std::vector<std::shared_ptr<Segment>>& old, Segment& cleaned);
+  Task<Result<void>> rename_into_place(const std::vector<std::shared_ptr<Segment>>& old, Segment& cleaned);
+  Task<Result<void>> finish_swap(const std::vector<std::shared_ptr<Segment>>& old, Segment& cleaned);
 
   Log::Core* core_;
 };

@@ -11,7 +11,7 @@ namespace {
 
 constexpr size_t kTopicsPerTurn = 64;  // whose options are looked up before others run
 constexpr Duration kRetryFailed = 10min;
-constexpr Duration kRetryPassing = 30s;    // a full disk: compaction is what gives space back
+constexpr Duration kRetryTransient = 30s;  // a full disk: compaction is what gives space back
 constexpr Duration kRetryChanged = 5s;     // a log that was truncated meanwhile may be again
 constexpr Duration kPauseMin = 100ms;      // a pause of 0 would be a loop without one
 constexpr Duration kConfigInterval = 1s;   // while a pass runs
@@ -19,9 +19,9 @@ constexpr double kUnthrottled = 1e18;      // bytes a second
 constexpr size_t kCandidatesPerTurn = 16;  // looked at before others run: some microseconds each
 
 // Reads the timestamps of sealed segments, which the log then remembers.
-class TimestampErrand final : public LogErrand {
+class LoadTimestampsTask final : public LogTask {
  public:
-  Task<void> run(LogToClean log) override {
+  Task<void> run(CleanableLog log) override {
     const std::vector<std::shared_ptr<Segment>> segments = log.sealed();
     for (size_t i = 0; i < segments.size() && !log.stop().stop_requested(); ++i) {
       // What cannot be read stays unknown, and the pass that reads it says why.
@@ -31,9 +31,9 @@ class TimestampErrand final : public LogErrand {
   }
 };
 
-bool asks_for_age(const CleaningRules& rules) { return rules.lag_ms_min > 0 || rules.lag_ms_max < INT64_MAX; }
+bool needs_timestamps(const CleaningRules& rules) { return rules.lag_ms_min > 0 || rules.lag_ms_max < INT64_MAX; }
 
-bool knows_timestamps(const LogToClean& log) {
+bool knows_timestamps(const CleanableLog& log) {
   return std::ranges::all_of(log.sealed(), [](const auto& segment) {
     return segment->written_bytes() == 0 || (segment->first_timestamp() && segment->largest_timestamp());
   });
@@ -43,11 +43,11 @@ bool knows_timestamps(const LogToClean& log) {
 
 Cleaner::Cleaner(runtime::Environment& environment, LogManager& logs, const CleanerConfig& config)
     : environment_(environment), logs_(logs), config_(config) {
-  stats_.looked = environment.executor.now();
+  stats_.last_scan = environment.executor.now();
 }
 
-Task<std::vector<Cleaner::Found>> Cleaner::compacted() const {
-  std::vector<Found> found;
+Task<std::vector<Cleaner::CompactedLog>> Cleaner::compacted() const {
+  std::vector<CompactedLog> found;
   std::string topic;
   std::optional<CleaningRules> rules;
   size_t topics = 0;
@@ -62,71 +62,71 @@ Task<std::vector<Cleaner::Found>> Cleaner::compacted() const {
   co_return found;
 }
 
-Candidate Cleaner::candidate_of(const Found& found, Log& log) const {
-  const LogToClean view(log);
-  const std::vector<SegmentToClean> facts = facts_of(view);
+Candidate Cleaner::candidate_of(const CompactedLog& found, Log& log) const {
+  const CleanableLog view(log);
+  const std::vector<SegmentToClean> infos = sealed_segment_info(view);
   const TimestampMs now = environment_.clock.wall_ms();
-  const Offset end = cleanable_end(facts, view.dirty(), view.decided(), found.rules, now);
-  return {.dirt = dirt_of(facts, view.dirty(), end, found.rules, now),
+  const Offset end = cleanable_end(infos, view.dirty(), view.stable_end(), found.rules, now);
+  return {.dirty_stats = dirty_stats_of(infos, view.dirty(), end, found.rules, now),
           .dirty_ratio_min = found.rules.dirty_ratio_min,
           .is_internal = is_internal_topic(found.partition.topic),
-          .is_half_done = half_done_.contains(found.partition)};
+          .is_partial = partially_cleaned_.contains(found.partition)};
 }
 
 int64_t Cleaner::dirty_bytes(const TopicPartition& partition) const {
   Log* log = logs_.find(partition.topic, partition.partition);
   const std::optional<CleaningRules> rules = config_.rules_of(partition.topic);
-  return log == nullptr || !rules ? 0 : candidate_of({partition, *rules}, *log).dirt.dirty_bytes;
+  return log == nullptr || !rules ? 0 : candidate_of({partition, *rules}, *log).dirty_stats.dirty_bytes;
 }
 
-Task<void> Cleaner::load_timestamps(const Found& found) {
+Task<void> Cleaner::load_timestamps(const CompactedLog& found) {
   Log* log = logs_.find(found.partition.topic, found.partition.partition);
-  if (log == nullptr || !asks_for_age(found.rules) || knows_timestamps(LogToClean(*log))) co_return;
-  const auto errand = std::make_shared<TimestampErrand>();
-  if (LogToClean(*log).begin(errand)) (void)co_await errand->over.wait(environment_.executor);
+  if (log == nullptr || !needs_timestamps(found.rules) || knows_timestamps(CleanableLog(*log))) co_return;
+  const auto task = std::make_shared<LoadTimestampsTask>();
+  if (CleanableLog(*log).begin(task)) (void)co_await task->finished.wait(environment_.executor);
 }
 
-Task<std::optional<Cleaner::Found>> Cleaner::choose_next() {
-  std::erase_if(left_alone_, [&](const auto& row) { return row.second <= environment_.executor.now(); });
+Task<std::optional<Cleaner::CompactedLog>> Cleaner::choose_next() {
+  std::erase_if(retry_at_, [&](const auto& row) { return row.second <= environment_.executor.now(); });
   std::erase_if(failures_, [&](const auto& row) { return logs_.find(row.first.topic, row.first.partition) == nullptr; });
-  const std::vector<Found> all = co_await compacted();
+  const std::vector<CompactedLog> all = co_await compacted();
   std::vector<Candidate> candidates;
-  for (const Found& found : all) {
+  for (const CompactedLog& found : all) {
     if (candidates.size() % kCandidatesPerTurn == kCandidatesPerTurn - 1) co_await runtime::yield(environment_.executor);
     co_await load_timestamps(found);
     Log* log = logs_.find(found.partition.topic, found.partition.partition);  // logs come and go meanwhile
     // A copy on its way to another disk takes the log's place: it would bring back keys whose end was compacted away meanwhile.
     const bool may_be_cleaned =
-        log != nullptr && !log->failure() && !left_alone_.contains(found.partition) && !logs_.has_copy(found.partition);
+        log != nullptr && !log->failure() && !retry_at_.contains(found.partition) && !logs_.has_copy(found.partition);
     candidates.push_back(may_be_cleaned ? candidate_of(found, *log) : Candidate{});
   }
-  stats_.looked = environment_.executor.now();
-  stats_.dirtiest = 0;
+  stats_.last_scan = environment_.executor.now();
+  stats_.max_dirty_ratio = 0;
   stats_.overdue_ms = 0;
   for (const Candidate& one : candidates) {
-    stats_.dirtiest = std::max(stats_.dirtiest, one.dirt.ratio());
-    stats_.overdue_ms = std::max(stats_.overdue_ms, one.dirt.overdue_ms);
+    stats_.max_dirty_ratio = std::max(stats_.max_dirty_ratio, one.dirty_stats.ratio());
+    stats_.overdue_ms = std::max(stats_.overdue_ms, one.dirty_stats.overdue_ms);
   }
   const std::optional<size_t> chosen = choose(candidates);
   co_return chosen ? std::optional(all[*chosen]) : std::nullopt;
 }
 
-Task<Result<void>> Cleaner::clean(Found next, CleanerOptions options, runtime::StopToken stop) {
+Task<Result<void>> Cleaner::clean(CompactedLog next, CleanerOptions options, runtime::StopToken stop) {
   runtime::Executor& executor = environment_.executor;
   options.pass.rules = next.rules;
   const MonoTime begun = executor.now();
   const auto pass = std::make_shared<CleaningPass>(options.pass, throttle_);
   Log* log = logs_.find(next.partition.topic, next.partition.partition);
-  if (log == nullptr || !LogToClean(*log).begin(pass)) co_return fail(ErrorCode::kCancelled);
-  while (!co_await pass->over.wait(executor, Deadline::at(executor.now() + kConfigInterval), stop)) {
+  if (log == nullptr || !CleanableLog(*log).begin(pass)) co_return fail(ErrorCode::kCancelled);
+  while (!co_await pass->finished.wait(executor, Deadline::at(executor.now() + kConfigInterval), stop)) {
     if (stop.stop_requested()) {
-      pass->give_up();
+      pass->cancel();
       throttle_->set_rate(kUnthrottled);  // nothing more is read, and what was read need not be waited for
-      (void)co_await pass->over.wait(executor);
+      (void)co_await pass->finished.wait(executor);
     }
     throttle_->set_rate(config_.options().io_bytes_per_second_max);
   }
-  note(next, *pass, executor.now() - begun);
+  record_pass(next, *pass, executor.now() - begun);
   WEIR_CO_CHECK(pass->result);
   const Result<void> saved = co_await logs_.write_checkpoints();
   if (!saved) environment_.log.warning("checkpoint: {}", saved.error().describe());  // the next pass does a part of it again
@@ -134,31 +134,31 @@ Task<Result<void>> Cleaner::clean(Found next, CleanerOptions options, runtime::S
   co_return Result<void>();
 }
 
-void Cleaner::note_failure(const TopicPartition& partition, const Error& error) {
-  const bool has_changed = error.code() == ErrorCode::kCancelled;
-  const Duration pause = has_changed ? kRetryChanged : is_passing(error) ? kRetryPassing : kRetryFailed;
-  left_alone_[partition] = environment_.executor.now() + pause;
-  if (has_changed) return;
+void Cleaner::record_failure(const TopicPartition& partition, const Error& error) {
+  const bool was_cancelled = error.code() == ErrorCode::kCancelled;
+  const Duration pause = was_cancelled ? kRetryChanged : is_passing(error) ? kRetryTransient : kRetryFailed;
+  retry_at_[partition] = environment_.executor.now() + pause;
+  if (was_cancelled) return;
   ++stats_.failures;
   failures_.insert_or_assign(partition, error);
   environment_.log.error("{}-{} cannot be compacted and is left alone for {} s: {}", partition.topic, partition.partition,
                          std::chrono::duration_cast<std::chrono::seconds>(pause).count(), error.describe());
 }
 
-void Cleaner::note(const Found& cleaned, const CleaningPass& pass, Duration took) {
+void Cleaner::record_pass(const CompactedLog& cleaned, const CleaningPass& pass, Duration duration) {
   const PassCounts& counts = pass.counts;
   stats_.bytes_read += static_cast<uint64_t>(counts.bytes_read);
   stats_.bytes_written += static_cast<uint64_t>(counts.bytes_written);
   stats_.bytes_reclaimed += static_cast<uint64_t>(std::max<int64_t>(0, counts.bytes_before - counts.bytes_after));
-  half_done_.erase(cleaned.partition);
+  partially_cleaned_.erase(cleaned.partition);
   if (!pass.result) return;
-  if (pass.is_half_done) half_done_.insert(cleaned.partition);
+  if (pass.is_partial) partially_cleaned_.insert(cleaned.partition);
   ++stats_.passes;
   stats_.last = counts;
-  stats_.last_took = took;
+  stats_.last_duration = duration;
   environment_.log.info("{}-{} is compacted: {} of {} records stay, {} of {} bytes{}", cleaned.partition.topic,
-                        cleaned.partition.partition, counts.records.kept, counts.records.records, counts.bytes_after,
-                        counts.bytes_before, pass.is_half_done ? "; there are more keys than fit, so it goes on" : "");
+                        cleaned.partition.partition, counts.records.retained, counts.records.records, counts.bytes_after,
+                        counts.bytes_before, pass.is_partial ? "; there are more keys than fit, so it goes on" : "");
   if (counts.records.without_key > 0) {
     environment_.log.warning("{}-{}: {} records had no key and are gone: nobody can say what they replace",
                              cleaned.partition.topic, cleaned.partition.partition, counts.records.without_key);
@@ -170,7 +170,7 @@ Task<void> Cleaner::run(runtime::StopToken stop) {
   while (!stop.stop_requested()) {
     const CleanerOptions options = config_.options();
     throttle_->set_rate(options.io_bytes_per_second_max);
-    const std::optional<Found> next = co_await choose_next();
+    const std::optional<CompactedLog> next = co_await choose_next();
     if (!next) {
       (void)co_await runtime::sleep_until(executor, executor.now() + std::max(options.pause, kPauseMin), stop);
       continue;
@@ -179,7 +179,7 @@ Task<void> Cleaner::run(runtime::StopToken stop) {
     if (cleaned)
       failures_.erase(next->partition);
     else
-      note_failure(next->partition, cleaned.error());
+      record_failure(next->partition, cleaned.error());
   }
 }
 

@@ -44,10 +44,10 @@ struct CleanerStats {
   uint64_t bytes_written = 0;
   uint64_t bytes_reclaimed = 0;
   PassCounts last;
-  Duration last_took{};
-  double dirtiest = 0;     // share that is dirty of the log where it is the largest
-  int64_t overdue_ms = 0;  // since max.compaction.lag.ms asked for a pass, of the log where it is the longest
-  MonoTime looked;         // when it looked for work last
+  Duration last_duration{};
+  double max_dirty_ratio = 0;  // share that is dirty of the log where it is the largest
+  int64_t overdue_ms = 0;      // since max.compaction.lag.ms asked for a pass, of the log where it is the longest
+  MonoTime last_scan;          // when it looked for work last
 };
 
 class Cleaner {
@@ -66,25 +66,25 @@ class Cleaner {
   int64_t dirty_bytes(const TopicPartition& partition) const;
 
  private:
-  struct Found {
+  struct CompactedLog {
     TopicPartition partition;
     CleaningRules rules;
   };
-  Task<std::vector<Found>> compacted() const;
-  Candidate candidate_of(const Found& found, Log& log) const;
-  Task<std::optional<Found>> choose_next();
-  Task<void> load_timestamps(const Found& found);
-  Task<Result<void>> clean(Found next, CleanerOptions options, runtime::StopToken stop);
-  void note_failure(const TopicPartition& partition, const Error& error);
-  void note(const Found& cleaned, const CleaningPass& pass, Duration took);
+  Task<std::vector<CompactedLog>> compacted() const;
+  Candidate candidate_of(const CompactedLog& found, Log& log) const;
+  Task<std::optional<CompactedLog>> choose_next();
+  Task<void> load_timestamps(const CompactedLog& found);
+  Task<Result<void>> clean(CompactedLog next, CleanerOptions options, runtime::StopToken stop);
+  void record_failure(const TopicPartition& partition, const Error& error);
+  void record_pass(const CompactedLog& cleaned, const CleaningPass& pass, Duration duration);
 
   runtime::Environment& environment_;
   LogManager& logs_;
   const CleanerConfig& config_;
   std::shared_ptr<Throttle> throttle_ = std::make_shared<Throttle>();
   std::map<TopicPartition, Error> failures_;
-  std::map<TopicPartition, MonoTime> left_alone_;  // until then
-  std::set<TopicPartition> half_done_;
+  std::map<TopicPartition, MonoTime> retry_at_;  // until then
+  std::set<TopicPartition> partially_cleaned_;
   CleanerStats stats_;
 };
 

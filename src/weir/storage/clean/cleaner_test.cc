@@ -42,16 +42,16 @@ Task<void> truncated_meanwhile(runtime::Environment& env) {
   const auto slow = std::make_shared<Throttle>();
   slow->set_rate(1000);  // so that it takes a while
   const auto pass = std::make_shared<CleaningPass>(PassOptions{.buffer_bytes = 500}, slow);
-  EXPECT_TRUE(LogToClean(*log).begin(pass));
+  EXPECT_TRUE(CleanableLog(*log).begin(pass));
   EXPECT_TRUE(co_await runtime::sleep_until(env.executor, env.executor.now() + 3s));
-  EXPECT_FALSE(pass->over.is_set());
+  EXPECT_FALSE(pass->finished.is_set());
   EXPECT_TRUE(co_await log->truncate_to(Offset(150)));
-  EXPECT_TRUE(co_await pass->over.wait(env.executor));
+  EXPECT_TRUE(co_await pass->finished.wait(env.executor));
   EXPECT_TRUE(!pass->result && pass->result.error().code() == ErrorCode::kCancelled);
   log->note_high_watermark(log->end_offset());
   const Replayed left = co_await replay(*log, Offset(0));
   EXPECT_EQ(left.committed.size(), 150u);
-  EXPECT_EQ(left.wrong, "");
+  EXPECT_EQ(left.corrupt, "");
   EXPECT_TRUE(co_await log->close());
 }
 // Property: a truncation ends the pass, and nothing is exchanged. Fails when records that were replaced by truncated ones are
@@ -93,7 +93,7 @@ Task<void> all_replaced(runtime::Environment& env) {
   Replayed seen;
   if (first) consume(*first, {}, Offset(0), seen);
   EXPECT_GE(seen.committed.size(), 5u);
-  for (const auto& segment : LogToClean(*log).sealed()) {
+  for (const auto& segment : CleanableLog(*log).sealed()) {
     const Result<TimestampOffset> largest = co_await segment->load_largest_timestamp();
     const auto is_there = [&](const Consumed& one) { return largest && one.timestamp == largest->timestamp; };
     EXPECT_TRUE(std::ranges::any_of(seen.committed, is_there));
@@ -153,7 +153,7 @@ Task<void> several_logs(runtime::Environment& env) {
   EXPECT_GT(cleaner.dirty_bytes({"bad", PartitionIndex(0)}), 0);
   Log* good = logs->find("good", PartitionIndex(0));
   EXPECT_LT(good->size_bytes() * 4, logs->find("kept", PartitionIndex(0))->size_bytes());
-  const Offset cleaned = LogToClean::cleaned_end(*good);
+  const Offset cleaned = CleanableLog::cleaned_end(*good);
   EXPECT_GT(cleaned, Offset(kWritten / 2));
   // A log that goes while it is cleaned, or before, holds up nobody.
   EXPECT_TRUE(co_await logs->delete_log("bad", PartitionIndex(0)));
@@ -164,7 +164,7 @@ Task<void> several_logs(runtime::Environment& env) {
   const auto rows = co_await read_checkpoint(env.disk, "/data/cleaner-offset-checkpoint");
   EXPECT_TRUE(rows && *rows == (Checkpoint{{{"good", PartitionIndex(0)}, cleaned}}));
   logs = co_await open_logs(env);
-  EXPECT_EQ(LogToClean(*logs->find("good", PartitionIndex(0))).dirty(), cleaned);
+  EXPECT_EQ(CleanableLog(*logs->find("good", PartitionIndex(0))).dirty(), cleaned);
   EXPECT_TRUE(co_await logs->close(BrokerEpoch(2)));
 }
 // Property: a log that cannot be read is marked and holds up no other; where a pass ended is known after a restart; topics that

@@ -52,97 +52,99 @@ class RisingOffsets {
 
 }  // namespace
 
-std::vector<SegmentToClean> facts_of(const LogToClean& log) {
+std::vector<SegmentToClean> sealed_segment_info(const CleanableLog& log) {
   const std::vector<std::shared_ptr<Segment>> segments = log.sealed();
-  std::vector<SegmentToClean> facts;
-  facts.reserve(segments.size());
+  std::vector<SegmentToClean> infos;
+  infos.reserve(segments.size());
   for (size_t i = 0; i < segments.size(); ++i) {
     const Segment& segment = *segments[i];
-    facts.push_back({.base_offset = segment.base_offset(),
+    infos.push_back({.base_offset = segment.base_offset(),
                      .next_offset = i + 1 < segments.size() ? segments[i + 1]->base_offset() : log.sealed_end(),
                      .bytes = segment.written_bytes(),
                      .index_entries = segment.index_entries(),
                      .first_timestamp = segment.first_timestamp().value_or(kNoTimestamp),
                      .largest_timestamp = segment.largest_timestamp().value_or(INT64_MAX)});
   }
-  return facts;
+  return infos;
 }
 
-Task<void> CleaningPass::run(LogToClean log) {
+Task<void> CleaningPass::run(CleanableLog log) {
   result = co_await clean(log);
   buffer_ = Bytes();
   out_ = Bytes();
 }
 
-Task<Result<void>> CleaningPass::go_on(LogToClean& log, size_t bytes) {
-  const auto is_over = [&] { return log.stop().stop_requested() || stop_.stop_requested() || log.cuts() != cuts_; };
-  if (is_over()) co_return fail(ErrorCode::kCancelled);
+Task<Result<void>> CleaningPass::throttle_and_check(CleanableLog& log, size_t bytes) {
+  const auto is_cancelled = [&] {
+    return log.stop().stop_requested() || stop_.stop_requested() || log.generation() != generation_;
+  };
+  if (is_cancelled()) co_return fail(ErrorCode::kCancelled);
   WEIR_CO_CHECK(co_await throttle_->spend(log.services().environment.executor, bytes, log.stop()));
-  if (is_over()) co_return fail(ErrorCode::kCancelled);
+  if (is_cancelled()) co_return fail(ErrorCode::kCancelled);
   co_return Result<void>();
 }
 
-Task<Result<void>> CleaningPass::clean(LogToClean& log) {
+Task<Result<void>> CleaningPass::clean(CleanableLog& log) {
   runtime::Environment& environment = log.services().environment;
   const TimestampMs now = environment.clock.wall_ms();
-  cuts_ = log.cuts();
+  generation_ = log.generation();
   const Segments segments = log.sealed();
-  const std::vector<SegmentToClean> facts = facts_of(log);
+  const std::vector<SegmentToClean> infos = sealed_segment_info(log);
   const Offset dirty = log.dirty();
-  const Offset goal = cleanable_end(facts, dirty, log.decided(), options_.rules, now);
-  if (goal <= dirty) co_return Result<void>();
-  goal_ = goal;
+  const Offset target_end = cleanable_end(infos, dirty, log.stable_end(), options_.rules, now);
+  if (target_end <= dirty) co_return Result<void>();
+  target_end_ = target_end;
 
   buffer_.resize(options_.buffer_bytes);
-  LastOfProducers producers = log.producers();
-  WEIR_CO_TRY(const std::vector<AbortedTransaction> aborted, co_await log.aborted(goal));
+  ProducerLastBatches producers = log.producers();
+  WEIR_CO_TRY(const std::vector<AbortedTransaction> aborted, co_await log.aborted(target_end));
   const size_t slots = options_.key_bytes_max / KeyTable::kSlotBytes;
   const double room = static_cast<double>(slots) * options_.key_load;
-  const size_t keys_max = std::max<size_t>(1, std::min(static_cast<size_t>(room), static_cast<size_t>(goal - dirty)));
+  const size_t keys_max = std::max<size_t>(1, std::min(static_cast<size_t>(room), static_cast<size_t>(target_end - dirty)));
   const HashSecret secret{environment.random.word(), environment.random.word()};
   const auto make_table = [&] { return KeyTable(secret, dirty, keys_max, options_.key_load); };  // megabytes of zeros
   KeyTable keys = co_await environment.offload.run(environment.executor, make_table);
-  KeyScan scan(dirty, keys, Outcomes(aborted), producers, codecs_);
+  KeyScan scan(dirty, keys, TransactionTracker(aborted), producers, codecs_);
   scan.planted_aborted_key_wins = options_.planted_aborted_key_wins;
-  WEIR_CO_CHECK(co_await scan_keys(log, segments, goal, scan));
-  const Offset end = is_half_done ? scan.end() : goal;
+  WEIR_CO_CHECK(co_await scan_keys(log, segments, target_end, scan));
+  const Offset end = is_partial ? scan.end() : target_end;
   counts.key_table_used = static_cast<double>(keys.size()) / room;
-  WEIR_ASSERT(end > dirty && end <= goal, end, dirty, goal);
+  WEIR_ASSERT(end > dirty && end <= target_end, end, dirty, target_end);
 
-  const KeepRules rules{.end = end,
-                        .now = now,
-                        .delete_retention_ms = options_.rules.delete_retention_ms,
-                        .planted_marker_before_data = options_.planted_marker_before_data};
-  Keep keep(rules, keys, producers, Outcomes(aborted), codecs_);
-  const auto count = std::ranges::count_if(facts, [&](const SegmentToClean& one) { return one.base_offset < end; });
+  const FilterRules rules{.end = end,
+                          .now = now,
+                          .delete_retention_ms = options_.rules.delete_retention_ms,
+                          .planted_marker_before_data = options_.planted_marker_before_data};
+  RecordFilter filter(rules, keys, producers, TransactionTracker(aborted), codecs_);
+  const auto count = std::ranges::count_if(infos, [&](const SegmentToClean& one) { return one.base_offset < end; });
   for (ptrdiff_t at = 0; at < count;) {
-    const std::span<const SegmentToClean> rest(facts.begin() + at, facts.begin() + count);
+    const std::span<const SegmentToClean> rest(infos.begin() + at, infos.begin() + count);
     WEIR_CO_TRY(const size_t done,
-                co_await clean_group(log, Segments(segments.begin() + at, segments.begin() + count), rest, keep));
+                co_await clean_group(log, Segments(segments.begin() + at, segments.begin() + count), rest, filter));
     at += static_cast<ptrdiff_t>(done);
   }
-  counts.records = keep.counts();
+  counts.records = filter.counts();
   log.note_cleaned(end);
   co_return Result<void>();
 }
 
-Task<Result<void>> CleaningPass::scan_keys(LogToClean& log, const Segments& segments, Offset goal, KeyScan& scan) {
-  for (size_t i = 0; i < segments.size() && segments[i]->base_offset() < goal; ++i) {
+Task<Result<void>> CleaningPass::scan_keys(CleanableLog& log, const Segments& segments, Offset target_end, KeyScan& scan) {
+  for (size_t i = 0; i < segments.size() && segments[i]->base_offset() < target_end; ++i) {
     const bool is_clean = i + 1 < segments.size() && segments[i + 1]->base_offset() <= scan.end();
     if (is_clean) continue;
     WEIR_CO_TRY(const bool has_room, co_await scan_segment(log, *segments[i], scan));
     if (has_room) continue;
-    is_half_done = true;
+    is_partial = true;
     co_return Result<void>();
   }
   co_return Result<void>();
 }
 
-Task<Result<bool>> CleaningPass::scan_segment(LogToClean& log, Segment& segment, KeyScan& scan) {
+Task<Result<bool>> CleaningPass::scan_segment(CleanableLog& log, Segment& segment, KeyScan& scan) {
   runtime::Environment& environment = log.services().environment;
   WEIR_CO_TRY(std::shared_ptr<runtime::File> file, co_await segment.log_file());
   ChunkReader reader(std::move(file), segment.written_bytes(), buffer_);
-  RisingOffsets offsets(segment.base_offset(), goal_);
+  RisingOffsets offsets(segment.base_offset(), target_end_);
   bool has_room = true;
   while (has_room) {
     WEIR_CO_TRY(const ByteView bytes, co_await reader.read());
@@ -157,34 +159,34 @@ Task<Result<bool>> CleaningPass::scan_segment(LogToClean& log, Segment& segment,
     reader.take(taken);
     const size_t count = reader.take_count();
     counts.bytes_read += static_cast<int64_t>(count);
-    WEIR_CO_CHECK(co_await go_on(log, count));
+    WEIR_CO_CHECK(co_await throttle_and_check(log, count));
   }
   co_return has_room;
 }
 
 // As many of `rest`, from the first on, as what stays of them leaves room for become one segment; how many were looked at.
-Task<Result<size_t>> CleaningPass::clean_group(LogToClean& log, Segments rest, std::span<const SegmentToClean> facts,
-                                               Keep& keep) {
+Task<Result<size_t>> CleaningPass::clean_group(CleanableLog& log, Segments rest, std::span<const SegmentToClean> infos,
+                                               RecordFilter& filter) {
   const auto is_empty = [](const SegmentToClean& segment) { return segment.bytes == 0; };
-  if (std::ranges::all_of(facts, is_empty)) co_return facts.size();  // nothing in them, and nothing to gain
-  const SegmentRoom room{.bytes = log.options().segment_bytes,
-                         .index_entries = static_cast<size_t>(log.options().segment_index_bytes) / TimeEntry::kBytes};
+  if (std::ranges::all_of(infos, is_empty)) co_return infos.size();  // nothing in them, and nothing to gain
+  const SegmentLimits room{.bytes = log.options().segment_bytes,
+                           .index_entries = static_cast<size_t>(log.options().segment_index_bytes) / TimeEntry::kBytes};
   WEIR_CO_TRY(const std::shared_ptr<Segment> cleaned, co_await log.begin_segment(rest.front()->base_offset()));
   Result<void> done;
   int64_t bytes_before = 0;
   size_t at = 0;
   size_t end = 0;  // of what is exchanged: behind it are empty ones
-  for (; done && at < facts.size(); ++at) {
+  for (; done && at < infos.size(); ++at) {
     const SegmentToClean copied{
         .base_offset = cleaned->base_offset(), .bytes = cleaned->written_bytes(), .index_entries = cleaned->index_entries()};
-    if (at > 0 && !fits_behind(copied, facts[at], room)) break;
-    if (is_empty(facts[at])) continue;
-    done = co_await copy(log, *rest[at], keep, *cleaned);
-    bytes_before += facts[at].bytes;
+    if (at > 0 && !fits_in_group(copied, infos[at], room)) break;
+    if (is_empty(infos[at])) continue;
+    done = co_await copy(log, *rest[at], filter, *cleaned);
+    bytes_before += infos[at].bytes;
     end = at + 1;
   }
-  if (const std::optional<KeptBatch> last = keep.end_file(out_)) kept_.push_back(*last);
-  if (done) done = co_await write(log, keep, *cleaned);
+  if (const std::optional<RetainedBatch> last = filter.end_file(out_)) retained_.push_back(*last);
+  if (done) done = co_await write(log, filter, *cleaned);
   if (done && end > 0) done = co_await finish(log.services().environment, *cleaned);
   if (!done || end == 0) {
     co_await log.discard(cleaned->base_offset());
@@ -192,24 +194,24 @@ Task<Result<size_t>> CleaningPass::clean_group(LogToClean& log, Segments rest, s
     co_return at;
   }
   rest.resize(end);
-  WEIR_CO_TRY(cuts_, co_await log.exchange(std::move(rest), cleaned, cuts_));
+  WEIR_CO_TRY(generation_, co_await log.replace_segments(std::move(rest), cleaned, generation_));
   counts.bytes_before += bytes_before;
   counts.bytes_after += cleaned->written_bytes();
   co_return at;
 }
 
-Task<Result<void>> CleaningPass::copy(LogToClean& log, Segment& from, Keep& keep, Segment& to) {
+Task<Result<void>> CleaningPass::copy(CleanableLog& log, Segment& from, RecordFilter& filter, Segment& to) {
   runtime::Environment& environment = log.services().environment;
   WEIR_CO_TRY(std::shared_ptr<runtime::File> file, co_await from.log_file());
   ChunkReader reader(file, from.written_bytes(), buffer_);
-  RisingOffsets offsets(from.base_offset(), goal_);
+  RisingOffsets offsets(from.base_offset(), target_end_);
   for (;;) {
     WEIR_CO_TRY(const ByteView bytes, co_await reader.read());
     if (bytes.empty()) break;
     const auto add = [&](const record::AnyBatch& batch) -> Result<bool> {
       WEIR_CHECK(offsets.take(batch));
-      WEIR_TRY(const std::optional<KeptBatch> kept, keep.add(batch, out_));
-      if (kept) kept_.push_back(*kept);
+      WEIR_TRY(const std::optional<RetainedBatch> retained, filter.add(batch, out_));
+      if (retained) retained_.push_back(*retained);
       return true;
     };
     WEIR_CO_TRY(const size_t taken,
@@ -217,28 +219,28 @@ Task<Result<void>> CleaningPass::copy(LogToClean& log, Segment& from, Keep& keep
     reader.take(taken);
     const size_t count = reader.take_count() + out_.size();
     counts.bytes_read += static_cast<int64_t>(count - out_.size());
-    WEIR_CO_CHECK(co_await write(log, keep, to));
-    WEIR_CO_CHECK(co_await go_on(log, count));
+    WEIR_CO_CHECK(co_await write(log, filter, to));
+    WEIR_CO_CHECK(co_await throttle_and_check(log, count));
   }
   co_await leave_cache(environment, std::move(file));
   co_return Result<void>();
 }
 
-Task<Result<void>> CleaningPass::write(LogToClean& log, Keep& keep, Segment& to) {
+Task<Result<void>> CleaningPass::write(CleanableLog& log, RecordFilter& filter, Segment& to) {
   if (to.size_bytes() + static_cast<int64_t>(out_.size()) > INT32_MAX) {
     co_return fail(ErrorCode::kRecordListTooLarge, fmt::format("segment {} would be larger than 2 GiB", to.base_offset()));
   }
-  for (const AbortedTransaction& aborted : keep.take_aborted()) to.note_aborted(aborted);
+  for (const AbortedTransaction& aborted : filter.take_aborted()) to.note_aborted(aborted);
   if (out_.empty()) co_return Result<void>();
   WEIR_CO_TRY(const auto file, co_await to.log_file());
   const ByteView part(out_);
   WEIR_CO_CHECK(co_await file->write_at(static_cast<uint64_t>(to.written_bytes()), {&part, 1}));
-  for (const KeptBatch& batch : kept_)
+  for (const RetainedBatch& batch : retained_)
     to.account(batch.last_offset, batch.max_timestamp, batch.bytes, log.options().index_interval_bytes);
   to.note_written(out_.size());
   counts.bytes_written += static_cast<int64_t>(out_.size());
   out_.clear();
-  kept_.clear();
+  retained_.clear();
   if (to.must_spill()) WEIR_CO_CHECK(co_await to.write_indexes());
   co_return Result<void>();
 }

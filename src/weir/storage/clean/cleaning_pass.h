@@ -33,50 +33,50 @@ struct PassCounts {
   int64_t bytes_written = 0;
   int64_t bytes_before = 0;  // of the segments that were exchanged
   int64_t bytes_after = 0;
-  KeepCounts records;
+  FilterCounts records;
   double key_table_used = 0;  // of its keys_max
 };
 
 // The sealed segments of a log, as far as they are known without a look at the files.
-std::vector<SegmentToClean> facts_of(const LogToClean& log);
+std::vector<SegmentToClean> sealed_segment_info(const CleanableLog& log);
 
-class CleaningPass final : public LogErrand {
+class CleaningPass final : public LogTask {
  public:
   CleaningPass(const PassOptions& options, std::shared_ptr<Throttle> throttle)
       : options_(options), throttle_(std::move(throttle)) {}
 
-  Task<void> run(LogToClean log) override;
+  Task<void> run(CleanableLog log) override;
   // Ends it soon, with kCancelled.
-  void give_up() { stop_.request_stop(); }
+  void cancel() { stop_.request_stop(); }
 
   // Once it is over. Errors: kCancelled (the log was truncated, closed or deleted meanwhile), kCorruptMessage, what its disk
   // says.
   Result<void> result = fail(ErrorCode::kCancelled);
-  bool is_half_done = false;  // for want of room for the keys: the next pass goes on there
+  bool is_partial = false;  // for want of room for the keys: the next pass goes on there
   PassCounts counts;
 
  private:
   using Segments = std::vector<std::shared_ptr<Segment>>;
 
-  Task<Result<void>> clean(LogToClean& log);
-  Task<Result<void>> scan_keys(LogToClean& log, const Segments& segments, Offset goal, KeyScan& scan);
-  Task<Result<bool>> scan_segment(LogToClean& log, Segment& segment, KeyScan& scan);
-  Task<Result<size_t>> clean_group(LogToClean& log, Segments rest, std::span<const SegmentToClean> facts, Keep& keep);
-  Task<Result<void>> copy(LogToClean& log, Segment& from, Keep& keep, Segment& to);
-  Task<Result<void>> write(LogToClean& log, Keep& keep, Segment& to);
+  Task<Result<void>> clean(CleanableLog& log);
+  Task<Result<void>> scan_keys(CleanableLog& log, const Segments& segments, Offset target_end, KeyScan& scan);
+  Task<Result<bool>> scan_segment(CleanableLog& log, Segment& segment, KeyScan& scan);
+  Task<Result<size_t>> clean_group(CleanableLog& log, Segments rest, std::span<const SegmentToClean> infos, RecordFilter& filter);
+  Task<Result<void>> copy(CleanableLog& log, Segment& from, RecordFilter& filter, Segment& to);
+  Task<Result<void>> write(CleanableLog& log, RecordFilter& filter, Segment& to);
   Task<Result<void>> finish(runtime::Environment& environment, Segment& cleaned);
   // After each piece of work: waits its turn, and says when there is no more use in going on.
-  Task<Result<void>> go_on(LogToClean& log, size_t bytes);
+  Task<Result<void>> throttle_and_check(CleanableLog& log, size_t bytes);
 
   PassOptions options_;
   std::shared_ptr<Throttle> throttle_;
   runtime::StopSource stop_;
-  uint64_t cuts_ = 0;
-  Offset goal_;  // all that is read lies below
+  uint64_t generation_ = 0;
+  Offset target_end_;  // all that is read lies below
   codec::Codecs codecs_;
-  Bytes buffer_;                 // what is read
-  Bytes out_;                    // what is written
-  std::vector<KeptBatch> kept_;  // the batches in out_
+  Bytes buffer_;                         // what is read
+  Bytes out_;                            // what is written
+  std::vector<RetainedBatch> retained_;  // the batches in out_
 };
 
 }  // namespace weir::storage

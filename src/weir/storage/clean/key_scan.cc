@@ -33,12 +33,12 @@ Result<bool> KeyScan::add(const record::AnyBatch& batch) {
       const bool counts = producer != producers_.end() && producer->second.epoch == v2->producer_epoch();
       if (counts) producer->second.marker = v2->base_offset();
     }
-    const bool is_aborted = !v2->is_control() && outcomes_.meet_data(*v2) && !planted_aborted_key_wins;
+    const bool is_aborted = !v2->is_control() && transactions_.on_data_batch(*v2) && !planted_aborted_key_wins;
     if (!v2->is_control() && !is_aborted) return add_records(*v2);
     end_ = v2->next_offset();
     return true;
   }
-  WEIR_TRY(const std::vector<record::Record> records, record::read_records(batch, codecs_, kUnpackedBytesMax, scratch_));
+  WEIR_TRY(const std::vector<record::Record> records, record::read_records(batch, codecs_, kDecompressedBatchBytesMax, scratch_));
   for (const record::Record& record : records) {
     if (record.key && !add_key(keys_.hash(*record.key), record.offset)) return false;
   }

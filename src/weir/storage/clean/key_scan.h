@@ -14,17 +14,17 @@
 namespace weir::storage {
 
 // What is known of a producer that may go on writing: the batch that says so stays in the log, however empty.
-struct LastOfProducer {
+struct ProducerLastBatch {
   Offset data = kNoOffset;  // last offset of its last batch
   ProducerEpoch epoch;      // without one: the last marker of this epoch says what it may write with
   Offset marker = kNoOffset;
 };
-using LastOfProducers = std::unordered_map<ProducerId, LastOfProducer>;
+using ProducerLastBatches = std::unordered_map<ProducerId, ProducerLastBatch>;
 
 class KeyScan {
  public:
-  KeyScan(Offset from, KeyTable& keys, Outcomes outcomes, LastOfProducers& producers, codec::Codecs& codecs)
-      : from_(from), end_(from), keys_(keys), outcomes_(std::move(outcomes)), producers_(producers), codecs_(codecs) {}
+  KeyScan(Offset from, KeyTable& keys, TransactionTracker transactions, ProducerLastBatches& producers, codec::Codecs& codecs)
+      : from_(from), end_(from), keys_(keys), transactions_(std::move(transactions)), producers_(producers), codecs_(codecs) {}
 
   // Takes the next batch. False when the table is full: then end() is the first offset that is not in it.
   // Errors: kCorruptMessage.
@@ -40,8 +40,8 @@ class KeyScan {
   Offset from_;
   Offset end_;
   KeyTable& keys_;
-  Outcomes outcomes_;
-  LastOfProducers& producers_;
+  TransactionTracker transactions_;
+  ProducerLastBatches& producers_;
   codec::Codecs& codecs_;
   std::vector<std::pair<KeyHash, Offset>> found_;  // in one batch
   Bytes scratch_;

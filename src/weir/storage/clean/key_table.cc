@@ -16,7 +16,7 @@ KeyTable::KeyTable(HashSecret secret, Offset begin, size_t keys_max, double load
 }
 
 const KeyTable::Slot& KeyTable::find(const KeyHash& hash) const {
-  size_t at = place_of(hash);
+  size_t at = slot_of(hash);
   for (;;) {
     const Slot& slot = slots_[at];
     if (slot.distance == 0 || std::memcmp(slot.hash, &hash, sizeof hash) == 0) return slot;
@@ -26,7 +26,7 @@ const KeyTable::Slot& KeyTable::find(const KeyHash& hash) const {
 
 KeyHash KeyTable::hash(ByteView key) const {
   const KeyHash hash = secret_.hash(key);
-  const Slot* const slot = &slots_[place_of(hash)];
+  const Slot* const slot = &slots_[slot_of(hash)];
   __builtin_prefetch(slot);
   __builtin_prefetch(slot + 1);
   return hash;

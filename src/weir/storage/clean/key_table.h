@@ -41,7 +41,7 @@ class KeyTable {
   static_assert(sizeof(Slot) == kSlotBytes);
   const Slot& find(const KeyHash& hash) const;
   // Without a division.
-  size_t place_of(const KeyHash& hash) const {
+  size_t slot_of(const KeyHash& hash) const {
     return static_cast<size_t>(static_cast<unsigned __int128>(hash.high) * slots_.size() >> 64);
   }
 

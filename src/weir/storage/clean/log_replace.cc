@@ -9,11 +9,11 @@
 namespace weir::storage {
 namespace {
 
-constexpr Duration kNameRetry = 1s;  // after an error that passes
+constexpr Duration kRenameRetry = 1s;  // after an error that passes
 
 }  // namespace
 
-Task<Result<std::shared_ptr<Segment>>> LogToClean::begin_segment(Offset base) {
+Task<Result<std::shared_ptr<Segment>>> CleanableLog::begin_segment(Offset base) {
   co_await discard(base);
   const std::shared_ptr<Segment> segment = core_->make_segment(base);
   segment->begin_cleaned();
@@ -22,7 +22,7 @@ Task<Result<std::shared_ptr<Segment>>> LogToClean::begin_segment(Offset base) {
   co_return segment;
 }
 
-Task<void> LogToClean::discard(Offset base) {
+Task<void> CleanableLog::discard(Offset base) {
   for (const std::string_view suffix : {kLogSuffix, kOffsetIndexSuffix, kTimeIndexSuffix, kTxnIndexSuffix}) {
     for (const std::string_view mark : {kCleanedSuffix, kSwapSuffix}) {
       const Result<void> removed = co_await core_->disk().remove(core_->file_path(segment_file_name(base, suffix)).append(mark));
@@ -33,7 +33,7 @@ Task<void> LogToClean::discard(Offset base) {
 }
 
 // A start believes no .swap beside a .cleaned one: nothing of the kind may be left of an earlier pass.
-Task<Result<void>> LogToClean::drop_unfinished(const Segment& but) {
+Task<Result<void>> CleanableLog::drop_unfinished(const Segment& but) {
   WEIR_CO_TRY(const std::vector<runtime::DirEntry> files, co_await core_->disk().list(core_->path));
   for (const runtime::DirEntry& file : files) {
     const auto name = parse_segment_file_name(file.name);
@@ -44,7 +44,7 @@ Task<Result<void>> LogToClean::drop_unfinished(const Segment& but) {
   co_return Result<void>();
 }
 
-Task<Result<void>> LogToClean::give_names(const std::vector<std::shared_ptr<Segment>>& old, Segment& cleaned) {
+Task<Result<void>> CleanableLog::rename_into_place(const std::vector<std::shared_ptr<Segment>>& old, Segment& cleaned) {
   for (const auto& segment : old) {
     if (!segment->is_removed()) WEIR_CO_CHECK(co_await segment->mark_deleted());
   }
@@ -61,34 +61,34 @@ Task<Result<void>> LogToClean::give_names(const std::vector<std::shared_ptr<Segm
 }
 
 // Until it is done, or the log closes: then the next start does it.
-Task<Result<void>> LogToClean::settle(const std::vector<std::shared_ptr<Segment>>& old, Segment& cleaned) {
+Task<Result<void>> CleanableLog::finish_swap(const std::vector<std::shared_ptr<Segment>>& old, Segment& cleaned) {
   for (;;) {
-    const Result<void> named = co_await give_names(old, cleaned);
+    const Result<void> named = co_await rename_into_place(old, cleaned);
     if (named || !is_passing(named.error())) co_return named;
     core_->services.environment.log.warning("log {}: {}", core_->path, named.error().describe());
-    const MonoTime next = core_->executor().now() + kNameRetry;
+    const MonoTime next = core_->executor().now() + kRenameRetry;
     const Result<void> slept = co_await runtime::sleep_until(core_->executor(), next, core_->stop_.token());
     if (!slept) co_return Result<void>();
   }
 }
 
 // From here on a start finishes the exchange.
-Task<Result<void>> LogToClean::commit(Segment& cleaned) {
+Task<Result<void>> CleanableLog::commit(Segment& cleaned) {
   WEIR_CO_CHECK(co_await drop_unfinished(cleaned));
   WEIR_CO_CHECK(co_await cleaned.mark_files(kSwapSuffix));
   ++core_->directory_changes_;
   co_return co_await core_->sync_directory();
 }
 
-Task<Result<uint64_t>> LogToClean::exchange(std::vector<std::shared_ptr<Segment>> old, std::shared_ptr<Segment> cleaned,
-                                            uint64_t cuts) {
+Task<Result<uint64_t>> CleanableLog::replace_segments(std::vector<std::shared_ptr<Segment>> old, std::shared_ptr<Segment> cleaned,
+                                                      uint64_t generation) {
   WEIR_ASSERT(!old.empty() && cleaned->is_sealed() && cleaned->mark() == kCleanedSuffix, cleaned->base_offset());
   WEIR_CO_CHECK(co_await core_->maintenance_.acquire(core_->executor()));
   const runtime::HeldPermit held(core_->maintenance_);
   std::vector<std::shared_ptr<Segment>>& segments = core_->segments_;
   const auto is_same = [&] {
     const size_t at = core_->segment_index(old.front()->base_offset());
-    return core_->ready() && cuts == core_->cuts_ && at + old.size() < segments.size() &&
+    return core_->ready() && generation == core_->cuts_ && at + old.size() < segments.size() &&
            std::equal(old.begin(), old.end(), segments.begin() + static_cast<ptrdiff_t>(at));
   };
   Result<void> committed = fail(ErrorCode::kCancelled, "the log is another one since");
@@ -102,14 +102,14 @@ Task<Result<uint64_t>> LogToClean::exchange(std::vector<std::shared_ptr<Segment>
     co_return fail(committed.error());
   }
   if (core_->failure) co_return fail(*core_->failure);
-  WEIR_ASSERT(cuts == core_->cuts_, cleaned->base_offset());  // nobody else has the files
+  WEIR_ASSERT(generation == core_->cuts_, cleaned->base_offset());  // nobody else has the files
 
   const size_t at = core_->segment_index(old.front()->base_offset());
   segments[at] = cleaned;
   segments.erase(segments.begin() + static_cast<ptrdiff_t>(at) + 1, segments.begin() + static_cast<ptrdiff_t>(at + old.size()));
   ++core_->cuts_;
   core_->tail_.clear();  // it has records that were aborted, and soon nobody will remember that
-  Result<void> done = co_await settle(old, *cleaned);
+  Result<void> done = co_await finish_swap(old, *cleaned);
   if (done) done = co_await core_->drop_stray_snapshots();
   if (!done && !is_passing(done.error())) core_->io_failed(done.error());
   if (core_->failure) co_return fail(*core_->failure);

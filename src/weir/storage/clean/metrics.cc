@@ -36,14 +36,15 @@ void add_cleaner_metrics(std::string& text, const Cleaner& cleaner, MonoTime now
   const auto gauge = [&](std::string_view name, std::string_view help, int64_t value) {
     add_metric(text, name, "gauge", help, value);
   };
-  gauge("kafka_log_logcleanermanager_max_dirty_percent", "Dirty share of the dirtiest compacted log.", percent(stats.dirtiest));
+  gauge("kafka_log_logcleanermanager_max_dirty_percent", "Dirty share of the dirtiest compacted log.",
+        percent(stats.max_dirty_ratio));
   gauge("kafka_log_logcleanermanager_time_since_last_run_ms", "Since the cleaner looked for work last.",
-        (now - stats.looked) / 1ms);
+        (now - stats.last_scan) / 1ms);
   gauge("kafka_log_logcleaner_max_buffer_utilization_percent", "How full the table of keys was in the last pass.",
         percent(stats.last.key_table_used));
   gauge("kafka_log_logcleaner_cleaner_recopy_percent", "Share of what the last pass read that it wrote again.",
         100 * stats.last.bytes_written / read);
-  gauge("kafka_log_logcleaner_max_clean_time_secs", "How long the last pass took.", stats.last_took / 1s);
+  gauge("kafka_log_logcleaner_max_clean_time_secs", "How long the last pass took.", stats.last_duration / 1s);
   gauge("kafka_log_logcleaner_max_compaction_delay_secs", "How long a log is overdue by max.compaction.lag.ms.",
         stats.overdue_ms / 1000);
   add_failures(text, cleaner);

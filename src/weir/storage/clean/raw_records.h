@@ -12,11 +12,11 @@
 
 namespace weir::storage {
 
-inline constexpr size_t kUnpackedBytesMax = size_t{1} << 30;  // of one batch
+inline constexpr size_t kDecompressedBatchBytesMax = size_t{1} << 30;  // of one batch
 
 struct RawRecord {
-  ByteView whole;        // with its length before it
-  ByteView behind_time;  // from its offset delta on
+  ByteView whole;            // with its length before it
+  ByteView after_timestamp;  // from its offset delta on
   int64_t timestamp_delta = 0;
   int32_t offset_delta = 0;
   std::optional<ByteView> key;
@@ -33,7 +33,7 @@ class RawRecords {
 
  private:
   RawRecords(const record::BatchView& batch, ByteView body) : batch_(batch), body_(body), left_(batch.record_count()) {}
-  std::unexpected<Error> wrong(const char* what) const;
+  std::unexpected<Error> corrupt(const char* what) const;
 
   record::BatchView batch_;
   ByteView body_;  // what is left of it

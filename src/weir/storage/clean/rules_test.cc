@@ -57,16 +57,16 @@ TEST(CleaningChoice, ends_before_what_may_not_be_cleaned) {
 
 // Property: internal topics come first, then the dirtiest that is dirty enough, overdue or half done; clean ones never.
 TEST(CleaningChoice, internal_topics_come_first) {
-  const Candidate quite{.dirt = {.clean_bytes = 40, .dirty_bytes = 60}};
-  const Candidate very{.dirt = {.clean_bytes = 10, .dirty_bytes = 90}};
-  const Candidate hardly{.dirt = {.clean_bytes = 90, .dirty_bytes = 10}};
+  const Candidate quite{.dirty_stats = {.clean_bytes = 40, .dirty_bytes = 60}};
+  const Candidate very{.dirty_stats = {.clean_bytes = 10, .dirty_bytes = 90}};
+  const Candidate hardly{.dirty_stats = {.clean_bytes = 90, .dirty_bytes = 10}};
   Candidate internal = quite;
   internal.is_internal = true;
   EXPECT_EQ(choose(std::vector{quite, very, hardly}), 1u);
   EXPECT_EQ(choose(std::vector{very, internal}), 1u);
-  EXPECT_EQ(choose(std::vector{hardly, Candidate{.is_half_done = true}}), std::nullopt);
+  EXPECT_EQ(choose(std::vector{hardly, Candidate{.is_partial = true}}), std::nullopt);
   Candidate overdue = hardly;
-  overdue.dirt.overdue_ms = 1;
+  overdue.dirty_stats.overdue_ms = 1;
   EXPECT_EQ(choose(std::vector{hardly, overdue}), 1u);
 }
 
@@ -74,11 +74,11 @@ TEST(CleaningChoice, internal_topics_come_first) {
 TEST(CleaningChoice, groups_fit_one_segment) {
   const SegmentToClean copied{.base_offset = Offset(10), .bytes = 61, .index_entries = 1};
   SegmentToClean next{.base_offset = Offset(20), .next_offset = Offset(30), .bytes = 900, .index_entries = 5};
-  EXPECT_TRUE(fits_behind(copied, next, {.bytes = 961, .index_entries = 6}));
-  EXPECT_FALSE(fits_behind(copied, next, {.bytes = 960, .index_entries = 6}));
-  EXPECT_FALSE(fits_behind(copied, next, {.bytes = 961, .index_entries = 5}));
+  EXPECT_TRUE(fits_in_group(copied, next, {.bytes = 961, .index_entries = 6}));
+  EXPECT_FALSE(fits_in_group(copied, next, {.bytes = 960, .index_entries = 6}));
+  EXPECT_FALSE(fits_in_group(copied, next, {.bytes = 961, .index_entries = 5}));
   next.next_offset = Offset(int64_t{INT32_MAX} + 12);
-  EXPECT_FALSE(fits_behind(copied, next, {.bytes = 961, .index_entries = 6}));
+  EXPECT_FALSE(fits_in_group(copied, next, {.bytes = 961, .index_entries = 6}));
 }
 
 // Batches of a log that lie one behind the other, cleaned again and again as a pass does it.
@@ -93,15 +93,16 @@ class KeepTest : public ::testing::Test {
   }
   void clean(TimestampMs now) {
     KeyTable keys({1, 2}, Offset(0), 100, 0.9);
-    LastOfProducers producers = producers_;
-    KeyScan scan(Offset(0), keys, Outcomes(aborted_), producers, codecs_);
+    ProducerLastBatches producers = producers_;
+    KeyScan scan(Offset(0), keys, TransactionTracker(aborted_), producers, codecs_);
     for_each([&](const record::AnyBatch& batch, bool) { EXPECT_TRUE(scan.add(batch).value()); });
-    Keep keep({.end = end_, .now = now, .delete_retention_ms = kRetention}, keys, producers, Outcomes(aborted_), codecs_);
+    RecordFilter filter({.end = end_, .now = now, .delete_retention_ms = kRetention}, keys, producers,
+                        TransactionTracker(aborted_), codecs_);
     Bytes out;
-    for_each([&](const record::AnyBatch& batch, bool) { EXPECT_TRUE(keep.add(batch, out)); });
-    (void)keep.end_file(out);
+    for_each([&](const record::AnyBatch& batch, bool) { EXPECT_TRUE(filter.add(batch, out)); });
+    (void)filter.end_file(out);
     log_ = std::move(out);
-    aborted_ = keep.take_aborted();
+    aborted_ = filter.take_aborted();
   }
   template <typename Visit>
   void for_each(Visit visit) {
@@ -133,7 +134,7 @@ class KeepTest : public ::testing::Test {
   Bytes log_;
   Offset end_{0};
   std::vector<AbortedTransaction> aborted_;
-  LastOfProducers producers_;
+  ProducerLastBatches producers_;
   codec::Codecs codecs_;
 };
 
@@ -209,12 +210,12 @@ TEST_F(KeepTest, damage_is_not_vouched_for) {
   add({.records = {{"a", "1"}, {"b", "1"}}});
   log_.back() ^= std::byte{1};
   KeyTable keys({1, 2}, Offset(0), 100, 0.9);
-  Keep keep({.end = end_, .now = kNow}, keys, producers_, Outcomes({}), codecs_);
+  RecordFilter filter({.end = end_, .now = kNow}, keys, producers_, TransactionTracker({}), codecs_);
   Bytes out;
   for_each([&](const record::AnyBatch& batch, bool) {
-    const auto kept = keep.add(batch, out);
-    ASSERT_FALSE(kept);
-    EXPECT_EQ(kept.error().code(), ErrorCode::kCorruptMessage);
+    const auto retained = filter.add(batch, out);
+    ASSERT_FALSE(retained);
+    EXPECT_EQ(retained.error().code(), ErrorCode::kCorruptMessage);
   });
 }
 

@@ -4,12 +4,12 @@
 
 namespace weir::storage {
 
-Offset cleanable_end(std::span<const SegmentToClean> segments, Offset dirty, Offset decided, const CleaningRules& rules,
+Offset cleanable_end(std::span<const SegmentToClean> segments, Offset dirty, Offset stable_end, const CleaningRules& rules,
                      TimestampMs now) {
   Offset end = dirty;
   for (const SegmentToClean& segment : segments) {
     if (segment.next_offset <= dirty) continue;
-    if (segment.next_offset > decided) break;
+    if (segment.next_offset > stable_end) break;
     // In 128 bits: a producer's timestamp may be anything.
     const __int128 age = static_cast<__int128>(now) - segment.largest_timestamp;
     if (rules.lag_ms_min > 0 && age < rules.lag_ms_min) break;
@@ -18,35 +18,36 @@ Offset cleanable_end(std::span<const SegmentToClean> segments, Offset dirty, Off
   return end;
 }
 
-Dirt dirt_of(std::span<const SegmentToClean> segments, Offset dirty, Offset end, const CleaningRules& rules, TimestampMs now) {
-  Dirt dirt;
+DirtyStats dirty_stats_of(std::span<const SegmentToClean> segments, Offset dirty, Offset end, const CleaningRules& rules,
+                          TimestampMs now) {
+  DirtyStats dirty_stats;
   for (const SegmentToClean& segment : segments) {
     if (segment.next_offset <= dirty) {
-      dirt.clean_bytes += segment.bytes;
+      dirty_stats.clean_bytes += segment.bytes;
       continue;
     }
     if (segment.next_offset > end) break;
-    dirt.dirty_bytes += segment.bytes;
+    dirty_stats.dirty_bytes += segment.bytes;
     if (segment.first_timestamp <= 0) continue;
     const __int128 overdue = static_cast<__int128>(now) - segment.first_timestamp - rules.lag_ms_max;
-    dirt.overdue_ms = static_cast<int64_t>(std::clamp<__int128>(overdue, dirt.overdue_ms, INT64_MAX));
+    dirty_stats.overdue_ms = static_cast<int64_t>(std::clamp<__int128>(overdue, dirty_stats.overdue_ms, INT64_MAX));
   }
-  return dirt;
+  return dirty_stats;
 }
 
 std::optional<size_t> choose(std::span<const Candidate> candidates) {
-  const auto rank = [](const Candidate& one) { return std::pair(one.is_internal, one.dirt.ratio()); };
+  const auto rank = [](const Candidate& one) { return std::pair(one.is_internal, one.dirty_stats.ratio()); };
   std::optional<size_t> best;
   for (size_t i = 0; i < candidates.size(); ++i) {
     const Candidate& one = candidates[i];
-    const bool is_due = one.dirt.ratio() > one.dirty_ratio_min || one.dirt.overdue_ms > 0 || one.is_half_done;
-    if (one.dirt.dirty_bytes == 0 || !is_due) continue;
+    const bool is_due = one.dirty_stats.ratio() > one.dirty_ratio_min || one.dirty_stats.overdue_ms > 0 || one.is_partial;
+    if (one.dirty_stats.dirty_bytes == 0 || !is_due) continue;
     if (!best || rank(one) > rank(candidates[*best])) best = i;
   }
   return best;
 }
 
-bool fits_behind(const SegmentToClean& copied, const SegmentToClean& next, const SegmentRoom& room) {
+bool fits_in_group(const SegmentToClean& copied, const SegmentToClean& next, const SegmentLimits& room) {
   return copied.bytes + next.bytes <= room.bytes && copied.index_entries + next.index_entries <= room.index_entries &&
          next.next_offset - copied.base_offset <= int64_t{INT32_MAX} + 1;
 }

@@ -30,10 +30,10 @@ struct SegmentToClean {
 
 // How far a pass may go: to the end of the last segment that ends at or before `decided`, everything below which is decided and
 // durable, and before the first one with records younger than the rules allow. `dirty` is where the last pass ended.
-Offset cleanable_end(std::span<const SegmentToClean> segments, Offset dirty, Offset decided, const CleaningRules& rules,
+Offset cleanable_end(std::span<const SegmentToClean> segments, Offset dirty, Offset stable_end, const CleaningRules& rules,
                      TimestampMs now);
 
-struct Dirt {
+struct DirtyStats {
   int64_t clean_bytes = 0;
   int64_t dirty_bytes = 0;  // that a pass may clean
   int64_t overdue_ms = 0;   // since its oldest record should have been looked at
@@ -41,22 +41,23 @@ struct Dirt {
     return dirty_bytes == 0 ? 0 : static_cast<double>(dirty_bytes) / static_cast<double>(clean_bytes + dirty_bytes);
   }
 };
-Dirt dirt_of(std::span<const SegmentToClean> segments, Offset dirty, Offset end, const CleaningRules& rules, TimestampMs now);
+DirtyStats dirty_stats_of(std::span<const SegmentToClean> segments, Offset dirty, Offset end, const CleaningRules& rules,
+                          TimestampMs now);
 
 struct Candidate {
-  Dirt dirt;
+  DirtyStats dirty_stats;
   double dirty_ratio_min = 0.5;
-  bool is_internal = false;   // its coordinator reads all of it again at a start
-  bool is_half_done = false;  // the last pass ended early, for want of room for its keys
+  bool is_internal = false;  // its coordinator reads all of it again at a start
+  bool is_partial = false;   // the last pass ended early, for want of room for its keys
 };
 // The next one; nullopt when none is dirty enough. Internal topics come first, then the dirtiest.
 std::optional<size_t> choose(std::span<const Candidate> candidates);
 
-struct SegmentRoom {
+struct SegmentLimits {
   int64_t bytes = 0;
   size_t index_entries = 0;
 };
 // Whether all of `next` has room in a file behind what was copied to it so far: from `copied.base_offset` on.
-bool fits_behind(const SegmentToClean& copied, const SegmentToClean& next, const SegmentRoom& room);
+bool fits_in_group(const SegmentToClean& copied, const SegmentToClean& next, const SegmentLimits& room);
 
 }  // namespace weir::storage

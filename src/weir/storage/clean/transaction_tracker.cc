@@ -5,11 +5,11 @@
 
 namespace weir::storage {
 
-Outcomes::Outcomes(std::vector<AbortedTransaction> aborted) : aborted_(std::move(aborted)) {
+TransactionTracker::TransactionTracker(std::vector<AbortedTransaction> aborted) : aborted_(std::move(aborted)) {
   std::ranges::sort(aborted_, {}, [](const AbortedTransaction& one) { return std::pair(one.producer_id, one.first_offset); });
 }
 
-const AbortedTransaction* Outcomes::begun_before(ProducerId producer, Offset offset) const {
+const AbortedTransaction* TransactionTracker::begun_before(ProducerId producer, Offset offset) const {
   const auto after = std::ranges::upper_bound(aborted_, std::pair(producer, offset), {}, [](const AbortedTransaction& one) {
     return std::pair(one.producer_id, one.first_offset);
   });
@@ -17,14 +17,14 @@ const AbortedTransaction* Outcomes::begun_before(ProducerId producer, Offset off
   return &*std::prev(after);
 }
 
-bool Outcomes::meet_data(const record::BatchHeader& batch) {
+bool TransactionTracker::on_data_batch(const record::BatchHeader& batch) {
   if (!batch.is_transactional()) return false;
   with_data_.insert(batch.producer_id());
   const AbortedTransaction* found = begun_before(batch.producer_id(), batch.base_offset());
   return found != nullptr && batch.base_offset() <= found->last_offset;
 }
 
-const AbortedTransaction* Outcomes::ended_at(ProducerId producer, Offset offset) const {
+const AbortedTransaction* TransactionTracker::ended_at(ProducerId producer, Offset offset) const {
   const AbortedTransaction* found = begun_before(producer, offset);
   return found != nullptr && found->last_offset == offset ? found : nullptr;
 }

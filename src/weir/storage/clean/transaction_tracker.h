@@ -13,15 +13,15 @@
 
 namespace weir::storage {
 
-class Outcomes {
+class TransactionTracker {
  public:
   // Of all transactions that were aborted and have data in the stretch that is walked.
-  explicit Outcomes(std::vector<AbortedTransaction> aborted);
+  explicit TransactionTracker(std::vector<AbortedTransaction> aborted);
 
   // To be told of each data batch; whether its records were aborted.
-  bool meet_data(const record::BatchHeader& batch);
+  bool on_data_batch(const record::BatchHeader& batch);
   // To be told of each marker; whether data of its transaction was met.
-  bool meet_marker(const record::BatchHeader& batch) { return with_data_.erase(batch.producer_id()) > 0; }
+  bool on_marker(const record::BatchHeader& batch) { return with_data_.erase(batch.producer_id()) > 0; }
   // The aborted transaction that the marker at `offset` ended; nullptr when it ended none.
   const AbortedTransaction* ended_at(ProducerId producer, Offset offset) const;
 
