@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "weir/base/text_file.h"
-#include "weir/sql/lexer.h"
+#include "weir/sql/parser/lexer.h"
 
 namespace weir::console {
 namespace {

@@ -13,7 +13,7 @@
 #include "weir/engine/table_topic.h"
 #include "weir/engine/unit_name.h"
 #include "weir/engine/view_warnings.h"
-#include "weir/sql/statements.h"
+#include "weir/sql/binder/statements.h"
 
 namespace weir::engine {
 namespace {

@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "weir/sql/statements.h"
+#include "weir/sql/binder/statements.h"
 
 namespace weir::engine {
 namespace {

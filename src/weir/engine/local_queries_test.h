@@ -8,7 +8,7 @@
 
 #include "weir/engine/query_run.h"
 #include "weir/runtime/real/process.h"
-#include "weir/sql/system_tables.h"
+#include "weir/sql/pg_catalog/system_tables.h"
 
 namespace weir::engine {
 

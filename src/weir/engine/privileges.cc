@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include "weir/base/sql_state.h"
-#include "weir/sql/statements.h"
+#include "weir/sql/binder/statements.h"
 
 namespace weir::engine {
 namespace {

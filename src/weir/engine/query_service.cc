@@ -7,10 +7,10 @@
 #include "weir/base/is_among.h"
 #include "weir/engine/query_run.h"
 #include "weir/engine/view_reading.h"
-#include "weir/sql/session_functions.h"
-#include "weir/sql/steps.h"
-#include "weir/sql/syntax.h"
-#include "weir/sql/system_tables.h"
+#include "weir/sql/optimizer/steps.h"
+#include "weir/sql/parser/syntax.h"
+#include "weir/sql/pg_catalog/session_functions.h"
+#include "weir/sql/pg_catalog/system_tables.h"
 
 namespace weir::engine {
 namespace {

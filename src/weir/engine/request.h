@@ -9,7 +9,7 @@
 
 #include "weir/engine/rules.h"
 #include "weir/runtime/stop.h"
-#include "weir/sql/session_context.h"
+#include "weir/sql/pg_catalog/session_context.h"
 
 namespace weir::engine {
 

@@ -7,9 +7,9 @@
 #include "weir/client/admin.h"
 #include "weir/client/consumer.h"
 #include "weir/columnar/json_shape.h"
-#include "weir/sql/nearest.h"
-#include "weir/sql/print.h"
-#include "weir/sql/syntax.h"
+#include "weir/sql/parser/nearest.h"
+#include "weir/sql/parser/print.h"
+#include "weir/sql/parser/syntax.h"
 
 namespace weir::engine {
 namespace {

@@ -4,7 +4,7 @@
 #include <limits>
 #include <vector>
 
-#include "weir/sql/columns.h"
+#include "weir/sql/planner/columns.h"
 
 namespace weir::engine {
 namespace {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cctype>
 
-#include "weir/sql/lexer.h"
+#include "weir/sql/parser/lexer.h"
 
 namespace weir::node {
 namespace {

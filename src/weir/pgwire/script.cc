@@ -7,7 +7,7 @@
 
 #include "weir/base/is_among.h"
 #include "weir/pgwire/positions.h"
-#include "weir/sql/lexer.h"
+#include "weir/sql/parser/lexer.h"
 
 namespace weir::pgwire {
 namespace {

@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "weir/pgwire/positions.h"
-#include "weir/sql/lexer.h"
+#include "weir/sql/parser/lexer.h"
 
 namespace weir::pgwire {
 namespace {

@@ -7,8 +7,8 @@
 #include "weir/base/is_among.h"
 #include "weir/base/sql_state.h"
 #include "weir/columnar/field_name.h"
-#include "weir/sql/setting_rules.h"
-#include "weir/sql/system_settings.h"
+#include "weir/sql/pg_catalog/setting_rules.h"
+#include "weir/sql/pg_catalog/system_settings.h"
 
 namespace weir::pgwire {
 namespace {

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "weir/sql/lexer.h"
+#include "weir/sql/parser/lexer.h"
 
 namespace weir::pgwire {
 

@@ -4,8 +4,8 @@
 #include <set>
 
 #include "weir/base/assert.h"
-#include "weir/sql/nearest.h"
-#include "weir/sql/system_tables.h"
+#include "weir/sql/parser/nearest.h"
+#include "weir/sql/pg_catalog/system_tables.h"
 
 namespace weir::sql {
 

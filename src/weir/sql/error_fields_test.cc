@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "weir/base/sql_state.h"
-#include "weir/sql/lexer.h"
+#include "weir/sql/parser/lexer.h"
 #include "weir/sql/prepare.h"
 
 namespace weir::sql {

@@ -6,11 +6,11 @@
 
 #include "weir/columnar/time_text.h"
 #include "weir/columnar/value_limit.h"
-#include "weir/sql/explain_format.h"
-#include "weir/sql/parser.h"
-#include "weir/sql/planning_budget.h"
-#include "weir/sql/statements.h"
-#include "weir/sql/steps.h"
+#include "weir/sql/binder/statements.h"
+#include "weir/sql/optimizer/steps.h"
+#include "weir/sql/parser/parser.h"
+#include "weir/sql/planner/explain_format.h"
+#include "weir/sql/planner/planning_budget.h"
 
 namespace weir::sql {
 

@@ -5,9 +5,9 @@
 #include <string_view>
 
 #include "weir/base/assert.h"
-#include "weir/sql/parser.h"
+#include "weir/sql/parser/parser.h"
+#include "weir/sql/parser/print.h"
 #include "weir/sql/prepare.h"
-#include "weir/sql/print.h"
 
 namespace {
 

@@ -5,8 +5,8 @@
 #include <fmt/format.h>
 
 #include "weir/base/sql_state.h"
-#include "weir/sql/lexer.h"
-#include "weir/sql/parser.h"
+#include "weir/sql/parser/lexer.h"
+#include "weir/sql/parser/parser.h"
 
 namespace weir::sql {
 namespace {

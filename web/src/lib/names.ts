@@ -1,6 +1,6 @@
 // Names as SQL wants them.
 
-// These are no names without quotes (src/weir/sql/keywords.h).
+// These are no names without quotes (src/weir/sql/parser/keywords.h).
 const kWords = new Set(
   (
     'all analyse analyze and any array as asc asymmetric authorization binary both case cast check collate collation column ' +

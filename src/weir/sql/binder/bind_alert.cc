@@ -1,0 +1,151 @@
+// CREATE ALERT: the query, what tells firings apart, when they are due and who hears of them.
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "weir/columnar/time_text.h"
+#include "weir/sql/binder/statements.h"
+#include "weir/sql/planner/columns.h"
+#include "weir/sql/planner/query.h"
+
+namespace weir::sql {
+
+namespace {
+
+using Notification = CreateAlert::Notification;
+
+constexpr std::string_view kEmailArguments[] = {"to", "subject", "body"};
+constexpr std::string_view kWebhookArguments[] = {"url", "body"};
+
+std::vector<std::string_view> names_of(const columnar::Schema& schema) {
+  std::vector<std::string_view> names;
+  for (const columnar::Field& field : schema.fields) names.push_back(field.name);
+  return names;
+}
+
+// Every {{column}} of a text is a column of the alert's query.
+Result<void> check_template(const SourceText& text, const Word& value, const columnar::Schema& schema) {
+  for (size_t at = value.text.find("{{"); at != std::string::npos; at = value.text.find("{{", at + 2)) {
+    const size_t end = value.text.find("}}", at);
+    if (end == std::string::npos)
+      return text.refuse(value.at, SqlState::kSyntaxError, "{{ has no }} behind it", "a column stands in {{ and }}");
+    std::string_view name = std::string_view(value.text).substr(at + 2, end - at - 2);
+    while (name.starts_with(' ')) name.remove_prefix(1);
+    while (name.ends_with(' ')) name.remove_suffix(1);
+    if (schema.find(name)) continue;
+    // Between the quotes the name stands as typed, unless something is escaped before it.
+    Span place = value.at;
+    if (const size_t typed = text.at(value.at).find(value.text.substr(at, end - at)); typed != std::string_view::npos) {
+      place = {value.at.begin + static_cast<uint32_t>(typed), value.at.end};
+    }
+    return text.refuse(place, SqlState::kUndefinedColumn, fmt::format("{{{{{}}}}} is no column of the query", name),
+                       hint_of_names(name, names_of(schema)));
+  }
+  return {};
+}
+
+Result<Notification> bind_notification(const SourceText& text, const NotificationCall& call, const columnar::Schema& schema) {
+  Notification made;
+  made.is_email = call.channel.text == "email";
+  if (!made.is_email && call.channel.text != "webhook") {
+    return text.refuse(call.channel.at, SqlState::kUndefinedFunction,
+                       fmt::format("\"{}\" is nothing to notify with", call.channel.text),
+                       hint_of_names(call.channel.text, {"email", "webhook"}));
+  }
+  std::vector<std::string_view> known(std::begin(kEmailArguments), std::end(kEmailArguments));
+  if (!made.is_email) known.assign(std::begin(kWebhookArguments), std::end(kWebhookArguments));
+  constexpr size_t kArgumentsMax = 100;
+  if (call.arguments.size() > kArgumentsMax)
+    return text.refuse(call.channel.at, SqlState::kTooManyArguments,
+                       fmt::format("there are more than {} arguments", kArgumentsMax));
+  for (const Option& argument : call.arguments) {
+    const std::string& name = argument.name.text;
+    const bool is_header = !made.is_email && name.starts_with("header_") && name.size() > std::string_view("header_").size();
+    if (!is_header && std::ranges::find(known, name) == known.end()) {
+      if (!made.is_email) known.push_back("header_NAME");
+      return text.refuse(argument.name.at, SqlState::kUndefinedFunction,
+                         fmt::format("{} has no argument {}", call.channel.text, name), hint_of_names(name, known));
+    }
+    if (std::ranges::find(made.arguments, name, &std::pair<std::string, std::string>::first) != made.arguments.end()) {
+      return text.refuse(argument.name.at, SqlState::kSyntaxError, fmt::format("argument {} is there twice", name));
+    }
+    WEIR_CHECK(check_template(text, argument.value, schema));
+    made.arguments.emplace_back(name, argument.value.text);
+  }
+  const std::string_view needed = made.is_email ? "to" : "url";
+  if (std::ranges::find(made.arguments, needed, &std::pair<std::string, std::string>::first) == made.arguments.end()) {
+    return text.refuse(call.channel.at, SqlState::kUndefinedFunction,
+                       fmt::format("{} needs the argument {}", call.channel.text, needed),
+                       made.is_email ? "write to => 'somebody@shop.example'" : "write url => 'https://...'");
+  }
+  return made;
+}
+
+Result<int64_t> bind_time(const SourceText& text, const std::optional<Word>& written) {
+  if (!written) return 0;
+  const std::optional<columnar::Interval> interval = columnar::parse_interval(written->text);
+  if (!interval)
+    return text.refuse(written->at, SqlState::kInvalidParameterValue, fmt::format("'{}' is no length of time", written->text),
+                       "write '20 seconds' or '1 day'");
+  return bind_duration(text, written->at, {{columnar::TypeKind::kInterval}, *interval}, true);
+}
+
+Result<std::vector<size_t>> bind_key(const SourceText& text, const CreateAlertStatement& statement, const Query& query) {
+  const columnar::Schema& schema = *query.plan->schema;
+  if (!statement.key) {
+    if (query.is_keyed) return query.key;
+    if (statement.query.group_by.empty()) return first_columns(query.shown);
+    return text.refuse(statement.name.at, SqlState::kInvalidObjectDefinition,
+                       "the rows of this alert cannot be told apart: SELECT lacks columns of GROUP BY",
+                       "add them to SELECT, or write KEY (column, ...)");
+  }
+  std::vector<size_t> key;
+  for (const Word& name : *statement.key) {
+    const std::optional<size_t> column = schema.find(name.text);
+    if (!column) {
+      return text.refuse(name.at, SqlState::kUndefinedColumn,
+                         fmt::format("column \"{}\" is not in the alert's SELECT", name.text),
+                         hint_of_names(name.text, names_of(schema)));
+    }
+    if (std::ranges::find(key, *column) != key.end())
+      return text.refuse(name.at, SqlState::kDuplicateColumn, fmt::format("column \"{}\" is there twice", name.text));
+    key.push_back(*column);
+  }
+  return key;
+}
+
+}  // namespace
+
+Result<Prepared> bind_statement(const Context& context, const CreateAlertStatement& statement) {
+  const SourceText& text = context.text;
+  WEIR_TRY(const bool exists, is_taken(context, statement.name, ObjectKind::kAlert, statement.creation));
+  CreateAlert alert;
+  if (exists) {
+    alert.object = context.catalog.find(statement.name.text);
+    return Prepared{"CREATE ALERT", std::move(alert), true};
+  }
+  QueryPlanner planner(text, context.catalog);
+  WEIR_TRY(Query query, planner.plan(statement.query));
+  WEIR_TRY(alert.key, bind_key(text, statement, query));
+  WEIR_TRY(alert.delay_us, bind_time(text, statement.delay));
+  WEIR_TRY(alert.cooldown_us, bind_time(text, statement.cooldown));
+  constexpr size_t kNotificationsMax = 100;
+  if (statement.notifications.size() > kNotificationsMax) {
+    return text.refuse(statement.notifications[0].channel.at, SqlState::kProgramLimitExceeded,
+                       fmt::format("there are more than {} notifications", kNotificationsMax));
+  }
+  for (const NotificationCall& call : statement.notifications) {
+    WEIR_TRY(Notification notification, bind_notification(text, call, *query.plan->schema));
+    alert.notifications.push_back(std::move(notification));
+  }
+  alert.plan = std::move(query.plan);
+  auto object = std::make_shared<Object>();
+  object->kind = ObjectKind::kAlert;
+  object->name = statement.name.text;
+  object->text = text.at(context.at);
+  object->reads = planner.reads();
+  alert.object = std::move(object);
+  return Prepared{"CREATE ALERT", std::move(alert)};
+}
+
+}  // namespace weir::sql

@@ -1,0 +1,241 @@
+// Functions, aggregates, casts and types.
+#include <algorithm>
+#include <charconv>
+
+#include <fmt/format.h>
+
+#include "weir/sql/binder/binder.h"
+
+namespace weir::sql {
+
+namespace {
+
+using columnar::Type;
+using columnar::TypeKind;
+
+// What clients ask when they connect. Some read PostgreSQL's name and number out of the version.
+constexpr std::pair<std::string_view, std::string_view> kIdentity[] = {
+    {"version", "PostgreSQL 15.4 (Weir)"}, {"current_database", "weir"},    {"current_catalog", "weir"},
+    {"current_schema", "public"},          {"getdatabaseencoding", "UTF8"},
+};
+
+constexpr std::string_view kUserNames[] = {"current_user", "session_user", "user", "current_role"};
+
+constexpr std::string_view kWindowOnlyFunctions[] = {"row_number", "rank", "dense_rank",  "percent_rank", "cume_dist", "ntile",
+                                                     "lag",        "lead", "first_value", "last_value",   "nth_value"};
+
+// Each of their elements is a row, in SELECT and behind FROM.
+constexpr std::string_view kRowFunctions[] = {
+    "unnest",
+    "generate_series",
+    "generate_subscripts",
+    "jsonb_array_elements",
+    "json_array_elements",
+    "jsonb_array_elements_text",
+    "json_array_elements_text",
+    "jsonb_object_keys",
+    "json_object_keys",
+    "string_to_table",
+    "regexp_split_to_table",
+    "regexp_matches",
+    "jsonb_each",
+    "json_each",
+    "jsonb_each_text",
+    "json_each_text",
+    "_pg_expandarray",
+};
+
+// What a name of the present moment gives; the parser lets them through where there is one.
+std::optional<TypeKind> type_of_clock(std::string_view name) {
+  if (name == "current_date") return TypeKind::kDate;
+  if (name == "localtimestamp") return TypeKind::kTimestamp;
+  constexpr std::string_view kMoments[] = {"now", "current_timestamp", "transaction_timestamp", "statement_timestamp",
+                                           "clock_timestamp"};
+  if (std::ranges::find(kMoments, name) == std::end(kMoments)) return std::nullopt;
+  return TypeKind::kTimestamptz;
+}
+
+// What other engines call their types.
+constexpr std::pair<std::string_view, std::string_view> kOthersTypes[] = {
+    {"real", "double precision"},
+    {"float4", "double precision"},
+    {"json", "jsonb"},
+    {"string", "text"},
+    {"str", "text"},
+    {"uuid", "text"},
+    {"nvarchar", "text"},
+    {"clob", "text"},
+    {"datetime", "timestamptz"},
+    {"time", "text"},
+    {"number", "numeric"},
+    {"money", "numeric"},
+    {"double", "double precision"},
+    {"long", "bigint"},
+    {"int64", "bigint"},
+    {"int32", "integer"},
+    {"tinyint", "smallint"},
+    {"serial", "integer"},
+    {"bytes", "text"},
+    {"bytea", "text"},
+    {"struct", "jsonb"},
+    {"map", "jsonb"},
+};
+constexpr std::string_view kTypeHint =
+    "there are boolean, smallint, integer, bigint, numeric, float8, text, date, timestamp, timestamptz, interval, jsonb";
+
+// Characters that varchar(n) and char(n) keep; char alone is char(1).
+std::optional<int32_t> length_of(const TypeName& type) {
+  if (type.parameters.empty()) return type.name == "char" || type.name == "character" ? std::optional(1) : std::nullopt;
+  int32_t length = 0;
+  const std::string& written = type.parameters[0];
+  const auto read = std::from_chars(written.data(), written.data() + written.size(), length);
+  return read.ec == std::errc() && length > 0 ? std::optional(length) : std::nullopt;
+}
+
+}  // namespace
+
+bool gives_pairs(std::string_view function) { return function.starts_with("json") && function.contains("_each"); }
+bool gives_rows(std::string_view function) { return std::ranges::find(kRowFunctions, function) != std::end(kRowFunctions); }
+
+Result<Type> bind_type(const SourceText& text, const TypeName& name) {
+  const std::optional<TypeKind> kind = columnar::type_named(name.name);
+  if (name.is_array && kind) return columnar::array_of(*kind);
+  if (!kind) {
+    constexpr std::string_view kNames[] = {"boolean", "smallint", "integer",   "bigint",      "numeric",  "float8",
+                                           "text",    "date",     "timestamp", "timestamptz", "interval", "jsonb"};
+    for (const auto& [other, ours] : kOthersTypes) {
+      if (name.name == other)
+        return text.refuse(name.at, SqlState::kUndefinedObject, fmt::format("type \"{}\" does not exist", name.name),
+                           fmt::format("write {}", ours));
+    }
+    const std::string near = hint_of_names(name.name, {std::begin(kNames), std::end(kNames)});
+    return text.refuse(name.at, SqlState::kUndefinedObject, fmt::format("type \"{}\" does not exist", name.name),
+                       near.starts_with("nearest") ? near : kTypeHint);
+  }
+  Type type{*kind};
+  if (*kind != TypeKind::kNumeric || name.parameters.empty()) return type;
+  int16_t numbers[2] = {0, 0};
+  bool is_right = name.parameters.size() <= 2;
+  for (size_t i = 0; is_right && i < name.parameters.size(); ++i) {
+    const std::string& written = name.parameters[i];
+    const auto [end, problem] = std::from_chars(written.data(), written.data() + written.size(), numbers[i]);
+    is_right = problem == std::errc() && end == written.data() + written.size();
+  }
+  constexpr int16_t kPrecisionMax = 1000;
+  if (!is_right || numbers[0] < 1 || numbers[0] > kPrecisionMax || numbers[1] < 0 || numbers[1] > numbers[0]) {
+    return text.refuse(name.at, SqlState::kInvalidParameterValue, "this is no precision of numeric",
+                       "write numeric(10,2): 10 digits, 2 of them behind the point");
+  }
+  type.precision = numbers[0];
+  type.scale = numbers[1];
+  return type;
+}
+
+Result<ExpressionPtr> Binder::cast(const Term& term) {
+  const Term& operand = *term.operands[0];
+  if (around_ != nullptr && !columnar::type_named(term.type.name) && term.type.parameters.empty()) {
+    WEIR_TRY(ExpressionPtr value, bind(operand));
+    Result<ExpressionPtr> cast = around_->catalog_cast(value, term.type.name + (term.type.is_array ? "[]" : ""));
+    if (!cast) return text_.refuse(term.at, cast.error());
+    if (*cast != nullptr) return cast;
+  }
+  WEIR_TRY(const Type type, bind_type(text_, term.type));
+  // INTERVAL '5' MINUTE: the type's parameter is the unit of a bare number.
+  const bool has_unit = type.kind == TypeKind::kInterval && !term.type.parameters.empty() && operand.kind == Term::Kind::kString;
+  if (has_unit && operand.words[0].text.find_first_not_of("+-.0123456789") == std::string::npos) {
+    const std::string text = fmt::format("{} {}", operand.words[0].text, term.type.parameters[0]);
+    return made(term, term.at, columnar::make_cast(columnar::make_literal({{}, text}), type));
+  }
+  WEIR_TRY(ExpressionPtr value, bind(operand));
+  if (around_ != nullptr && value->type().numbered != columnar::Numbered::kNothing) {  // c.oid::regclass::text is a name
+    WEIR_TRY(ExpressionPtr name, around_->catalog_cast(value, term.type.name));
+    if (name != nullptr) return name;
+  }
+  Result<ExpressionPtr> cast = made(term, term.at, columnar::make_cast(std::move(value), type));
+  const std::optional<int32_t> length = length_of(term.type);
+  if (!cast || type.kind != TypeKind::kText || !length) return cast;
+  return call(term, term.at, "left", {std::move(*cast), columnar::make_literal({{TypeKind::kInteger}, int64_t{*length}})});
+}
+
+Result<ExpressionPtr> Binder::array_of_rows(const Term& term, std::string_view function) {
+  WEIR_TRY(std::vector<ExpressionPtr> arguments, bind_all(term.operands));
+  return call(term, term.words[0].at, function.empty() ? term.words[0].text : function, std::move(arguments));
+}
+
+Result<ExpressionPtr> Binder::function(const Term& term) {
+  const Word& name = term.words[0];
+  const auto identity = std::ranges::find(kIdentity, name.text, &std::pair<std::string_view, std::string_view>::first);
+  if (identity != std::end(kIdentity) && term.operands.empty()) {
+    return columnar::make_literal({{TypeKind::kText}, std::string(identity->second)});
+  }
+  if (term.operands.empty() && std::ranges::find(kUserNames, name.text) != std::end(kUserNames))
+    return columnar::make_literal({{TypeKind::kText}, std::string(text_.user())});
+  if (const std::optional<TypeKind> kind = type_of_clock(name.text); kind && term.operands.empty()) {
+    ExpressionPtr moment = columnar::make_literal({{TypeKind::kTimestamptz}, text_.now()});
+    return made(term, term.at, columnar::make_cast(std::move(moment), {*kind}));
+  }
+  if (term.over != nullptr) {
+    if (around_ == nullptr || in_aggregate_) {
+      return text_.refuse(name.at, in_aggregate_ ? SqlState::kGroupingError : SqlState::kWindowingError,
+                          fmt::format("a window function cannot stand in {}", in_aggregate_ ? "an aggregate" : place_),
+                          "compute it in a query within FROM, then ask for it");
+    }
+    return around_->over_window(term, *this);
+  }
+  if (std::ranges::find(kWindowOnlyFunctions, name.text) != std::end(kWindowOnlyFunctions)) {
+    return text_.refuse(name.at, SqlState::kWrongObjectType, fmt::format("window function {} requires an OVER clause", name.text),
+                        "write OVER (PARTITION BY ... ORDER BY ...)");
+  }
+  if (is_aggregate_name(name.text)) return aggregate(term);
+  if (is_window_function_name(name.text)) {
+    return text_.refuse(name.at, SqlState::kWrongObjectType, fmt::format("window function {} requires an OVER clause", name.text),
+                        "add OVER (ORDER BY ...)");
+  }
+  if (gives_rows(name.text)) {
+    WEIR_TRY(ExpressionPtr array, array_of_rows(term));
+    if (gives_pairs(name.text))
+      return text_.refuse(name.at, SqlState::kFeatureNotSupported, "there are no rows as values",
+                          fmt::format("write FROM {}(...)", name.text));
+    if (around_ != nullptr && !in_aggregate_) {
+      WEIR_TRY(ExpressionPtr row, around_->rows_of(term, std::move(array), *this));
+      return name.text == kMatches ? columnar::make_cast(std::move(row), columnar::array_of(TypeKind::kText)) : row;
+    }
+    return text_.refuse(name.at, SqlState::kFeatureNotSupported,
+                        fmt::format("{} gives several rows, which cannot be in {}", name.text, place_), "put it behind FROM");
+  }
+  if (term.has_first)
+    return text_.refuse(name.at, SqlState::kUndefinedFunction, fmt::format("{}(*) does not exist", name.text),
+                        "nearest: count(*)");
+  if (term.is_distinct)
+    return text_.refuse(name.at, SqlState::kWrongObjectType,
+                        fmt::format("{} is no aggregate, so it cannot have DISTINCT", name.text));
+  if (term.filter != nullptr) {
+    return text_.refuse(name.at, SqlState::kWrongObjectType,
+                        fmt::format("{} is no aggregate, so it cannot have FILTER", name.text),
+                        "write CASE WHEN ... THEN ... END");
+  }
+  WEIR_TRY(std::vector<ExpressionPtr> arguments, bind_all(term.operands));
+  std::string function = name.text;
+  if (function == "trim" && term.words.size() > 1) {
+    const std::string& side = term.words[1].text;
+    function = side == "leading" ? "ltrim" : side == "trailing" ? "rtrim" : "btrim";
+  }
+  // trim('x' FROM a) and position(a IN b) name the other argument first.
+  const bool is_turned = (name.text == "trim" && term.has_last) || (name.text == "position" && term.has_last);
+  if (is_turned && arguments.size() == 2) std::swap(arguments[0], arguments[1]);
+  // format() prints a boolean as t or f, unlike a cast to text.
+  for (size_t i = 1; function == "format" && i < arguments.size() && !keeps_first_plan(); ++i) {
+    if (arguments[i]->type().kind != TypeKind::kBoolean) continue;
+    WEIR_TRY(ExpressionPtr word, columnar::make_cast(std::move(arguments[i]), {TypeKind::kText}));
+    WEIR_TRY(arguments[i],
+             columnar::make_call("left", {std::move(word), columnar::make_literal({{TypeKind::kInteger}, int64_t{1}})}));
+  }
+  if (around_ != nullptr) {
+    Result<ExpressionPtr> known = around_->catalog_call(function, arguments);
+    if (!known) return text_.refuse(name.at, known.error());
+    if (*known != nullptr) return known;
+  }
+  return call(term, name.at, function, std::move(arguments));
+}
+
+}  // namespace weir::sql

@@ -1,0 +1,144 @@
+// DROP, ALTER and SHOW: statements about objects that are there.
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include <fmt/format.h>
+
+#include "weir/sql/binder/binder.h"
+#include "weir/sql/binder/statements.h"
+
+namespace weir::sql {
+
+namespace {
+
+std::string upper(std::string_view words) {
+  std::string out(words);
+  for (char& c : out) c = c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
+  return out;
+}
+
+std::unexpected<Error> missing(const Context& context, const Word& name, std::string_view kind) {
+  std::vector<std::string_view> names;
+  for (const auto& [known, object] : context.catalog.all()) {
+    if (kind.empty() || name_of(object->kind) == kind) names.push_back(known);
+  }
+  return context.text.refuse_relation(name.at, name.text, SqlState::kUndefinedTable,
+                                      fmt::format("{} \"{}\" does not exist", kind.empty() ? "object" : kind, name.text),
+                                      hint_of_names(name.text, std::move(names)));
+}
+
+std::string description_of(const Object& object) {
+  if (object.plan == nullptr) return fmt::format("{0} is {1}: SHOW CREATE {0}\n", object.name, a_kind(object.kind));
+  std::string text;
+  for (const columnar::Field& field : object.plan->schema->fields)
+    text += fmt::format("{} {}\n", field.name, name_of(field.type));
+  return text;
+}
+
+// Null: it is not there, and need not be. `verb`: what is done with it.
+Result<ObjectPtr> object_named(const Context& context, const Word& name, const std::string& kind, bool if_exists,
+                               std::string_view verb) {
+  ObjectPtr object = context.catalog.find(name.text);
+  if (object == nullptr && if_exists) return object;
+  if (object == nullptr) return missing(context, name, kind);
+  if (name_of(object->kind) == kind) return object;
+  return context.text.refuse(name.at, SqlState::kWrongObjectType, fmt::format("\"{}\" is {}", name.text, a_kind(object->kind)),
+                             fmt::format("write {} {} {}", verb, upper(name_of(object->kind)), name.text));
+}
+
+// Those first that nothing else of them reads.
+std::vector<std::string> readers_first(const Catalog& catalog, const std::set<std::string>& names) {
+  std::vector<std::string> order = catalog.in_order();
+  std::erase_if(order, [&](const std::string& name) { return !names.contains(name); });
+  std::ranges::reverse(order);
+  return order;
+}
+
+}  // namespace
+
+Result<bool> is_taken(const Context& context, const Word& name, ObjectKind kind, Creation creation) {
+  const ObjectPtr taken = context.catalog.find(name.text);
+  if (taken == nullptr) return false;
+  if (creation == Creation::kUnlessExists && taken->kind == kind) return true;
+  if (creation == Creation::kReplacing && taken->kind == kind) return false;
+  return context.text.refuse_relation(
+      name.at, name.text, SqlState::kDuplicateTable, fmt::format("there is {} \"{}\" already", a_kind(taken->kind), name.text),
+      fmt::format("choose another name, or DROP {} {} first", upper(name_of(taken->kind)), name.text));
+}
+
+Result<Prepared> bind_statement(const Context& context, const DropStatement& statement) {
+  const Catalog& catalog = context.catalog;
+  std::map<std::string, Word> named;
+  std::vector<std::string> absent;
+  for (const Word& name : statement.names) {
+    WEIR_TRY(const ObjectPtr object, object_named(context, name, statement.kind, statement.if_exists, "DROP"));
+    if (object != nullptr)
+      named.emplace(name.text, name);
+    else
+      absent.push_back(name.text);
+  }
+  std::set<std::string> names;
+  for (const auto& [name, word] : named) {
+    names.insert(name);
+    for (const std::string& reader : catalog.dependents(name)) {
+      if (!statement.is_cascade && !named.contains(reader)) {
+        return context.text.refuse(word.at, SqlState::kDependentObjectsStillExist,
+                                   fmt::format("{} \"{}\" reads \"{}\"", name_of(catalog.find(reader)->kind), reader, name),
+                                   "write CASCADE at the end to drop it too");
+      }
+      names.insert(reader);
+    }
+  }
+  Prepared prepared{fmt::format("DROP {}", upper(statement.kind)), DropObjects{readers_first(catalog, names), std::move(absent)}};
+  prepared.is_skipped = names.empty();
+  return prepared;
+}
+
+Result<Prepared> bind_statement(const Context& context, const OwnerStatement& statement) {
+  ChangeOwner change{.names = {}, .absent = {}, .from = statement.from, .to = statement.to};
+  for (const Word& name : statement.names) {
+    WEIR_TRY(const ObjectPtr object, object_named(context, name, statement.kind, statement.if_exists, "ALTER"));
+    (object != nullptr ? change.names : change.absent).push_back(name.text);
+  }
+  Prepared prepared{statement.from.empty() ? fmt::format("ALTER {}", upper(statement.kind)) : "REASSIGN OWNED", {}};
+  prepared.is_skipped = change.names.empty() && change.from.empty();
+  prepared.what = std::move(change);
+  return prepared;
+}
+
+Result<Prepared> bind_statement(const Context& context, const PauseStatement& statement) {
+  // ALTER VIEW also means a materialized view: a plain view cannot be paused.
+  const ObjectPtr named = context.catalog.find(statement.name.text);
+  const bool is_materialized = statement.kind == "view" && named != nullptr && named->kind == ObjectKind::kMaterializedView;
+  const std::string kind = is_materialized ? std::string(name_of(named->kind)) : statement.kind;
+  WEIR_TRY(const ObjectPtr object, object_named(context, statement.name, kind, statement.if_exists, "ALTER"));
+  const bool runs = object == nullptr || object->kind == ObjectKind::kMaterializedView || object->kind == ObjectKind::kSink ||
+                    object->kind == ObjectKind::kAlert;
+  if (!runs) {
+    return context.text.refuse(statement.name.at, SqlState::kWrongObjectType,
+                               fmt::format("\"{}\" is {}", object->name, a_kind(object->kind)),
+                               "only materialized views, sinks and alerts can be paused and resumed");
+  }
+  return Prepared{fmt::format("ALTER {}", upper(kind)), SetPaused{statement.name.text, !statement.is_resume}, object == nullptr};
+}
+
+Result<Prepared> bind_statement(const Context& context, const ShowStatement& statement) {
+  if (statement.kind.empty()) {
+    const ObjectPtr object = context.catalog.find(statement.name.text);
+    if (object == nullptr) return missing(context, statement.name, "");
+    if (statement.is_description) return Prepared{"DESCRIBE", Answer{description_of(*object)}};
+    return Prepared{"SHOW", Answer{object->text, object->name}};
+  }
+  Answer answer;
+  for (const auto& [name, object] : context.catalog.all()) {
+    const bool is_wanted = name_of(object->kind) == statement.kind;
+    // SHOW VIEWS means both kinds.
+    if (!is_wanted && (statement.kind != "view" || object->kind != ObjectKind::kMaterializedView)) continue;
+    answer.text += name + "\n";
+    answer.listed.push_back(name);
+  }
+  return Prepared{"SHOW", std::move(answer)};
+}
+
+}  // namespace weir::sql

@@ -1,0 +1,234 @@
+// INSERT, UPDATE and DELETE: rows for a table, checked before anything is written.
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "weir/base/assert.h"
+#include "weir/sql/binder/insert.h"
+#include "weir/sql/binder/statements.h"
+#include "weir/sql/parser/parser.h"
+#include "weir/sql/planner/columns.h"
+
+namespace weir::sql {
+
+namespace {
+
+using columnar::TypeKind;
+
+bool is_moment(TypeKind kind) {
+  return kind == TypeKind::kDate || kind == TypeKind::kTimestamp || kind == TypeKind::kTimestamptz;
+}
+
+constexpr size_t kInsertedBytesMax = size_t{256} << 20;
+
+bool can_assign(TypeKind from, TypeKind to) {
+  return from == to || from == TypeKind::kUnknown || to == TypeKind::kText ||
+         (columnar::is_number(from) && columnar::is_number(to)) || (is_moment(from) && is_moment(to));
+}
+
+Result<ObjectPtr> table_of(const Context& context, const Word& name) {
+  const ObjectPtr object = context.catalog.find(name.text);
+  if (name.text.starts_with(kTopicsSchema)) {
+    return context.text.refuse(
+        name.at, SqlState::kWrongObjectType, "rows are written into a table, which says what its columns are",
+        fmt::format("write CREATE TABLE name (column type, ...) WITH (topic = '{}')", name.text.substr(kTopicsSchema.size())));
+  }
+  if (object == nullptr) {
+    std::vector<std::string_view> tables;
+    for (const auto& [known, one] : context.catalog.all()) {
+      if (one->kind == ObjectKind::kTable) tables.push_back(known);
+    }
+    std::string hint = hint_of_names(name.text, std::move(tables));
+    if (hint.empty()) hint = "write CREATE TABLE first";
+    return context.text.refuse_relation(name.at, name.text, SqlState::kUndefinedTable,
+                                        fmt::format("table \"{}\" does not exist", name.text), hint);
+  }
+  if (object->kind == ObjectKind::kTable) return object;
+  const bool is_source = object->kind == ObjectKind::kSource;
+  return context.text.refuse(name.at, SqlState::kWrongObjectType,
+                             fmt::format("\"{}\" is a {}, which cannot be written to", name.text, name_of(object->kind)),
+                             is_source ? "write CREATE TABLE name (column type, ...) WITH (topic = '...') over the same topic"
+                                       : "its rows come from its query: write to a table that it reads");
+}
+
+// The table's columns that values are given for, in the order of the values.
+Result<std::vector<size_t>> targets_of(const Context& context, const InsertStatement& statement, const columnar::Schema& schema,
+                                       size_t declared) {
+  std::vector<size_t> targets;
+  if (statement.columns.empty()) {
+    for (size_t i = 0; i < declared; ++i) targets.push_back(i);
+    return targets;
+  }
+  for (const Word& word : statement.columns) {
+    const std::optional<size_t> column = schema.find(word.text);
+    if (!column || *column >= declared) {
+      std::vector<std::string_view> names;
+      for (size_t i = 0; i < declared; ++i) names.push_back(schema.fields[i].name);
+      return context.text.refuse(word.at, SqlState::kUndefinedColumn,
+                                 fmt::format("column \"{}\" of \"{}\" does not exist", word.text, statement.table.text),
+                                 hint_of_names(word.text, std::move(names)));
+    }
+    if (std::ranges::find(targets, *column) != targets.end())
+      return context.text.refuse(word.at, SqlState::kDuplicateColumn, fmt::format("column \"{}\" is there twice", word.text));
+    targets.push_back(*column);
+  }
+  return targets;
+}
+
+// What a query gives for its column `i`. A constant is taken as it was typed: in a column of dates '2026-03-29' is a date.
+ExpressionPtr given(const streams::PlanNode& query, size_t i) {
+  const bool is_constant = query.kind == streams::PlanNode::Kind::kMap && query.columns[i]->literal() != nullptr;
+  if (!is_constant) return column_of(*query.schema, i);
+  columnar::Value value = *query.columns[i]->literal();
+  if (value.type.kind == TypeKind::kText) value.type = {};
+  return columnar::make_literal(std::move(value));
+}
+
+Result<void> check_count(const Context& context, Span at, size_t values, size_t targets, bool may_be_fewer) {
+  if (values > targets)
+    return context.text.refuse(at, SqlState::kSyntaxError, fmt::format("there are {} values for {} columns", values, targets),
+                               "leave some out");
+  if (values < targets && !may_be_fewer)
+    return context.text.refuse(at, SqlState::kSyntaxError, fmt::format("there are {} values for {} columns", values, targets),
+                               "write DEFAULT for one that is to have none");
+  return {};
+}
+
+// A short statement can compute long values, and each row has its own copy of the defaults.
+Result<void> count_value_bytes(const SourceText& text, Span at, std::span<const columnar::Value> values, size_t& bytes) {
+  for (const columnar::Value& value : values) {
+    const auto* const characters = std::get_if<std::string>(&value.is);
+    if (characters != nullptr) bytes += characters->size();
+  }
+  if (bytes <= kInsertedBytesMax) return {};
+  return text.refuse(at, SqlState::kProgramLimitExceeded,
+                     fmt::format("the values of this INSERT take more than {} MiB", kInsertedBytesMax >> 20),
+                     "insert fewer rows at a time");
+}
+
+}  // namespace
+
+Result<ExpressionPtr> assigned(const SourceText& text, Span at, ExpressionPtr value, const columnar::Field& column) {
+  const columnar::Type from = value->type();
+  const bool is_null = value->literal() != nullptr && value->literal()->is_null();
+  if (!is_null && !can_assign(from.kind, column.type.kind)) {
+    return text.refuse(
+        at, SqlState::kDatatypeMismatch,
+        fmt::format("column \"{}\" is of type {} but expression is of type {}", column.name, name_of(column.type), name_of(from)),
+        fmt::format("cast it: CAST(value AS {})", name_of(column.type)));
+  }
+  Result<ExpressionPtr> made = columnar::make_cast(std::move(value), column.type);
+  if (!made) return text.refuse(at, made.error());
+  return made;
+}
+
+Result<columnar::Value> default_value(const std::string& otherwise, const columnar::Field& column, const SourceText& asked) {
+  if (otherwise.empty()) return columnar::Value{column.type, {}};
+  const std::string query = "SELECT " + otherwise;
+  SourceText text(query, nullptr, asked.now(), asked.user());
+  text.set_budget(asked.budget());
+  WEIR_TRY(const std::optional<Statement> statement, Parser(text).next());
+  const Term& term = *std::get<SelectStatement>(statement->what).query.items.at(0).value;
+  const Scope nothing = Scope::nothing();
+  WEIR_TRY(ExpressionPtr value, Binder(text, nothing, "DEFAULT").value(term));
+  WEIR_TRY(value, assigned(text, term.at, std::move(value), column));
+  Result<columnar::Value> known = columnar::constant(*value);
+  if (!known) return text.refuse(term.at, known.error());
+  return known;
+}
+
+Result<Prepared> bind_statement(const Context& context, const InsertStatement& statement) {
+  const SourceText& text = context.text;
+  WEIR_TRY(const ObjectPtr table, table_of(context, statement.table));
+  const columnar::Schema& schema = *table->plan->schema;
+  const TableRules& rules = *table->table;
+  const size_t declared = rules.required.size();
+  WEIR_TRY(const std::vector<size_t> targets, targets_of(context, statement, schema, declared));
+  InsertRows insert{.table = table, .rows = {}};
+  std::vector<columnar::Value> others;
+  for (size_t i = 0; i < declared; ++i) {
+    Result<columnar::Value> value = default_value(rules.otherwise[i], schema.fields[i], text);
+    if (!value) return fail(without_position(value.error()));
+    others.push_back(std::move(*value));
+  }
+
+  if (statement.query) {
+    WEIR_TRY(Prepared asked, bind_statement(context, *statement.query));
+    SelectRows& query = std::get<SelectRows>(asked.what);
+    WEIR_CHECK(check_count(context, statement.query->query.at, query.names.size(), targets.size(), statement.columns.empty()));
+    for (columnar::Value& value : others) insert.columns.push_back(columnar::make_literal(std::move(value)));
+    for (size_t i = 0; i < query.names.size(); ++i) {
+      WEIR_TRY(insert.columns[targets[i]],
+               assigned(text, statement.query->query.at, given(*query.plan, i), schema.fields[targets[i]]));
+    }
+    insert.query = std::move(query);
+    return Prepared{"INSERT", std::move(insert), false, std::move(asked.reads)};
+  }
+
+  const Scope nothing = Scope::nothing();
+  size_t bytes = 0;
+  for (const std::vector<TermPtr>& row : statement.rows) {
+    const auto first = std::ranges::find_if(row, [](const TermPtr& term) { return term != nullptr; });
+    const Span row_at = first == row.end() ? statement.table.at : (*first)->at;
+    WEIR_CHECK(check_count(context, row_at, row.size(), targets.size(), statement.columns.empty()));
+    WEIR_CHECK(count_value_bytes(text, row_at, others, bytes));
+    std::vector<columnar::Value> values = others;
+    for (size_t i = 0; i < row.size(); ++i) {
+      if (row[i] == nullptr) continue;
+      const columnar::Field& column = schema.fields[targets[i]];
+      WEIR_TRY(ExpressionPtr value, Binder(text, nothing, "VALUES").value(*row[i]));
+      WEIR_TRY(value, assigned(text, row[i]->at, std::move(value), column));
+      Result<columnar::Value> known = columnar::constant(*value);
+      if (!known) return text.refuse(row[i]->at, known.error());
+      WEIR_CHECK(count_value_bytes(text, row_at, {&*known, 1}, bytes));
+      values[targets[i]] = std::move(*known);
+    }
+    for (size_t i = 0; i < declared && text.parameters() == nullptr; ++i) {
+      if (!rules.required[i] || !values[i].is_null()) continue;
+      const auto given = std::ranges::find(targets, i);
+      const auto place = static_cast<size_t>(given - targets.begin());
+      const Span at = place < row.size() && row[place] != nullptr ? row[place]->at : row_at;
+      return text.refuse(at, SqlState::kNotNullViolation,
+                         fmt::format("column \"{}\" of \"{}\" cannot be NULL", schema.fields[i].name, table->name),
+                         "give it a value");
+    }
+    insert.rows.push_back(std::move(values));
+  }
+  return Prepared{"INSERT", std::move(insert)};
+}
+
+Result<Prepared> bind_statement(const Context& context, const UpdateStatement& statement) {
+  const SourceText& text = context.text;
+  WEIR_TRY(const ObjectPtr table, table_of(context, statement.table));
+  const columnar::Schema& schema = *table->plan->schema;
+  const size_t declared = table->table->required.size();
+  if (!table->has_key) {
+    return text.refuse(statement.table.at, SqlState::kObjectNotInPrerequisiteState,
+                       fmt::format("\"{}\" has no PRIMARY KEY: each of its records is a row for ever", table->name),
+                       "declare the table with a PRIMARY KEY");
+  }
+  std::vector<size_t> set;
+  if (!statement.is_deletion) {
+    WEIR_TRY(set, targets_of(context, {statement.table, statement.columns, {}, {}}, schema, declared));
+  }
+  for (size_t i = 0; i < set.size(); ++i) {
+    if (std::ranges::find(table->key, set[i]) == table->key.end()) continue;
+    return text.refuse(statement.columns[i].at, SqlState::kFeatureNotSupported,
+                       fmt::format("\"{}\" belongs to the key, which tells the rows apart", schema.fields[set[i]].name),
+                       "DELETE the row, and INSERT another one");
+  }
+  WEIR_TRY(Prepared asked, bind_statement(context, statement.query));
+  InsertRows rows{
+      .kind = statement.is_deletion ? InsertRows::Kind::kDelete : InsertRows::Kind::kUpdate, .table = table, .rows = {}};
+  rows.query = std::move(std::get<SelectRows>(asked.what));
+  const columnar::Schema& found = *rows.query->plan->schema;
+  WEIR_ASSERT(rows.query->names.size() == set.size() + declared, rows.query->names.size(), declared);
+  for (size_t i = 0; i < declared; ++i) rows.columns.push_back(column_of(found, set.size() + i));
+  for (size_t i = 0; i < set.size(); ++i) {
+    const Span at = statement.query.query.items[i].value->at;
+    WEIR_TRY(rows.columns[set[i]], assigned(text, at, given(*rows.query->plan, i), schema.fields[set[i]]));
+  }
+  return Prepared{statement.is_deletion ? "DELETE" : "UPDATE", std::move(rows), false, std::move(asked.reads)};
+}
+
+}  // namespace weir::sql

@@ -1,0 +1,20 @@
+// A query that is asked once.
+#include "weir/sql/binder/statements.h"
+#include "weir/sql/planner/query.h"
+
+namespace weir::sql {
+
+Result<Prepared> bind_statement(const Context& context, const SelectStatement& statement) {
+  QueryPlanner planner(context.text, context.catalog);
+  WEIR_TRY(QueryPlanner::Ordered ordered, planner.plan_ordered(statement));
+  Query& query = ordered.query;
+  SelectRows rows{.plan = std::move(query.plan), .names = std::move(query.names)};
+  for (const ResultOrder& by : query.order) rows.order.push_back({by.column, by.order});
+  rows.is_ordered = !statement.query.order.empty();
+  rows.limit = ordered.limit;
+  rows.offset = ordered.offset;
+  rows.part = ordered.part;
+  return Prepared{"SELECT", std::move(rows), false, planner.reads()};
+}
+
+}  // namespace weir::sql

@@ -1,0 +1,94 @@
+// CREATE SINK: what a query gives, kept up to date in a topic.
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "weir/sql/binder/statements.h"
+#include "weir/sql/binder/topic_options.h"
+#include "weir/sql/planner/query.h"
+
+namespace weir::sql {
+
+namespace {
+
+// The source or table among what `reads` names, directly or through views, that reads `topic`; "" for none.
+std::string reader_of(const std::string& topic, const std::vector<std::string>& reads, const Catalog& catalog) {
+  for (const std::string& name : reads) {
+    const ObjectPtr object = catalog.find(name);
+    if (object == nullptr) continue;
+    if (object->topic == topic) return name;
+    if (std::string below = reader_of(topic, object->reads, catalog); !below.empty()) return below;
+  }
+  return "";
+}
+
+// The one column of text that is no key, for records that are nothing but text.
+Result<size_t> text_column(const SourceText& text, const Query& query, Span at) {
+  std::vector<size_t> others;
+  for (size_t i = 0; i < query.plan->schema->fields.size(); ++i) {
+    if (!query.is_keyed || std::ranges::find(query.key, i) == query.key.end()) others.push_back(i);
+  }
+  if (others.size() == 1 && query.plan->schema->fields[others.front()].type.kind == columnar::TypeKind::kText)
+    return others.front();
+  return text.refuse(at, SqlState::kInvalidObjectDefinition,
+                     "a record of text is made of one column of type text, besides those of the key",
+                     "put them together: SELECT concat_ws(',', a, b) AS line");
+}
+
+}  // namespace
+
+bool only_adds(const PlanNode& plan, const Catalog& catalog) {
+  switch (plan.kind) {
+    case PlanNode::Kind::kSource: return true;
+    case PlanNode::Kind::kView: {
+      const ObjectPtr view = catalog.find(plan.name);
+      return view != nullptr && view->only_adds;
+    }
+    case PlanNode::Kind::kJoin:
+      if (plan.keeps_left || plan.keeps_right) return false;
+      [[fallthrough]];
+    case PlanNode::Kind::kMap:
+    case PlanNode::Kind::kWindow:
+    case PlanNode::Kind::kExpand:
+    case PlanNode::Kind::kUnion:
+      return std::ranges::all_of(plan.inputs, [&](const PlanPtr& input) { return only_adds(*input, catalog); });
+    default: return false;
+  }
+}
+
+Result<Prepared> bind_statement(const Context& context, const CreateSinkStatement& statement) {
+  const SourceText& text = context.text;
+  WEIR_TRY(const bool exists, is_taken(context, statement.name, ObjectKind::kSink, statement.creation));
+  if (exists) return Prepared{"CREATE SINK", CreateSink{context.catalog.find(statement.name.text), {}}, true};
+  QueryPlanner planner(text, context.catalog);
+  WEIR_TRY(Query query, planner.plan(statement.query));
+  WEIR_TRY(const TopicOptions where, bind_topic_options(text, statement.name, statement.options, true));
+  if (const std::string source = reader_of(where.topic, planner.reads(), context.catalog); !source.empty()) {
+    return text.refuse(context.at, SqlState::kInvalidObjectDefinition,
+                       fmt::format("the sink would read what it writes: \"{}\" reads topic \"{}\"", source, where.topic),
+                       "write WITH (topic = '...') with another topic");
+  }
+  if (!query.is_keyed && !only_adds(*query.plan, context.catalog)) {
+    return text.refuse(statement.query.at, SqlState::kInvalidObjectDefinition,
+                       "rows of this query change, and no columns tell which is which",
+                       "show all columns of GROUP BY, or of the view's key: they become the key of the records");
+  }
+  std::optional<size_t> value;
+  if (where.is_text) {
+    WEIR_TRY(value, text_column(text, query, where.format_at));
+  }
+  auto object = std::make_shared<Object>();
+  object->kind = ObjectKind::kSink;
+  object->name = statement.name.text;
+  object->text = text.at(context.at);
+  object->reads = planner.reads();
+  object->topic = where.topic;
+  CreateSink made{.object = std::move(object), .sink = {}, .partitions = where.partitions};
+  made.sink = {.name = statement.name.text, .plan = std::move(query.plan), .key = std::nullopt, .topic = where.topic};
+  if (query.is_keyed) made.sink.key = std::move(query.key);
+  made.sink.text = value;
+  made.sink.is_transactional = where.is_transactional;
+  return Prepared{"CREATE SINK", std::move(made)};
+}
+
+}  // namespace weir::sql

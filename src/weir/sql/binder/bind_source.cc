@@ -1,0 +1,156 @@
+// CREATE SOURCE: the columns, the event time, and where the records are.
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "weir/columnar/time_text.h"
+#include "weir/sql/binder/statements.h"
+#include "weir/sql/planner/query.h"
+
+namespace weir::sql {
+
+namespace {
+
+using columnar::EpochUnit;
+using columnar::TypeKind;
+using streams::SourceDefinition;
+
+constexpr std::string_view kOptions[] = {"topic", "format", "time_unit", "missing_topic"};
+
+Result<void> set_option(const SourceText& text, const Option& option, SourceDefinition& source) {
+  const std::string& value = option.value.text;
+  const auto refuse = [&](std::string_view hint) {
+    return text.refuse(option.value.at, SqlState::kInvalidParameterValue,
+                       fmt::format("{} cannot be '{}'", option.name.text, value), hint);
+  };
+  if (option.name.text == "topic") {
+    if (value.empty()) return refuse("write the name of a topic");
+    source.topic = value;
+  } else if (option.name.text == "format") {
+    if (value != "json") return refuse("there is json; other formats come later");
+  } else if (option.name.text == "time_unit") {
+    if (value == "seconds")
+      source.time_unit = EpochUnit::kSeconds;
+    else if (value == "milliseconds")
+      source.time_unit = EpochUnit::kMilliseconds;
+    else if (value == "microseconds")
+      source.time_unit = EpochUnit::kMicroseconds;
+    else
+      return refuse("expected seconds, milliseconds or microseconds");
+  } else if (option.name.text == "missing_topic") {
+    if (value != "wait" && value != "fail") return refuse("expected wait or fail");
+    source.fails_on_missing_topic = value == "fail";
+  } else if (option.name.text == "connector" || option.name.text.starts_with("properties.")) {
+    return text.refuse(option.name.at, SqlState::kInvalidParameterValue, fmt::format("there is no option {}", option.name.text),
+                       "leave it out: a source reads the cluster that Weir is connected to");
+  } else {
+    return text.refuse(option.name.at, SqlState::kInvalidParameterValue, fmt::format("there is no option {}", option.name.text),
+                       hint_of_names(option.name.text, {std::begin(kOptions), std::end(kOptions)}));
+  }
+  return {};
+}
+
+Result<void> set_options(const SourceText& text, const CreateSourceStatement& statement, SourceDefinition& source) {
+  for (size_t i = 0; i < statement.options.size(); ++i) {
+    const Option& option = statement.options[i];
+    const auto is_same = [&](const Option& other) { return other.name.text == option.name.text; };
+    if (std::any_of(statement.options.begin(), statement.options.begin() + static_cast<ptrdiff_t>(i), is_same)) {
+      return text.refuse(option.name.at, SqlState::kSyntaxError, fmt::format("option {} is there twice", option.name.text));
+    }
+    WEIR_CHECK(set_option(text, option, source));
+  }
+  if (source.topic.empty())
+    return text.refuse(statement.options_at, SqlState::kInvalidParameterValue, "the topic is missing",
+                       "write WITH (topic = '...', format = 'json')");
+  return {};
+}
+
+// WATERMARK FOR column AS column - INTERVAL '...', or AS column.
+Result<void> set_watermark(const SourceText& text, const CreateSourceStatement& statement, SourceDefinition& source) {
+  const Word& name = *statement.watermark;
+  Term column;
+  column.kind = Term::Kind::kName;
+  column.at = name.at;
+  column.words.push_back(name);
+  const Scope scope = Scope::of("", source.schema, source.declared);
+  WEIR_TRY(const size_t time, Binder(text, scope, "WATERMARK").column(column));
+  const columnar::Type type = source.schema->fields[time].type;
+  if (type.kind != TypeKind::kTimestamptz && type.kind != TypeKind::kTimestamp) {
+    return text.refuse(name.at, SqlState::kDatatypeMismatch, fmt::format("\"{}\" is no time but {}", name.text, name_of(type)),
+                       "event time has type timestamptz or timestamp");
+  }
+  if (time < source.declared) source.time_column = time;
+
+  const auto is_column = [&](const Term& term) {
+    return term.kind == Term::Kind::kName && term.words.size() == 1 && term.words[0].text == name.text;
+  };
+  const Term& value = *statement.watermark_value;
+  if (is_column(value)) return {};
+  const bool is_difference = value.kind == Term::Kind::kInfix && value.operands.size() == 2 && value.words[0].text == "-" &&
+                             is_column(*value.operands[0]);
+  if (!is_difference)
+    return text.refuse(value.at, SqlState::kInvalidObjectDefinition, "a watermark is the time column, less a length of time",
+                       fmt::format("write {} - INTERVAL '5 seconds'", name.text));
+  const Term& delay = *value.operands[1];
+  const Scope nothing = Scope::nothing();
+  WEIR_TRY(ExpressionPtr bound, Binder(text, nothing, "WATERMARK").value(delay));
+  const Result<ExpressionPtr> interval = columnar::make_cast(std::move(bound), {TypeKind::kInterval}, true);
+  if (!interval) return text.refuse(delay.at, interval.error(), "write INTERVAL '5 seconds'");
+  const Result<columnar::Value> constant = columnar::constant(**interval);
+  if (!constant) return text.refuse(delay.at, constant.error());
+  WEIR_TRY(source.delay_us, bind_duration(text, delay.at, *constant, true));
+  return {};
+}
+
+}  // namespace
+
+Result<columnar::SchemaPtr> bind_columns(const SourceText& text, const Word& name,
+                                         const std::vector<ColumnDeclaration>& columns) {
+  constexpr size_t kColumnsMax = 1600;
+  std::vector<columnar::Field> fields;
+  if (columns.empty())
+    return text.refuse(name.at, SqlState::kInvalidTableDefinition, "there is no column", "write (column type, ...)");
+  if (columns.size() > kColumnsMax)
+    return text.refuse(name.at, SqlState::kTooManyColumns, fmt::format("there are more than {} columns", kColumnsMax));
+  for (const ColumnDeclaration& column : columns) {
+    WEIR_TRY(const columnar::Type type, bind_type(text, column.type));
+    fields.push_back({column.name.text, type});
+  }
+  columnar::SchemaPtr schema = streams::source_schema(std::move(fields));
+  for (size_t i = 0; i < columns.size(); ++i) {
+    const Word& column = columns[i].name;
+    if (const size_t first = *schema->find(column.text); first != i) {
+      return text.refuse(column.at, SqlState::kDuplicateColumn, fmt::format("column \"{}\" is there twice", column.text));
+    }
+    for (size_t hidden = columns.size(); hidden < schema->fields.size(); ++hidden) {
+      if (schema->fields[hidden].name != column.text) continue;
+      return text.refuse(column.at, SqlState::kDuplicateColumn,
+                         fmt::format("there is a column {} already, which every record has", column.text),
+                         "give this one another name");
+    }
+  }
+  return schema;
+}
+
+Result<Prepared> bind_statement(const Context& context, const CreateSourceStatement& statement) {
+  const SourceText& text = context.text;
+  WEIR_TRY(const bool exists, is_taken(context, statement.name, ObjectKind::kSource, statement.creation));
+  if (exists) return Prepared{"CREATE SOURCE", CreateSource{context.catalog.find(statement.name.text), {}}, true};
+  SourceDefinition source;
+  source.name = statement.name.text;
+  source.declared = statement.columns.size();
+  WEIR_TRY(source.schema, bind_columns(text, statement.name, statement.columns));
+  if (statement.watermark) WEIR_CHECK(set_watermark(text, statement, source));
+  WEIR_CHECK(set_options(text, statement, source));
+  auto object = std::make_shared<Object>();
+  object->kind = ObjectKind::kSource;
+  object->name = source.name;
+  object->text = text.at(context.at);
+  object->topic = source.topic;
+  object->only_adds = true;
+  object->plan = leaf(PlanNode::Kind::kSource, source.name, source.schema);
+  object->event_times = {source.time_column.value_or(source.declared + static_cast<size_t>(streams::HiddenColumn::kTimestamp))};
+  return Prepared{"CREATE SOURCE", CreateSource{std::move(object), std::move(source)}};
+}
+
+}  // namespace weir::sql

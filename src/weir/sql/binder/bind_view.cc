@@ -1,0 +1,38 @@
+// CREATE VIEW and CREATE MATERIALIZED VIEW.
+#include "weir/sql/binder/statements.h"
+#include "weir/sql/planner/query.h"
+
+namespace weir::sql {
+
+Result<Prepared> bind_statement(const Context& context, const CreateViewStatement& statement) {
+  const ObjectKind kind = statement.is_materialized ? ObjectKind::kMaterializedView : ObjectKind::kView;
+  const std::string tag = statement.is_materialized ? "CREATE MATERIALIZED VIEW" : "CREATE VIEW";
+  WEIR_TRY(const bool exists, is_taken(context, statement.name, kind, statement.creation));
+  if (exists) {
+    const ObjectPtr object = context.catalog.find(statement.name.text);
+    if (!statement.is_materialized) return Prepared{tag, CreateView{object}, true};
+    return Prepared{tag, CreateMaterializedView{object, {object->name, object->plan, object->key}}, true};
+  }
+  QueryPlanner planner(context.text, context.catalog);
+  WEIR_TRY(Query query, planner.plan(statement.query));
+  auto object = std::make_shared<Object>();
+  object->kind = kind;
+  object->name = statement.name.text;
+  object->text = context.text.at(context.at);
+  object->reads = planner.reads();
+  object->key = query.key;
+  object->has_key = query.is_keyed;
+  object->has_ambiguous_null_key = query.has_ambiguous_null_key;
+  object->only_adds = only_adds(*query.plan, context.catalog);
+  object->event_times = event_times_of(*query.plan, context.catalog);
+  if (!statement.is_materialized) {
+    object->plan = std::move(query.plan);
+    return Prepared{tag, CreateView{std::move(object)}};
+  }
+  object->plan = leaf(PlanNode::Kind::kView, object->name, query.plan->schema);
+  if (query.has_ambiguous_null_key) query.key.clear();  // stored by key, one of the two rows would replace the other
+  streams::ViewDefinition view{object->name, std::move(query.plan), std::move(query.key)};
+  return Prepared{tag, CreateMaterializedView{std::move(object), std::move(view)}};
+}
+
+}  // namespace weir::sql

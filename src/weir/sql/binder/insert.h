@@ -1,0 +1,18 @@
+// Values for the columns of a table: converted as PostgreSQL does it for an assignment.
+#pragma once
+
+#include <string>
+
+#include "weir/sql/binder/binder.h"
+
+namespace weir::sql {
+
+// `value` as one of the column's type, for something that is written into it. Errors: it does not convert by itself.
+Result<ExpressionPtr> assigned(const SourceText& text, Span at, ExpressionPtr value, const columnar::Field& column);
+
+// What DEFAULT says, `otherwise` as it was typed, for the statement in `asked`.
+Result<columnar::Value> default_value(const std::string& otherwise, const columnar::Field& column, const SourceText& asked);
+
+// Of an error with a line and a caret: its sentence.
+
+}  // namespace weir::sql

@@ -1,0 +1,49 @@
+// Statements as what there is to do: each function binds one kind against the catalog, and changes nothing.
+//
+// Errors   kInvalidArgument, at the place of what is wrong
+#pragma once
+
+#include "weir/sql/parser/source_text.h"
+#include "weir/sql/parser/syntax.h"
+#include "weir/sql/prepare.h"
+
+namespace weir::sql {
+
+struct Context {
+  const SourceText& text;
+  const Catalog& catalog;
+  Span at;  // the statement
+};
+
+Result<Prepared> bind_statement(const Context& context, const SelectStatement& statement);
+Result<Prepared> bind_statement(const Context& context, const CreateSourceStatement& statement);
+Result<Prepared> bind_statement(const Context& context, const CreateTableStatement& statement);
+Result<Prepared> bind_statement(const Context& context, const InsertStatement& statement);
+Result<Prepared> bind_statement(const Context& context, const UpdateStatement& statement);
+Result<Prepared> bind_statement(const Context& context, const CreateViewStatement& statement);
+Result<Prepared> bind_statement(const Context& context, const CreateAlertStatement& statement);
+Result<Prepared> bind_statement(const Context& context, const CreateSinkStatement& statement);
+Result<Prepared> bind_statement(const Context& context, const DropStatement& statement);
+Result<Prepared> bind_statement(const Context& context, const OwnerStatement& statement);
+Result<Prepared> bind_statement(const Context& context, const PauseStatement& statement);
+Result<Prepared> bind_statement(const Context& context, const ShowStatement& statement);
+
+// The object that a statement makes; null for others.
+ObjectPtr object_of(const Prepared& prepared);
+
+// What EXPLAIN says of a statement.
+std::string explained(const Prepared& prepared);
+
+// The declared columns, and those behind them that every source has.
+Result<columnar::SchemaPtr> bind_columns(const SourceText& text, const Word& name, const std::vector<ColumnDeclaration>& columns);
+
+// Whether no row of `plan` ever changes or goes.
+bool only_adds(const streams::PlanNode& plan, const Catalog& catalog);
+
+// Refuses a name that is taken, unless it is to be replaced. True: it is, and IF NOT EXISTS says that nothing is to be done.
+Result<bool> is_taken(const Context& context, const Word& name, ObjectKind kind, Creation creation);
+
+// `object` takes the place of the one of its name: what reads that is bound anew. Errors: one of them would not work any more.
+Result<void> replace(const Context& context, const ObjectPtr& object, Catalog& catalog);
+
+}  // namespace weir::sql

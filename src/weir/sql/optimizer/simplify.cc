@@ -1,0 +1,327 @@
+// What is left of a plan when every step gives only what is wanted of it, and steps that only pass rows on are gone.
+#include <algorithm>
+
+#include "weir/base/assert.h"
+#include "weir/sql/optimizer/join_order.h"
+#include "weir/sql/optimizer/steps.h"
+#include "weir/sql/pg_catalog/session_functions.h"
+#include "weir/sql/planner/columns.h"
+
+namespace weir::sql {
+
+namespace {
+
+using columnar::Schema;
+using Kind = PlanNode::Kind;
+
+// A plan with some of the columns that it had: those are `columns`, null for one that is gone.
+struct Thinner {
+  PlanPtr plan;
+  std::vector<ExpressionPtr> columns;
+};
+
+Thinner thinned(const PlanPtr& plan, const std::vector<bool>& wanted);
+
+void want(std::vector<bool>& wanted, const ExpressionPtr& expression) {
+  if (expression == nullptr) return;
+  for (const size_t column : columns_read(*expression)) wanted[column] = true;
+}
+
+ExpressionPtr over(const ExpressionPtr& expression, const std::vector<ExpressionPtr>& columns) {
+  return expression == nullptr ? nullptr : expression->substitute(columns);
+}
+
+// Places `kept` of the old schema, in their order.
+std::vector<ExpressionPtr> columns_at(const Schema& schema, const std::vector<size_t>& kept, size_t before) {
+  std::vector<ExpressionPtr> columns(before);
+  for (size_t i = 0; i < kept.size(); ++i) columns[kept[i]] = column_of(schema, i);
+  return columns;
+}
+
+columnar::SchemaPtr part_of(const Schema& schema, const std::vector<size_t>& kept) {
+  Schema part;
+  for (const size_t i : kept) part.fields.push_back(schema.fields[i]);
+  return std::make_shared<const Schema>(std::move(part));
+}
+
+Thinner thinned_map(const PlanNode& map, std::vector<bool> wanted) {
+  for (size_t i = 0; i < wanted.size(); ++i) wanted[i] = wanted[i] || has_effect(*map.columns[i]);
+  // Rows that only count still need a column, unless they never had one: a query without FROM.
+  if (!wanted.empty() && std::ranges::find(wanted, true) == wanted.end()) {
+    const std::vector<size_t> asked = map.condition == nullptr ? std::vector<size_t>{} : columns_read(*map.condition);
+    const auto is_asked = [&](const ExpressionPtr& column) { return !asked.empty() && as_column(*column) == asked[0]; };
+    const auto cheapest = std::ranges::find_if(map.columns, is_asked);
+    wanted[cheapest == map.columns.end() ? 0 : static_cast<size_t>(cheapest - map.columns.begin())] = true;
+  }
+  std::vector<bool> needed(map.inputs[0]->schema->fields.size());
+  std::vector<size_t> kept;
+  for (size_t i = 0; i < wanted.size(); ++i) {
+    if (!wanted[i]) continue;
+    kept.push_back(i);
+    want(needed, map.columns[i]);
+  }
+  want(needed, map.condition);
+  Thinner input = thinned(map.inputs[0], needed);
+  auto node = std::make_shared<PlanNode>(map);
+  node->schema = part_of(*map.schema, kept);
+  node->columns.clear();
+  for (const size_t i : kept) node->columns.push_back(over(map.columns[i], input.columns));
+  node->condition = over(map.condition, input.columns);
+  node->inputs[0] = std::move(input.plan);
+  return {node, columns_at(*node->schema, kept, wanted.size())};
+}
+
+Thinner thinned_window(const PlanNode& window, const std::vector<bool>& wanted) {
+  const size_t before = window.inputs[0]->schema->fields.size();
+  std::vector<bool> needed(wanted.begin(), wanted.begin() + static_cast<ptrdiff_t>(before));
+  needed[window.time_column] = true;
+  Thinner input = thinned(window.inputs[0], needed);
+  const size_t time = *as_column(*input.columns[window.time_column]);
+  PlanPtr node = windowed(std::move(input.plan), time, window.window_us, window.slide_us);
+  const size_t after = node->schema->fields.size();
+  input.columns.push_back(column_of(*node->schema, after - 2));
+  input.columns.push_back(column_of(*node->schema, after - 1));
+  return {std::move(node), std::move(input.columns)};
+}
+
+// The keys stay: without one there would be other groups.
+Thinner thinned_group(const PlanNode& group, const std::vector<bool>& wanted) {
+  std::vector<bool> needed(group.inputs[0]->schema->fields.size());
+  std::vector<size_t> kept;
+  for (size_t i = 0; i < group.columns.size(); ++i) {
+    kept.push_back(i);
+    want(needed, group.columns[i]);
+  }
+  for (size_t i = 0; i < group.aggregates.size(); ++i) {
+    // A total has a row although nobody may want what it says.
+    if (!wanted[group.columns.size() + i] && !(group.columns.empty() && kept.empty() && i + 1 == group.aggregates.size()))
+      continue;
+    kept.push_back(group.columns.size() + i);
+    want(needed, group.aggregates[i].argument);
+    want(needed, group.aggregates[i].filter);
+  }
+  Thinner input = thinned(group.inputs[0], needed);
+  auto node = std::make_shared<PlanNode>(group);
+  node->schema = part_of(*group.schema, kept);
+  for (ExpressionPtr& key : node->columns) key = over(key, input.columns);
+  node->aggregates.clear();
+  for (size_t i = group.columns.size(); i < kept.size(); ++i) {
+    columnar::Aggregate aggregate = group.aggregates[kept[i] - group.columns.size()];
+    aggregate.argument = over(aggregate.argument, input.columns);
+    aggregate.filter = over(aggregate.filter, input.columns);
+    node->aggregates.push_back(std::move(aggregate));
+  }
+  node->inputs[0] = std::move(input.plan);
+  return {node, columns_at(*node->schema, kept, wanted.size())};
+}
+
+// An input that nobody wants a column of still says how many rows there are.
+void want_something(std::vector<bool>& needed) {
+  if (!needed.empty() && std::ranges::find(needed, true) == needed.end()) needed[0] = true;
+}
+
+Thinner thinned_join(const PlanNode& join, const std::vector<bool>& wanted) {
+  const auto middle = static_cast<ptrdiff_t>(join.inputs[0]->schema->fields.size());
+  std::vector<bool> left_needed(wanted.begin(), wanted.begin() + middle);
+  std::vector<bool> right_needed(wanted.begin() + middle, wanted.end());
+  for (const streams::JoinKey& key : join.join_keys) {
+    want(left_needed, key.left);
+    want(right_needed, key.right);
+  }
+  want_something(left_needed);
+  want_something(right_needed);
+  Thinner left = thinned(join.inputs[0], left_needed);
+  Thinner right = thinned(join.inputs[1], right_needed);
+  std::vector<streams::JoinKey> keys = join.join_keys;
+  for (streams::JoinKey& key : keys) {
+    key.left = over(key.left, left.columns);
+    key.right = over(key.right, right.columns);
+  }
+  const size_t before = left.plan->schema->fields.size();
+  PlanPtr node = joined(left.plan, right.plan, std::move(keys), join.keeps_left, join.keeps_right);
+  std::vector<ExpressionPtr> columns;
+  for (const ExpressionPtr& column : left.columns)
+    columns.push_back(column == nullptr ? nullptr : column_of(*node->schema, *as_column(*column)));
+  for (const ExpressionPtr& column : right.columns) {
+    columns.push_back(column == nullptr ? nullptr : column_of(*node->schema, before + *as_column(*column)));
+  }
+  return {std::move(node), std::move(columns)};
+}
+
+// All inputs keep the same columns.
+Thinner thinned_union(const PlanNode& all, std::vector<bool> wanted) {
+  want_something(wanted);
+  std::vector<size_t> kept;
+  for (size_t i = 0; i < wanted.size(); ++i) {
+    if (wanted[i]) kept.push_back(i);
+  }
+  std::vector<PlanPtr> inputs;
+  for (const PlanPtr& input : all.inputs) {
+    const Thinner thin = thinned(input, wanted);
+    std::vector<ExpressionPtr> columns;
+    std::vector<std::string> names;
+    for (const size_t i : kept) {
+      columns.push_back(thin.columns[i]);
+      names.push_back(all.schema->fields[i].name);
+    }
+    inputs.push_back(mapped(thin.plan, std::move(columns), std::move(names)));
+  }
+  PlanPtr node = united(std::move(inputs));
+  std::vector<ExpressionPtr> columns = columns_at(*node->schema, kept, wanted.size());
+  return {std::move(node), std::move(columns)};
+}
+
+Thinner thinned_expansion(const PlanNode& expansion, const std::vector<bool>& wanted) {
+  const size_t before = expansion.inputs[0]->schema->fields.size();
+  std::vector<bool> needed(wanted.begin(), wanted.begin() + static_cast<ptrdiff_t>(before));
+  for (const ExpressionPtr& array : expansion.columns) want(needed, array);
+  want_something(needed);
+  Thinner input = thinned(expansion.inputs[0], needed);
+  std::vector<ExpressionPtr> arrays;
+  for (const ExpressionPtr& array : expansion.columns) arrays.push_back(over(array, input.columns));
+  std::vector<std::string> names;
+  for (size_t i = before; i < expansion.schema->fields.size(); ++i) names.push_back(expansion.schema->fields[i].name);
+  const size_t first = input.plan->schema->fields.size();
+  const size_t added = names.size();
+  PlanPtr node =
+      expanded(std::move(input.plan), std::move(arrays), std::move(names), expansion.has_ordinal, expansion.keeps_left);
+  for (size_t i = 0; i < added; ++i) input.columns.push_back(column_of(*node->schema, first + i));
+  return {std::move(node), std::move(input.columns)};
+}
+
+Thinner thinned_rank(const PlanNode& rank, const std::vector<bool>& wanted) {
+  const size_t before = rank.inputs[0]->schema->fields.size();
+  std::vector<bool> needed(wanted.begin(), wanted.begin() + static_cast<ptrdiff_t>(before));
+  for (const ExpressionPtr& by : rank.columns) want(needed, by);
+  for (const columnar::SortKey& by : rank.order) want(needed, by.value);
+  for (const streams::RankFunction& function : rank.ranks) {
+    if (function.argument) needed[*function.argument] = true;
+    if (function.otherwise) needed[*function.otherwise] = true;
+  }
+  want_something(needed);
+  Thinner input = thinned(rank.inputs[0], needed);
+  auto node = std::make_shared<PlanNode>(rank);
+  Schema schema = *input.plan->schema;
+  const size_t first = schema.fields.size();
+  for (size_t i = before; i < rank.schema->fields.size(); ++i) schema.fields.push_back(rank.schema->fields[i]);
+  node->schema = std::make_shared<const Schema>(std::move(schema));
+  for (ExpressionPtr& by : node->columns) by = over(by, input.columns);
+  for (columnar::SortKey& by : node->order) by.value = over(by.value, input.columns);
+  for (streams::RankFunction& function : node->ranks) {
+    if (function.argument) function.argument = as_column(*input.columns[*function.argument]);
+    if (function.otherwise) function.otherwise = as_column(*input.columns[*function.otherwise]);
+    if (function.aggregate && function.argument) function.aggregate->argument = column_of(*node->schema, *function.argument);
+  }
+  node->inputs[0] = std::move(input.plan);
+  for (size_t i = 0; i < rank.ranks.size(); ++i) input.columns.push_back(column_of(*node->schema, first + i));
+  return {node, std::move(input.columns)};
+}
+
+Thinner thinned(const PlanPtr& plan, const std::vector<bool>& wanted) {
+  switch (plan->kind) {
+    case Kind::kMap: return thinned_map(*plan, wanted);
+    case Kind::kWindow: return thinned_window(*plan, wanted);
+    case Kind::kGroup: return thinned_group(*plan, wanted);
+    case Kind::kJoin: return thinned_join(*plan, wanted);
+    case Kind::kUnion: return thinned_union(*plan, wanted);
+    case Kind::kExpand: return thinned_expansion(*plan, wanted);
+    case Kind::kRank: return thinned_rank(*plan, wanted);
+    case Kind::kSource:
+    case Kind::kLatest:
+    case Kind::kView: break;
+  }
+  return {plan, columns_of(*plan->schema)};
+}
+
+// A map whose input is a map can ask and compute everything there, unless that would compute something twice.
+bool can_merge(const PlanNode& outer, const PlanNode& inner) {
+  if (std::ranges::any_of(inner.columns, [](const ExpressionPtr& column) { return has_effect(*column); })) return false;
+  const auto is_simple = [](const ExpressionPtr& column) { return as_column(*column) || column->literal() != nullptr; };
+  const auto reads_simple = [&](const ExpressionPtr& expression) {
+    return expression == nullptr || as_column(*expression) ||
+           std::ranges::all_of(columns_read(*expression), [&](size_t i) { return is_simple(inner.columns[i]); });
+  };
+  return reads_simple(outer.condition) && std::ranges::all_of(outer.columns, reads_simple);
+}
+
+PlanPtr merged(const PlanPtr& plan);
+
+PlanPtr merged_map(const PlanNode& map) {
+  const PlanPtr input = merged(map.inputs[0]);
+  auto node = std::make_shared<PlanNode>(map);
+  node->inputs[0] = input;
+  if (input->kind == Kind::kMap && can_merge(map, *input)) {
+    for (ExpressionPtr& column : node->columns) column = column->substitute(input->columns);
+    if (map.condition != nullptr) {
+      node->condition = map.condition->substitute(input->columns);
+      if (input->condition != nullptr) node->condition = all_of({input->condition, node->condition});
+    } else {
+      node->condition = input->condition;
+    }
+    node->inputs[0] = input->inputs[0];
+  }
+  const PlanPtr& below = node->inputs[0];
+  bool is_same = node->condition == nullptr && node->columns.size() == below->schema->fields.size();
+  for (size_t i = 0; is_same && i < node->columns.size(); ++i) is_same = as_column(*node->columns[i]) == i;
+  if (is_same && *node->schema == *below->schema) return below;
+  if (!is_same || below->kind != Kind::kGroup) return node;
+  auto renamed = std::make_shared<PlanNode>(*below);
+  renamed->schema = node->schema;
+  return renamed;
+}
+
+// A group reads what it needs: a map that only picks columns for it can go.
+PlanPtr merged_group(const PlanNode& group) {
+  auto node = std::make_shared<PlanNode>(group);
+  node->inputs[0] = merged(group.inputs[0]);
+  const PlanNode& map = *node->inputs[0];
+  const auto is_column = [](const ExpressionPtr& column) { return as_column(*column).has_value(); };
+  if (map.kind != Kind::kMap || map.condition != nullptr || !std::ranges::all_of(map.columns, is_column)) return node;
+  for (ExpressionPtr& key : node->columns) key = over(key, map.columns);
+  for (columnar::Aggregate& aggregate : node->aggregates) {
+    aggregate.argument = over(aggregate.argument, map.columns);
+    aggregate.filter = over(aggregate.filter, map.columns);
+  }
+  PlanPtr below = map.inputs[0];
+  node->inputs[0] = std::move(below);
+  return node;
+}
+
+PlanPtr merged(const PlanPtr& plan) {
+  if (plan->inputs.empty()) return plan;
+  if (plan->kind == Kind::kMap) return merged_map(*plan);
+  if (plan->kind == Kind::kGroup) return merged_group(*plan);
+  auto node = std::make_shared<PlanNode>(*plan);
+  for (PlanPtr& input : node->inputs) input = merged(input);
+  return node;
+}
+
+// Whether the column is a window's start or end; of another view's windows this is not known.
+bool is_window_edge(const PlanNode& plan, size_t column) {
+  if (plan.inputs.empty()) return false;
+  const PlanNode& input = *plan.inputs[0];
+  if (plan.kind == Kind::kWindow) return column >= input.schema->fields.size() || is_window_edge(input, column);
+  if ((plan.kind != Kind::kMap && plan.kind != Kind::kGroup) || column >= plan.columns.size()) return false;
+  const std::optional<size_t> below = as_column(*plan.columns[column]);
+  return below && is_window_edge(input, *below);
+}
+
+PlanPtr with_window_keys(const PlanPtr& plan) {
+  if (plan->inputs.empty()) return plan;
+  auto node = std::make_shared<PlanNode>(*plan);
+  for (PlanPtr& input : node->inputs) input = with_window_keys(input);
+  node->window_key.reset();
+  for (size_t i = 0; node->kind == Kind::kGroup && !node->window_key && i < node->columns.size(); ++i) {
+    if (is_window_edge(*node, i)) node->window_key = i;
+  }
+  return node;
+}
+
+}  // namespace
+
+PlanPtr simplified(const PlanPtr& plan) {
+  const Thinner all = thinned(with_join_order(plan), std::vector<bool>(plan->schema->fields.size(), true));
+  return with_window_keys(merged(all.plan));
+}
+
+}  // namespace weir::sql

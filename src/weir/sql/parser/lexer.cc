@@ -1,0 +1,263 @@
+#include "weir/sql/parser/lexer.h"
+
+#include <algorithm>
+#include <cctype>
+#include <optional>
+
+#include <fmt/format.h>
+
+#include "weir/sql/parser/quoted.h"
+#include "weir/sql/parser/utf8.h"
+
+namespace weir::sql {
+
+namespace {
+
+// Characters that word processors and web pages put in the place of those that SQL knows.
+struct Lookalike {
+  uint32_t code;
+  std::string_view name;
+  std::string_view hint;
+};
+constexpr std::string_view kTextQuote = "type ' (a straight quote) around text, \" around names";
+constexpr Lookalike kLookalikes[] = {
+    {0x2018, "a curly quote", kTextQuote},
+    {0x2019, "a curly quote", kTextQuote},
+    {0x201a, "a curly quote", kTextQuote},
+    {0x201c, "a curly quote", kTextQuote},
+    {0x201d, "a curly quote", kTextQuote},
+    {0x201e, "a curly quote", kTextQuote},
+    {0x2032, "a prime", kTextQuote},
+    {0x2033, "a double prime", kTextQuote},
+    {0x00b4, "an accent", kTextQuote},
+    {0x00ab, "an angle quote", kTextQuote},
+    {0x00bb, "an angle quote", kTextQuote},
+    {0x2010, "a hyphen", "type - for minus"},
+    {0x2013, "an en dash", "type - for minus, -- before a comment"},
+    {0x2014, "an em dash", "type - for minus, -- before a comment"},
+    {0x2212, "a minus sign of typesetters", "type -"},
+    {0x00d7, "a multiplication sign", "type *"},
+    {0x2264, "a sign of typesetters", "type <="},
+    {0x2265, "a sign of typesetters", "type >="},
+    {0x2260, "a sign of typesetters", "type <>"},
+    {0x2026, "an ellipsis", "write out what it stands for"},
+    {0xff08, "a wide parenthesis", "type ("},
+    {0xff09, "a wide parenthesis", "type )"},
+    {0xff0c, "a wide comma", "type ,"},
+    {0xff1b, "a wide semicolon", "type ;"},
+};
+
+const Lookalike* find_lookalike(uint32_t code) {
+  const auto* found = std::ranges::find(kLookalikes, code, &Lookalike::code);
+  return found == std::end(kLookalikes) ? nullptr : found;
+}
+
+// No-break and other spaces that come with pasted text, and marks without width.
+bool is_pasted_space(uint32_t code) {
+  return code == 0xa0 || (code >= 0x2000 && code <= 0x200f) || code == 0x2028 || code == 0x2029 || code == 0x202f ||
+         code == 0x2060 || code == 0x3000 || code == 0xfeff;
+}
+
+bool is_digit(char c) { return c >= '0' && c <= '9'; }
+bool is_space(char c) { return c == ' ' || (c >= '\t' && c <= '\r'); }
+bool is_operator(char c) { return std::string_view("~!@#^&|`?+-*/%<>=").contains(c); }
+
+}  // namespace
+
+class Lexer {
+ public:
+  explicit Lexer(std::string_view text) : text_(text) {}
+
+  std::vector<Token> run() {
+    while (skip_blanks() && at_ < text_.size() && next()) {
+    }
+    if (tokens_.empty() || tokens_.back().kind != TokenKind::kBad) {
+      const uint32_t end = tokens_.empty() ? position() : tokens_.back().at.end;
+      tokens_.push_back({TokenKind::kEnd, {end, end}, {}});
+    }
+    return std::move(tokens_);
+  }
+
+  Token first() {
+    if (skip_blanks() && at_ < text_.size()) next();
+    return tokens_.empty() ? Token{} : std::move(tokens_.front());
+  }
+
+  // The offset of the first semicolon.
+  std::optional<size_t> find_semicolon() {
+    while (skip_blanks() && at_ < text_.size() && next()) {
+      if (tokens_.back().is_symbol(";")) return at_ - 1;
+      tokens_.clear();
+    }
+    return std::nullopt;
+  }
+
+ private:
+  uint32_t position() const { return static_cast<uint32_t>(at_); }
+  char peek(size_t ahead = 0) const { return at_ + ahead < text_.size() ? text_[at_ + ahead] : '\0'; }
+  std::string_view rest() const { return text_.substr(at_); }
+
+  bool add(TokenKind kind, size_t begin, std::string text) {
+    tokens_.push_back({kind, {static_cast<uint32_t>(begin), position()}, std::move(text)});
+    return true;
+  }
+  bool bad(size_t at, std::string text, std::string_view hint = {}, SqlState state = SqlState::kSyntaxError) {
+    const auto begin = static_cast<uint32_t>(at);
+    tokens_.push_back({TokenKind::kBad, {begin, begin + 1}, std::move(text), hint, state});
+    return false;
+  }
+
+  // Over white space and comments.
+  bool skip_blanks() {
+    while (at_ < text_.size()) {
+      if (is_space(peek())) {
+        ++at_;
+      } else if (rest().starts_with("--")) {
+        while (at_ < text_.size() && peek() != '\n' && peek() != '\r') ++at_;
+      } else if (rest().starts_with("/*")) {
+        if (!skip_comment()) return false;
+      } else if (const Character one = first_character(rest()); one.code >= 0x80 && is_pasted_space(one.code) && one.is_valid) {
+        at_ += one.bytes;
+      } else {
+        return true;
+      }
+    }
+    return true;
+  }
+  bool skip_comment() {
+    const size_t begin = at_;
+    size_t depth = 0;
+    do {
+      if (at_ >= text_.size()) return bad(begin, "this comment does not end", "expected */");
+      if (rest().starts_with("/*")) {
+        ++depth;
+        at_ += 2;
+      } else if (rest().starts_with("*/")) {
+        --depth;
+        at_ += 2;
+      } else {
+        // Both marks contain a star: continue at the byte before the next one.
+        at_ = std::max(at_ + 1, std::min(text_.find('*', at_ + 1), text_.size()) - 1);
+      }
+    } while (depth > 0);
+    return true;
+  }
+
+  bool next() {
+    const size_t begin = at_;
+    const char c = peek();
+    if (c == '\'' || c == '"' || c == '$' || (std::string_view("eEbBxXnN").contains(c) && peek(1) == '\'')) {
+      if (auto quoted = read_quoted(text_, at_)) {
+        at_ = quoted->end;
+        if (!quoted->problem.empty()) return bad(quoted->problem_at, std::move(quoted->problem), quoted->hint, quoted->state);
+        return add(c == '"' ? TokenKind::kQuotedName : TokenKind::kString, begin, std::move(quoted->text));
+      }
+    }
+    if (is_digit(c) || (c == '.' && is_digit(peek(1)))) return number();
+    if (is_operator(c)) return operation();
+    if (c == '$' && is_digit(peek(1))) {
+      do ++at_;
+      while (is_digit(peek()));
+      return add(TokenKind::kParameter, begin, std::string(text_.substr(begin, at_ - begin)));
+    }
+    if (std::string_view("()[],.;:").contains(c)) {
+      at_ += rest().starts_with("::") || rest().starts_with(":=") ? 2 : 1;
+      return add(TokenKind::kSymbol, begin, std::string(text_.substr(begin, at_ - begin)));
+    }
+    return name();
+  }
+
+  bool number() {
+    const size_t begin = at_;
+    const auto digits = [this] {
+      while (is_digit(peek())) ++at_;
+    };
+    digits();
+    if (peek() == '.' && peek(1) != '.') {
+      ++at_;
+      digits();
+    }
+    if (const size_t sign = peek(1) == '+' || peek(1) == '-' ? 1 : 0;
+        (peek() == 'e' || peek() == 'E') && is_digit(peek(1 + sign))) {
+      at_ += 1 + sign;
+      digits();
+    }
+    const std::string_view written = text_.substr(begin, at_ - begin);
+    if (std::isalpha(static_cast<unsigned char>(peek())) != 0 || peek() == '_') {
+      const std::string_view hint =
+          peek() == '_' ? "digits stand without _" : "a name that begins with a digit stands in double quotes";
+      return bad(begin, fmt::format("\"{}{}\" is no number", written, peek()), hint);
+    }
+    return add(TokenKind::kNumber, begin, std::string(written));
+  }
+
+  // As PostgreSQL: the longest run, that ends before a comment, and before + or - unless it has a character that arithmetic
+  // lacks.
+  bool operation() {
+    const size_t begin = at_;
+    while (is_operator(peek()) && !rest().starts_with("--") && !rest().starts_with("/*")) ++at_;
+    std::string_view run = text_.substr(begin, at_ - begin);
+    if (run.find_first_of("~!@#^&|`?%") == std::string_view::npos) {
+      while (run.size() > 1 && (run.back() == '+' || run.back() == '-')) run.remove_suffix(1);
+    }
+    at_ = begin + run.size();
+    return add(TokenKind::kSymbol, begin, run == "!=" ? "<>" : std::string(run));
+  }
+
+  bool name() {
+    const size_t begin = at_;
+    std::string folded;
+    while (at_ < text_.size()) {
+      const Character one = first_character(rest());
+      const char c = peek();
+      if (one.code < 0x80
+              ? std::isalpha(static_cast<unsigned char>(c)) == 0 && c != '_' && (at_ == begin || (!is_digit(c) && c != '$'))
+              : !one.is_valid || is_pasted_space(one.code) || find_lookalike(one.code) != nullptr) {
+        break;
+      }
+      if (one.code < 0x80)
+        folded += static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+      else
+        folded += text_.substr(at_, one.bytes);
+      at_ += one.bytes;
+    }
+    if (at_ == begin) return stray();
+    return add(TokenKind::kName, begin, std::move(folded));
+  }
+
+  // What begins no token.
+  bool stray() {
+    const Character one = first_character(rest());
+    if (!one.is_valid)
+      return bad(at_, fmt::format("this byte (0x{:02x}) is no UTF-8", one.code), "save the file as UTF-8",
+                 SqlState::kCharacterNotInRepertoire);
+    if (const Lookalike* known = find_lookalike(one.code)) {
+      return bad(at_, fmt::format("{} is {}", rest().substr(0, one.bytes), known->name), known->hint);
+    }
+    if (one.code == '\\') return bad(at_, "commands with \\ are psql's own", "expected a statement of SQL");
+    if (one.code < 0x20 || one.code == 0x7f) return bad(at_, fmt::format("a control character (0x{:02x}) stands here", one.code));
+    return bad(at_, fmt::format("{} has no meaning here", rest().substr(0, one.bytes)));
+  }
+
+  std::string_view text_;
+  size_t at_ = 0;
+  std::vector<Token> tokens_;
+};
+
+std::vector<Token> tokens_of(std::string_view text) {
+  if (text.size() <= kTextBytesMax) return Lexer(text).run();
+  return {{TokenKind::kBad,
+           {0, 1},
+           fmt::format("the text is longer than {} MiB", kTextBytesMax >> 20),
+           "send it in several statements",
+           SqlState::kProgramLimitExceeded}};
+}
+
+Token first_token(std::string_view text) { return Lexer(text.substr(0, kTextBytesMax)).first(); }
+
+size_t statement_end(std::string_view text, size_t begin) {
+  const std::optional<size_t> end = Lexer(text.substr(begin, kTextBytesMax + 1)).find_semicolon();
+  return end ? begin + *end : text.size();
+}
+
+}  // namespace weir::sql

@@ -1,0 +1,110 @@
+// Queries as text.
+#include <fmt/format.h>
+
+#include "weir/sql/parser/print.h"
+
+namespace weir::sql {
+
+namespace {
+
+std::string print_terms(const std::vector<TermPtr>& terms) {
+  std::string out;
+  for (const TermPtr& term : terms) out += (out.empty() ? "" : ", ") + print(*term);
+  return out;
+}
+
+std::string print_columns(const std::vector<Word>& columns) {
+  std::string out;
+  for (const Word& column : columns) out += (out.empty() ? "" : ", ") + print_name(column.text);
+  return columns.empty() ? out : fmt::format("({})", out);
+}
+
+std::string print_relation(const Relation& from);
+
+std::string print_join(const Join& join) {
+  constexpr std::string_view kKinds[] = {"JOIN", "LEFT JOIN", "RIGHT JOIN", "FULL JOIN"};
+  if (join.is_listed) return fmt::format("{}, {}", print_relation(join.left), print_relation(join.right));
+  const bool is_cross = join.condition == nullptr && join.equal.empty() && !join.is_natural;
+  std::string out = fmt::format("({} {}{} {}", print_relation(join.left), join.is_natural ? "NATURAL " : "",
+                                is_cross ? "CROSS JOIN" : kKinds[static_cast<size_t>(join.kind)], print_relation(join.right));
+  if (join.condition != nullptr) out += " ON " + print(*join.condition);
+  if (!join.equal.empty()) out += " USING " + print_columns(join.equal);
+  return out + ")";
+}
+
+std::string print_relation(const Relation& from) {
+  std::string out;
+  if (from.join != nullptr)
+    out = print_join(*from.join);
+  else if (from.query != nullptr)
+    out = fmt::format("({})", print(*from.query));
+  else if (from.function != nullptr)
+    out = print(*from.function) + (from.has_ordinal ? " WITH ORDINALITY" : "");
+  else if (from.slide != nullptr)
+    out = fmt::format("hop({}, {}, {}, {})", print_name(from.name.text), print_name(from.time_column.text), print(*from.slide),
+                      print(*from.window));
+  else if (from.window != nullptr)
+    out = fmt::format("tumble({}, {}, {})", print_name(from.name.text), print_name(from.time_column.text), print(*from.window));
+  else
+    out = print_name(from.name.text);
+  if (from.alias) out += fmt::format(" AS {}{}", print_name(from.alias->text), print_columns(from.column_names));
+  return out;
+}
+
+std::string print_select(const Select& query) {
+  std::string out = query.is_distinct ? "SELECT DISTINCT " : "SELECT ";
+  if (!query.distinct_on.empty()) out += fmt::format("DISTINCT ON ({}) ", print_terms(query.distinct_on));
+  for (const SelectItem& item : query.items) {
+    out += (&item == query.items.data() ? "" : ", ") + print(*item.value);
+    if (item.name) out += " AS " + print_name(item.name->text);
+  }
+  const Relation& from = query.from;
+  const bool has_from = from.join != nullptr || from.query != nullptr || from.function != nullptr || !from.name.text.empty();
+  if (has_from) out += " FROM " + print_relation(from);
+  if (query.where != nullptr) out += " WHERE " + print(*query.where);
+  if (!query.group_by.empty()) out += " GROUP BY " + print_terms(query.group_by);
+  if (query.having != nullptr) out += " HAVING " + print(*query.having);
+  return out;
+}
+
+// ((a UNION b) EXCEPT c)
+std::string print_set(const Select& query) {
+  constexpr std::string_view kOperations[] = {"UNION", "INTERSECT", "EXCEPT"};
+  std::string out;
+  for (size_t i = 0; i < query.parts.size(); ++i) {
+    const SetPart& part = query.parts[i];
+    const std::string one = fmt::format("({})", print(*part.query));
+    if (i == 0)
+      out = one;
+    else
+      out = fmt::format("{}{}{} {}{} {}", i > 1 ? "(" : "", out, i > 1 ? ")" : "",
+                        kOperations[static_cast<size_t>(part.operation)], part.is_all ? " ALL" : "", one);
+  }
+  return out;
+}
+
+}  // namespace
+
+std::string print(const Select& query) {
+  std::string out;
+  for (const NamedQuery& named : query.with) {
+    out += fmt::format("{}{}{} AS ({})", out.empty() ? "WITH " : ", ", print_name(named.name.text),
+                       print_columns(named.column_names), print(*named.query));
+  }
+  if (!out.empty()) out += " ";
+  if (!query.parts.empty()) {
+    out += print_set(query);
+  } else if (!query.rows.empty()) {
+    out += "VALUES ";
+    for (const std::vector<TermPtr>& row : query.rows)
+      out += fmt::format("{}({})", &row == query.rows.data() ? "" : ", ", print_terms(row));
+  } else {
+    out += print_select(query);
+  }
+  if (!query.order.empty()) out += " ORDER BY " + print(query.order);
+  if (query.limit != nullptr) out += " LIMIT " + print(*query.limit);
+  if (query.offset != nullptr) out += " OFFSET " + print(*query.offset);
+  return out;
+}
+
+}  // namespace weir::sql

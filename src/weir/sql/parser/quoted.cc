@@ -1,0 +1,162 @@
+#include "weir/sql/parser/quoted.h"
+
+#include <cctype>
+
+#include "weir/base/text_file.h"
+#include "weir/sql/parser/utf8.h"
+
+namespace weir::sql {
+
+namespace {
+
+Quoted broken(size_t at, std::string problem, std::string_view hint, SqlState state = SqlState::kSyntaxError) {
+  Quoted out;
+  out.end = at;
+  out.problem = std::move(problem);
+  out.problem_at = at;
+  out.state = state;
+  out.hint = hint;
+  return out;
+}
+
+// The digits of `base` at `at`, at most `most` of them; `at` goes behind them.
+uint32_t digits(std::string_view sql, size_t& at, int base, size_t most) {
+  uint32_t value = 0;
+  for (size_t i = 0; i < most && at < sql.size(); ++i, ++at) {
+    const auto c = static_cast<unsigned char>(std::tolower(static_cast<unsigned char>(sql[at])));
+    const int digit = std::isdigit(c) != 0 ? c - '0' : c >= 'a' && c <= 'f' ? c - 'a' + 10 : base;
+    if (digit >= base) break;
+    value = value * static_cast<uint32_t>(base) + static_cast<uint32_t>(digit);
+  }
+  return value;
+}
+
+// What \ and the characters behind it stand for; `at` is on the \ and goes behind them. False: no character has that number.
+bool append_escape(std::string& out, std::string_view sql, size_t& at) {
+  const char c = sql[++at];
+  const size_t begin = at++;
+  switch (c) {
+    case 'b': out += '\b'; return true;
+    case 'f': out += '\f'; return true;
+    case 'n': out += '\n'; return true;
+    case 'r': out += '\r'; return true;
+    case 't': out += '\t'; return true;
+    case 'x':
+    case 'u':
+    case 'U': {
+      const size_t most = c == 'x' ? 2 : c == 'u' ? 4 : 8;
+      const uint32_t code = digits(sql, at, 16, most);
+      const size_t count = at - begin - 1;
+      if (c == 'x' && count == 0)
+        out += 'x';
+      else if (c == 'x')
+        out += static_cast<char>(code);
+      else if (count != most || code == 0 || code > 0x10ffff || (code >= 0xd800 && code < 0xe000))
+        return false;
+      else
+        append_utf8(out, code);
+      return true;
+    }
+    default:
+      if (c < '0' || c > '7') {
+        out += c;
+        return true;
+      }
+      at = begin;
+      out += static_cast<char>(digits(sql, at, 8, 3));
+      return true;
+  }
+}
+
+// Where a literal goes on in a later line: only blanks and comments between, and a line end among them. Else npos.
+size_t continuation(std::string_view sql, size_t at) {
+  bool has_line_end = false;
+  for (; at < sql.size(); ++at) {
+    const char c = sql[at];
+    if (c == '\'') return has_line_end ? at : std::string_view::npos;
+    if (sql.substr(at).starts_with("--")) {
+      at = sql.find_first_of("\r\n", at);
+      if (at == std::string_view::npos) return at;
+      has_line_end = true;
+    } else if (c == '\n' || c == '\r') {
+      has_line_end = true;
+    } else if (c != ' ' && (c < '\t' || c > '\r')) {
+      return std::string_view::npos;
+    }
+  }
+  return std::string_view::npos;
+}
+
+// `at` is behind the opening quote.
+Quoted between(std::string_view sql, size_t begin, size_t at, char quote, bool has_escapes) {
+  Quoted out;
+  while (true) {
+    const size_t stop = sql.find_first_of(has_escapes ? "'\\" : quote == '"' ? "\"" : "'", at);
+    if (stop == std::string_view::npos) {
+      return broken(begin, quote == '"' ? "this name does not end" : "this text does not end",
+                    quote == '"' ? "expected \"" : "expected '");
+    }
+    out.text += sql.substr(at, stop - at);
+    at = stop;
+    if (sql[at] == '\\') {
+      if (at + 1 == sql.size()) return broken(begin, "this text does not end", "expected '");
+      if (const size_t escape = at; !append_escape(out.text, sql, at)) {
+        return broken(escape, "no character has this number", "expected \\uXXXX or \\UXXXXXXXX");
+      }
+      continue;
+    }
+    ++at;
+    if (at < sql.size() && sql[at] == quote) {
+      out.text += quote;
+      ++at;
+      continue;
+    }
+    const size_t next = quote == '\'' ? continuation(sql, at) : std::string_view::npos;
+    if (next == std::string_view::npos) break;
+    at = next + 1;
+  }
+  out.end = at;
+  return out;
+}
+
+std::optional<Quoted> dollars(std::string_view sql, size_t begin) {
+  size_t at = begin + 1;
+  while (at < sql.size()) {
+    const auto c = static_cast<unsigned char>(sql[at]);
+    if (c < 0x80 && std::isalpha(c) == 0 && c != '_' && (at == begin + 1 || std::isdigit(c) == 0)) break;
+    ++at;
+  }
+  if (at >= sql.size() || sql[at] != '$') return std::nullopt;
+  const std::string_view tag = sql.substr(begin, at + 1 - begin);
+  const size_t end = sql.find(tag, at + 1);
+  if (end == std::string_view::npos) return broken(begin, "this text does not end", "it ends with the same signs as it begins");
+  Quoted out;
+  out.text = sql.substr(at + 1, end - at - 1);
+  out.end = end + tag.size();
+  return out;
+}
+
+}  // namespace
+
+std::optional<Quoted> read_quoted(std::string_view sql, size_t begin) {
+  const char c = sql[begin];
+  if (c == '$') {
+    auto quoted = dollars(sql, begin);
+    if (quoted && quoted->problem.empty() && !is_utf8(quoted->text))
+      return broken(begin, "this text is no UTF-8", "save the file as UTF-8", SqlState::kCharacterNotInRepertoire);
+    return quoted;
+  }
+  if (c == 'b' || c == 'B' || c == 'x' || c == 'X')
+    return broken(begin, "there are no bit strings", "expected text or a number", SqlState::kFeatureNotSupported);
+  const bool has_prefix = c != '\'' && c != '"';
+  Quoted quoted = between(sql, begin, begin + (has_prefix ? 2 : 1), c == '"' ? '"' : '\'', c == 'e' || c == 'E');
+  if (!quoted.problem.empty()) return quoted;
+  if (!is_utf8(quoted.text))
+    return broken(begin, "this text is no UTF-8", "save the file as UTF-8", SqlState::kCharacterNotInRepertoire);
+  if (quoted.text.contains('\0')) return broken(begin, "text cannot have a byte 0", "", SqlState::kCharacterNotInRepertoire);
+  if (c == '"' && quoted.text.empty())
+    return broken(begin, "a name has at least one character", "text stands in single quotes: ''");
+  return quoted;
+}
+
+}  // namespace weir::sql

@@ -1,0 +1,111 @@
+#include "weir/sql/parser/source_text.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "weir/sql/parser/utf8.h"
+
+namespace weir::sql {
+
+namespace {
+
+// A longer line is shown from near the place on.
+constexpr size_t kBeforeMax = 80;
+constexpr size_t kShownMax = 160;
+
+bool ends_line(char c) { return c == '\n' || c == '\r'; }
+
+size_t line_number(std::string_view before) {
+  size_t lines = 1;
+  for (size_t i = 0; i < before.size(); ++i) {
+    lines += before[i] == '\n' || (before[i] == '\r' && (i + 1 == before.size() || before[i + 1] != '\n')) ? 1 : 0;
+  }
+  return lines;
+}
+
+// `text` as a terminal may show it, and below it as many columns of blanks.
+struct Shown {
+  std::string text;
+  std::string blanks;
+};
+Shown shown(std::string_view text) {
+  Shown out;
+  while (!text.empty()) {
+    const Character one = first_character(text);
+    const bool is_control = one.code < 0x20 || (one.code >= 0x7f && one.code < 0xa0) || !one.is_valid;
+    if (one.code == '\t') {
+      out.text += '\t';
+      out.blanks += '\t';
+    } else if (is_control) {
+      out.text += '?';
+      out.blanks += ' ';
+    } else {
+      out.text += text.substr(0, one.bytes);
+      out.blanks.append(columns_of(one), ' ');
+    }
+    text.remove_prefix(one.bytes);
+  }
+  return out;
+}
+
+bool begins_character(char c) { return (static_cast<unsigned char>(c) & 0xc0) != 0x80; }
+
+// Never half a character.
+size_t character_start(std::string_view text, size_t at) {
+  while (at > 0 && at < text.size() && !begins_character(text[at])) --at;
+  return at;
+}
+
+}  // namespace
+
+std::unexpected<Error> SourceText::refuse(Span at, SqlState state, std::string_view sentence, std::string_view hint) const {
+  return refuse_relation(at, {}, state, sentence, hint);
+}
+
+std::unexpected<Error> SourceText::refuse_relation(Span at, std::string_view relation, SqlState state, std::string_view sentence,
+                                                   std::string_view hint) const {
+  const size_t place = std::min<size_t>(at.begin, text_.size());
+  size_t begin = place;
+  while (begin > 0 && !ends_line(text_[begin - 1])) --begin;
+  size_t end = place;
+  while (end < text_.size() && !ends_line(text_[end])) ++end;
+  if (begin == 0 && text_.starts_with(kByteOrderMark)) begin = std::min(kByteOrderMark.size(), place);
+
+  const std::string_view line = text_.substr(begin, end - begin);
+  const size_t column = place - begin;
+  const size_t from = column > kBeforeMax ? character_start(line, column - kBeforeMax / 2) : 0;
+  const size_t to = line.size() - from > kShownMax ? character_start(line, from + kShownMax) : line.size();
+  const Shown before = shown(line.substr(from, column - from));
+  const Shown after = shown(line.substr(column, to - column));
+
+  const std::string label = fmt::format("line {}: {}", line_number(text_.substr(0, begin)), from > 0 ? "..." : "");
+  std::string message = fmt::format("{}\n{}{}{}{}\n{}{}^", sentence, label, before.text, after.text,
+                                    to < line.size() ? "..." : "", std::string(label.size(), ' '), before.blanks);
+  if (!hint.empty()) message += fmt::format(" {}", hint);
+  const auto characters = static_cast<uint32_t>(std::ranges::count_if(text_.substr(0, place), begins_character));
+  return fail(Error(state, std::move(message))
+                  .with(SqlDetail{.summary = std::string(sentence),
+                                  .hint = std::string(hint),
+                                  .position = characters + 1,
+                                  .object = std::string(relation)}));
+}
+
+std::unexpected<Error> SourceText::refuse(Span at, const Error& error, std::string_view hint) const {
+  const SqlDetail* const detail = error.sql_detail();
+  if (detail == nullptr) return refuse(at, sql_state_of(error), error.message(), hint);
+  return refuse_relation(at, detail->object, sql_state_of(error), detail->summary, hint.empty() ? detail->hint : hint);
+}
+
+std::string summary_of(const Error& error) {
+  return error.sql_detail() != nullptr ? error.sql_detail()->summary : error.message();
+}
+
+Error without_position(const Error& error) {
+  if (error.sql_detail() == nullptr) return error;
+  SqlDetail detail = *error.sql_detail();
+  detail.position = 0;
+  return error.with(std::move(detail));
+}
+
+}  // namespace weir::sql

@@ -1,0 +1,163 @@
+#include "weir/sql/pg_catalog/directory.h"
+
+#include <algorithm>
+#include <set>
+
+#include "weir/columnar/field_name.h"
+#include "weir/sql/parser/syntax.h"
+#include "weir/sql/pg_catalog/session_context.h"
+#include "weir/sql/pg_catalog/system_settings.h"
+
+namespace weir::sql {
+namespace {
+
+constexpr SystemSchema kSchemas[] = {
+    {11, kCatalogSchema, true},
+    {2200, "public", true},
+    {13207, kStandardSchema, false},
+    {16383, "topics", false},
+};
+
+constexpr SystemRole kRoles[] = {
+    {kOwnerOid, kOwner},
+    {3373, "pg_monitor"},
+    {3374, "pg_read_all_settings"},
+    {3375, "pg_read_all_stats"},
+    {3377, "pg_stat_scan_tables"},
+    {4200, "pg_signal_backend"},
+    {4544, "pg_checkpoint"},
+    {4569, "pg_read_server_files"},
+    {4570, "pg_write_server_files"},
+    {4571, "pg_execute_server_program"},
+    {6171, "pg_database_owner"},
+    {6181, "pg_read_all_data"},
+    {6182, "pg_write_all_data"},
+};
+
+// PostgreSQL counts from here what people make. Numbers are positive for clients that take them for an int4.
+constexpr uint64_t kFirstOid = 16384;
+constexpr uint64_t kLastOid = INT32_MAX;
+
+// FNV-1a: the same in every build.
+uint64_t hash_of_name(std::string_view name) {
+  uint64_t hash = 0xcbf29ce484222325;
+  for (const char c : name) hash = (hash ^ static_cast<unsigned char>(c)) * 0x100000001b3;
+  return hash;
+}
+
+// Of two names with one number the later gets the next one that is free.
+int64_t new_oid(std::string_view name, std::set<int64_t>& taken) {
+  uint64_t oid = kFirstOid + hash_of_name(name) % (kLastOid - kFirstOid);
+  while (!taken.insert(static_cast<int64_t>(oid)).second) oid = oid == kLastOid ? kFirstOid : oid + 1;
+  return static_cast<int64_t>(oid);
+}
+
+}  // namespace
+
+std::span<const SystemRole> system_roles() { return kRoles; }
+std::span<const SystemSchema> system_schemas() { return kSchemas; }
+
+const SystemSchema* system_schema(std::string_view name) {
+  const auto found = std::ranges::find(kSchemas, name, &SystemSchema::name);
+  return found == std::end(kSchemas) ? nullptr : found;
+}
+
+std::vector<Attribute> ListedRelation::attributes() const {
+  std::vector<Attribute> all;
+  if (system != nullptr) {
+    for (const SystemColumn& column : system->columns) {
+      all.push_back({static_cast<int16_t>(all.size() + 1), column.name, column.type->oid, -1, column.is_nullable});
+    }
+    return all;
+  }
+  const std::vector<columnar::Field>& fields = object->plan->schema->fields;
+  const auto add = [&](size_t number, const columnar::Field& field) {
+    all.push_back({static_cast<int16_t>(number), field.name, oid_of(field.type), modifier_of(field.type), true});
+  };
+  if (is_index()) {
+    for (const size_t column : object->key) add(all.size() + 1, fields[column]);
+    return all;
+  }
+  const bool is_topic = object->kind == ObjectKind::kSource || object->kind == ObjectKind::kTable;
+  const size_t shown = fields.size() - (is_topic ? streams::kHiddenColumns : 0);
+  for (size_t i = 0; i < fields.size(); ++i) add(i < shown ? i + 1 : shown - i - 1, fields[i]);
+  if (object->table == nullptr) return all;
+  for (size_t i = 0; i < shown; ++i) {
+    all[i].is_nullable = !object->table->required[i];
+    all[i].otherwise = object->table->otherwise[i];
+  }
+  return all;
+}
+
+void Directory::add(const ObjectPtr& object, std::set<int64_t>& taken) {
+  const std::string& name = object->name;
+  const bool is_topic = name.starts_with(kTopicsSchema);
+  const bool is_table = object->kind == ObjectKind::kTable;
+  ListedRelation relation{.oid = new_oid(name, taken),
+                          .schema = system_schema(is_topic ? "topics" : "public"),
+                          .name = name.substr(is_topic ? kTopicsSchema.size() : 0),
+                          .kind = is_table ? 'r' : 'v',
+                          .object = object};
+  const bool has_query = object->kind == ObjectKind::kView || object->kind == ObjectKind::kMaterializedView;
+  if (has_query) relation.rule = new_oid(name + " AS", taken);
+  relations_.push_back(relation);
+  if (!is_table || object->key.empty()) return;
+  ListedRelation index = relation;
+  index.table = relation.oid;
+  index.name += "_pkey";
+  index.oid = new_oid(name + " KEY", taken);
+  index.constraint = new_oid(name + " PRIMARY KEY", taken);
+  index.kind = 'i';
+  relations_.push_back(std::move(index));
+}
+
+std::optional<std::string> Directory::setting(std::string_view name) const {
+  if (session_ != nullptr) {
+    const auto own = session_->settings.find(columnar::in_small_letters(name));
+    if (own != session_->settings.end()) return own->second;
+  }
+  const SystemSetting* const known = system_setting(name);
+  return known == nullptr ? std::nullopt : std::optional(std::string(known->value));
+}
+
+Directory::Directory(const Catalog& catalog) : user_(catalog.user()), session_(catalog.session()) {
+  for (const SystemRelation& system : system_relations()) {
+    if (system.oid == 0) continue;
+    relations_.push_back({.oid = system.oid,
+                          .schema = system_schema(system.schema),
+                          .name = std::string(system.name),
+                          .kind = system.is_view ? 'v' : 'r',
+                          .system = &system});
+  }
+  std::set<int64_t> taken;
+  for (const auto& [name, object] : catalog.all()) {
+    if (object->plan != nullptr) add(object, taken);  // alerts and sinks cannot be read
+  }
+  std::ranges::sort(relations_, {}, &ListedRelation::oid);
+  for (size_t i = 0; i < relations_.size(); ++i) by_name_.emplace(Name(relations_[i].schema->name, relations_[i].name), i);
+}
+
+const ListedRelation* Directory::primary_key(int64_t constraint) const {
+  const auto found = std::ranges::find(relations_, constraint, &ListedRelation::constraint);
+  return constraint == 0 || found == relations_.end() ? nullptr : &*found;
+}
+
+const ListedRelation* Directory::relation(int64_t oid) const {
+  const auto found = std::ranges::lower_bound(relations_, oid, {}, &ListedRelation::oid);
+  return found == relations_.end() || found->oid != oid ? nullptr : &*found;
+}
+
+const ListedRelation* Directory::relation(std::string_view schema, std::string_view name) const {
+  const auto found = by_name_.find(Name(schema, name));
+  return found == by_name_.end() ? nullptr : &relations_[found->second];
+}
+
+const ListedRelation* Directory::searched(std::string_view name) const {
+  for (const SystemSchema& schema : kSchemas) {
+    const ListedRelation* const found = schema.is_searched ? relation(schema.name, name) : nullptr;
+    if (found != nullptr) return found;
+  }
+  return nullptr;
+}
+
+}  // namespace weir::sql

@@ -1,0 +1,196 @@
+#include "weir/sql/pg_catalog/object_names.h"
+
+#include <algorithm>
+#include <charconv>
+
+#include <fmt/format.h>
+
+#include "weir/sql/parser/lexer.h"
+#include "weir/sql/parser/print.h"
+#include "weir/sql/pg_catalog/system_functions.h"
+
+namespace weir::sql {
+namespace {
+
+using columnar::Numbered;
+
+std::optional<int64_t> digits(std::string_view text) {
+  int64_t number = 0;
+  const auto [end, problem] = std::from_chars(text.data(), text.data() + text.size(), number);
+  if (problem != std::errc() || end != text.data() + text.size() || number < 0 || number > UINT32_MAX) return std::nullopt;
+  return number;
+}
+
+std::unexpected<Error> missing(SqlState state, std::string_view what, std::string_view name) {
+  return fail(Error(ErrorCode::kNotFound, fmt::format("{} \"{}\" does not exist", what, name)).with(state));
+}
+
+Result<int64_t> relation_number(std::string_view text, const Directory& directory) {
+  WEIR_TRY(const QualifiedName name, name_from(text));
+  const ListedRelation* const found =
+      name.schema.empty() ? directory.searched(name.name) : directory.relation(name.schema, name.name);
+  if (found != nullptr) return found->oid;
+  return name.schema.empty() || system_schema(name.schema) != nullptr
+             ? missing(SqlState::kUndefinedTable, "relation", text)
+             : missing(SqlState::kInvalidSchemaName, "schema", name.schema);
+}
+
+// "Timestamp  (3) with time zone" is "timestamp with time zone".
+std::string plain_type_name(std::string_view text) {
+  std::string plain;
+  bool is_quoted = false;
+  int depth = 0;
+  for (const char c : text) {
+    if (c == '"') is_quoted = !is_quoted;
+    if (!is_quoted && c == '(') ++depth;
+    if (depth == 0 && (is_quoted || c != ' ')) {
+      plain += !is_quoted && c >= 'A' && c <= 'Z' ? static_cast<char>(c | 0x20) : c;
+    } else if (depth == 0 && !plain.empty() && plain.back() != ' ') {
+      plain += c;
+    }
+    if (!is_quoted && c == ')') --depth;
+  }
+  while (plain.ends_with(' ')) plain.pop_back();
+  if (plain.starts_with("pg_catalog.")) plain.erase(0, std::string_view("pg_catalog.").size());
+  return plain;
+}
+
+const SystemType* type_from(std::string_view text) {
+  const std::string name = plain_type_name(text);
+  if (const SystemType* const type = type_in_sql(name)) return type;
+  const bool is_quoted = name.size() > 2 && name.front() == '"' && name.back() == '"';
+  return is_quoted ? system_type(std::string_view(name).substr(1, name.size() - 2)) : nullptr;
+}
+
+Result<int64_t> type_number(std::string_view text) {
+  const SystemType* const type = type_from(text);
+  if (type == nullptr) return missing(SqlState::kUndefinedObject, "type", text);
+  return type->oid;
+}
+
+std::span<const SystemFunction> functions_named(const QualifiedName& name) {
+  if (!name.schema.empty() && name.schema != kCatalogSchema) return {};
+  return system_functions(name.name);
+}
+
+Result<int64_t> function_number(std::string_view text) {
+  WEIR_TRY(const QualifiedName name, name_from(text));
+  const std::span<const SystemFunction> found = functions_named(name);
+  if (found.empty()) return missing(SqlState::kUndefinedFunction, "function", text);
+  if (found.size() == 1) return found[0].oid;
+  return fail(SqlState::kAmbiguousFunction, fmt::format("more than one function named \"{}\"", text));
+}
+
+// "lower(text)"
+Result<int64_t> signature_number(std::string_view text) {
+  const size_t open = text.find('(');
+  if (open == std::string_view::npos || !text.ends_with(')')) {
+    return fail(SqlState::kInvalidTextRepresentation,
+                open == std::string_view::npos ? "expected a left parenthesis" : "expected a right parenthesis");
+  }
+  WEIR_TRY(const QualifiedName name, name_from(text.substr(0, open)));
+  std::vector<const SystemType*> arguments;
+  const std::string_view list = text.substr(open + 1, text.size() - open - 2);
+  for (size_t at = 0; at < list.size();) {
+    const size_t end = std::min(list.find(',', at), list.size());
+    const SystemType* const type = type_from(list.substr(at, end - at));
+    if (type == nullptr) return missing(SqlState::kUndefinedObject, "type", list.substr(at, end - at));
+    arguments.push_back(type);
+    at = end + 1;
+  }
+  const std::span<const SystemFunction> functions = functions_named(name);
+  const auto found = std::ranges::find(functions, arguments, &SystemFunction::arguments);
+  if (found == functions.end()) return missing(SqlState::kUndefinedFunction, "function", text);
+  return found->oid;
+}
+
+Result<int64_t> schema_number(std::string_view text) {
+  WEIR_TRY(const QualifiedName name, name_from(text));
+  const SystemSchema* const schema = name.schema.empty() ? system_schema(name.name) : nullptr;
+  if (schema == nullptr) return missing(SqlState::kInvalidSchemaName, "schema", text);
+  return schema->oid;
+}
+
+Result<int64_t> role_number(std::string_view text) {
+  WEIR_TRY(const QualifiedName name, name_from(text));
+  const auto role = std::ranges::find(system_roles(), name.name, &SystemRole::name);
+  if (!name.schema.empty() || role == system_roles().end()) return missing(SqlState::kUndefinedObject, "role", text);
+  return role->oid;
+}
+
+std::string relation_name(int64_t number, const Directory& directory) {
+  const ListedRelation* const relation = directory.relation(number);
+  if (relation == nullptr) return {};
+  const bool is_found = directory.searched(relation->name) == relation;
+  return (is_found ? "" : print_name(relation->schema->name) + ".") + print_name(relation->name);
+}
+
+std::string function_name(int64_t number, bool has_arguments) {
+  const SystemFunction* const function = system_function(number);
+  if (function == nullptr) return {};
+  if (has_arguments) return fmt::format("{}({})", function->name, function->arguments_text());
+  return (system_functions(function->name).size() == 1 ? "" : "pg_catalog.") + std::string(function->name);
+}
+
+std::string role_name(int64_t number) {
+  const auto found = std::ranges::find(system_roles(), number, &SystemRole::oid);
+  return found == system_roles().end() ? "" : std::string(found->name);
+}
+
+std::string schema_name(int64_t number) {
+  const auto found = std::ranges::find(system_schemas(), number, &SystemSchema::oid);
+  return found == system_schemas().end() ? "" : std::string(found->name);
+}
+
+}  // namespace
+
+Result<QualifiedName> name_from(std::string_view text) {
+  const std::unexpected<Error> wrong = fail(SqlState::kInvalidName, "invalid name syntax");
+  std::vector<std::string> parts;
+  bool is_part = true;
+  for (const Token& token : tokens_of(text)) {
+    if (token.kind == TokenKind::kEnd && !is_part) break;
+    const bool is_name = token.kind == TokenKind::kName || token.kind == TokenKind::kQuotedName;
+    if (is_part ? !is_name : !token.is_symbol(".")) return wrong;
+    if (is_part) parts.push_back(token.text);
+    is_part = !is_part;
+  }
+  if (parts.size() == 3 && parts[0] == kDatabase) parts.erase(parts.begin());
+  if (parts.size() == 1) return QualifiedName{"", parts[0]};
+  if (parts.size() == 2) return QualifiedName{parts[0], parts[1]};
+  return fail(SqlState::kSyntaxError, fmt::format("improper qualified name (too many dotted names): {}", text));
+}
+
+Result<int64_t> number_of(Numbered what, std::string_view text, const Directory& directory) {
+  if (text == "-") return 0;
+  if (const std::optional<int64_t> number = digits(text)) return *number;
+  switch (what) {
+    case Numbered::kRelation: return relation_number(text, directory);
+    case Numbered::kType: return type_number(text);
+    case Numbered::kFunction: return function_number(text);
+    case Numbered::kSignature: return signature_number(text);
+    case Numbered::kSchema: return schema_number(text);
+    case Numbered::kRole: return role_number(text);
+    case Numbered::kVector:
+    case Numbered::kNothing: break;
+  }
+  return fail(SqlState::kInvalidTextRepresentation, fmt::format("invalid input syntax for type oid: \"{}\"", text));
+}
+
+std::string name_of(Numbered what, int64_t number, const Directory& directory) {
+  if (number == 0 && what != Numbered::kNothing) return "-";
+  std::string name;
+  switch (what) {
+    case Numbered::kRelation: name = relation_name(number, directory); break;
+    case Numbered::kType: name = system_type(number) == nullptr ? "" : type_text(number, std::nullopt); break;
+    case Numbered::kFunction: name = function_name(number, false); break;
+    case Numbered::kSignature: name = function_name(number, true); break;
+    case Numbered::kSchema: name = schema_name(number); break;
+    case Numbered::kRole: name = role_name(number); break;
+    case Numbered::kVector:
+    case Numbered::kNothing: break;
+  }
+  return name.empty() ? fmt::format("{}", number) : name;
+}
+
+}  // namespace weir::sql

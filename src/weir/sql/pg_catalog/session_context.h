@@ -1,0 +1,74 @@
+// What an ad hoc statement knows of its session, and what it asks the session to do. One per statement.
+//
+// Owner    the session, which shares it with the engine: the session fills it before the call, the engine uses it until the
+//          statement has ended, and then the session reads `effects`. Stored objects never see one.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "weir/sql/pg_catalog/session_activity.h"
+
+namespace weir::sql {
+
+// A row of pg_prepared_statements.
+struct PreparedStatementRow {
+  std::string name;
+  std::string statement;
+  int64_t prepare_time_us = 0;
+  std::vector<int64_t> parameter_types;
+  bool is_from_sql = false;
+};
+
+// Recorded while rows are evaluated, and applied only if the statement succeeds. An operator may emit a row and retract it later,
+// so each effect is counted with the weights of its rows.
+struct SessionEffects {
+  struct SettingChange {
+    std::string name;
+    std::string value;
+    bool is_local = false;
+    friend bool operator==(const SettingChange&, const SettingChange&) = default;
+  };
+  static constexpr size_t kEffectsMax = 1000;  // of each kind
+
+  std::map<std::pair<int32_t, SessionSignal>, int64_t> signals;  // by pid; applied if the count is positive
+  std::vector<SettingChange> settings;
+  std::vector<std::string> warnings;
+  double sleep_seconds = 0;
+  uint64_t sleeps = 0;
+};
+
+struct SessionContext {
+  // From the session.
+  int32_t pid = 0;
+  std::map<std::string, std::string, std::less<>> settings;  // by lowercase name; they hide the server's
+  std::vector<std::shared_ptr<const SessionActivity>> sessions;
+  std::vector<PreparedStatementRow> prepared;
+
+  // From the binder.
+  uint32_t sleep_calls = 0;
+  bool has_signal_call = false;
+  bool has_setting_call = false;
+  // The least LIMIT plus OFFSET above such a call. The calls run below LIMIT, so for more rows than the statement returns.
+  std::optional<uint64_t> rows_max;
+  bool has_offset = false;
+
+  // From the engine, before the statement runs.
+  bool is_running = false;
+  bool is_superuser = false;
+
+  SessionEffects effects;
+
+  bool has_effect_call() const { return sleep_calls > 0 || has_signal_call || has_setting_call; }
+  // Whether `user` may see the details of `session`, and signal it.
+  bool may_control(const SessionActivity& session, const std::string& user) const {
+    return is_superuser || (session.user == user && !session.is_node_owner);
+  }
+};
+
+}  // namespace weir::sql

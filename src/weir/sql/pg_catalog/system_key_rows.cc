@@ -1,0 +1,122 @@
+// The PRIMARY KEYs of tables, each of which is a constraint and an index.
+#include <algorithm>
+
+#include "weir/sql/pg_catalog/system_rows.h"
+#include "weir/sql/pg_catalog/view_text.h"
+
+namespace weir::sql {
+namespace {
+
+// How the values of a type are ordered in an index.
+struct OperatorClass {
+  int64_t oid;
+  std::string_view name;
+  int64_t family;
+  int64_t type;
+};
+constexpr OperatorClass kOperatorClasses[] = {
+    {10003, "bool_ops", 424, 16},        {3124, "int8_ops", 1976, 20},       {1979, "int2_ops", 1976, 21},
+    {1978, "int4_ops", 1976, 23},        {3126, "text_ops", 1994, 25},       {3123, "float8_ops", 1970, 701},
+    {3122, "date_ops", 434, 1082},       {3128, "timestamp_ops", 434, 1114}, {3127, "timestamptz_ops", 434, 1184},
+    {10022, "interval_ops", 1982, 1186}, {3125, "numeric_ops", 1988, 1700},  {10088, "jsonb_ops", 4033, 3802},
+};
+
+void fill_opclass(const Directory&, SystemRows& rows) {
+  constexpr int64_t kBtree = 403;
+  for (const OperatorClass& one : kOperatorClasses) {
+    rows.add().set("oid", one.oid).set("opcmethod", kBtree).set("opcname", one.name).set("opcfamily", one.family);
+    rows.set("opcnamespace", system_schema(kCatalogSchema)->oid).set("opcowner", kOwnerOid).set("opcintype", one.type);
+    rows.set("opcdefault", true);
+  }
+}
+
+std::vector<const ListedRelation*> indexes_of(const Directory& directory) {
+  std::vector<const ListedRelation*> indexes;
+  for (const ListedRelation& relation : directory.relations()) {
+    if (relation.is_index()) indexes.push_back(&relation);
+  }
+  return indexes;
+}
+
+// The numbers of the table's columns.
+std::vector<int64_t> key_columns(const ListedRelation& index) {
+  std::vector<int64_t> columns;
+  for (const size_t column : index.object->key) columns.push_back(static_cast<int64_t>(column) + 1);
+  return columns;
+}
+
+void fill_index(const Directory& directory, SystemRows& rows) {
+  for (const ListedRelation* index : indexes_of(directory)) {
+    std::vector<int64_t> collations, classes;
+    for (const Attribute& attribute : index->attributes()) {
+      collations.push_back(system_type(attribute.type)->collation);
+      const auto found = std::ranges::find(kOperatorClasses, attribute.type, &OperatorClass::type);
+      classes.push_back(found == std::end(kOperatorClasses) ? 0 : found->oid);
+    }
+    const std::vector<int64_t> columns = key_columns(*index);
+    rows.add().set("indexrelid", index->oid).set("indrelid", index->table);
+    rows.set("indnatts", columns.size()).set("indnkeyatts", columns.size());
+    for (const char* is : {"indisunique", "indisprimary", "indimmediate", "indisvalid", "indisready", "indislive"})
+      rows.set(is, true);
+    rows.set_list("indkey", columns).set_list("indcollation", collations).set_list("indclass", classes);
+    rows.set_list("indoption", std::vector<int64_t>(columns.size()));
+  }
+}
+
+void fill_constraint(const Directory& directory, SystemRows& rows) {
+  for (const ListedRelation* index : indexes_of(directory)) {
+    rows.add().set("oid", index->constraint).set("conname", index->name).set("connamespace", index->schema->oid);
+    rows.set("contype", 'p').set("convalidated", true).set("conrelid", index->table).set("conindid", index->oid);
+    rows.set("confupdtype", ' ').set("confdeltype", ' ').set("confmatchtype", ' ').set("conislocal", true);
+    rows.set("connoinherit", true).set_list("conkey", key_columns(*index));
+  }
+}
+
+void fill_indexes(const Directory& directory, SystemRows& rows) {
+  for (const ListedRelation* index : indexes_of(directory)) {
+    rows.add().set("schemaname", index->schema->name).set("tablename", index->object->name).set("indexname", index->name);
+    rows.set("indexdef", index_text(*index));
+  }
+}
+
+SystemRows& add_constraint(const ListedRelation& index, SystemRows& rows) {
+  rows.add().set("constraint_catalog", kDatabase).set("constraint_schema", index.schema->name).set("constraint_name", index.name);
+  return rows.set("table_catalog", kDatabase).set("table_schema", index.schema->name).set("table_name", index.object->name);
+}
+
+void fill_table_constraints(const Directory& directory, SystemRows& rows) {
+  for (const ListedRelation* index : indexes_of(directory)) {
+    add_constraint(*index, rows).set("constraint_type", "PRIMARY KEY").set("is_deferrable", "NO");
+    rows.set("initially_deferred", "NO").set("enforced", "YES");
+  }
+}
+
+void fill_key_usage(const Directory& directory, SystemRows& rows) {
+  for (const ListedRelation* index : indexes_of(directory)) {
+    for (const Attribute& attribute : index->attributes()) {
+      add_constraint(*index, rows).set("column_name", attribute.name).set("ordinal_position", attribute.number);
+    }
+  }
+}
+
+void fill_constraint_usage(const Directory& directory, SystemRows& rows) {
+  for (const ListedRelation* index : indexes_of(directory)) {
+    for (const Attribute& attribute : index->attributes()) add_constraint(*index, rows).set("column_name", attribute.name);
+  }
+}
+
+constexpr SystemTableFiller kKeyTables[] = {
+    {"pg_catalog.pg_index", fill_index},
+    {"pg_catalog.pg_constraint", fill_constraint},
+    {"pg_catalog.pg_indexes", fill_indexes},
+    {"pg_catalog.pg_opclass", fill_opclass},
+    {"information_schema.table_constraints", fill_table_constraints},
+    {"information_schema.key_column_usage", fill_key_usage},
+    {"information_schema.constraint_column_usage", fill_constraint_usage},
+};
+
+}  // namespace
+
+std::span<const SystemTableFiller> key_tables() { return kKeyTables; }
+
+}  // namespace weir::sql

@@ -1,0 +1,87 @@
+#include "weir/sql/pg_catalog/system_relations.h"
+
+#include <algorithm>
+#include <charconv>
+#include <map>
+
+#include <fmt/format.h>
+
+#include "weir/base/assert.h"
+#include "weir/sql/pg_catalog/system_columns.h"
+
+namespace weir::sql {
+namespace {
+
+struct ColumnList {
+  std::string_view schema;
+  std::string_view text;
+  bool is_view;
+  std::string_view type;  // of columns for which it says none
+};
+
+// The domains of information_schema, and the one row that is a value.
+constexpr std::pair<std::string_view, std::string_view> kDomains[] = {
+    {"sql_identifier", "name"}, {"character_data", "varchar"}, {"cardinal_number", "int4"},
+    {"yes_or_no", "varchar"},   {"time_stamp", "timestamptz"}, {"pg_statistic[]", "text[]"},
+};
+
+const SystemType* column_type(std::string_view name) {
+  const auto domain = std::ranges::find(kDomains, name, &std::pair<std::string_view, std::string_view>::first);
+  const SystemType* const type = system_type(domain == std::end(kDomains) ? name : domain->second);
+  WEIR_ASSERT(type != nullptr, name);
+  return type;
+}
+
+SystemColumn column_from(std::string_view word, const ColumnList& list) {
+  const bool is_nullable = list.is_view || word.ends_with('?');
+  if (word.ends_with('?')) word.remove_suffix(1);
+  const size_t colon = word.find(':');
+  return {word.substr(0, colon), column_type(colon == word.npos ? list.type : word.substr(colon + 1)), is_nullable};
+}
+
+void add_relations(const ColumnList& list, std::vector<SystemRelation>& relations) {
+  for (size_t at = 0; (at = list.text.find_first_not_of(" \n", at)) != std::string_view::npos;) {
+    const size_t end = std::min(list.text.find_first_of(" \n", at), list.text.size());
+    const std::string_view word = list.text.substr(at, end - at);
+    at = end;
+    const size_t equals = word.find('=');
+    if (equals == std::string_view::npos) {
+      relations.back().columns.push_back(column_from(word, list));
+      continue;
+    }
+    const std::string_view name = word.substr(0, equals);
+    int64_t oid = 0;
+    std::from_chars(word.data() + equals + 1, word.data() + word.size(), oid);
+    relations.push_back({fmt::format("{}.{}", list.schema, name), list.schema, name, oid, list.is_view, {}});
+  }
+}
+
+}  // namespace
+
+std::span<const SystemRelation> system_relations() {
+  static const std::vector<SystemRelation> relations = [] {
+    std::vector<SystemRelation> made;
+    add_relations({kCatalogSchema, kCatalogTables, false, "oid"}, made);
+    add_relations({kCatalogSchema, kCatalogViews, true, "name"}, made);
+    add_relations({kCatalogSchema, kCatalogCalls, true, "text"}, made);
+    add_relations({kStandardSchema, kStandardTables, false, "sql_identifier"}, made);
+    add_relations({kStandardSchema, kStandardViews, true, "sql_identifier"}, made);
+    return made;
+  }();
+  return relations;
+}
+
+const SystemRelation* system_relation(std::string_view name) {
+  static const std::map<std::string_view, const SystemRelation*> by_name = [] {
+    std::map<std::string_view, const SystemRelation*> made;
+    for (const SystemRelation& relation : system_relations()) {
+      made.emplace(relation.full_name, &relation);
+      if (relation.schema == kCatalogSchema) made.emplace(relation.name, &relation);
+    }
+    return made;
+  }();
+  const auto found = by_name.find(name);
+  return found == by_name.end() ? nullptr : found->second;
+}
+
+}  // namespace weir::sql

@@ -1,0 +1,85 @@
+#include "weir/sql/planner/log_part.h"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+
+namespace weir::sql {
+namespace {
+
+using columnar::TypeKind;
+
+bool is_column(const Term& term, std::string_view name) {
+  return term.kind == Term::Kind::kName && term.words.back().text == name;
+}
+
+// Nothing when it reads a column, or is of another type.
+std::optional<int64_t> constant_of(const SourceText& text, const Term& term, TypeKind wanted) {
+  const Scope nothing = Scope::nothing();
+  const Result<ExpressionPtr> bound = Binder(text, nothing, "WHERE").value(term);
+  if (!bound || (*bound)->parameter() != nullptr) return std::nullopt;
+  // A fraction would be rounded, and 10.5 to beyond itself.
+  const TypeKind is = (*bound)->type().kind;
+  if (wanted == TypeKind::kBigint && !columnar::is_integer(is)) return std::nullopt;
+  const Result<ExpressionPtr> cast = columnar::make_cast(*bound, {wanted});
+  const Result<columnar::Value> value = cast ? columnar::constant(**cast) : fail(cast.error());
+  if (!value || value->is_null()) return std::nullopt;
+  return std::get<int64_t>(value->is);
+}
+
+void raise(std::optional<int64_t>& bound, int64_t to) { bound = std::max(bound.value_or(to), to); }
+
+// `column` is at least `value`, or more.
+void begin_at(const SourceText& text, const Term& column, const Term& value, streams::LogPart& part) {
+  if (is_column(column, "_offset")) {
+    if (const std::optional<int64_t> offset = constant_of(text, value, TypeKind::kBigint))
+      raise(part.offset, std::max<int64_t>(*offset, 0));
+  } else if (is_column(column, "_timestamp")) {
+    constexpr int64_t kUsPerMs = 1000;
+    const std::optional<int64_t> us = constant_of(text, value, TypeKind::kTimestamptz);
+    if (us) raise(part.since_ms, std::max<int64_t>(*us, 0) / kUsPerMs);
+  }
+}
+
+// `column` is below `value`, or perhaps the same. Times have no such end: a later record may be an older one.
+void end_at(const SourceText& text, const Term& column, const Term& value, bool is_included, streams::LogPart& part) {
+  if (!is_column(column, "_offset")) return;
+  const std::optional<int64_t> offset = constant_of(text, value, TypeKind::kBigint);
+  if (!offset || *offset == INT64_MAX) return;
+  const int64_t end = std::max<int64_t>(*offset + (is_included ? 1 : 0), 0);
+  part.end = std::min(part.end.value_or(end), end);
+}
+
+void add(const SourceText& text, const Term& condition, streams::LogPart& part) {
+  if (condition.kind == Term::Kind::kAnd) {
+    for (const TermPtr& one : condition.operands) add(text, *one, part);
+    return;
+  }
+  if (condition.kind == Term::Kind::kBetween && !condition.is_negated) {
+    end_at(text, *condition.operands[0], *condition.operands[2], true, part);
+    return begin_at(text, *condition.operands[0], *condition.operands[1], part);
+  }
+  if (condition.kind != Term::Kind::kInfix || condition.operands.size() != 2) return;
+  const std::string& sign = condition.words[0].text;
+  const Term& left = *condition.operands[0];
+  const Term& right = *condition.operands[1];
+  if (sign == ">" || sign == ">=" || sign == "=") begin_at(text, left, right, part);
+  if (sign == "<" || sign == "<=" || sign == "=") begin_at(text, right, left, part);
+  if (sign == "<" || sign == "<=" || sign == "=") end_at(text, left, right, sign != "<", part);
+  if (sign == ">" || sign == ">=" || sign == "=") end_at(text, right, left, sign != ">", part);
+  if (sign != "=") return;
+  const Term* const value = is_column(left, "_partition") ? &right : is_column(right, "_partition") ? &left : nullptr;
+  if (value == nullptr) return;
+  const std::optional<int64_t> index = constant_of(text, *value, TypeKind::kBigint);
+  if (index) part.partition = index;
+}
+
+}  // namespace
+
+streams::LogPart log_part_of(const SourceText& text, const Term& where) {
+  streams::LogPart part;
+  add(text, where, part);
+  return part;
+}
+
+}  // namespace weir::sql

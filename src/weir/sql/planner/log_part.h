@@ -1,0 +1,12 @@
+// Which part of a topic can hold what a query asks for. Pure.
+#pragma once
+
+#include "weir/sql/binder/binder.h"
+#include "weir/streams/plan.h"
+
+namespace weir::sql {
+
+// From conditions of WHERE on _partition, _offset and _timestamp that all must be true. What cannot be told asks for everything.
+streams::LogPart log_part_of(const SourceText& text, const Term& where);
+
+}  // namespace weir::sql

@@ -1,0 +1,49 @@
+// Bounds the time and memory that planning takes, which could otherwise be exponential in the statement's length: a plan is
+// optimized and executed as a tree, so a WITH query, view or subexpression that is used twice counts twice.
+//
+// Owner    prepare(); the binder and the planner reach it through SourceText.
+// Holds    the limits depend on the statement and the catalog only, so a stored statement passes them again at the next start
+// Errors   kStatementTooComplex
+#pragma once
+
+#include <cstdint>
+#include <span>
+
+#include "weir/sql/parser/source_text.h"
+#include "weir/streams/plan.h"
+
+namespace weir::sql {
+
+inline constexpr uint64_t kPlanStepsMax = 50'000;
+// The columns and expression nodes of all steps of a plan.
+inline constexpr uint64_t kPlanNodesMax = 2'000'000;
+inline constexpr uint64_t kExpressionNodesMax = 1'000'000;
+// Of one statement. Larger constants are computed during execution.
+inline constexpr size_t kFoldedBytesMax = size_t{16} << 20;
+// A value that must be known while the statement is planned, such as one of INSERT ... VALUES.
+inline constexpr size_t kConstantBytesMax = size_t{64} << 20;
+
+// Work, in units of about one expression node visited.
+class PlanningBudget {
+ public:
+  explicit PlanningBudget(size_t text_bytes);
+  void begin_statement(size_t statement_bytes);
+  // False from the first time on that the statement or the whole text has too little left.
+  bool spend(uint64_t work);
+
+ private:
+  int64_t text_left_;
+  int64_t statement_left_ = 0;
+};
+
+// These pass when `text` has no budget: objects of planner version 1 were stored without limits and must load.
+
+// Call it with each expression before anything walks it. `work`: what binding it took.
+Result<void> check_expression(const SourceText& text, Span at, const columnar::Expression& expression, uint64_t work);
+// Call it before anything walks a plan that may have grown by sharing. `conditions` are about to be pushed into it.
+Result<void> check_plan(const SourceText& text, Span at, const streams::PlanNode& plan,
+                        std::span<const columnar::ExpressionPtr> conditions = {});
+// simplified() of steps.h, within the limits.
+Result<streams::PlanPtr> checked_simplified(const SourceText& text, Span at, const streams::PlanPtr& plan);
+
+}  // namespace weir::sql

@@ -1,0 +1,300 @@
+// What stands behind FROM.
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "weir/columnar/time_text.h"
+#include "weir/sql/planner/columns.h"
+#include "weir/sql/planner/query.h"
+#include "weir/sql/planner/stage.h"
+
+namespace weir::sql {
+
+namespace {
+
+constexpr std::string_view kWindowHint = "write INTERVAL '1 hour'";
+
+bool is_time(const columnar::Type& type) {
+  return type.kind == columnar::TypeKind::kTimestamptz || type.kind == columnar::TypeKind::kTimestamp;
+}
+
+bool is_event_time(const PlanNode& plan, size_t column, const Catalog& catalog) {
+  if (!is_time(plan.schema->fields[column].type)) return false;
+  if (plan.inputs.empty()) {
+    const ObjectPtr object = catalog.find(plan.name);
+    return object != nullptr && std::ranges::find(object->event_times, column) != object->event_times.end();
+  }
+  const PlanNode& input = *plan.inputs[0];
+  const size_t before = input.schema->fields.size();
+  switch (plan.kind) {
+    case PlanNode::Kind::kWindow: return column >= before || is_event_time(input, column, catalog);
+    case PlanNode::Kind::kRank:
+    case PlanNode::Kind::kExpand: return column < before && is_event_time(input, column, catalog);
+    case PlanNode::Kind::kUnion:
+      return std::ranges::all_of(plan.inputs, [&](const PlanPtr& one) { return is_event_time(*one, column, catalog); });
+    case PlanNode::Kind::kJoin:
+      return column < before ? is_event_time(input, column, catalog) : is_event_time(*plan.inputs[1], column - before, catalog);
+    default: break;
+  }
+  if (column >= plan.columns.size()) return false;
+  const std::vector<size_t> read = columns_read(*plan.columns[column]);
+  return read.size() == 1 && is_event_time(input, read[0], catalog);
+}
+
+}  // namespace
+
+std::vector<size_t> event_times_of(const PlanNode& plan, const Catalog& catalog) {
+  std::vector<size_t> times;
+  for (size_t i = 0; i < plan.schema->fields.size(); ++i) {
+    if (is_event_time(plan, i, catalog)) times.push_back(i);
+  }
+  return times;
+}
+
+Result<int64_t> bind_duration(const SourceText& text, Span at, const columnar::Value& value, bool may_be_zero) {
+  constexpr int64_t kDayUs = int64_t{24} * 3600 * 1'000'000;
+  constexpr int64_t kDaysMax = 36500;
+  const auto* interval = std::get_if<columnar::Interval>(&value.is);
+  if (interval == nullptr) return text.refuse(at, SqlState::kInvalidParameterValue, "this is no length of time", kWindowHint);
+  if (interval->months != 0)
+    return text.refuse(at, SqlState::kInvalidParameterValue, "months and years have no fixed length",
+                       "write days: INTERVAL '30 days'");
+  if (std::abs(int64_t{interval->days}) > kDaysMax || std::abs(interval->microseconds) > kDaysMax * kDayUs) {
+    return text.refuse(at, SqlState::kInvalidParameterValue, "this time is longer than 100 years");
+  }
+  const int64_t us = interval->days * kDayUs + interval->microseconds;
+  if (us < 0 || (us == 0 && !may_be_zero))
+    return text.refuse(at, SqlState::kInvalidParameterValue,
+                       fmt::format("this time must be {}", may_be_zero ? "0 or more" : "above 0"));
+  return us;
+}
+
+Result<QueryPlanner::Input> QueryPlanner::named(const Word& name) {
+  // public.name is never a query that WITH names.
+  const bool has_schema = !name.is_quoted && text_.at(name.at).contains('.') && !keeps_first_plan();
+  for (size_t i = has_schema ? 0 : with_.size(); i-- > 0;) {
+    if (with_[i].first == name.text) return with_[i].second;
+  }
+  ObjectPtr object = catalog_.find(name.text);
+  const bool is_topic = name.text.starts_with(kTopicsSchema);
+  if (object == nullptr && is_topic) {
+    return text_.refuse(name.at, SqlState::kFeatureNotSupported, "only a query that is asked once reads a topic by its name",
+                        fmt::format("a view reads a source: SHOW CREATE {} proposes one", text_.at(name.at)));
+  }
+  if (object == nullptr) {
+    std::vector<std::string_view> readable;
+    for (const auto& [known, one] : catalog_.all()) {
+      if (one->plan != nullptr && one->kind != ObjectKind::kSystemTable) readable.push_back(known);
+    }
+    std::string hint = hint_of_names(name.text, std::move(readable));
+    if (hint.empty()) hint = "write CREATE SOURCE first";
+    return text_.refuse_relation(name.at, name.text, SqlState::kUndefinedTable,
+                                 fmt::format("relation \"{}\" does not exist", name.text), hint);
+  }
+  if (object->plan == nullptr) {
+    return text_.refuse(name.at, SqlState::kWrongObjectType,
+                        fmt::format("\"{}\" is {}, which cannot be read", name.text, a_kind(object->kind)),
+                        "make a view of its query");
+  }
+  if (is_view_ && object->kind == ObjectKind::kSystemTable) {
+    return text_.refuse(name.at, SqlState::kFeatureNotSupported, "only a query that is asked once reads a system table",
+                        "ask for it when you read the view");
+  }
+  if (std::ranges::find(reads_, name.text) == reads_.end()) reads_.push_back(name.text);
+  Input input;
+  const columnar::SchemaPtr& schema = object->plan->schema;
+  const bool is_topic_read = object->kind == ObjectKind::kSource || object->kind == ObjectKind::kTable;
+  input.query = {.plan = object->plan, .key = object->key, .is_keyed = object->has_key};
+  input.query.has_ambiguous_null_key = object->has_ambiguous_null_key;
+  input.query.shown = schema->fields.size() - (is_topic_read ? streams::kHiddenColumns : object->hidden);
+  const size_t schema_end = name.text.rfind('.');
+  const std::string relation = is_topic ? name.text.substr(kTopicsSchema.size())
+                               : object->kind == ObjectKind::kSystemTable && schema_end != std::string::npos
+                                   ? name.text.substr(schema_end + 1)
+                                   : name.text;
+  input.scope = Scope::of(relation, schema, input.query.shown);
+  input.scope.is_log = is_topic_read && object->key.empty();
+  return input;
+}
+
+Result<QueryPlanner::Input> QueryPlanner::input(const Relation& from) {
+  if (from.join != nullptr) return joined_input(*from.join);
+  if (from.function != nullptr) {
+    // Some functions are system tables: pg_get_keywords().
+    const Word call{from.function->words[0].text + "()", from.function->at};
+    const bool is_table = from.function->operands.empty() && catalog_.find(call.text) != nullptr;
+    if (!is_table) return rows_of(from, nullptr);
+    WEIR_TRY(Input input, named(call));
+    WEIR_CHECK(rename(from, input));
+    return input;
+  }
+  Input input;
+  if (from.query != nullptr) {
+    Outer* const outer = std::exchange(outer_, nullptr);
+    Result<Query> planned = plan_select(*from.query, Place::kWithin);
+    outer_ = outer;
+    if (!planned) return fail(planned.error());
+    input.query = std::move(*planned);
+    // What only its ORDER BY names stays behind.
+    input.scope = Scope::of("", input.query.plan->schema, input.query.shown);
+    input.scope.columns.resize(input.query.shown);
+  } else if (from.name.text.empty()) {
+    input.query.plan = leaf(PlanNode::Kind::kView, "", std::make_shared<const columnar::Schema>());
+    input.scope = Scope::nothing();
+  } else {
+    WEIR_TRY(input, named(from.name));
+  }
+  if (from.window != nullptr) WEIR_CHECK(add_windows(from, input));
+  WEIR_CHECK(rename(from, input));
+  return input;
+}
+
+// AS name (column, ...)
+Result<void> QueryPlanner::rename(const Relation& from, Input& input) const {
+  if (from.alias) {
+    for (ScopeColumn& column : input.scope.columns) column.relation = from.alias->text;
+  }
+  size_t next = 0;
+  for (ScopeColumn& column : input.scope.columns) {
+    if (next == from.column_names.size()) return {};
+    if (column.is_shown) column.name = from.column_names[next++].text;
+  }
+  if (next == from.column_names.size()) return {};
+  return text_.refuse(from.column_names[next].at, SqlState::kInvalidColumnReference,
+                      fmt::format("there are {} columns, but more names", next), "leave it out");
+}
+
+// A function that gives rows: by itself, or for each row of `before`, whose columns it may read. `keeps_empty`: a
+// row for which it gives none stays, as in LEFT JOIN.
+Result<QueryPlanner::Input> QueryPlanner::rows_of(const Relation& from, const Input* before, bool keeps_empty) {
+  const Term& term = *from.function;
+  const std::string& function = term.words[0].text;
+  Input input;
+  if (before != nullptr) {
+    input = *before;
+  } else {
+    input.query.plan = leaf(PlanNode::Kind::kView, "", std::make_shared<const columnar::Schema>());
+    input.scope = Scope::nothing();
+  }
+  input.scope.is_log = false;
+  add_domain(input);  // its arguments may be columns of the query around
+  Stage stage(*this, outer_, false, "FROM");
+  Binder binder(text_, input.scope, "FROM", nullptr, &stage);
+  ExpressionPtr array;
+  std::vector<ExpressionPtr> arrays;
+  if (gives_rows(function)) {
+    WEIR_TRY(array, binder.array_of_rows(term));
+    if (gives_pairs(function)) {
+      WEIR_TRY(ExpressionPtr keys, binder.array_of_rows(term, "jsonb_object_keys"));
+      arrays.push_back(std::move(keys));
+    }
+  } else {  // any other function gives one row
+    WEIR_TRY(array, binder.column_value(term));
+  }
+  if (!stage.is_empty()) {  // subqueries among the arguments
+    const std::vector<ExpressionPtr> by = columns_of(*input.scope.schema);
+    input.query.plan = stage.apply(std::move(input.query.plan), by);
+    array = array->substitute(by);
+    for (ExpressionPtr& one : arrays) one = one->substitute(by);
+  }
+  const size_t first = input.query.plan->schema->fields.size();
+  const std::string name = from.alias ? from.alias->text : function;
+  std::vector<std::string> names = {fresh_name(name)};
+  if (gives_pairs(function)) names.push_back(fresh_name("value"));
+  if (from.has_ordinal) names.push_back(fresh_name("ordinality"));
+  if (gives_rows(function)) {
+    arrays.push_back(std::move(array));
+    if (function == kMatches && keeps_first_plan()) keeps_empty = false;
+    input.query.plan = expanded(std::move(input.query.plan), std::move(arrays), std::move(names), from.has_ordinal, keeps_empty);
+    if (function == kMatches) {
+      std::vector<ExpressionPtr> columns = columns_of(*input.query.plan->schema);
+      std::vector<std::string> all;
+      for (const columnar::Field& field : input.query.plan->schema->fields) all.push_back(field.name);
+      WEIR_TRY(columns[first], columnar::make_cast(columns[first], columnar::array_of(columnar::TypeKind::kText)));
+      input.query.plan = mapped(std::move(input.query.plan), std::move(columns), std::move(all));
+    }
+  } else {
+    std::vector<ExpressionPtr> columns = columns_of(*input.query.plan->schema);
+    std::vector<std::string> all;
+    for (const columnar::Field& field : input.query.plan->schema->fields) all.push_back(field.name);
+    columns.push_back(std::move(array));
+    all.push_back(names[0]);
+    input.query.plan = mapped(std::move(input.query.plan), std::move(columns), std::move(all));
+  }
+  input.query.is_keyed = false;
+  input.query.key.clear();
+  input.scope.schema = input.query.plan->schema;
+  std::vector<std::string> shown = {name};
+  if (gives_pairs(function)) shown = {"key", "value"};
+  if (from.has_ordinal) shown.emplace_back("ordinality");
+  for (size_t i = 0; i < shown.size(); ++i) {
+    if (i < from.column_names.size()) shown[i] = from.column_names[i].text;
+    input.scope.columns.push_back({.relation = name, .name = shown[i], .column = first + i});
+  }
+  return input;
+}
+
+Result<void> QueryPlanner::add_windows(const Relation& from, Input& input) const {
+  const std::string_view function = from.slide != nullptr ? "HOP" : "TUMBLE";
+  const columnar::SchemaPtr before = input.scope.schema;
+  const columnar::Schema& schema = *before;
+  Term name;
+  name.kind = Term::Kind::kName;
+  name.at = from.time_column.at;
+  name.words.push_back(from.time_column);
+  WEIR_TRY(const size_t time, Binder(text_, input.scope, function).column(name));
+  if (!is_time(schema.fields[time].type)) {
+    return text_.refuse(name.at, SqlState::kDatatypeMismatch,
+                        fmt::format("\"{}\" is no time but {}", from.time_column.text, name_of(schema.fields[time].type)),
+                        "windows need a column of type timestamptz or timestamp");
+  }
+  if (!is_event_time(*input.query.plan, time, catalog_)) {
+    const std::string& column = from.time_column.text;
+    return text_.refuse(
+        name.at, SqlState::kInvalidColumnReference,
+        fmt::format("\"{}\" is not the event time of \"{}\", by which windows close", column, from.name.text),
+        fmt::format("write WATERMARK FOR {0} AS {0} into the source, or GROUP BY date_trunc('hour', {0})", column));
+  }
+  for (const std::string_view added : {"window_start", "window_end"}) {
+    if (!schema.find(added)) continue;
+    return text_.refuse(from.name.at, SqlState::kDuplicateColumn,
+                        fmt::format("\"{}\" has a column {} already", from.name.text, added), "give it another name in a view");
+  }
+  const auto length_of = [&](const Term& term) -> Result<int64_t> {
+    const Scope nothing = Scope::nothing();
+    WEIR_TRY(const ExpressionPtr bound, Binder(text_, nothing, function).value(term));
+    ExpressionPtr size = bound;
+    if (size->type().kind == columnar::TypeKind::kUnknown) {
+      Result<ExpressionPtr> interval = columnar::make_cast(size, {columnar::TypeKind::kInterval});
+      if (!interval) return text_.refuse(term.at, interval.error(), kWindowHint);
+      size = std::move(*interval);
+    }
+    const Result<columnar::Value> value = columnar::constant(*size);
+    if (!value) return text_.refuse(term.at, value.error());
+    return bind_duration(text_, term.at, *value, false);
+  };
+  WEIR_TRY(const int64_t window_us, length_of(*from.window));
+  int64_t slide_us = 0;
+  if (from.slide != nullptr) {
+    constexpr int64_t kOverlapsMax = 1000;
+    WEIR_TRY(slide_us, length_of(*from.slide));
+    if (window_us % slide_us != 0 || window_us / slide_us > kOverlapsMax) {
+      return text_.refuse(from.window->at, SqlState::kInvalidParameterValue,
+                          "the length of a window must be a multiple of how often one begins",
+                          fmt::format("at most {} times as long", kOverlapsMax));
+    }
+  }
+  input.query.plan = windowed(input.query.plan, time, window_us, slide_us);
+  // A row is in several windows of HOP.
+  const bool has_overlaps = slide_us != 0 && slide_us != window_us;
+  if (has_overlaps && input.query.is_keyed && !keeps_first_plan()) input.query.key.push_back(schema.fields.size());
+  input.scope.schema = input.query.plan->schema;
+  const std::string relation = input.scope.columns.empty() ? "" : input.scope.columns.front().relation;
+  for (size_t i = 0; i < 2; ++i) {
+    const size_t column = schema.fields.size() + i;
+    input.scope.columns.push_back({.relation = relation, .name = input.scope.schema->fields[column].name, .column = column});
+  }
+  return {};
+}
+
+}  // namespace weir::sql

@@ -1,0 +1,268 @@
+// Relations joined with one another.
+//
+// An outer join takes only conditions that say which rows are partners. One that looks at one side alone becomes a part of that
+// side's key, NULL where it does not hold: such a row has no partner. One that compares the sides otherwise than by = makes a
+// join of its own, and the rows that it left over are added.
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "weir/base/assert.h"
+#include "weir/sql/planner/columns.h"
+#include "weir/sql/planner/planning_budget.h"
+#include "weir/sql/planner/query.h"
+#include "weir/sql/planner/stage.h"
+
+namespace weir::sql {
+
+namespace {
+
+using columnar::TypeKind;
+using streams::JoinKey;
+
+ExpressionPtr true_value() { return columnar::make_literal({{TypeKind::kBoolean}, true}); }
+
+// Conditions of ON by what they look at.
+struct OnParts {
+  std::vector<JoinKey> keys;
+  std::vector<ExpressionPtr> rest;  // of both sides together
+};
+
+OnParts parts_of(const std::vector<ExpressionPtr>& conditions, const PlanNode& left, const PlanNode& right) {
+  const size_t before = left.schema->fields.size();
+  std::vector<ExpressionPtr> to_right(before);
+  std::ranges::move(columns_of(*right.schema), std::back_inserter(to_right));
+  const auto reads = [&](const ExpressionPtr& expression, bool is_left) {
+    const std::vector<size_t> columns = columns_read(*expression);
+    return std::ranges::all_of(columns, [&](size_t column) { return (column < before) == is_left; });
+  };
+  const auto when = [](const ExpressionPtr& condition) {
+    Result<ExpressionPtr> made = columnar::make_case({{condition, true_value()}}, nullptr);
+    WEIR_ASSERT(made.has_value());
+    return std::move(*made);
+  };
+  OnParts parts;
+  for (const ExpressionPtr& condition : conditions) {
+    const columnar::Value* const known = condition->literal();
+    if (known != nullptr && !known->is_null() && std::get<bool>(known->is)) continue;
+    const auto sides = condition->operands();
+    if (condition->function() == "=" && sides.size() == 2 && !columns_read(*sides[0]).empty() &&
+        !columns_read(*sides[1]).empty()) {
+      const size_t first = reads(sides[0], true) && reads(sides[1], false) ? 0 : 1;
+      if (reads(sides[first], true) && reads(sides[1 - first], false)) {
+        parts.keys.push_back({.left = sides[first], .right = sides[1 - first]->substitute(to_right)});
+        continue;
+      }
+    }
+    if (reads(condition, true))
+      parts.keys.push_back({.left = when(condition), .right = true_value()});
+    else if (reads(condition, false))
+      parts.keys.push_back({.left = true_value(), .right = when(condition->substitute(to_right))});
+    else
+      parts.rest.push_back(condition);
+  }
+  return parts;
+}
+
+// A left join whose partners are told by more than equal columns: the pairs, and the rows that are in none.
+PlanPtr left_join_by_rest(const PlanPtr& left, const PlanPtr& right, OnParts parts, const std::string& mark) {
+  const PlanPtr pairs = filtered(joined(left, right, std::move(parts.keys), false, false), parts.rest);
+  const size_t before = left->schema->fields.size();
+  std::vector<ExpressionPtr> columns = columns_of(*pairs->schema);
+  columns.resize(before);
+  std::vector<std::string> names;
+  for (size_t i = 0; i < before; ++i) names.push_back(fmt::format("{} {}", mark, i));
+  Result<columnar::Aggregate> count = columnar::make_aggregate("count", nullptr, false, nullptr);
+  WEIR_ASSERT(count.has_value());
+  names.push_back(mark);
+  const PlanPtr taken = grouped(pairs, std::move(columns), {std::move(*count)}, std::move(names));
+  std::vector<JoinKey> same;
+  for (size_t i = 0; i < before; ++i) {
+    same.push_back({.left = column_of(*left->schema, i), .right = column_of(*taken->schema, i), .is_null_a_value = true});
+  }
+  const PlanPtr all = joined(left, taken, std::move(same), true, false);
+  Result<ExpressionPtr> is_alone = columnar::make_call("is null", {column_of(*all->schema, before * 2)});
+  WEIR_ASSERT(is_alone.has_value());
+  const PlanPtr alone = filtered(all, {std::move(*is_alone)});
+  std::vector<ExpressionPtr> filled = columns_of(*alone->schema);
+  filled.resize(before);
+  std::vector<std::string> shown;
+  for (size_t i = 0; i < pairs->schema->fields.size(); ++i) {
+    if (i >= before) filled.push_back(columnar::make_literal({pairs->schema->fields[i].type, {}}));
+    shown.push_back(pairs->schema->fields[i].name);
+  }
+  return united({pairs, mapped(alone, std::move(filled), std::move(shown))});
+}
+
+// Whether the column is one of a table's PRIMARY KEY, and so never NULL.
+bool is_primary_key(const PlanNode& plan, size_t column) {
+  if (plan.kind == PlanNode::Kind::kLatest) return std::ranges::find(plan.key, column) != plan.key.end();
+  const std::optional<size_t> below = plan.kind == PlanNode::Kind::kMap ? as_column(*plan.columns[column]) : std::nullopt;
+  return below && is_primary_key(*plan.inputs[0], *below);
+}
+
+// The columns of both sides in the order in which they were named, after sides were exchanged.
+PlanPtr turned(const PlanPtr& plan, size_t first) {
+  const std::vector<ExpressionPtr> columns = columns_of(*plan->schema);
+  std::vector<ExpressionPtr> order(columns.begin() + static_cast<ptrdiff_t>(first), columns.end());
+  order.insert(order.end(), columns.begin(), columns.begin() + static_cast<ptrdiff_t>(first));
+  std::vector<std::string> names;
+  for (const ExpressionPtr& column : order) names.push_back(plan->schema->fields[*as_column(*column)].name);
+  return mapped(plan, std::move(order), std::move(names));
+}
+
+}  // namespace
+
+Result<QueryPlanner::Input> QueryPlanner::joined_input(const Join& join) {
+  WEIR_TRY(Input left, input(join.left));
+  if (join.right.function != nullptr) {  // it may read the columns before it
+    const bool is_plain = join.kind == JoinKind::kInner || join.kind == JoinKind::kLeft;
+    if (!is_plain || !join.equal.empty() || join.is_natural)
+      return text_.refuse(join.at, SqlState::kFeatureNotSupported, "a function that gives rows cannot be joined this way",
+                          "write FROM relation, function(...)");
+    // One that reads no column before it is a relation like others, which may be joined in any order.
+    const bool may_be_alone = join.kind == JoinKind::kInner && outer_ == nullptr;
+    Result<Input> alone = may_be_alone ? rows_of(join.right, nullptr) : fail(ErrorCode::kInvalidArgument);
+    if (alone) return joined_inputs(join, std::move(left), *alone);
+    WEIR_TRY(Input rows, rows_of(join.right, &left, join.kind == JoinKind::kLeft));
+    if (join.condition == nullptr) return rows;
+    WEIR_TRY(const std::vector<ExpressionPtr> conditions, Binder(text_, rows.scope, "ON").conditions(*join.condition));
+    const columnar::Value* const known = conditions.size() == 1 ? conditions[0]->literal() : nullptr;
+    const bool is_always = known != nullptr && (keeps_first_plan() || (!known->is_null() && std::get<bool>(known->is)));
+    if (join.kind == JoinKind::kLeft && !is_always)
+      return text_.refuse(join.condition->at, SqlState::kFeatureNotSupported, "here ON takes true only",
+                          "write the condition into WHERE");
+    WEIR_CHECK(check_plan(text_, join.at, *rows.query.plan, conditions));
+    rows.query.plan = filtered(rows.query.plan, conditions);
+    return rows;
+  }
+  WEIR_TRY(const Input right, input(join.right));
+  return joined_inputs(join, std::move(left), right);
+}
+
+Result<QueryPlanner::Input> QueryPlanner::joined_inputs(const Join& join, Input left, const Input& right) {
+  const std::vector<std::string_view> known = left.scope.relations();
+  for (const std::string_view relation : right.scope.relations()) {
+    if (std::ranges::find(known, relation) == known.end()) continue;
+    return text_.refuse(join.right.at, SqlState::kDuplicateAlias,
+                        fmt::format("table name \"{}\" specified more than once", relation),
+                        fmt::format("give one of them another name: {} AS other", relation));
+  }
+  Input both;
+  WEIR_CHECK(join_on(join, left, right, both));
+  // A row of one side that has at most one partner keeps its key.
+  const auto is_found_by_key = [&](const Input& side, bool is_left) {
+    if (!side.query.is_keyed || both.query.plan->kind != PlanNode::Kind::kJoin) return false;
+    return std::ranges::all_of(side.query.key, [&](size_t column) {
+      return std::ranges::any_of(both.query.plan->join_keys, [&](const JoinKey& key) {
+        const ExpressionPtr& own = is_left ? key.left : key.right;
+        return own->literal() == nullptr && as_column(*own) == column;
+      });
+    });
+  };
+  both.query.is_keyed = left.query.is_keyed && right.query.is_keyed;
+  both.query.key = left.query.key;
+  // Without partners, the left row whose key is NULL and the right row whose key is NULL look alike in the key's columns.
+  const auto may_be_null = [](const Input& side) {
+    return std::ranges::none_of(side.query.key, [&](size_t column) { return is_primary_key(*side.query.plan, column); });
+  };
+  both.query.has_ambiguous_null_key =
+      left.query.has_ambiguous_null_key || right.query.has_ambiguous_null_key ||
+      (join.kind == JoinKind::kFull && !keeps_first_plan() && may_be_null(left) && may_be_null(right));
+  if (left.query.is_keyed && (join.kind == JoinKind::kInner || join.kind == JoinKind::kLeft) && is_found_by_key(right, false)) {
+    return both;
+  }
+  for (const size_t column : right.query.key) both.query.key.push_back(left.query.plan->schema->fields.size() + column);
+  if (!both.query.is_keyed) both.query.key.clear();
+  return both;
+}
+
+Result<void> QueryPlanner::join_on(const Join& join, Input& left, const Input& right, Input& both) {
+  const size_t before = left.query.plan->schema->fields.size();
+  const PlanPtr pairs = joined(left.query.plan, right.query.plan, {}, false, false);
+  both.scope.schema = pairs->schema;
+  both.scope.columns = left.scope.columns;
+  for (ScopeColumn column : right.scope.columns) {
+    column.column += before;
+    both.scope.columns.push_back(std::move(column));
+  }
+  std::vector<ExpressionPtr> conditions;
+  WEIR_CHECK(merge_columns(join, left, right, both, conditions));
+  if (join.condition != nullptr) {
+    Stage stage(*this, outer_, false, "ON");
+    WEIR_TRY(conditions, Binder(text_, both.scope, "ON", nullptr, &stage).conditions(*join.condition));
+    if (!stage.is_empty())
+      return text_.refuse(join.condition->at, SqlState::kFeatureNotSupported, "a query cannot stand in ON",
+                          "write the condition into WHERE");
+  }
+  WEIR_CHECK(check_plan(text_, join.at, *pairs, conditions));
+  if (join.kind == JoinKind::kInner) {
+    both.query.plan = filtered(pairs, conditions);
+    return {};
+  }
+  if (join.kind == JoinKind::kRight) {  // a left join with its sides exchanged
+    const size_t after = right.query.plan->schema->fields.size();
+    std::vector<ExpressionPtr> exchanged;
+    const PlanPtr other = joined(right.query.plan, left.query.plan, {}, false, false);
+    for (size_t i = 0; i < before; ++i) exchanged.push_back(column_of(*other->schema, after + i));
+    for (size_t i = 0; i < after; ++i) exchanged.push_back(column_of(*other->schema, i));
+    for (ExpressionPtr& condition : conditions) condition = condition->substitute(exchanged);
+    OnParts parts = parts_of(conditions, *right.query.plan, *left.query.plan);
+    const PlanPtr made = parts.rest.empty()
+                             ? joined(right.query.plan, left.query.plan, std::move(parts.keys), true, false)
+                             : left_join_by_rest(right.query.plan, left.query.plan, std::move(parts), fresh_name("pair"));
+    both.query.plan = turned(made, after);
+    both.scope.schema = both.query.plan->schema;
+    return {};
+  }
+  OnParts parts = parts_of(conditions, *left.query.plan, *right.query.plan);
+  const bool is_full = join.kind == JoinKind::kFull;
+  if (!parts.rest.empty() && is_full) {
+    return text_.refuse(join.condition->at, SqlState::kFeatureNotSupported,
+                        "FULL JOIN is only supported with merge-joinable or hash-joinable join conditions",
+                        "compare columns of both sides with =");
+  }
+  both.query.plan = parts.rest.empty()
+                        ? joined(left.query.plan, right.query.plan, std::move(parts.keys), true, is_full)
+                        : left_join_by_rest(left.query.plan, right.query.plan, std::move(parts), fresh_name("pair"));
+  both.scope.schema = both.query.plan->schema;
+  return {};
+}
+
+// USING and NATURAL: columns of one name are equal, and are one column from then on.
+Result<void> QueryPlanner::merge_columns(const Join& join, const Input& left, const Input& right, Input& both,
+                                         std::vector<ExpressionPtr>& conditions) const {
+  std::vector<Word> names = join.equal;
+  if (join.is_natural) {
+    for (const ScopeColumn& column : left.scope.columns) {
+      const auto is_same = [&](const ScopeColumn& other) { return other.is_shown && other.name == column.name; };
+      if (column.is_shown && std::ranges::any_of(right.scope.columns, is_same)) names.push_back({column.name, join.at});
+    }
+  }
+  if (names.empty()) return {};
+  if (join.kind == JoinKind::kFull)
+    return text_.refuse(join.at, SqlState::kFeatureNotSupported, "FULL JOIN takes ON",
+                        "write ON a.column = b.column, and coalesce(a.column, b.column)");
+  std::vector<ScopeColumn> merged;
+  for (const Word& name : names) {
+    Term term;
+    term.kind = Term::Kind::kName;
+    term.at = name.at;
+    term.words.push_back(name);
+    WEIR_TRY(const size_t a, Binder(text_, left.scope, "USING").column(term));
+    WEIR_TRY(const size_t b, Binder(text_, right.scope, "USING").column(term));
+    const size_t other = left.query.plan->schema->fields.size() + b;
+    Result<ExpressionPtr> equal =
+        columnar::make_call("=", {column_of(*both.scope.schema, a), column_of(*both.scope.schema, other)});
+    if (!equal) return text_.refuse(name.at, equal.error());
+    conditions.push_back(std::move(*equal));
+    for (ScopeColumn& column : both.scope.columns) {
+      if (column.column == a || column.column == other) column.needs_relation = true;
+    }
+    merged.push_back({.relation = "", .name = name.text, .column = join.kind == JoinKind::kRight ? other : a});
+  }
+  both.scope.columns.insert(both.scope.columns.begin(), merged.begin(), merged.end());
+  return {};
+}
+
+}  // namespace weir::sql
