@@ -91,7 +91,7 @@ class Copier {
                    text_of((*batch)->records.back()), consumer.member().identity().generation);
     if (draw_.chance(kAbortPercent)) co_return co_await take_back(consumer, transaction, **batch);
     const Result<void> with =
-        co_await transaction.commit_positions(consumer.committer(), consumer.positions(), patience(kCopierAnswerFor));
+        co_await transaction.send_offsets(consumer.committer(), consumer.positions(), patience(kCopierAnswerFor));
     if (!with) co_return failed("positions", with.error());
     Result<void> committed = co_await transaction.commit(patience(kCopierAnswerFor));
     while (!committed && transaction.state() == TransactionState::kUndecided) {

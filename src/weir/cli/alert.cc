@@ -15,7 +15,7 @@ namespace weir::cli {
 using command::Command;
 using command::iso_text;
 using command::NodeArgs;
-using command::NodeContext;
+using command::NodeClient;
 using command::OptionList;
 using command::printable;
 using command::run_node_command;
@@ -94,15 +94,15 @@ void print_lines(std::string_view text) {
   }
 }
 
-Task<Result<void>> list(NodeContext& node, const AlertArgs& args) {
+Task<Result<void>> list(NodeClient& node, const AlertArgs& args) {
   std::string target = fmt::format("/api/firings?limit={}", args.limit);
   if (args.name) target += "&alert=" + *args.name;
-  WEIR_CO_TRY(const codec::JsonValue answer, co_await node.get(target));
+  WEIR_CO_TRY(const codec::JsonValue response, co_await node.get(target));
   if (args.node.json) {
-    fmt::print("{}\n", command::json_for_output(codec::json_text_of(answer)));
+    fmt::print("{}\n", command::json_for_output(codec::json_text_of(response)));
     co_return Result<void>();
   }
-  const codec::JsonValue* const firings = answer.field("firings");
+  const codec::JsonValue* const firings = response.field("firings");
   Table table({"ID", "ALERT", "STATE", "APPEARED", "ROW"});
   for (const codec::JsonValue& firing : firings->items) {
     table.add({text_of_field(firing, "id"), text_of_field(firing, "alert"), text_of_field(firing, "state"),
@@ -112,7 +112,7 @@ Task<Result<void>> list(NodeContext& node, const AlertArgs& args) {
   co_return Result<void>();
 }
 
-Task<Result<void>> show(NodeContext& node, const AlertArgs& args) {
+Task<Result<void>> show(NodeClient& node, const AlertArgs& args) {
   WEIR_CO_TRY(const codec::JsonValue firing, co_await node.get("/api/firings/" + args.id));
   if (args.node.json) {
     fmt::print("{}\n", command::json_for_output(codec::json_text_of(firing)));
@@ -148,7 +148,7 @@ std::function<int()> declare_list(OptionList& options) {
   options.number("--limit", args->limit, 1, 10'000);
   options.flag("--json", args->node.json);
   command::add_node_options(options, args->node);
-  return [args] { return run_node_command(args->node, [args](NodeContext& node) { return list(node, *args); }); };
+  return [args] { return run_node_command(args->node, [args](NodeClient& node) { return list(node, *args); }); };
 }
 
 std::function<int()> declare_show(OptionList& options) {
@@ -156,7 +156,7 @@ std::function<int()> declare_show(OptionList& options) {
   options.text("id", args->id).required();
   options.flag("--json", args->node.json);
   command::add_node_options(options, args->node);
-  return [args] { return run_node_command(args->node, [args](NodeContext& node) { return show(node, *args); }); };
+  return [args] { return run_node_command(args->node, [args](NodeClient& node) { return show(node, *args); }); };
 }
 
 }  // namespace

@@ -18,12 +18,12 @@ struct LinePlace {
   uint64_t line = 0;
 };
 
-class LineFates {
+class LineOutcomes {
  public:
-  static constexpr size_t kStretchesToldMax = 10;
+  static constexpr size_t kRangesShownMax = 10;
 
   // `inputs` are names as they are told. `has_lines` unless a whole input is a record.
-  LineFates(std::vector<std::string> inputs, bool has_lines) : inputs_(std::move(inputs)), has_lines_(has_lines) {}
+  LineOutcomes(std::vector<std::string> inputs, bool has_lines) : inputs_(std::move(inputs)), has_lines_(has_lines) {}
 
   // In the order in which they were read.
   void stored(LinePlace at);
@@ -34,27 +34,27 @@ class LineFates {
 
   uint64_t stored_count() const { return stored_; }
   // The first refusal, with what is stored all the same. None when there was none.
-  std::optional<Error> refusal() const;
+  std::optional<Error> first_failure() const;
 
  private:
   // Of records one behind the other.
-  struct Stretch {
+  struct LineRange {
     LinePlace first;
     LinePlace last;
   };
-  std::string place(const Stretch& stretch) const;
-  std::string what_is_stored() const;
+  std::string place(const LineRange& range) const;
+  std::string stored_summary() const;
 
   std::vector<std::string> inputs_;
   bool has_lines_;
   uint64_t stored_ = 0;
   uint64_t stored_before_ = 0;  // the first that is not
-  std::vector<Stretch> lost_;
+  std::vector<LineRange> lost_;
   LinePlace last_;
   bool is_last_lost_ = false;
   bool has_more_ = false;
-  std::optional<Error> why_;
-  Stretch refused_;
+  std::optional<Error> error_;
+  LineRange rejected_;
 };
 
 }  // namespace weir::cli

@@ -10,22 +10,22 @@ const Error kNotSent(ErrorCode::kCancelled);
 
 // Property: what is said to be stored is stored, and how to go on is said. Fails when records behind the one that was refused are
 // stored and not told of: somebody who goes on from there stores them twice.
-TEST(LineFates, a_beginning_or_its_holes) {
-  LineFates whole({"a.txt"}, true);
+TEST(LineOutcomes, a_beginning_or_its_holes) {
+  LineOutcomes whole({"a.txt"}, true);
   whole.stored({0, 1});
-  EXPECT_FALSE(whole.refusal());
+  EXPECT_FALSE(whole.first_failure());
 
-  LineFates beginning({"a.txt"}, true);
+  LineOutcomes beginning({"a.txt"}, true);
   beginning.stored({0, 1});
   beginning.stored({0, 3});
   beginning.lost({0, 4}, kTooLarge);
   beginning.lost({0, 5}, kNotSent);
-  EXPECT_EQ(beginning.refusal()->code(), ErrorCode::kMessageTooLarge);
+  EXPECT_EQ(beginning.first_failure()->code(), ErrorCode::kMessageTooLarge);
   EXPECT_EQ(
-      beginning.refusal()->message(),
+      beginning.first_failure()->message(),
       "line 4 of a.txt: too large\n2 records before it are stored, and nothing behind it: tail -n +4 a.txt is what is left");
 
-  LineFates holes({"a.txt", "b.txt"}, true);
+  LineOutcomes holes({"a.txt", "b.txt"}, true);
   holes.stored({0, 1});
   holes.lost({0, 2}, kNotSent);  // to another partition
   holes.lost({0, 3}, kTooLarge);
@@ -34,14 +34,14 @@ TEST(LineFates, a_beginning_or_its_holes) {
   holes.lost({1, 1}, kNotSent);
   holes.stored({1, 2});
   holes.stopped_reading();
-  EXPECT_EQ(holes.refusal()->message(),
+  EXPECT_EQ(holes.first_failure()->message(),
             "lines 3 to 4 of a.txt: too large\nstored: 3 records; not stored: lines 2-4 of a.txt, lines 1 of b.txt, and what "
             "comes behind "
             "line 2 of b.txt");
 
-  LineFates nothing({std::string(kStandardInput)}, true);
+  LineOutcomes nothing({std::string(kStandardInput)}, true);
   nothing.lost({0, 1}, kTooLarge);
-  EXPECT_EQ(nothing.refusal()->message(), "line 1 of standard input: too large\nnothing was stored");
+  EXPECT_EQ(nothing.first_failure()->message(), "line 1 of standard input: too large\nnothing was stored");
 }
 
 }  // namespace

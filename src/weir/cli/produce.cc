@@ -140,7 +140,7 @@ class LineProducer {
     // Why a line was not taken: the broker said so, or it is no record.
     if (!read && read.error().code() != ErrorCode::kCancelled) fates_.lost(lines_.place(), read.error());
     if (!read) fates_.stopped_reading();
-    if (const std::optional<Error> refusal = fates_.refusal()) {
+    if (const std::optional<Error> refusal = fates_.first_failure()) {
       const bool lacks_right = refusal->code() == ErrorCode::kTopicAuthorizationFailed || refusal->code() == ErrorCode::kClusterAuthorizationFailed;
       co_return fail(lacks_right ? refusal->within(fmt::format("topic \"{}\"", args_.topic)) : *refusal);
     }
@@ -222,7 +222,7 @@ class LineProducer {
     // Where this fails, the cluster does it after the timeout.
     if (transaction_->state() != client::TransactionState::kLost) (void)co_await transaction_->abort(after_interrupt());
     co_await take_back();
-    if (fates_.refusal()) co_return fail(ErrorCode::kCancelled);
+    if (fates_.first_failure()) co_return fail(ErrorCode::kCancelled);
     co_return read;
   }
 
@@ -241,9 +241,9 @@ class LineProducer {
   // Once, for the first record whose time looks wrong.
   Task<void> look_at_time(TimestampMs timestamp) {
     if (has_warned_) co_return;
-    if (!knows_retention_) retention_ms_ = co_await retention_of(context_, args_.topic);
+    if (!knows_retention_) retention_ms_ = co_await fetch_retention_ms(context_, args_.topic);
     knows_retention_ = true;
-    const std::optional<std::string> odd = odd_time(timestamp, context_.env.clock.wall_ms(), retention_ms_);
+    const std::optional<std::string> odd = timestamp_warning(timestamp, context_.env.clock.wall_ms(), retention_ms_);
     if (!odd) co_return;
     has_warned_ = true;
     report_warning(fmt::format("line {} of {}: {}", lines_.place().line, lines_.names().at(lines_.place().input), *odd));
@@ -300,8 +300,8 @@ class LineProducer {
   LineRules rules_;
   std::optional<client::Producer> producer_;        // one of these two
   std::optional<client::Transaction> transaction_;
-  LineFates fates_;
-  LineFates committed_;          // before the open transaction
+  LineOutcomes fates_;
+  LineOutcomes committed_;          // before the open transaction
   LinePlace first_;              // of the open transaction
   int64_t in_transaction_ = 0;   // records
   uint64_t transactions_ = 0;    // committed

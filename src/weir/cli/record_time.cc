@@ -15,42 +15,42 @@ using command::kTimespanMaxMs;
 using command::parse_number;
 using command::time_meant;
 
-std::optional<std::string> odd_time(TimestampMs timestamp, TimestampMs now, std::optional<int64_t> retention_ms) {
+std::optional<std::string> timestamp_warning(TimestampMs timestamp, TimestampMs now, std::optional<int64_t> retention_ms) {
   const std::optional<TimestampMs> meant = time_meant(timestamp, now);
-  const bool counts_otherwise = meant && *meant != timestamp;
-  const bool goes_at_once = retention_ms && timestamp < now - *retention_ms;
-  if (!counts_otherwise && !goes_at_once) return std::nullopt;
+  const bool has_other_unit = meant && *meant != timestamp;
+  const bool is_expired = retention_ms && timestamp < now - *retention_ms;
+  if (!has_other_unit && !is_expired) return std::nullopt;
   const std::string date = iso_text(timestamp);
-  std::string sentence = fmt::format("its timestamp {} is {}", timestamp, date.ends_with('Z') ? date : "in no calendar");
-  if (goes_at_once) {
-    const Duration kept(std::min(*retention_ms, kTimespanMaxMs) * 1'000'000);
-    const auto days = static_cast<uint64_t>(kept / std::chrono::days(1));
-    sentence += fmt::format(": the topic keeps records for {}, so it is deleted soon",
-                            days > 1 ? counted(days, "day") : duration_text(kept));
+  std::string message = fmt::format("its timestamp {} is {}", timestamp, date.ends_with('Z') ? date : "in no calendar");
+  if (is_expired) {
+    const Duration retention(std::min(*retention_ms, kTimespanMaxMs) * 1'000'000);
+    const auto days = static_cast<uint64_t>(retention / std::chrono::days(1));
+    message += fmt::format(": the topic keeps records for {}, so it is deleted soon",
+                           days > 1 ? counted(days, "day") : duration_text(retention));
   }
-  if (counts_otherwise)
-    sentence += fmt::format("\nmilliseconds since 1970 are wanted; did you mean {}, {}?", *meant, iso_text(*meant));
-  return sentence;
+  if (has_other_unit)
+    message += fmt::format("\nmilliseconds since 1970 are wanted; did you mean {}, {}?", *meant, iso_text(*meant));
+  return message;
 }
 
-std::optional<int64_t> kept_by_time(const TopicOptions& options) {
+std::optional<int64_t> time_retention_ms(const TopicOptions& options) {
   const auto value_of = [&](std::string_view name) {
     const auto found = options.find(name);
     return found == options.end() ? std::string() : found->second;
   };
   if (!value_of("cleanup.policy").contains("delete") || value_of("message.timestamp.type") == "LogAppendTime")
     return std::nullopt;
-  const Result<int64_t> kept = parse_number<int64_t>(value_of("retention.ms"), {0});
-  return kept ? std::optional(*kept) : std::nullopt;
+  const Result<int64_t> retention = parse_number<int64_t>(value_of("retention.ms"), {0});
+  return retention ? std::optional(*retention) : std::nullopt;
 }
 
-Task<std::optional<int64_t>> retention_of(ClientContext& context, std::string topic) {
+Task<std::optional<int64_t>> fetch_retention_ms(ClientContext& context, std::string topic) {
   const auto entries =
       co_await context.admin.describe_configs({client::ResourceType::kTopic, std::move(topic)}, context.patience());
   TopicOptions options;
   for (const client::ConfigEntry& one : entries.value_or(std::vector<client::ConfigEntry>()))
     options[one.name] = one.value.value_or("");
-  co_return kept_by_time(options);
+  co_return time_retention_ms(options);
 }
 
 }  // namespace weir::cli

@@ -21,7 +21,7 @@ using command::Command;
 using command::kFailed;
 using command::kUsage;
 using command::NodeArgs;
-using command::NodeContext;
+using command::NodeClient;
 using command::OptionList;
 using command::read_text_file;
 using command::report;
@@ -75,18 +75,18 @@ std::string percent_encoded(std::string_view text) {
   return out;
 }
 
-Task<Result<LoadResponse>> post_sql(NodeContext& node, LoadRequest request, bool is_dry_run) {
+Task<Result<LoadResponse>> post_sql(NodeClient& node, LoadRequest request, bool is_dry_run) {
   std::string query;
   if (!request.unit.empty()) query += "&unit=" + percent_encoded(request.unit);
   if (!request.path.empty()) query += "&file=" + percent_encoded(request.path);
   if (is_dry_run) query += "&dry_run=true";
   if (!query.empty()) query[0] = '?';
-  WEIR_CO_TRY(const std::string body, co_await node.ask("POST", "/sql" + query, std::move(request.sql), "application/sql"));
+  WEIR_CO_TRY(const std::string body, co_await node.call("POST", "/sql" + query, std::move(request.sql), "application/sql"));
   co_return parse_load_response(body);
 }
 
 // An earlier version ignores the parameter and would execute the text, so it is first tried with one that changes nothing.
-Task<Result<bool>> supports_dry_run(NodeContext& node) {
+Task<Result<bool>> supports_dry_run(NodeClient& node) {
   LoadRequest probe{.sql = "SHOW SINKS", .unit = {}, .path = {}};
   WEIR_CO_TRY(const LoadResponse response, co_await post_sql(node, std::move(probe), true));
   co_return response.is_dry_run;
@@ -97,7 +97,7 @@ void print_response(const LoadResponse& response) {
   fmt::print("{}", command::text_for_output(output_of(response)));
 }
 
-Task<Result<void>> preview(NodeContext& node, const LoadRequest& request) {
+Task<Result<void>> preview(NodeClient& node, const LoadRequest& request) {
   WEIR_CO_TRY(const bool is_supported, co_await supports_dry_run(node));
   if (!is_supported) co_return fail(ErrorCode::kInvalidArgument, "this server does not support --dry-run; nothing was changed");
   WEIR_CO_TRY(const LoadResponse response, co_await post_sql(node, request, true));
@@ -106,7 +106,7 @@ Task<Result<void>> preview(NodeContext& node, const LoadRequest& request) {
 }
 
 // Sets `views` to those that loading would rebuild without all of their records.
-Task<Result<void>> find_views_at_risk(NodeContext& node, const LoadRequest& request, std::vector<std::string>& views) {
+Task<Result<void>> find_views_at_risk(NodeClient& node, const LoadRequest& request, std::vector<std::string>& views) {
   WEIR_CO_TRY(const bool is_supported, co_await supports_dry_run(node));
   if (!is_supported) co_return Result<void>();
   WEIR_CO_TRY(const LoadResponse response, co_await post_sql(node, request, true));
@@ -114,7 +114,7 @@ Task<Result<void>> find_views_at_risk(NodeContext& node, const LoadRequest& requ
   co_return Result<void>();
 }
 
-Task<Result<void>> load(NodeContext& node, const LoadRequest& request) {
+Task<Result<void>> load(NodeClient& node, const LoadRequest& request) {
   WEIR_CO_TRY(const LoadResponse response, co_await post_sql(node, request, false));
   print_response(response);
   co_return Result<void>();
@@ -123,7 +123,7 @@ Task<Result<void>> load(NodeContext& node, const LoadRequest& request) {
 // An exit code. The question is asked between two commands, so that Ctrl-C ends it as it ends any program.
 int confirm_rebuild(const NodeArgs& args, const LoadRequest& request) {
   std::vector<std::string> views;
-  const int code = run_node_command(args, [&](NodeContext& node) { return find_views_at_risk(node, request, views); });
+  const int code = run_node_command(args, [&](NodeClient& node) { return find_views_at_risk(node, request, views); });
   if (code != command::kDone || views.empty()) return code;
   command::report_warning(
       fmt::format("the topics have lost records, which will be missing after rebuilding {}", fmt::join(views, ", ")));
@@ -160,13 +160,13 @@ int run_load(const LoadArgs& args) {
     report(request.error());
     return kFailed;
   }
-  if (args.is_dry_run) return run_node_command(args.node, [&](NodeContext& node) { return preview(node, *request); });
+  if (args.is_dry_run) return run_node_command(args.node, [&](NodeClient& node) { return preview(node, *request); });
   const bool can_ask = !args.is_confirmed && ::isatty(STDIN_FILENO) == 1 && ::isatty(STDERR_FILENO) == 1;
   // Queries and INSERT rebuild nothing, and have no dry run.
   if (can_ask && !sql::outline_of(request->sql).asks) {
     if (const int code = confirm_rebuild(args.node, *request); code != command::kDone) return code;
   }
-  return run_node_command(args.node, [&](NodeContext& node) { return load(node, *request); });
+  return run_node_command(args.node, [&](NodeClient& node) { return load(node, *request); });
 }
 
 std::function<int()> declare_load(OptionList& options) {

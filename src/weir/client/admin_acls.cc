@@ -15,7 +15,7 @@ Error access_error(ErrorCode code, const std::optional<std::string>& message) {
 
 // Answers name what a rule is of in one structure, who it is for in another or the same.
 template <typename Resource, typename Acl>
-AccessRule rule_of(const Resource& resource, const Acl& acl) {
+AclBinding rule_of(const Resource& resource, const Acl& acl) {
   return {.resource_type = resource.resource_type,
           .resource = resource.resource_name,
           .pattern_type = resource.pattern_type,
@@ -27,7 +27,7 @@ AccessRule rule_of(const Resource& resource, const Acl& acl) {
 
 }  // namespace
 
-Task<Result<std::vector<AccessRule>>> list_rules(Cluster& cluster, AccessFilter filter, Patience patience) {
+Task<Result<std::vector<AclBinding>>> describe_acls(Cluster& cluster, AclFilter filter, Patience patience) {
   protocol::DescribeAclsRequest request;
   request.resource_type_filter = filter.resource_type;
   request.resource_name_filter = std::move(filter.resource);
@@ -36,10 +36,10 @@ Task<Result<std::vector<AccessRule>>> list_rules(Cluster& cluster, AccessFilter 
   request.host_filter = std::move(filter.host);
   request.operation = filter.operation;
   request.permission_type = filter.permission;
-  WEIR_CO_TRY(const protocol::DescribeAclsResponse answer, co_await cluster.call_any(std::move(request), patience));
-  if (answer.error_code != ErrorCode::kNone) co_return fail(access_error(answer.error_code, answer.error_message));
-  std::vector<AccessRule> rules;
-  for (const auto& resource : answer.resources) {
+  WEIR_CO_TRY(const protocol::DescribeAclsResponse response, co_await cluster.call_any(std::move(request), patience));
+  if (response.error_code != ErrorCode::kNone) co_return fail(access_error(response.error_code, response.error_message));
+  std::vector<AclBinding> rules;
+  for (const auto& resource : response.resources) {
     for (const auto& acl : resource.acls) {
       rules.push_back(rule_of(resource, acl));
     }
@@ -48,9 +48,9 @@ Task<Result<std::vector<AccessRule>>> list_rules(Cluster& cluster, AccessFilter 
   co_return rules;
 }
 
-Task<Result<void>> add_rules(Cluster& cluster, std::vector<AccessRule> rules, Patience patience) {
+Task<Result<void>> create_acls(Cluster& cluster, std::vector<AclBinding> rules, Patience patience) {
   protocol::CreateAclsRequest request;
-  for (AccessRule& rule : rules) {
+  for (AclBinding& rule : rules) {
     request.creations.push_back({.resource_type = rule.resource_type,
                                  .resource_name = std::move(rule.resource),
                                  .resource_pattern_type = rule.pattern_type,
@@ -59,16 +59,16 @@ Task<Result<void>> add_rules(Cluster& cluster, std::vector<AccessRule> rules, Pa
                                  .operation = rule.operation,
                                  .permission_type = rule.permission});
   }
-  WEIR_CO_TRY(const protocol::CreateAclsResponse answer, co_await cluster.call_any(std::move(request), patience));
-  for (const auto& result : answer.results) {
+  WEIR_CO_TRY(const protocol::CreateAclsResponse response, co_await cluster.call_any(std::move(request), patience));
+  for (const auto& result : response.results) {
     if (result.error_code != ErrorCode::kNone) co_return fail(access_error(result.error_code, result.error_message));
   }
   co_return Result<void>();
 }
 
-Task<Result<std::vector<AccessRule>>> remove_rules(Cluster& cluster, std::vector<AccessFilter> filters, Patience patience) {
+Task<Result<std::vector<AclBinding>>> delete_acls(Cluster& cluster, std::vector<AclFilter> filters, Patience patience) {
   protocol::DeleteAclsRequest request;
-  for (AccessFilter& filter : filters) {
+  for (AclFilter& filter : filters) {
     request.filters.push_back({.resource_type_filter = filter.resource_type,
                                .resource_name_filter = std::move(filter.resource),
                                .pattern_type_filter = filter.pattern_type,
@@ -77,9 +77,9 @@ Task<Result<std::vector<AccessRule>>> remove_rules(Cluster& cluster, std::vector
                                .operation = filter.operation,
                                .permission_type = filter.permission});
   }
-  WEIR_CO_TRY(const protocol::DeleteAclsResponse answer, co_await cluster.call_any(std::move(request), patience));
-  std::vector<AccessRule> gone;
-  for (const auto& result : answer.filter_results) {
+  WEIR_CO_TRY(const protocol::DeleteAclsResponse response, co_await cluster.call_any(std::move(request), patience));
+  std::vector<AclBinding> gone;
+  for (const auto& result : response.filter_results) {
     if (result.error_code != ErrorCode::kNone) co_return fail(access_error(result.error_code, result.error_message));
     for (const auto& acl : result.matching_acls) {
       if (acl.error_code != ErrorCode::kNone) co_return fail(access_error(acl.error_code, acl.error_message));

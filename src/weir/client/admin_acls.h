@@ -16,7 +16,7 @@
 namespace weir::client {
 
 // With Kafka's numbers.
-struct AccessRule {
+struct AclBinding {
   int8_t resource_type = 0;
   std::string resource;
   int8_t pattern_type = 0;
@@ -25,11 +25,11 @@ struct AccessRule {
   int8_t operation = 0;
   int8_t permission = 0;
 
-  friend auto operator<=>(const AccessRule&, const AccessRule&) = default;
+  friend auto operator<=>(const AclBinding&, const AclBinding&) = default;
 };
 
 // Numbers that stand for all are 1, of a pattern also 2: each rule that holds for `resource`.
-struct AccessFilter {
+struct AclFilter {
   int8_t resource_type = 1;
   std::optional<std::string> resource;
   int8_t pattern_type = 1;
@@ -40,10 +40,10 @@ struct AccessFilter {
 };
 
 // Sorted.
-Task<Result<std::vector<AccessRule>>> list_rules(Cluster& cluster, AccessFilter filter, Patience patience);
+Task<Result<std::vector<AclBinding>>> describe_acls(Cluster& cluster, AclFilter filter, Patience patience);
 // One that is there already stays. Some may have been added when one is refused.
-Task<Result<void>> add_rules(Cluster& cluster, std::vector<AccessRule> rules, Patience patience);
+Task<Result<void>> create_acls(Cluster& cluster, std::vector<AclBinding> rules, Patience patience);
 // The rules that went.
-Task<Result<std::vector<AccessRule>>> remove_rules(Cluster& cluster, std::vector<AccessFilter> filters, Patience patience);
+Task<Result<std::vector<AclBinding>>> delete_acls(Cluster& cluster, std::vector<AclFilter> filters, Patience patience);
 
 }  // namespace weir::client

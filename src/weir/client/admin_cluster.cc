@@ -21,24 +21,24 @@ constexpr int16_t kFirstWithFenced = 2;
 constexpr int8_t kPreferred = 0;
 constexpr int64_t kCaughtUpWithinMs = 3'000;  // voters fetch at least every 500 ms
 
-std::unexpected<Error> told(ErrorCode code, const std::optional<std::string>& message) {
+std::unexpected<Error> broker_error(ErrorCode code, const std::optional<std::string>& message) {
   return message && !message->empty() ? fail(code, *message) : fail(code, std::string(name_of(code)));
 }
 
 template <typename Response>
-std::optional<std::string> message_of(const Response& answer) {
-  if constexpr (requires { answer.error_message; }) return answer.error_message;
+std::optional<std::string> message_of(const Response& response) {
+  if constexpr (requires { response.error_message; }) return response.error_message;
   return std::nullopt;
 }
 
 template <typename Response>
 std::optional<Error> controller_error(const Response& response) {
-  if (response.error_code != ErrorCode::kNone) return told(response.error_code, message_of(response)).error();
+  if (response.error_code != ErrorCode::kNone) return broker_error(response.error_code, message_of(response)).error();
   // During a controller failover, DescribeQuorum reports NOT_LEADER_OR_FOLLOWER for its one partition.
   if constexpr (std::is_same_v<Response, protocol::DescribeQuorumResponse>) {
     for (const auto& topic : response.topics) {
       for (const auto& partition : topic.partitions) {
-        if (partition.error_code != ErrorCode::kNone) return told(partition.error_code, partition.error_message).error();
+        if (partition.error_code != ErrorCode::kNone) return broker_error(partition.error_code, partition.error_message).error();
       }
     }
   }
@@ -47,11 +47,11 @@ std::optional<Error> controller_error(const Response& response) {
 
 // A controller that just changed, or has too much to do, is asked again.
 template <typename Request>
-Task<Result<typename Request::Response>> ask_controller(Cluster& cluster, Request request, Patience patience) {
+Task<Result<typename Request::Response>> call_controller(Cluster& cluster, Request request, Patience patience) {
   for (int attempt = 0;; ++attempt) {
-    WEIR_CO_TRY(typename Request::Response answer, co_await cluster.call_any(request, patience));
-    std::optional<Error> why = controller_error(answer);
-    if (!why) co_return answer;
+    WEIR_CO_TRY(typename Request::Response response, co_await cluster.call_any(request, patience));
+    std::optional<Error> why = controller_error(response);
+    if (!why) co_return response;
     if (reaction_to(why->code()) == Reaction::kFail) co_return fail(std::move(*why));
     WEIR_CO_CHECK(co_await cluster.back_off(attempt, std::move(*why), patience));
   }
@@ -85,10 +85,10 @@ Task<Result<std::vector<RegisteredBroker>>> ClusterAdmin::brokers(Patience patie
   WEIR_CO_TRY(const int16_t version, connection->version_of(protocol::ApiKey::kDescribeCluster));
   protocol::DescribeClusterRequest request;
   request.include_fenced_brokers = version >= kFirstWithFenced;
-  WEIR_CO_TRY(const auto answer, co_await connection->call(request, cluster_.one_attempt(patience)));
-  if (answer.error_code != ErrorCode::kNone) co_return told(answer.error_code, answer.error_message);
+  WEIR_CO_TRY(const auto response, co_await connection->call(request, cluster_.one_attempt(patience)));
+  if (response.error_code != ErrorCode::kNone) co_return broker_error(response.error_code, response.error_message);
   std::vector<RegisteredBroker> found;
-  for (const auto& broker : answer.brokers) {
+  for (const auto& broker : response.brokers) {
     found.push_back({broker.broker_id, {broker.host, static_cast<uint16_t>(broker.port)}, broker.rack, broker.is_fenced});
   }
   std::ranges::sort(found, {}, &RegisteredBroker::id);
@@ -98,13 +98,13 @@ Task<Result<std::vector<RegisteredBroker>>> ClusterAdmin::brokers(Patience patie
 Task<Result<QuorumState>> ClusterAdmin::quorum(Patience patience) {
   protocol::DescribeQuorumRequest request;
   request.topics.push_back({.topic_name = std::string(kMetadataTopic), .partitions = {{PartitionIndex(0)}}});
-  WEIR_CO_TRY(const auto answer, co_await ask_controller(cluster_, std::move(request), patience));
-  if (answer.topics.size() != 1 || answer.topics[0].partitions.size() != 1)
+  WEIR_CO_TRY(const auto response, co_await call_controller(cluster_, std::move(request), patience));
+  if (response.topics.size() != 1 || response.topics[0].partitions.size() != 1)
     co_return fail(ErrorCode::kMalformedFrame, "the cluster does not describe its quorum");
-  const auto& told_of = answer.topics[0].partitions[0];
-  QuorumState state{.leader = told_of.leader_id, .epoch = told_of.leader_epoch};
-  for (const auto& voter : told_of.current_voters) state.voters.push_back(replica_of(voter));
-  for (const auto& observer : told_of.observers) state.observers.push_back(replica_of(observer));
+  const auto& partition = response.topics[0].partitions[0];
+  QuorumState state{.leader = partition.leader_id, .epoch = partition.leader_epoch};
+  for (const auto& voter : partition.current_voters) state.voters.push_back(replica_of(voter));
+  for (const auto& observer : partition.observers) state.observers.push_back(replica_of(observer));
   std::ranges::sort(state.voters, {}, &QuorumReplica::id);
   std::ranges::sort(state.observers, {}, &QuorumReplica::id);
   co_return state;
@@ -126,24 +126,24 @@ Task<Result<void>> ClusterAdmin::reassign_some(std::vector<Placement> wanted, Pa
     if (request.topics.empty() || request.topics.back().name != one.topic) request.topics.emplace_back().name = one.topic;
     request.topics.back().partitions.push_back({.partition_index = one.partition, .replicas = std::move(one.replicas)});
   }
-  WEIR_CO_TRY(const auto answer, co_await ask_controller(cluster_, std::move(request), patience));
-  for (const auto& topic : answer.responses) {
+  WEIR_CO_TRY(const auto response, co_await call_controller(cluster_, std::move(request), patience));
+  for (const auto& topic : response.responses) {
     for (const auto& partition : topic.partitions) {
       if (partition.error_code == ErrorCode::kNone) continue;
-      const Error why = told(partition.error_code, partition.error_message).error();
+      const Error why = broker_error(partition.error_code, partition.error_message).error();
       co_return fail(why.code(), fmt::format("{}-{} cannot be moved: {}", topic.name, partition.partition_index, why.message()));
     }
   }
   co_return Result<void>();
 }
 
-Task<Result<size_t>> ClusterAdmin::moves_under_way(Patience patience) {
+Task<Result<size_t>> ClusterAdmin::count_reassignments(Patience patience) {
   protocol::ListPartitionReassignmentsRequest request;
   request.topics.reset();
   request.timeout_ms = kMoveTimeoutMs;
-  WEIR_CO_TRY(const auto answer, co_await ask_controller(cluster_, std::move(request), patience));
+  WEIR_CO_TRY(const auto response, co_await call_controller(cluster_, std::move(request), patience));
   size_t count = 0;
-  for (const auto& topic : answer.topics) count += topic.partitions.size();
+  for (const auto& topic : response.topics) count += topic.partitions.size();
   co_return count;
 }
 
@@ -153,7 +153,7 @@ Task<Result<void>> ClusterAdmin::elect_preferred_leaders(Patience patience) {
   request.topic_partitions.reset();
   request.timeout_ms = kMoveTimeoutMs;
   // Each partition has its own error; those that need no election, or whose preferred leader is not in sync, stay as they are.
-  WEIR_CO_CHECK(co_await ask_controller(cluster_, std::move(request), patience));
+  WEIR_CO_CHECK(co_await call_controller(cluster_, std::move(request), patience));
   co_return Result<void>();
 }
 
@@ -162,17 +162,17 @@ Task<Result<void>> ClusterAdmin::remove_voter(QuorumReplica voter, Patience pati
   request.cluster_id = cluster_.cluster_id();
   request.voter_id = voter.id;
   request.voter_directory_id = voter.directory_id;
-  const auto answer = co_await ask_controller(cluster_, std::move(request), patience);
+  const auto response = co_await call_controller(cluster_, std::move(request), patience);
   // It was there a moment ago: the answer to our first attempt was lost.
-  if (!answer && answer.error().code() != ErrorCode::kVoterNotFound) co_return fail(answer.error());
+  if (!response && response.error().code() != ErrorCode::kVoterNotFound) co_return fail(response.error());
   co_return Result<void>();
 }
 
 Task<Result<void>> ClusterAdmin::unregister(BrokerId id, Patience patience) {
   protocol::UnregisterBrokerRequest request;
   request.broker_id = id;
-  const auto answer = co_await ask_controller(cluster_, request, patience);
-  if (!answer && answer.error().code() != ErrorCode::kBrokerIdNotRegistered) co_return fail(answer.error());
+  const auto response = co_await call_controller(cluster_, request, patience);
+  if (!response && response.error().code() != ErrorCode::kBrokerIdNotRegistered) co_return fail(response.error());
   co_return Result<void>();
 }
 

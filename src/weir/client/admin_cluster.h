@@ -59,7 +59,7 @@ class ClusterAdmin {
   // error goes on.
   Task<Result<void>> reassign(std::vector<Placement> wanted, Patience patience);
   // How many partitions are being moved.
-  Task<Result<size_t>> moves_under_way(Patience patience);
+  Task<Result<size_t>> count_reassignments(Patience patience);
   // Lets preferred leaders lead, of every partition, where they are in sync.
   Task<Result<void>> elect_preferred_leaders(Patience patience);
   Task<Result<void>> remove_voter(QuorumReplica voter, Patience patience);

@@ -13,17 +13,17 @@
 namespace weir::client {
 
 // "user", "client-id" or "ip", and a name; none: any that has no quota of its own.
-using QuotaSubject = std::vector<std::pair<std::string, std::optional<std::string>>>;
+using QuotaEntity = std::vector<std::pair<std::string, std::optional<std::string>>>;
 
 struct QuotaEntry {
-  QuotaSubject subject;
+  QuotaEntity entity;
   std::vector<std::pair<std::string, double>> quotas;  // by Kafka's names
 };
 
 // Sorted by subject.
 Task<Result<std::vector<QuotaEntry>>> describe_quotas(Cluster& cluster, Patience patience);
 // A quota without a value is taken away.
-Task<Result<void>> alter_quotas(Cluster& cluster, QuotaSubject subject,
+Task<Result<void>> alter_quotas(Cluster& cluster, QuotaEntity entity,
                                 std::vector<std::pair<std::string, std::optional<double>>> quotas, Patience patience);
 
 }  // namespace weir::client

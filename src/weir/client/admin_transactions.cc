@@ -29,10 +29,10 @@ bool is_open(int8_t status) {
   return status == kStatusOngoing || status == kStatusPrepareCommit || status == kStatusPrepareAbort;
 }
 
-ErrorCode code_of_first_transaction(const protocol::DescribeTransactionsResponse& answer) {
-  return answer.transaction_states.empty() ? ErrorCode::kNone : answer.transaction_states.front().error_code;
+ErrorCode code_of_first_transaction(const protocol::DescribeTransactionsResponse& response) {
+  return response.transaction_states.empty() ? ErrorCode::kNone : response.transaction_states.front().error_code;
 }
-ErrorCode code_of_fencing(const protocol::InitProducerIdResponse& answer) { return answer.error_code; }
+ErrorCode code_of_fencing(const protocol::InitProducerIdResponse& response) { return response.error_code; }
 
 // Keeps in `open` the transactional ids that have a transaction of `producer` open, as this record says. Errors: kMalformedFrame.
 Result<void> follow(const record::Record& record, ProducerId producer, std::set<std::string>& open) {
@@ -43,8 +43,8 @@ Result<void> follow(const record::Record& record, ProducerId producer, std::set<
   open.erase(key.transactional_id);
   if (!record.value) return {};
   WEIR_TRY(const auto value, protocol::decode_value<protocol::TransactionLogValue>(*record.value));
-  const bool is_his = value.producer_id == producer || value.previous_producer_id == producer;
-  if (is_his && is_open(value.transaction_status)) open.insert(key.transactional_id);
+  const bool is_of_producer = value.producer_id == producer || value.previous_producer_id == producer;
+  if (is_of_producer && is_open(value.transaction_status)) open.insert(key.transactional_id);
   return {};
 }
 
@@ -58,10 +58,10 @@ Task<Result<std::vector<ListedTransaction>>> TransactionAdmin::list(std::optiona
   std::vector<ListedTransaction> found;
   for (const Broker& broker : brokers) {
     for (int attempt = 0;; ++attempt) {
-      const auto answer = co_await cluster_.call(broker.endpoint, rpc::Lane::kQuick, request, cluster_.one_attempt(patience));
-      const Error last = answer ? Error(answer->error_code) : answer.error();
+      const auto response = co_await cluster_.call(broker.endpoint, rpc::Lane::kQuick, request, cluster_.one_attempt(patience));
+      const Error last = response ? Error(response->error_code) : response.error();
       if (last.code() == ErrorCode::kNone) {
-        for (const auto& one : answer->transaction_states)
+        for (const auto& one : response->transaction_states)
           found.push_back({one.transactional_id, one.producer_id, one.transaction_state, broker.id});
         break;
       }
@@ -77,14 +77,14 @@ Task<Result<TransactionDescription>> TransactionAdmin::describe(std::string id, 
   CoordinatorLink coordinator(cluster_, id, Coordinated::kTransactionalId);
   protocol::DescribeTransactionsRequest request;
   request.transactional_ids.push_back(id);
-  WEIR_CO_TRY(const auto answer, co_await coordinator.call(std::move(request), &code_of_first_transaction, patience));
-  if (answer.transaction_states.size() != 1)
+  WEIR_CO_TRY(const auto response, co_await coordinator.call(std::move(request), &code_of_first_transaction, patience));
+  if (response.transaction_states.size() != 1)
     co_return fail(ErrorCode::kMalformedFrame, "the broker answered for other transactional ids");
-  const auto& found = answer.transaction_states.front();
+  const auto& found = response.transaction_states.front();
   if (found.error_code != ErrorCode::kNone) {
     co_return fail(found.error_code, fmt::format("transactional id \"{}\": {}", id, name_of(found.error_code)));
   }
-  TransactionDescription told{
+  TransactionDescription description{
       .id = id,
       .state = found.transaction_state,
       .producer = {found.producer_id, found.producer_epoch},
@@ -93,11 +93,11 @@ Task<Result<TransactionDescription>> TransactionAdmin::describe(std::string id, 
       .partitions = {},
       .coordinator = {}};
   for (const auto& topic : found.topics) {
-    for (const PartitionIndex index : topic.partitions) told.partitions.insert({topic.topic, index});
+    for (const PartitionIndex index : topic.partitions) description.partitions.insert({topic.topic, index});
   }
-  WEIR_CO_TRY(const ConnectionPtr there, co_await coordinator.connect(patience));
-  told.coordinator = there->peer();
-  co_return told;
+  WEIR_CO_TRY(const ConnectionPtr connection, co_await coordinator.connect(patience));
+  description.coordinator = connection->peer();
+  co_return description;
 }
 
 Task<Result<void>> TransactionAdmin::fence(const TransactionDescription& transaction, Patience patience) {
@@ -105,9 +105,9 @@ Task<Result<void>> TransactionAdmin::fence(const TransactionDescription& transac
   protocol::InitProducerIdRequest request;
   request.transactional_id = transaction.id;
   request.transaction_timeout_ms = static_cast<int32_t>(transaction.timeout / 1ms);
-  WEIR_CO_TRY(const auto answer, co_await coordinator.call(std::move(request), &code_of_fencing, patience));
-  if (answer.error_code == ErrorCode::kNone) co_return Result<void>();
-  co_return fail(answer.error_code, fmt::format("transactional id \"{}\": {}", transaction.id, name_of(answer.error_code)));
+  WEIR_CO_TRY(const auto response, co_await coordinator.call(std::move(request), &code_of_fencing, patience));
+  if (response.error_code == ErrorCode::kNone) co_return Result<void>();
+  co_return fail(response.error_code, fmt::format("transactional id \"{}\": {}", transaction.id, name_of(response.error_code)));
 }
 
 Task<Result<ConnectionPtr>> TransactionAdmin::leader_of(const PartitionKey& partition, Patience patience) {
@@ -124,26 +124,26 @@ Task<Result<ConnectionPtr>> TransactionAdmin::leader_of(const PartitionKey& part
   co_return co_await cluster_.broker(found->leader, rpc::Lane::kQuick, patience);
 }
 
-Task<Result<std::vector<OpenInPartition>>> TransactionAdmin::open_in(PartitionKey partition, Patience patience) {
+Task<Result<std::vector<OpenTransaction>>> TransactionAdmin::open_transactions(PartitionKey partition, Patience patience) {
   protocol::DescribeProducersRequest request;
   request.topics.push_back({partition.topic, {partition.index}});
   for (int attempt = 0;; ++attempt) {
     Error last(ErrorCode::kLeaderNotAvailable);
     const Result<ConnectionPtr> leader = co_await leader_of(partition, patience);
     if (leader) {
-      const auto answer = co_await (*leader)->call(request, cluster_.one_attempt(patience));
-      if (answer && (answer->topics.size() != 1 || answer->topics.front().partitions.size() != 1)) {
+      const auto response = co_await (*leader)->call(request, cluster_.one_attempt(patience));
+      if (response && (response->topics.size() != 1 || response->topics.front().partitions.size() != 1)) {
         co_return fail(ErrorCode::kMalformedFrame, "the broker answered for other partitions");
       }
-      last = answer ? Error(answer->topics.front().partitions.front().error_code) : answer.error();
+      last = response ? Error(response->topics.front().partitions.front().error_code) : response.error();
       if (last.code() == ErrorCode::kNone) {
-        std::vector<OpenInPartition> open;
-        for (const auto& one : answer->topics.front().partitions.front().active_producers) {
+        std::vector<OpenTransaction> open;
+        for (const auto& one : response->topics.front().partitions.front().active_producers) {
           if (one.current_txn_start_offset < Offset(0)) continue;
           const ProducerIdentity producer{one.producer_id, ProducerEpoch(static_cast<int16_t>(one.producer_epoch))};
           open.push_back({producer, one.current_txn_start_offset, TimestampMs(one.last_timestamp), one.coordinator_epoch});
         }
-        std::ranges::sort(open, {}, &OpenInPartition::first);
+        std::ranges::sort(open, {}, &OpenTransaction::first);
         co_return open;
       }
     } else {
@@ -184,7 +184,7 @@ Task<Result<std::optional<std::string>>> TransactionAdmin::find_in_log(ProducerI
   co_return open.empty() ? std::nullopt : std::optional(*open.begin());
 }
 
-Task<Result<void>> TransactionAdmin::write_abort(PartitionKey partition, OpenInPartition orphan, Patience patience) {
+Task<Result<void>> TransactionAdmin::write_abort(PartitionKey partition, OpenTransaction orphan, Patience patience) {
   WEIR_CO_TRY(const ConnectionPtr leader, co_await leader_of(partition, patience));
   protocol::WriteTxnMarkersRequest request;
   auto& marker = request.markers.emplace_back();
@@ -194,8 +194,8 @@ Task<Result<void>> TransactionAdmin::write_abort(PartitionKey partition, OpenInP
   // No coordinator has ended a transaction of this producer there yet: any epoch will do that is not above the present one.
   marker.coordinator_epoch = std::max(orphan.coordinator_epoch, 0);
   marker.topics.push_back({partition.topic, {partition.index}});
-  WEIR_CO_TRY(const auto answer, co_await leader->call(std::move(request), cluster_.one_attempt(patience)));
-  for (const auto& of : answer.markers) {
+  WEIR_CO_TRY(const auto response, co_await leader->call(std::move(request), cluster_.one_attempt(patience)));
+  for (const auto& of : response.markers) {
     for (const auto& topic : of.topics) {
       for (const auto& row : topic.partitions) {
         if (row.error_code != ErrorCode::kNone)

@@ -36,12 +36,12 @@ struct TransactionDescription {
 };
 
 // A transaction as the leader of a partition sees it.
-struct OpenInPartition {
+struct OpenTransaction {
   ProducerIdentity producer;
   Offset first = kNoOffset;
   TimestampMs last_written = kNoTimestamp;
   int32_t coordinator_epoch = -1;
-  friend bool operator==(const OpenInPartition& a, const OpenInPartition& b) {
+  friend bool operator==(const OpenTransaction& a, const OpenTransaction& b) {
     return a.producer.id == b.producer.id && a.producer.epoch == b.producer.epoch && a.first == b.first;
   }
 };
@@ -58,13 +58,13 @@ class TransactionAdmin {
   Task<Result<void>> fence(const TransactionDescription& transaction, Patience patience);
 
   // The open transactions of a partition, by their first offset: the first one holds the last stable offset.
-  Task<Result<std::vector<OpenInPartition>>> open_in(PartitionKey partition, Patience patience);
+  Task<Result<std::vector<OpenTransaction>>> open_transactions(PartitionKey partition, Patience patience);
   // The transactional id whose transaction `producer` has open, as the log of the coordinators has it: unlike list() this does
   // not miss one whose coordinator is changing. None: nobody will ever end it. Reads that log whole.
   Task<Result<std::optional<std::string>>> find_in_log(ProducerId producer, Patience patience);
   // Writes an abort into one partition, past any coordinator. Only for a transaction that find_in_log does not know: any other
   // could be committed elsewhere.
-  Task<Result<void>> write_abort(PartitionKey partition, OpenInPartition orphan, Patience patience);
+  Task<Result<void>> write_abort(PartitionKey partition, OpenTransaction orphan, Patience patience);
 
  private:
   Task<Result<ConnectionPtr>> leader_of(const PartitionKey& partition, Patience patience);

@@ -25,8 +25,9 @@ Error user_error(ErrorCode code, const std::optional<std::string>& message) {
 // Gives the tokens that the last of them has left.
 Task<Result<std::optional<int32_t>>> alter_users(Cluster& cluster, AlterUserScramCredentialsRequest request, Patience patience) {
   std::optional<int32_t> tokens_left;
-  WEIR_CO_TRY(const protocol::AlterUserScramCredentialsResponse answer, co_await cluster.call_any(std::move(request), patience));
-  for (const auto& result : answer.results) {
+  WEIR_CO_TRY(const protocol::AlterUserScramCredentialsResponse response,
+              co_await cluster.call_any(std::move(request), patience));
+  for (const auto& result : response.results) {
     if (result.error_code != ErrorCode::kNone) co_return fail(user_error(result.error_code, result.error_message));
     if (result.weir_tokens_left >= 0) tokens_left = result.weir_tokens_left;
   }
@@ -36,11 +37,11 @@ Task<Result<std::optional<int32_t>>> alter_users(Cluster& cluster, AlterUserScra
 }  // namespace
 
 Task<Result<std::vector<User>>> list_users(Cluster& cluster, Patience patience) {
-  WEIR_CO_TRY(const protocol::DescribeUserScramCredentialsResponse answer,
+  WEIR_CO_TRY(const protocol::DescribeUserScramCredentialsResponse response,
               co_await cluster.call_any(protocol::DescribeUserScramCredentialsRequest(), patience));
-  if (answer.error_code != ErrorCode::kNone) co_return fail(user_error(answer.error_code, answer.error_message));
+  if (response.error_code != ErrorCode::kNone) co_return fail(user_error(response.error_code, response.error_message));
   std::vector<User> users;
-  for (const auto& result : answer.results) {
+  for (const auto& result : response.results) {
     User& user = users.emplace_back(User{.name = result.user, .mechanisms = {}});
     for (const auto& credential : result.credential_infos) {
       for (const ScramKind& kind : kScramKinds) {
@@ -65,13 +66,13 @@ Task<Result<std::optional<int32_t>>> set_password(Cluster& cluster, std::string 
       return auth::salted_password(kind.hash, password.reveal(), salt, auth::kIterationsMin);
     });
     AlterUserScramCredentialsRequest request;
-    auto& wish = request.upsertions.emplace_back();
-    wish.name = user;
-    wish.mechanism = kind.number;
-    wish.iterations = auth::kIterationsMin;
-    wish.salt = SharedBytes::copy_of(salt);
-    wish.salted_password = SharedBytes::copy_of(salted);
-    wish.weir_ends_tokens = ends_tokens;
+    auto& upsertion = request.upsertions.emplace_back();
+    upsertion.name = user;
+    upsertion.mechanism = kind.number;
+    upsertion.iterations = auth::kIterationsMin;
+    upsertion.salt = SharedBytes::copy_of(salt);
+    upsertion.salted_password = SharedBytes::copy_of(salted);
+    upsertion.weir_ends_tokens = ends_tokens;
     WEIR_CO_TRY(tokens_left, co_await alter_users(cluster, std::move(request), patience));
   }
   co_return tokens_left;

@@ -27,22 +27,20 @@ class CoordinatorLink {
                                                 Patience patience, int16_t version_max = INT16_MAX) {
     for (int attempt = 0;; ++attempt) {
       const Patience once = cluster_.one_attempt(patience);
-      Result<typename Request::Response> answer = fail(ErrorCode::kCoordinatorNotAvailable);
+      Result<typename Request::Response> response = fail(ErrorCode::kCoordinatorNotAvailable);
       const Result<ConnectionPtr> coordinator = co_await connect(once);
       if (coordinator)
-        answer = co_await (*coordinator)->call(request, once, version_max);
+        response = co_await (*coordinator)->call(request, once, version_max);
       else
-        answer = fail(coordinator.error());
-      const Error outcome = answer ? Error(code_of(*answer)) : answer.error();
-      if (!calls_for_another(outcome.code())) co_return answer;
+        response = fail(coordinator.error());
+      const Error outcome = response ? Error(code_of(*response)) : response.error();
+      if (!is_retriable(outcome.code())) co_return response;
       WEIR_CO_CHECK(co_await wait(attempt, outcome, patience));
     }
   }
 
  private:
-  static bool calls_for_another(ErrorCode code) {
-    return code == ErrorCode::kConcurrentTransactions || is_coordinator_trouble(code);
-  }
+  static bool is_retriable(ErrorCode code) { return code == ErrorCode::kConcurrentTransactions || is_coordinator_trouble(code); }
   Task<Result<void>> wait(int attempt, Error why, Patience patience);
 
   Cluster& cluster_;

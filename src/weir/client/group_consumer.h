@@ -85,7 +85,7 @@ class GroupConsumer {
   const group::Member& member() const { return member_; }
   // Where poll stands, in the partitions of which it knows.
   CommittedOffsets positions() const;
-  // In whose name positions are stored: with positions() for Transaction::commit_positions, and commits_by_itself false. As of the last
+  // In whose name positions are stored: with positions() for Transaction::send_offsets, and commits_by_itself false. As of the last
   // poll: a member that has been forgotten since is refused, where somebody from outside the group would be believed.
   Committer committer() const;
   // As of Consumer, with GroupOptions::consumer.passes_gaps.

@@ -9,7 +9,7 @@
 namespace weir::client {
 namespace {
 
-constexpr Duration kTailQuiet = 200ms;  // then it is asked whether the end is reached: the last batches may have no record
+constexpr Duration kTailPollTimeout = 200ms;  // then it is asked whether the end is reached: the last batches may have no record
 
 // `a` comes before `b`; sequences begin anew after the last one.
 bool is_sequence_before(int32_t a, int32_t b) {
@@ -24,7 +24,7 @@ void LogTail::add(ProducerId id, ProducerEpoch epoch, int32_t last_sequence, Off
   if (!is_new && is_sequence_before(known->second.sequence, last_sequence)) known->second = {last_sequence, next};
 }
 
-std::optional<Offset> LogTail::behind(ByteView batch) const {
+std::optional<Offset> LogTail::offset_after(ByteView batch) const {
   const record::BatchHeader header = record::BatchHeader::unchecked(batch);
   const auto known = last_.find({header.producer_id(), header.producer_epoch()});
   if (known == last_.end() || is_sequence_before(known->second.sequence, header.last_sequence())) return std::nullopt;
@@ -48,7 +48,8 @@ Task<Result<std::map<PartitionIndex, LogTail>>> ReplayProducer::read_tails(std::
   };
   Result<void> outcome;
   while (!std::ranges::all_of(ends, is_read)) {
-    const Deadline quiet = Deadline::at(std::min(patience.deadline.when, cluster_.environment().executor.now() + kTailQuiet));
+    const Deadline quiet =
+        Deadline::at(std::min(patience.deadline.when, cluster_.environment().executor.now() + kTailPollTimeout));
     const Result<std::optional<ConsumedBatch>> batch = co_await consumer.poll({quiet, patience.stop});
     if (!batch) {
       outcome = fail(batch.error());
@@ -71,37 +72,38 @@ Task<Result<std::map<PartitionIndex, LogTail>>> ReplayProducer::read_tails(std::
 struct ReplayProducer::Round {
   TopicPtr topic;
   std::vector<ReadyBatch> batches;
-  std::vector<Answer> answers;
+  std::vector<BatchResult> results;
   Patience patience;
 };
 
 Task<void> ReplayProducer::send_to(ReplayProducer* self, Round* round, BrokerId leader, std::vector<size_t> which) {
   const auto fail_all = [&](const Error& error) {
-    for (const size_t i : which) round->answers[i] = {error.code(), error.message()};
+    for (const size_t i : which) round->results[i] = {error.code(), error.message()};
   };
   const Patience once = self->cluster_.one_attempt(round->patience);
   const Result<ConnectionPtr> connection = co_await self->cluster_.broker(leader, rpc::Lane::kQuick, once);
   if (!connection) co_return fail_all(connection.error());
   std::vector<ReadyBatch> batches;
   for (const size_t i : which) batches.push_back(round->batches[i]);
-  const Result<std::vector<ProducedPartition>> told = co_await produce(*connection, round->topic, std::move(batches), -1, once);
-  if (!told) co_return fail_all(told.error());
+  const Result<std::vector<ProducedPartition>> produced =
+      co_await produce(*connection, round->topic, std::move(batches), -1, once);
+  if (!produced) co_return fail_all(produced.error());
   for (size_t i = 0; i < which.size(); ++i) {
-    const ProducedPartition& answer = (*told)[i];
-    Answer& made = round->answers[which[i]];
-    made = {answer.error_code, answer.error_message.value_or("")};
+    const ProducedPartition& result = (*produced)[i];
+    BatchResult& into = round->results[which[i]];
+    into = {result.error_code, result.error_message.value_or("")};
     const record::BatchHeader header = record::BatchHeader::unchecked(round->batches[which[i]].bytes);
-    if (answer.base_offset >= Offset(0)) made.next = answer.base_offset + header.last_offset_delta() + 1;
+    if (result.base_offset >= Offset(0)) into.next = result.base_offset + header.last_offset_delta() + 1;
   }
 }
 
-Task<std::vector<ReplayProducer::Answer>> ReplayProducer::send(std::vector<ReadyBatch> batches, Patience patience) {
-  Round round{.topic = nullptr, .batches = std::move(batches), .answers = {}, .patience = patience};
-  round.answers.resize(round.batches.size(), {ErrorCode::kLeaderNotAvailable});
+Task<std::vector<ReplayProducer::BatchResult>> ReplayProducer::send(std::vector<ReadyBatch> batches, Patience patience) {
+  Round round{.topic = nullptr, .batches = std::move(batches), .results = {}, .patience = patience};
+  round.results.resize(round.batches.size(), {ErrorCode::kLeaderNotAvailable});
   const Result<TopicPtr> topic = co_await cluster_.topic(topic_, cluster_.one_attempt(patience));
   if (!topic) {
-    std::ranges::fill(round.answers, Answer{topic.error().code(), topic.error().message()});
-    co_return std::move(round.answers);
+    std::ranges::fill(round.results, BatchResult{topic.error().code(), topic.error().message()});
+    co_return std::move(round.results);
   }
   round.topic = *topic;
   std::map<BrokerId, std::vector<size_t>> by_leader;
@@ -113,11 +115,11 @@ Task<std::vector<ReplayProducer::Answer>> ReplayProducer::send(std::vector<Ready
   for (auto& [leader, which] : by_leader) sending.spawn(&ReplayProducer::send_to, this, &round, leader, std::move(which));
   (void)co_await sending.join();
   // What is known of the topic may be why.
-  const auto is_stale = [](const Answer& answer) {
-    return answer.code != ErrorCode::kNone && reaction_to(answer.code) == Reaction::kRefresh;
+  const auto is_stale = [](const BatchResult& result) {
+    return result.code != ErrorCode::kNone && reaction_to(result.code) == Reaction::kRefresh;
   };
-  if (std::ranges::any_of(round.answers, is_stale)) cluster_.forget(topic_);
-  co_return std::move(round.answers);
+  if (std::ranges::any_of(round.results, is_stale)) cluster_.forget(topic_);
+  co_return std::move(round.results);
 }
 
 }  // namespace weir::client

@@ -22,7 +22,7 @@ class LogTail {
  public:
   void add(ProducerId id, ProducerEpoch epoch, int32_t last_sequence, Offset next);
   // Where the log goes on behind the batch, when it or a later one of its producer is there. `batch` passes BatchView::parse.
-  std::optional<Offset> behind(ByteView batch) const;
+  std::optional<Offset> offset_after(ByteView batch) const;
 
  private:
   struct Last {
@@ -40,15 +40,15 @@ class ReplayProducer {
   // Errors: what a broker refuses for good; kDeadlineExceeded, kCancelled.
   Task<Result<std::map<PartitionIndex, LogTail>>> read_tails(std::map<PartitionIndex, Offset> from, Patience patience);
 
-  struct Answer {
+  struct BatchResult {
     ErrorCode code = ErrorCode::kNone;
     std::string message = {};
     Offset next = kNoOffset;  // behind the batch; none when the broker does not say
     // Whether the same batch may go again, and will be stored once.
-    bool can_go_again() const { return reaction_to(code) != Reaction::kFail; }
+    bool is_retriable() const { return reaction_to(code) != Reaction::kFail; }
   };
   // One batch to each of some partitions, each named once. Returns an answer for each, in their order.
-  Task<std::vector<Answer>> send(std::vector<ReadyBatch> batches, Patience patience);
+  Task<std::vector<BatchResult>> send(std::vector<ReadyBatch> batches, Patience patience);
 
  private:
   struct Round;

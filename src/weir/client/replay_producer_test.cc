@@ -21,22 +21,22 @@ Bytes batch_of(int64_t producer, int32_t sequence, int records) {
 // anew. Fails when the first batch after the last sequence counts as an old one: it would be sent twice.
 TEST(LogTail, tells_what_is_stored) {
   LogTail tail;
-  EXPECT_EQ(tail.behind(batch_of(7, 0, 1)), std::nullopt);
+  EXPECT_EQ(tail.offset_after(batch_of(7, 0, 1)), std::nullopt);
   tail.add(ProducerId(7), ProducerEpoch(0), 4, Offset(100));
-  EXPECT_EQ(tail.behind(batch_of(7, 0, 5)), Offset(100));
-  EXPECT_EQ(tail.behind(batch_of(7, 0, 2)), Offset(100));
-  EXPECT_EQ(tail.behind(batch_of(7, 5, 1)), std::nullopt);
-  EXPECT_EQ(tail.behind(batch_of(8, 0, 1)), std::nullopt);
+  EXPECT_EQ(tail.offset_after(batch_of(7, 0, 5)), Offset(100));
+  EXPECT_EQ(tail.offset_after(batch_of(7, 0, 2)), Offset(100));
+  EXPECT_EQ(tail.offset_after(batch_of(7, 5, 1)), std::nullopt);
+  EXPECT_EQ(tail.offset_after(batch_of(8, 0, 1)), std::nullopt);
 
   const auto last = static_cast<int32_t>(record::kSequenceCount - 1);
   LogTail wrapped;
   wrapped.add(ProducerId(7), ProducerEpoch(0), last - 1, Offset(100));
-  EXPECT_EQ(wrapped.behind(batch_of(7, last, 3)), std::nullopt);
+  EXPECT_EQ(wrapped.offset_after(batch_of(7, last, 3)), std::nullopt);
   wrapped.add(ProducerId(7), ProducerEpoch(0), 1, Offset(103));
   wrapped.add(ProducerId(7), ProducerEpoch(0), last - 1, Offset(100));
-  EXPECT_EQ(wrapped.behind(batch_of(7, last, 3)), Offset(103));
-  EXPECT_EQ(wrapped.behind(batch_of(7, last - 1, 1)), Offset(103));
-  EXPECT_EQ(wrapped.behind(batch_of(7, 2, 1)), std::nullopt);
+  EXPECT_EQ(wrapped.offset_after(batch_of(7, last, 3)), Offset(103));
+  EXPECT_EQ(wrapped.offset_after(batch_of(7, last - 1, 1)), Offset(103));
+  EXPECT_EQ(wrapped.offset_after(batch_of(7, 2, 1)), std::nullopt);
 }
 
 }  // namespace

@@ -12,7 +12,7 @@ namespace {
 constexpr int32_t kLeavesGroup = -1;
 constexpr int32_t kEndsSession = -1;
 constexpr Duration kFirstHeartbeat = 500ms;  // until there is an assignment
-constexpr Duration kAfterTrouble = 200ms;
+constexpr Duration kRetryBackoff = 200ms;
 constexpr size_t kSharedBatchBytesMax = 512 << 20;
 
 bool ends_membership(ErrorCode code) {
@@ -37,7 +37,7 @@ ShareConsumer::ShareConsumer(Cluster& cluster, ShareOptions options)
 
 ShareConsumer::~ShareConsumer() { cluster_.give_back(lane_); }
 
-Task<void> ShareConsumer::learn_topics(Patience patience) {
+Task<void> ShareConsumer::refresh_topics(Patience patience) {
   const auto topics = co_await cluster_.refresh(options_.topics, patience);
   if (!topics) co_return;
   topics_.clear();
@@ -51,31 +51,31 @@ Task<Result<int32_t>> ShareConsumer::heartbeat(int32_t epoch, Patience patience)
   request.member_id = member_id_;
   request.member_epoch = epoch;
   if (epoch == 0) request.subscribed_topic_names = options_.topics;
-  const auto answer = co_await call_coordinator(
+  const auto response = co_await call_coordinator(
       cluster_, options_.group, std::move(request),
       [](const protocol::ShareGroupHeartbeatResponse& one) { return one.error_code; }, patience);
-  if (!answer) co_return fail(answer.error());
-  if (answer->error_code != ErrorCode::kNone) co_return fail(answer->error_code, answer->error_message.value_or(""));
-  member_epoch_ = answer->member_epoch;
-  if (answer->assignment) {
+  if (!response) co_return fail(response.error());
+  if (response->error_code != ErrorCode::kNone) co_return fail(response->error_code, response->error_message.value_or(""));
+  member_epoch_ = response->member_epoch;
+  if (response->assignment) {
     assigned_.clear();
-    for (const auto& topic : answer->assignment->topic_partitions) {
+    for (const auto& topic : response->assignment->topic_partitions) {
       for (const PartitionIndex partition : topic.partitions) assigned_.emplace(topic.topic_id, partition);
     }
-    co_await learn_topics(patience);
-    news_.notify_all();
+    co_await refresh_topics(patience);
+    changed_.notify_all();
   } else if (lacks_leader()) {
-    co_await learn_topics(patience);
-    news_.notify_all();
+    co_await refresh_topics(patience);
+    changed_.notify_all();
   }
-  co_return answer->heartbeat_interval_ms;
+  co_return response->heartbeat_interval_ms;
 }
 
 Task<void> ShareConsumer::heartbeat_loop(ShareConsumer* self) {
   runtime::Executor& executor = self->env_.executor;
   while (!self->stop_.stop_requested()) {
     const auto interval = co_await self->heartbeat(self->member_epoch_, {Deadline::never(), self->stop_.token()});
-    Duration pause = kAfterTrouble;
+    Duration pause = kRetryBackoff;
     if (interval) {
       pause = self->assigned_.empty() ? kFirstHeartbeat : Duration(std::chrono::milliseconds(*interval));
     } else if (interval.error().code() == ErrorCode::kUnknownMemberId ||
@@ -84,7 +84,7 @@ Task<void> ShareConsumer::heartbeat_loop(ShareConsumer* self) {
       self->assigned_.clear();
     } else if (ends_membership(interval.error().code())) {
       self->fatal_ = interval.error();
-      self->news_.notify_all();
+      self->changed_.notify_all();
       co_return;
     }
     (void)co_await runtime::sleep_until(executor, executor.now() + pause, self->stop_.token());
@@ -93,199 +93,197 @@ Task<void> ShareConsumer::heartbeat_loop(ShareConsumer* self) {
 
 // While nobody leads a partition nobody is asked for it, and so nobody says where it went.
 bool ShareConsumer::lacks_leader() const {
-  return std::ranges::any_of(assigned_, [&](const Place& place) {
-    const auto topic = topics_.find(place.first);
-    const Partition* const partition = topic == topics_.end() ? nullptr : topic->second->partition(place.second);
+  return std::ranges::any_of(assigned_, [&](const PartitionId& key) {
+    const auto topic = topics_.find(key.first);
+    const Partition* const partition = topic == topics_.end() ? nullptr : topic->second->partition(key.second);
     return partition == nullptr || partition->leader == kNoBroker;
   });
 }
 
-std::set<ShareConsumer::Place> ShareConsumer::wanted_of(BrokerId broker) const {
-  std::set<Place> wanted;
-  for (const Place& place : assigned_) {
-    const auto topic = topics_.find(place.first);
-    const Partition* const partition = topic == topics_.end() ? nullptr : topic->second->partition(place.second);
-    if (partition != nullptr && partition->leader == broker) wanted.insert(place);
+std::set<ShareConsumer::PartitionId> ShareConsumer::wanted_of(BrokerId broker) const {
+  std::set<PartitionId> wanted;
+  for (const PartitionId& key : assigned_) {
+    const auto topic = topics_.find(key.first);
+    const Partition* const partition = topic == topics_.end() ? nullptr : topic->second->partition(key.second);
+    if (partition != nullptr && partition->leader == broker) wanted.insert(key);
   }
   return wanted;
 }
 
 // Each that has something to say, or something that we want and have not in stock.
-void ShareConsumer::ask_brokers() {
+void ShareConsumer::start_fetches() {
   for (const auto& [id, topic] : topics_) {
     for (const Partition& partition : topic->partitions) {
-      if (partition.leader != kNoBroker && assigned_.contains({id, partition.index})) sources_.try_emplace(partition.leader);
+      if (partition.leader != kNoBroker && assigned_.contains({id, partition.index})) sessions_.try_emplace(partition.leader);
     }
   }
-  for (auto& [broker, source] : sources_) {
-    if (source.is_asking || source.stock > 0 || source.not_before > env_.executor.now()) continue;
-    if (source.acks.empty() && wanted_of(broker).empty()) continue;
-    source.is_asking = true;
+  for (auto& [broker, session] : sessions_) {
+    if (session.is_fetching || session.buffered > 0 || session.not_before > env_.executor.now()) continue;
+    if (session.acks.empty() && wanted_of(broker).empty()) continue;
+    session.is_fetching = true;
     tasks_.spawn(&ShareConsumer::fetch, this, broker);
   }
 }
 
 Task<void> ShareConsumer::fetch(ShareConsumer* self, BrokerId broker) {
-  Source& source = self->sources_.at(broker);
+  BrokerSession& session = self->sessions_.at(broker);
   const Patience patience = self->cluster_.one_attempt({Deadline::never(), self->stop_.token()});
-  const Result<void> done = co_await self->fetch_once(broker, source, false, patience);
-  source.is_asking = false;
+  const Result<void> done = co_await self->fetch_once(broker, session, false, patience);
+  session.is_fetching = false;
   if (!done) {
-    source.not_before = self->env_.executor.now() + kAfterTrouble;
-    co_await self->learn_topics(self->cluster_.one_attempt({Deadline::never(), self->stop_.token()}));
+    session.not_before = self->env_.executor.now() + kRetryBackoff;
+    co_await self->refresh_topics(self->cluster_.one_attempt({Deadline::never(), self->stop_.token()}));
   }
-  self->news_.notify_all();
+  self->changed_.notify_all();
 }
 
 // What was not taken goes back by itself when its lock ends.
-Task<Result<void>> ShareConsumer::fetch_once(BrokerId broker, Source& source, bool is_last, Patience patience) {
+Task<Result<void>> ShareConsumer::fetch_once(BrokerId broker, BrokerSession& session, bool is_last, Patience patience) {
   using Request = protocol::ShareFetchRequest;
   Request request;
   request.group_id = options_.group;
   request.member_id = member_id_;
-  request.share_session_epoch = is_last ? kEndsSession : source.epoch;
+  request.share_session_epoch = is_last ? kEndsSession : session.epoch;
   request.max_wait_ms = is_last ? 0 : static_cast<int32_t>(options_.wait_max / 1ms);
   request.min_bytes = 1;
   request.max_bytes = options_.bytes_max;
   request.max_records = options_.records_max;
   request.batch_size = options_.records_max;
-  const std::set<Place> wanted = is_last ? std::set<Place>() : wanted_of(broker);
-  const auto row_of = [&](const Place& place) -> Request::FetchPartition& {
-    auto topic = std::ranges::find(request.topics, place.first, &Request::FetchTopic::topic_id);
-    if (topic == request.topics.end()) topic = request.topics.insert(topic, {.topic_id = place.first, .partitions = {}});
-    auto partition = std::ranges::find(topic->partitions, place.second, &Request::FetchPartition::partition_index);
-    if (partition == topic->partitions.end()) partition = topic->partitions.insert(partition, {.partition_index = place.second});
+  const std::set<PartitionId> wanted = is_last ? std::set<PartitionId>() : wanted_of(broker);
+  const auto row_of = [&](const PartitionId& key) -> Request::FetchPartition& {
+    auto topic = std::ranges::find(request.topics, key.first, &Request::FetchTopic::topic_id);
+    if (topic == request.topics.end()) topic = request.topics.insert(topic, {.topic_id = key.first, .partitions = {}});
+    auto partition = std::ranges::find(topic->partitions, key.second, &Request::FetchPartition::partition_index);
+    if (partition == topic->partitions.end()) partition = topic->partitions.insert(partition, {.partition_index = key.second});
     return *partition;
   };
-  for (const Place& place : wanted) {
-    if (!source.told.contains(place)) (void)row_of(place);
+  for (const PartitionId& key : wanted) {
+    if (!session.partitions.contains(key)) (void)row_of(key);
   }
-  for (const Ack& ack : std::exchange(source.acks, {})) {
-    if (source.epoch == 0) continue;  // of a session that is gone
-    row_of(ack.place).acknowledgement_batches.push_back(
-        {.first_offset = ack.first, .last_offset = ack.last, .acknowledge_types = {ack.verdict}});
+  for (const Ack& ack : std::exchange(session.acks, {})) {
+    if (session.epoch == 0) continue;  // of a session that is gone
+    row_of(ack.key).acknowledgement_batches.push_back(
+        {.first_offset = ack.first, .last_offset = ack.last, .acknowledge_types = {ack.type}});
   }
-  for (const Place& place : source.told) {
-    if (!is_last && !wanted.contains(place))
-      request.forgotten_topics_data.push_back({.topic_id = place.first, .partitions = {place.second}});
+  for (const PartitionId& key : session.partitions) {
+    if (!is_last && !wanted.contains(key))
+      request.forgotten_topics_data.push_back({.topic_id = key.first, .partitions = {key.second}});
   }
   WEIR_CO_TRY(const ConnectionPtr connection, co_await cluster_.broker(broker, lane_, patience));
-  auto answer = co_await connection->call(std::move(request), patience);
-  if (!answer || answer->error_code != ErrorCode::kNone) {
-    source.epoch = 0;
-    source.told.clear();
-    if (!answer) co_return fail(answer.error());
-    co_return fail(answer->error_code, answer->error_message.value_or(""));
+  auto response = co_await connection->call(std::move(request), patience);
+  if (!response || response->error_code != ErrorCode::kNone) {
+    session.epoch = 0;
+    session.partitions.clear();
+    if (!response) co_return fail(response.error());
+    co_return fail(response->error_code, response->error_message.value_or(""));
   }
-  source.epoch = next_session_epoch(source.epoch);
-  source.told = wanted;
-  Result<void> trouble;
-  for (auto& topic : answer->responses) {
+  session.epoch = next_session_epoch(session.epoch);
+  session.partitions = wanted;
+  Result<void> outcome;
+  for (auto& topic : response->responses) {
     for (auto& partition : topic.partitions) {
-      if (partition.error_code != ErrorCode::kNone) trouble = fail(partition.error_code);
+      if (partition.error_code != ErrorCode::kNone) outcome = fail(partition.error_code);
       if (partition.acquired_records.empty()) continue;
-      Stock one{.from = broker,
-                .place = {topic.topic_id, partition.partition_index},
-                .bytes = partition.records.joined(),
-                .ranges = {}};
+      FetchedRecords one{
+          .from = broker, .key = {topic.topic_id, partition.partition_index}, .bytes = partition.records.joined(), .ranges = {}};
       for (const auto& range : partition.acquired_records)
         one.ranges.push_back({range.first_offset, range.last_offset, range.delivery_count});
-      stock_.push_back(std::move(one));
-      ++source.stock;
+      fetched_.push_back(std::move(one));
+      ++session.buffered;
     }
   }
-  co_return trouble;
+  co_return outcome;
 }
 
 void ShareConsumer::acknowledge(const Ack& ack) {
   if (ack.last < ack.first) return;
-  std::vector<Ack>& acks = sources_[last_from_].acks;
-  const bool goes_on = !acks.empty() && acks.back().place == ack.place && acks.back().last.next() == ack.first &&
-                       acks.back().verdict == ack.verdict;
-  if (goes_on)
+  std::vector<Ack>& acks = sessions_[last_from_].acks;
+  const bool is_contiguous =
+      !acks.empty() && acks.back().key == ack.key && acks.back().last.next() == ack.first && acks.back().type == ack.type;
+  if (is_contiguous)
     acks.back().last = ack.last;
   else
     acks.push_back(ack);
 }
 
-void ShareConsumer::settle_last() {
+void ShareConsumer::acknowledge_last() {
   for (const Ack& one : std::exchange(last_, {})) {
-    acknowledge({one.place, one.first, std::min(one.last, release_from_.prev()), kAccept});
-    acknowledge({one.place, std::max(one.first, release_from_), one.last, kRelease});
+    acknowledge({one.key, one.first, std::min(one.last, release_from_.prev()), kAccept});
+    acknowledge({one.key, std::max(one.first, release_from_), one.last, kRelease});
   }
   release_from_ = Offset(INT64_MAX);
 }
 
 // The next batch in stock that has a record for us. What was acquired of it is to be settled as a whole, gaps too.
 Result<std::optional<SharedRecords>> ShareConsumer::next_records() {
-  while (!stock_.empty()) {
-    Stock& stock = stock_.front();
-    if (stock.at >= stock.bytes.size()) {
-      --sources_[stock.from].stock;
-      stock_.pop_front();
+  while (!fetched_.empty()) {
+    FetchedRecords& buffered = fetched_.front();
+    if (buffered.at >= buffered.bytes.size()) {
+      --sessions_[buffered.from].buffered;
+      fetched_.pop_front();
       continue;
     }
-    const SharedBytes rest = stock.bytes.slice(stock.at, stock.bytes.size() - stock.at);
+    const SharedBytes rest = buffered.bytes.slice(buffered.at, buffered.bytes.size() - buffered.at);
     WEIR_TRY(const record::BatchView batch, record::BatchView::parse(rest.view()));
-    stock.at += batch.size_bytes();
+    buffered.at += batch.size_bytes();
     SharedRecords found;
     found.batch.bytes = rest;
-    const auto topic = topics_.find(stock.place.first);
+    const auto topic = topics_.find(buffered.key.first);
     if (topic != topics_.end()) found.batch.topic = topic->second->name;
-    found.batch.partition = stock.place.second;
+    found.batch.partition = buffered.key.second;
     found.batch.leader_epoch = batch.leader_epoch();
-    for (const Range& range : stock.ranges) {
+    for (const Range& range : buffered.ranges) {
       const Offset first = std::max(range.first, batch.base_offset());
       const Offset last = std::min(range.last, batch.last_offset());
-      if (first <= last) last_.push_back({stock.place, first, last});
+      if (first <= last) last_.push_back({buffered.key, first, last});
     }
-    last_from_ = stock.from;
+    last_from_ = buffered.from;
     // Apache Kafka's brokers give out the markers of transactions too.
     if (batch.is_control()) {
-      settle_last();
+      acknowledge_last();
       continue;
     }
     WEIR_TRY(record::Records records, record::Records::open(batch, codecs_, kSharedBatchBytesMax, found.batch.scratch));
     for (;;) {
       WEIR_TRY(const std::optional<record::Record> one, records.next());
       if (!one) break;
-      const auto range =
-          std::ranges::find_if(stock.ranges, [&](const Range& at) { return at.first <= one->offset && one->offset <= at.last; });
-      if (range == stock.ranges.end()) continue;
+      const auto range = std::ranges::find_if(buffered.ranges,
+                                              [&](const Range& at) { return at.first <= one->offset && one->offset <= at.last; });
+      if (range == buffered.ranges.end()) continue;
       found.deliveries.push_back(range->deliveries);
       found.batch.records.push_back(*one);
     }
     if (!found.batch.records.empty()) return found;
-    settle_last();
+    acknowledge_last();
   }
   return std::nullopt;
 }
 
 Task<Result<std::optional<SharedRecords>>> ShareConsumer::poll(Patience patience) {
-  settle_last();
+  acknowledge_last();
   for (;;) {
     if (fatal_) co_return fail(*fatal_);
     Result<std::optional<SharedRecords>> found = next_records();
     if (!found) release_from_ = Offset(0);  // nobody has seen it
     if (!found || *found) co_return found;
-    ask_brokers();
-    const Deadline next = Deadline::at(std::min(patience.deadline.when, env_.executor.now() + kAfterTrouble));
-    const Result<void> woken = co_await news_.wait(env_.executor, next, patience.stop);
-    if (woken || stock_.size() > 0) continue;
+    start_fetches();
+    const Deadline next = Deadline::at(std::min(patience.deadline.when, env_.executor.now() + kRetryBackoff));
+    const Result<void> woken = co_await changed_.wait(env_.executor, next, patience.stop);
+    if (woken || fetched_.size() > 0) continue;
     if (woken.error().code() == ErrorCode::kCancelled) co_return fail(ErrorCode::kCancelled);
     if (env_.executor.now() >= patience.deadline.when) co_return std::nullopt;
   }
 }
 
 Task<Result<void>> ShareConsumer::close(Patience patience) {
-  settle_last();
+  acknowledge_last();
   stop_.request_stop();
   (void)co_await tasks_.join();
   Result<void> done;
-  for (auto& [broker, source] : sources_) {
-    if (source.epoch == 0) continue;
-    const Result<void> told = co_await fetch_once(broker, source, true, patience);
-    if (!told) done = told;
+  for (auto& [broker, session] : sessions_) {
+    if (session.epoch == 0) continue;
+    const Result<void> sent = co_await fetch_once(broker, session, true, patience);
+    if (!sent) done = sent;
   }
   if (member_epoch_ == 0) co_return done;
   const auto left = co_await heartbeat(kLeavesGroup, patience);

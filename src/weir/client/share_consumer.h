@@ -50,30 +50,30 @@ class ShareConsumer {
   static constexpr int8_t kAccept = 1;
   static constexpr int8_t kRelease = 2;
 
-  using Place = std::pair<Uuid, PartitionIndex>;
+  using PartitionId = std::pair<Uuid, PartitionIndex>;
   struct Range {
     Offset first;
     Offset last;
     int16_t deliveries = 0;
   };
   struct Ack {
-    Place place;
+    PartitionId key;
     Offset first;
     Offset last;
-    int8_t verdict = kAccept;
+    int8_t type = kAccept;
   };
   // A broker that leads some of our partitions.
-  struct Source {
-    int32_t epoch = 0;      // of the next request
-    std::set<Place> told;   // what its session has
-    std::vector<Ack> acks;  // to be said with the next request
-    bool is_asking = false;
-    int stock = 0;  // of its answers
+  struct BrokerSession {
+    int32_t epoch = 0;                 // of the next request
+    std::set<PartitionId> partitions;  // what its session has
+    std::vector<Ack> acks;             // to be said with the next request
+    bool is_fetching = false;
+    int buffered = 0;  // of its answers
     MonoTime not_before;
   };
-  struct Stock {
+  struct FetchedRecords {
     BrokerId from;
-    Place place;
+    PartitionId key;
     SharedBytes bytes;
     std::vector<Range> ranges;
     size_t at = 0;  // of the next batch
@@ -81,14 +81,14 @@ class ShareConsumer {
 
   static Task<void> heartbeat_loop(ShareConsumer* self);
   Task<Result<int32_t>> heartbeat(int32_t epoch, Patience patience);
-  Task<void> learn_topics(Patience patience);
-  void ask_brokers();
+  Task<void> refresh_topics(Patience patience);
+  void start_fetches();
   static Task<void> fetch(ShareConsumer* self, BrokerId broker);
-  Task<Result<void>> fetch_once(BrokerId broker, Source& source, bool is_last, Patience patience);
+  Task<Result<void>> fetch_once(BrokerId broker, BrokerSession& session, bool is_last, Patience patience);
   bool lacks_leader() const;
-  std::set<Place> wanted_of(BrokerId broker) const;
+  std::set<PartitionId> wanted_of(BrokerId broker) const;
   Result<std::optional<SharedRecords>> next_records();
-  void settle_last();
+  void acknowledge_last();
   void acknowledge(const Ack& ack);
 
   Cluster& cluster_;
@@ -98,15 +98,15 @@ class ShareConsumer {
   std::string member_id_;
   int32_t member_epoch_ = 0;
   std::map<Uuid, TopicPtr> topics_;
-  std::set<Place> assigned_;
-  std::map<BrokerId, Source> sources_;
-  std::deque<Stock> stock_;
+  std::set<PartitionId> assigned_;
+  std::map<BrokerId, BrokerSession> sessions_;
+  std::deque<FetchedRecords> fetched_;
   std::vector<Ack> last_;  // what the last poll returned
   BrokerId last_from_ = kNoBroker;
   Offset release_from_{INT64_MAX};
   std::optional<Error> fatal_;
   rpc::Lane lane_;
-  runtime::WaitQueue news_;
+  runtime::WaitQueue changed_;
   runtime::StopSource stop_;
   runtime::TaskGroup tasks_;
 };

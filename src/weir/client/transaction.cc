@@ -29,14 +29,14 @@ ProducerOptions options_in_transactions(const TransactionOptions& options) {
 }
 
 template <typename Response>
-ErrorCode code_of_all(const Response& answer) {
-  return answer.error_code;
+ErrorCode code_of_all(const Response& response) {
+  return response.error_code;
 }
 
 // The worst word: a partition that was not tried says nothing.
-ErrorCode code_of_partitions(const protocol::AddPartitionsToTxnResponse& answer) {
+ErrorCode code_of_partitions(const protocol::AddPartitionsToTxnResponse& response) {
   ErrorCode worst = ErrorCode::kNone;
-  for (const auto& topic : answer.results_by_topic_v3_and_below) {
+  for (const auto& topic : response.results_by_topic_v3_and_below) {
     for (const auto& row : topic.results_by_partition) {
       if (row.partition_error_code == ErrorCode::kNone) continue;
       if (worst == ErrorCode::kNone || worst == ErrorCode::kOperationNotAttempted) worst = row.partition_error_code;
@@ -45,8 +45,8 @@ ErrorCode code_of_partitions(const protocol::AddPartitionsToTxnResponse& answer)
   return worst;
 }
 
-ErrorCode code_of_positions(const protocol::TxnOffsetCommitResponse& answer) {
-  for (const auto& topic : answer.topics) {
+ErrorCode code_of_offsets(const protocol::TxnOffsetCommitResponse& response) {
+  for (const auto& topic : response.topics) {
     for (const auto& row : topic.partitions) {
       if (row.error_code != ErrorCode::kNone) return row.error_code;
     }
@@ -54,9 +54,9 @@ ErrorCode code_of_positions(const protocol::TxnOffsetCommitResponse& answer) {
   return ErrorCode::kNone;
 }
 
-bool is_callers_own(ErrorCode code) { return code == ErrorCode::kDeadlineExceeded || code == ErrorCode::kCancelled; }
+bool is_local_interruption(ErrorCode code) { return code == ErrorCode::kDeadlineExceeded || code == ErrorCode::kCancelled; }
 
-Error explained(const std::string& id, ErrorCode code) {
+Error transaction_error(const std::string& id, ErrorCode code) {
   switch (code) {
     case ErrorCode::kProducerFenced:
     case ErrorCode::kInvalidProducerEpoch:
@@ -105,7 +105,7 @@ std::unexpected<Error> Transaction::failed(Error error, bool by_coordinator) {
   return fail(std::move(error));
 }
 
-std::unexpected<Error> Transaction::not_now(std::string_view wanted) const {
+std::unexpected<Error> Transaction::invalid_state(std::string_view wanted) const {
   switch (state_) {
     case TransactionState::kNone: return fail(ErrorCode::kInvalidTxnState, fmt::format("{}: no transaction has begun", wanted));
     case TransactionState::kOpen: return fail(ErrorCode::kInvalidTxnState, fmt::format("{}: a transaction is open", wanted));
@@ -114,14 +114,14 @@ std::unexpected<Error> Transaction::not_now(std::string_view wanted) const {
     case TransactionState::kUndecided:
       return fail(ErrorCode::kInvalidTxnState, fmt::format("{}: it is not known yet whether the transaction was {}; ask again",
                                                            wanted, commits_ ? "committed" : "aborted"));
-    case TransactionState::kLost: return fail(explained(options_.id, ErrorCode::kProducerFenced));
+    case TransactionState::kLost: return fail(transaction_error(options_.id, ErrorCode::kProducerFenced));
   }
   return fail(ErrorCode::kInternal);
 }
 
 Task<Result<void>> Transaction::begin(Patience patience) {
-  if (state_ != TransactionState::kNone) co_return not_now("begin");
-  if (!identity_ || needs_new_epoch_) WEIR_CO_CHECK(co_await take_id(patience));
+  if (state_ != TransactionState::kNone) co_return invalid_state("begin");
+  if (!identity_ || needs_new_epoch_) WEIR_CO_CHECK(co_await init_producer_id(patience));
   producer_.begin_transaction(*identity_, is_version_2_ ? nullptr : this);
   enrolled_groups_.clear();
   has_work_ = false;
@@ -130,7 +130,7 @@ Task<Result<void>> Transaction::begin(Patience patience) {
 }
 
 // With the id and epoch that we had, when we had some: then it is refused if somebody else has taken it since.
-Task<Result<void>> Transaction::take_id(Patience patience) {
+Task<Result<void>> Transaction::init_producer_id(Patience patience) {
   protocol::InitProducerIdRequest request;
   request.transactional_id = options_.id;
   request.transaction_timeout_ms = static_cast<int32_t>(options_.timeout / 1ms);
@@ -138,23 +138,23 @@ Task<Result<void>> Transaction::take_id(Patience patience) {
     request.producer_id = identity_->id;
     request.producer_epoch = identity_->epoch;
   }
-  WEIR_CO_TRY(const auto answer,
+  WEIR_CO_TRY(const auto response,
               co_await coordinator_.call(std::move(request), &code_of_all<protocol::InitProducerIdResponse>, patience));
-  if (answer.error_code != ErrorCode::kNone) {
-    const Error why = explained(options_.id, answer.error_code);
+  if (response.error_code != ErrorCode::kNone) {
+    const Error why = transaction_error(options_.id, response.error_code);
     if (state_after(why.code(), true) == TransactionState::kLost) state_ = TransactionState::kLost;
     co_return fail(why);
   }
   WEIR_CO_TRY(const ConnectionPtr coordinator, co_await coordinator_.connect(patience));
   WEIR_CO_TRY(const int16_t level, co_await finalized_level(coordinator, "transaction.version", patience));
   is_version_2_ = level >= 2;
-  identity_ = {answer.producer_id, answer.producer_epoch};
+  identity_ = {response.producer_id, response.producer_epoch};
   needs_new_epoch_ = false;
   co_return Result<void>();
 }
 
 Task<Result<Delivery>> Transaction::send(OutRecord record, Patience patience) {
-  if (state_ != TransactionState::kOpen) co_return not_now("send");
+  if (state_ != TransactionState::kOpen) co_return invalid_state("send");
   has_work_ = true;
   Result<Delivery> taken = co_await producer_.send(record, patience);
   if (!taken) state_ = state_after((producer_.failure() ? *producer_.failure() : taken.error()).code(), false);
@@ -172,50 +172,53 @@ Task<Result<void>> Transaction::enrol(PartitionSet partitions, Patience patience
     topics.back().partitions.push_back(key.index);
   }
   for (int attempt = 0;; ++attempt) {
-    WEIR_CO_TRY(const auto answer,
+    WEIR_CO_TRY(const auto response,
                 co_await coordinator_.call(request, &code_of_partitions, patience, kAddPartitionsOfClientsMax));
-    const ErrorCode code = code_of_partitions(answer);
+    const ErrorCode code = code_of_partitions(response);
     if (code == ErrorCode::kNone) co_return Result<void>();
     // The coordinator may hear of a new topic later than we did.
     if (code != ErrorCode::kUnknownTopicOrPartition || attempt + 1 >= Cluster::kUnknownTopicAttempts)
-      co_return fail(explained(options_.id, code));
+      co_return fail(transaction_error(options_.id, code));
     WEIR_CO_CHECK(co_await cluster_.back_off(attempt, Error(code), patience));
   }
 }
 
-Task<Result<void>> Transaction::commit_positions(Committer who, CommittedOffsets positions, Patience patience) {
-  if (state_ != TransactionState::kOpen) co_return not_now("commit_positions");
-  if (positions.empty()) co_return Result<void>();
+Task<Result<void>> Transaction::send_offsets(Committer committer, CommittedOffsets offsets, Patience patience) {
+  if (state_ != TransactionState::kOpen) co_return invalid_state("send_offsets");
+  if (offsets.empty()) co_return Result<void>();
   has_work_ = true;
-  if (!is_version_2_ && !enrolled_groups_.contains(who.group)) {
-    protocol::AddOffsetsToTxnRequest request{
-        .transactional_id = options_.id, .producer_id = identity_->id, .producer_epoch = identity_->epoch, .group_id = who.group};
-    const auto answer = co_await coordinator_.call(std::move(request), &code_of_all<protocol::AddOffsetsToTxnResponse>, patience);
-    if (!answer) co_return failed(answer.error(), true);
-    if (answer->error_code != ErrorCode::kNone) co_return failed(explained(options_.id, answer->error_code), true);
-    enrolled_groups_.insert(who.group);
+  if (!is_version_2_ && !enrolled_groups_.contains(committer.group)) {
+    protocol::AddOffsetsToTxnRequest request{.transactional_id = options_.id,
+                                             .producer_id = identity_->id,
+                                             .producer_epoch = identity_->epoch,
+                                             .group_id = committer.group};
+    const auto response =
+        co_await coordinator_.call(std::move(request), &code_of_all<protocol::AddOffsetsToTxnResponse>, patience);
+    if (!response) co_return failed(response.error(), true);
+    if (response->error_code != ErrorCode::kNone) co_return failed(transaction_error(options_.id, response->error_code), true);
+    enrolled_groups_.insert(committer.group);
   }
   protocol::TxnOffsetCommitRequest request;
   request.transactional_id = options_.id;
-  request.group_id = who.group;
+  request.group_id = committer.group;
   request.producer_id = identity_->id;
   request.producer_epoch = identity_->epoch;
-  request.generation_id = who.generation;
-  request.member_id = who.member_id;
-  request.group_instance_id = who.instance_id;
-  for (auto& [key, position] : positions) {
+  request.generation_id = committer.generation;
+  request.member_id = committer.member_id;
+  request.group_instance_id = committer.instance_id;
+  for (auto& [key, position] : offsets) {
     if (request.topics.empty() || request.topics.back().name != key.topic) request.topics.emplace_back().name = key.topic;
     request.topics.back().partitions.push_back({key.index, position.offset, position.leader_epoch, std::move(position.metadata)});
   }
-  CoordinatorLink& group = groups_.try_emplace(who.group, cluster_, who.group, Coordinated::kGroup).first->second;
-  const auto answer =
-      co_await group.call(std::move(request), &code_of_positions, patience, is_version_2_ ? INT16_MAX : kTxnOffsetCommitOneMax);
-  if (!answer) co_return failed(answer.error(), false);
-  const ErrorCode code = code_of_positions(*answer);
+  CoordinatorLink& group = groups_.try_emplace(committer.group, cluster_, committer.group, Coordinated::kGroup).first->second;
+  const auto response =
+      co_await group.call(std::move(request), &code_of_offsets, patience, is_version_2_ ? INT16_MAX : kTxnOffsetCommitOneMax);
+  if (!response) co_return failed(response.error(), false);
+  const ErrorCode code = code_of_offsets(*response);
   if (code == ErrorCode::kNone) co_return Result<void>();
-  co_return failed(
-      Error(code, fmt::format("positions of group \"{}\" were not taken into the transaction: {}", who.group, name_of(code))),
-      false);
+  co_return failed(Error(code, fmt::format("positions of group \"{}\" were not taken into the transaction: {}", committer.group,
+                                           name_of(code))),
+                   false);
 }
 
 Task<Result<void>> Transaction::flush(Patience patience) {
@@ -228,7 +231,7 @@ Task<Result<void>> Transaction::commit(Patience patience) {
   if (state_ == TransactionState::kOpen) {
     WEIR_CO_CHECK(co_await flush(patience));
   } else if (state_ != TransactionState::kUndecided || !commits_) {
-    co_return not_now("commit");
+    co_return invalid_state("commit");
   }
   co_return co_await end(true, patience);
 }
@@ -238,7 +241,7 @@ Task<Result<void>> Transaction::abort(Patience patience) {
     state_ = TransactionState::kFailed;
     WEIR_CO_CHECK(co_await producer_.end_transaction(Error(ErrorCode::kCancelled, "the transaction was aborted"), patience));
   } else if (state_ != TransactionState::kUndecided || commits_) {
-    co_return not_now("abort");
+    co_return invalid_state("abort");
   }
   co_return co_await end(false, patience);
 }
@@ -252,24 +255,24 @@ Task<Result<void>> Transaction::end(bool commits, Patience patience) {
   state_ = TransactionState::kUndecided;
   protocol::EndTxnRequest request{
       .transactional_id = options_.id, .producer_id = identity_->id, .producer_epoch = identity_->epoch, .committed = commits};
-  const auto answer = co_await coordinator_.call(std::move(request), &code_of_all<protocol::EndTxnResponse>, patience,
-                                                 is_version_2_ ? INT16_MAX : kEndTxnOneMax);
-  if (!answer) {
-    if (is_callers_own(answer.error().code())) co_return fail(answer.error());
-    co_return failed(answer.error(), true);
+  const auto response = co_await coordinator_.call(std::move(request), &code_of_all<protocol::EndTxnResponse>, patience,
+                                                   is_version_2_ ? INT16_MAX : kEndTxnOneMax);
+  if (!response) {
+    if (is_local_interruption(response.error().code())) co_return fail(response.error());
+    co_return failed(response.error(), true);
   }
-  co_return ended(commits, *answer);
+  co_return ended(commits, *response);
 }
 
-Result<void> Transaction::ended(bool commits, const protocol::EndTxnResponse& answer) {
-  const ErrorCode code = answer.error_code;
+Result<void> Transaction::ended(bool commits, const protocol::EndTxnResponse& response) {
+  const ErrorCode code = response.error_code;
   if (code == ErrorCode::kNone) {
-    if (is_version_2_ && answer.producer_id != kNoProducerId) identity_ = {answer.producer_id, answer.producer_epoch};
+    if (is_version_2_ && response.producer_id != kNoProducerId) identity_ = {response.producer_id, response.producer_epoch};
     needs_new_epoch_ = !is_version_2_ && !commits;
     state_ = TransactionState::kNone;
     return {};
   }
-  const Error why = explained(options_.id, code);
+  const Error why = transaction_error(options_.id, code);
   // There was nothing to abort, as whoever gives us our next epoch knows better: he refuses when the id is not ours any more.
   if (!commits && state_after(why.code(), true) == TransactionState::kFailed) {
     needs_new_epoch_ = true;

@@ -2,11 +2,11 @@
 // which readers with read_committed see all or not at all.
 //
 //   WEIR_CO_CHECK(co_await transaction.begin(patience));
-//   ... send(), commit_positions() ...
+//   ... send(), send_offsets() ...
 //   WEIR_CO_CHECK(co_await transaction.commit(patience));
 //
 // Owner    the program; borrows the cluster, which outlives it. close() before destroying it.
-// Shard    one. One begin, commit, abort or commit_positions at a time.
+// Shard    one. One begin, commit, abort or send_offsets at a time.
 // Holds    - after an error nothing of the open transaction can become visible: state() says what is left to do
 //          - what has an unknown outcome is asked again, never guessed: commit() again until it says which
 //          - the first begin() fences whoever had the id, and ends what he left open
@@ -56,7 +56,7 @@ class Transaction final : private Enrolment {
   Task<Result<Delivery>> send(OutRecord record, Patience patience);
   // Stores positions in the name of `who` (GroupConsumer::committer) when the transaction is committed. Errors: also
   // kIllegalGeneration, kUnknownMemberId, kFencedInstanceId: the partitions have gone to another member.
-  Task<Result<void>> commit_positions(Committer who, CommittedOffsets positions, Patience patience);
+  Task<Result<void>> send_offsets(Committer committer, CommittedOffsets offsets, Patience patience);
 
   // Waits until every record is stored, which readers of committed records do not see yet. Errors: why one was not.
   Task<Result<void>> flush(Patience patience);
@@ -74,12 +74,12 @@ class Transaction final : private Enrolment {
 
  private:
   Task<Result<void>> enrol(PartitionSet partitions, Patience patience) override;
-  Task<Result<void>> take_id(Patience patience);
+  Task<Result<void>> init_producer_id(Patience patience);
   Task<Result<void>> end(bool commits, Patience patience);
-  Result<void> ended(bool commits, const protocol::EndTxnResponse& answer);
+  Result<void> ended(bool commits, const protocol::EndTxnResponse& response);
   // Notes what `error` means for the transaction, and returns it.
   std::unexpected<Error> failed(Error error, bool by_coordinator);
-  std::unexpected<Error> not_now(std::string_view wanted) const;
+  std::unexpected<Error> invalid_state(std::string_view wanted) const;
 
   Cluster& cluster_;
   TransactionOptions options_;

@@ -27,9 +27,9 @@ struct ScriptedCluster {
   int16_t transaction_version = 2;
   // Asked before each answer, with the name of the request: a code instead of the answer. kConnectionClosed: it is done, but the
   // answer is lost.
-  std::function<ErrorCode(const std::string& request)> trouble = [](const std::string&) { return ErrorCode::kNone; };
+  std::function<ErrorCode(const std::string& request)> fault = [](const std::string&) { return ErrorCode::kNone; };
 
-  std::vector<std::string> asked;  // every request
+  std::vector<std::string> requests;  // every request
   ProducerEpoch epoch{0};
   bool is_open = false;
   bool was_committed = false;  // the last one that ended
@@ -81,13 +81,13 @@ class ScriptedConnection final : public rpc::Connection {
     const Request* request = nullptr;
     typename Request::Response* response = nullptr;
     if (!is(call, request, response)) return false;
-    cluster_.asked.push_back(name);
-    const ErrorCode trouble = cluster_.trouble(name);
-    if (trouble == ErrorCode::kNone || trouble == ErrorCode::kConnectionClosed)
+    cluster_.requests.push_back(name);
+    const ErrorCode fault = cluster_.fault(name);
+    if (fault == ErrorCode::kNone || fault == ErrorCode::kConnectionClosed)
       act(*request, *response, ErrorCode::kNone);
     else
-      act(*request, *response, trouble);
-    if (trouble == ErrorCode::kConnectionClosed) outcome = fail(trouble);
+      act(*request, *response, fault);
+    if (fault == ErrorCode::kConnectionClosed) outcome = fail(fault);
     return true;
   }
   Result<void> answer(const rpc::Call& call, int16_t version_max);

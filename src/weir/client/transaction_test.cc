@@ -32,8 +32,8 @@ void run_transaction(ScriptedCluster& scripted, TransactionBody body) {
   EXPECT_TRUE(done) << done.error().describe();
 }
 
-int times_asked(const ScriptedCluster& cluster, const std::string& request) {
-  return static_cast<int>(std::ranges::count(cluster.asked, request));
+int request_count(const ScriptedCluster& cluster, const std::string& request) {
+  return static_cast<int>(std::ranges::count(cluster.requests, request));
 }
 
 Task<Result<void>> send_records(Transaction& transaction, int count, int32_t partition, Patience patience) {
@@ -57,7 +57,7 @@ TEST(Transaction, commits_and_aborts_all_of_it) {
         WEIR_CO_CHECK(co_await transaction.begin(patience));
         WEIR_CO_CHECK(co_await send_records(transaction, commits ? 3 : 5, 0, patience));
         WEIR_CO_CHECK(co_await send_records(transaction, 2, 1, patience));
-        WEIR_CO_CHECK(co_await transaction.commit_positions({.group = "g"}, position_at(commits ? 30 : 50), patience));
+        WEIR_CO_CHECK(co_await transaction.send_offsets({.group = "g"}, position_at(commits ? 30 : 50), patience));
         WEIR_CO_CHECK(commits ? co_await transaction.commit(patience) : co_await transaction.abort(patience));
         EXPECT_EQ(cluster.position, 30);
       }
@@ -65,8 +65,8 @@ TEST(Transaction, commits_and_aborts_all_of_it) {
     });
     std::ranges::sort(cluster.committed);
     EXPECT_THAT(cluster.committed, ElementsAre(2, 2, 3, 3)) << version;
-    EXPECT_EQ(times_asked(cluster, "AddPartitionsToTxn") > 0, version == 1);
-    EXPECT_EQ(times_asked(cluster, "InitProducerId"), version == 1 ? 2 : 1) << "an abort needs a new epoch in version 1";
+    EXPECT_EQ(request_count(cluster, "AddPartitionsToTxn") > 0, version == 1);
+    EXPECT_EQ(request_count(cluster, "InitProducerId"), version == 1 ? 2 : 1) << "an abort needs a new epoch in version 1";
   }
 }
 
@@ -74,8 +74,8 @@ TEST(Transaction, commits_and_aborts_all_of_it) {
 // when the records of the next transaction go with the epoch of the one before.
 TEST(Transaction, commit_whose_answer_is_lost) {
   ScriptedCluster cluster;
-  cluster.trouble = [&](const std::string& request) {
-    return request == "EndTxn" && times_asked(cluster, "EndTxn") == 1 ? ErrorCode::kConnectionClosed : ErrorCode::kNone;
+  cluster.fault = [&](const std::string& request) {
+    return request == "EndTxn" && request_count(cluster, "EndTxn") == 1 ? ErrorCode::kConnectionClosed : ErrorCode::kNone;
   };
   run_transaction(cluster, [](ScriptedCluster& cluster, Transaction& transaction, Patience patience) -> Task<Result<void>> {
     for (int i = 0; i < 2; ++i) {
@@ -87,7 +87,7 @@ TEST(Transaction, commit_whose_answer_is_lost) {
   });
   EXPECT_THAT(cluster.committed, ElementsAre(4, 4));
   EXPECT_THAT(cluster.sequences, ElementsAre(0, 0)) << "each transaction of version 2 has an epoch of its own";
-  EXPECT_EQ(times_asked(cluster, "EndTxn"), 3);
+  EXPECT_EQ(request_count(cluster, "EndTxn"), 3);
 }
 
 // Property: when a record is refused nothing of its transaction can be committed, and after the abort the next one works. Fails
@@ -95,17 +95,17 @@ TEST(Transaction, commit_whose_answer_is_lost) {
 TEST(Transaction, refused_record_fails_all_of_it) {
   for (const int16_t version : {1, 2}) {
     ScriptedCluster cluster{.transaction_version = version};
-    cluster.trouble = [&](const std::string& request) {
-      return request == "Produce" && times_asked(cluster, "Produce") == 1 ? ErrorCode::kInvalidRecord : ErrorCode::kNone;
+    cluster.fault = [&](const std::string& request) {
+      return request == "Produce" && request_count(cluster, "Produce") == 1 ? ErrorCode::kInvalidRecord : ErrorCode::kNone;
     };
     run_transaction(cluster, [](ScriptedCluster& cluster, Transaction& transaction, Patience patience) -> Task<Result<void>> {
       WEIR_CO_CHECK(co_await transaction.begin(patience));
-      WEIR_CO_CHECK(co_await transaction.commit_positions({.group = "g"}, position_at(1), patience));
+      WEIR_CO_CHECK(co_await transaction.send_offsets({.group = "g"}, position_at(1), patience));
       WEIR_CO_CHECK(co_await send_records(transaction, 2, 0, patience));
       const Result<void> refused = co_await transaction.commit(patience);
       EXPECT_TRUE(!refused && refused.error().code() == ErrorCode::kInvalidRecord);
       EXPECT_EQ(transaction.state(), TransactionState::kFailed);
-      EXPECT_EQ(times_asked(cluster, "EndTxn"), 0);
+      EXPECT_EQ(request_count(cluster, "EndTxn"), 0);
       WEIR_CO_CHECK(co_await transaction.abort(patience));
       WEIR_CO_CHECK(co_await transaction.begin(patience));
       WEIR_CO_CHECK(co_await send_records(transaction, 5, 0, patience));
@@ -122,7 +122,7 @@ TEST(Transaction, another_producer_takes_the_id) {
     ScriptedCluster cluster{.transaction_version = version};
     run_transaction(cluster, [](ScriptedCluster& cluster, Transaction& transaction, Patience patience) -> Task<Result<void>> {
       WEIR_CO_CHECK(co_await transaction.begin(patience));
-      WEIR_CO_CHECK(co_await transaction.commit_positions({.group = "g"}, position_at(1), patience));
+      WEIR_CO_CHECK(co_await transaction.send_offsets({.group = "g"}, position_at(1), patience));
       cluster.end(false);
       cluster.epoch = ProducerEpoch(40);
       const Result<void> refused = co_await transaction.commit(patience);
@@ -140,14 +140,14 @@ TEST(Transaction, another_producer_takes_the_id) {
 // a refusal.
 TEST(Transaction, waits_for_the_one_before) {
   ScriptedCluster cluster;
-  cluster.trouble = [&](const std::string& request) {
+  cluster.fault = [&](const std::string& request) {
     const bool waits = request == "Produce" || request == "TxnOffsetCommit" || request == "InitProducerId";
-    return waits && times_asked(cluster, request) <= 3 ? ErrorCode::kConcurrentTransactions : ErrorCode::kNone;
+    return waits && request_count(cluster, request) <= 3 ? ErrorCode::kConcurrentTransactions : ErrorCode::kNone;
   };
   run_transaction(cluster, [](ScriptedCluster&, Transaction& transaction, Patience patience) -> Task<Result<void>> {
     WEIR_CO_CHECK(co_await transaction.begin(patience));
     WEIR_CO_CHECK(co_await send_records(transaction, 1, 0, patience));
-    WEIR_CO_CHECK(co_await transaction.commit_positions({.group = "g"}, position_at(9), patience));
+    WEIR_CO_CHECK(co_await transaction.send_offsets({.group = "g"}, position_at(9), patience));
     co_return co_await transaction.commit(patience);
   });
   EXPECT_THAT(cluster.committed, ElementsAre(1));

@@ -92,7 +92,7 @@ Task<Result<void>> know_oneself(runtime::Environment& env, const auth::Identity*
 }  // namespace
 
 int run_client(const ClusterArgs& where, const ClientCommand& command, OnInterrupt on_interrupt) {
-  auto way = way_to(where);
+  auto way = resolve_connection(where);
   if (!way) {
     report(way.error());
     return kUsage;
@@ -100,7 +100,7 @@ int run_client(const ClusterArgs& where, const ClientCommand& command, OnInterru
   const bool stoppable = on_interrupt == OnInterrupt::kStop;
   runtime::RealProcess process({.log_level = LogLevel::kError, .holds_signals = stoppable});
   return process.run(
-      [](runtime::Environment& plain, client::ClientOptions options, const Way* way, runtime::RealLoop* loop,
+      [](runtime::Environment& plain, client::ClientOptions options, const ConnectionOptions* way, runtime::RealLoop* loop,
          const ClientCommand* command) -> Task<int> {
         tls::Dialer dialer(plain);
         if (way->security.tls) {
@@ -124,8 +124,8 @@ int run_client(const ClusterArgs& where, const ClientCommand& command, OnInterru
           watching.spawn(&watch_interrupts, &*signals, &stop);
         }
         client::Cluster cluster(env, std::move(options));
-        ClientContext context{env, cluster, client::Admin(cluster), way->typed, stop.token(), way->state_dir, &plain};
-        if (!way->login.empty() && ::isatty(STDERR_FILENO) == 1) report_hint(fmt::format("at {}, by weir login", way->typed));
+        ClientContext context{env, cluster, client::Admin(cluster), way->bootstrap_text, stop.token(), way->state_dir, &plain};
+        if (!way->login.empty() && ::isatty(STDERR_FILENO) == 1) report_hint(fmt::format("at {}, by weir login", way->bootstrap_text));
         Result<void> done = co_await first_contact(context);
         if (done) done = co_await (*command)(context);
         co_await cluster.shut_down();
@@ -136,13 +136,13 @@ int run_client(const ClusterArgs& where, const ClientCommand& command, OnInterru
         if (done) co_return kDone;
         const auth::Identity* const identity = way->security.identity.get();
         const std::string user = identity == nullptr || identity->by_token ? "" : identity->user;  // a token has another's rights
-        const std::optional<std::string> missing = missing_right(way->command, user, done.error());
+        const std::optional<std::string> missing = explain_missing_permission(way->command, user, done.error());
         if (missing)
           report(*missing);
         else
           report(done.error());
         if (done.error().code() == ErrorCode::kSaslAuthenticationFailed && !way->login.empty())
-          report_hint(fmt::format("{} says who you are: weir login {} asks again", way->login, way->typed));
+          report_hint(fmt::format("{} says who you are: weir login {} asks again", way->login, way->bootstrap_text));
         co_return done.error().code() == ErrorCode::kInvalidArgument ? kUsage : kFailed;
       },
       client::ClientOptions{.bootstrap = way->bootstrap,

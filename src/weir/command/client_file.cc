@@ -51,17 +51,17 @@ std::string text_of(const ClientFile& file) {
   std::string text;
   if (!file.bootstrap.empty()) text += fmt::format("bootstrap.servers={}\n", file.bootstrap);
   text += fmt::format("security.protocol={}\n", file.protocol);
-  if (file.who != nullptr) {
-    const std::string line = auth::jaas_line(file.who->mechanism, file.who->user, file.who->password.reveal());
-    text += fmt::format("sasl.mechanism={}\nsasl.jaas.config={}\n", file.who->mechanism, property_value(line));
+  if (file.identity != nullptr) {
+    const std::string line = auth::jaas_line(file.identity->mechanism, file.identity->user, file.identity->password.reveal());
+    text += fmt::format("sasl.mechanism={}\nsasl.jaas.config={}\n", file.identity->mechanism, property_value(line));
   }
-  if (!file.authority.empty()) {
-    text += fmt::format("ssl.truststore.type=PEM\nssl.truststore.certificates={}\n", property_value(file.authority));
+  if (!file.ca_pem.empty()) {
+    text += fmt::format("ssl.truststore.type=PEM\nssl.truststore.certificates={}\n", property_value(file.ca_pem));
   }
   return text;
 }
 
-Result<auth::Secret> password_in(const std::string& path) {
+Result<auth::Secret> read_password(const std::string& path) {
   WEIR_TRY(const std::string text, path == "-" ? read_text_input(kPasswordFileMax) : read_text_file(path, kPasswordFileMax));
   const std::string line = text.substr(0, text.find_first_of("\r\n"));
   if (line.empty()) return fail(ErrorCode::kInvalidArgument, "--password-file: its first line is empty");

@@ -77,7 +77,7 @@ Result<ClientSecurity> security_of(const Values& values) {
 
 }  // namespace
 
-Result<ClientSecurity> security_in(const std::string& path) {
+Result<ClientSecurity> read_client_security(const std::string& path) {
   WEIR_TRY(const std::string text, read_text_file(path, kPropertiesMax));
   const Result<Values> values = values_in(text);
   if (!values) return bad_properties(fmt::format("{}:{}", path, values.error().message()));

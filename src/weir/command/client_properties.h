@@ -19,6 +19,6 @@ struct ClientSecurity {
 
 // Reads security.protocol, sasl.mechanism, sasl.jaas.config, ssl.* and, for OAUTHBEARER, what oauth/options.h reads; what else is
 // there belongs to other programs. Errors: kInvalidArgument, with the file's name and no value of a password.
-Result<ClientSecurity> security_in(const std::string& path);
+Result<ClientSecurity> read_client_security(const std::string& path);
 
 }  // namespace weir::command

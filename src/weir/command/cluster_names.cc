@@ -12,10 +12,10 @@
 namespace weir::command {
 namespace {
 
-constexpr Duration kPatienceOfATab = 500ms;
+constexpr Duration kCompletionTimeout = 500ms;
 
-runtime::Task<Result<std::vector<std::string>>> ask_names(client::Cluster& cluster, ClusterNames kind, std::string resource,
-                                                          client::Patience patience) {
+runtime::Task<Result<std::vector<std::string>>> list_names(client::Cluster& cluster, ClusterNames kind, std::string resource,
+                                                           client::Patience patience) {
   std::vector<std::string> names;
   if (kind == ClusterNames::kGroups) {
     client::GroupAdmin groups(cluster);
@@ -44,18 +44,19 @@ runtime::Task<Result<std::vector<std::string>>> ask_names(client::Cluster& clust
   co_return names;
 }
 
-runtime::Task<int> ask_cluster(runtime::Environment& plain, const Way* way, ClusterNames kind, std::string resource,
-                               std::vector<std::string>* names) {
+runtime::Task<int> connect_and_list(runtime::Environment& plain, const ConnectionOptions* connection, ClusterNames kind,
+                                    std::string resource, std::vector<std::string>* names) {
   tls::Dialer dialer(plain);
-  if (way->security.tls) {
-    const Result<void> opened = co_await dialer.secure(*way->security.tls);
+  if (connection->security.tls) {
+    const Result<void> opened = co_await dialer.secure(*connection->security.tls);
     if (!opened) co_return 0;
   }
   runtime::Environment env = dialer.environment();
-  client::Cluster cluster(
-      env, {.bootstrap = way->bootstrap, .client_id = "weir-cli", .identity = auth::asking_from(plain, way->security.identity)});
-  const client::Patience patience{Deadline::at(env.executor.now() + kPatienceOfATab), {}};
-  auto found = co_await ask_names(cluster, kind, std::move(resource), patience);
+  client::Cluster cluster(env, {.bootstrap = connection->bootstrap,
+                                .client_id = "weir-cli",
+                                .identity = auth::asking_from(plain, connection->security.identity)});
+  const client::Patience patience{Deadline::at(env.executor.now() + kCompletionTimeout), {}};
+  auto found = co_await list_names(cluster, kind, std::move(resource), patience);
   if (found) *names = std::move(*found);
   co_await cluster.shut_down();
   co_return 0;
@@ -63,12 +64,12 @@ runtime::Task<int> ask_cluster(runtime::Environment& plain, const Way* way, Clus
 
 }  // namespace
 
-std::vector<std::string> names_of_cluster(const ClusterArgs& where, ClusterNames kind, const std::string& resource) {
+std::vector<std::string> fetch_cluster_names(const ClusterArgs& where, ClusterNames kind, const std::string& resource) {
   std::vector<std::string> names;
-  const Result<Way> way = way_to(where);
-  if (!way) return names;
+  const Result<ConnectionOptions> connection = resolve_connection(where);
+  if (!connection) return names;
   runtime::RealProcess process({.log_level = LogLevel::kError});
-  (void)process.run(ask_cluster, &*way, kind, resource, &names);
+  (void)process.run(connect_and_list, &*connection, kind, resource, &names);
   return names;
 }
 

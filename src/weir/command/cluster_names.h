@@ -11,6 +11,6 @@ struct ClusterArgs;
 
 enum class ClusterNames : uint8_t { kTopics, kBrokers, kGroups, kTransactionalIds, kTopicOptions, kBrokerOptions };
 // Asks the cluster, and gives up after half a second: nobody waits longer for a TAB. Empty when it does not answer.
-std::vector<std::string> names_of_cluster(const ClusterArgs& where, ClusterNames kind, const std::string& resource);
+std::vector<std::string> fetch_cluster_names(const ClusterArgs& where, ClusterNames kind, const std::string& resource);
 
 }  // namespace weir::command

@@ -31,7 +31,7 @@ int run_words(std::span<const Command> commands, std::vector<const char*> words,
     std::fputs(innermost(tree.root()).help().c_str(), stdout);
     return kDone;
   } catch (const CLI::ParseError& error) {
-    report(usage_sentence(innermost(tree.root()), error));
+    report(usage_error(innermost(tree.root()), error));
     return kUsage;
   }
   return tree.run();

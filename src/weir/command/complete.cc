@@ -137,20 +137,20 @@ Candidates values_of(const Typed& typed, const CLI::Option& option) {
   const bool is_config = path.starts_with("weir config ");
   const std::string type = typed.positional.empty() ? "" : typed.positional.front();
   if ((name == "topic" || name == "topics" || name == "names" || (name == "name" && !is_config) || long_name == "topic") && !makes_new) {
-    found.words = names_of_cluster(typed.cluster, ClusterNames::kTopics, "");
+    found.words = fetch_cluster_names(typed.cluster, ClusterNames::kTopics, "");
   } else if (name == "group" || name == "groups" || long_name == "group") {
-    found.words = names_of_cluster(typed.cluster, ClusterNames::kGroups, "");
+    found.words = fetch_cluster_names(typed.cluster, ClusterNames::kGroups, "");
   } else if (path.starts_with("weir txn ") || long_name == "transactional-id") {
-    found.words = names_of_cluster(typed.cluster, ClusterNames::kTransactionalIds, "");
+    found.words = fetch_cluster_names(typed.cluster, ClusterNames::kTransactionalIds, "");
   } else if (path == "weir cluster remove" && name == "id") {
-    found.words = names_of_cluster(typed.cluster, ClusterNames::kBrokers, "");
+    found.words = fetch_cluster_names(typed.cluster, ClusterNames::kBrokers, "");
   } else if (is_config && name == "name") {
     const auto kind = type == "topic" ? ClusterNames::kTopics : type == "group" ? ClusterNames::kGroups : ClusterNames::kBrokers;
-    found.words = names_of_cluster(typed.cluster, kind, "");
+    found.words = fetch_cluster_names(typed.cluster, kind, "");
   } else if ((is_config && name == "words") || long_name == "reset" || (long_name == "config" && path.starts_with("weir topic"))) {
     const bool is_topic = path.starts_with("weir topic") || type == "topic";
     const std::string resource = path.starts_with("weir topic") ? type : typed.positional.size() > 1 ? typed.positional[1] : "";
-    found.words = names_of_cluster(typed.cluster, is_topic ? ClusterNames::kTopicOptions : ClusterNames::kBrokerOptions, resource);
+    found.words = fetch_cluster_names(typed.cluster, is_topic ? ClusterNames::kTopicOptions : ClusterNames::kBrokerOptions, resource);
     found.is_open_ended = (is_config && path.ends_with(" set") && long_name != "reset") || long_name == "config";
     if (found.is_open_ended) for (std::string& word : found.words) word += '=';
   } else if (name == "file" || name == "files" || name == "paths" || name == "dir" || long_name.ends_with("dir") || long_name == "file" || long_name == "to" ||

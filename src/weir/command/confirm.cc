@@ -8,8 +8,8 @@
 
 namespace weir::command {
 
-Result<bool> confirm(const std::string& question, bool is_said) {
-  if (is_said) return true;
+Result<bool> confirm(const std::string& question, bool assume_yes) {
+  if (assume_yes) return true;
   flush_output();
   if (::isatty(STDIN_FILENO) != 1) {
     return fail(ErrorCode::kInvalidArgument, "nothing was changed: nobody can be asked here\n--yes does it without asking");

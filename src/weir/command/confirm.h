@@ -7,8 +7,8 @@
 
 namespace weir::command {
 
-// Asks "question [y/N] " and waits for the answer; true at once when `is_said` (--yes). Errors: kInvalidArgument when standard
+// Asks "question [y/N] " and waits for the answer; true at once when `assume_yes` (--yes). Errors: kInvalidArgument when standard
 // input is no terminal, with a sentence that names --yes.
-Result<bool> confirm(const std::string& question, bool is_said);
+Result<bool> confirm(const std::string& question, bool assume_yes);
 
 }  // namespace weir::command

@@ -10,35 +10,37 @@
 
 namespace weir::command {
 
-Result<Way> way_to(const ClusterArgs& where) {
-  const bool is_typed = !where.bootstrap.empty();
-  Way way{.typed = is_typed ? where.bootstrap : std::string(kDefaultBootstrap), .command = where.command};
-  if (!is_typed && where.config.empty()) {
-    const std::optional<std::string> state_dir = state_dir_of_owner(where.data_dir);
+Result<ConnectionOptions> resolve_connection(const ClusterArgs& args) {
+  const bool is_explicit = !args.bootstrap.empty();
+  ConnectionOptions connection{.bootstrap_text = is_explicit ? args.bootstrap : std::string(kDefaultBootstrap),
+                               .command = args.command};
+  if (!is_explicit && args.config.empty()) {
+    const std::optional<std::string> state_dir = running_node_state_dir(args.data_dir);
     if (state_dir) {
-      way.state_dir = *state_dir;
-      way.bootstrap = {{owner_socket(*state_dir), 0}};
+      connection.state_dir = *state_dir;
+      connection.bootstrap = {{owner_socket(*state_dir), 0}};
       // To the other nodes of its cluster, where these ask who comes.
-      if (auto as_node = security_in(node_properties_file(*state_dir))) way.security.tls = std::move(as_node->tls);
-      if (way.security.tls) way.security.tls->is_node = true;
-      return way;
+      if (auto as_node = read_client_security(node_properties_file(*state_dir)))
+        connection.security.tls = std::move(as_node->tls);
+      if (connection.security.tls) connection.security.tls->is_node = true;
+      return connection;
     }
-    if (!where.data_dir.empty()) {
+    if (!args.data_dir.empty()) {
       return fail(ErrorCode::kInvalidArgument,
-                  fmt::format("--data-dir {}: no node of yours runs there that asks who comes", where.data_dir));
+                  fmt::format("--data-dir {}: no node of yours runs there that asks who comes", args.data_dir));
     }
   }
-  if (where.config.empty()) way.login = login_to(where.bootstrap);
-  if (const std::string& config = where.config.empty() ? way.login : where.config; !config.empty()) {
-    auto security = security_in(config);
-    if (!security) return fail(where.config.empty() ? security.error() : security.error().within("--command-config"));
-    way.security = std::move(*security);
-    if (!is_typed && !way.security.bootstrap.empty()) way.typed = way.security.bootstrap;
+  if (args.config.empty()) connection.login = saved_login_for_brokers(args.bootstrap);
+  if (const std::string& config = args.config.empty() ? connection.login : args.config; !config.empty()) {
+    auto security = read_client_security(config);
+    if (!security) return fail(args.config.empty() ? security.error() : security.error().within("--command-config"));
+    connection.security = std::move(*security);
+    if (!is_explicit && !connection.security.bootstrap.empty()) connection.bootstrap_text = connection.security.bootstrap;
   }
-  auto bootstrap = client::parse_bootstrap(way.typed);
+  auto bootstrap = client::parse_bootstrap(connection.bootstrap_text);
   if (!bootstrap) return fail(bootstrap.error().within("--bootstrap-server"));
-  way.bootstrap = std::move(*bootstrap);
-  return way;
+  connection.bootstrap = std::move(*bootstrap);
+  return connection;
 }
 
 }  // namespace weir::command

@@ -11,8 +11,8 @@ namespace weir::command {
 
 struct ClusterArgs;
 
-struct Way {
-  std::string typed;  // or what counts as typed: for people
+struct ConnectionOptions {
+  std::string bootstrap_text;  // or what counts as typed: for people
   std::vector<runtime::Endpoint> bootstrap;
   ClientSecurity security;
   std::string state_dir;  // where we ask as the node's owner
@@ -22,6 +22,6 @@ struct Way {
 
 // What was typed; else what the client's properties say; else the socket of a node on this machine that is ours; else the login
 // that was kept; else localhost. Errors: kInvalidArgument, with the option that is wrong.
-Result<Way> way_to(const ClusterArgs& where);
+Result<ConnectionOptions> resolve_connection(const ClusterArgs& args);
 
 }  // namespace weir::command

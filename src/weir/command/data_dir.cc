@@ -20,13 +20,13 @@ std::string absolute(const std::string& path) {
 }
 
 // A node that was killed leaves the file.
-bool answers(const std::string& socket_file) {
+bool accepts_connections(const std::string& socket_file) {
   const Result<runtime::SocketAddress> address = runtime::local_socket_address(socket_file);
   if (!address || access(socket_file.c_str(), R_OK | W_OK) != 0) return false;
   const int fd = ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  const bool is_there = fd >= 0 && ::connect(fd, address->data(), address->size) == 0;
+  const bool is_connected = fd >= 0 && ::connect(fd, address->data(), address->size) == 0;
   if (fd >= 0) close(fd);
-  return is_there;
+  return is_connected;
 }
 
 template <typename Fits>
@@ -49,22 +49,22 @@ std::string default_data_dir() {
   return (home.empty() ? std::string("/var/tmp") : home + "/.local/share") + "/weir";
 }
 
-std::optional<std::string> state_dir_of_owner(const std::string& data_dir) {
-  return first_state_dir(data_dir, [](const std::string& dir) { return answers(owner_socket(dir)); });
+std::optional<std::string> running_node_state_dir(const std::string& data_dir) {
+  return first_state_dir(data_dir, [](const std::string& dir) { return accepts_connections(owner_socket(dir)); });
 }
 
-std::optional<std::string> state_dir_with_authority(const std::string& data_dir) {
+std::optional<std::string> state_dir_with_ca(const std::string& data_dir) {
   return first_state_dir(data_dir, [](const std::string& dir) { return access((dir + "/authority.pem").c_str(), R_OK) == 0; });
 }
 
-std::optional<std::string> web_socket_of_owner(const std::string& data_dir) {
-  const std::optional<std::string> state_dir = state_dir_of_owner(data_dir);
+std::optional<std::string> owner_http_socket(const std::string& data_dir) {
+  const std::optional<std::string> state_dir = running_node_state_dir(data_dir);
   const std::string socket = state_dir.value_or("") + "/web.sock";
-  return state_dir && answers(socket) ? std::optional(socket) : std::nullopt;
+  return state_dir && accepts_connections(socket) ? std::optional(socket) : std::nullopt;
 }
 
 std::string owner_socket(const std::string& state_dir) { return state_dir + "/owner.sock"; }
-std::string authority_file(const std::string& state_dir) { return state_dir + "/ca.pem"; }
+std::string ca_file(const std::string& state_dir) { return state_dir + "/ca.pem"; }
 std::string trusted_file(const std::string& state_dir) { return state_dir + "/trusted.pem"; }
 std::string node_properties_file(const std::string& state_dir) { return state_dir + "/node.properties"; }
 

@@ -8,14 +8,14 @@ namespace weir::command {
 namespace {
 
 // The right that a command asks for, by what it was refused. A command that is not here, or asks for nothing of the kind, looks.
-struct Asked {
+struct RequiredOperations {
   std::string_view command;
   std::string_view topic = {};
   std::string_view group = {};
   std::string_view transaction = {};
   std::string_view cluster = {};
 };
-constexpr Asked kAsked[] = {
+constexpr RequiredOperations kRequiredOperations[] = {
     {.command = "acl allow", .cluster = "alter"},
     {.command = "acl deny", .cluster = "alter"},
     {.command = "acl remove", .cluster = "alter"},
@@ -47,27 +47,28 @@ constexpr Asked kAsked[] = {
     {.command = "user remove", .cluster = "alter"},
 };
 
-struct Thing {
+struct DeniedResource {
   std::string_view type;  // as `weir acl` names it
-  std::string_view Asked::* right;
+  std::string_view RequiredOperations::* operation;
 };
 
-std::optional<Thing> refused_thing(ErrorCode code) {
+std::optional<DeniedResource> denied_resource(ErrorCode code) {
   switch (code) {
-    case ErrorCode::kTopicAuthorizationFailed: return Thing{"topic", &Asked::topic};
-    case ErrorCode::kGroupAuthorizationFailed: return Thing{"group", &Asked::group};
-    case ErrorCode::kTransactionalIdAuthorizationFailed: return Thing{"transactional-id", &Asked::transaction};
-    case ErrorCode::kClusterAuthorizationFailed: return Thing{"cluster", &Asked::cluster};
+    case ErrorCode::kTopicAuthorizationFailed: return DeniedResource{"topic", &RequiredOperations::topic};
+    case ErrorCode::kGroupAuthorizationFailed: return DeniedResource{"group", &RequiredOperations::group};
+    case ErrorCode::kTransactionalIdAuthorizationFailed:
+      return DeniedResource{"transactional-id", &RequiredOperations::transaction};
+    case ErrorCode::kClusterAuthorizationFailed: return DeniedResource{"cluster", &RequiredOperations::cluster};
     default: return std::nullopt;
   }
 }
 
 // "orders" of `topic "orders": ...`, and of `orders-0: ...`.
-std::string name_in(std::string_view sentence) {
-  const size_t quote = sentence.find('"');
-  const size_t end = quote == std::string_view::npos ? quote : sentence.find('"', quote + 1);
-  if (end != std::string_view::npos) return std::string(sentence.substr(quote + 1, end - quote - 1));
-  const std::string_view partition = sentence.substr(0, std::min(sentence.find(": "), sentence.size()));
+std::string resource_name_in(std::string_view message) {
+  const size_t quote = message.find('"');
+  const size_t end = quote == std::string_view::npos ? quote : message.find('"', quote + 1);
+  if (end != std::string_view::npos) return std::string(message.substr(quote + 1, end - quote - 1));
+  const std::string_view partition = message.substr(0, std::min(message.find(": "), message.size()));
   const size_t dash = partition.rfind('-');
   const bool is_partition = dash != std::string_view::npos && dash > 0 && dash + 1 < partition.size() &&
                             partition.find_first_not_of("0123456789", dash + 1) == std::string_view::npos;
@@ -75,7 +76,7 @@ std::string name_in(std::string_view sentence) {
 }
 
 // As a shell takes it.
-std::string as_word(std::string_view text) {
+std::string shell_quoted(std::string_view text) {
   constexpr std::string_view kPlain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-:@%+/,=";
   if (!text.empty() && text.find_first_not_of(kPlain) == std::string_view::npos) return std::string(text);
   std::string quoted = "'";
@@ -85,25 +86,26 @@ std::string as_word(std::string_view text) {
 
 }  // namespace
 
-std::optional<std::string> missing_right(std::string_view command, std::string_view user, const Error& error) {
-  std::optional<Thing> thing = refused_thing(error.code());
-  if (!thing) return std::nullopt;
-  const auto found = std::ranges::find(kAsked, command, &Asked::command);
-  const Asked asked = found == std::end(kAsked) ? Asked{} : *found;
+std::optional<std::string> explain_missing_permission(std::string_view command, std::string_view user, const Error& error) {
+  std::optional<DeniedResource> resource = denied_resource(error.code());
+  if (!resource) return std::nullopt;
+  const auto found = std::ranges::find(kRequiredOperations, command, &RequiredOperations::command);
+  const RequiredOperations required = found == std::end(kRequiredOperations) ? RequiredOperations{} : *found;
   // Who may write to no topic at all gets no producer id: it is the cluster that refuses.
-  if (thing->type == "cluster" && asked.cluster.empty() && !asked.topic.empty()) thing = Thing{"topic", &Asked::topic};
-  const std::string_view right = (asked.*(thing->right)).empty() ? "describe" : asked.*(thing->right);
-  const std::string& said = error.message();
-  const size_t line = std::min(said.find('\n'), said.size());
-  const bool has_name = thing->type != "cluster";
-  const std::string name = has_name ? name_in(std::string_view(said).substr(0, line)) : "";
+  if (resource->type == "cluster" && required.cluster.empty() && !required.topic.empty())
+    resource = DeniedResource{"topic", &RequiredOperations::topic};
+  const std::string_view operation = (required.*(resource->operation)).empty() ? "describe" : required.*(resource->operation);
+  const std::string& message = error.message();
+  const size_t line = std::min(message.find('\n'), message.size());
+  const bool has_name = resource->type != "cluster";
+  const std::string name = has_name ? resource_name_in(std::string_view(message).substr(0, line)) : "";
   const std::string what = !has_name      ? "the cluster"
-                           : name.empty() ? fmt::format("a {} that this needs", thing->type)
-                                          : fmt::format("{} \"{}\"", thing->type, name);
-  const std::string words = !has_name ? "" : name.empty() ? " NAME" : " " + as_word(name);
+                           : name.empty() ? fmt::format("a {} that this needs", resource->type)
+                                          : fmt::format("{} \"{}\"", resource->type, name);
+  const std::string words = !has_name ? "" : name.empty() ? " NAME" : " " + shell_quoted(name);
   return fmt::format("{} the right \"{}\" on {} ({})\nwho may alter the cluster gives it: weir acl allow {} {} {}{}{}",
-                     user.empty() ? "you lack" : fmt::format("{} lacks", user), right, what, name_of(error.code()),
-                     user.empty() ? "USER" : as_word(user), right, thing->type, words, said.substr(line));
+                     user.empty() ? "you lack" : fmt::format("{} lacks", user), operation, what, name_of(error.code()),
+                     user.empty() ? "USER" : shell_quoted(user), operation, resource->type, words, message.substr(line));
 }
 
 }  // namespace weir::command

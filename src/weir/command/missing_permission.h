@@ -11,6 +11,6 @@ namespace weir::command {
 
 // `command` as it is typed, without options: "topic describe". `user`: who we said that we are; empty: nobody whom we know of.
 // The first line is for the person, hints follow, with what `error` said behind its own first line. Nothing for other errors.
-std::optional<std::string> missing_right(std::string_view command, std::string_view user, const Error& error);
+std::optional<std::string> explain_missing_permission(std::string_view command, std::string_view user, const Error& error);
 
 }  // namespace weir::command

@@ -7,23 +7,24 @@ namespace {
 
 // Property: who is refused reads which right he lacks on what, and a command that can be typed as it stands. Fails when a
 // sentence names another right than the command needs, loses the rest of what was said, or breaks at a name with a space.
-TEST(MissingRight, is_named_with_its_remedy) {
+TEST(MissingPermission, is_named_with_its_remedy) {
   const Error of_topic(ErrorCode::kTopicAuthorizationFailed, "topic \"orders\": TOPIC_AUTHORIZATION_FAILED\nnothing was stored");
-  EXPECT_EQ(missing_right("produce", "eve", of_topic),
+  EXPECT_EQ(explain_missing_permission("produce", "eve", of_topic),
             "eve lacks the right \"write\" on topic \"orders\" (TOPIC_AUTHORIZATION_FAILED)\n"
             "who may alter the cluster gives it: weir acl allow eve write topic orders\nnothing was stored");
   const Error of_partition(ErrorCode::kTopicAuthorizationFailed, "shop-orders-12: TOPIC_AUTHORIZATION_FAILED");
-  EXPECT_NE(missing_right("consume", "eve", of_partition)->find("allow eve read topic shop-orders"), std::string::npos);
+  EXPECT_NE(explain_missing_permission("consume", "eve", of_partition)->find("allow eve read topic shop-orders"),
+            std::string::npos);
   const Error of_group(ErrorCode::kGroupAuthorizationFailed, "group \"a b\": GROUP_AUTHORIZATION_FAILED");
-  EXPECT_NE(missing_right("group delete", "o'neil", of_group)->find(R"(allow 'o'\''neil' delete group 'a b')"),
+  EXPECT_NE(explain_missing_permission("group delete", "o'neil", of_group)->find(R"(allow 'o'\''neil' delete group 'a b')"),
             std::string::npos);
   const Error of_cluster(ErrorCode::kClusterAuthorizationFailed);
-  EXPECT_EQ(missing_right("quota list", "", of_cluster),
+  EXPECT_EQ(explain_missing_permission("quota list", "", of_cluster),
             "you lack the right \"describe-configs\" on the cluster (CLUSTER_AUTHORIZATION_FAILED)\n"
             "who may alter the cluster gives it: weir acl allow USER describe-configs cluster");
   const Error of_producer(ErrorCode::kClusterAuthorizationFailed, "topic \"orders\": the broker gives no producer id");
-  EXPECT_NE(missing_right("produce", "eve", of_producer)->find("allow eve write topic orders"), std::string::npos);
-  EXPECT_EQ(missing_right("produce", "eve", Error(ErrorCode::kUnknownTopicOrPartition)), std::nullopt);
+  EXPECT_NE(explain_missing_permission("produce", "eve", of_producer)->find("allow eve write topic orders"), std::string::npos);
+  EXPECT_EQ(explain_missing_permission("produce", "eve", Error(ErrorCode::kUnknownTopicOrPartition)), std::nullopt);
 }
 
 }  // namespace

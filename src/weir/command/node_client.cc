@@ -16,32 +16,32 @@
 namespace weir::command {
 namespace {
 
-constexpr Duration kAnswerMax = 60s;
+constexpr Duration kTokenTimeout = 60s;
 constexpr uint16_t kHttpPort = 8080;
 constexpr std::string_view kTlsUrl = "https://";
 constexpr std::string_view kPlainUrl = "http://";
 
-struct NodeWay {
+struct NodeConnection {
   runtime::Endpoint at;
   std::optional<tls::Settings> tls;
   std::shared_ptr<const auth::Identity> identity;  // null: nobody asks
 };
 
-bool is_this_machine(std::string_view host) { return host == "localhost" || host == "::1" || host.starts_with("127."); }
+bool is_loopback_host(std::string_view host) { return host == "localhost" || host == "::1" || host.starts_with("127."); }
 
 // Nothing for nobody. Errors: those of TokenSource::next.
-Task<Result<std::string>> authorization_of(const runtime::Environment& env, std::shared_ptr<const auth::Identity> who) {
-  if (who == nullptr) co_return std::string();
-  if (who->tokens == nullptr) {
-    co_return "Basic " + auth::base64_of(as_bytes(fmt::format("{}:{}", who->user, who->password.reveal())));
+Task<Result<std::string>> authorization_of(const runtime::Environment& env, std::shared_ptr<const auth::Identity> identity) {
+  if (identity == nullptr) co_return std::string();
+  if (identity->tokens == nullptr) {
+    co_return "Basic " + auth::base64_of(as_bytes(fmt::format("{}:{}", identity->user, identity->password.reveal())));
   }
-  who = auth::asking_from(env, std::move(who));
-  WEIR_CO_TRY(const auth::Secret token, co_await who->tokens->next(Deadline::at(env.executor.now() + kAnswerMax), {}));
+  identity = auth::asking_from(env, std::move(identity));
+  WEIR_CO_TRY(const auth::Secret token, co_await identity->tokens->next(Deadline::at(env.executor.now() + kTokenTimeout), {}));
   co_return fmt::format("Bearer {}", token.reveal());
 }
 
 // Where the HTTP side of a broker is that a client.properties names: on the same machine, by the same kind of connection.
-Result<std::string> url_beside(const ClientSecurity& security) {
+Result<std::string> url_on_broker_host(const ClientSecurity& security) {
   if (security.bootstrap.empty()) return std::string(kDefaultUrl);
   WEIR_TRY(const std::vector<runtime::Endpoint> brokers, client::parse_bootstrap(security.bootstrap));
   return fmt::format("{}{}", security.tls ? kTlsUrl : kPlainUrl, runtime::Endpoint{brokers.front().host, kHttpPort}.text());
@@ -49,17 +49,17 @@ Result<std::string> url_beside(const ClientSecurity& security) {
 
 // The login that was kept, where it is for `url`; in the clear it goes nowhere.
 std::string login_for(const std::string& url) {
-  if (url.empty()) return login_to("");
+  if (url.empty()) return saved_login_for_brokers("");
   const Result<NodeUrl> typed = parse_node_url(url);
-  return typed && typed->is_encrypted ? login_at(typed->at.host) : std::string();
+  return typed && typed->is_encrypted ? saved_login_for_host(typed->at.host) : std::string();
 }
 
 // What was typed; else beside the broker of the client's properties; else the socket of a node on this machine that is ours; else
 // beside the broker of the login that was kept.
-Result<NodeWay> way_to_node(const NodeArgs& args) {
+Result<NodeConnection> resolve_node(const NodeArgs& args) {
   if (args.url.empty() && args.config.empty()) {
-    const std::optional<std::string> socket = web_socket_of_owner(args.data_dir);
-    if (socket) return NodeWay{.at = {*socket, 0}, .tls = {}, .identity = {}};
+    const std::optional<std::string> socket = owner_http_socket(args.data_dir);
+    if (socket) return NodeConnection{.at = {*socket, 0}, .tls = {}, .identity = {}};
     if (!args.data_dir.empty()) {
       return fail(ErrorCode::kInvalidArgument,
                   fmt::format("--data-dir {}: no node of yours runs there that asks who comes", args.data_dir));
@@ -68,31 +68,31 @@ Result<NodeWay> way_to_node(const NodeArgs& args) {
   ClientSecurity security;
   const std::string config = args.config.empty() ? login_for(args.url) : args.config;
   if (!config.empty()) {
-    auto read = security_in(config);
+    auto read = read_client_security(config);
     if (!read) return fail(args.config.empty() ? read.error() : read.error().within("--command-config"));
     security = std::move(*read);
   }
   std::string typed = args.url;
   if (typed.empty()) {
-    auto beside = url_beside(security);
+    auto beside = url_on_broker_host(security);
     if (!beside) return fail(beside.error().within("--command-config"));
     typed = std::move(*beside);
   }
   const Result<NodeUrl> url = parse_node_url(typed);
   if (!url) return fail(url.error().within("--url"));
-  NodeWay way{.at = url->at, .tls = {}, .identity = {}};
-  if (url->is_encrypted) way.tls = security.tls.value_or(tls::Settings());
-  if (security.identity == nullptr) return way;
-  if (!url->is_encrypted && !is_this_machine(url->at.host)) {
+  NodeConnection connection{.at = url->at, .tls = {}, .identity = {}};
+  if (url->is_encrypted) connection.tls = security.tls.value_or(tls::Settings());
+  if (security.identity == nullptr) return connection;
+  if (!url->is_encrypted && !is_loopback_host(url->at.host)) {
     return fail(
         ErrorCode::kInvalidArgument,
         fmt::format("--url {}: the login would be sent in the clear; https:// sends it so that nobody can read it", typed));
   }
-  way.identity = std::move(security.identity);
-  return way;
+  connection.identity = std::move(security.identity);
+  return connection;
 }
 
-std::string_view advice_after(ErrorCode code) {
+std::string_view hint_after(ErrorCode code) {
   switch (code) {
     case ErrorCode::kConnectionRefused:
       return "\n--url HTTP-ADDRESS names another weir; weir serve starts one here and says where its pages are";
@@ -107,9 +107,9 @@ class NodeNetwork {
  public:
   explicit NodeNetwork(runtime::Environment& plain) : plain_(plain) {}
 
-  Task<Result<void>> open(const NodeWay* way) {
-    if (!way->tls) co_return Result<void>();
-    WEIR_CO_TRY(keeper_, co_await tls::Keeper::open(plain_, tls::Side::kClient, *way->tls));
+  Task<Result<void>> open(const NodeConnection* connection) {
+    if (!connection->tls) co_return Result<void>();
+    WEIR_CO_TRY(keeper_, co_await tls::Keeper::open(plain_, tls::Side::kClient, *connection->tls));
     secure_.emplace(plain_, nullptr, keeper_.get());
     co_return Result<void>();
   }
@@ -124,27 +124,27 @@ class NodeNetwork {
   std::optional<tls::Network> secure_;
 };
 
-Task<int> run_in_process(runtime::Environment& plain, const NodeWay* way, const NodeCommand* command) {
-  const Result<std::string> authorization = co_await authorization_of(plain, way->identity);
+Task<int> run_in_process(runtime::Environment& plain, const NodeConnection* connection, const NodeCommand* command) {
+  const Result<std::string> authorization = co_await authorization_of(plain, connection->identity);
   if (!authorization) {
     report(authorization.error().within("--command-config"));
     co_return kFailed;
   }
   NodeNetwork network(plain);
-  const Result<void> opened = co_await network.open(way);
+  const Result<void> opened = co_await network.open(connection);
   if (!opened) {
     report(opened.error().within("--command-config"));
     co_return kUsage;
   }
   runtime::Environment env = network.environment();
-  NodeContext context{env, way->at, *authorization};
+  NodeClient context{env, connection->at, *authorization};
   const Result<void> done = co_await (*command)(context);
   if (done) co_return kDone;
-  const std::string_view advice = advice_after(done.error().code());
-  if (advice.empty())
+  const std::string_view hint = hint_after(done.error().code());
+  if (hint.empty())
     report(done.error());
   else
-    report(done.error().message() + std::string(advice));
+    report(done.error().message() + std::string(hint));
   co_return kFailed;
 }
 
@@ -172,22 +172,22 @@ void add_node_options(OptionList& options, NodeArgs& into) {
   options.text("--data-dir", into.data_dir);
 }
 
-Task<Result<std::string>> NodeContext::ask(std::string method, std::string target, std::string body,
+Task<Result<std::string>> NodeClient::call(std::string method, std::string target, std::string body,
                                            std::string content_type) const {
   http::Request request{.method = std::move(method), .target = std::move(target), .fields = {}, .body = std::move(body)};
   if (!content_type.empty()) request.fields.push_back({"Content-Type", std::move(content_type)});
   if (!authorization.empty()) request.fields.push_back({"Authorization", authorization});
-  WEIR_CO_TRY(http::Response answer,
+  WEIR_CO_TRY(http::Response response,
               co_await http::fetch(env, http, std::move(request), Deadline::at(env.executor.now() + timeout)));
-  if (answer.status == 200) co_return std::move(answer.body);
-  const Result<codec::JsonValue> said = codec::parse_json(answer.body);
-  const codec::JsonValue* const sentence = said ? said->field("error") : nullptr;
-  const ErrorCode code = answer.status == 401 ? ErrorCode::kSaslAuthenticationFailed : ErrorCode::kInvalidArgument;
-  co_return fail(code, sentence != nullptr ? sentence->text : answer.body);
+  if (response.status == 200) co_return std::move(response.body);
+  const Result<codec::JsonValue> parsed = codec::parse_json(response.body);
+  const codec::JsonValue* const message = parsed ? parsed->field("error") : nullptr;
+  const ErrorCode code = response.status == 401 ? ErrorCode::kSaslAuthenticationFailed : ErrorCode::kInvalidArgument;
+  co_return fail(code, message != nullptr ? message->text : response.body);
 }
 
-Task<Result<codec::JsonValue>> NodeContext::get(std::string target) const {
-  WEIR_CO_TRY(const std::string body, co_await ask("GET", target, "", ""));
+Task<Result<codec::JsonValue>> NodeClient::get(std::string target) const {
+  WEIR_CO_TRY(const std::string body, co_await call("GET", target, "", ""));
   Result<codec::JsonValue> parsed = codec::parse_json(body);
   if (!parsed)
     co_return fail(ErrorCode::kMalformedFrame,
@@ -196,23 +196,23 @@ Task<Result<codec::JsonValue>> NodeContext::get(std::string target) const {
 }
 
 Task<Result<codec::JsonValue>> get_from_node(runtime::Environment* plain, NodeArgs args, std::string target, Duration timeout) {
-  WEIR_CO_TRY(const NodeWay way, way_to_node(args));
-  WEIR_CO_TRY(const std::string authorization, co_await authorization_of(*plain, way.identity));
+  WEIR_CO_TRY(const NodeConnection connection, resolve_node(args));
+  WEIR_CO_TRY(const std::string authorization, co_await authorization_of(*plain, connection.identity));
   NodeNetwork network(*plain);
-  WEIR_CO_CHECK(co_await network.open(&way));
+  WEIR_CO_CHECK(co_await network.open(&connection));
   runtime::Environment env = network.environment();
-  const NodeContext context{env, way.at, authorization, timeout};
+  const NodeClient context{env, connection.at, authorization, timeout};
   co_return co_await context.get(std::move(target));
 }
 
 int run_node_command(const NodeArgs& args, const NodeCommand& command) {
-  const Result<NodeWay> way = way_to_node(args);
-  if (!way) {
-    report(way.error());
+  const Result<NodeConnection> connection = resolve_node(args);
+  if (!connection) {
+    report(connection.error());
     return kUsage;
   }
   runtime::RealProcess process({.log_level = LogLevel::kError});
-  return process.run(&run_in_process, &*way, &command);
+  return process.run(&run_in_process, &*connection, &command);
 }
 
 }  // namespace weir::command

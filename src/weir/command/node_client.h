@@ -21,14 +21,14 @@ struct NodeArgs {
 
 inline constexpr std::string_view kDefaultUrl = "http://localhost:8080";
 
-struct NodeContext {
+struct NodeClient {
   runtime::Environment& env;
   runtime::Endpoint http;
   std::string authorization = {};  // sent with each question
   Duration timeout = 60s;          // of each request
 
   // The body of the answer. Errors: kInvalidArgument with the node's own sentence, or what kept it from answering.
-  Task<Result<std::string>> ask(std::string method, std::string target, std::string body, std::string content_type) const;
+  Task<Result<std::string>> call(std::string method, std::string target, std::string body, std::string content_type) const;
   Task<Result<codec::JsonValue>> get(std::string target) const;
 };
 
@@ -46,7 +46,7 @@ void add_node_options(OptionList& options, NodeArgs& into);
 // `args` name no node, or a login that cannot be used.
 Task<Result<codec::JsonValue>> get_from_node(runtime::Environment* plain, NodeArgs args, std::string target, Duration timeout);
 
-using NodeCommand = std::function<Task<Result<void>>(NodeContext&)>;
+using NodeCommand = std::function<Task<Result<void>>(NodeClient&)>;
 int run_node_command(const NodeArgs& args, const NodeCommand& command);
 
 }  // namespace weir::command

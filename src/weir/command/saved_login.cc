@@ -12,13 +12,15 @@
 namespace weir::command {
 namespace {
 
-bool is_for(const std::string& file, const std::string& brokers) {
-  const auto kept = security_in(file);
-  if (!kept) return false;
-  const auto theirs = client::parse_bootstrap(kept->bootstrap);
-  const auto typed = client::parse_bootstrap(brokers);
-  const auto is_theirs = [&](const runtime::Endpoint& one) { return std::ranges::find(*theirs, one) != theirs->end(); };
-  return theirs && typed && std::ranges::all_of(*typed, is_theirs);
+bool covers_brokers(const std::string& file, const std::string& brokers) {
+  const auto saved = read_client_security(file);
+  if (!saved) return false;
+  const auto saved_brokers = client::parse_bootstrap(saved->bootstrap);
+  const auto requested = client::parse_bootstrap(brokers);
+  const auto is_saved = [&](const runtime::Endpoint& one) {
+    return std::ranges::find(*saved_brokers, one) != saved_brokers->end();
+  };
+  return saved_brokers && requested && std::ranges::all_of(*requested, is_saved);
 }
 
 }  // namespace
@@ -30,24 +32,24 @@ std::string login_file() {
   return home == nullptr || *home != '/' ? std::string() : std::string(home) + "/.config/weir/client.properties";
 }
 
-std::string kept_login() {
+std::string saved_login() {
   std::string file = login_file();
   return !file.empty() && ::access(file.c_str(), F_OK) == 0 ? file : std::string();
 }
 
-std::string login_to(const std::string& brokers) {
-  std::string file = kept_login();
+std::string saved_login_for_brokers(const std::string& brokers) {
+  std::string file = saved_login();
   if (file.empty()) return "";
-  const bool is_meant = brokers.empty() ? runtime::local_ports_of("weir").empty() : is_for(file, brokers);
-  return is_meant ? file : std::string();
+  const bool applies = brokers.empty() ? runtime::local_ports_of("weir").empty() : covers_brokers(file, brokers);
+  return applies ? file : std::string();
 }
 
-std::string login_at(std::string_view host) {
-  std::string file = kept_login();
+std::string saved_login_for_host(std::string_view host) {
+  std::string file = saved_login();
   if (file.empty() || host == "localhost" || host == "::1" || host.starts_with("127.")) return "";
-  const auto kept = security_in(file);
-  if (!kept) return "";
-  const auto brokers = client::parse_bootstrap(kept->bootstrap);
+  const auto saved = read_client_security(file);
+  if (!saved) return "";
+  const auto brokers = client::parse_bootstrap(saved->bootstrap);
   if (!brokers || std::ranges::find(*brokers, host, &runtime::Endpoint::host) == brokers->end()) return "";
   return file;
 }

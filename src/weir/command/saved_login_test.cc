@@ -12,9 +12,9 @@ namespace weir::command {
 namespace {
 
 // A home in which somebody is logged in at kafka1 and kafka2.
-class KeptLogin : public testing::Test {
+class SavedLogin : public testing::Test {
  protected:
-  KeptLogin() {
+  SavedLogin() {
     EXPECT_NE(::mkdtemp(home_), nullptr);
     ::setenv("XDG_CONFIG_HOME", home_, 1);
     file_ = login_file();
@@ -23,7 +23,7 @@ class KeptLogin : public testing::Test {
     std::fputs("bootstrap.servers=kafka1:9092,kafka2:19092\nsecurity.protocol=SSL\n", file);
     std::fclose(file);
   }
-  ~KeptLogin() override {
+  ~SavedLogin() override {
     ::unlink(file_.c_str());
     ::rmdir(file_.substr(0, file_.rfind('/')).c_str());
     ::rmdir(home_);
@@ -36,23 +36,23 @@ class KeptLogin : public testing::Test {
 
 // Property: a login is taken where nothing else was typed, and for its own cluster; never for another one. Fails when a password
 // is offered to a server that it is not for.
-TEST_F(KeptLogin, is_for_its_own_cluster) {
-  EXPECT_EQ(kept_login(), file_);
-  EXPECT_EQ(login_to("kafka1,kafka2:19092"), file_);
-  EXPECT_EQ(login_to("kafka1:19092"), "");
-  EXPECT_EQ(login_to("kafka1"), file_);
-  EXPECT_EQ(login_to("kafka1,kafka3"), "");
-  EXPECT_EQ(login_to("localhost:9092"), "");
-  EXPECT_EQ(login_at("kafka2"), file_);
-  EXPECT_EQ(login_at("kafka3"), "");
-  EXPECT_EQ(login_at("localhost"), "");
+TEST_F(SavedLogin, is_for_its_own_cluster) {
+  EXPECT_EQ(saved_login(), file_);
+  EXPECT_EQ(saved_login_for_brokers("kafka1,kafka2:19092"), file_);
+  EXPECT_EQ(saved_login_for_brokers("kafka1:19092"), "");
+  EXPECT_EQ(saved_login_for_brokers("kafka1"), file_);
+  EXPECT_EQ(saved_login_for_brokers("kafka1,kafka3"), "");
+  EXPECT_EQ(saved_login_for_brokers("localhost:9092"), "");
+  EXPECT_EQ(saved_login_for_host("kafka2"), file_);
+  EXPECT_EQ(saved_login_for_host("kafka3"), "");
+  EXPECT_EQ(saved_login_for_host("localhost"), "");
 }
 
 // Property: without a login there is none. Fails when commands of somebody who never logged in look for a file and complain.
-TEST_F(KeptLogin, is_not_needed) {
+TEST_F(SavedLogin, is_not_needed) {
   ::unlink(file_.c_str());
-  EXPECT_EQ(kept_login(), "");
-  EXPECT_EQ(login_at("kafka1"), "");
+  EXPECT_EQ(saved_login(), "");
+  EXPECT_EQ(saved_login_for_host("kafka1"), "");
 }
 
 }  // namespace

@@ -25,12 +25,12 @@ constexpr KafkaOption kKafkaOptions[] = {{"--replication-factor", "--replicas"},
 
 bool has_code(const CLI::ParseError& error, CLI::ExitCodes code) { return error.get_exit_code() == static_cast<int>(code); }
 
-bool is_word(const CLI::Option& option) { return option.get_lnames().empty() && option.get_snames().empty(); }
+bool is_positional(const CLI::Option& option) { return option.get_lnames().empty() && option.get_snames().empty(); }
 
 // As it is typed: "--from"; "NAME" for a word that is told by its place.
-std::string shown_name(const CLI::Option& option) {
-  std::string name = option.get_name(is_word(option));
-  if (is_word(option))
+std::string display_name(const CLI::Option& option) {
+  std::string name = option.get_name(is_positional(option));
+  if (is_positional(option))
     std::ranges::transform(name, name.begin(), [](unsigned char c) { return static_cast<char>(std::toupper(c)); });
   return name;
 }
@@ -44,15 +44,15 @@ const CLI::Option* option_of(const CLI::App& at, const std::string& name) {
 
 std::string unknown_option(const CLI::App& at, const std::string& word) {
   const std::string name = word.substr(0, word.find('='));
-  std::string sentence = fmt::format("{} has no option {}", command_path(&at), name);
+  std::string message = fmt::format("{} has no option {}", command_path(&at), name);
   const std::vector<std::string> names = option_names(at);
   const auto kafka = std::ranges::find(kKafkaOptions, name, &KafkaOption::name);
   if (kafka != std::end(kKafkaOptions)) {
     const std::string ours(kafka->ours.substr(0, kafka->ours.find(' ')));
-    if (std::ranges::find(names, ours) != names.end()) return fmt::format("{}; nearest: {}", sentence, kafka->ours);
+    if (std::ranges::find(names, ours) != names.end()) return fmt::format("{}; nearest: {}", message, kafka->ours);
   }
   const std::vector<std::string> nearest = nearest_options(name, names);
-  return nearest.empty() ? sentence : fmt::format("{}; nearest: {}", sentence, fmt::join(nearest, ", "));
+  return nearest.empty() ? message : fmt::format("{}; nearest: {}", message, fmt::join(nearest, ", "));
 }
 
 // More was typed for an option than it takes.
@@ -60,16 +60,16 @@ std::optional<std::string> too_many(const CLI::App& at) {
   for (const CLI::Option* one : at.get_options([](const CLI::Option*) { return true; })) {
     if (one->get_items_expected_max() != 1 || one->count() < 2) continue;
     const std::vector<std::string>& typed = one->results();
-    if (is_word(*one))
-      return fmt::format("{} takes one {}, not \"{}\"", command_path(&at), shown_name(*one), fmt::join(typed, "\" and \""));
-    return fmt::format("{} is given {}: \"{}\"", shown_name(*one),
+    if (is_positional(*one))
+      return fmt::format("{} takes one {}, not \"{}\"", command_path(&at), display_name(*one), fmt::join(typed, "\" and \""));
+    return fmt::format("{} is given {}: \"{}\"", display_name(*one),
                        typed.size() == 2 ? "twice" : fmt::format("{} times", typed.size()), fmt::join(typed, "\" and \""));
   }
   return std::nullopt;
 }
 
 // "--acks: 5 not in {all,1,0}".
-std::optional<std::string> not_among(const CLI::App& at, const std::string& what) {
+std::optional<std::string> invalid_choice(const CLI::App& at, const std::string& what) {
   const size_t colon = what.find(": ");
   const size_t mark = what.find(" not in {", colon);
   if (colon == std::string::npos || mark == std::string::npos || !what.ends_with('}')) return std::nullopt;
@@ -81,11 +81,11 @@ std::optional<std::string> not_among(const CLI::App& at, const std::string& what
     choices.emplace_back(rest.substr(0, end));
     rest.remove_prefix(end + 1);
   }
-  return fmt::format("{} \"{}\" is none of {}{}", option == nullptr ? what.substr(0, colon) : shown_name(*option), typed,
+  return fmt::format("{} \"{}\" is none of {}{}", option == nullptr ? what.substr(0, colon) : display_name(*option), typed,
                      fmt::join(choices, ", "), nearest_hint(typed, choices));
 }
 
-std::string sentence_of(const CLI::App& at, const CLI::ParseError& error) {
+std::string message_of(const CLI::App& at, const CLI::ParseError& error) {
   // A word behind an option that is not known seems to be one too many: the option comes first.
   const std::vector<std::string> extras = at.remaining(true);
   const auto option =
@@ -107,24 +107,24 @@ std::string sentence_of(const CLI::App& at, const CLI::ParseError& error) {
   const size_t required = what.find(" is required");
   if (has_code(error, CLI::ExitCodes::RequiredError) && required != std::string::npos && what.find(' ') == required) {
     const CLI::Option* const wanted = option_of(at, what.substr(0, required));
-    return fmt::format("{} wants {}", command_path(&at), wanted == nullptr ? what.substr(0, required) : shown_name(*wanted));
+    return fmt::format("{} wants {}", command_path(&at), wanted == nullptr ? what.substr(0, required) : display_name(*wanted));
   }
   if (has_code(error, CLI::ExitCodes::ArgumentMismatch)) {
     if (what.starts_with('-') && what.ends_with("missing"))
       return fmt::format("{} wants a value", what.substr(0, what.find(':')));
-    if (const auto sentence = too_many(at)) return *sentence;
+    if (const auto message = too_many(at)) return *message;
   }
   // "Could not convert: --json = x": only flags are converted by CLI11.
   constexpr std::string_view kNoFlag = "Could not convert: ";
   if (has_code(error, CLI::ExitCodes::ConversionError) && what.starts_with(kNoFlag))
     return fmt::format("{} takes no value", what.substr(kNoFlag.size(), what.find(" = ") - kNoFlag.size()));
-  return not_among(at, what).value_or(what);
+  return invalid_choice(at, what).value_or(what);
 }
 
 }  // namespace
 
-std::string usage_sentence(const CLI::App& at, const CLI::ParseError& error) {
-  return fmt::format("{}\n{} --help lists what there is", sentence_of(at, error), command_path(&at));
+std::string usage_error(const CLI::App& at, const CLI::ParseError& error) {
+  return fmt::format("{}\n{} --help lists what there is", message_of(at, error), command_path(&at));
 }
 
 }  // namespace weir::command

@@ -8,6 +8,6 @@
 namespace weir::command {
 
 // What was typed, the nearest right spelling, and where all are listed. `at` is the command that was typed.
-std::string usage_sentence(const CLI::App& at, const CLI::ParseError& error);
+std::string usage_error(const CLI::App& at, const CLI::ParseError& error);
 
 }  // namespace weir::command

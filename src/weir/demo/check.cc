@@ -22,52 +22,54 @@ struct DemoCheckArgs {
   bool keep = false;
 };
 
-constexpr double kStoryRate = 1000;  // events a second of event time
+constexpr double kScenarioRate = 1000;  // events a second of event time
 constexpr uint64_t kChunkEvents = 5000;
 constexpr Duration kSendAllMax = std::chrono::minutes(10);
 constexpr Duration kCompareMax = std::chrono::minutes(5);
 
-Task<Result<void>> kill_process(Play* play, bool is_sql_process, runtime::StopToken stop) {
-  if (is_sql_process) co_return co_await play->stage().kill_sql_process(stop);
-  WEIR_CO_CHECK(co_await play->kill_and_restart(stop));
+Task<Result<void>> kill_process(DemoSession* session, bool is_sql_process, runtime::StopToken stop) {
+  if (is_sql_process) co_return co_await session->node().kill_sql_process(stop);
+  WEIR_CO_CHECK(co_await session->kill_and_restart(stop));
   co_return Result<void>();
 }
 
-Task<Result<bool>> check(runtime::Environment& env, Play& play, const DemoCheckArgs& args, runtime::StopToken stop) {
+Task<Result<bool>> check(runtime::Environment& env, DemoSession& session, const DemoCheckArgs& args, runtime::StopToken stop) {
   runtime::Executor& executor = env.executor;
-  WEIR_CO_CHECK(co_await play.open(stop));
-  const int64_t length_us = static_cast<int64_t>(static_cast<double>(args.events) / kStoryRate * 1e6);
-  Feeder feeder(play.cluster(), play.topic(), Story(args.seed, env.clock.wall_ms() * 1000 - length_us, kStoryRate));
+  WEIR_CO_CHECK(co_await session.open(stop));
+  const int64_t length_us = static_cast<int64_t>(static_cast<double>(args.events) / kScenarioRate * 1e6);
+  EventProducer producer(session.cluster(), session.topic(),
+                         Scenario(args.seed, env.clock.wall_ms() * 1000 - length_us, kScenarioRate));
   Progress progress;
   const MonoTime began = executor.now();
   Result<void> sent;
   uint64_t kills = 0;
   uint64_t sql_kills = 0;
-  while (sent && feeder.sent() < args.events) {
-    sent = co_await feeder.send(std::min(kChunkEvents, args.events - feeder.sent()),
-                                {Deadline::at(executor.now() + kSendAllMax), stop});
-    progress.show({.what = "events", .done = feeder.sent(), .total = args.events, .elapsed = executor.now() - began},
+  while (sent && producer.sent() < args.events) {
+    sent = co_await producer.send(std::min(kChunkEvents, args.events - producer.sent()),
+                                  {Deadline::at(executor.now() + kSendAllMax), stop});
+    progress.show({.what = "events", .done = producer.sent(), .total = args.events, .elapsed = executor.now() - began},
                   executor.now());
-    if (kills < args.kills && feeder.sent() * (args.kills + 1) >= args.events * (kills + 1)) {
+    if (kills < args.kills && producer.sent() * (args.kills + 1) >= args.events * (kills + 1)) {
       ++kills;
       const bool kills_sql = !args.bootstrap && kills % 2 == 0;
       sql_kills += kills_sql ? 1 : 0;
-      if (sent) sent = co_await kill_process(&play, kills_sql, stop);
+      if (sent) sent = co_await kill_process(&session, kills_sql, stop);
     }
   }
-  Result<Audit> audit = sent ? co_await play.compare(feeder, kCompareMax, stop) : Result<Audit>(fail(sent.error()));
-  co_await feeder.close();
+  Result<Verification> verification =
+      sent ? co_await session.compare(producer, kCompareMax, stop) : Result<Verification>(fail(sent.error()));
+  co_await producer.close();
   progress.finish();
-  if (!audit) co_return fail(audit.error());
+  if (!verification) co_return fail(verification.error());
   const double seconds = std::chrono::duration<double>(executor.now() - began).count();
-  print_audit(*audit);
+  print_verification(*verification);
   if (sql_kills > 0) fmt::print("kills: {} of the broker, {} of the SQL process\n", kills - sql_kills, sql_kills);
-  if (audit->is_exact()) {
+  if (verification->is_exact()) {
     fmt::print("exact: {} events, {} kills, {} events a second from the first event to equal numbers\n",
-               with_commas(feeder.sent()), kills,
-               with_commas(static_cast<uint64_t>(static_cast<double>(feeder.sent()) / seconds)));
+               with_commas(producer.sent()), kills,
+               with_commas(static_cast<uint64_t>(static_cast<double>(producer.sent()) / seconds)));
   }
-  co_return audit->is_exact();
+  co_return verification->is_exact();
 }
 
 constexpr std::string_view kCheckPage =
@@ -86,8 +88,9 @@ events knows. The last line says "exact" and the rate; exit code 1 when somethin
 )";
 
 int run_check(const DemoCheckArgs& args) {
-  return run_play({.bootstrap = args.bootstrap, .keep = args.keep},
-                  [&](runtime::Environment& env, Play& play, runtime::StopToken stop) { return check(env, play, args, stop); });
+  return run_in_session(
+      {.bootstrap = args.bootstrap, .keep = args.keep},
+      [&](runtime::Environment& env, DemoSession& session, runtime::StopToken stop) { return check(env, session, args, stop); });
 }
 
 std::function<int()> declare_check(OptionList& options) {

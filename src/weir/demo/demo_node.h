@@ -16,10 +16,10 @@ namespace weir::demo {
 
 using runtime::Task;
 
-class Stage {
+class DemoNode {
  public:
   // `arguments` start the node, whose pages are at `http`; it writes its log to `log`.
-  Stage(runtime::Environment& env, std::vector<std::string> arguments, runtime::Endpoint http, std::string log)
+  DemoNode(runtime::Environment& env, std::vector<std::string> arguments, runtime::Endpoint http, std::string log)
       : env_(env), arguments_(std::move(arguments)), http_(std::move(http)), log_(std::move(log)) {}
 
   // Resolves when the node serves, with how long that took. Errors: kUnavailable, with the end of its log, when it ended instead.
@@ -38,7 +38,7 @@ class Stage {
  private:
   // Waits for a SQL process other than `old`.
   Task<Result<pid_t>> await_sql_process(pid_t old, runtime::StopToken stop);
-  std::string last_words() const;
+  std::string log_tail() const;
 
   runtime::Environment& env_;
   std::vector<std::string> arguments_;

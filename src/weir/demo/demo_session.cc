@@ -31,10 +31,11 @@ std::string replaced(std::string text, std::string_view from, std::string_view t
 
 }  // namespace
 
-Play::Play(runtime::Environment& env, PlayOptions options) : env_(env), options_(std::move(options)), topic_(kShopTopic) {}
-Play::~Play() = default;
+DemoSession::DemoSession(runtime::Environment& env, DemoOptions options)
+    : env_(env), options_(std::move(options)), topic_(kShopTopic) {}
+DemoSession::~DemoSession() = default;
 
-Result<void> Play::make_directory() {
+Result<void> DemoSession::make_directory() {
   const char* const given = std::getenv("TMPDIR");
   std::string pattern = fmt::format("{}/weir-demo.XXXXXX", given == nullptr || *given == '\0' ? "/tmp" : given);
   if (::mkdtemp(pattern.data()) == nullptr) {
@@ -45,7 +46,7 @@ Result<void> Play::make_directory() {
   return {};
 }
 
-Task<Result<Duration>> Play::open(runtime::StopToken stop) {
+Task<Result<Duration>> DemoSession::open(runtime::StopToken stop) {
   WEIR_CO_CHECK(make_directory());
   const uint16_t http_port = free_ports_from(kHttpPort, 1);
   const std::string http = fmt::format("127.0.0.1:{}", http_port);
@@ -63,20 +64,20 @@ Task<Result<Duration>> Play::open(runtime::StopToken stop) {
     arguments = {
         "serve", "--data-dir", dir_ + "/data", "--port", fmt::format("{}", port), "--override", "weir.http.listener=" + http};
   }
-  stage_ = std::make_unique<Stage>(env_, std::move(arguments), runtime::Endpoint{"127.0.0.1", http_port}, dir_ + "/weir.log");
+  node_ = std::make_unique<DemoNode>(env_, std::move(arguments), runtime::Endpoint{"127.0.0.1", http_port}, dir_ + "/weir.log");
   WEIR_CO_TRY(std::vector<runtime::Endpoint> brokers, client::parse_bootstrap(bootstrap_));
   cluster_ =
       std::make_unique<client::Cluster>(env_, client::ClientOptions{.bootstrap = std::move(brokers), .client_id = "weir-demo"});
   if (options_.bootstrap) WEIR_CO_CHECK(co_await make_topic(stop));
-  WEIR_CO_TRY(const Duration took, co_await stage_->start(stop));
+  WEIR_CO_TRY(const Duration took, co_await node_->start(stop));
   if (!options_.bootstrap) {
     WEIR_CO_CHECK(co_await make_topic(stop));
-    WEIR_CO_CHECK(co_await stage_->post(fmt::format("/sql?unit={}", kShopUnit), std::string(kShopSql)));
+    WEIR_CO_CHECK(co_await node_->post(fmt::format("/sql?unit={}", kShopUnit), std::string(kShopSql)));
   }
   co_return took;
 }
 
-Task<Result<void>> Play::make_topic(runtime::StopToken stop) {
+Task<Result<void>> DemoSession::make_topic(runtime::StopToken stop) {
   const client::Patience patience{Deadline::at(env_.executor.now() + kAdminMax), stop};
   const auto made =
       co_await client::Admin(*cluster_).create_topic({.name = topic_, .partitions = options_.partitions}, false, patience);
@@ -85,30 +86,31 @@ Task<Result<void>> Play::make_topic(runtime::StopToken stop) {
   co_return Result<void>();
 }
 
-Task<Result<Duration>> Play::kill_and_restart(runtime::StopToken stop) {
-  stage_->kill();
-  co_return co_await stage_->start(stop);
+Task<Result<Duration>> DemoSession::kill_and_restart(runtime::StopToken stop) {
+  node_->kill();
+  co_return co_await node_->start(stop);
 }
 
-Task<Result<Audit>> Play::compare(Feeder& feeder, Duration patience, runtime::StopToken stop) {
+Task<Result<Verification>> DemoSession::compare(EventProducer& producer, Duration patience, runtime::StopToken stop) {
   const Deadline end = Deadline::at(env_.executor.now() + patience);
-  WEIR_CO_CHECK(co_await feeder.close_time(options_.partitions, kLaterUs, {end, stop}));
-  WEIR_CO_CHECK(co_await feeder.settle({end, stop}));
+  WEIR_CO_CHECK(co_await producer.advance_time(options_.partitions, kLaterUs, {end, stop}));
+  WEIR_CO_CHECK(co_await producer.flush({end, stop}));
   for (;;) {
-    Result<Audit> audit = co_await demo::audit(env_, stage_->http(), feeder.ledger(), feeder.time_us() - kWatermarkDelayUs,
-                                               Deadline::at(env_.executor.now() + kAdminMax));
-    if ((audit && audit->is_exact()) || env_.executor.now() >= end.when) co_return audit;
+    Result<Verification> verification =
+        co_await demo::verify(env_, node_->http(), producer.expected(), producer.time_us() - kWatermarkDelayUs,
+                              Deadline::at(env_.executor.now() + kAdminMax));
+    if ((verification && verification->is_exact()) || env_.executor.now() >= end.when) co_return verification;
     WEIR_CO_CHECK(co_await runtime::sleep_until(env_.executor, env_.executor.now() + kCompareInterval, stop));
   }
 }
 
-Task<void> Play::close() {
+Task<void> DemoSession::close() {
   if (options_.bootstrap && has_topic_) {
     const client::Patience patience{Deadline::at(env_.executor.now() + kAdminMax), {}};
     (void)co_await client::Admin(*cluster_).delete_topic(topic_, patience);
   }
   if (cluster_ != nullptr) co_await cluster_->shut_down();
-  if (stage_ != nullptr) stage_->end(SIGTERM);
+  if (node_ != nullptr) node_->end(SIGTERM);
   if (!dir_.empty() && !options_.keep) (void)co_await env_.disk.remove_all(dir_);
 }
 

@@ -14,30 +14,30 @@ namespace weir::demo {
 
 using runtime::Task;
 
-class Feeder {
+class EventProducer {
  public:
-  Feeder(client::Cluster& cluster, std::string topic, Story story);
+  EventProducer(client::Cluster& cluster, std::string topic, Scenario scenario);
 
   // The next `count` events, as fast as they are taken. Errors: those of Producer::send.
   Task<Result<void>> send(uint64_t count, client::Patience patience);
   // One more event in each partition, `later_us` after the last: event time passes everything that was due by then.
-  Task<Result<void>> close_time(int32_t partitions, int64_t later_us, client::Patience patience);
+  Task<Result<void>> advance_time(int32_t partitions, int64_t later_us, client::Patience patience);
   // Resolves when all that was sent is stored. Errors: also that of a record that was not.
-  Task<Result<void>> settle(client::Patience patience);
+  Task<Result<void>> flush(client::Patience patience);
   Task<void> close();
 
-  const Ledger& ledger() const { return ledger_; }
+  const ExpectedResults& expected() const { return expected_; }
   uint64_t sent() const { return sent_; }
   int64_t time_us() const { return time_us_; }  // of the last event
 
  private:
-  Task<Result<void>> send_one(const StoryEvent& event, std::optional<PartitionIndex> partition, client::Patience patience);
+  Task<Result<void>> send_one(const ScenarioEvent& event, std::optional<PartitionIndex> partition, client::Patience patience);
 
   runtime::Environment& env_;
   client::Producer producer_;
   std::string topic_;
-  Story story_;
-  Ledger ledger_;
+  Scenario scenario_;
+  ExpectedResults expected_;
   uint64_t sent_ = 0;
   int64_t time_us_ = 0;
   std::string value_;

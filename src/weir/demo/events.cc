@@ -127,10 +127,10 @@ int write_story(const EventsArgs& args) {
   }
   const double rate = args.rate > 0 ? static_cast<double>(args.rate) : kStoryEventsPerSecond;
   const double length_us = args.rate > 0 ? 0 : static_cast<double>(args.count) / rate * 1e6;
-  Story story(args.seed, wall_ms() * 1000 - static_cast<int64_t>(length_us), rate);
+  Scenario story(args.seed, wall_ms() * 1000 - static_cast<int64_t>(length_us), rate);
   return write_events(args, [&](std::string& text, uint64_t count) {
     for (uint64_t i = 0; i < count; ++i) {
-      const StoryEvent event = story.next();
+      const ScenarioEvent event = story.next();
       text += fmt::format("shopper-{}\t", event.user);
       append_json(text, event);
       text += '\n';

@@ -7,52 +7,52 @@ constexpr int64_t kHourUs = 3'600'000'000;
 
 }  // namespace
 
-void Ledger::apply(const StoryEvent& event) {
+void ExpectedResults::apply(const ScenarioEvent& event) {
   User& user = users_[event.user];
   Hour& hour = hours_[event.at_us / kHourUs * kHourUs];
   const int64_t worth = int64_t{event.quantity} * catalogue()[event.product].price_cents;
   switch (event.action) {
-    case StoryAction::kView:
+    case ScenarioAction::kView:
       ++user.views;
       user.products.insert(event.product);
       ++hour.views;
       hour.lookers.insert(event.user);
       break;
-    case StoryAction::kClick: ++hour.clicks; break;
-    case StoryAction::kCart:
+    case ScenarioAction::kClick: ++hour.clicks; break;
+    case ScenarioAction::kCart:
       ++hour.carts;
       user.has_cart = true;
       user.items += event.quantity;
       user.worth_cents += worth;
       break;
-    case StoryAction::kPurchase:
+    case ScenarioAction::kPurchase:
       ++hour.purchases;
       hour.buyers.insert(event.user);
       [[fallthrough]];
-    case StoryAction::kRemove:
+    case ScenarioAction::kRemove:
       user.has_cart = true;
       user.items -= event.quantity;
       user.worth_cents -= worth;
       break;
   }
-  if (event.action != StoryAction::kView && event.action != StoryAction::kPurchase) return;
+  if (event.action != ScenarioAction::kView && event.action != ScenarioAction::kPurchase) return;
   Interest& interest = interests_[{event.user, event.product}];
-  ++(event.action == StoryAction::kView ? interest.looks : interest.purchases);
-  const bool is_there = interest.looks >= Story::kHesitantLooks && interest.purchases == 0;
+  ++(event.action == ScenarioAction::kView ? interest.looks : interest.purchases);
+  const bool is_present = interest.looks >= Scenario::kHesitantLooks && interest.purchases == 0;
   const int64_t tick = event.at_us / kTickUs;
   if (!interest.changes.empty() && interest.changes.back().first == tick) {
-    interest.changes.back().second = is_there;
-  } else if (is_there != (!interest.changes.empty() && interest.changes.back().second)) {
-    interest.changes.emplace_back(tick, is_there);
+    interest.changes.back().second = is_present;
+  } else if (is_present != (!interest.changes.empty() && interest.changes.back().second)) {
+    interest.changes.emplace_back(tick, is_present);
   }
 }
 
-std::set<Ledger::Pair> Ledger::mails(int64_t until_us) const {
+std::set<ExpectedResults::Pair> ExpectedResults::mails(int64_t until_us) const {
   std::set<Pair> found;
   for (const auto& [pair, interest] : interests_) {
     int64_t since = -1;
-    for (const auto& [tick, is_there] : interest.changes) {
-      if (!is_there) {
+    for (const auto& [tick, is_present] : interest.changes) {
+      if (!is_present) {
         if (since >= 0 && (tick - since) * kTickUs > kDelayUs) found.insert(pair);
         since = -1;
       } else if (since < 0) {

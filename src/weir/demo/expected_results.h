@@ -14,7 +14,7 @@
 
 namespace weir::demo {
 
-class Ledger {
+class ExpectedResults {
  public:
   struct User {
     uint64_t views = 0;
@@ -30,7 +30,7 @@ class Ledger {
   };
   using Pair = std::pair<int64_t, uint32_t>;  // user, product
 
-  void apply(const StoryEvent& event);
+  void apply(const ScenarioEvent& event);
 
   const std::map<int64_t, User>& users() const { return users_; }
   const std::map<int64_t, Hour>& hours() const { return hours_; }  // by start, microseconds

@@ -24,25 +24,25 @@ struct DemoRunArgs {
   uint16_t port = 9092;
   uint64_t rate = 200;  // events a second
   uint64_t seed = 1;
-  bool spares = false;  // the process is not killed
+  bool no_kill = false;  // the process is not killed
   bool keep = false;
 };
 
 constexpr Duration kHistory = std::chrono::minutes(30);  // of events, so that the charts are not empty
 constexpr Duration kTick = 20ms;
 constexpr Duration kKillAfter = 30s;
-constexpr Duration kNewsInterval = 1s;
+constexpr Duration kMailPollInterval = 1s;
 constexpr Duration kSendMax = std::chrono::minutes(2);
 constexpr Duration kCatchUpMax = std::chrono::minutes(1);
 constexpr int64_t kSecondsWithoutTerminal = 60;
 
 // What the newest e-mail says, when there is a new one.
-Task<std::optional<std::string>> newest_mail(runtime::Environment& env, const Stage& stage, std::string& last_id) {
+Task<std::optional<std::string>> newest_mail(runtime::Environment& env, const DemoNode& node, std::string& last_id) {
   const Deadline soon = Deadline::at(env.executor.now() + 1s);
-  const auto answer = co_await http::fetch(env, stage.http(),
-                                           {.method = "GET", .target = "/api/firings?limit=20", .fields = {}, .body = ""}, soon);
-  if (!answer || answer->status != 200) co_return std::nullopt;
-  const Result<codec::JsonValue> parsed = codec::parse_json(answer->body);
+  const auto response = co_await http::fetch(
+      env, node.http(), {.method = "GET", .target = "/api/firings?limit=20", .fields = {}, .body = ""}, soon);
+  if (!response || response->status != 200) co_return std::nullopt;
+  const Result<codec::JsonValue> parsed = codec::parse_json(response->body);
   const codec::JsonValue* const firings = parsed ? parsed->field("firings") : nullptr;
   if (firings == nullptr) co_return std::nullopt;
   for (const codec::JsonValue& firing : firings->items) {
@@ -58,24 +58,25 @@ Task<std::optional<std::string>> newest_mail(runtime::Environment& env, const St
   co_return std::nullopt;
 }
 
-class Show {
+class LiveDemo {
  public:
-  Show(runtime::Environment& env, Play& play, const DemoRunArgs& args, runtime::StopToken stop)
-      : env_(env), executor_(env.executor), play_(play), args_(args), stop_(std::move(stop)) {}
+  LiveDemo(runtime::Environment& env, DemoSession& session, const DemoRunArgs& args, runtime::StopToken stop)
+      : env_(env), executor_(env.executor), session_(session), args_(args), stop_(std::move(stop)) {}
 
   Task<Result<bool>> run() {
-    WEIR_CO_TRY(const Duration took, co_await play_.open(stop_));
+    WEIR_CO_TRY(const Duration took, co_await session_.open(stop_));
     fmt::print("weir started in {} ms, on an empty directory\n\n", took.count() / 1'000'000);
-    fmt::print("  Dashboard   {}\n", play_.stage().url("/shop"));
-    fmt::print("  Inbox       {}\n", play_.stage().url("/inbox"));
-    fmt::print("  Kafka       {}, topic {}\n\n", play_.bootstrap(), play_.topic());
+    fmt::print("  Dashboard   {}\n", session_.node().url("/shop"));
+    fmt::print("  Inbox       {}\n", session_.node().url("/inbox"));
+    fmt::print("  Kafka       {}, topic {}\n\n", session_.bootstrap(), session_.topic());
     (void)std::fflush(stdout);
 
     const int64_t history_us = kHistory.count() / 1000;
     start_us_ = env_.clock.wall_ms() * 1000 - history_us;
-    Feeder feeder(play_.cluster(), play_.topic(), Story(args_.seed, start_us_, static_cast<double>(args_.rate)));
-    Result<bool> outcome = co_await play_live(feeder);
-    co_await feeder.close();
+    EventProducer producer(session_.cluster(), session_.topic(),
+                           Scenario(args_.seed, start_us_, static_cast<double>(args_.rate)));
+    Result<bool> outcome = co_await run_live(producer);
+    co_await producer.close();
     co_return outcome;
   }
 
@@ -85,61 +86,62 @@ class Show {
     return ::isatty(STDOUT_FILENO) != 0 ? std::nullopt : std::optional(kSecondsWithoutTerminal * 1000);
   }
 
-  void say(std::string_view sentence) {
+  void print_status(std::string_view message) {
     progress_.finish();
     const int64_t seconds = (executor_.now() - began_) / 1s;
-    fmt::print("{:02}:{:02}  {}\n", seconds / 60, seconds % 60, sentence);
+    fmt::print("{:02}:{:02}  {}\n", seconds / 60, seconds % 60, message);
     (void)std::fflush(stdout);
   }
 
   // Sends what is due by now; at first that is the history, as fast as it goes.
-  Task<Result<void>> send_due(Feeder& feeder) {
+  Task<Result<void>> send_due(EventProducer& producer) {
     const double elapsed = static_cast<double>(env_.clock.wall_ms() * 1000 - start_us_) * 1e-6;
     const auto due = static_cast<uint64_t>(elapsed * static_cast<double>(args_.rate));
     const client::Patience patience{Deadline::at(executor_.now() + kSendMax), stop_};
-    if (due > feeder.sent()) WEIR_CO_CHECK(co_await feeder.send(due - feeder.sent(), patience));
+    if (due > producer.sent()) WEIR_CO_CHECK(co_await producer.send(due - producer.sent(), patience));
     co_return Result<void>();
   }
 
-  Task<Result<bool>> play_live(Feeder& feeder) {
+  Task<Result<bool>> run_live(EventProducer& producer) {
     began_ = executor_.now();
-    WEIR_CO_CHECK(co_await send_due(feeder));
-    say(fmt::format("{} events of the last half hour are in; {} a second from now on", with_commas(feeder.sent()), args_.rate));
+    WEIR_CO_CHECK(co_await send_due(producer));
+    print_status(
+        fmt::format("{} events of the last half hour are in; {} a second from now on", with_commas(producer.sent()), args_.rate));
     const std::optional<int64_t> length = length_ms();
     const Duration kill_after = length ? std::min<Duration>(kKillAfter, Duration(*length * 500'000)) : kKillAfter;
-    MonoTime news_due = executor_.now();
-    bool has_killed = args_.spares;
+    MonoTime next_mail_poll = executor_.now();
+    bool has_killed = args_.no_kill;
     while (!stop_.stop_requested() && (!length || executor_.now() - began_ < Duration(*length * 1'000'000))) {
-      WEIR_CO_CHECK(co_await send_due(feeder));
+      WEIR_CO_CHECK(co_await send_due(producer));
       if (!has_killed && executor_.now() - began_ >= kill_after) {
         has_killed = true;
-        WEIR_CO_TRY(const Duration took, co_await play_.kill_and_restart(stop_));
-        say(fmt::format("the process was killed with SIGKILL and serves again after {} ms; the dashboard goes on",
-                        took.count() / 1'000'000));
+        WEIR_CO_TRY(const Duration took, co_await session_.kill_and_restart(stop_));
+        print_status(fmt::format("the process was killed with SIGKILL and serves again after {} ms; the dashboard goes on",
+                                 took.count() / 1'000'000));
       }
-      if (executor_.now() >= news_due) {
-        news_due = executor_.now() + kNewsInterval;
-        if (const auto mail = co_await newest_mail(env_, play_.stage(), last_mail_)) say("e-mail to " + *mail);
+      if (executor_.now() >= next_mail_poll) {
+        next_mail_poll = executor_.now() + kMailPollInterval;
+        if (const auto mail = co_await newest_mail(env_, session_.node(), last_mail_)) print_status("e-mail to " + *mail);
       }
-      progress_.show_text(fmt::format("{} events   {}   Ctrl-C ends", with_commas(feeder.sent()), play_.stage().url("/shop")),
+      progress_.show_text(fmt::format("{} events   {}   Ctrl-C ends", with_commas(producer.sent()), session_.node().url("/shop")),
                           executor_.now());
       (void)co_await runtime::sleep_until(executor_, executor_.now() + kTick, stop_);
     }
     progress_.finish();
     if (stop_.stop_requested()) {
-      fmt::print("\nended after {} events\n", with_commas(feeder.sent()));
+      fmt::print("\nended after {} events\n", with_commas(producer.sent()));
       co_return true;
     }
-    say("comparing what the views say with what was sent");
-    WEIR_CO_TRY(const Audit audit, co_await play_.compare(feeder, kCatchUpMax, stop_));
-    print_audit(audit);
-    if (audit.is_exact()) fmt::print("exact: {} events\n", with_commas(feeder.sent()));
-    co_return audit.is_exact();
+    print_status("comparing what the views say with what was sent");
+    WEIR_CO_TRY(const Verification verification, co_await session_.compare(producer, kCatchUpMax, stop_));
+    print_verification(verification);
+    if (verification.is_exact()) fmt::print("exact: {} events\n", with_commas(producer.sent()));
+    co_return verification.is_exact();
   }
 
   runtime::Environment& env_;
   runtime::Executor& executor_;
-  Play& play_;
+  DemoSession& session_;
   const DemoRunArgs& args_;
   runtime::StopToken stop_;
   Progress progress_;
@@ -148,15 +150,17 @@ class Show {
   std::string last_mail_;
 };
 
-Task<Result<bool>> run_show(runtime::Environment& env, Play& play, const DemoRunArgs& args, runtime::StopToken stop) {
-  Show show(env, play, args, std::move(stop));
+Task<Result<bool>> run_live_demo(runtime::Environment& env, DemoSession& session, const DemoRunArgs& args,
+                                 runtime::StopToken stop) {
+  LiveDemo show(env, session, args, std::move(stop));
   co_return co_await show.run();
 }
 
 int run_demo(const DemoRunArgs& args) {
-  return run_play({.port = args.port, .keep = args.keep}, [&](runtime::Environment& env, Play& play, runtime::StopToken stop) {
-    return run_show(env, play, args, std::move(stop));
-  });
+  return run_in_session({.port = args.port, .keep = args.keep},
+                        [&](runtime::Environment& env, DemoSession& session, runtime::StopToken stop) {
+                          return run_live_demo(env, session, args, std::move(stop));
+                        });
 }
 
 constexpr std::string_view kPage = R"(weir demo run: a shop's events become live numbers and an e-mail, in your browser
@@ -178,7 +182,7 @@ std::function<int()> declare_run(OptionList& options) {
   options.duration("--seconds", args->length_ms);
   options.number("--rate", args->rate, 50, 100'000);
   options.number("--port", args->port, 1, 65'533);
-  options.flag("--no-kill", args->spares);
+  options.flag("--no-kill", args->no_kill);
   options.number("--seed", args->seed, 0, INT64_MAX);
   options.flag("--keep", args->keep);
   return [args] { return run_demo(*args); };

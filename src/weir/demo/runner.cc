@@ -18,24 +18,24 @@ std::string with_commas(uint64_t number) {
   return text;
 }
 
-void print_audit(const Audit& audit) {
+void print_verification(const Verification& verification) {
   fmt::print("compared: the views of {} shoppers, {} carts, {} hours, {} e-mails sent and {} listed as missed\n",
-             with_commas(audit.users), with_commas(audit.carts), audit.hours, with_commas(audit.mails),
-             with_commas(audit.missed));
-  for (const std::string& difference : audit.differences) fmt::print("different: {}\n", difference);
+             with_commas(verification.users), with_commas(verification.carts), verification.hours,
+             with_commas(verification.mails), with_commas(verification.missed));
+  for (const std::string& difference : verification.differences) fmt::print("different: {}\n", difference);
 }
 
-int run_play(PlayOptions options, const Act& act) {
+int run_in_session(DemoOptions options, const DemoAction& action) {
   runtime::RealProcess process({.log_level = LogLevel::kError, .holds_signals = true});
   return process.run(
-      [](runtime::Environment& env, PlayOptions options, runtime::RealLoop* loop, const Act* act) -> Task<int> {
+      [](runtime::Environment& env, DemoOptions options, runtime::RealLoop* loop, const DemoAction* action) -> Task<int> {
         runtime::Signals signals(*loop);
         runtime::StopSource stop;
         runtime::TaskGroup watching(env.executor);
         watching.spawn(&watch_interrupts, &signals, &stop);
-        Play play(env, std::move(options));
-        const Result<bool> outcome = co_await (*act)(env, play, stop.token());
-        co_await play.close();
+        DemoSession session(env, std::move(options));
+        const Result<bool> outcome = co_await (*action)(env, session, stop.token());
+        co_await session.close();
         signals.close();
         (void)co_await watching.join();
         if (outcome) co_return *outcome ? kDone : kFailed;
@@ -43,7 +43,7 @@ int run_play(PlayOptions options, const Act& act) {
         report(outcome.error());
         co_return kFailed;
       },
-      std::move(options), &process.loop(), &act);
+      std::move(options), &process.loop(), &action);
 }
 
 }  // namespace weir::demo

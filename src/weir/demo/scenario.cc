@@ -29,21 +29,21 @@ constexpr unsigned kHesitantBuys = 30;  // percent
 
 }  // namespace
 
-std::string_view name_of(StoryAction action) { return kActionNames[static_cast<size_t>(action)]; }
+std::string_view name_of(ScenarioAction action) { return kActionNames[static_cast<size_t>(action)]; }
 std::span<const Product> catalogue() { return kCatalogue; }
 
-Story::Story(uint64_t seed, int64_t start_us, double rate)
+Scenario::Scenario(uint64_t seed, int64_t start_us, double rate)
     : prng_(seed), start_us_(start_us), rate_(rate), next_hesitant_us_(start_us + kHesitantEveryUs / 5), shoppers_(kShoppers) {
   WEIR_ASSERT(rate > 0);
   for (Shopper& shopper : shoppers_) arrive(shopper);
 }
 
-void Story::arrive(Shopper& shopper) {
+void Scenario::arrive(Shopper& shopper) {
   shopper = Shopper{.user = next_user_++, .looks = std::vector<uint8_t>(kProducts), .cart = {}};
 }
 
 // Some products are looked at far more often than others. False when this shopper has seen enough of all of them.
-bool Story::choose_product(Shopper& shopper) {
+bool Scenario::choose_product(Shopper& shopper) {
   const double luck = prng_.unit();
   const auto first = static_cast<size_t>(luck * luck * static_cast<double>(kProducts));
   for (size_t i = 0; i < kProducts; ++i) {
@@ -55,8 +55,8 @@ bool Story::choose_product(Shopper& shopper) {
   return false;
 }
 
-StoryEvent Story::step(Shopper& shopper) {
-  StoryEvent event{.user = shopper.user};
+ScenarioEvent Scenario::step(Shopper& shopper) {
+  ScenarioEvent event{.user = shopper.user};
   uint64_t luck = prng_.below(1000);
   const auto falls_in = [&luck](uint64_t part) {
     const bool is_in = luck < part;
@@ -65,20 +65,20 @@ StoryEvent Story::step(Shopper& shopper) {
   };
   const bool has_looked = shopper.looks[shopper.product] > 0;
   if (falls_in(kClicks) && has_looked) {
-    event.action = StoryAction::kClick;
+    event.action = ScenarioAction::kClick;
   } else if (falls_in(kCarts) && has_looked) {
-    event.action = StoryAction::kCart;
+    event.action = ScenarioAction::kCart;
     event.quantity = 1 + static_cast<uint32_t>(prng_.below(3));
     shopper.cart[shopper.product] += event.quantity;
   } else if (falls_in(kRemovals) && !shopper.cart.empty()) {
     const auto taken = shopper.cart.begin();
-    event.action = StoryAction::kRemove;
+    event.action = ScenarioAction::kRemove;
     shopper.product = taken->first;
     event.quantity = 1;
     if (--taken->second == 0) shopper.cart.erase(taken);
   } else if (falls_in(kPurchases) && !shopper.cart.empty()) {
     const auto bought = shopper.cart.begin();
-    event.action = StoryAction::kPurchase;
+    event.action = ScenarioAction::kPurchase;
     shopper.product = bought->first;
     event.quantity = bought->second;
     shopper.cart.erase(bought);
@@ -95,31 +95,31 @@ StoryEvent Story::step(Shopper& shopper) {
 }
 
 // A new shopper looks at one product five to eight times, a second or so apart.
-void Story::plant(int64_t at_us) {
+void Scenario::plant(int64_t at_us) {
   const int64_t user = next_user_++;
   const auto product = static_cast<uint32_t>(prng_.below(kProducts));
   const int64_t looks = kHesitantLooks + static_cast<int64_t>(prng_.below(4));
   int64_t time = at_us;
   for (int64_t i = 0; i < looks; ++i) {
-    planned_.push_back({.action = StoryAction::kView, .user = user, .product = product, .at_us = time});
+    planned_.push_back({.action = ScenarioAction::kView, .user = user, .product = product, .at_us = time});
     time += prng_.between(700'000, 1'300'000);
   }
   if (prng_.chance(kHesitantBuys)) {
     planned_.push_back(
-        {.action = StoryAction::kCart, .user = user, .product = product, .quantity = 1, .at_us = time + 2'000'000});
+        {.action = ScenarioAction::kCart, .user = user, .product = product, .quantity = 1, .at_us = time + 2'000'000});
     planned_.push_back(
-        {.action = StoryAction::kPurchase, .user = user, .product = product, .quantity = 1, .at_us = time + 5'000'000});
+        {.action = ScenarioAction::kPurchase, .user = user, .product = product, .quantity = 1, .at_us = time + 5'000'000});
   }
-  std::ranges::sort(planned_, {}, &StoryEvent::at_us);
+  std::ranges::sort(planned_, {}, &ScenarioEvent::at_us);
 }
 
-StoryEvent Story::next() {
+ScenarioEvent Scenario::next() {
   const int64_t now = start_us_ + static_cast<int64_t>(static_cast<double>(count_++) * 1e6 / rate_);
   if (now >= next_hesitant_us_) {
     plant(now);
     next_hesitant_us_ += kHesitantEveryUs;
   }
-  StoryEvent event;
+  ScenarioEvent event;
   if (!planned_.empty() && planned_.front().at_us <= now) {
     event = planned_.front();
     planned_.pop_front();
@@ -130,7 +130,7 @@ StoryEvent Story::next() {
   return event;
 }
 
-void append_json(std::string& to, const StoryEvent& event) {
+void append_json(std::string& to, const ScenarioEvent& event) {
   const Product& product = kCatalogue[event.product];
   to += fmt::format(R"({{"event":"{}","user_id":{},"product_id":{},"product":"{}","price":{}.{:02})", name_of(event.action),
                     event.user, event.product + 1, product.name, product.price_cents / 100, product.price_cents % 100);

@@ -20,11 +20,11 @@
 
 namespace weir::demo {
 
-enum class StoryAction : uint8_t { kView, kClick, kCart, kRemove, kPurchase };
-std::string_view name_of(StoryAction action);
+enum class ScenarioAction : uint8_t { kView, kClick, kCart, kRemove, kPurchase };
+std::string_view name_of(ScenarioAction action);
 
-struct StoryEvent {
-  StoryAction action = StoryAction::kView;
+struct ScenarioEvent {
+  ScenarioAction action = ScenarioAction::kView;
   int64_t user = 0;
   uint32_t product = 0;   // index into the catalogue
   uint32_t quantity = 0;  // of what goes into a cart or out of it; 0 for views and clicks
@@ -37,15 +37,15 @@ struct Product {
 };
 std::span<const Product> catalogue();
 
-class Story {
+class Scenario {
  public:
   static constexpr uint32_t kHesitantLooks = 5;
   static constexpr int64_t kBuysWithinUs = 14'000'000;  // of the fifth look
   static constexpr int64_t kHesitantEveryUs = 15'000'000;
 
   // `rate`: events a second of the story's own time.
-  Story(uint64_t seed, int64_t start_us, double rate);
-  StoryEvent next();
+  Scenario(uint64_t seed, int64_t start_us, double rate);
+  ScenarioEvent next();
   uint64_t count() const { return count_; }
 
  private:
@@ -60,7 +60,7 @@ class Story {
   };
   void arrive(Shopper& shopper);
   bool choose_product(Shopper& shopper);
-  StoryEvent step(Shopper& shopper);
+  ScenarioEvent step(Shopper& shopper);
   void plant(int64_t at_us);
 
   Prng prng_;
@@ -70,11 +70,11 @@ class Story {
   int64_t next_user_ = 1;
   int64_t next_hesitant_us_;
   std::vector<Shopper> shoppers_;
-  std::deque<StoryEvent> planned_;  // of hesitant shoppers, by time
+  std::deque<ScenarioEvent> planned_;  // of hesitant shoppers, by time
 };
 
 // {"event":"cart","user_id":412,"product_id":7,"product":"Heron rain
 // jacket","price":129.90,"quantity":1,"at":"2026-01-01T12:00:00.000Z"}
-void append_json(std::string& to, const StoryEvent& event);
+void append_json(std::string& to, const ScenarioEvent& event);
 
 }  // namespace weir::demo

@@ -13,14 +13,14 @@ constexpr int64_t kStartUs = 1'767'268'800'000'000;
 
 // Property: carts never hold less than nothing, times never go back, and the same seed tells the same story. Fails when something
 // is bought that was not put into the cart.
-TEST(Story, adds_up) {
+TEST(Scenario, adds_up) {
   for (uint64_t seed = 1; seed <= 5; ++seed) {
-    Story story(seed, kStartUs, 500);
-    Story again(seed, kStartUs, 500);
-    std::map<Ledger::Pair, int64_t> pieces;
+    Scenario scenario(seed, kStartUs, 500);
+    Scenario again(seed, kStartUs, 500);
+    std::map<ExpectedResults::Pair, int64_t> pieces;
     int64_t before = kStartUs;
     for (int i = 0; i < 50'000; ++i) {
-      const StoryEvent event = story.next();
+      const ScenarioEvent event = scenario.next();
       std::string text, same;
       append_json(text, event);
       append_json(same, again.next());
@@ -28,8 +28,8 @@ TEST(Story, adds_up) {
       ASSERT_GE(event.at_us, before);
       before = event.at_us;
       int64_t& left = pieces[{event.user, event.product}];
-      if (event.action == StoryAction::kCart) left += event.quantity;
-      if (event.action == StoryAction::kRemove || event.action == StoryAction::kPurchase) left -= event.quantity;
+      if (event.action == ScenarioAction::kCart) left += event.quantity;
+      if (event.action == ScenarioAction::kRemove || event.action == ScenarioAction::kPurchase) left -= event.quantity;
       ASSERT_GE(left, 0) << text;
     }
   }
@@ -37,32 +37,32 @@ TEST(Story, adds_up) {
 
 // Property: mails are due for planted shoppers only, for most of them, and not for those that buy. Fails when an ordinary shopper
 // looks once too often, or when nobody hesitates.
-TEST(Story, only_hesitant_shoppers_get_mail) {
-  Story story(7, kStartUs, 500);
-  Ledger ledger;
-  std::map<Ledger::Pair, std::pair<int, bool>> looks;  // and whether bought
+TEST(Scenario, only_hesitant_shoppers_get_mail) {
+  Scenario scenario(7, kStartUs, 500);
+  ExpectedResults expected;
+  std::map<ExpectedResults::Pair, std::pair<int, bool>> looks;  // and whether bought
   for (int i = 0; i < 500 * 600; ++i) {
-    const StoryEvent event = story.next();
-    ledger.apply(event);
+    const ScenarioEvent event = scenario.next();
+    expected.apply(event);
     auto& [count, bought] = looks[{event.user, event.product}];
-    count += event.action == StoryAction::kView ? 1 : 0;
-    bought = bought || event.action == StoryAction::kPurchase;
+    count += event.action == ScenarioAction::kView ? 1 : 0;
+    bought = bought || event.action == ScenarioAction::kPurchase;
   }
-  const std::set<Ledger::Pair> mails = ledger.mails(kStartUs + 600'000'000);
+  const std::set<ExpectedResults::Pair> mails = expected.mails(kStartUs + 600'000'000);
   EXPECT_GT(mails.size(), 15u);
   EXPECT_LT(mails.size(), 40u);
   size_t buyers = 0;
   for (const auto& [pair, seen] : looks) {
-    if (seen.first >= static_cast<int>(Story::kHesitantLooks) && seen.second) ++buyers;
-    if (mails.contains(pair)) EXPECT_TRUE(seen.first >= static_cast<int>(Story::kHesitantLooks) && !seen.second) << pair.first;
+    if (seen.first >= static_cast<int>(Scenario::kHesitantLooks) && seen.second) ++buyers;
+    if (mails.contains(pair)) EXPECT_TRUE(seen.first >= static_cast<int>(Scenario::kHesitantLooks) && !seen.second) << pair.first;
   }
   EXPECT_GT(buyers, 3u);
 }
 
 // Property: a record is what demo/shop.sql declares. Fails when a field changes its name or form.
-TEST(Story, writes_what_the_source_declares) {
+TEST(Scenario, writes_what_the_source_declares) {
   std::string text;
-  append_json(text, {.action = StoryAction::kCart, .user = 412, .product = 0, .quantity = 2, .at_us = kStartUs + 1'500'000});
+  append_json(text, {.action = ScenarioAction::kCart, .user = 412, .product = 0, .quantity = 2, .at_us = kStartUs + 1'500'000});
   EXPECT_EQ(
       text,
       R"({"event":"cart","user_id":412,"product_id":1,"product":"Heron rain jacket","price":129.90,"quantity":2,"at":"2026-01-01T12:00:01.5Z"})");

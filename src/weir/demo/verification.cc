@@ -15,18 +15,18 @@ using codec::JsonValue;
 
 class Comparison {
  public:
-  explicit Comparison(Audit& audit) : audit_(audit) {}
+  explicit Comparison(Verification& verification) : verification_(verification) {}
 
   void expect(std::string_view what, std::string_view field, int64_t wanted, std::optional<int64_t> found) {
     if (found && *found == wanted) return;
     add(fmt::format("{}: {} is {}, the events say {}", what, field, found ? fmt::format("{}", *found) : "missing", wanted));
   }
-  void add(std::string sentence) {
-    if (audit_.differences.size() < Audit::kDifferencesMax) audit_.differences.push_back(std::move(sentence));
+  void add(std::string message) {
+    if (verification_.differences.size() < Verification::kDifferencesMax) verification_.differences.push_back(std::move(message));
   }
 
  private:
-  Audit& audit_;
+  Verification& verification_;
 };
 
 std::optional<int64_t> whole(const JsonValue& row, std::string_view name) {
@@ -45,73 +45,75 @@ std::optional<int64_t> cents(const JsonValue& row, std::string_view name) {
   return rounded ? std::optional(static_cast<int64_t>(rounded->units())) : std::nullopt;
 }
 
-runtime::Task<Result<JsonValue>> ask(runtime::Environment& env, runtime::Endpoint http, std::string target, Deadline deadline) {
-  WEIR_CO_TRY(const http::Response answer,
+runtime::Task<Result<JsonValue>> get_json(runtime::Environment& env, runtime::Endpoint http, std::string target,
+                                          Deadline deadline) {
+  WEIR_CO_TRY(const http::Response response,
               co_await http::fetch(env, http, {.method = "GET", .target = target, .fields = {}, .body = ""}, deadline));
-  if (answer.status != 200)
-    co_return fail(ErrorCode::kUnavailable, fmt::format("{} answered {}: {}", target, answer.status, answer.body));
-  Result<JsonValue> parsed = codec::parse_json(answer.body);
+  if (response.status != 200)
+    co_return fail(ErrorCode::kUnavailable, fmt::format("{} answered {}: {}", target, response.status, response.body));
+  Result<JsonValue> parsed = codec::parse_json(response.body);
   if (!parsed) co_return fail(ErrorCode::kMalformedFrame, fmt::format("{}: {}", target, parsed.error().message()));
   co_return parsed;
 }
 
 runtime::Task<Result<JsonValue>> rows_of(runtime::Environment& env, runtime::Endpoint http, std::string_view view,
                                          Deadline deadline) {
-  WEIR_CO_TRY(JsonValue answer, co_await ask(env, std::move(http), fmt::format("/views/{}?limit=1000000", view), deadline));
-  for (codec::JsonField& field : answer.fields) {
+  WEIR_CO_TRY(JsonValue response,
+              co_await get_json(env, std::move(http), fmt::format("/views/{}?limit=1000000", view), deadline));
+  for (codec::JsonField& field : response.fields) {
     if (field.name == "rows" && field.value.kind == JsonValue::Kind::kArray) co_return std::move(field.value);
   }
   co_return fail(ErrorCode::kMalformedFrame, fmt::format("the answer for view \"{}\" has no rows", view));
 }
 
-void compare_users(const JsonValue& rows, const Ledger& ledger, Audit& audit) {
-  Comparison compare(audit);
+void compare_users(const JsonValue& rows, const ExpectedResults& expected, Verification& verification) {
+  Comparison compare(verification);
   size_t wanted = 0;
-  for (const auto& [id, user] : ledger.users()) wanted += user.views > 0 ? 1 : 0;
+  for (const auto& [id, user] : expected.users()) wanted += user.views > 0 ? 1 : 0;
   compare.expect("views_per_user", "the number of rows", static_cast<int64_t>(wanted), static_cast<int64_t>(rows.items.size()));
   for (const JsonValue& row : rows.items) {
     const int64_t id = whole(row, "user_id").value_or(-1);
-    const auto user = ledger.users().find(id);
+    const auto user = expected.users().find(id);
     const std::string what = fmt::format("views_per_user of {}", id);
-    if (user == ledger.users().end()) {
+    if (user == expected.users().end()) {
       compare.add(what + ": there is no such shopper");
       continue;
     }
     compare.expect(what, "views", static_cast<int64_t>(user->second.views), whole(row, "views"));
     compare.expect(what, "products", static_cast<int64_t>(user->second.products.size()), whole(row, "products"));
   }
-  audit.users = rows.items.size();
+  verification.users = rows.items.size();
 }
 
-void compare_carts(const JsonValue& rows, const Ledger& ledger, Audit& audit) {
-  Comparison compare(audit);
+void compare_carts(const JsonValue& rows, const ExpectedResults& expected, Verification& verification) {
+  Comparison compare(verification);
   size_t wanted = 0;
-  for (const auto& [id, user] : ledger.users()) wanted += user.has_cart ? 1 : 0;
+  for (const auto& [id, user] : expected.users()) wanted += user.has_cart ? 1 : 0;
   compare.expect("carts", "the number of rows", static_cast<int64_t>(wanted), static_cast<int64_t>(rows.items.size()));
   for (const JsonValue& row : rows.items) {
     const int64_t id = whole(row, "user_id").value_or(-1);
-    const auto user = ledger.users().find(id);
+    const auto user = expected.users().find(id);
     const std::string what = fmt::format("carts of {}", id);
-    if (user == ledger.users().end()) {
+    if (user == expected.users().end()) {
       compare.add(what + ": there is no such shopper");
       continue;
     }
     compare.expect(what, "items", user->second.items, whole(row, "items"));
     compare.expect(what, "worth in cents", user->second.worth_cents, cents(row, "worth"));
   }
-  audit.carts = rows.items.size();
+  verification.carts = rows.items.size();
 }
 
-void compare_hours(const JsonValue& rows, const Ledger& ledger, Audit& audit) {
-  Comparison compare(audit);
-  compare.expect("conversion", "the number of rows", static_cast<int64_t>(ledger.hours().size()),
+void compare_hours(const JsonValue& rows, const ExpectedResults& expected, Verification& verification) {
+  Comparison compare(verification);
+  compare.expect("conversion", "the number of rows", static_cast<int64_t>(expected.hours().size()),
                  static_cast<int64_t>(rows.items.size()));
   for (const JsonValue& row : rows.items) {
     const JsonValue* const start = row.field("window_start");
     const std::string text = start == nullptr ? "" : start->text;
-    const auto hour = ledger.hours().find(columnar::parse_timestamptz(text).value_or(-1));
+    const auto hour = expected.hours().find(columnar::parse_timestamptz(text).value_or(-1));
     const std::string what = fmt::format("conversion of {}", text);
-    if (hour == ledger.hours().end()) {
+    if (hour == expected.hours().end()) {
       compare.add(what + ": there is no such hour");
       continue;
     }
@@ -123,13 +125,13 @@ void compare_hours(const JsonValue& rows, const Ledger& ledger, Audit& audit) {
     compare.expect(what, "carts", count(hour->second.carts), whole(row, "carts"));
     compare.expect(what, "purchases", count(hour->second.purchases), whole(row, "purchases"));
   }
-  audit.hours = rows.items.size();
+  verification.hours = rows.items.size();
 }
 
-void compare_mails(const JsonValue& answer, const Ledger& ledger, int64_t until_us, Audit& audit) {
-  Comparison compare(audit);
-  std::set<Ledger::Pair> left = ledger.mails(until_us);
-  const JsonValue* const firings = answer.field("firings");
+void compare_mails(const JsonValue& response, const ExpectedResults& expected, int64_t until_us, Verification& verification) {
+  Comparison compare(verification);
+  std::set<ExpectedResults::Pair> left = expected.mails(until_us);
+  const JsonValue* const firings = response.field("firings");
   if (firings == nullptr) {
     compare.add("the answer about alerts has no firings");
     return;
@@ -143,30 +145,31 @@ void compare_mails(const JsonValue& answer, const Ledger& ledger, int64_t until_
         compare.add(fmt::format("an alert of shopper {} is {}", whole(*row, "user_id").value_or(-1), state->text));
       continue;
     }
-    ++(state->text == "sent" ? audit.mails : audit.missed);
-    const Ledger::Pair pair{whole(*row, "user_id").value_or(-1),
-                            static_cast<uint32_t>(whole(*row, "product_id").value_or(0) - 1)};
+    ++(state->text == "sent" ? verification.mails : verification.missed);
+    const ExpectedResults::Pair pair{whole(*row, "user_id").value_or(-1),
+                                     static_cast<uint32_t>(whole(*row, "product_id").value_or(0) - 1)};
     if (left.erase(pair) == 0)
       compare.add(fmt::format("shopper {} got an e-mail about product {} that was not due, or a second one", pair.first,
                               pair.second + 1));
   }
-  for (const Ledger::Pair& pair : left)
+  for (const ExpectedResults::Pair& pair : left)
     compare.add(fmt::format("shopper {} got no e-mail about product {}", pair.first, pair.second + 1));
 }
 
 }  // namespace
 
-runtime::Task<Result<Audit>> audit(runtime::Environment& env, runtime::Endpoint http, const Ledger& ledger, int64_t until_us,
-                                   Deadline deadline) {
-  Audit result;
+runtime::Task<Result<Verification>> verify(runtime::Environment& env, runtime::Endpoint http, const ExpectedResults& expected,
+                                           int64_t until_us, Deadline deadline) {
+  Verification result;
   WEIR_CO_TRY(const JsonValue users, co_await rows_of(env, http, "views_per_user", deadline));
-  compare_users(users, ledger, result);
+  compare_users(users, expected, result);
   WEIR_CO_TRY(const JsonValue carts, co_await rows_of(env, http, "carts", deadline));
-  compare_carts(carts, ledger, result);
+  compare_carts(carts, expected, result);
   WEIR_CO_TRY(const JsonValue hours, co_await rows_of(env, http, "conversion", deadline));
-  compare_hours(hours, ledger, result);
-  WEIR_CO_TRY(const JsonValue firings, co_await ask(env, http, "/api/firings?alert=hesitant_shopper&limit=1000000", deadline));
-  compare_mails(firings, ledger, until_us, result);
+  compare_hours(hours, expected, result);
+  WEIR_CO_TRY(const JsonValue firings,
+              co_await get_json(env, http, "/api/firings?alert=hesitant_shopper&limit=1000000", deadline));
+  compare_mails(firings, expected, until_us, result);
   co_return result;
 }
 

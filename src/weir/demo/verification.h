@@ -9,7 +9,7 @@
 
 namespace weir::demo {
 
-struct Audit {
+struct Verification {
   size_t users = 0;
   size_t carts = 0;
   size_t hours = 0;
@@ -22,7 +22,7 @@ struct Audit {
 };
 
 // Asks the node at `http` for all of it. Errors: those of http::fetch; kMalformedFrame for an answer that is no JSON of ours.
-runtime::Task<Result<Audit>> audit(runtime::Environment& env, runtime::Endpoint http, const Ledger& ledger, int64_t until_us,
-                                   Deadline deadline);
+runtime::Task<Result<Verification>> verify(runtime::Environment& env, runtime::Endpoint http, const ExpectedResults& expected,
+                                           int64_t until_us, Deadline deadline);
 
 }  // namespace weir::demo

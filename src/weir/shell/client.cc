@@ -12,7 +12,7 @@
 namespace weir::shell {
 namespace {
 
-constexpr Duration kReconnectPatience = 5s;
+constexpr Duration kReconnectTimeout = 5s;
 
 sigset_t set_of(std::initializer_list<int> signals) {
   sigset_t set;
@@ -22,8 +22,8 @@ sigset_t set_of(std::initializer_list<int> signals) {
 }
 
 // Who has tokens comes by the name that stands for their owner.
-Task<Result<void>> name_by_token(const runtime::Environment* environment, std::shared_ptr<const auth::Identity> identity,
-                                 ServerAddress* address) {
+Task<Result<void>> fetch_token(const runtime::Environment* environment, std::shared_ptr<const auth::Identity> identity,
+                               ServerAddress* address) {
   if (identity == nullptr || identity->tokens == nullptr) co_return Result<void>();
   identity = auth::asking_from(*environment, std::move(identity));
   const Deadline soon = Deadline::at(environment->executor.now() + command::kFirstContactTimeout);
@@ -35,17 +35,17 @@ Task<Result<void>> name_by_token(const runtime::Environment* environment, std::s
 
 }  // namespace
 
-struct Client::Question {
+struct Client::PendingQuery {
   Connection* connection;
   runtime::RealLoop* loop;
   const std::string* sql;
-  Answer* answer;
-  std::optional<Duration> patience;
+  ResultHandler* handler;
+  std::optional<Duration> timeout;
   bool is_interrupted = false;
   runtime::Event done = {};
-  Result<void> answered = {};
+  Result<void> outcome = {};
 
-  static Task<void> cancel_on_interrupt(Question* self, runtime::Signals* signals) {
+  static Task<void> cancel_on_interrupt(PendingQuery* self, runtime::Signals* signals) {
     for (;;) {
       const Result<int> signal = co_await signals->next();
       if (!signal) co_return;
@@ -54,17 +54,17 @@ struct Client::Question {
     }
   }
 
-  static Task<void> cancel_when_late(Question* self) {
-    const Result<void> waited = co_await self->done.wait(*self->loop, Deadline::at(self->loop->now() + *self->patience));
+  static Task<void> cancel_when_late(PendingQuery* self) {
+    const Result<void> waited = co_await self->done.wait(*self->loop, Deadline::at(self->loop->now() + *self->timeout));
     if (!waited) co_await self->connection->cancel();
   }
 
-  static Task<int> run(runtime::Environment& environment, Question* self) {
+  static Task<int> run(runtime::Environment& environment, PendingQuery* self) {
     runtime::Signals signals(*self->loop);
     runtime::TaskGroup watching(environment.executor);
     watching.spawn(&cancel_on_interrupt, self, &signals);
-    if (self->patience) watching.spawn(&cancel_when_late, self);
-    self->answered = co_await self->connection->ask(*self->sql, self->answer);
+    if (self->timeout) watching.spawn(&cancel_when_late, self);
+    self->outcome = co_await self->connection->execute(*self->sql, self->handler);
     self->done.set();
     signals.close();
     (void)co_await watching.join();
@@ -97,7 +97,7 @@ Result<void> Client::use_tls(const tls::Settings& settings) {
   return done;
 }
 
-Result<void> Client::connect(ServerAddress address, Duration patience) {
+Result<void> Client::connect(ServerAddress address, Duration timeout) {
   address.secure = secure_.get();
   // Nothing is under way that Ctrl-C could end but the program.
   const sigset_t interrupt = set_of({SIGINT});
@@ -105,17 +105,16 @@ Result<void> Client::connect(ServerAddress address, Duration patience) {
   Result<std::unique_ptr<Connection>> opened = fail(ErrorCode::kCancelled);
   process_.run(
       [](runtime::Environment& environment, ServerAddress address, std::shared_ptr<const auth::Identity> identity,
-         Duration patience, Result<std::unique_ptr<Connection>>* opened) -> Task<int> {
-        const Result<void> named = co_await name_by_token(&environment, std::move(identity), &address);
+         Duration timeout, Result<std::unique_ptr<Connection>>* opened) -> Task<int> {
+        const Result<void> named = co_await fetch_token(&environment, std::move(identity), &address);
         if (!named) {
           *opened = fail(named.error());
           co_return 0;
         }
-        *opened =
-            co_await Connection::open(&environment, std::move(address), Deadline::at(environment.executor.now() + patience));
+        *opened = co_await Connection::open(&environment, std::move(address), Deadline::at(environment.executor.now() + timeout));
         co_return 0;
       },
-      address, identity_, patience, &opened);
+      address, identity_, timeout, &opened);
   pthread_sigmask(SIG_BLOCK, &interrupt, nullptr);
   if (!opened) return fail(opened.error());
   address_ = std::move(address);
@@ -123,24 +122,24 @@ Result<void> Client::connect(ServerAddress address, Duration patience) {
   return {};
 }
 
-Result<void> Client::ask_once(const std::string& sql, Answer& answer, std::optional<Duration> patience) {
-  Question question{
-      .connection = connection_.get(), .loop = &process_.loop(), .sql = &sql, .answer = &answer, .patience = patience};
-  process_.run(&Question::run, &question);
-  if (question.is_interrupted) return fail(ErrorCode::kCancelled, "stopped");
-  return question.answered;
+Result<void> Client::execute_once(const std::string& sql, ResultHandler& handler, std::optional<Duration> timeout) {
+  PendingQuery query{
+      .connection = connection_.get(), .loop = &process_.loop(), .sql = &sql, .handler = &handler, .timeout = timeout};
+  process_.run(&PendingQuery::run, &query);
+  if (query.is_interrupted) return fail(ErrorCode::kCancelled, "stopped");
+  return query.outcome;
 }
 
-Result<void> Client::ask(std::string sql, bool only_reads, Answer& answer, std::optional<Duration> patience) {
-  Result<void> asked = ask_once(sql, answer, patience);
-  if (asked || asked.error().code() == ErrorCode::kCancelled) return asked;
-  const bool may_repeat = only_reads && !connection_->has_answered();
-  const Result<void> connected = connect(address_, kReconnectPatience);
-  if (connected && may_repeat) return ask_once(sql, answer, patience);
-  std::string sentence = fmt::format("the connection to {} was lost{}", address_.at.text(),
-                                     only_reads ? "" : " before it answered: look whether this was done");
-  sentence += connected ? "\nthere is a new one" : "\n" + connected.error().message();
-  return fail(ErrorCode::kConnectionClosed, std::move(sentence));
+Result<void> Client::execute(std::string sql, bool is_read_only, ResultHandler& handler, std::optional<Duration> timeout) {
+  Result<void> executed = execute_once(sql, handler, timeout);
+  if (executed || executed.error().code() == ErrorCode::kCancelled) return executed;
+  const bool may_repeat = is_read_only && !connection_->has_partial_result();
+  const Result<void> connected = connect(address_, kReconnectTimeout);
+  if (connected && may_repeat) return execute_once(sql, handler, timeout);
+  std::string text = fmt::format("the connection to {} was lost{}", address_.at.text(),
+                                 is_read_only ? "" : " before it answered: look whether this was done");
+  text += connected ? "\nthere is a new one" : "\n" + connected.error().message();
+  return fail(ErrorCode::kConnectionClosed, std::move(text));
 }
 
 bool Client::take_interrupt() {

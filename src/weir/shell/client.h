@@ -25,18 +25,19 @@ class Client {
   // From now on each connection is made with a new token of `identity`, where it has tokens.
   void use_tokens(std::shared_ptr<const auth::Identity> identity) { identity_ = std::move(identity); }
   // Errors: those of Connection::open, and of TokenSource::next.
-  Result<void> connect(ServerAddress address, Duration patience);
+  Result<void> connect(ServerAddress address, Duration timeout);
   // As Connection::ask. A connection that was lost is made again; then what only reads is asked again, unless a part of the
   // answer was told. What takes longer than `patience` is cancelled. Errors: kCancelled (Ctrl-C); kConnectionClosed.
-  Result<void> ask(std::string sql, bool only_reads, Answer& answer, std::optional<Duration> patience = std::nullopt);
+  Result<void> execute(std::string sql, bool is_read_only, ResultHandler& handler,
+                       std::optional<Duration> timeout = std::nullopt);
 
   // Whether Ctrl-C was pressed while nothing was asked; forgets it.
   static bool take_interrupt();
   const Connection& connection() const { return *connection_; }
 
  private:
-  struct Question;
-  Result<void> ask_once(const std::string& sql, Answer& answer, std::optional<Duration> patience);
+  struct PendingQuery;
+  Result<void> execute_once(const std::string& sql, ResultHandler& handler, std::optional<Duration> timeout);
 
   runtime::RealProcess process_;
   std::unique_ptr<tls::Keeper> keeper_;

@@ -25,11 +25,11 @@ constexpr CommandRow kRows[] = {
 };
 
 // What psql has beyond it, and what does the same here.
-struct Instead {
+struct PsqlAlternative {
   std::string_view name;
   std::string_view what;
 };
-constexpr Instead kInstead[] = {
+constexpr PsqlAlternative kPsqlAlternatives[] = {
     {"\\!", "leave with \\q, or stop with Ctrl-Z and come back with fg"},
     {"\\a", "weir sql --format tabs leaves the lines out"},
     {"\\c", "weir sql --server HOST:PORT asks another server"},
@@ -63,9 +63,9 @@ TAB completes, Up brings back, Ctrl-R searches, Ctrl-C stops a query or drops th
 }
 
 std::string unknown_command(std::string_view name) {
-  const auto found = std::ranges::find(kInstead, name, &Instead::name);
+  const auto found = std::ranges::find(kPsqlAlternatives, name, &PsqlAlternative::name);
   return fmt::format("there is no {} here\n{}", command::printable(name),
-                     found == std::end(kInstead) ? "\\? lists what there is" : found->what);
+                     found == std::end(kPsqlAlternatives) ? "\\? lists what there is" : found->what);
 }
 
 }  // namespace weir::shell

@@ -61,15 +61,16 @@ std::string without_quotes(std::string_view name) {
   return out;
 }
 
-class Proposing {
+class CompletionBuilder {
  public:
-  Proposing(std::string_view typed, std::span<const Relation> relations) : typed_(typed), relations_(relations) {}
+  CompletionBuilder(std::string_view typed, std::span<const Relation> relations) : typed_(typed), relations_(relations) {}
 
   // Keywords are written as the person writes them.
   void add_words(std::span<const std::string_view> words) {
-    const bool is_small = std::ranges::any_of(typed_, [](char c) { return c >= 'a' && c <= 'z'; });
+    const bool is_lowercase = std::ranges::any_of(typed_, [](char c) { return c >= 'a' && c <= 'z'; });
     for (const std::string_view word : words) {
-      if (!typed_.empty() && lower(word).starts_with(lower(typed_))) found_.push_back(is_small ? lower(word) : std::string(word));
+      if (!typed_.empty() && lower(word).starts_with(lower(typed_)))
+        found_.push_back(is_lowercase ? lower(word) : std::string(word));
     }
   }
   // Also where nothing was typed yet.
@@ -84,7 +85,7 @@ class Proposing {
       const std::string schema = relation.schema.empty() ? "" : lower(relation.schema) + ".";
       const bool is_inside = schema.empty() || start.starts_with(schema);
       if (!is_inside && schema.starts_with(start)) found_.push_back(sql_name(relation.schema) + ".");
-      if (is_inside && (schema + lower(relation.name)).starts_with(start)) found_.push_back(spelled(relation));
+      if (is_inside && (schema + lower(relation.name)).starts_with(start)) found_.push_back(qualified_name(relation));
     }
   }
   // Of the relations that the statement names; behind "events." too.
@@ -93,14 +94,14 @@ class Proposing {
     const std::string_view before = dot == std::string_view::npos ? std::string_view() : typed_.substr(0, dot + 1);
     const std::string start = without_quotes(typed_.substr(before.size()));
     for (const Relation& relation : relations_) {
-      if (std::ranges::find(statement, lower(spelled(relation))) == statement.end()) continue;
+      if (std::ranges::find(statement, lower(qualified_name(relation))) == statement.end()) continue;
       for (const ColumnName& column : relation.columns) {
         if (lower(column.name).starts_with(start)) found_.push_back(std::string(before) + sql_name(column.name));
       }
     }
   }
 
-  Proposal take() {
+  Completions take() {
     std::ranges::sort(found_);
     const auto repeated = std::ranges::unique(found_);
     found_.erase(repeated.begin(), repeated.end());
@@ -116,7 +117,7 @@ class Proposing {
 // Where the word under the cursor begins; npos where there is none to complete: in a text or a comment.
 size_t word_begin(std::string_view before) {
   StatementScan scan;
-  scan.go_on(before);
+  scan.advance(before);
   size_t begin = before.size();
   if (scan.open() == '"')
     begin = before.rfind('"');
@@ -130,29 +131,29 @@ size_t word_begin(std::string_view before) {
   return begin;
 }
 
-Proposal propose_command(std::string_view line, std::span<const Relation> relations) {
+Completions command_completions(std::string_view line, std::span<const Relation> relations) {
   const size_t blank = line.find(' ');
   if (blank == std::string_view::npos) {
-    Proposal proposal{.replaced = line.size(), .words = {}};
+    Completions completions{.replaced = line.size(), .words = {}};
     for (const CommandRow& row : command_rows()) {
-      if (std::string_view(row.name).starts_with(line)) proposal.words.emplace_back(row.name);
+      if (std::string_view(row.name).starts_with(line)) completions.words.emplace_back(row.name);
     }
-    return proposal;
+    return completions;
   }
-  Proposing names(line.substr(line.rfind(' ') + 1), relations);
+  CompletionBuilder names(line.substr(line.rfind(' ') + 1), relations);
   if (line.starts_with("\\d")) names.add_relations();
   return names.take();
 }
 
 }  // namespace
 
-Proposal propose(std::string_view before, std::string_view behind, std::span<const Relation> relations) {
+Completions completions_at(std::string_view before, std::string_view after, std::span<const Relation> relations) {
   const size_t line = before.rfind('\n') + 1;  // 0 when there is none
-  if (before.substr(line).starts_with('\\')) return propose_command(before.substr(line), relations);
+  if (before.substr(line).starts_with('\\')) return command_completions(before.substr(line), relations);
   const size_t begin = word_begin(before);
   if (begin == std::string_view::npos) return {};
   const std::vector<std::string> words = words_of(before.substr(0, begin));
-  Proposing proposing(before.substr(begin), relations);
+  CompletionBuilder builder(before.substr(begin), relations);
   const std::string first = words.empty() ? "" : words.front();
   const std::string last = words.empty() ? "" : words.back();
 
@@ -161,20 +162,20 @@ Proposal propose(std::string_view before, std::string_view behind, std::span<con
   const bool is_of_show = first == "show" && words.size() > 1 && words[1] == "create";
   const bool is_of_window = last == "(" && words.size() > 1 && words[words.size() - 2] == "tumble";
   if (words.empty()) {
-    proposing.add_all(kBeginnings);
+    builder.add_all(kBeginnings);
   } else if (is_named_here || is_of_drop || is_of_show || is_of_window) {
-    proposing.add_relations();
+    builder.add_relations();
   } else if (words.size() == 1 && is_one_of(first, {"create", "drop", "show"})) {
     const std::span<const std::string_view> follow[] = {kCreated, kDropped, kShown};
-    proposing.add_all(follow[first == "create" ? 0 : first == "drop" ? 1 : 2]);
+    builder.add_all(follow[first == "create" ? 0 : first == "drop" ? 1 : 2]);
   } else {
     std::vector<std::string> statement = words;
-    for (std::string& word : words_of(behind)) statement.push_back(std::move(word));
-    proposing.add_columns(statement);
-    proposing.add_words(kFunctions);
-    proposing.add_words(kWords);
+    for (std::string& word : words_of(after)) statement.push_back(std::move(word));
+    builder.add_columns(statement);
+    builder.add_words(kFunctions);
+    builder.add_words(kWords);
   }
-  return proposing.take();
+  return builder.take();
 }
 
 }  // namespace weir::shell

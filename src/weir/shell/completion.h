@@ -11,6 +11,6 @@
 namespace weir::shell {
 
 // `before` is the statement up to the cursor, with its earlier lines; `behind` what stands behind it.
-Proposal propose(std::string_view before, std::string_view behind, std::span<const Relation> relations);
+Completions completions_at(std::string_view before, std::string_view after, std::span<const Relation> relations);
 
 }  // namespace weir::shell

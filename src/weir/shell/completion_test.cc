@@ -16,8 +16,8 @@ const std::vector<Relation> kRelations = {
     {.schema = "topics", .name = "my-topic", .kind = "table", .columns = {}},
 };
 
-std::vector<std::string> words(std::string_view before, std::string_view behind = "") {
-  return propose(before, behind, kRelations).words;
+std::vector<std::string> words(std::string_view before, std::string_view after = "") {
+  return completions_at(before, after, kRelations).words;
 }
 
 // Property: where a relation is wanted there are relations, and only those; a schema hides its own until it is named.
@@ -57,8 +57,8 @@ TEST(Completion, not_in_texts) {
 
 // Property: what is replaced is the word that was typed, with its quotes.
 TEST(Completion, replaces_the_word) {
-  EXPECT_EQ(propose("SELECT * FROM topics.\"my-t", "", kRelations).replaced, 12u);
-  EXPECT_EQ(propose("SELECT * FROM ", "", kRelations).replaced, 0u);
+  EXPECT_EQ(completions_at("SELECT * FROM topics.\"my-t", "", kRelations).replaced, 12u);
+  EXPECT_EQ(completions_at("SELECT * FROM ", "", kRelations).replaced, 0u);
 }
 
 }  // namespace

@@ -13,12 +13,12 @@ namespace {
 constexpr int32_t kProtocolVersion = 3 << 16;
 constexpr int32_t kCancelCode = 80877102;
 constexpr size_t kMessageBytesMax = 1u << 30;  // a row, in PostgreSQL
-constexpr size_t kGreetingBytesMax = 64u << 10;
+constexpr size_t kStartupMessageBytesMax = 64u << 10;
 constexpr size_t kReadBytes = 64u << 10;
 constexpr Duration kCancelTimeout = 5s;
 
 // A text that ends with a zero byte.
-std::string zero_ended(Reader& reader) {
+std::string read_cstring(Reader& reader) {
   const std::string_view rest = as_text(reader.rest());
   const size_t end = rest.find('\0');
   if (end == std::string_view::npos) {
@@ -38,7 +38,7 @@ ServerMessage message_of(ByteView fields) {
   ServerMessage message;
   Reader reader(fields);
   for (char kind = static_cast<char>(reader.i8()); kind != 0; kind = static_cast<char>(reader.i8())) {
-    std::string value = zero_ended(reader);
+    std::string value = read_cstring(reader);
     switch (kind) {
       case 'S': message.severity = message.severity.empty() ? std::move(value) : message.severity; break;
       case 'V': message.severity = std::move(value); break;  // the same, never translated
@@ -53,13 +53,13 @@ ServerMessage message_of(ByteView fields) {
   return message;
 }
 
-std::unexpected<Error> not_understood() {
+std::unexpected<Error> protocol_violation() {
   return fail(ErrorCode::kMalformedFrame, "the server's answer is none of PostgreSQL's protocol");
 }
 
 // A server that says nothing is given up by closing.
-struct GiveUp final : runtime::Timer {
-  explicit GiveUp(runtime::Stream& stream) : stream(stream) {}
+struct CloseTimer final : runtime::Timer {
+  explicit CloseTimer(runtime::Stream& stream) : stream(stream) {}
   void on_fire() override {
     has_fired = true;
     stream.close();
@@ -74,18 +74,18 @@ Task<Result<std::unique_ptr<Connection>>> Connection::open(runtime::Environment*
                                                            Deadline deadline) {
   WEIR_CO_TRY(std::unique_ptr<runtime::Stream> stream, co_await environment->network.connect(address.at, deadline));
   std::unique_ptr<Connection> connection(new Connection(*environment, std::move(address), std::move(stream)));
-  GiveUp give_up(*connection->stream_);
-  environment->executor.arm(give_up, deadline.when);
-  const Result<void> greeted = co_await connection->greet();
-  if (greeted) co_return connection;
-  if (give_up.has_fired)
+  CloseTimer close_timer(*connection->stream_);
+  environment->executor.arm(close_timer, deadline.when);
+  const Result<void> started = co_await connection->start_up();
+  if (started) co_return connection;
+  if (close_timer.has_fired)
     co_return fail(ErrorCode::kDeadlineExceeded, fmt::format("{} does not answer", connection->server().text()));
-  if (greeted.error().code() == ErrorCode::kConnectionClosed)
+  if (started.error().code() == ErrorCode::kConnectionClosed)
     co_return fail(ErrorCode::kMalformedFrame, fmt::format("{} hangs up on an SQL client", connection->server().text()));
-  co_return fail(greeted.error());
+  co_return fail(started.error());
 }
 
-Task<Result<void>> Connection::greet() {
+Task<Result<void>> Connection::start_up() {
   Writer out;
   out.i32(0);
   out.i32(kProtocolVersion);
@@ -105,21 +105,21 @@ Task<Result<void>> Connection::greet() {
     WEIR_CO_TRY(const Message message, co_await read_message());
     Reader reader(message.fields);
     if (message.type == 'Z') {
-      is_greeted_ = true;
+      is_started_ = true;
       scram_.reset();
       co_return Result<void>();
     }
     if (message.type == 'S') note_parameter(message.fields);
     if (message.type == 'E') {
       const ServerMessage refused = message_of(message.fields);
-      co_return fail(ErrorCode::kInvalidRequest, fmt::format("{}: {}", address_.at.text(), sentence_of(refused, "")));
+      co_return fail(ErrorCode::kInvalidRequest, fmt::format("{}: {}", address_.at.text(), format_message(refused, "")));
     }
     if (message.type == 'K') {
       process_ = reader.i32();
       secret_ = reader.i32();
     }
-    if (message.type == 'R') WEIR_CO_CHECK(co_await log_in(message.fields));
-    if (std::string_view("ZSEKRNv").find(message.type) == std::string_view::npos) co_return not_understood();
+    if (message.type == 'R') WEIR_CO_CHECK(co_await authenticate(message.fields));
+    if (std::string_view("ZSEKRNv").find(message.type) == std::string_view::npos) co_return protocol_violation();
   }
 }
 
@@ -143,10 +143,10 @@ Task<Result<Connection::Message>> Connection::read_message() {
   Message message;
   message.type = static_cast<char>(reader.i8());
   const int32_t length = reader.i32();
-  const size_t most = is_greeted_ ? kMessageBytesMax : kGreetingBytesMax;
+  const size_t most = is_started_ ? kMessageBytesMax : kStartupMessageBytesMax;
   if (length < 4 || static_cast<size_t>(length) > most) {
     const bool is_http = as_text(ByteView(in_).subspan(read_)).starts_with("HTTP");
-    if (!is_http) co_return not_understood();
+    if (!is_http) co_return protocol_violation();
     co_return fail(ErrorCode::kMalformedFrame, fmt::format("{} answers in HTTP: SQL has a port of its own", address_.at.text()));
   }
   const size_t size = static_cast<size_t>(length) - 4;
@@ -163,8 +163,8 @@ Task<Result<void>> Connection::send(Bytes bytes) {
 
 void Connection::note_parameter(ByteView fields) {
   Reader reader(fields);
-  std::string name = zero_ended(reader);
-  parameters_.insert_or_assign(std::move(name), zero_ended(reader));
+  std::string name = read_cstring(reader);
+  parameters_.insert_or_assign(std::move(name), read_cstring(reader));
 }
 
 std::string Connection::parameter(const std::string& name) const {
@@ -172,8 +172,8 @@ std::string Connection::parameter(const std::string& name) const {
   return found == parameters_.end() ? "" : found->second;
 }
 
-Task<Result<void>> Connection::ask(std::string sql, Answer* answer) {
-  has_answered_ = false;
+Task<Result<void>> Connection::execute(std::string sql, ResultHandler* handler) {
+  has_partial_result_ = false;
   is_cancelled_ = false;
   row_.clear();
   Writer out;
@@ -185,7 +185,7 @@ Task<Result<void>> Connection::ask(std::string sql, Answer* answer) {
   for (;;) {
     WEIR_CO_TRY(const Message message, co_await read_message());
     if (message.type == 'Z') co_return Result<void>();
-    has_answered_ = has_answered_ || message.type != 'N';
+    has_partial_result_ = has_partial_result_ || message.type != 'N';
     if (message.type == 'G') {  // COPY FROM STDIN
       Writer refusal;
       refusal.i8('f');
@@ -195,44 +195,44 @@ Task<Result<void>> Connection::ask(std::string sql, Answer* answer) {
       WEIR_CO_CHECK(co_await send(std::move(refusal).take()));
       continue;
     }
-    WEIR_CO_CHECK(tell(message, *answer));
+    WEIR_CO_CHECK(dispatch(message, *handler));
   }
 }
 
-Result<void> Connection::tell(const Message& message, Answer& answer) {
+Result<void> Connection::dispatch(const Message& message, ResultHandler& handler) {
   Reader reader(message.fields);
   switch (message.type) {
     case 'T': {
       std::vector<Column> columns(static_cast<size_t>(std::max<int16_t>(reader.i16(), 0)));
       for (Column& column : columns) {
-        column.name = zero_ended(reader);
+        column.name = read_cstring(reader);
         reader.skip(6);  // its table
         column.type = reader.i32();
         reader.skip(8);  // size, modifier, form
       }
-      if (reader.failed()) return not_understood();
+      if (reader.failed()) return protocol_violation();
       row_.resize(columns.size());
-      answer.columns(std::move(columns));
+      handler.columns(std::move(columns));
       return {};
     }
     case 'D': {
       if (is_cancelled_) return {};
-      if (static_cast<size_t>(reader.i16()) != row_.size()) return not_understood();
+      if (static_cast<size_t>(reader.i16()) != row_.size()) return protocol_violation();
       for (Cell& cell : row_) {
         const int32_t size = reader.i32();
         cell = size < 0 ? std::nullopt : Cell(as_text(reader.bytes(static_cast<size_t>(size))));
       }
-      if (reader.failed()) return not_understood();
-      answer.row(row_);
+      if (reader.failed()) return protocol_violation();
+      handler.row(row_);
       return {};
     }
     case 'C':
       // Of rows that were dropped there is nothing to tell.
-      if (!is_cancelled_ || row_.empty()) answer.done(zero_ended(reader));
+      if (!is_cancelled_ || row_.empty()) handler.done(read_cstring(reader));
       row_.clear();
       return {};
     case 'E':
-    case 'N': answer.message(message_of(message.fields)); return {};
+    case 'N': handler.message(message_of(message.fields)); return {};
     case 'S': note_parameter(message.fields); return {};
     // An empty statement; notifications; the bytes of COPY TO STDOUT, which only psql writes out.
     case 'I':
@@ -240,7 +240,7 @@ Result<void> Connection::tell(const Message& message, Answer& answer) {
     case 'H':
     case 'd':
     case 'c': return {};
-    default: return not_understood();
+    default: return protocol_violation();
   }
 }
 
@@ -258,8 +258,8 @@ Task<void> Connection::cancel() {
   const ByteView part(bytes);
   if (!co_await (*stream)->write_all({&part, 1})) co_return;
   // The server hangs up when it has done it: later it might end the next question.
-  GiveUp give_up(**stream);
-  environment_.executor.arm(give_up, soon.when);
+  CloseTimer close_timer(**stream);
+  environment_.executor.arm(close_timer, soon.when);
   std::byte nothing{};
   (void)co_await (*stream)->read_some({&nothing, 1});
 }

@@ -43,12 +43,12 @@ class Connection {
 
   // Sends `sql`, tells `answer` what comes, returns when the server is ready for the next. What is wrong with the SQL is a
   // message of the answer. Errors: kConnectionClosed, kMalformedFrame; then this connection is of no more use.
-  Task<Result<void>> ask(std::string sql, Answer* answer);
+  Task<Result<void>> execute(std::string sql, ResultHandler* handler);
   // Asks the server to end what it does for ask(), on a connection of its own. Rows that come all the same are dropped.
   Task<void> cancel();
 
   // Whether the last question was answered in part before it failed.
-  bool has_answered() const { return has_answered_; }
+  bool has_partial_result() const { return has_partial_result_; }
   // What the server tells about itself, "server_version" for example; empty when it does not.
   std::string parameter(const std::string& name) const;
   const runtime::Endpoint& server() const { return address_.at; }
@@ -63,15 +63,15 @@ class Connection {
       : environment_(environment), address_(std::move(address)), stream_(std::move(stream)) {}
 
   Task<Result<void>> begin_tls();
-  Task<Result<void>> greet();
+  Task<Result<void>> start_up();
   // One step of it.
-  Task<Result<void>> log_in(ByteView request);
+  Task<Result<void>> authenticate(ByteView request);
   Task<Result<Message>> read_message();
   Task<Result<void>> fill(size_t bytes);
   Task<Result<void>> send(Bytes bytes);
   void note_parameter(ByteView fields);
   // One message of an answer.
-  Result<void> tell(const Message& message, Answer& answer);
+  Result<void> dispatch(const Message& message, ResultHandler& handler);
 
   runtime::Environment& environment_;
   ServerAddress address_;
@@ -81,8 +81,8 @@ class Connection {
   std::map<std::string, std::string, std::less<>> parameters_;
   int32_t process_ = 0;  // with `secret_`, what cancel() names
   int32_t secret_ = 0;
-  bool is_greeted_ = false;
-  bool has_answered_ = false;
+  bool is_started_ = false;
+  bool has_partial_result_ = false;
   bool is_cancelled_ = false;
   std::vector<Cell> row_;
   std::optional<auth::ScramClient> scram_;  // while it logs in

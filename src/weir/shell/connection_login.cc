@@ -12,14 +12,14 @@ namespace {
 
 constexpr int32_t kTlsRequest = 80877103;
 // Kinds of AuthenticationRequest.
-constexpr int32_t kWelcome = 0;
+constexpr int32_t kAuthenticationOk = 0;
 constexpr int32_t kClearPassword = 3;
 constexpr int32_t kSasl = 10;
 constexpr int32_t kSaslContinue = 11;
 constexpr int32_t kSaslFinal = 12;
 constexpr auth::Hash kHash = auth::Hash::kSha256;
 
-Bytes sasl_answer(std::string_view text, bool is_first) {
+Bytes sasl_response(std::string_view text, bool is_first) {
   Writer out;
   out.i8('p');
   out.i32(0);
@@ -50,43 +50,43 @@ Task<Result<void>> Connection::begin_tls() {
   out.i32(8);
   out.i32(kTlsRequest);
   WEIR_CO_CHECK(co_await send(std::move(out).take()));
-  std::byte said{};
-  WEIR_CO_TRY(const size_t count, co_await stream_->read_some({&said, 1}));
-  if (count == 0 || static_cast<char>(said) != 'S')
+  std::byte received{};
+  WEIR_CO_TRY(const size_t count, co_await stream_->read_some({&received, 1}));
+  if (count == 0 || static_cast<char>(received) != 'S')
     co_return fail(ErrorCode::kUnsupportedFeature,
                    fmt::format("{} speaks no TLS, and the password is not sent without", address_.at.text()));
   stream_ = address_.secure->dial(std::move(stream_), address_.at.host);
   co_return Result<void>();
 }
 
-Task<Result<void>> Connection::log_in(ByteView request) {
+Task<Result<void>> Connection::authenticate(ByteView request) {
   Reader reader(request);
   const int32_t kind = reader.i32();
-  const std::string_view said = as_text(reader.rest());
-  if (kind == kWelcome) co_return Result<void>();
+  const std::string_view received = as_text(reader.rest());
+  if (kind == kAuthenticationOk) co_return Result<void>();
   if (address_.password.empty()) {
     co_return fail(
         ErrorCode::kSaslAuthenticationFailed,
         fmt::format("{} asks who comes\n--command-config FILE names a client.properties (weir user add)", address_.at.text()));
   }
   const std::string& host = address_.at.host;
-  const bool is_unread = address_.secure != nullptr || host == "localhost" || host == "::1" || host.starts_with("127.");
-  if (kind == kClearPassword && address_.is_by_token && is_unread) {
+  const bool is_confidential = address_.secure != nullptr || host == "localhost" || host == "::1" || host.starts_with("127.");
+  if (kind == kClearPassword && address_.is_by_token && is_confidential) {
     Bytes password = clear_password(address_.password);
     co_return co_await send(std::move(password));
   }
-  if (kind == kSasl && said.contains(auth::scram_name(kHash))) {
+  if (kind == kSasl && received.contains(auth::scram_name(kHash))) {
     Bytes nonce(auth::kNonceBytes);
     environment_.random.fill(nonce);
     scram_.emplace(kHash, address_.user, address_.password, auth::base64_of(nonce));
     const std::string first = scram_->begin();
-    co_return co_await send(sasl_answer(first, true));
+    co_return co_await send(sasl_response(first, true));
   }
   if (kind == kSaslContinue && scram_) {
-    WEIR_CO_TRY(const std::string last, scram_->answer(said));
-    co_return co_await send(sasl_answer(last, false));
+    WEIR_CO_TRY(const std::string last, scram_->answer(received));
+    co_return co_await send(sasl_response(last, false));
   }
-  if (kind == kSaslFinal && scram_) co_return scram_->check(said);
+  if (kind == kSaslFinal && scram_) co_return scram_->check(received);
   co_return fail(ErrorCode::kUnsupportedFeature,
                  fmt::format("{} wants a login that weir sql does not know: psql does", address_.at.text()));
 }

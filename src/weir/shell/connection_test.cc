@@ -38,19 +38,19 @@ std::string one_row() {
 // What the server says to the greeting and to each question; it hangs up where that is nothing.
 struct Script {
   std::string greeting;
-  std::string answer;
+  std::string response;
   size_t bytes_per_write = SIZE_MAX;
-  std::vector<std::string> heard;
+  std::vector<std::string> received;
 };
 
 Task<void> talk(Script* script, std::shared_ptr<runtime::Stream> stream) {
-  for (const std::string* answer = &script->greeting;; answer = &script->answer) {
+  for (const std::string* response = &script->greeting;; response = &script->response) {
     std::byte buffer[4096];
     const Result<size_t> count = co_await stream->read_some(buffer);
     if (count.value_or(0) == 0) break;
-    script->heard.emplace_back(as_text(ByteView(buffer).first(*count)));
-    if (answer->empty()) break;
-    for (std::string_view rest = *answer; !rest.empty(); rest.remove_prefix(std::min(rest.size(), script->bytes_per_write))) {
+    script->received.emplace_back(as_text(ByteView(buffer).first(*count)));
+    if (response->empty()) break;
+    for (std::string_view rest = *response; !rest.empty(); rest.remove_prefix(std::min(rest.size(), script->bytes_per_write))) {
       const ByteView piece = as_bytes(rest.substr(0, script->bytes_per_write));
       (void)co_await stream->write_all({&piece, 1});
     }
@@ -69,7 +69,7 @@ Task<void> serve(Environment env, Script* script) {
 }
 
 // Everything that was answered, in a line.
-class Heard final : public Answer {
+class RecordingHandler final : public ResultHandler {
  public:
   void columns(std::vector<Column> columns) override {
     for (const Column& column : columns) text += column.name + ":" + std::to_string(column.type) + " ";
@@ -100,7 +100,7 @@ struct SqlWorld {
     connection = std::move(*opened);
     return {};
   }
-  Result<void> ask(std::string sql) { return world.run(us, connection->ask(std::move(sql), &heard)); }
+  Result<void> execute(std::string sql) { return world.run(us, connection->execute(std::move(sql), &received)); }
 
   Script script;
   SimWorld world;
@@ -108,21 +108,21 @@ struct SqlWorld {
   SimNode& us;
   std::optional<Environment> environment;
   std::unique_ptr<Connection> connection;
-  Heard heard;
+  RecordingHandler received;
 };
 
-std::string sentence(const Result<void>& result) { return result ? "" : result.error().message(); }
+std::string error_text(const Result<void>& result) { return result ? "" : result.error().message(); }
 
 // Property: answers are put together from whatever pieces they come in. Fails when a read is taken for a message.
 TEST(SqlConnection, answers_in_pieces) {
   for (const size_t bytes : {size_t{1}, size_t{7}, SIZE_MAX}) {
-    SqlWorld one({.greeting = greeting(), .answer = one_row() + message('Z', "I"), .bytes_per_write = bytes, .heard = {}});
+    SqlWorld one({.greeting = greeting(), .response = one_row() + message('Z', "I"), .bytes_per_write = bytes, .received = {}});
     ASSERT_TRUE(one.open());
     EXPECT_EQ(one.connection->parameter("server_version"), "mock 1");
-    EXPECT_TRUE(one.ask("SELECT a"));
-    EXPECT_TRUE(one.ask("SELECT b"));
-    EXPECT_EQ(one.heard.text, "a:25 x SELECT 1;a:25 x SELECT 1;");
-    EXPECT_EQ(one.script.heard.back(), message('Q', "SELECT b\0"sv));
+    EXPECT_TRUE(one.execute("SELECT a"));
+    EXPECT_TRUE(one.execute("SELECT b"));
+    EXPECT_EQ(one.received.text, "a:25 x SELECT 1;a:25 x SELECT 1;");
+    EXPECT_EQ(one.script.received.back(), message('Q', "SELECT b\0"sv));
   }
 }
 
@@ -139,10 +139,10 @@ TEST(SqlConnection, servers_of_other_kinds) {
       {std::string("R\0\0", 3), "db:5433 does not answer"},
       {"", "hangs up"},
   };
-  for (const auto& [answer, says] : cases) {
-    SqlWorld one({.greeting = answer, .answer = {}, .heard = {}});
-    const std::string told = sentence(one.open());
-    EXPECT_NE(told.find(says), std::string::npos) << told;
+  for (const auto& [response, expected] : cases) {
+    SqlWorld one({.greeting = response, .response = {}, .received = {}});
+    const std::string message_text = error_text(one.open());
+    EXPECT_NE(message_text.find(expected), std::string::npos) << message_text;
   }
 }
 
@@ -156,28 +156,28 @@ TEST(SqlConnection, damaged_answers) {
       {message('T', "\0\1no end"sv), ErrorCode::kMalformedFrame},
       {message('x', ""), ErrorCode::kMalformedFrame},
   };
-  for (const auto& [answer, code] : cases) {
-    SqlWorld one({.greeting = greeting(), .answer = answer, .heard = {}});
+  for (const auto& [response, code] : cases) {
+    SqlWorld one({.greeting = greeting(), .response = response, .received = {}});
     ASSERT_TRUE(one.open());
-    const Result<void> asked = one.ask("SELECT a");
-    ASSERT_FALSE(asked);
-    EXPECT_EQ(asked.error().code(), code);
+    const Result<void> executed = one.execute("SELECT a");
+    ASSERT_FALSE(executed);
+    EXPECT_EQ(executed.error().code(), code);
   }
-  SqlWorld gone({.greeting = greeting(), .answer = "", .heard = {}});
+  SqlWorld gone({.greeting = greeting(), .response = "", .received = {}});
   ASSERT_TRUE(gone.open());
-  const Result<void> asked = gone.ask("SELECT a");
-  ASSERT_FALSE(asked);
-  EXPECT_EQ(asked.error().code(), ErrorCode::kConnectionClosed);
-  EXPECT_FALSE(gone.connection->has_answered());
+  const Result<void> executed = gone.execute("SELECT a");
+  ASSERT_FALSE(executed);
+  EXPECT_EQ(executed.error().code(), ErrorCode::kConnectionClosed);
+  EXPECT_FALSE(gone.connection->has_partial_result());
 }
 
 // Property: a question is ended on a connection of its own, with the numbers that the server gave at the beginning.
 TEST(SqlConnection, cancelling) {
-  SqlWorld one({.greeting = greeting(), .answer = {}, .heard = {}});
+  SqlWorld one({.greeting = greeting(), .response = {}, .received = {}});
   ASSERT_TRUE(one.open());
   one.script.greeting = "";
   one.world.run(one.us, one.connection->cancel());
-  EXPECT_EQ(one.script.heard.back(), "\0\0\0\x10\4\xd2\x16\x2e\0\0\0\7\0\0\0\x9"sv);
+  EXPECT_EQ(one.script.received.back(), "\0\0\0\x10\4\xd2\x16\x2e\0\0\0\7\0\0\0\x9"sv);
 }
 
 }  // namespace

@@ -12,15 +12,15 @@
 namespace weir::shell {
 namespace {
 
-constexpr Duration kPatienceHere = 1s;      // a door of this machine answers at once
-constexpr uint16_t kSqlBehindKafka = 3;     // with weir serve --port N
-constexpr uint16_t kPortsTriedByWeir = 10;  // from the default on, when it is taken
+constexpr Duration kLocalConnectTimeout = 1s;  // a door of this machine answers at once
+constexpr uint16_t kSqlPortOffset = 3;         // with weir serve --port N
+constexpr uint16_t kPortsTriedByWeir = 10;     // from the default on, when it is taken
 
 // The likeliest first. Others of the same process are Kafka's, the controller's and the pages', unless the configuration says so.
 int rank_of(const runtime::ListeningPort& one, const std::vector<runtime::ListeningPort>& all) {
   if (one.port >= kSqlPort && one.port < kSqlPort + kPortsTriedByWeir) return 0;
   const bool is_behind_kafka = std::ranges::any_of(all, [&](const runtime::ListeningPort& other) {
-    return other.holder.pid == one.holder.pid && other.port + kSqlBehindKafka == one.port;
+    return other.holder.pid == one.holder.pid && other.port + kSqlPortOffset == one.port;
   });
   return is_behind_kafka ? 1 : 2;
 }
@@ -57,11 +57,11 @@ std::vector<uint16_t> likely_ports(std::vector<runtime::ListeningPort> of_weirs)
   return ports;
 }
 
-Result<void> connect_to_own(Client& client, const std::string& data_dir) {
-  if (const std::optional<std::string> owned = command::state_dir_of_owner(data_dir)) {
+Result<void> connect_to_local(Client& client, const std::string& data_dir) {
+  if (const std::optional<std::string> owned = command::running_node_state_dir(data_dir)) {
     // One that was killed may have left a socket of another port.
     for (const std::string& socket : sql_sockets(*owned)) {
-      if (client.connect({.at = {socket, 0}}, kPatienceHere)) return {};
+      if (client.connect({.at = {socket, 0}}, kLocalConnectTimeout)) return {};
     }
   }
   // Not another one than was meant.
@@ -70,14 +70,14 @@ Result<void> connect_to_own(Client& client, const std::string& data_dir) {
                 fmt::format("--data-dir {}: no node of yours runs there that asks who comes and answers SQL", data_dir));
   }
   const std::vector<uint16_t> ports = likely_ports(runtime::local_ports_of("weir"));
-  Error trouble(ErrorCode::kNotFound,
+  Error failure(ErrorCode::kNotFound,
                 "no weir is seen to run on this machine\nweir serve starts one, --server HOST:PORT names one elsewhere");
   for (const uint16_t port : ports) {
-    const Result<void> connected = client.connect({.at = {"localhost", port}}, kPatienceHere);
+    const Result<void> connected = client.connect({.at = {"localhost", port}}, kLocalConnectTimeout);
     if (connected && is_weir(client)) return {};
-    if (!connected && connected.error().code() == ErrorCode::kSaslAuthenticationFailed) trouble = connected.error();
+    if (!connected && connected.error().code() == ErrorCode::kSaslAuthenticationFailed) failure = connected.error();
   }
-  return fail(std::move(trouble));
+  return fail(std::move(failure));
 }
 
 }  // namespace weir::shell

@@ -22,6 +22,6 @@ std::vector<uint16_t> likely_ports(std::vector<runtime::ListeningPort> of_weirs)
 // in the default one), then to what processes called weir listen on, as far as this user may see them, then to the default port.
 // Errors: kInvalidArgument: no such node in `data_dir`; kNotFound, with how to start one; kSaslAuthenticationFailed: it wants a
 // password.
-Result<void> connect_to_own(Client& client, const std::string& data_dir);
+Result<void> connect_to_local(Client& client, const std::string& data_dir);
 
 }  // namespace weir::shell

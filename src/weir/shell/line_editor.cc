@@ -99,7 +99,7 @@ struct LineEditor::Library {
   static unsigned char tab(EditLine* line, int /*key*/) {
     const LineInfo* const now = el_line(line);
     const std::string_view before(now->buffer, static_cast<size_t>(now->cursor - now->buffer));
-    const std::string_view behind(now->cursor, static_cast<size_t>(now->lastchar - now->cursor));
+    const std::string_view after(now->cursor, static_cast<size_t>(now->lastchar - now->cursor));
     // What comes faster than a person types was pasted: its tabs are blanks.
     pollfd more{STDIN_FILENO, POLLIN, 0};
     const bool is_pasted = ::poll(&more, 1, 0) == 1;
@@ -107,18 +107,18 @@ struct LineEditor::Library {
       el_insertstr(line, is_pasted ? " " : "  ");
       return CC_REFRESH;
     }
-    const Proposal proposal = of(line).complete(before, behind);
-    if (proposal.words.empty()) return CC_ERROR;
-    const std::string_view typed = before.substr(before.size() - proposal.replaced);
-    const std::string common = common_beginning(proposal.words);
-    const bool is_only = proposal.words.size() == 1;
+    const Completions completions = of(line).complete(before, after);
+    if (completions.words.empty()) return CC_ERROR;
+    const std::string_view typed = before.substr(before.size() - completions.replaced);
+    const std::string common = common_beginning(completions.words);
+    const bool is_only = completions.words.size() == 1;
     if (is_only || common.size() > typed.size()) {
-      const bool goes_on = common.ends_with('.') || common.ends_with('(') || behind.starts_with(' ');
+      const bool goes_on = common.ends_with('.') || common.ends_with('(') || after.starts_with(' ');
       el_deletestr(line, static_cast<int>(characters_of(typed)));
       el_insertstr(line, (common + (is_only && !goes_on ? " " : "")).c_str());
       return CC_REFRESH;
     }
-    std::fputs(list_of(proposal.words).c_str(), stdout);
+    std::fputs(list_of(completions.words).c_str(), stdout);
     std::fflush(stdout);
     return CC_REDISPLAY;
   }

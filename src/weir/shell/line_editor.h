@@ -13,12 +13,12 @@
 namespace weir::shell {
 
 // What may stand in the place of the word before the cursor.
-struct Proposal {
+struct Completions {
   size_t replaced = 0;  // bytes before the cursor
   std::vector<std::string> words;
 };
 // Of the line, up to the cursor and behind it.
-using Completer = std::function<Proposal(std::string_view before, std::string_view behind)>;
+using Completer = std::function<Completions(std::string_view before, std::string_view after)>;
 
 class LineEditor {
  public:

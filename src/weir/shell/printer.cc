@@ -103,7 +103,7 @@ void Printer::begin(std::string_view sql) {
 
 void Printer::columns(std::vector<Column> columns) {
   columns_ = std::move(columns);
-  if (!is_for_people()) return print(command::text_for_output(heading_text(format_, columns_)));
+  if (!is_human_readable()) return print(command::text_for_output(heading_text(format_, columns_)));
   const TableStyle style{.width = command::terminal_width(),
                          .is_expanded = format_ == Format::kExpanded,
                          .has_colour = ::isatty(STDOUT_FILENO) == 1 && std::getenv("NO_COLOR") == nullptr};
@@ -119,7 +119,7 @@ void Printer::row(std::span<const Cell> row) {
 void Printer::done(std::string_view tag) {
   if (table_) print(table_->end());
   // Programs that read rows have no use for "CREATE VIEW".
-  else if (columns_.empty() && is_for_people())
+  else if (columns_.empty() && is_human_readable())
     print(fmt::format("{}\n", command::printable(tag)));
   table_.reset();
   columns_.clear();
@@ -127,14 +127,14 @@ void Printer::done(std::string_view tag) {
 
 void Printer::message(const ServerMessage& message) {
   std::fflush(stdout);
-  const std::string sentence = sentence_of(message, sql_);
-  if (message.severity == "WARNING") return command::report_warning(sentence);
-  if (!message.is_error()) return command::report_hint(sentence);
+  const std::string text = format_message(message, sql_);
+  if (message.severity == "WARNING") return command::report_warning(text);
+  if (!message.is_error()) return command::report_hint(text);
   // Rows that were shown before it are not all.
   table_.reset();
   columns_.clear();
   has_failed_ = true;
-  command::report(error_prefix_ + sentence, true);
+  command::report(error_prefix_ + text, true);
 }
 
 }  // namespace weir::shell

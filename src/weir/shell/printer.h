@@ -25,7 +25,7 @@ inline constexpr const char* kFormatNames[] = {"table", "expanded", "tabs", "csv
 std::string row_text(Format format, std::span<const Column> columns, std::span<const Cell> row);
 std::string heading_text(Format format, std::span<const Column> columns);
 
-class Printer final : public Answer {
+class Printer final : public ResultHandler {
  public:
   explicit Printer(Format format) : format_(format) {}
 
@@ -43,7 +43,7 @@ class Printer final : public Answer {
   void message(const ServerMessage& message) override;
 
  private:
-  bool is_for_people() const { return format_ == Format::kTable || format_ == Format::kExpanded; }
+  bool is_human_readable() const { return format_ == Format::kTable || format_ == Format::kExpanded; }
 
   Format format_;
   std::string error_prefix_;  // "weir: shop.sql: "

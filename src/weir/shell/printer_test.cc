@@ -33,7 +33,7 @@ TEST(Printer, numbers_that_json_does_not_know) {
 TEST(Printer, place_of_an_error) {
   const ServerMessage message{
       .severity = "ERROR", .code = "42703", .text = "column \"x\" does not exist", .detail = "", .hint = "look", .position = 17};
-  EXPECT_EQ(sentence_of(message, "SELECT 'zażó',\n x"),
+  EXPECT_EQ(format_message(message, "SELECT 'zażó',\n x"),
             "column \"x\" does not exist (42703)\n"
             "line 2:  x\n"
             "         ^\n"

@@ -11,13 +11,13 @@ namespace {
 using Rows = std::vector<std::vector<std::string>>;
 
 // While a word is completed the terminal sends no Ctrl-C.
-constexpr Duration kNamesPatience = 5s;
+constexpr Duration kCatalogTimeout = 5s;
 
-Result<Rows> ask_rows(Client& client, std::string sql) {
-  Collected answer;
-  WEIR_CHECK(client.ask(std::move(sql), true, answer, kNamesPatience));
-  if (!answer.error.empty()) return fail(ErrorCode::kInvalidRequest, std::move(answer.error));
-  return std::move(answer.rows);
+Result<Rows> fetch_rows(Client& client, std::string sql) {
+  RowCollector handler;
+  WEIR_CHECK(client.execute(std::move(sql), true, handler, kCatalogTimeout));
+  if (!handler.error.empty()) return fail(ErrorCode::kInvalidRequest, std::move(handler.error));
+  return std::move(handler.rows);
 }
 
 std::string lower(std::string text) {
@@ -33,8 +33,8 @@ constexpr std::string_view kColumns =
     "WHERE table_schema <> 'pg_catalog' AND table_schema <> 'information_schema' ORDER BY 1, 2, ordinal_position";
 
 Result<std::vector<Relation>> relations_of_schema(Client& client) {
-  WEIR_TRY(const Rows tables, ask_rows(client, std::string(kTables)));
-  WEIR_TRY(const Rows columns, ask_rows(client, std::string(kColumns)));
+  WEIR_TRY(const Rows tables, fetch_rows(client, std::string(kTables)));
+  WEIR_TRY(const Rows columns, fetch_rows(client, std::string(kColumns)));
   std::vector<Relation> relations;
   std::map<std::pair<std::string, std::string>, size_t> places;
   for (const std::vector<std::string>& row : tables) {
@@ -58,12 +58,12 @@ Result<std::vector<Relation>> relations_by_show(Client& client) {
       {"SOURCES", "source"}, {"MATERIALIZED VIEWS", "materialized view"}, {"VIEWS", "view"}, {"ALERTS", "alert"}};
   std::vector<Relation> relations;
   for (const auto& [many, one] : kKinds) {
-    WEIR_TRY(const Rows names, ask_rows(client, fmt::format("SHOW {}", many)));
+    WEIR_TRY(const Rows names, fetch_rows(client, fmt::format("SHOW {}", many)));
     for (const std::vector<std::string>& row : names) {
       // SHOW VIEWS names both kinds.
       if (std::ranges::find(relations, row[0], &Relation::name) != relations.end()) continue;
       Relation relation{.schema = "", .name = row[0], .kind = std::string(one), .columns = {}};
-      if (one != "alert") relation.columns = ask_columns(client, sql_name(row[0])).value_or(std::vector<ColumnName>());
+      if (one != "alert") relation.columns = fetch_columns(client, sql_name(row[0])).value_or(std::vector<ColumnName>());
       relations.push_back(std::move(relation));
     }
   }
@@ -72,25 +72,25 @@ Result<std::vector<Relation>> relations_by_show(Client& client) {
 
 }  // namespace
 
-void Collected::row(std::span<const Cell> row) {
+void RowCollector::row(std::span<const Cell> row) {
   std::vector<std::string> texts;
   for (const Cell& cell : row) texts.emplace_back(cell.value_or(""));
   rows.push_back(std::move(texts));
 }
 
-void Collected::message(const ServerMessage& message) {
-  if (message.is_error()) error = sentence_of(message, "");
+void RowCollector::message(const ServerMessage& message) {
+  if (message.is_error()) error = format_message(message, "");
 }
 
-Result<std::vector<Relation>> ask_relations(Client& client) {
+Result<std::vector<Relation>> fetch_relations(Client& client) {
   Result<std::vector<Relation>> relations = relations_of_schema(client);
   if (relations || relations.error().code() != ErrorCode::kInvalidRequest) return relations;
   return relations_by_show(client);
 }
 
-Result<std::vector<ColumnName>> ask_columns(Client& client, const std::string& name) {
+Result<std::vector<ColumnName>> fetch_columns(Client& client, const std::string& name) {
   std::vector<ColumnName> columns;
-  WEIR_TRY(const Rows rows, ask_rows(client, "DESCRIBE " + name));
+  WEIR_TRY(const Rows rows, fetch_rows(client, "DESCRIBE " + name));
   for (const std::vector<std::string>& row : rows) {
     const size_t blank = std::min(row[0].find(' '), row[0].size());
     columns.push_back({row[0].substr(0, blank), row.size() > 1 ? row[1] : row[0].substr(std::min(blank + 1, row[0].size()))});
@@ -107,7 +107,7 @@ std::string sql_name(std::string_view name) {
   return quoted + '"';
 }
 
-std::string spelled(const Relation& relation) {
+std::string qualified_name(const Relation& relation) {
   if (relation.schema.empty()) return sql_name(relation.name);
   const bool is_topic = relation.schema == "topics";
   for (std::string_view rest = relation.name; is_topic;) {

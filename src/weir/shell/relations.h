@@ -21,7 +21,7 @@ struct Relation {
 };
 
 // An answer as texts; NULL is empty.
-class Collected final : public Answer {
+class RowCollector final : public ResultHandler {
  public:
   void columns(std::vector<Column> /*columns*/) override {}
   void row(std::span<const Cell> row) override;
@@ -33,13 +33,13 @@ class Collected final : public Answer {
 };
 
 // What there is, by its names. Errors: kInvalidRequest (the server's sentence), and those of Client::ask.
-Result<std::vector<Relation>> ask_relations(Client& client);
+Result<std::vector<Relation>> fetch_relations(Client& client);
 // The columns of one, which is written as in SQL.
-Result<std::vector<ColumnName>> ask_columns(Client& client, const std::string& name);
+Result<std::vector<ColumnName>> fetch_columns(Client& client, const std::string& name);
 
 // As it must be written in SQL: in quotes where it would be another name without them.
 std::string sql_name(std::string_view name);
 // The same with its schema: topics.shop.events, where dots need no quotes; topics."my-topic".
-std::string spelled(const Relation& relation);
+std::string qualified_name(const Relation& relation);
 
 }  // namespace weir::shell

@@ -48,14 +48,14 @@ ColumnKind kind_of(const Column& column) {
   return column.type == kBooleanType ? ColumnKind::kBoolean : ColumnKind::kText;
 }
 
-std::string sentence_of(const ServerMessage& message, std::string_view sql) {
-  std::string sentence = escape_controls(message.text);
+std::string format_message(const ServerMessage& message, std::string_view sql) {
+  std::string text = escape_controls(message.text);
   // Those of warnings and notices say nothing more.
-  if (message.is_error() && !message.code.empty()) sentence += fmt::format(" ({})", escape_controls(message.code));
-  if (message.position > 0) sentence += "\n" + place_of(sql, message.position);
-  if (!message.detail.empty()) sentence += "\n" + escape_controls(message.detail);
-  if (!message.hint.empty()) sentence += "\n" + escape_controls(message.hint);
-  return sentence;
+  if (message.is_error() && !message.code.empty()) text += fmt::format(" ({})", escape_controls(message.code));
+  if (message.position > 0) text += "\n" + place_of(sql, message.position);
+  if (!message.detail.empty()) text += "\n" + escape_controls(message.detail);
+  if (!message.hint.empty()) text += "\n" + escape_controls(message.hint);
+  return text;
 }
 
 }  // namespace weir::shell

@@ -34,11 +34,11 @@ struct ServerMessage {
 };
 
 // `message` for a person: what is wrong, and where in `sql`, which was sent.
-std::string sentence_of(const ServerMessage& message, std::string_view sql);
+std::string format_message(const ServerMessage& message, std::string_view sql);
 
-class Answer {
+class ResultHandler {
  public:
-  virtual ~Answer() = default;
+  virtual ~ResultHandler() = default;
   // Rows follow, and then done().
   virtual void columns(std::vector<Column> columns) = 0;
   virtual void row(std::span<const Cell> row) = 0;

@@ -20,9 +20,9 @@ constexpr size_t kLinesSentMax = 10'000;
 
 }  // namespace
 
-Shell::Outcome Shell::refuse(std::string_view sentence) const {
+Shell::Outcome Shell::report_error(std::string_view message) const {
   std::fflush(stdout);
-  command::report(sentence, is_at_terminal_);
+  command::report(message, is_at_terminal_);
   return Outcome::kFailed;
 }
 
@@ -30,27 +30,28 @@ Shell::Outcome Shell::run_file(const std::string& path) {
   const bool is_input = path == "-";
   Result<std::string> text =
       is_input ? command::read_text_input(kScriptBytesMax) : command::read_text_file(path, kScriptBytesMax);
-  if (!text) return refuse(text.error().message());
+  if (!text) return report_error(text.error().message());
   return run_script(std::move(*text), is_input ? "standard input" : path);
 }
 
 Shell::Outcome Shell::run_script(std::string text, const std::string& name) {
-  if (scripts_deep_ >= kScriptsDeepMax) return refuse(fmt::format("{}: {} files run each other already", name, kScriptsDeepMax));
-  ++scripts_deep_;
+  if (script_depth_ >= kScriptDepthMax)
+    return report_error(fmt::format("{}: {} files run each other already", name, kScriptDepthMax));
+  ++script_depth_;
   // The last statement needs no semicolon.
   Input input{.text = std::move(text) + "\n;\n", .name = name, .is_script = true};
   Outcome outcome = run_complete(input);
   // A quote that is still open is for the server to complain about.
   if (outcome == Outcome::kDone && input.scan.has_words()) outcome = run_up_to(input, input.text.size());
-  --scripts_deep_;
+  --script_depth_;
   // \q ends the file that it stands in.
-  const bool is_inside = scripts_deep_ > 0 || is_at_terminal_;
-  return is_inside && outcome == Outcome::kLeave ? Outcome::kDone : outcome;
+  const bool is_inside = script_depth_ > 0 || is_at_terminal_;
+  return is_inside && outcome == Outcome::kQuit ? Outcome::kDone : outcome;
 }
 
 Shell::Outcome Shell::run_complete(Input& input) {
   for (;;) {
-    const StatementScan::Stop stop = input.scan.go_on(std::string_view(input.text).substr(input.begin));
+    const StatementScan::Stop stop = input.scan.advance(std::string_view(input.text).substr(input.begin));
     if (stop == StatementScan::Stop::kSemicolon) {
       const Outcome outcome = end_statement(input);
       if (outcome != Outcome::kDone) return outcome;
@@ -120,18 +121,18 @@ Shell::Outcome Shell::run_up_to(Input& input, size_t end) {
 Shell::Outcome Shell::run_statement(const std::string& sql) {
   if (Client::take_interrupt() && !is_at_terminal_) return Outcome::kInterrupted;
   relations_.reset();
-  const bool only_reads =
+  const bool is_read_only =
       is_one_of(first_word(sql), {"select", "with", "show", "describe", "desc", "explain", "values", "table"});
   const int64_t begun_ns = command::monotonic_ns();
   printer_.begin(sql);
-  const Result<void> asked = client_.ask(sql, only_reads, printer_);
+  const Result<void> executed = client_.execute(sql, is_read_only, printer_);
   // Whoever read it has seen enough, or the disk is full: run_command_line says which.
-  if (!command::flush_output()) return Outcome::kLeave;
-  if (!asked && asked.error().code() == ErrorCode::kCancelled) {
+  if (!command::flush_output()) return Outcome::kQuit;
+  if (!executed && executed.error().code() == ErrorCode::kCancelled) {
     if (!printer_.has_failed()) command::report_hint("stopped");
     return Outcome::kInterrupted;
   }
-  if (!asked) return refuse(asked.error().message());
+  if (!executed) return report_error(executed.error().message());
   if (is_timed_)
     command::report_hint(fmt::format("Time: {:.3f} ms", static_cast<double>(command::monotonic_ns() - begun_ns) * 1e-6));
   return printer_.has_failed() ? Outcome::kFailed : Outcome::kDone;

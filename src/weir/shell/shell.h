@@ -17,10 +17,10 @@ namespace weir::shell {
 class Shell {
  public:
   static constexpr size_t kScriptBytesMax = 64 << 20;
-  static constexpr size_t kScriptsDeepMax = 16;  // files that run files
+  static constexpr size_t kScriptDepthMax = 16;  // files that run files
 
   // What came of a piece of input. All but kDone end a script.
-  enum class Outcome : uint8_t { kDone, kFailed, kInterrupted, kLeave };
+  enum class Outcome : uint8_t { kDone, kFailed, kInterrupted, kQuit };
 
   Shell(Client& client, Format format) : client_(client), printer_(format) {}
 
@@ -55,15 +55,15 @@ class Shell {
   Outcome list_relations(std::string_view command);
   Outcome list_columns(const std::string& name);
   // An error of ours, beside those of the server.
-  Outcome refuse(std::string_view sentence) const;
+  Outcome report_error(std::string_view message) const;
 
-  Proposal complete(const Input& input, std::string_view before, std::string_view behind);
+  Completions complete(const Input& input, std::string_view before, std::string_view after);
 
   Client& client_;
   Printer printer_;
   bool is_timed_ = false;
   bool is_at_terminal_ = false;
-  size_t scripts_deep_ = 0;
+  size_t script_depth_ = 0;
   std::optional<std::vector<Relation>> relations_;  // as completion found them, until the next statement
 };
 

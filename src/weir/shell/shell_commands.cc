@@ -12,13 +12,14 @@ namespace weir::shell {
 
 Shell::Outcome Shell::run_command(Input& input, const std::string& name, const std::string& argument) {
   const size_t end = input.begin + input.scan.at();  // of the statement before it
-  if (name == "\\q") return Outcome::kLeave;
+  if (name == "\\q") return Outcome::kQuit;
   if (name == "\\r") {
     forget_up_to(input, end);
     return Outcome::kDone;
   }
   if (name == "\\g" || name == "\\gx") {
-    if (!input.scan.has_words()) return refuse(fmt::format("{} stands behind a statement, in the place of its semicolon", name));
+    if (!input.scan.has_words())
+      return report_error(fmt::format("{} stands behind a statement, in the place of its semicolon", name));
     const Format format = printer_.format();
     if (name == "\\gx") printer_.set_format(Format::kExpanded);
     const Outcome outcome = run_up_to(input, end);
@@ -45,22 +46,22 @@ Shell::Outcome Shell::run_command(Input& input, const std::string& name, const s
     fmt::print("{}: one weir is one database, and \\d lists what is in it\n", client_.connection().server().text());
     return Outcome::kDone;
   }
-  if (name == "\\i") return argument.empty() ? refuse("\\i wants the name of a file") : run_file(argument);
+  if (name == "\\i") return argument.empty() ? report_error("\\i wants the name of a file") : run_file(argument);
   if (name == "\\d" && !argument.empty()) return list_columns(argument);
   if (name == "\\d" || name == "\\dt" || name == "\\dv") return list_relations(name);
-  return refuse(unknown_command(name));
+  return report_error(unknown_command(name));
 }
 
 Shell::Outcome Shell::list_relations(std::string_view command) {
-  const Result<std::vector<Relation>> relations = ask_relations(client_);
-  if (!relations) return refuse(relations.error().message());
+  const Result<std::vector<Relation>> relations = fetch_relations(client_);
+  if (!relations) return report_error(relations.error().message());
   printer_.begin("");
   printer_.columns({{.name = "name"}, {.name = "type"}});
   for (const Relation& relation : *relations) {
     const bool is_view = relation.kind.find("view") != std::string::npos;
     const bool is_table = relation.kind.find("table") != std::string::npos || relation.kind == "source";
     if ((command == "\\dv" && !is_view) || (command == "\\dt" && !is_table)) continue;
-    const std::string name = spelled(relation);
+    const std::string name = qualified_name(relation);
     const Cell cells[] = {name, relation.kind};
     printer_.row(cells);
   }
@@ -69,8 +70,8 @@ Shell::Outcome Shell::list_relations(std::string_view command) {
 }
 
 Shell::Outcome Shell::list_columns(const std::string& name) {
-  const Result<std::vector<ColumnName>> columns = ask_columns(client_, name);
-  if (!columns) return refuse(columns.error().message());
+  const Result<std::vector<ColumnName>> columns = fetch_columns(client_, name);
+  if (!columns) return report_error(columns.error().message());
   printer_.begin("");
   printer_.columns({{.name = "column"}, {.name = "type"}});
   for (const ColumnName& column : *columns) {

@@ -26,7 +26,7 @@ using command::report;
 
 namespace {
 
-constexpr Duration kPatienceAway = 5s;
+constexpr Duration kRemoteConnectTimeout = 5s;
 
 constexpr std::string_view kSqlPage = R"(weir sql: asks a running weir in SQL
 
@@ -67,7 +67,7 @@ struct SqlArgs {
   bool json = false;
 };
 
-int refuse_word(const std::string& word) {
+int reject_argument(const std::string& word) {
   const std::string nearest = command::nearest_word(word, {"run", "load"});
   if (!nearest.empty())
     report(fmt::format("there is no command \"weir sql {}\"; nearest: {}\nweir sql --help lists what there is", word, nearest));
@@ -78,7 +78,7 @@ int refuse_word(const std::string& word) {
 
 // The SQL door of the node whose broker the client's properties name, unless another one was typed.
 Result<ServerAddress> address_in(Client& client, const SqlArgs& args, const std::string& config) {
-  auto security = command::security_in(config);
+  auto security = command::read_client_security(config);
   if (!security) return fail(args.config.empty() ? security.error() : security.error().within("--command-config"));
   ServerAddress address{.at = {"localhost", kSqlPort}};
   if (args.server) {
@@ -101,10 +101,10 @@ Result<std::string> config_for(const SqlArgs& args) {
   if (!args.config.empty()) return args.config;
   if (args.server) {
     WEIR_TRY(const runtime::Endpoint server, parse_server(*args.server));
-    return command::login_at(server.host);
+    return command::saved_login_for_host(server.host);
   }
-  const bool is_own = !args.data_dir.empty() || command::state_dir_of_owner("");
-  return is_own ? std::string() : command::login_to("");
+  const bool is_own = !args.data_dir.empty() || command::running_node_state_dir("");
+  return is_own ? std::string() : command::saved_login_for_brokers("");
 }
 
 Result<void> connect(Client& client, const SqlArgs& args) {
@@ -115,12 +115,12 @@ Result<void> connect(Client& client, const SqlArgs& args) {
   } else if (args.server) {
     WEIR_TRY(address.at, parse_server(*args.server));
   } else {
-    return connect_to_own(client, args.data_dir);
+    return connect_to_local(client, args.data_dir);
   }
-  const Result<void> connected = client.connect(std::move(address), kPatienceAway);
-  const bool says_why = connected || connected.error().code() == ErrorCode::kInvalidRequest ||
-                        connected.error().code() == ErrorCode::kSaslAuthenticationFailed;
-  if (says_why) return connected;
+  const Result<void> connected = client.connect(std::move(address), kRemoteConnectTimeout);
+  const bool is_self_explanatory = connected || connected.error().code() == ErrorCode::kInvalidRequest ||
+                                   connected.error().code() == ErrorCode::kSaslAuthenticationFailed;
+  if (is_self_explanatory) return connected;
   return fail(connected.error().code(),
               connected.error().message() + "\nweir serve says at its start where it answers SQL; --server HOST:PORT names that");
 }
@@ -134,7 +134,7 @@ int exit_code_of(Shell::Outcome outcome) {
 }
 
 int run_sql(const SqlArgs& args) {
-  if (!args.words.empty()) return refuse_word(args.words.front());
+  if (!args.words.empty()) return reject_argument(args.words.front());
   const bool is_shown = ::isatty(STDOUT_FILENO) == 1;
   const bool is_typed = ::isatty(STDIN_FILENO) == 1;
   const Format format = args.json              ? Format::kJson

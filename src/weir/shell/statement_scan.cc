@@ -13,7 +13,7 @@ bool is_of_name(char c) { return is_letter(c) || (c >= '0' && c <= '9') || c == 
 
 }  // namespace
 
-StatementScan::Stop StatementScan::go_on(std::string_view text) {
+StatementScan::Stop StatementScan::advance(std::string_view text) {
   while (at_ < text.size()) {
     if (open_ != '-') {
       step_open(text);
@@ -90,7 +90,7 @@ void StatementScan::step_open(std::string_view text) {
 
 std::string first_word(std::string_view statement) {
   StatementScan scan;
-  scan.go_on(statement);
+  scan.advance(statement);
   std::string word;
   for (size_t i = scan.begin(); i < statement.size() && is_letter(statement[i]); ++i) {
     const char c = statement[i];

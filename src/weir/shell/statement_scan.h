@@ -19,7 +19,7 @@ class StatementScan {
   };
 
   // Goes on where it stopped. `text` begins as the one of the last call did, and may have grown by whole lines.
-  Stop go_on(std::string_view text);
+  Stop advance(std::string_view text);
   size_t at() const { return at_; }
 
   // What is open: ' " $ or * (a comment); '-' when nothing is.

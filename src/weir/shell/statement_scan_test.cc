@@ -19,7 +19,7 @@ std::vector<std::string> cut(const std::string& text) {
     const size_t end = std::min(text.find('\n', at), text.size() - 1) + 1;
     typed += text.substr(at, end - at);
     at = end;
-    while (scan.go_on(typed) == Stop::kSemicolon) {
+    while (scan.advance(typed) == Stop::kSemicolon) {
       statements.push_back(typed.substr(0, scan.at()));
       typed.erase(0, scan.at() + 1);
       scan = StatementScan();
@@ -68,7 +68,7 @@ TEST(StatementScan, says_what_is_open) {
                                                 {"SELECT $a$ x\n", '$'}, {"/* /* x */ \n", '*'}, {"-- 'x\n", '-'}};
   for (const auto& [text, open] : cases) {
     StatementScan scan;
-    EXPECT_EQ(scan.go_on(text), Stop::kText) << text;
+    EXPECT_EQ(scan.advance(text), Stop::kText) << text;
     EXPECT_EQ(scan.open(), open) << text;
     EXPECT_EQ(scan.has_words(), text.starts_with("SELECT")) << text;
   }
@@ -77,7 +77,7 @@ TEST(StatementScan, says_what_is_open) {
 // Property: a backslash outside of quotes is a command's, within them it is text.
 TEST(StatementScan, backslashes) {
   StatementScan scan;
-  EXPECT_EQ(scan.go_on("SELECT '\\d'\n\\x\n"), Stop::kBackslash);
+  EXPECT_EQ(scan.advance("SELECT '\\d'\n\\x\n"), Stop::kBackslash);
   EXPECT_EQ(scan.at(), 12u);
 }
 

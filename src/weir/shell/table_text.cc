@@ -28,16 +28,16 @@ TableText::TableText(std::vector<Column> columns, TableStyle style) : style_(sty
   }
 }
 
-TableText::Shown TableText::shown(const Cell& cell) {
+TableText::DisplayCell TableText::shown(const Cell& cell) {
   if (!cell) return {.text = std::string(kNull), .columns = kNull.size(), .is_null = true};
-  Shown one{.text = command::printable(*cell)};
+  DisplayCell one{.text = command::printable(*cell)};
   one.columns = columns_of(one.text);
   return one;
 }
 
 std::string TableText::add(std::span<const Cell> row) {
   ++rows_;
-  std::vector<Shown> cells;
+  std::vector<DisplayCell> cells;
   for (const Cell& cell : row) {
     cells.push_back(shown(cell));
     bytes_measured_ += cells.back().text.size();
@@ -64,7 +64,7 @@ std::string TableText::begin() {
     text += "\n";
   }
   size_t number = rows_ - measured_.size();
-  for (const std::vector<Shown>& row : measured_) {
+  for (const std::vector<DisplayCell>& row : measured_) {
     rows_ = ++number;  // which a record shows
     text += text_of(row);
   }
@@ -75,7 +75,7 @@ std::string TableText::begin() {
 void TableText::choose_widths() {
   const size_t count = headings_.size();
   std::vector<size_t> values(count, 0);
-  for (const std::vector<Shown>& row : measured_) {
+  for (const std::vector<DisplayCell>& row : measured_) {
     for (size_t i = 0; i < count; ++i) values[i] = std::max(values[i], row[i].columns);
   }
   widths_.resize(count);
@@ -107,11 +107,11 @@ std::string TableText::null_text() const {
   return style_.has_colour ? fmt::format("\x1b[2m{}\x1b[0m", kNull) : std::string(kNull);
 }
 
-std::string TableText::line_of(const std::vector<Shown>& row, bool is_heading) const {
+std::string TableText::line_of(const std::vector<DisplayCell>& row, bool is_heading) const {
   const bool may_cut = style_.width > 0 && row.size() > 1;
   std::string line;
   for (size_t i = 0; i < row.size(); ++i) {
-    const Shown& cell = row[i];
+    const DisplayCell& cell = row[i];
     // A number that is longer than those that were measured stays whole.
     const bool is_cut = may_cut && cell.columns > widths_[i] && (is_heading || !is_number_[i]);
     const std::string text = cell.is_null ? null_text() : is_cut ? cut_columns(cell.text, widths_[i]) : cell.text;
@@ -124,9 +124,9 @@ std::string TableText::line_of(const std::vector<Shown>& row, bool is_heading) c
   return line + "\n";
 }
 
-std::string TableText::record_of(const std::vector<Shown>& row) {
+std::string TableText::record_of(const std::vector<DisplayCell>& row) {
   size_t names = 0;
-  for (const Shown& heading : headings_) names = std::max(names, heading.columns);
+  for (const DisplayCell& heading : headings_) names = std::max(names, heading.columns);
   const std::string title = fmt::format("-[ RECORD {} ]", rows_);
   std::string text = title + dashes(std::max(names + 3, title.size() + 2) - title.size()) + "\n";
   for (size_t i = 0; i < row.size(); ++i) {

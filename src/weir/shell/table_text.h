@@ -30,24 +30,24 @@ class TableText {
   std::string end();
 
  private:
-  struct Shown {
+  struct DisplayCell {
     std::string text;
     size_t columns = 0;
     bool is_null = false;
   };
-  static Shown shown(const Cell& cell);
+  static DisplayCell shown(const Cell& cell);
 
   std::string begin();
   void choose_widths();
-  std::string line_of(const std::vector<Shown>& row, bool is_heading) const;
-  std::string record_of(const std::vector<Shown>& row);
-  std::string text_of(const std::vector<Shown>& row) { return style_.is_expanded ? record_of(row) : line_of(row, false); }
+  std::string line_of(const std::vector<DisplayCell>& row, bool is_heading) const;
+  std::string record_of(const std::vector<DisplayCell>& row);
+  std::string text_of(const std::vector<DisplayCell>& row) { return style_.is_expanded ? record_of(row) : line_of(row, false); }
   std::string null_text() const;
 
-  std::vector<Shown> headings_;
+  std::vector<DisplayCell> headings_;
   std::vector<bool> is_number_;
   TableStyle style_;
-  std::vector<std::vector<Shown>> measured_;
+  std::vector<std::vector<DisplayCell>> measured_;
   size_t bytes_measured_ = 0;
   std::vector<size_t> widths_;
   bool has_begun_ = false;

@@ -23,21 +23,21 @@ std::string product_of(const Connection& connection) {
 
 }  // namespace
 
-Proposal Shell::complete(const Input& input, std::string_view before, std::string_view behind) {
-  if (!relations_) relations_ = ask_relations(client_).value_or(std::vector<Relation>());
+Completions Shell::complete(const Input& input, std::string_view before, std::string_view after) {
+  if (!relations_) relations_ = fetch_relations(client_).value_or(std::vector<Relation>());
   const std::string statement = input.text.substr(input.begin) + std::string(before);
-  return propose(statement, behind, *relations_);
+  return completions_at(statement, after, *relations_);
 }
 
 void Shell::run_terminal(std::string history_file) {
   is_at_terminal_ = true;
   Input input;
   LineEditor editor(std::move(history_file),
-                    [&](std::string_view before, std::string_view behind) { return complete(input, before, behind); });
+                    [&](std::string_view before, std::string_view after) { return complete(input, before, after); });
   command::report_hint(fmt::format("{} at {}; \\? lists the commands, \\q leaves", product_of(client_.connection()),
                                    client_.connection().server().text()));
   std::string typed;  // since the last statement was complete
-  for (Outcome outcome = Outcome::kDone; outcome != Outcome::kLeave;) {
+  for (Outcome outcome = Outcome::kDone; outcome != Outcome::kQuit;) {
     (void)Client::take_interrupt();  // one that came too late for what it was to end
     const bool is_new = !input.scan.has_words() && input.scan.open() == '-';
     const LineEditor::Line line = editor.read(is_new ? "weir=> " : fmt::format("weir{}> ", input.scan.open()));

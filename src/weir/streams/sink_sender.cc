@@ -62,7 +62,7 @@ Task<Result<void>> SinkSender::look(Patience patience) {
     any = false;
     for (const SinkOutbox::Parcel& parcel : outbox_.next()) {
       const auto tail = tails.find(parcel.partition);
-      const std::optional<Offset> behind = tail == tails.end() ? std::nullopt : tail->second.behind(parcel.bytes);
+      const std::optional<Offset> behind = tail == tails.end() ? std::nullopt : tail->second.offset_after(parcel.bytes);
       if (!behind) continue;
       // Others of the producer may lie before it, and were settled with the same place: it only ever moves on.
       outbox_.settled(parcel, *behind);
@@ -93,16 +93,16 @@ Task<Result<void>> SinkSender::open(Patience patience) {
   co_return Result<void>();
 }
 
-Result<void> SinkSender::take(const Parcels& parcels, const std::vector<client::ReplayProducer::Answer>& answers) {
+Result<void> SinkSender::take(const Parcels& parcels, const std::vector<client::ReplayProducer::BatchResult>& answers) {
   std::optional<Error> worst;
   for (size_t i = 0; i < parcels.size(); ++i) {
-    const client::ReplayProducer::Answer& answer = answers[i];
+    const client::ReplayProducer::BatchResult& answer = answers[i];
     if (answer.code == ErrorCode::kNone || answer.code == ErrorCode::kDuplicateSequenceNumber) {
       outbox_.settled(parcels[i], answer.next);
     } else if (has_lost_count(answer.code)) {
       if (lost_.empty()) lost_up_to_ = outbox_.last_number();
       lost_.insert(parcels[i].partition);
-    } else if (!worst || !answer.can_go_again()) {
+    } else if (!worst || !answer.is_retriable()) {
       const std::string what = answer.message.empty() ? std::string(name_of(answer.code)) : answer.message;
       worst = Error(answer.code,
                     fmt::format("{}-{} does not take a batch: {}", sink_.definition().topic, parcels[i].partition, what));

@@ -38,7 +38,7 @@ class SinkSender final : public SinkCourier {
   // Settles what the topic holds already.
   runtime::Task<Result<void>> look(client::Patience patience);
   runtime::Task<Result<void>> open(client::Patience patience);
-  Result<void> take(const Parcels& parcels, const std::vector<client::ReplayProducer::Answer>& answers);
+  Result<void> take(const Parcels& parcels, const std::vector<client::ReplayProducer::BatchResult>& answers);
   void note(const Error& error);
 
   runtime::Environment& env_;

@@ -116,7 +116,7 @@ Task<Result<void>> SinkTransactions::carry(client::Transaction* transaction, uin
   WEIR_CO_TRY(const auto ends, co_await admin.list_offsets(topic, {first_partition()}, client::kLatest, patience));
   client::CommittedOffsets progress;
   progress[{topic, first_partition()}] = {.offset = ends.front().offset, .metadata = fmt::format("{}", number)};
-  WEIR_CO_CHECK(co_await transaction->commit_positions({.group = transaction->id()}, std::move(progress), patience));
+  WEIR_CO_CHECK(co_await transaction->send_offsets({.group = transaction->id()}, std::move(progress), patience));
   co_return co_await transaction->commit(patience);
 }
 

@@ -61,9 +61,9 @@ struct AclAddArgs {
 };
 
 Task<Result<void>> add_access_rules(ClientContext& context, AclAddArgs args) {
-  WEIR_CO_TRY(const std::vector<client::AccessRule> rules, args.rule.rules(args.permission));
-  WEIR_CO_CHECK(co_await client::add_rules(context.cluster, rules, context.patience()));
-  for (const client::AccessRule& rule : rules) fmt::print("{}\n", args.cluster.json ? json_of(rule) : text_of(rule));
+  WEIR_CO_TRY(const std::vector<client::AclBinding> rules, args.rule.rules(args.permission));
+  WEIR_CO_CHECK(co_await client::create_acls(context.cluster, rules, context.patience()));
+  for (const client::AclBinding& rule : rules) fmt::print("{}\n", args.cluster.json ? json_of(rule) : text_of(rule));
   co_return Result<void>();
 }
 

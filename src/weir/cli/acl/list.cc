@@ -36,19 +36,19 @@ struct AclListArgs {
 };
 
 Task<Result<void>> list_access_rules(ClientContext& context, AclListArgs args) {
-  client::AccessFilter filter;
+  client::AclFilter filter;
   if (!args.user.empty()) filter.principal = principal_named(args.user);
-  WEIR_CO_TRY(const std::vector<client::AccessRule> rules,
-              co_await client::list_rules(context.cluster, std::move(filter), context.patience()));
+  WEIR_CO_TRY(const std::vector<client::AclBinding> rules,
+              co_await client::describe_acls(context.cluster, std::move(filter), context.patience()));
   command::Table table({"RULE", "USER", "OPERATION", "OF", "FROM"});
-  for (const client::AccessRule& rule : rules) {
+  for (const client::AclBinding& rule : rules) {
     if (args.cluster.json) {
       fmt::print("{}\n", json_of(rule));
       continue;
     }
-    RuleWords words = words_of(rule);
-    table.add({std::move(words.permission), std::move(words.user), std::move(words.operation), std::move(words.resource),
-               words.host.empty() ? "anywhere" : std::move(words.host)});
+    RuleFields fields = fields_of(rule);
+    table.add({std::move(fields.permission), std::move(fields.user), std::move(fields.operation), std::move(fields.resource),
+               fields.host.empty() ? "anywhere" : std::move(fields.host)});
   }
   if (!args.cluster.json) table.print();
   co_return Result<void>();

@@ -40,18 +40,18 @@ struct AclRemoveArgs {
   bool all = false;
 };
 
-Result<std::vector<client::AccessFilter>> filters_of(const AclRemoveArgs& args) {
+Result<std::vector<client::AclFilter>> filters_of(const AclRemoveArgs& args) {
   if (args.all && !args.rule.operations.empty())
     return fail(ErrorCode::kInvalidArgument, "--all takes every rule: name only the user");
   if (args.all) {
-    client::AccessFilter every{.principal = principal_named(args.rule.user)};
+    client::AclFilter every{.principal = principal_named(args.rule.user)};
     if (!args.rule.host.empty()) every.host = args.rule.host;
     return std::vector{std::move(every)};
   }
   if (args.rule.type.empty()) return fail(ErrorCode::kInvalidArgument, "which rule? OPERATION TYPE NAME, or --all");
-  WEIR_TRY(const std::vector<client::AccessRule> rules, args.rule.rules(security::Permission::kAllow));
-  std::vector<client::AccessFilter> filters;
-  for (const client::AccessRule& rule : rules) {
+  WEIR_TRY(const std::vector<client::AclBinding> rules, args.rule.rules(security::Permission::kAllow));
+  std::vector<client::AclFilter> filters;
+  for (const client::AclBinding& rule : rules) {
     filters.push_back({.resource_type = rule.resource_type,
                        .resource = rule.resource,
                        .pattern_type = rule.pattern_type,
@@ -63,11 +63,12 @@ Result<std::vector<client::AccessFilter>> filters_of(const AclRemoveArgs& args) 
 }
 
 Task<Result<void>> remove_access_rules(ClientContext& context, AclRemoveArgs args) {
-  WEIR_CO_TRY(std::vector<client::AccessFilter> filters, filters_of(args));
-  WEIR_CO_TRY(const std::vector<client::AccessRule> gone,
-              co_await client::remove_rules(context.cluster, std::move(filters), context.patience()));
-  if (gone.empty()) co_return fail(ErrorCode::kNotFound, "there is no such rule: weir acl list shows them");
-  for (const client::AccessRule& rule : gone) fmt::print("{}\n", args.cluster.json ? json_of(rule) : "removed: " + text_of(rule));
+  WEIR_CO_TRY(std::vector<client::AclFilter> filters, filters_of(args));
+  WEIR_CO_TRY(const std::vector<client::AclBinding> removed,
+              co_await client::delete_acls(context.cluster, std::move(filters), context.patience()));
+  if (removed.empty()) co_return fail(ErrorCode::kNotFound, "there is no such rule: weir acl list shows them");
+  for (const client::AclBinding& rule : removed)
+    fmt::print("{}\n", args.cluster.json ? json_of(rule) : "removed: " + text_of(rule));
   co_return Result<void>();
 }
 

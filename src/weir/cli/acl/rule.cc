@@ -9,7 +9,7 @@
 
 namespace weir::cli {
 
-using client::AccessRule;
+using client::AclBinding;
 using security::Operation;
 using security::PatternType;
 using security::Permission;
@@ -20,14 +20,14 @@ namespace {
 constexpr std::string_view kUserKind = "User:";
 
 // "orders.*" is every name that begins with "orders."; "*" alone is a name of its own, which means all.
-void set_name(AccessRule& rule, std::string_view name) {
+void set_name(AclBinding& rule, std::string_view name) {
   const bool is_prefix = name.size() > 1 && name.ends_with('*');
   rule.resource = is_prefix ? name.substr(0, name.size() - 1) : name;
   rule.pattern_type = static_cast<int8_t>(is_prefix ? PatternType::kPrefixed : PatternType::kLiteral);
 }
 
-AccessRule rule_for(const std::string& user, ResourceType type, std::string_view name, Operation operation) {
-  AccessRule rule{.resource_type = static_cast<int8_t>(type),
+AclBinding rule_for(const std::string& user, ResourceType type, std::string_view name, Operation operation) {
+  AclBinding rule{.resource_type = static_cast<int8_t>(type),
                   .principal = principal_named(user),
                   .host = std::string(security::kEverything),
                   .operation = static_cast<int8_t>(operation),
@@ -71,7 +71,7 @@ void RuleArgs::declare(command::OptionList& options) {
   options.text("--host", host);
 }
 
-Result<std::vector<AccessRule>> RuleArgs::rules(Permission permission) const {
+Result<std::vector<AclBinding>> RuleArgs::rules(Permission permission) const {
   const auto kind = security::resource_type_named(type);
   if (!kind) {
     return fail(
@@ -84,9 +84,9 @@ Result<std::vector<AccessRule>> RuleArgs::rules(Permission permission) const {
     return fail(ErrorCode::kInvalidArgument, "there is one cluster: it needs no name");
   }
   WEIR_TRY(const std::vector<Operation> operations, operations_named(this->operations, *kind));
-  std::vector<AccessRule> rules;
+  std::vector<AclBinding> rules;
   for (const Operation operation : operations) {
-    AccessRule& rule = rules.emplace_back(rule_for(user, *kind, is_cluster ? security::kClusterName : name, operation));
+    AclBinding& rule = rules.emplace_back(rule_for(user, *kind, is_cluster ? security::kClusterName : name, operation));
     rule.permission = static_cast<int8_t>(permission);
     if (!host.empty()) rule.host = host;
   }
@@ -102,7 +102,7 @@ std::string user_of(const std::string& principal) {
   return is_user ? principal.substr(kUserKind.size()) : principal;
 }
 
-RuleWords words_of(const AccessRule& rule) {
+RuleFields fields_of(const AclBinding& rule) {
   const auto type = static_cast<ResourceType>(rule.resource_type);
   constexpr std::pair<ResourceType, std::string_view> kTypes[] = {
       {ResourceType::kTopic, "topic"},     {ResourceType::kGroup, "group"},
@@ -121,31 +121,31 @@ RuleWords words_of(const AccessRule& rule) {
           .host = rule.host == security::kEverything ? "" : command::printable(rule.host)};
 }
 
-std::string text_of(const AccessRule& rule) {
-  const RuleWords words = words_of(rule);
-  std::string text = fmt::format("{} {} {} {}", words.permission, words.user, words.operation, words.resource);
-  if (!words.host.empty()) text += fmt::format(" --host {}", words.host);
+std::string text_of(const AclBinding& rule) {
+  const RuleFields fields = fields_of(rule);
+  std::string text = fmt::format("{} {} {} {}", fields.permission, fields.user, fields.operation, fields.resource);
+  if (!fields.host.empty()) text += fmt::format(" --host {}", fields.host);
   return text;
 }
 
-std::string json_of(const AccessRule& rule) {
-  const RuleWords words = words_of(rule);
+std::string json_of(const AclBinding& rule) {
+  const RuleFields fields = fields_of(rule);
   return fmt::format(R"({{"permission":"{}","principal":{},"host":{},"operation":"{}","type":"{}","name":{},"prefix":{}}})",
-                     words.permission, command::json_string(rule.principal), command::json_string(rule.host), words.operation,
+                     fields.permission, command::json_string(rule.principal), command::json_string(rule.host), fields.operation,
                      security::name_of(static_cast<ResourceType>(rule.resource_type)), command::json_string(rule.resource),
                      rule.pattern_type == static_cast<int8_t>(PatternType::kPrefixed));
 }
 
-std::vector<AccessRule> rules_to_read(const std::string& user, const std::vector<std::string>& topics,
+std::vector<AclBinding> rules_to_read(const std::string& user, const std::vector<std::string>& topics,
                                       const std::vector<std::string>& groups) {
-  std::vector<AccessRule> rules;
+  std::vector<AclBinding> rules;
   for (const std::string& topic : topics) rules.push_back(rule_for(user, ResourceType::kTopic, topic, Operation::kRead));
   for (const std::string& group : groups) rules.push_back(rule_for(user, ResourceType::kGroup, group, Operation::kRead));
   return rules;
 }
 
-std::vector<AccessRule> rules_to_write(const std::string& user, const std::vector<std::string>& topics) {
-  std::vector<AccessRule> rules;
+std::vector<AclBinding> rules_to_write(const std::string& user, const std::vector<std::string>& topics) {
+  std::vector<AclBinding> rules;
   for (const std::string& topic : topics) rules.push_back(rule_for(user, ResourceType::kTopic, topic, Operation::kWrite));
   return rules;
 }

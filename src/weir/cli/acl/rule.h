@@ -20,7 +20,7 @@ struct RuleArgs {
 
   void declare(command::OptionList& options);
   // One rule for each operation. Errors: kInvalidArgument, a sentence.
-  Result<std::vector<client::AccessRule>> rules(security::Permission permission) const;
+  Result<std::vector<client::AclBinding>> rules(security::Permission permission) const;
 };
 
 // "alice" as "User:alice"; what has a kind of its own stays.
@@ -29,17 +29,17 @@ std::string principal_named(const std::string& user);
 std::string user_of(const std::string& principal);
 
 // "allow", "alice", "Read", "topic orders.*", "from 10.0.0.1".
-struct RuleWords {
+struct RuleFields {
   std::string permission, user, operation, resource, host;
 };
-RuleWords words_of(const client::AccessRule& rule);
+RuleFields fields_of(const client::AclBinding& rule);
 // As one line that can be typed behind `weir acl`.
-std::string text_of(const client::AccessRule& rule);
-std::string json_of(const client::AccessRule& rule);
+std::string text_of(const client::AclBinding& rule);
+std::string json_of(const client::AclBinding& rule);
 
 // What one needs who reads topics, and the groups named after the user; who writes to topics.
-std::vector<client::AccessRule> rules_to_read(const std::string& user, const std::vector<std::string>& topics,
+std::vector<client::AclBinding> rules_to_read(const std::string& user, const std::vector<std::string>& topics,
                                               const std::vector<std::string>& groups);
-std::vector<client::AccessRule> rules_to_write(const std::string& user, const std::vector<std::string>& topics);
+std::vector<client::AclBinding> rules_to_write(const std::string& user, const std::vector<std::string>& topics);
 
 }  // namespace weir::cli

@@ -10,7 +10,7 @@
 
 namespace weir::cli {
 
-using client::AccessRule;
+using client::AclBinding;
 using command::ClientContext;
 using command::ClusterArgs;
 using command::Command;
@@ -45,19 +45,19 @@ struct AclWhyArgs {
 struct Verdict {
   bool is_allowed = false;
   std::string why;
-  std::optional<AccessRule> rule;
+  std::optional<AclBinding> rule;
 };
 
-bool concerns(const AccessRule& rule, const AccessRule& asked) {
-  const bool is_for = rule.principal == asked.principal || rule.principal == security::kEverybody;
-  return is_for && (rule.host == security::kEverything || rule.host == asked.host);
+bool applies_to(const AclBinding& rule, const AclBinding& request) {
+  const bool is_for = rule.principal == request.principal || rule.principal == security::kEverybody;
+  return is_for && (rule.host == security::kEverything || rule.host == request.host);
 }
 
 // Whether `rule` alone says something about the operation that is asked about.
-bool decides(const AccessRule& rule, const AccessRule& asked) {
+bool decides(const AclBinding& rule, const AclBinding& request) {
   security::Rights rights;
   const uint32_t bit = 1U << static_cast<unsigned>(rule.operation);
-  const auto operation = static_cast<Operation>(asked.operation);
+  const auto operation = static_cast<Operation>(request.operation);
   if (rule.permission == static_cast<int8_t>(Permission::kAllow)) {
     rights.allowed = bit;
     return rights.may(operation);
@@ -82,19 +82,19 @@ Task<std::optional<Verdict>> verdict_without_rules(ClientContext& context, const
   co_return std::nullopt;
 }
 
-Task<Result<Verdict>> find_verdict(ClientContext& context, const AccessRule& asked) {
-  client::AccessFilter filter{.resource_type = asked.resource_type,
-                              .resource = asked.resource,
-                              .pattern_type = static_cast<int8_t>(security::PatternType::kMatch)};
-  const auto rules = co_await client::list_rules(context.cluster, std::move(filter), context.patience());
+Task<Result<Verdict>> find_verdict(ClientContext& context, const AclBinding& request) {
+  client::AclFilter filter{.resource_type = request.resource_type,
+                           .resource = request.resource,
+                           .pattern_type = static_cast<int8_t>(security::PatternType::kMatch)};
+  const auto rules = co_await client::describe_acls(context.cluster, std::move(filter), context.patience());
   if (!rules && rules.error().code() == ErrorCode::kSecurityDisabled) {
     co_return Verdict{.is_allowed = true, .why = "this cluster has no authorizer: everybody may do everything"};
   }
   if (!rules) co_return fail(rules.error());
-  if (const auto above = co_await verdict_without_rules(context, asked.principal, !rules->empty())) co_return *above;
+  if (const auto above = co_await verdict_without_rules(context, request.principal, !rules->empty())) co_return *above;
   Verdict verdict{.is_allowed = false, .why = "no rule allows it", .rule = std::nullopt};
-  for (const AccessRule& rule : *rules) {
-    if (!concerns(rule, asked) || !decides(rule, asked)) continue;
+  for (const AclBinding& rule : *rules) {
+    if (!applies_to(rule, request) || !decides(rule, request)) continue;
     const bool denies = rule.permission == static_cast<int8_t>(Permission::kDeny);
     verdict = {.is_allowed = !denies, .why = "by the rule", .rule = rule};
     if (denies) break;
@@ -103,17 +103,17 @@ Task<Result<Verdict>> find_verdict(ClientContext& context, const AccessRule& ask
 }
 
 Task<Result<void>> explain_access(ClientContext& context, AclWhyArgs args) {
-  WEIR_CO_TRY(const std::vector<AccessRule> rules, args.rule.rules(Permission::kAllow));
+  WEIR_CO_TRY(const std::vector<AclBinding> rules, args.rule.rules(Permission::kAllow));
   if (rules.size() != 1) co_return fail(ErrorCode::kInvalidArgument, "one operation at a time");
-  const AccessRule& asked = rules.front();
-  if (asked.pattern_type != static_cast<int8_t>(security::PatternType::kLiteral)) {
+  const AclBinding& request = rules.front();
+  if (request.pattern_type != static_cast<int8_t>(security::PatternType::kLiteral)) {
     co_return fail(ErrorCode::kInvalidArgument, "the name of one thing, not a pattern");
   }
-  WEIR_CO_TRY(Verdict verdict, co_await find_verdict(context, asked));
-  const bool makes_topic = asked.resource_type == static_cast<int8_t>(security::ResourceType::kTopic) &&
-                           asked.operation == static_cast<int8_t>(Operation::kCreate);
+  WEIR_CO_TRY(Verdict verdict, co_await find_verdict(context, request));
+  const bool makes_topic = request.resource_type == static_cast<int8_t>(security::ResourceType::kTopic) &&
+                           request.operation == static_cast<int8_t>(Operation::kCreate);
   if (!verdict.is_allowed && makes_topic) {  // who may create on the cluster may make any topic
-    AccessRule on_cluster = asked;
+    AclBinding on_cluster = request;
     on_cluster.resource_type = static_cast<int8_t>(security::ResourceType::kCluster);
     on_cluster.resource = security::kClusterName;
     WEIR_CO_TRY(Verdict other, co_await find_verdict(context, on_cluster));
@@ -127,7 +127,7 @@ Task<Result<void>> explain_access(ClientContext& context, AclWhyArgs args) {
   fmt::print("{}: {}", verdict.is_allowed ? "yes" : "no", verdict.why);
   if (verdict.rule) fmt::print(" \"{}\"", text_of(*verdict.rule));
   fmt::print("\n");
-  if (!verdict.is_allowed && !verdict.rule) fmt::print("weir acl {} would\n", text_of(asked));
+  if (!verdict.is_allowed && !verdict.rule) fmt::print("weir acl {} would\n", text_of(request));
   co_return Result<void>();
 }
 

@@ -55,14 +55,14 @@ struct CertImportArgs {
 };
 
 // A node that runs as another user must be able to read what root wrote.
-void hand_over(const std::string& file, const std::string& state_dir) {
+void chown_to_node(const std::string& file, const std::string& state_dir) {
   struct stat dir{};
   if (::geteuid() != 0 || ::stat(state_dir.c_str(), &dir) != 0) return;
   if (::chown(file.c_str(), dir.st_uid, dir.st_gid) != 0) command::report_warning(fmt::format("{} stays root's", file));
 }
 
 // What is wrong with a file is told in the words of server.properties.
-std::string in_own_words(std::string sentence) {
+std::string with_flag_names(std::string sentence) {
   constexpr std::pair<std::string_view, std::string_view> kWords[] = {{"ssl.keystore.password", "--password-file"},
                                                                       {"ssl.key.password", "--password-file"},
                                                                       {"ssl.keystore.location", "FILE"},
@@ -87,20 +87,20 @@ Task<Result<std::string>> host_of_node(runtime::Environment env, std::string sta
 Task<Result<std::string>> checked_certificate(runtime::Environment env, const CertImportArgs* args, std::string state_dir) {
   tls::Settings given{.certificate = {.file = args->file}, .key = {.file = args->key_file}};
   if (!args->password_file.empty()) {
-    WEIR_CO_TRY(const auth::Secret password, command::password_in(args->password_file));
+    WEIR_CO_TRY(const auth::Secret password, command::read_password(args->password_file));
     given.certificate.password = given.key.password = password.reveal();
   }
   WEIR_CO_TRY(std::string host, co_await host_of_node(env, state_dir));
   Result<std::string> pem = co_await tls::importable(env, std::move(given), std::move(host));
-  if (!pem) co_return fail(pem.error().code(), in_own_words(pem.error().message()));
+  if (!pem) co_return fail(pem.error().code(), with_flag_names(pem.error().message()));
   co_return pem;
 }
 
 // What clients are to trust changes with what they are shown.
-Task<Result<void>> tell_clients(runtime::Environment env, std::string state_dir) {
+Task<Result<void>> update_trusted_file(runtime::Environment env, std::string state_dir) {
   WEIR_CO_TRY(const auto authority, co_await tls::Authority::open(env, state_dir, ""));
   WEIR_CO_CHECK(co_await tls::write_trusted(env.disk, state_dir, authority->certificate()));
-  hand_over(command::trusted_file(state_dir), state_dir);
+  chown_to_node(command::trusted_file(state_dir), state_dir);
   co_return Result<void>();
 }
 
@@ -109,19 +109,19 @@ Task<Result<void>> import_certificate(runtime::Environment env, const CertImport
     co_return fail(ErrorCode::kInvalidArgument,
                    "weir cert import wants FILE, or --own\nweir cert import --help lists what there is");
   }
-  WEIR_CO_TRY(const std::string state_dir, own_state_dir(args->data_dir));
-  WEIR_CO_CHECK(co_await shown_file(env, state_dir));
+  WEIR_CO_TRY(const std::string state_dir, local_state_dir(args->data_dir));
+  WEIR_CO_CHECK(co_await served_certificate_file(env, state_dir));
   const std::string imported = fmt::format("{}/{}", state_dir, tls::kImportedFile);
   if (args->is_own) {
     WEIR_CO_CHECK(co_await env.disk.remove(imported));
-    WEIR_CO_CHECK(co_await tell_clients(env, state_dir));
+    WEIR_CO_CHECK(co_await update_trusted_file(env, state_dir));
     fmt::print("the node shows its own certificate again, within 10 seconds\n");
     co_return Result<void>();
   }
   WEIR_CO_TRY(const std::string pem, co_await checked_certificate(env, args, state_dir));
   WEIR_CO_CHECK(co_await runtime::write_private_file(env.disk, imported, to_bytes(pem)));
-  hand_over(imported, state_dir);
-  WEIR_CO_CHECK(co_await tell_clients(env, state_dir));
+  chown_to_node(imported, state_dir);
+  WEIR_CO_CHECK(co_await update_trusted_file(env, state_dir));
   WEIR_CO_TRY(const std::vector<Bytes> chain, tls::certificates_in(as_bytes(pem), "", imported, ""));
   WEIR_CO_TRY(const tls::Facts facts, tls::facts_of(chain.front()));
   fmt::print("the node shows it within 10 seconds; it lasts until {}\n", command::iso_text(facts.until).substr(0, 10));

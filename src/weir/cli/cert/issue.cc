@@ -72,7 +72,7 @@ Result<void> check_names(const CertIssueArgs& args) {
 
 Task<Result<void>> issue_certificate(runtime::Environment env, const CertIssueArgs* args) {
   WEIR_CO_CHECK(check_names(*args));
-  WEIR_CO_TRY(std::string state_dir, own_state_dir(args->data_dir));
+  WEIR_CO_TRY(std::string state_dir, local_state_dir(args->data_dir));
   WEIR_CO_TRY(const std::unique_ptr<tls::Authority> authority, co_await tls::Authority::open(env, std::move(state_dir), ""));
   const std::string pem = authority->sign(args->name, args->hosts, args->days);
   WEIR_CO_TRY(const std::vector<Bytes> chain, tls::certificates_in(as_bytes(pem), "", "it", ""));

@@ -7,16 +7,16 @@
 
 namespace weir::cli {
 
-Result<std::string> own_state_dir(const std::string& data_dir) {
-  const std::optional<std::string> found = command::state_dir_with_authority(data_dir);
+Result<std::string> local_state_dir(const std::string& data_dir) {
+  const std::optional<std::string> found = command::state_dir_with_ca(data_dir);
   if (found) return *found;
   return fail(ErrorCode::kNotFound,
               "no node of yours on this machine makes its own certificates\n"
               "one that was started with --host does: ask there, as the user that runs it; --data-dir DIR names its data");
 }
 
-runtime::Task<Result<std::string>> shown_file(runtime::Environment env, std::string state_dir) {
-  const auto own = co_await env.disk.stat(command::authority_file(state_dir));
+runtime::Task<Result<std::string>> served_certificate_file(runtime::Environment env, std::string state_dir) {
+  const auto own = co_await env.disk.stat(command::ca_file(state_dir));
   if (!own) {
     co_return fail(ErrorCode::kNotFound,
                    "the configuration of this node names the certificates that its clients are shown (ssl.keystore.location)\n"

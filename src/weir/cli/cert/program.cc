@@ -13,18 +13,18 @@
 namespace weir::cli {
 namespace {
 
-constexpr size_t kOutputKept = 4096;  // of its end
+constexpr size_t kOutputTailBytes = 4096;  // of its end
 
 // All that comes until every writer is gone; the end of it.
 std::string read_output(int pipe) {
   std::string text;
-  char buffer[kOutputKept];
+  char buffer[kOutputTailBytes];
   for (;;) {
     const ssize_t count = ::read(pipe, buffer, sizeof buffer);
     if (count < 0 && errno == EINTR) continue;
     if (count <= 0) return text;
     text.append(buffer, static_cast<size_t>(count));
-    if (text.size() > kOutputKept) text.erase(0, text.size() - kOutputKept);
+    if (text.size() > kOutputTailBytes) text.erase(0, text.size() - kOutputTailBytes);
   }
 }
 
@@ -51,7 +51,7 @@ Result<void> run_program(const std::vector<std::string>& words) {
   const int error = ::posix_spawnp(&pid, arguments[0], &actions, nullptr, arguments.data(), environ);
   posix_spawn_file_actions_destroy(&actions);
   ::close(output[1]);
-  const std::string said = error == 0 ? last_line(read_output(output[0])) : std::string();
+  const std::string last_output = error == 0 ? last_line(read_output(output[0])) : std::string();
   ::close(output[0]);
   if (error == ENOENT) return fail(ErrorCode::kNotFound, fmt::format("there is no {} on this machine", words.front()));
   if (error != 0)
@@ -60,7 +60,7 @@ Result<void> run_program(const std::vector<std::string>& words) {
   while (::waitpid(pid, &status, 0) < 0 && errno == EINTR) {
   }
   if (WIFEXITED(status) && WEXITSTATUS(status) == 0) return {};
-  return fail(ErrorCode::kUnavailable, fmt::format("{} failed: {}", words.front(), said));
+  return fail(ErrorCode::kUnavailable, fmt::format("{} failed: {}", words.front(), last_output));
 }
 
 }  // namespace weir::cli

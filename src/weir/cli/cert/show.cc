@@ -52,7 +52,7 @@ examples
 )";
 
 constexpr size_t kCertificateFileMax = 4 << 20;
-constexpr Duration kLookPatience = 10s;
+constexpr Duration kConnectTimeout = 10s;
 constexpr int64_t kDayMs = 86'400'000;
 
 struct CertShowArgs {
@@ -62,7 +62,7 @@ struct CertShowArgs {
   bool is_json = false;
 };
 
-std::string when_it_ends(const tls::Facts& facts, TimestampMs now) {
+std::string expiry_text(const tls::Facts& facts, TimestampMs now) {
   const std::string day = command::iso_text(facts.until).substr(0, 10);
   const int64_t days = (facts.until - now) / kDayMs;
   if (now >= facts.until) return fmt::format("{}: it has ended", day);
@@ -82,7 +82,7 @@ void print_certificate(const tls::Facts& facts, TimestampMs now) {
   if (!facts.names.empty()) fmt::print("  for         {}\n", printable(fmt::format("{}", fmt::join(facts.names, ", "))));
   fmt::print("  use         {}\n  signed by   {}\n  from        {}\n  until       {}\n  SHA-256     {}\n",
              fmt::join(uses_of(facts), ", "), facts.issuer == facts.subject ? "itself" : printable(facts.issuer),
-             command::iso_text(facts.from).substr(0, 10), when_it_ends(facts, now), facts.fingerprint);
+             command::iso_text(facts.from).substr(0, 10), expiry_text(facts, now), facts.fingerprint);
 }
 
 void print_json(const tls::Facts& facts) {
@@ -98,7 +98,7 @@ void print_json(const tls::Facts& facts) {
 Result<tls::Chain> in_file(const std::string& file, const CertShowArgs& args) {
   std::string password;
   if (!args.password_file.empty()) {
-    WEIR_TRY(const auth::Secret typed, command::password_in(args.password_file));
+    WEIR_TRY(const auth::Secret typed, command::read_password(args.password_file));
     password = typed.reveal();
   }
   WEIR_TRY(const std::string content, command::read_whole_file(file, kCertificateFileMax));
@@ -107,7 +107,7 @@ Result<tls::Chain> in_file(const std::string& file, const CertShowArgs& args) {
 
 Task<Result<tls::Chain>> in_server(runtime::Environment env, std::string servers) {
   WEIR_CO_TRY(const std::vector<runtime::Endpoint> parsed, client::parse_bootstrap(servers));
-  co_return co_await tls::chain_of_server(env, parsed.front(), Deadline::at(env.executor.now() + kLookPatience));
+  co_return co_await tls::chain_of_server(env, parsed.front(), Deadline::at(env.executor.now() + kConnectTimeout));
 }
 
 Task<Result<tls::Chain>> find_chain(runtime::Environment env, const CertShowArgs* args) {
@@ -116,14 +116,14 @@ Task<Result<tls::Chain>> find_chain(runtime::Environment env, const CertShowArgs
     if (is_file) co_return in_file(args->name, *args);
     co_return co_await in_server(env, args->name);
   }
-  const Result<std::string> state_dir = own_state_dir(args->data_dir);
+  const Result<std::string> state_dir = local_state_dir(args->data_dir);
   if (state_dir) {
-    WEIR_CO_TRY(const std::string file, co_await shown_file(env, *state_dir));
+    WEIR_CO_TRY(const std::string file, co_await served_certificate_file(env, *state_dir));
     co_return in_file(file, {});
   }
-  const std::string login = args->data_dir.empty() ? command::kept_login() : std::string();
+  const std::string login = args->data_dir.empty() ? command::saved_login() : std::string();
   if (login.empty()) co_return fail(state_dir.error());
-  WEIR_CO_TRY(const command::ClientSecurity kept, command::security_in(login));
+  WEIR_CO_TRY(const command::ClientSecurity kept, command::read_client_security(login));
   co_return co_await in_server(env, kept.bootstrap);
 }
 
@@ -134,17 +134,17 @@ Task<int> show_certificates(runtime::Environment& env, const CertShowArgs* args)
     co_return chain.error().code() == ErrorCode::kInvalidArgument ? command::kUsage : command::kFailed;
   }
   const TimestampMs now = env.clock.wall_ms();
-  bool has_ended = false;
+  bool has_expired = false;
   for (const Bytes& one : *chain) {
     const auto facts = tls::facts_of(one);
     if (!facts) continue;
-    has_ended |= now >= facts->until;
+    has_expired |= now >= facts->until;
     if (args->is_json)
       print_json(*facts);
     else
       print_certificate(*facts, now);
   }
-  co_return has_ended ? command::kFailed : command::kDone;
+  co_return has_expired ? command::kFailed : command::kDone;
 }
 
 std::function<int()> declare_cert_show(OptionList& options) {

@@ -51,16 +51,16 @@ struct CertTrustArgs {
 
 Result<std::string> find_source(const CertTrustArgs& args) {
   if (!args.file.empty()) return args.file;
-  const Result<std::string> state_dir = own_state_dir(args.data_dir);
+  const Result<std::string> state_dir = local_state_dir(args.data_dir);
   if (state_dir) return command::trusted_file(*state_dir);
-  const std::string login = args.data_dir.empty() ? command::kept_login() : std::string();
+  const std::string login = args.data_dir.empty() ? command::saved_login() : std::string();
   if (login.empty()) return fail(state_dir.error());
   return login;
 }
 
-Result<std::string> authorities_text(const std::string& source) {
+Result<std::string> read_ca_pem(const std::string& source) {
   if (!source.ends_with(".properties")) return command::read_text_file(source, kTrustFileMax);
-  WEIR_TRY(const command::ClientSecurity client, command::security_in(source));
+  WEIR_TRY(const command::ClientSecurity client, command::read_client_security(source));
   if (!client.tls || client.tls->trusted.empty()) {
     return fail(ErrorCode::kNotFound, fmt::format("{} names no authority: this machine trusts that cluster already", source));
   }
@@ -68,10 +68,10 @@ Result<std::string> authorities_text(const std::string& source) {
                                           : Result<std::string>(client.tls->trusted.text);
 }
 
-Result<std::vector<TrustedAuthority>> authorities_in(const std::string& source) {
-  WEIR_TRY(const std::string text, authorities_text(source));
+Result<std::vector<TrustedCa>> read_cas(const std::string& source) {
+  WEIR_TRY(const std::string text, read_ca_pem(source));
   WEIR_TRY(const std::vector<Bytes> certificates, tls::certificates_in(as_bytes(text), "", source, "a password"));
-  std::vector<TrustedAuthority> found;
+  std::vector<TrustedCa> found;
   for (const Bytes& one : certificates) {
     WEIR_TRY(const tls::Facts facts, tls::facts_of(one));
     WEIR_TRY(std::string pem, tls::pem_of(one));
@@ -84,9 +84,9 @@ Result<std::vector<TrustedAuthority>> authorities_in(const std::string& source) 
   return found;
 }
 
-class Truster {
+class TrustUpdater {
  public:
-  Truster(const CertTrustArgs& args, std::string source, std::vector<TrustedAuthority> authorities)
+  TrustUpdater(const CertTrustArgs& args, std::string source, std::vector<TrustedCa> authorities)
       : args_(args), source_(std::move(source)), authorities_(std::move(authorities)) {}
 
   int run() {
@@ -97,13 +97,13 @@ class Truster {
     if (const SystemStore* const store = system_store())
       change_system(*store);
     else
-      tell("the system's store", fail(ErrorCode::kNotFound, "it is none that weir knows"));
+      print_outcome("the system's store", fail(ErrorCode::kNotFound, "it is none that weir knows"));
     const char* const home = std::getenv("HOME");
     const std::vector<std::string> browsers = browser_stores(home == nullptr ? "" : home);
     for (const std::string& dir : browsers) {
-      tell(dir, change([&](const TrustedAuthority& one) {
-             return args_.removes ? remove_from_browser(dir, one) : done(add_to_browser(dir, one));
-           }));
+      print_outcome(dir, change([&](const TrustedCa& one) {
+                      return args_.removes ? remove_from_browser(dir, one) : done(add_to_browser(dir, one));
+                    }));
     }
     if (browsers.empty()) fmt::print("no Chromium or Firefox of this user keeps certificates here\n");
     return is_changed_ ? command::kDone : command::kFailed;
@@ -114,26 +114,26 @@ class Truster {
 
   void change_system(const SystemStore& store) {
     Result<bool> changed =
-        change([&](const TrustedAuthority& one) { return args_.removes ? remove_from(store, one) : done(add_to(store, one)); });
+        change([&](const TrustedCa& one) { return args_.removes ? remove_from(store, one) : done(add_to(store, one)); });
     if (!changed && changed.error().code() == ErrorCode::kPermissionDenied && args_.store.empty()) {
       changed = fail(ErrorCode::kPermissionDenied,
                      fmt::format("only root may: sudo weir cert trust {}{}", source_, args_.removes ? " --remove" : ""));
     }
-    tell(store.dir, changed);
+    print_outcome(store.dir, changed);
   }
 
   // Whether one of them was changed.
   template <typename Change>
   Result<bool> change(Change change_one) {
     bool is_any = false;
-    for (const TrustedAuthority& one : authorities_) {
+    for (const TrustedCa& one : authorities_) {
       WEIR_TRY(const bool is_changed, change_one(one));
       is_any |= is_changed;
     }
     return is_any;
   }
 
-  void tell(const std::string& where, const Result<bool>& changed) {
+  void print_outcome(const std::string& where, const Result<bool>& changed) {
     is_changed_ |= changed.value_or(false);
     if (!changed)
       fmt::print("not {} {}: {}\n", args_.removes ? "removed from" : "added to", where, changed.error().message());
@@ -145,7 +145,7 @@ class Truster {
 
   const CertTrustArgs& args_;
   std::string source_;
-  std::vector<TrustedAuthority> authorities_;
+  std::vector<TrustedCa> authorities_;
   bool is_changed_ = false;
 };
 
@@ -155,12 +155,12 @@ int trust(const CertTrustArgs& args) {
     command::report(source.error().message());
     return command::kFailed;
   }
-  auto authorities = authorities_in(*source);
+  auto authorities = read_cas(*source);
   if (!authorities) {
     command::report(authorities.error().message());
     return command::kFailed;
   }
-  return Truster(args, *source, std::move(*authorities)).run();
+  return TrustUpdater(args, *source, std::move(*authorities)).run();
 }
 
 std::function<int()> declare_cert_trust(OptionList& options) {

@@ -28,7 +28,7 @@ constexpr std::string_view kFirefoxHomes[] = {".mozilla/firefox", ".config/mozil
                                               "snap/firefox/common/.mozilla/firefox",
                                               ".var/app/org.mozilla.firefox/.mozilla/firefox"};
 
-bool is_there(const std::string& path) { return ::access(path.c_str(), F_OK) == 0; }
+bool path_exists(const std::string& path) { return ::access(path.c_str(), F_OK) == 0; }
 
 std::unexpected<Error> cannot_change(const std::string& path) {
   const int error = errno;
@@ -44,7 +44,7 @@ struct CloseDir {
 };
 
 // Programs of all users read it.
-Result<void> write_open_file(const std::string& path, const std::string& text) {
+Result<void> write_public_file(const std::string& path, const std::string& text) {
   std::unique_ptr<FILE, CloseFile> file(std::fopen(path.c_str(), "we"));
   if (file == nullptr) return cannot_change(path);
   const bool is_written = std::fwrite(text.data(), 1, text.size(), file.get()) == text.size();
@@ -52,31 +52,31 @@ Result<void> write_open_file(const std::string& path, const std::string& text) {
   return {};
 }
 
-std::string file_in(const SystemStore& store, const TrustedAuthority& authority) {
+std::string file_in(const SystemStore& store, const TrustedCa& authority) {
   return fmt::format("{}/{}.crt", store.dir, authority.name);
 }
 
-Result<void> make_it_count(const SystemStore& store) {
+Result<void> run_store_update(const SystemStore& store) {
   return store.program.empty() ? Result<void>() : run_program({store.program});
 }
 
 }  // namespace
 
 const SystemStore* system_store() {
-  const auto* const found = std::ranges::find_if(kSystemStores, [](const SystemStore& one) { return is_there(one.dir); });
+  const auto* const found = std::ranges::find_if(kSystemStores, [](const SystemStore& one) { return path_exists(one.dir); });
   return found == std::end(kSystemStores) ? nullptr : found;
 }
 
-Result<void> add_to(const SystemStore& store, const TrustedAuthority& authority) {
-  WEIR_CHECK(write_open_file(file_in(store, authority), authority.pem));
-  return make_it_count(store);
+Result<void> add_to(const SystemStore& store, const TrustedCa& authority) {
+  WEIR_CHECK(write_public_file(file_in(store, authority), authority.pem));
+  return run_store_update(store);
 }
 
-Result<bool> remove_from(const SystemStore& store, const TrustedAuthority& authority) {
+Result<bool> remove_from(const SystemStore& store, const TrustedCa& authority) {
   const std::string file = file_in(store, authority);
-  if (!is_there(file)) return false;
+  if (!path_exists(file)) return false;
   if (::unlink(file.c_str()) != 0) return cannot_change(file);
-  WEIR_CHECK(make_it_count(store));
+  WEIR_CHECK(run_store_update(store));
   return true;
 }
 
@@ -84,7 +84,7 @@ std::vector<std::string> browser_stores(const std::string& home) {
   std::vector<std::string> found;
   for (const std::string_view one : kChromiumStores) {
     const std::string dir = fmt::format("{}/{}", home, one);
-    if (is_there(dir + "/cert9.db")) found.push_back(dir);
+    if (path_exists(dir + "/cert9.db")) found.push_back(dir);
   }
   for (const std::string_view one : kFirefoxHomes) {
     const std::string profiles = fmt::format("{}/{}", home, one);
@@ -92,21 +92,21 @@ std::vector<std::string> browser_stores(const std::string& home) {
     if (listing == nullptr) continue;
     for (const dirent* entry = ::readdir(listing.get()); entry != nullptr; entry = ::readdir(listing.get())) {
       const std::string dir = fmt::format("{}/{}", profiles, entry->d_name);
-      if (entry->d_name[0] != '.' && is_there(dir + "/cert9.db")) found.push_back(dir);
+      if (entry->d_name[0] != '.' && path_exists(dir + "/cert9.db")) found.push_back(dir);
     }
   }
   return found;
 }
 
-Result<void> add_to_browser(const std::string& dir, const TrustedAuthority& authority) {
+Result<void> add_to_browser(const std::string& dir, const TrustedCa& authority) {
   std::string file = fmt::format("{}/{}.pem", dir, authority.name);
-  WEIR_CHECK(write_open_file(file, authority.pem));
+  WEIR_CHECK(write_public_file(file, authority.pem));
   const Result<void> added = run_program({"certutil", "-A", "-d", "sql:" + dir, "-n", authority.name, "-t", "C,,", "-i", file});
   ::unlink(file.c_str());
   return added;
 }
 
-Result<bool> remove_from_browser(const std::string& dir, const TrustedAuthority& authority) {
+Result<bool> remove_from_browser(const std::string& dir, const TrustedCa& authority) {
   const Result<void> is_known = run_program({"certutil", "-L", "-d", "sql:" + dir, "-n", authority.name});
   if (!is_known && is_known.error().code() == ErrorCode::kNotFound) return fail(is_known.error());
   if (!is_known) return false;

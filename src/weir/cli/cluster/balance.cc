@@ -40,18 +40,18 @@ examples
 )";
 
 constexpr std::string_view kMinInSync = "min.insync.replicas";
-constexpr size_t kCopiesOfPairs = 2;
+constexpr size_t kReplicasOfPairs = 2;
 
 struct ClusterBalanceArgs {
   ClusterArgs cluster;
-  std::optional<int16_t> copies;
+  std::optional<int16_t> replica_count;
   bool yes = false;
   bool dry_run = false;
 };
 
 struct BalancePlan {
   PlacementPlan placement;
-  size_t copies = 1;                // that every topic will have at least
+  size_t replica_count = 1;         // that every topic will have at least
   std::vector<std::string> raised;  // topics that have fewer
   std::vector<std::string> pairs;   // of those, topics with two copies, one of which had to do
   size_t new_leaders = 0;           // partitions
@@ -59,10 +59,10 @@ struct BalancePlan {
   bool has_work() const { return !placement.wanted.empty() || new_leaders > 0; }
 };
 
-std::vector<std::string> topics_to_raise(const ClusterState& state, size_t copies) {
+std::vector<std::string> topics_to_raise(const ClusterState& state, size_t replica_count) {
   std::vector<std::string> found;
   for (const client::TopicPtr& topic : state.topics) {
-    const auto has_few = [&](const client::Partition& one) { return one.replicas.size() < copies; };
+    const auto has_few = [&](const client::Partition& one) { return one.replicas.size() < replica_count; };
     if (std::ranges::any_of(topic->partitions, has_few)) found.push_back(topic->name);
   }
   return found;
@@ -88,7 +88,7 @@ size_t count_new_leaders(const ClusterState& state, const PlacementPlan& plan) {
 Task<Result<std::vector<std::string>>> find_pairs(ClientContext& context, ClusterState state, std::vector<std::string> raised) {
   std::vector<std::string> found;
   for (const client::TopicPtr& topic : state.topics) {
-    const auto is_pair = [](const client::Partition& one) { return one.replicas.size() == kCopiesOfPairs; };
+    const auto is_pair = [](const client::Partition& one) { return one.replicas.size() == kReplicasOfPairs; };
     if (std::ranges::count(raised, topic->name) == 0 || !std::ranges::any_of(topic->partitions, is_pair)) continue;
     const client::Resource resource{client::ResourceType::kTopic, topic->name};
     WEIR_CO_TRY(const auto options, co_await context.admin.describe_configs(resource, context.patience()));
@@ -99,16 +99,17 @@ Task<Result<std::vector<std::string>>> find_pairs(ClientContext& context, Cluste
   co_return found;
 }
 
-Task<Result<BalancePlan>> make_plan(ClientContext& context, ClusterState state, std::optional<int16_t> copies) {
+Task<Result<BalancePlan>> make_plan(ClientContext& context, ClusterState state, std::optional<int16_t> replica_count) {
   const std::vector<PlacementNode> nodes = co_await without_cordoned(context, state.serving());
   BalancePlan plan;
-  plan.copies = copies ? static_cast<size_t>(*copies) : std::min(state.copies_of_new, nodes.size());
-  if (plan.copies > nodes.size()) {
+  plan.replica_count =
+      replica_count ? static_cast<size_t>(*replica_count) : std::min(state.default_replication_factor, nodes.size());
+  if (plan.replica_count > nodes.size()) {
     co_return fail(ErrorCode::kInvalidArgument,
-                   fmt::format("--copies {} needs as many nodes, and {} serve", *copies, nodes.size()));
+                   fmt::format("--copies {} needs as many nodes, and {} serve", *replica_count, nodes.size()));
   }
-  plan.placement = plan_balance(nodes, state.placements(), plan.copies);
-  plan.raised = topics_to_raise(state, plan.copies);
+  plan.placement = plan_balance(nodes, state.placements(), plan.replica_count);
+  plan.raised = topics_to_raise(state, plan.replica_count);
   plan.new_leaders = count_new_leaders(state, plan.placement);
   WEIR_CO_TRY(plan.pairs, co_await find_pairs(context, std::move(state), plan.raised));
   co_return plan;
@@ -116,8 +117,8 @@ Task<Result<BalancePlan>> make_plan(ClientContext& context, ClusterState state, 
 
 void show_plan(const BalancePlan& plan) {
   if (!plan.raised.empty())
-    fmt::print("{} to {} copies: {}\n", counted(plan.raised.size(), "topic"), plan.copies, first_of(plan.raised));
-  if (!plan.pairs.empty()) fmt::print("their own {}=1 goes from: {}\n", kMinInSync, first_of(plan.pairs));
+    fmt::print("{} to {} copies: {}\n", counted(plan.raised.size(), "topic"), plan.replica_count, abbreviated_list(plan.raised));
+  if (!plan.pairs.empty()) fmt::print("their own {}=1 goes from: {}\n", kMinInSync, abbreviated_list(plan.pairs));
   if (plan.placement.copied > 0)
     fmt::print("{} of partitions to make on other nodes\n",
                plan.placement.copied == 1 ? "1 copy" : fmt::format("{} copies", plan.placement.copied));
@@ -126,10 +127,10 @@ void show_plan(const BalancePlan& plan) {
     fmt::print("{} to keep the leader that it has\n", counted(plan.placement.wanted.size(), "partition"));
 }
 
-Task<Result<void>> carry_out(ClientContext& context, BalancePlan plan) {
+Task<Result<void>> execute_balance(ClientContext& context, BalancePlan plan) {
   client::ClusterAdmin admin(context.cluster);
   WEIR_CO_CHECK(co_await admin.reassign(std::move(plan.placement.wanted), context.patience()));
-  WEIR_CO_CHECK(co_await await_moves(context));
+  WEIR_CO_CHECK(co_await await_reassignments(context));
   for (const std::string& topic : plan.pairs) {
     std::vector<client::ConfigChange> change{{std::string(kMinInSync), std::nullopt}};
     const client::Resource resource{client::ResourceType::kTopic, topic};
@@ -139,14 +140,14 @@ Task<Result<void>> carry_out(ClientContext& context, BalancePlan plan) {
 }
 
 Task<Result<void>> balance_cluster(ClientContext& context, ClusterBalanceArgs args) {
-  WEIR_CO_TRY(ClusterState state, co_await look_at_cluster(context, context.patience()));
-  WEIR_CO_TRY(const BalancePlan plan, co_await make_plan(context, std::move(state), args.copies));
+  WEIR_CO_TRY(ClusterState state, co_await fetch_cluster_state(context, context.patience()));
+  WEIR_CO_TRY(const BalancePlan plan, co_await make_plan(context, std::move(state), args.replica_count));
   const bool is_done = plan.has_work() && !args.dry_run;
   if (!args.cluster.json) show_plan(plan);
   if (is_done) {
     WEIR_CO_TRY(const bool is_wanted, command::confirm("Do it?", args.yes));
     if (!is_wanted) co_return Result<void>();
-    WEIR_CO_CHECK(co_await carry_out(context, plan));
+    WEIR_CO_CHECK(co_await execute_balance(context, plan));
   }
   if (args.cluster.json) {
     fmt::print("{{\"done\":{},\"topics_raised\":{},\"replicas_copied\":{},\"new_leaders\":{}}}\n", is_done, plan.raised.size(),
@@ -162,7 +163,7 @@ Task<Result<void>> balance_cluster(ClientContext& context, ClusterBalanceArgs ar
 std::function<int()> declare_cluster_balance(OptionList& options) {
   const auto args = std::make_shared<ClusterBalanceArgs>();
   options.cluster(args->cluster);
-  options.number("--copies", args->copies, 1, INT16_MAX);
+  options.number("--copies", args->replica_count, 1, INT16_MAX);
   options.flag("--yes", args->yes);
   options.flag("--dry-run", args->dry_run);
   return [args] { return run_client(*args, args->cluster, &balance_cluster); };

@@ -53,7 +53,7 @@ struct BrokerFacts {
 };
 
 // Nothing of what the broker does not tell.
-Task<BrokerFacts> ask_broker(ClientContext& context, BrokerId id) {
+Task<BrokerFacts> fetch_broker_facts(ClientContext& context, BrokerId id) {
   BrokerFacts facts;
   const auto connection = co_await context.cluster.broker(id, rpc::Lane::kQuick, context.cluster.one_attempt(context.patience()));
   if (!connection) co_return facts;
@@ -66,11 +66,11 @@ Task<BrokerFacts> ask_broker(ClientContext& context, BrokerId id) {
 
 struct Counts {
   size_t leads = 0;
-  size_t copies = 0;
+  size_t replica_count = 0;
 };
 
 // All that is shown, in either form.
-struct Picture {
+struct ClusterReport {
   ClusterState state;
   std::string cluster_id;
   BrokerId controller = kNoBroker;
@@ -82,20 +82,20 @@ struct Picture {
 
 std::string ids_text(const std::vector<BrokerId>& ids) { return fmt::format("{}", fmt::join(ids, ",")); }
 
-std::string brokers_json(const Picture& picture) {
+std::string brokers_json(const ClusterReport& report) {
   std::string text;
-  for (const client::RegisteredBroker& broker : picture.state.brokers) {
+  for (const client::RegisteredBroker& broker : report.state.brokers) {
     std::string dirs;
-    for (const client::LogDir& dir : picture.facts.at(broker.id).dirs) {
+    for (const client::LogDir& dir : report.facts.at(broker.id).dirs) {
       dirs += fmt::format("{}{{\"dir\":{},\"offline\":{},\"cordoned\":{},\"bytes\":{},\"total_bytes\":{},\"usable_bytes\":{}}}",
                           dirs.empty() ? "" : ",", json_string(dir.path), dir.is_offline, dir.is_cordoned, dir.bytes,
                           dir.total_bytes, dir.usable_bytes);
     }
-    const Counts& counts = picture.counts.at(broker.id);
+    const Counts& counts = report.counts.at(broker.id);
     text += fmt::format(
         "{}{{\"id\":{},\"host\":{},\"port\":{},\"rack\":{},\"fenced\":{},\"leads\":{},\"replicas\":{},\"log_dirs\":[{}]}}",
         text.empty() ? "" : ",", broker.id, json_string(broker.endpoint.host), broker.endpoint.port,
-        broker.rack ? json_string(*broker.rack) : "null", broker.is_fenced, counts.leads, counts.copies, dirs);
+        broker.rack ? json_string(*broker.rack) : "null", broker.is_fenced, counts.leads, counts.replica_count, dirs);
   }
   return text;
 }
@@ -109,22 +109,23 @@ std::string voters_json(const client::QuorumState& quorum) {
   return text;
 }
 
-void print_json(const Picture& picture) {
-  std::string shorts;
-  for (const auto& [topic, partition] : short_partitions(picture.state)) {
-    shorts += fmt::format("{}{{\"topic\":{},\"partition\":{},\"leader\":{},\"replicas\":[{}],\"in_sync\":[{}]}}",
-                          shorts.empty() ? "" : ",", json_string(topic), partition.index, partition.leader,
-                          ids_text(partition.replicas), ids_text(partition.isr));
+void print_json(const ClusterReport& report) {
+  std::string under_replicated;
+  for (const auto& [topic, partition] : under_replicated_partitions(report.state)) {
+    under_replicated += fmt::format("{}{{\"topic\":{},\"partition\":{},\"leader\":{},\"replicas\":[{}],\"in_sync\":[{}]}}",
+                                    under_replicated.empty() ? "" : ",", json_string(topic), partition.index, partition.leader,
+                                    ids_text(partition.replicas), ids_text(partition.isr));
   }
   std::string few;
-  for (const auto& [topic, copies] : topics_with_few_copies(picture.state)) {
-    few += fmt::format("{}{{\"topic\":{},\"replicas\":{}}}", few.empty() ? "" : ",", json_string(topic), copies);
+  for (const auto& [topic, replica_count] : topics_below_default_replication(report.state)) {
+    few += fmt::format("{}{{\"topic\":{},\"replicas\":{}}}", few.empty() ? "" : ",", json_string(topic), replica_count);
   }
   fmt::print(
       "{{\"cluster\":{},\"controller\":{},\"features\":{},\"topics\":{},\"partitions\":{},\"brokers\":[{}],\"voters\":[{}],"
       "\"not_in_sync\":[{}],\"replicas_of_new_topics\":{},\"topics_with_fewer\":[{}]}}\n",
-      json_string(picture.cluster_id), picture.controller, json_string(picture.features), picture.state.topics.size(),
-      picture.partitions, brokers_json(picture), voters_json(picture.state.quorum), shorts, picture.state.copies_of_new, few);
+      json_string(report.cluster_id), report.controller, json_string(report.features), report.state.topics.size(),
+      report.partitions, brokers_json(report), voters_json(report.state.quorum), under_replicated,
+      report.state.default_replication_factor, few);
 }
 
 // "broker, voter": a node may be several things.
@@ -138,8 +139,8 @@ std::string roles_of(const ClusterState& state, BrokerId id) {
   return roles.empty() ? "observer" : roles;  // follows the quorum, and is registered as nothing
 }
 
-void print_nodes(const Picture& picture) {
-  const ClusterState& state = picture.state;
+void print_nodes(const ClusterReport& report) {
+  const ClusterState& state = report.state;
   std::set<BrokerId> ids;
   for (const client::RegisteredBroker& broker : state.brokers) ids.insert(broker.id);
   for (const client::QuorumReplica& voter : state.quorum.voters) ids.insert(voter.id);
@@ -148,24 +149,25 @@ void print_nodes(const Picture& picture) {
   for (const BrokerId id : ids) {
     const client::RegisteredBroker* const broker = state.broker(id);
     const client::QuorumReplica* const voter = state.quorum.voter(id);
-    const auto counts = picture.counts.find(id);
-    const bool has_counts = broker != nullptr && counts != picture.counts.end();
+    const auto counts = report.counts.find(id);
+    const bool has_counts = broker != nullptr && counts != report.counts.end();
     const bool is_behind = voter != nullptr && !state.quorum.is_caught_up(*voter);
     table.add({fmt::to_string(id), broker != nullptr ? broker->endpoint.text() : "-",
                broker != nullptr ? broker->rack.value_or("-") : "-", roles_of(state, id),
                broker != nullptr && broker->is_fenced ? "down"
                : is_behind                            ? "behind"
                                                       : "ok",
-               has_counts ? fmt::to_string(counts->second.leads) : "-", has_counts ? fmt::to_string(counts->second.copies) : "-",
+               has_counts ? fmt::to_string(counts->second.leads) : "-",
+               has_counts ? fmt::to_string(counts->second.replica_count) : "-",
                voter != nullptr ? fmt::to_string(state.quorum.lag_of(*voter)) : "-"});
   }
   table.print();
 }
 
-void print_dirs(const Picture& picture) {
+void print_dirs(const ClusterReport& report) {
   Table dirs({">BROKER", "LOG DIRECTORY", ">RECORDS TAKE", ">FREE", ">OF", "STATE"});
   bool has_dirs = false;
-  for (const auto& [id, facts] : picture.facts) {
+  for (const auto& [id, facts] : report.facts) {
     for (const client::LogDir& dir : facts.dirs) {
       has_dirs = true;
       const auto size = [](int64_t bytes) { return bytes < 0 ? std::string("-") : bytes_text(static_cast<double>(bytes)); };
@@ -180,58 +182,59 @@ void print_dirs(const Picture& picture) {
   dirs.print();
 }
 
-void print_trouble(const ClusterState& state) {
-  const std::vector<ShortPartition> shorts = short_partitions(state);
-  if (!shorts.empty()) {
-    fmt::print("\n{} without all copies in sync\n", counted(shorts.size(), "partition"));
+void print_problems(const ClusterState& state) {
+  const std::vector<UnderReplicatedPartition> under_replicated = under_replicated_partitions(state);
+  if (!under_replicated.empty()) {
+    fmt::print("\n{} without all copies in sync\n", counted(under_replicated.size(), "partition"));
     Table table({"TOPIC", ">PARTITION", ">LEADER", "REPLICAS", "IN SYNC"});
-    for (size_t i = 0; i < std::min(shorts.size(), kPartitionsShownMax); ++i) {
-      const client::Partition& one = shorts[i].partition;
-      table.add({shorts[i].topic, fmt::to_string(one.index), one.leader == kNoBroker ? "none" : fmt::to_string(one.leader),
-                 ids_text(one.replicas), ids_text(one.isr)});
+    for (size_t i = 0; i < std::min(under_replicated.size(), kPartitionsShownMax); ++i) {
+      const client::Partition& one = under_replicated[i].partition;
+      table.add({under_replicated[i].topic, fmt::to_string(one.index),
+                 one.leader == kNoBroker ? "none" : fmt::to_string(one.leader), ids_text(one.replicas), ids_text(one.isr)});
     }
     table.print();
-    if (shorts.size() > kPartitionsShownMax) fmt::print("and {} more\n", shorts.size() - kPartitionsShownMax);
+    if (under_replicated.size() > kPartitionsShownMax) fmt::print("and {} more\n", under_replicated.size() - kPartitionsShownMax);
   }
   std::vector<std::string> few;
-  for (const auto& [topic, copies] : topics_with_few_copies(state)) few.push_back(fmt::format("{} ({})", topic, copies));
+  for (const auto& [topic, replica_count] : topics_below_default_replication(state))
+    few.push_back(fmt::format("{} ({})", topic, replica_count));
   if (few.empty()) return;
   fmt::print("\n{} with fewer copies than new ones get ({}): {}\nweir cluster balance gives them more\n",
-             counted(few.size(), "topic"), state.copies_of_new, first_of(few));
+             counted(few.size(), "topic"), state.default_replication_factor, abbreviated_list(few));
 }
 
 Task<Result<void>> describe_cluster(ClientContext& context, ClusterArgs args) {
-  Picture picture;
-  WEIR_CO_TRY(picture.state, co_await look_at_cluster(context, context.patience()));
-  picture.cluster_id = context.cluster.cluster_id();
+  ClusterReport report;
+  WEIR_CO_TRY(report.state, co_await fetch_cluster_state(context, context.patience()));
+  report.cluster_id = context.cluster.cluster_id();
   // A broker names any of them as the controller, because admin requests go to brokers.
-  const BrokerId leader = picture.state.quorum.leader;
-  picture.controller = leader != kNoBroker ? leader : context.cluster.controller();
-  for (const client::TopicPtr& topic : picture.state.topics) {
+  const BrokerId leader = report.state.quorum.leader;
+  report.controller = leader != kNoBroker ? leader : context.cluster.controller();
+  for (const client::TopicPtr& topic : report.state.topics) {
     for (const client::Partition& one : topic->partitions) {
-      ++picture.partitions;
-      ++picture.counts[one.leader].leads;
-      for (const BrokerId id : one.replicas) ++picture.counts[id].copies;
+      ++report.partitions;
+      ++report.counts[one.leader].leads;
+      for (const BrokerId id : one.replicas) ++report.counts[id].replica_count;
     }
   }
-  for (const client::RegisteredBroker& broker : picture.state.brokers) {
-    picture.counts.try_emplace(broker.id);
-    BrokerFacts& facts = picture.facts[broker.id];
-    if (!broker.is_fenced) facts = co_await ask_broker(context, broker.id);
-    if (picture.features.empty()) picture.features = facts.features;
+  for (const client::RegisteredBroker& broker : report.state.brokers) {
+    report.counts.try_emplace(broker.id);
+    BrokerFacts& facts = report.facts[broker.id];
+    if (!broker.is_fenced) facts = co_await fetch_broker_facts(context, broker.id);
+    if (report.features.empty()) report.features = facts.features;
   }
   if (args.json) {
-    print_json(picture);
+    print_json(report);
     co_return Result<void>();
   }
-  fmt::print("cluster {}: {}, {}\n", picture.cluster_id, counted(picture.state.topics.size(), "topic"),
-             counted(picture.partitions, "partition"));
+  fmt::print("cluster {}: {}, {}\n", report.cluster_id, counted(report.state.topics.size(), "topic"),
+             counted(report.partitions, "partition"));
   fmt::print("controller {}\nfeatures {}\n",
-             picture.controller == kNoBroker ? std::string("none") : fmt::to_string(picture.controller),
-             picture.features.empty() ? "none told" : picture.features);
-  print_nodes(picture);
-  print_dirs(picture);
-  print_trouble(picture.state);
+             report.controller == kNoBroker ? std::string("none") : fmt::to_string(report.controller),
+             report.features.empty() ? "none told" : report.features);
+  print_nodes(report);
+  print_dirs(report);
+  print_problems(report.state);
   co_return Result<void>();
 }
 

@@ -67,7 +67,7 @@ Task<Result<auth::Secret>> make_invitation(runtime::Environment env, std::string
 }
 
 Task<int> print_invitation(runtime::Environment& env, const ClusterInviteArgs* args, std::string state_dir) {
-  const auto as_node = command::security_in(command::node_properties_file(state_dir));
+  const auto as_node = command::read_client_security(command::node_properties_file(state_dir));
   const std::string address = as_node && !as_node->bootstrap.empty() ? as_node->bootstrap : "HOST";
   TimestampMs until = 0;
   const Result<auth::Secret> secret = co_await make_invitation(env, std::move(state_dir), args->lasts_ms, &until);
@@ -87,7 +87,7 @@ Task<int> print_invitation(runtime::Environment& env, const ClusterInviteArgs* a
 }
 
 int invite_nodes(const ClusterInviteArgs& args) {
-  std::optional<std::string> state_dir = command::state_dir_of_owner(args.data_dir);
+  std::optional<std::string> state_dir = command::running_node_state_dir(args.data_dir);
   if (!state_dir) {
     report(
         "no node of yours that asks who comes runs here\n"

@@ -13,7 +13,7 @@ using client::Placement;
 
 // Copies that are looked at for a move after one was found that would do: what is better is near, or not worth the search.
 constexpr size_t kCandidatesMax = 1000;
-constexpr size_t kNowhere = SIZE_MAX;
+constexpr size_t kNoIndex = SIZE_MAX;
 
 class Layout {
  public:
@@ -25,16 +25,16 @@ class Layout {
     of_topic_.assign(topics.size() * nodes.size(), 0);
     for (size_t p = 0; p < partitions_.size(); ++p) {
       for (const BrokerId id : partitions_[p].replicas) {
-        if (const size_t node = index(id); node != kNowhere) hold(node, p);
+        if (const size_t node = index(id); node != kNoIndex) hold(node, p);
       }
     }
   }
 
-  void raise(size_t copies) {
+  void raise(size_t replica_count) {
     for (size_t p = 0; p < partitions_.size(); ++p) {
-      while (partitions_[p].replicas.size() < copies) {
+      while (partitions_[p].replicas.size() < replica_count) {
         const size_t node = best_for(p, kNoBroker);
-        if (node == kNowhere) break;
+        if (node == kNoIndex) break;
         partitions_[p].replicas.push_back(nodes_[node].id);
         hold(node, p);
       }
@@ -44,8 +44,8 @@ class Layout {
   // In the same place of the list: who comes leads as often as who goes did. False when there is no node for it.
   bool replace(size_t p, BrokerId leaving) {
     const size_t node = best_for(p, leaving);
-    if (node != kNowhere) put(p, leaving, node);
-    return node != kNowhere;
+    if (node != kNoIndex) put(p, leaving, node);
+    return node != kNoIndex;
   }
 
   // Copies that share a rack while another rack has none.
@@ -54,9 +54,9 @@ class Layout {
       for (size_t i = partitions_[p].replicas.size(); i-- > 0;) {
         const BrokerId id = partitions_[p].replicas[i];
         const size_t from = index(id);
-        if (from == kNowhere || shared(p, nodes_[from].rack, id) == 0) continue;
+        if (from == kNoIndex || shared(p, nodes_[from].rack, id) == 0) continue;
         const size_t to = best_for(p, id);
-        if (to != kNowhere && shared(p, nodes_[to].rack, id) == 0) put(p, id, to);
+        if (to != kNoIndex && shared(p, nodes_[to].rack, id) == 0) put(p, id, to);
       }
     }
   }
@@ -88,7 +88,7 @@ class Layout {
  private:
   size_t index(BrokerId id) const {
     const auto found = index_.find(id);
-    return found == index_.end() ? kNowhere : found->second;
+    return found == index_.end() ? kNoIndex : found->second;
   }
   size_t& of_topic(size_t node, size_t p) { return of_topic_[topic_of_[p] * nodes_.size() + node]; }
   bool has(size_t p, BrokerId id) const { return std::ranges::count(partitions_[p].replicas, id) > 0; }
@@ -100,7 +100,7 @@ class Layout {
 
   void put(size_t p, BrokerId leaving, size_t to) {
     *std::ranges::find(partitions_[p].replicas, leaving) = nodes_[to].id;
-    if (const size_t from = index(leaving); from != kNowhere) {
+    if (const size_t from = index(leaving); from != kNoIndex) {
       held_[from].erase(p);
       --of_topic(from, p);
     }
@@ -112,18 +112,18 @@ class Layout {
     if (rack.empty()) return 0;
     return static_cast<size_t>(std::ranges::count_if(partitions_[p].replicas, [&](BrokerId id) {
       const size_t node = index(id);
-      return id != leaving && node != kNowhere && nodes_[node].rack == rack;
+      return id != leaving && node != kNoIndex && nodes_[node].rack == rack;
     }));
   }
 
   size_t best_for(size_t p, BrokerId leaving) {
-    size_t best = kNowhere;
+    size_t best = kNoIndex;
     std::tuple<size_t, size_t, size_t> least;
     for (size_t node = 0; node < nodes_.size(); ++node) {
       if (has(p, nodes_[node].id)) continue;
       const std::tuple<size_t, size_t, size_t> price{shared(p, nodes_[node].rack, leaving), held_[node].size(),
                                                      of_topic(node, p)};
-      if (best != kNowhere && price >= least) continue;
+      if (best != kNoIndex && price >= least) continue;
       best = node;
       least = price;
     }
@@ -145,8 +145,8 @@ class Layout {
       for (const size_t to : order) {
         const size_t from = order[f];
         if (held_[from].size() < held_[to].size() + 2) break;
-        const size_t p = copy_to_move(from, to);
-        if (p == kNowhere) continue;
+        const size_t p = replica_to_move(from, to);
+        if (p == kNoIndex) continue;
         put(p, nodes_[from].id, to);
         return true;
       }
@@ -155,17 +155,17 @@ class Layout {
   }
 
   // One of a topic that `from` holds more of than `to`, and rather one that is not led there.
-  size_t copy_to_move(size_t from, size_t to) {
+  size_t replica_to_move(size_t from, size_t to) {
     const BrokerId leaving = nodes_[from].id;
-    size_t best = kNowhere;
+    size_t best = kNoIndex;
     std::pair<int64_t, bool> most;
     size_t looked_at = 0;
     for (const size_t p : held_[from]) {
-      if (best != kNowhere && ++looked_at > kCandidatesMax) break;
+      if (best != kNoIndex && ++looked_at > kCandidatesMax) break;
       if (has(p, nodes_[to].id) || shared(p, nodes_[to].rack, leaving) > shared(p, nodes_[from].rack, leaving)) continue;
       const auto more = static_cast<int64_t>(of_topic(from, p)) - static_cast<int64_t>(of_topic(to, p));
       const std::pair<int64_t, bool> worth{more, partitions_[p].replicas.front() != leaving};
-      if (best != kNowhere && worth <= most) continue;
+      if (best != kNoIndex && worth <= most) continue;
       best = p;
       most = worth;
     }
@@ -174,11 +174,11 @@ class Layout {
 
   // Who leads `p` may give that to any of its other copies.
   void offer(size_t p) {
-    const size_t leader = partitions_[p].replicas.empty() ? kNowhere : index(partitions_[p].replicas.front());
-    if (leader == kNowhere) return;
+    const size_t leader = partitions_[p].replicas.empty() ? kNoIndex : index(partitions_[p].replicas.front());
+    if (leader == kNoIndex) return;
     ++leads_[leader];
     for (const BrokerId id : partitions_[p].replicas) {
-      if (const size_t node = index(id); node != kNowhere && node != leader) given_[leader * nodes_.size() + node].push_back(p);
+      if (const size_t node = index(id); node != kNoIndex && node != leader) given_[leader * nodes_.size() + node].push_back(p);
     }
   }
 
@@ -186,31 +186,31 @@ class Layout {
   size_t led_and_held(size_t from, size_t to) {
     std::vector<size_t>& offered = given_[from * nodes_.size() + to];
     while (!offered.empty() && index(partitions_[offered.back()].replicas.front()) != from) offered.pop_back();
-    return offered.empty() ? kNowhere : offered.back();
+    return offered.empty() ? kNoIndex : offered.back();
   }
 
   bool lead_one() {
     const std::vector<size_t> order = ordered([&](size_t node) { return leads_[node]; });
     for (size_t f = order.size(); f-- > 0;) {
       if (leads_[order[f]] < leads_[order.front()] + 2) return false;
-      if (give_on(order[f])) return true;
+      if (shift_leadership_from(order[f])) return true;
     }
     return false;
   }
 
-  bool give_on(size_t from) {
-    std::vector<size_t> came_from(nodes_.size(), kNowhere);
+  bool shift_leadership_from(size_t from) {
+    std::vector<size_t> came_from(nodes_.size(), kNoIndex);
     came_from[from] = from;
     std::deque<size_t> reached{from};
     while (!reached.empty()) {
       const size_t at = reached.front();
       reached.pop_front();
       if (leads_[at] + 2 <= leads_[from]) {
-        for (size_t to = at; to != from; to = came_from[to]) hand_over(came_from[to], to);
+        for (size_t to = at; to != from; to = came_from[to]) move_leadership(came_from[to], to);
         return true;
       }
       for (size_t next = 0; next < nodes_.size(); ++next) {
-        if (came_from[next] != kNowhere || led_and_held(at, next) == kNowhere) continue;
+        if (came_from[next] != kNoIndex || led_and_held(at, next) == kNoIndex) continue;
         came_from[next] = at;
         reached.push_back(next);
       }
@@ -218,9 +218,9 @@ class Layout {
     return false;
   }
 
-  void hand_over(size_t from, size_t to) {
+  void move_leadership(size_t from, size_t to) {
     const size_t p = led_and_held(from, to);
-    WEIR_ASSERT(p != kNowhere);
+    WEIR_ASSERT(p != kNoIndex);
     std::vector<BrokerId>& replicas = partitions_[p].replicas;
     std::iter_swap(replicas.begin(), std::ranges::find(replicas, nodes_[to].id));
     --leads_[from];
@@ -239,9 +239,10 @@ class Layout {
 
 }  // namespace
 
-PlacementPlan plan_balance(const std::vector<PlacementNode>& nodes, const std::vector<Placement>& partitions, size_t copies) {
+PlacementPlan plan_balance(const std::vector<PlacementNode>& nodes, const std::vector<Placement>& partitions,
+                           size_t replica_count) {
   Layout layout(nodes, partitions);
-  layout.raise(std::min(copies, nodes.size()));
+  layout.raise(std::min(replica_count, nodes.size()));
   layout.separate();
   layout.spread();
   layout.lead();

@@ -26,7 +26,7 @@ struct PlacementPlan {
 // Partitions with fewer than `copies` get more, as far as there are nodes; then copies are spread evenly, then leaders. `nodes`
 // are those that may get copies, by id; copies on others stay where they are.
 PlacementPlan plan_balance(const std::vector<PlacementNode>& nodes, const std::vector<client::Placement>& partitions,
-                           size_t copies);
+                           size_t replica_count);
 
 // Every copy that `leaving` holds goes to one of `nodes`, which does not name it.
 PlacementPlan plan_removal(const std::vector<PlacementNode>& nodes, const std::vector<client::Placement>& partitions,

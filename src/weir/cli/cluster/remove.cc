@@ -37,9 +37,9 @@ example
 
 // Asked again after the node was struck off: until then it may have asked for its vote back.
 constexpr int kVoteRemovalsMax = 3;
-constexpr size_t kVotersThatBearALoss = 3;
-constexpr Duration kNewsTravelMax = 10s;
-constexpr Duration kPauseBetweenNews = 200ms;
+constexpr size_t kFaultTolerantVoters = 3;
+constexpr Duration kMetadataDelayMax = 10s;
+constexpr Duration kMetadataPollInterval = 200ms;
 
 struct ClusterRemoveArgs {
   ClusterArgs cluster;
@@ -57,7 +57,8 @@ Result<void> check_member(const ClusterState& state, BrokerId id) {
   if (state.broker(id) != nullptr || state.quorum.voter(id) != nullptr) return {};
   std::vector<std::string> ids;
   for (const client::RegisteredBroker& broker : state.brokers) ids.push_back(fmt::to_string(broker.id));
-  return fail(ErrorCode::kInvalidArgument, fmt::format("the cluster has no node {}; its brokers are {}", id, first_of(ids)));
+  return fail(ErrorCode::kInvalidArgument,
+              fmt::format("the cluster has no node {}; its brokers are {}", id, abbreviated_list(ids)));
 }
 
 // The others must be able to decide alone.
@@ -88,12 +89,12 @@ Result<void> check_vote(const ClusterState& state, BrokerId id) {
 }
 
 // Every partition has another node for the copy, and somebody to copy from.
-Result<void> check_copies(const ClusterState& state, const PlacementPlan& plan, BrokerId id) {
+Result<void> check_replicas(const ClusterState& state, const PlacementPlan& plan, BrokerId id) {
   if (!plan.stuck.empty()) {
     return fail(ErrorCode::kInvalidRequest,
                 fmt::format("{} would lose a copy: there is no other node for what node {} holds of {}\n"
                             "let another node join first: weir serve --join",
-                            counted(plan.stuck.size(), "partition"), id, first_of(names_of(plan.stuck))));
+                            counted(plan.stuck.size(), "partition"), id, abbreviated_list(names_of(plan.stuck))));
   }
   std::vector<std::string> lost;
   for (const client::TopicPtr& topic : state.topics) {
@@ -105,7 +106,7 @@ Result<void> check_copies(const ClusterState& state, const PlacementPlan& plan, 
   if (lost.empty()) return {};
   return fail(ErrorCode::kInvalidRequest,
               fmt::format("{} without a leader: node {} may have the only good copy of {}\nstart it again",
-                          counted(lost.size(), "partition"), id, first_of(lost)));
+                          counted(lost.size(), "partition"), id, abbreviated_list(lost)));
 }
 
 Task<Result<void>> remove_vote(ClientContext& context, BrokerId id) {
@@ -121,21 +122,21 @@ Task<Result<void>> remove_vote(ClientContext& context, BrokerId id) {
 
 // Brokers hear of the last moves a moment after the controller. What stays longer came meanwhile: a topic that was made.
 Task<Result<void>> await_empty(ClientContext& context, BrokerId id) {
-  const MonoTime until = context.env.executor.now() + kNewsTravelMax;
-  const auto is_there = [&](const client::Placement& one) { return std::ranges::count(one.replicas, id) > 0; };
+  const MonoTime until = context.env.executor.now() + kMetadataDelayMax;
+  const auto is_on_node = [&](const client::Placement& one) { return std::ranges::count(one.replicas, id) > 0; };
   for (;;) {
-    WEIR_CO_TRY(const ClusterState now, co_await look_at_cluster(context, context.patience()));
-    if (std::ranges::none_of(now.placements(), is_there)) co_return Result<void>();
+    WEIR_CO_TRY(const ClusterState now, co_await fetch_cluster_state(context, context.patience()));
+    if (std::ranges::none_of(now.placements(), is_on_node)) co_return Result<void>();
     if (context.env.executor.now() >= until)
       co_return fail(ErrorCode::kUnavailable, fmt::format("node {} was given new partitions meanwhile: run this again", id));
-    WEIR_CO_CHECK(co_await sleep_until(context.env.executor, context.env.executor.now() + kPauseBetweenNews, context.stop));
+    WEIR_CO_CHECK(co_await sleep_until(context.env.executor, context.env.executor.now() + kMetadataPollInterval, context.stop));
   }
 }
 
-Task<Result<void>> carry_out_removal(ClientContext& context, PlacementPlan plan, BrokerId id, bool is_broker, bool is_voter) {
+Task<Result<void>> execute_removal(ClientContext& context, PlacementPlan plan, BrokerId id, bool is_broker, bool is_voter) {
   client::ClusterAdmin admin(context.cluster);
   WEIR_CO_CHECK(co_await admin.reassign(std::move(plan.wanted), context.patience()));
-  WEIR_CO_CHECK(co_await await_moves(context));
+  WEIR_CO_CHECK(co_await await_reassignments(context));
   WEIR_CO_CHECK(co_await await_empty(context, id));
   if (is_voter) WEIR_CO_CHECK(co_await remove_vote(context, id));
   if (is_broker) WEIR_CO_CHECK(co_await admin.unregister(id, context.patience()));
@@ -145,21 +146,21 @@ Task<Result<void>> carry_out_removal(ClientContext& context, PlacementPlan plan,
 
 Task<Result<void>> remove_node(ClientContext& context, ClusterRemoveArgs args) {
   const BrokerId id(args.id);
-  WEIR_CO_TRY(const ClusterState state, co_await look_at_cluster(context, context.patience()));
+  WEIR_CO_TRY(const ClusterState state, co_await fetch_cluster_state(context, context.patience()));
   WEIR_CO_CHECK(check_member(state, id));
   WEIR_CO_CHECK(check_vote(state, id));
   const std::vector<PlacementNode> others = co_await without_cordoned(context, state.serving(id));
   const PlacementPlan plan = plan_removal(others, state.placements(), id);
-  WEIR_CO_CHECK(check_copies(state, plan, id));
+  WEIR_CO_CHECK(check_replicas(state, plan, id));
   const bool is_voter = state.quorum.voter(id) != nullptr;
   if (!args.cluster.json) {
     fmt::print("{} of node {} to copy to others\n", counted(plan.copied, "partition"), id);
-    if (is_voter && state.quorum.voters.size() == kVotersThatBearALoss)
+    if (is_voter && state.quorum.voters.size() == kFaultTolerantVoters)
       fmt::print("2 controllers are left to vote, and neither may fail until a third has joined\n");
   }
   WEIR_CO_TRY(const bool is_wanted, command::confirm(fmt::format("Remove node {}?", id), args.yes));
   if (!is_wanted) co_return Result<void>();
-  WEIR_CO_CHECK(co_await carry_out_removal(context, plan, id, state.broker(id) != nullptr, is_voter));
+  WEIR_CO_CHECK(co_await execute_removal(context, plan, id, state.broker(id) != nullptr, is_voter));
   if (args.cluster.json) {
     fmt::print("{{\"removed\":{},\"replicas_copied\":{}}}\n", id, plan.copied);
   } else {

@@ -18,9 +18,9 @@ using runtime::Task;
 
 namespace {
 
-constexpr size_t kCopiesMax = 3;  // that Weir gives when nobody says how many
+constexpr size_t kDefaultReplicasMax = 3;  // that Weir gives when nobody says how many
 constexpr size_t kNamesShownMax = 8;
-constexpr Duration kPauseBetweenLooks = 500ms;
+constexpr Duration kReassignmentPollInterval = 500ms;
 
 // One that died a moment ago still seems to serve: then the next one is asked.
 Task<Result<std::vector<client::ConfigEntry>>> options_of_a_broker(ClientContext& context, std::vector<PlacementNode> serving,
@@ -35,18 +35,18 @@ Task<Result<std::vector<client::ConfigEntry>>> options_of_a_broker(ClientContext
 }
 
 // Weir's default grows with the cluster; Kafka's is a number.
-Task<Result<size_t>> copies_of_new_topics(ClientContext& context, const ClusterState& state, Patience patience) {
+Task<Result<size_t>> fetch_default_replication_factor(ClientContext& context, const ClusterState& state, Patience patience) {
   const std::vector<PlacementNode> serving = state.serving();
   WEIR_CO_TRY(const auto options, co_await options_of_a_broker(context, serving, patience));
   const auto named = [&](std::string_view name) { return std::ranges::find(options, name, &client::ConfigEntry::name); };
   const auto factor = named("default.replication.factor");
   const bool is_weir = named("weir.state.dir") != options.end();
   if (is_weir && (factor == options.end() || factor->source == client::ConfigSource::kDefault))
-    co_return std::min(kCopiesMax, serving.size());
-  size_t copies = 1;
+    co_return std::min(kDefaultReplicasMax, serving.size());
+  size_t replica_count = 1;
   if (factor != options.end() && factor->value)
-    std::from_chars(factor->value->data(), factor->value->data() + factor->value->size(), copies);
-  co_return copies;
+    std::from_chars(factor->value->data(), factor->value->data() + factor->value->size(), replica_count);
+  co_return replica_count;
 }
 
 }  // namespace
@@ -73,7 +73,7 @@ std::vector<client::Placement> ClusterState::placements() const {
   return all;
 }
 
-Task<Result<ClusterState>> look_at_cluster(ClientContext& context, Patience patience) {
+Task<Result<ClusterState>> fetch_cluster_state(ClientContext& context, Patience patience) {
   ClusterState state;
   client::ClusterAdmin admin(context.cluster);
   WEIR_CO_TRY(state.topics, co_await context.cluster.all_topics(patience));
@@ -83,7 +83,7 @@ Task<Result<ClusterState>> look_at_cluster(ClientContext& context, Patience pati
     state.quorum = std::move(*quorum);
   else if (quorum.error().code() != ErrorCode::kUnsupportedVersion)
     co_return fail(quorum.error());
-  WEIR_CO_TRY(state.copies_of_new, co_await copies_of_new_topics(context, state, patience));
+  WEIR_CO_TRY(state.default_replication_factor, co_await fetch_default_replication_factor(context, state, patience));
   co_return state;
 }
 
@@ -100,8 +100,8 @@ Task<std::vector<PlacementNode>> without_cordoned(ClientContext& context, std::v
   co_return open;
 }
 
-std::vector<ShortPartition> short_partitions(const ClusterState& state) {
-  std::vector<ShortPartition> found;
+std::vector<UnderReplicatedPartition> under_replicated_partitions(const ClusterState& state) {
+  std::vector<UnderReplicatedPartition> found;
   for (const client::TopicPtr& topic : state.topics) {
     for (const client::Partition& partition : topic->partitions) {
       if (partition.leader == kNoBroker || partition.isr.size() < partition.replicas.size())
@@ -111,21 +111,21 @@ std::vector<ShortPartition> short_partitions(const ClusterState& state) {
   return found;
 }
 
-std::map<std::string, size_t> topics_with_few_copies(const ClusterState& state) {
+std::map<std::string, size_t> topics_below_default_replication(const ClusterState& state) {
   std::map<std::string, size_t> found;
   for (const client::TopicPtr& topic : state.topics) {
-    size_t fewest = state.copies_of_new;
+    size_t fewest = state.default_replication_factor;
     for (const client::Partition& partition : topic->partitions) fewest = std::min(fewest, partition.replicas.size());
-    if (fewest < state.copies_of_new) found[topic->name] = fewest;
+    if (fewest < state.default_replication_factor) found[topic->name] = fewest;
   }
   return found;
 }
 
-std::string what_is_missing(const ClusterState& state) {
+std::string sync_problems(const ClusterState& state) {
   std::vector<std::string> missing;
-  const std::vector<ShortPartition> partitions = short_partitions(state);
+  const std::vector<UnderReplicatedPartition> partitions = under_replicated_partitions(state);
   const auto leaderless = static_cast<uint64_t>(
-      std::ranges::count_if(partitions, [](const ShortPartition& one) { return one.partition.leader == kNoBroker; }));
+      std::ranges::count_if(partitions, [](const UnderReplicatedPartition& one) { return one.partition.leader == kNoBroker; }));
   if (leaderless > 0) missing.push_back(fmt::format("{} without a leader", counted(leaderless, "partition")));
   if (partitions.size() > leaderless)
     missing.push_back(fmt::format("{} with copies that are not in sync", counted(partitions.size() - leaderless, "partition")));
@@ -139,18 +139,19 @@ std::string what_is_missing(const ClusterState& state) {
   return text;
 }
 
-Task<Result<void>> await_moves(ClientContext& context) {
+Task<Result<void>> await_reassignments(ClientContext& context) {
   client::ClusterAdmin admin(context.cluster);
   command::Progress progress;
   for (;;) {
-    WEIR_CO_TRY(const size_t left, co_await admin.moves_under_way(context.patience()));
+    WEIR_CO_TRY(const size_t left, co_await admin.count_reassignments(context.patience()));
     if (left == 0) co_return Result<void>();
     progress.show_text(fmt::format("{} left to move", counted(left, "partition")), context.env.executor.now());
-    WEIR_CO_CHECK(co_await sleep_until(context.env.executor, context.env.executor.now() + kPauseBetweenLooks, context.stop));
+    WEIR_CO_CHECK(
+        co_await sleep_until(context.env.executor, context.env.executor.now() + kReassignmentPollInterval, context.stop));
   }
 }
 
-std::string first_of(const std::vector<std::string>& names) {
+std::string abbreviated_list(const std::vector<std::string>& names) {
   std::string text;
   for (size_t i = 0; i < std::min(names.size(), kNamesShownMax); ++i) text += (i == 0 ? "" : ", ") + names[i];
   if (names.size() > kNamesShownMax) text += fmt::format(" and {} more", names.size() - kNamesShownMax);

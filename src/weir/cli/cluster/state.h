@@ -16,7 +16,7 @@ struct ClusterState {
   std::vector<client::RegisteredBroker> brokers;  // by id, fenced ones too
   client::QuorumState quorum;                     // without voters when the brokers do not tell of them (Kafka before 3.3)
   std::vector<client::TopicPtr> topics;
-  size_t copies_of_new = 1;  // that a topic gets whose maker does not say how many
+  size_t default_replication_factor = 1;  // that a topic gets whose maker does not say how many
 
   const client::RegisteredBroker* broker(BrokerId id) const;
   // Brokers that serve, but for `leaving`.
@@ -24,29 +24,29 @@ struct ClusterState {
   std::vector<client::Placement> placements() const;
 };
 
-runtime::Task<Result<ClusterState>> look_at_cluster(command::ClientContext& context, client::Patience patience);
+runtime::Task<Result<ClusterState>> fetch_cluster_state(command::ClientContext& context, client::Patience patience);
 
 // Those of `nodes` that may be given copies: not a broker whose directories are all cordoned, as those of Weir in a cluster of
 // Apache Kafka.
 runtime::Task<std::vector<PlacementNode>> without_cordoned(command::ClientContext& context, std::vector<PlacementNode> nodes);
 
 // Partitions without a leader, or with copies that are not in sync.
-struct ShortPartition {
+struct UnderReplicatedPartition {
   std::string topic;
   client::Partition partition;
 };
-std::vector<ShortPartition> short_partitions(const ClusterState& state);
+std::vector<UnderReplicatedPartition> under_replicated_partitions(const ClusterState& state);
 
 // Topics with a partition that has fewer copies than new topics get; with how many.
-std::map<std::string, size_t> topics_with_few_copies(const ClusterState& state);
+std::map<std::string, size_t> topics_below_default_replication(const ClusterState& state);
 
 // "2 partitions have copies that are not in sync, voter 3 lacks 120 records"; empty when all is well.
-std::string what_is_missing(const ClusterState& state);
+std::string sync_problems(const ClusterState& state);
 
 // Shows how many partitions are still being moved until none is. Errors: kCancelled, and those of asking.
-runtime::Task<Result<void>> await_moves(command::ClientContext& context);
+runtime::Task<Result<void>> await_reassignments(command::ClientContext& context);
 
 // "a, b, c and 4 more".
-std::string first_of(const std::vector<std::string>& names);
+std::string abbreviated_list(const std::vector<std::string>& names);
 
 }  // namespace weir::cli

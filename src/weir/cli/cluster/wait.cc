@@ -36,8 +36,8 @@ example
   systemctl restart weir && weir cluster wait
 )";
 
-constexpr Duration kPauseBetweenLooksAtAll = 500ms;
-constexpr Duration kPatienceOfOneLook = 5s;
+constexpr Duration kSyncPollInterval = 500ms;
+constexpr Duration kSyncCheckTimeout = 5s;
 
 struct ClusterWaitArgs {
   ClusterArgs cluster;
@@ -45,12 +45,12 @@ struct ClusterWaitArgs {
 };
 
 // What is missing, or why nobody can say. Errors: we may not look.
-Task<Result<std::string>> look_once(ClientContext& context, MonoTime until) {
-  const MonoTime soon = std::min(until, context.env.executor.now() + kPatienceOfOneLook);
-  const auto state = co_await look_at_cluster(context, {Deadline::at(soon), context.stop});
+Task<Result<std::string>> check_sync(ClientContext& context, MonoTime until) {
+  const MonoTime soon = std::min(until, context.env.executor.now() + kSyncCheckTimeout);
+  const auto state = co_await fetch_cluster_state(context, {Deadline::at(soon), context.stop});
   if (!state && state.error().code() == ErrorCode::kClusterAuthorizationFailed) co_return fail(state.error());
   if (!state) co_return state.error().message().empty() ? state.error().describe() : state.error().message();
-  co_return what_is_missing(*state);
+  co_return sync_problems(*state);
 }
 
 Task<Result<void>> wait_for_cluster(ClientContext& context, ClusterWaitArgs args) {
@@ -58,11 +58,11 @@ Task<Result<void>> wait_for_cluster(ClientContext& context, ClusterWaitArgs args
   const MonoTime began = executor.now();
   const MonoTime until = began + std::chrono::milliseconds(args.timeout_ms);
   command::Progress progress;
-  WEIR_CO_TRY(std::string missing, co_await look_once(context, until));
+  WEIR_CO_TRY(std::string missing, co_await check_sync(context, until));
   while (!missing.empty() && executor.now() < until) {
     progress.show_text("waiting: " + missing, executor.now());
-    WEIR_CO_CHECK(co_await sleep_until(executor, std::min(until, executor.now() + kPauseBetweenLooksAtAll), context.stop));
-    WEIR_CO_TRY(std::string now_missing, co_await look_once(context, until));
+    WEIR_CO_CHECK(co_await sleep_until(executor, std::min(until, executor.now() + kSyncPollInterval), context.stop));
+    WEIR_CO_TRY(std::string now_missing, co_await check_sync(context, until));
     // A look that the end cut short says nothing new.
     if (now_missing.empty() || executor.now() < until) missing = std::move(now_missing);
   }

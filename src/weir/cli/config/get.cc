@@ -37,7 +37,7 @@ examples
 
 struct ConfigGetArgs {
   ClusterArgs cluster;
-  ConfigSubject subject;
+  ConfigTarget target;
   std::vector<std::string> names;  // of options
   bool all = false;                // defaults too
 };
@@ -55,16 +55,16 @@ std::string_view source_text(client::ConfigSource source) {
 }
 
 Task<Result<void>> show_options(ClientContext& context, ConfigGetArgs args) {
-  auto entries = co_await context.admin.describe_configs(args.subject.resource(), context.patience());
+  auto entries = co_await context.admin.describe_configs(args.target.resource(), context.patience());
   if (!entries) {
-    Error explained = co_await explain_config_error(context, args.subject, entries.error());
+    Error explained = co_await explain_config_error(context, args.target, entries.error());
     co_return fail(std::move(explained));
   }
   std::vector<std::string> names;
   for (const client::ConfigEntry& one : *entries) names.push_back(one.name);
   for (const std::string& word : args.names) {
     if (std::ranges::find(names, word) != names.end()) continue;
-    co_return fail(ErrorCode::kNotFound, fmt::format("{} {} has no option \"{}\"{}", args.subject.type, args.subject.name, word, nearest_hint(word, names)));
+    co_return fail(ErrorCode::kNotFound, fmt::format("{} {} has no option \"{}\"{}", args.target.type, args.target.name, word, nearest_hint(word, names)));
   }
   Table table({"OPTION", "VALUE", "FROM"});
   for (const client::ConfigEntry& one : *entries) {
@@ -84,7 +84,7 @@ Task<Result<void>> show_options(ClientContext& context, ConfigGetArgs args) {
 std::function<int()> declare_config_get(OptionList& options) {
   const auto args = std::make_shared<ConfigGetArgs>();
   options.cluster(args->cluster);
-  declare_subject(options, args->subject);
+  declare_target(options, args->target);
   options.texts("words", args->names);
   options.flag("--all,-a", args->all);
   return [args] { return run_client(*args, args->cluster, &show_options); };

@@ -31,7 +31,7 @@ examples
 
 struct ConfigSetArgs {
   ClusterArgs cluster;
-  ConfigSubject subject;
+  ConfigTarget target;
   std::vector<std::string> pairs;   // key=value
   std::vector<std::string> resets;  // keys
 };
@@ -45,22 +45,22 @@ Task<Result<void>> set_options(ClientContext& context, ConfigSetArgs args) {
   for (const std::string& key : args.resets) changes.push_back({key, std::nullopt});
   if (changes.empty()) co_return fail(ErrorCode::kInvalidArgument, "nothing to change: KEY=VALUE or --reset KEY");
   const size_t count = changes.size();
-  const auto altered = co_await context.admin.alter_configs(args.subject.resource(), std::move(changes), context.patience());
+  const auto altered = co_await context.admin.alter_configs(args.target.resource(), std::move(changes), context.patience());
   if (!altered) {
-    Error explained = co_await explain_config_error(context, args.subject, altered.error());
+    Error explained = co_await explain_config_error(context, args.target, altered.error());
     co_return fail(std::move(explained));
   }
   if (args.cluster.json)
     fmt::print("{{\"changed\":{}}}\n", count);
   else
-    fmt::print("changed {} of {} {}\n", counted(count, "option"), args.subject.type, args.subject.name);
+    fmt::print("changed {} of {} {}\n", counted(count, "option"), args.target.type, args.target.name);
   co_return Result<void>();
 }
 
 std::function<int()> declare_config_set(OptionList& options) {
   const auto args = std::make_shared<ConfigSetArgs>();
   options.cluster(args->cluster);
-  declare_subject(options, args->subject);
+  declare_target(options, args->target);
   options.texts("words", args->pairs);
   options.texts("--reset", args->resets);
   return [args] { return run_client(*args, args->cluster, &set_options); };

@@ -4,21 +4,21 @@ namespace weir::cli {
 
 using command::explain_topic_error;
 
-client::Resource ConfigSubject::resource() const {
+client::Resource ConfigTarget::resource() const {
   constexpr auto kClientMetrics = static_cast<client::ResourceType>(16);  // Kafka's number
   if (type == "topic") return {client::ResourceType::kTopic, name};
   if (type == "client-metrics") return {kClientMetrics, name};
   return {type == "group" ? client::ResourceType::kGroup : client::ResourceType::kBroker, name};
 }
 
-void declare_subject(OptionList& options, ConfigSubject& into) {
+void declare_target(OptionList& options, ConfigTarget& into) {
   options.one_of("type", into.type, {"topic", "broker", "group", "client-metrics"}).required();
   options.text("name", into.name).required();
 }
 
-Task<Error> explain_config_error(ClientContext& context, ConfigSubject subject, Error error) {
-  if (subject.type != "topic") co_return error;
-  co_return co_await explain_topic_error(context, subject.name, std::move(error));
+Task<Error> explain_config_error(ClientContext& context, ConfigTarget target, Error error) {
+  if (target.type != "topic") co_return error;
+  co_return co_await explain_topic_error(context, target.name, std::move(error));
 }
 
 }  // namespace weir::cli

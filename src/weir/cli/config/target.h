@@ -12,15 +12,15 @@ using command::ClientContext;
 using command::OptionList;
 using runtime::Task;
 
-struct ConfigSubject {
+struct ConfigTarget {
   std::string type;  // topic, broker, group or client-metrics
   std::string name;
 
   client::Resource resource() const;
 };
-void declare_subject(OptionList& options, ConfigSubject& into);
+void declare_target(OptionList& options, ConfigTarget& into);
 
 // What went wrong with the subject's options; when there is no such topic, with the nearest name.
-Task<Error> explain_config_error(ClientContext& context, ConfigSubject subject, Error error);
+Task<Error> explain_config_error(ClientContext& context, ConfigTarget target, Error error);
 
 }  // namespace weir::cli

@@ -86,7 +86,7 @@ class Doctor {
       if (!connection) continue;
       co_await look_at_versions(broker, *connection);
       const Options options = co_await look_at_options(broker, brokers.size());
-      const std::optional<TimestampMs> ends = co_await end_of_shown(context_.plain == nullptr ? context_.env : *context_.plain, options);
+      const std::optional<TimestampMs> ends = co_await served_certificate_expiry(context_.plain == nullptr ? context_.env : *context_.plain, options);
       if (ends) check_certificate(name_of_broker(broker), *ends, context_.env.clock.wall_ms(), findings_);
       const size_t before = findings_.size();
       co_await look_at_disks(broker, *connection, options);
@@ -100,10 +100,10 @@ class Doctor {
     for (const auto& [id, options] : options_) {
       check_audit(fmt::format("broker {}", id), options, log == topics_.end() ? nullptr : log->get(), full_, findings_);
     }
-    if (const auto rules = co_await client::list_rules(context_.cluster, {}, context_.patience())) check_rules(*rules, findings_);
+    if (const auto rules = co_await client::describe_acls(context_.cluster, {}, context_.patience())) check_acls(*rules, findings_);
     co_await look_at_topics();
     const command::NodeArgs node{.url = args_.url, .config = args_.cluster.config, .data_dir = args_.cluster.data_dir};
-    const Findings of_views = co_await look_at_views(&context_, &options_, node);
+    const Findings of_views = co_await check_cluster_views(&context_, &options_, node);
     findings_.insert(findings_.end(), of_views.begin(), of_views.end());
     progress_.finish();
     print();
@@ -179,7 +179,7 @@ class Doctor {
     }
     for (const client::ConfigEntry& one : *entries) options[one.name] = one.value.value_or("");
     check_options(name_of_broker(broker), options, brokers, findings_);
-    check_doors(name_of_broker(broker), options, findings_);
+    check_listeners(name_of_broker(broker), options, findings_);
     co_return options;
   }
 

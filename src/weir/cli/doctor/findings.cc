@@ -183,7 +183,7 @@ void check_topic_options(const client::Topic& topic, const Options& options, Fin
 
 void check_timestamp(std::string_view topic, TimestampMs youngest, TimestampMs now, const Options& options, Findings& findings) {
   const std::string about = fmt::format("topic {}", topic);
-  if (const auto odd = youngest >= 0 ? odd_time(youngest, now, kept_by_time(options)) : std::nullopt; odd && youngest < now) {
+  if (const auto odd = youngest >= 0 ? timestamp_warning(youngest, now, time_retention_ms(options)) : std::nullopt; odd && youngest < now) {
     const size_t end = odd->find('\n');
     say(findings, Severity::kWarning, about, fmt::format("even the youngest record is old: {}", odd->substr(0, end)),
         end == std::string::npos ? "let them be kept longer: weir config set topic NAME retention.ms=N" : odd->substr(end + 1));

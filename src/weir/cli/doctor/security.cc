@@ -43,8 +43,8 @@ bool has_listener_of(std::string_view protocol, std::string_view listeners, std:
 }
 
 // Logins by an identity provider.
-void check_tokens(const std::string& about, const Options& options, bool has_open_logins, Findings& findings) {
-  if (has_open_logins) {
+void check_tokens(const std::string& about, const Options& options, bool has_plaintext_sasl, Findings& findings) {
+  if (has_plaintext_sasl) {
     findings.push_back({Severity::kWarning, about,
                         "OAUTHBEARER over SASL_PLAINTEXT: whoever listens on the network learns the tokens",
                         "let that listener speak SASL_SSL"});
@@ -58,7 +58,7 @@ void check_tokens(const std::string& about, const Options& options, bool has_ope
 }
 
 // Why nobody will ever come as whom the rule is for, or from there; empty when somebody may.
-std::string why_never(const client::AccessRule& rule) {
+std::string why_unmatchable(const client::AclBinding& rule) {
   constexpr std::string_view kUser = "User:";
   constexpr std::string_view kRole = "Role:";
   if (!rule.principal.starts_with(kUser) && !rule.principal.starts_with(kRole)) {
@@ -74,23 +74,23 @@ std::string why_never(const client::AccessRule& rule) {
 
 }  // namespace
 
-void check_doors(const std::string& about, const Options& options, Findings& findings) {
+void check_listeners(const std::string& about, const Options& options, Findings& findings) {
   const auto warn = [&](std::string what, std::string advice) {
     findings.push_back({Severity::kWarning, about, std::move(what), std::move(advice)});
   };
   const std::string_view listeners = option_of(options, "listeners");
   const std::string_view protocols = option_of(options, "listener.security.protocol.map");
-  const bool has_open_logins = has_listener_of("SASL_PLAINTEXT", listeners, protocols);
+  const bool has_plaintext_sasl = has_listener_of("SASL_PLAINTEXT", listeners, protocols);
   const bool takes_plain = has_word(option_of(options, "sasl.enabled.mechanisms"), "PLAIN");
-  if (has_open_logins && takes_plain) {
+  if (has_plaintext_sasl && takes_plain) {
     warn("PLAIN over SASL_PLAINTEXT: whoever listens on the network learns the passwords",
          "let that listener speak SASL_SSL, or SCRAM");
   }
   if (has_word(option_of(options, "sasl.enabled.mechanisms"), "OAUTHBEARER"))
-    check_tokens(about, options, has_open_logins, findings);
+    check_tokens(about, options, has_plaintext_sasl, findings);
   const bool has_rules = !option_of(options, "authorizer.class.name").empty();
-  const bool asks = has_open_logins || has_listener_of("SASL_SSL", listeners, protocols);
-  if (asks && !has_rules) {
+  const bool authenticates = has_plaintext_sasl || has_listener_of("SASL_SSL", listeners, protocols);
+  if (authenticates && !has_rules) {
     warn("users log in, and each of them may everything: there is no authorizer",
          "set authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer and super.users");
   }
@@ -101,20 +101,20 @@ void check_doors(const std::string& about, const Options& options, Findings& fin
   if (has_rules && option_of(options, "allow.everyone.if.no.acl.found") == "true") {
     warn("allow.everyone.if.no.acl.found=true: what no rule names is everybody's", "set it to false once the rules are there");
   }
-  for (const std::string_view door : {"weir.http.listener", "weir.postgres.listener"}) {
-    std::string_view address = option_of(options, door);
+  for (const std::string_view listener : {"weir.http.listener", "weir.postgres.listener"}) {
+    std::string_view address = option_of(options, listener);
     if (address.starts_with("https://") || address.empty()) continue;
     if (address.starts_with("http://")) address.remove_prefix(std::string_view("http://").size());
     const std::string_view host = address.substr(0, address.rfind(':'));
-    if (!has_rules && !asks && !node::is_loopback(host)) {
-      warn(fmt::format("{}={} is reachable from other machines and asks nobody who they are", door, address),
+    if (!has_rules && !authenticates && !node::is_loopback(host)) {
+      warn(fmt::format("{}={} is reachable from other machines and asks nobody who they are", listener, address),
            "bind it to localhost, or let clients log in: docs/security.md");
     }
   }
 }
 
-void check_certificate(const std::string& about, TimestampMs ends, TimestampMs now, Findings& findings) {
-  const int64_t days = (ends - now) / kDayMs;
+void check_certificate(const std::string& about, TimestampMs expiry, TimestampMs now, Findings& findings) {
+  const int64_t days = (expiry - now) / kDayMs;
   if (days >= kCertificateDaysMin) {
     findings.push_back({Severity::kOk, about, fmt::format("its certificate lasts {} days", days), ""});
     return;
@@ -127,32 +127,32 @@ void check_certificate(const std::string& about, TimestampMs ends, TimestampMs n
 void check_audit(const std::string& about, const Options& options, const client::Topic* log, const std::set<BrokerId>& full,
                  Findings& findings) {
   if (option_of(options, "weir.audit.required") != "true") return;
-  const auto say_refused = [&](std::string why, std::string advice) {
+  const auto report_rejecting = [&](std::string why, std::string advice) {
     findings.push_back(
         {Severity::kError, about, fmt::format("refuses changes, as weir.audit.required=true says: {}", why), std::move(advice)});
   };
   if (log != nullptr && !log->partitions.empty()) {
     const client::Partition& only = log->partitions.front();
-    const std::string copies_min(option_of(options, "min.insync.replicas"));
+    const std::string min_isr(option_of(options, "min.insync.replicas"));
     if (only.leader == kNoBroker) {
-      return say_refused("the audit log has no leader", "start the brokers that hold __weir_audit");
+      return report_rejecting("the audit log has no leader", "start the brokers that hold __weir_audit");
     }
     if (full.contains(only.leader)) {
-      return say_refused(fmt::format("the disk of broker {}, which leads the audit log, takes no records", only.leader),
-                         "free space there");
+      return report_rejecting(fmt::format("the disk of broker {}, which leads the audit log, takes no records", only.leader),
+                              "free space there");
     }
-    if (only.isr.size() < std::strtoull(copies_min.c_str(), nullptr, 10)) {
-      return say_refused(fmt::format("{} of {} copies of the audit log are in step", only.isr.size(), only.replicas.size()),
-                         "start the brokers that hold __weir_audit");
+    if (only.isr.size() < std::strtoull(min_isr.c_str(), nullptr, 10)) {
+      return report_rejecting(fmt::format("{} of {} copies of the audit log are in step", only.isr.size(), only.replicas.size()),
+                              "start the brokers that hold __weir_audit");
     }
   }
   findings.push_back({Severity::kOk, about, "makes no change that the audit log does not have", ""});
 }
 
-void check_rules(const std::vector<client::AccessRule>& rules, Findings& findings) {
+void check_acls(const std::vector<client::AclBinding>& rules, Findings& findings) {
   size_t found = 0;
-  for (const client::AccessRule& rule : rules) {
-    const std::string why = why_never(rule);
+  for (const client::AclBinding& rule : rules) {
+    const std::string why = why_unmatchable(rule);
     if (why.empty()) continue;
     if (++found > kRulesNamedMax) continue;
     const std::string text = text_of(rule);  // begins with allow or deny

@@ -20,7 +20,7 @@ std::vector<std::string> warnings_of(const Findings& findings) {
 
 std::vector<std::string> warnings_about(const Options& options) {
   Findings findings;
-  check_doors("broker 1", options, findings);
+  check_listeners("broker 1", options, findings);
   return warnings_of(findings);
 }
 
@@ -92,13 +92,13 @@ TEST(DoctorSecurity, changes_that_wait_for_the_log) {
 // Property: rules that Kafka takes and that hold for nobody are told. Fails when one is not, or one that holds is.
 TEST(DoctorSecurity, rules_that_never_hold) {
   const auto rule = [](std::string principal, std::string host) {
-    return client::AccessRule{2, "orders", 3, std::move(principal), std::move(host), 3, 3};
+    return client::AclBinding{2, "orders", 3, std::move(principal), std::move(host), 3, 3};
   };
   Findings findings;
-  check_rules({rule("User:alice", "*"), rule("User:*", "10.0.0.1"), rule("User:alice", "0:0:0:0:0:0:0:1")}, findings);
+  check_acls({rule("User:alice", "*"), rule("User:*", "10.0.0.1"), rule("User:alice", "0:0:0:0:0:0:0:1")}, findings);
   EXPECT_THAT(warnings_of(findings), testing::IsEmpty());
-  check_rules({rule("user:alice", "*"), rule("Group:x", "*"), rule("User:alice", "10.0.0.0/8"), rule("User:alice", "box")},
-              findings);
+  check_acls({rule("user:alice", "*"), rule("Group:x", "*"), rule("User:alice", "10.0.0.0/8"), rule("User:alice", "box")},
+             findings);
   EXPECT_EQ(warnings_of(findings).size(), 4u);
 }
 

@@ -10,7 +10,7 @@
 namespace weir::cli {
 namespace {
 
-constexpr Duration kShownPatience = 3s;
+constexpr Duration kHandshakeTimeout = 3s;
 
 std::string_view value_in(const Options& options, std::string_view name) {
   const auto found = options.find(name);
@@ -40,10 +40,10 @@ std::optional<runtime::Endpoint> encrypted_address(const Options& options) {
   return std::nullopt;
 }
 
-runtime::Task<std::optional<TimestampMs>> end_of_shown(runtime::Environment env, Options options) {
+runtime::Task<std::optional<TimestampMs>> served_certificate_expiry(runtime::Environment env, Options options) {
   const std::optional<runtime::Endpoint> address = encrypted_address(options);
   if (!address) co_return std::nullopt;
-  const auto chain = co_await tls::chain_of_server(env, *address, Deadline::at(env.executor.now() + kShownPatience));
+  const auto chain = co_await tls::chain_of_server(env, *address, Deadline::at(env.executor.now() + kHandshakeTimeout));
   if (!chain) co_return std::nullopt;
   std::optional<TimestampMs> first;
   for (const Bytes& one : *chain) {

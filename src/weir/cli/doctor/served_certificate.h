@@ -11,7 +11,7 @@ namespace weir::cli {
 
 // When the first of them ends, at the first address that the broker's options advertise and that speaks TLS. Nothing: there is
 // none, or it does not answer.
-runtime::Task<std::optional<TimestampMs>> end_of_shown(runtime::Environment env, Options options);
+runtime::Task<std::optional<TimestampMs>> served_certificate_expiry(runtime::Environment env, Options options);
 
 // That address in such options. Pure.
 std::optional<runtime::Endpoint> encrypted_address(const Options& options);

@@ -86,8 +86,8 @@ void check_views(const std::string& about, const codec::JsonValue& list, Finding
   if (findings.size() == before) findings.push_back({Severity::kOk, about, "no view, sink or alert has a warning", ""});
 }
 
-Task<Findings> look_at_views(command::ClientContext* context, const std::map<BrokerId, Options>* options,
-                             command::NodeArgs typed) {
+Task<Findings> check_cluster_views(command::ClientContext* context, const std::map<BrokerId, Options>* options,
+                                   command::NodeArgs typed) {
   Findings findings;
   std::set<BrokerId> checked;
   if (!typed.url.empty() || !context->state_dir.empty()) {

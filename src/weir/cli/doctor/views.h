@@ -21,7 +21,7 @@ std::vector<std::string> http_urls_of(const runtime::Endpoint& broker, const Opt
 void check_views(const std::string& about, const codec::JsonValue& list, Findings& findings);
 
 // `typed`: --url, --command-config and --data-dir.
-runtime::Task<Findings> look_at_views(command::ClientContext* context, const std::map<BrokerId, Options>* options,
-                                      command::NodeArgs typed);
+runtime::Task<Findings> check_cluster_views(command::ClientContext* context, const std::map<BrokerId, Options>* options,
+                                            command::NodeArgs typed);
 
 }  // namespace weir::cli

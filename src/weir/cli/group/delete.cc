@@ -45,17 +45,17 @@ struct GroupDeleteArgs {
 };
 
 // Only the positions in some topics.
-Task<Result<void>> delete_positions(ClientContext& context, std::string name, GroupDeleteArgs args) {
+Task<Result<void>> delete_group_offsets(ClientContext& context, std::string name, GroupDeleteArgs args) {
   client::GroupAdmin admin(context.cluster);
   WEIR_CO_TRY(const client::PartitionSet partitions, co_await find_partitions(context, args.topics));
-  const Result<void> gone = co_await admin.remove_offsets(name, partitions, context.patience());
-  if (!gone && gone.error().code() == ErrorCode::kGroupSubscribedToTopic) {
+  const Result<void> deleted = co_await admin.remove_offsets(name, partitions, context.patience());
+  if (!deleted && deleted.error().code() == ErrorCode::kGroupSubscribedToTopic) {
     co_return fail(
-        gone.error().code(),
+        deleted.error().code(),
         fmt::format("group \"{}\" still reads that topic: {}\nstop its members first; weir group describe {} shows who they are",
-                    name, gone.error().message(), name));
+                    name, deleted.error().message(), name));
   }
-  WEIR_CO_CHECK(Result<void>(gone));
+  WEIR_CO_CHECK(Result<void>(deleted));
   if (args.cluster.json)
     fmt::print("{{\"group\":{},\"positions_deleted\":{}}}\n", json_string(name), partitions.size());
   else
@@ -75,12 +75,13 @@ Task<Result<void>> delete_groups(ClientContext& context, GroupDeleteArgs args) {
   for (const client::GroupDescription& group : groups) {
     const std::string name = group.name;
     if (!args.topics.empty()) {
-      WEIR_CO_CHECK(co_await delete_positions(context, name, args));
+      WEIR_CO_CHECK(co_await delete_group_offsets(context, name, args));
       continue;
     }
-    const Result<void> gone = co_await admin.remove(name, context.patience());
-    if (!gone && gone.error().code() == ErrorCode::kNonEmptyGroup) co_return fail(in_use_error(group, "it was not deleted"));
-    WEIR_CO_CHECK(Result<void>(gone));
+    const Result<void> deleted = co_await admin.remove(name, context.patience());
+    if (!deleted && deleted.error().code() == ErrorCode::kNonEmptyGroup)
+      co_return fail(in_use_error(group, "it was not deleted"));
+    WEIR_CO_CHECK(Result<void>(deleted));
     if (args.cluster.json)
       fmt::print("{{\"group\":{},\"deleted\":true}}\n", json_string(name));
     else

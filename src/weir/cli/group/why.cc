@@ -11,7 +11,7 @@ namespace weir::cli {
 
 using command::Command;
 using command::NodeArgs;
-using command::NodeContext;
+using command::NodeClient;
 using command::OptionList;
 using command::printable;
 using runtime::Task;
@@ -49,13 +49,13 @@ std::string text_in(const codec::JsonValue& row, std::string_view name) {
   return field == nullptr || field->is_null() ? "" : printable(field->text);
 }
 
-Task<Result<void>> why(NodeContext& node, const GroupWhyArgs& args) {
-  WEIR_CO_TRY(const codec::JsonValue answer, co_await node.get("/rebalances?group=" + query_text(args.name)));
+Task<Result<void>> why(NodeClient& node, const GroupWhyArgs& args) {
+  WEIR_CO_TRY(const codec::JsonValue response, co_await node.get("/rebalances?group=" + query_text(args.name)));
   if (args.node.json) {
-    fmt::print("{}\n", codec::json_text_of(answer));
+    fmt::print("{}\n", codec::json_text_of(response));
     co_return Result<void>();
   }
-  const codec::JsonValue* const rebalances = answer.field("rebalances");
+  const codec::JsonValue* const rebalances = response.field("rebalances");
   if (rebalances == nullptr || rebalances->items.empty()) {
     fmt::print("group {} has not rebalanced since this node coordinates it\n", printable(args.name));
     co_return Result<void>();
@@ -77,7 +77,7 @@ std::function<int()> declare_group_why(OptionList& options) {
   options.text("name", args->name).required();
   options.flag("--json", args->node.json);
   command::add_node_options(options, args->node);
-  return [args] { return command::run_node_command(args->node, [args](NodeContext& node) { return why(node, *args); }); };
+  return [args] { return command::run_node_command(args->node, [args](NodeClient& node) { return why(node, *args); }); };
 }
 
 }  // namespace

@@ -48,14 +48,14 @@ examples
   weir login kafka1.corp --user alice --password-file alice.password --authority ca.pem
 )";
 
-constexpr size_t kAuthorityFileMax = 1 << 20;
+constexpr size_t kCaFileMax = 1 << 20;
 
 struct LoginArgs {
   std::string servers;
   std::string user;
   std::string password_file;
   std::string fingerprint;
-  std::string authority_file;
+  std::string ca_file;
 };
 
 // Without colons and blanks, in capitals.
@@ -68,23 +68,23 @@ std::string bare_fingerprint(std::string_view typed) {
 }
 
 // Whether it is the authority of the login that is kept already.
-bool is_known(const ServerAuthority& authority) {
-  const std::string file = command::kept_login();
+bool is_known(const ServerCa& ca) {
+  const std::string file = command::saved_login();
   if (file.empty()) return false;
-  const auto kept = command::security_in(file);
-  return kept && kept->tls && !authority.pem.empty() && kept->tls->trusted.text == authority.pem;
+  const auto saved = command::read_client_security(file);
+  return saved && saved->tls && !ca.pem.empty() && saved->tls->trusted.text == ca.pem;
 }
 
 // Lets the person, or what the command line says, decide whether `authority` is the right one.
-Result<void> agree_on(const ServerAuthority& authority, const runtime::Endpoint& server, const LoginArgs& args) {
+Result<void> confirm_ca(const ServerCa& ca, const runtime::Endpoint& server, const LoginArgs& args) {
   if (!args.fingerprint.empty()) {
-    if (bare_fingerprint(args.fingerprint) == bare_fingerprint(authority.fingerprint)) return {};
+    if (bare_fingerprint(args.fingerprint) == bare_fingerprint(ca.fingerprint)) return {};
     return fail(
         ErrorCode::kPermissionDenied,
         fmt::format("{} is signed by another authority than --fingerprint names\nit is {}, SHA-256 {}\nnothing was sent to it",
-                    server.text(), printable(authority.name), authority.fingerprint));
+                    server.text(), printable(ca.name), ca.fingerprint));
   }
-  if (authority.is_trusted_here || is_known(authority)) return {};
+  if (ca.is_trusted_here || is_known(ca)) return {};
   if (!has_terminal()) {
     return fail(ErrorCode::kInvalidArgument,
                 fmt::format("{} is signed by an authority that this machine does not know, and nobody can be asked here\n"
@@ -94,49 +94,49 @@ Result<void> agree_on(const ServerAuthority& authority, const runtime::Endpoint&
   command::report_hint(
       fmt::format("{} is signed by an authority that this machine does not know:\n{}\nSHA-256 {}\n"
                   "weir cert show, on the node, prints the right one",
-                  server.text(), printable(authority.name), authority.fingerprint));
+                  server.text(), printable(ca.name), ca.fingerprint));
   WEIR_TRY(const bool is_right, command::confirm("Is it the same?", false));
   if (is_right) return {};
   return fail(ErrorCode::kCancelled, "nothing was sent to it, and nothing is kept");
 }
 
 // By whom the server must be signed.
-Task<Result<tls::Settings>> choose_authority(runtime::Environment env, const LoginArgs* args, runtime::Endpoint server) {
+Task<Result<tls::Settings>> choose_ca(runtime::Environment env, const LoginArgs* args, runtime::Endpoint server) {
   tls::Settings tls;
-  if (!args->authority_file.empty()) {
-    WEIR_CO_TRY(tls.trusted.text, command::read_text_file(args->authority_file, kAuthorityFileMax));
+  if (!args->ca_file.empty()) {
+    WEIR_CO_TRY(tls.trusted.text, command::read_text_file(args->ca_file, kCaFileMax));
     co_return tls;
   }
-  WEIR_CO_TRY(const ServerAuthority authority, co_await authority_of(env, server));
-  if (authority.name.empty() && !args->fingerprint.empty()) {
+  WEIR_CO_TRY(const ServerCa ca, co_await fetch_server_ca(env, server));
+  if (ca.name.empty() && !args->fingerprint.empty()) {
     co_return fail(
         ErrorCode::kPermissionDenied,
         fmt::format("{} does not show which authority signed its certificate\n--authority FILE names it", server.text()));
   }
-  if (authority.name.empty()) co_return tls;  // the next connection says what is wrong with its certificate
-  WEIR_CO_CHECK(agree_on(authority, server, *args));
-  if (!authority.is_trusted_here) tls.trusted.text = authority.pem;
+  if (ca.name.empty()) co_return tls;  // the next connection says what is wrong with its certificate
+  WEIR_CO_CHECK(confirm_ca(ca, server, *args));
+  if (!ca.is_trusted_here) tls.trusted.text = ca.pem;
   co_return tls;
 }
 
-Result<auth::Secret> ask_password(const LoginArgs& args) {
-  if (!args.password_file.empty()) return command::password_in(args.password_file);
-  return has_terminal() ? ask_secret("password: ") : command::password_in("-");
+Result<auth::Secret> obtain_password(const LoginArgs& args) {
+  if (!args.password_file.empty()) return command::read_password(args.password_file);
+  return has_terminal() ? prompt_secret("password: ") : command::read_password("-");
 }
 
-Task<Result<auth::Identity>> ask_who(runtime::Environment env, const LoginArgs* args, runtime::Endpoint server, tls::Settings tls,
-                                     std::vector<std::string> mechanisms) {
+Task<Result<auth::Identity>> authenticate_user(runtime::Environment env, const LoginArgs* args, runtime::Endpoint server,
+                                               tls::Settings tls, std::vector<std::string> mechanisms) {
   std::string user = args->user;
   if (user.empty() && !has_terminal())
     co_return fail(ErrorCode::kInvalidArgument, "--user says who you are: nobody can be asked here");
   if (user.empty()) {
-    WEIR_CO_TRY(user, ask_text("user: "));
+    WEIR_CO_TRY(user, prompt_line("user: "));
   }
-  WEIR_CO_TRY(const auth::Secret password, ask_password(*args));
-  co_return co_await log_in_at(env, std::move(server), std::move(tls), std::move(mechanisms), std::move(user), password);
+  WEIR_CO_TRY(const auth::Secret password, obtain_password(*args));
+  co_return co_await authenticate_at(env, std::move(server), std::move(tls), std::move(mechanisms), std::move(user), password);
 }
 
-Task<Result<void>> keep_login(runtime::Disk& disk, command::ClientFile login) {
+Task<Result<void>> save_login(runtime::Disk& disk, command::ClientFile login) {
   const std::string file = command::login_file();
   WEIR_CO_CHECK(co_await disk.create_directories(runtime::parent_directory(file)));
   co_return co_await runtime::write_private_file(disk, file, to_bytes(command::text_of(login)));
@@ -145,7 +145,7 @@ Task<Result<void>> keep_login(runtime::Disk& disk, command::ClientFile login) {
 Task<Result<void>> log_in(runtime::Environment env, const LoginArgs* args) {
   WEIR_CO_TRY(const std::vector<runtime::Endpoint> servers, client::parse_bootstrap(args->servers));
   const runtime::Endpoint& server = servers.front();
-  Result<tls::Settings> tls = co_await choose_authority(env, args, server);
+  Result<tls::Settings> tls = co_await choose_ca(env, args, server);
   if (!tls && tls.error().code() == ErrorCode::kUnsupportedFeature) {
     co_return fail(tls.error().code(),
                    tls.error().message() +
@@ -153,19 +153,19 @@ Task<Result<void>> log_in(runtime::Environment env, const LoginArgs* args) {
                        "-b HOST:PORT names a cluster that asks nobody; --command-config FILE says how to reach others");
   }
   if (!tls) co_return fail(tls.error());
-  WEIR_CO_TRY(const std::vector<std::string> mechanisms, co_await mechanisms_of(env, server, *tls));
+  WEIR_CO_TRY(const std::vector<std::string> mechanisms, co_await fetch_mechanisms(env, server, *tls));
   std::string all;
   for (const runtime::Endpoint& one : servers) all += (all.empty() ? "" : ",") + one.text();
-  command::ClientFile login{.bootstrap = all, .protocol = "SSL", .who = nullptr, .authority = tls->trusted.text};
-  std::optional<auth::Identity> who;
+  command::ClientFile login{.bootstrap = all, .protocol = "SSL", .identity = nullptr, .ca_pem = tls->trusted.text};
+  std::optional<auth::Identity> identity;
   if (!mechanisms.empty()) {
-    WEIR_CO_TRY(who, co_await ask_who(env, args, server, *tls, mechanisms));
+    WEIR_CO_TRY(identity, co_await authenticate_user(env, args, server, *tls, mechanisms));
     login.protocol = "SASL_SSL";
-    login.who = &*who;
+    login.identity = &*identity;
   }
-  WEIR_CO_CHECK(co_await keep_login(env.disk, login));
-  if (who)
-    fmt::print("logged in to {} as {}: weir's commands go there from now on\n", all, printable(who->user));
+  WEIR_CO_CHECK(co_await save_login(env.disk, login));
+  if (identity)
+    fmt::print("logged in to {} as {}: weir's commands go there from now on\n", all, printable(identity->user));
   else
     fmt::print("{} asks nobody who comes: weir's commands go there from now on\n", all);
   co_return Result<void>();
@@ -193,7 +193,7 @@ std::function<int()> declare_login(OptionList& options) {
   options.text("--user", args->user);
   options.text("--password-file", args->password_file);
   const auto fingerprint = options.text("--fingerprint", args->fingerprint);
-  options.text("--authority", args->authority_file).excludes(fingerprint);
+  options.text("--authority", args->ca_file).excludes(fingerprint);
   return [args] { return login(*args); };
 }
 

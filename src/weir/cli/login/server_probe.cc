@@ -16,70 +16,70 @@ namespace {
 
 using runtime::Task;
 
-constexpr Duration kServerPatience = 10s;
+constexpr Duration kServerTimeout = 10s;
 // PLAIN shows the server the password itself: it comes last.
 constexpr std::string_view kMechanismsTried[] = {"SCRAM-SHA-512", "SCRAM-SHA-256", "PLAIN"};
 
-rpc::Patience patience_from(runtime::Environment& env) { return {Deadline::at(env.executor.now() + kServerPatience), {}}; }
+rpc::Patience patience_from(runtime::Environment& env) { return {Deadline::at(env.executor.now() + kServerTimeout), {}}; }
 
 // Opens a connection, and asks how logins are taken when nobody logs in by it.
-Task<Result<protocol::SaslHandshakeResponse>> meet_server(runtime::Environment plain, runtime::Endpoint server, tls::Settings tls,
-                                                          std::shared_ptr<const auth::Identity> identity) {
+Task<Result<protocol::SaslHandshakeResponse>> probe_server(runtime::Environment plain, runtime::Endpoint server,
+                                                           tls::Settings tls, std::shared_ptr<const auth::Identity> identity) {
   tls::Dialer dialer(plain);
   WEIR_CO_CHECK(co_await dialer.secure(std::move(tls)));
   runtime::TaskGroup loops(plain.executor);
-  const bool asks = identity == nullptr;
-  auto there =
+  const bool is_anonymous = identity == nullptr;
+  auto connection =
       co_await rpc::NetworkConnection::open(dialer.environment(), loops, std::move(server),
                                             {.client_id = "weir-login", .identity = std::move(identity)}, patience_from(plain));
-  Result<protocol::SaslHandshakeResponse> answer;
-  if (there && asks) {
+  Result<protocol::SaslHandshakeResponse> response;
+  if (connection && is_anonymous) {
     protocol::SaslHandshakeRequest request;
     request.mechanism = kMechanismsTried[0];
-    answer = co_await (*there)->call(std::move(request), patience_from(plain));
+    response = co_await (*connection)->call(std::move(request), patience_from(plain));
   }
-  if (there)
-    (*there)->close();
+  if (connection)
+    (*connection)->close();
   else
-    answer = fail(there.error());
+    response = fail(connection.error());
   (void)co_await loops.join();
-  co_return answer;
+  co_return response;
 }
 
 }  // namespace
 
-Task<Result<ServerAuthority>> authority_of(runtime::Environment env, runtime::Endpoint server) {
+Task<Result<ServerCa>> fetch_server_ca(runtime::Environment env, runtime::Endpoint server) {
   WEIR_CO_TRY(const tls::Chain chain, co_await tls::chain_of_server(env, std::move(server), patience_from(env).deadline));
   const auto judged = tls::judge_chain(chain, env.clock.wall_ms());
-  if (!judged) co_return ServerAuthority{};
+  if (!judged) co_return ServerCa{};
   WEIR_CO_TRY(const tls::Facts facts, tls::facts_of(judged->chain.back()));
   WEIR_CO_TRY(std::string pem, tls::pem_of(judged->chain.back()));
-  co_return ServerAuthority{facts.subject, facts.fingerprint, std::move(pem), judged->is_trusted_here};
+  co_return ServerCa{facts.subject, facts.fingerprint, std::move(pem), judged->is_trusted_here};
 }
 
-Task<Result<std::vector<std::string>>> mechanisms_of(runtime::Environment env, runtime::Endpoint server, tls::Settings tls) {
-  WEIR_CO_TRY(const protocol::SaslHandshakeResponse answer, co_await meet_server(env, server, std::move(tls), nullptr));
+Task<Result<std::vector<std::string>>> fetch_mechanisms(runtime::Environment env, runtime::Endpoint server, tls::Settings tls) {
+  WEIR_CO_TRY(const protocol::SaslHandshakeResponse response, co_await probe_server(env, server, std::move(tls), nullptr));
   std::vector<std::string> known;
-  if (answer.error_code == ErrorCode::kIllegalSaslState) co_return known;
+  if (response.error_code == ErrorCode::kIllegalSaslState) co_return known;
   for (const std::string_view one : kMechanismsTried) {
-    if (std::ranges::find(answer.mechanisms, one) != answer.mechanisms.end()) known.emplace_back(one);
+    if (std::ranges::find(response.mechanisms, one) != response.mechanisms.end()) known.emplace_back(one);
   }
   if (!known.empty()) co_return known;
   co_return fail(ErrorCode::kUnsupportedSaslMechanism,
-                 fmt::format("{} takes no passwords, but logins by {}", server.text(), fmt::join(answer.mechanisms, ", ")));
+                 fmt::format("{} takes no passwords, but logins by {}", server.text(), fmt::join(response.mechanisms, ", ")));
 }
 
-Task<Result<auth::Identity>> log_in_at(runtime::Environment env, runtime::Endpoint server, tls::Settings tls,
-                                       std::vector<std::string> mechanisms, std::string user, auth::Secret password) {
-  Error refused(ErrorCode::kSaslAuthenticationFailed);
+Task<Result<auth::Identity>> authenticate_at(runtime::Environment env, runtime::Endpoint server, tls::Settings tls,
+                                             std::vector<std::string> mechanisms, std::string user, auth::Secret password) {
+  Error last_error(ErrorCode::kSaslAuthenticationFailed);
   for (const std::string& mechanism : mechanisms) {
     const auth::Identity identity{.mechanism = mechanism, .user = user, .password = password};
-    const auto met = co_await meet_server(env, server, tls, std::make_shared<const auth::Identity>(identity));
+    const auto met = co_await probe_server(env, server, tls, std::make_shared<const auth::Identity>(identity));
     if (met) co_return identity;
     if (met.error().code() != ErrorCode::kSaslAuthenticationFailed) co_return fail(met.error());
-    refused = met.error();
+    last_error = met.error();
   }
-  co_return fail(std::move(refused));
+  co_return fail(std::move(last_error));
 }
 
 }  // namespace weir::cli

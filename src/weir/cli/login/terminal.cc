@@ -12,24 +12,24 @@ namespace {
 constexpr char kInterrupt = 3;
 constexpr char kEnd = 4;
 constexpr char kBackspace = 8;
-constexpr char kForgetAll = 21;
+constexpr char kKillLine = 21;
 constexpr char kDelete = 127;
 
 // While it lives keys come one by one, and nothing is shown; Ctrl-C is a key, so that the terminal cannot be left like this.
-class Unseen {
+class HiddenInput {
  public:
-  Unseen() {
+  HiddenInput() {
     ::tcgetattr(STDIN_FILENO, &before_);
     termios now = before_;
     now.c_lflag &= ~static_cast<tcflag_t>(ECHO | ICANON | ISIG);
     ::tcsetattr(STDIN_FILENO, TCSAFLUSH, &now);
   }
-  ~Unseen() {
+  ~HiddenInput() {
     ::tcsetattr(STDIN_FILENO, TCSAFLUSH, &before_);
     std::fputc('\n', stderr);
   }
-  Unseen(const Unseen&) = delete;
-  Unseen& operator=(const Unseen&) = delete;
+  HiddenInput(const HiddenInput&) = delete;
+  HiddenInput& operator=(const HiddenInput&) = delete;
 
   // kEnd when there are no more.
   static char next_key() {
@@ -43,8 +43,8 @@ class Unseen {
   termios before_{};
 };
 
-void ask(const std::string& question) {
-  std::fputs(question.c_str(), stderr);
+void print_prompt(const std::string& prompt) {
+  std::fputs(prompt.c_str(), stderr);
   std::fflush(stderr);
 }
 
@@ -57,8 +57,8 @@ void drop_last_character(std::string& text) {
 
 bool has_terminal() { return ::isatty(STDIN_FILENO) == 1; }
 
-Result<std::string> ask_text(const std::string& question) {
-  ask(question);
+Result<std::string> prompt_line(const std::string& prompt) {
+  print_prompt(prompt);
   std::string text;
   for (int next = std::getchar(); next != '\n'; next = std::getchar()) {
     if (next == EOF) return fail(ErrorCode::kCancelled, "nothing was answered");
@@ -67,17 +67,17 @@ Result<std::string> ask_text(const std::string& question) {
   return text;
 }
 
-Result<auth::Secret> ask_secret(const std::string& question) {
-  const Unseen unseen;  // first: who answers at once is not shown either
-  ask(question);
+Result<auth::Secret> prompt_secret(const std::string& prompt) {
+  const HiddenInput hidden;  // first: who answers at once is not shown either
+  print_prompt(prompt);
   std::string text;
   for (;;) {
-    const char key = Unseen::next_key();
+    const char key = HiddenInput::next_key();
     if (key == '\n' || key == '\r') return auth::Secret(std::move(text));
     if (key == kInterrupt || key == kEnd) return fail(ErrorCode::kCancelled, "no password was given");
     if (key == kBackspace || key == kDelete)
       drop_last_character(text);
-    else if (key == kForgetAll)
+    else if (key == kKillLine)
       text.clear();
     else
       text += key;

@@ -11,8 +11,8 @@ namespace weir::cli {
 // Whether somebody can be asked: standard input is a terminal.
 bool has_terminal();
 // One line, as it is typed. Errors: kCancelled (it ended).
-Result<std::string> ask_text(const std::string& question);
+Result<std::string> prompt_line(const std::string& prompt);
 // One that is not shown. Errors: kCancelled (Ctrl-C, Ctrl-D).
-Result<auth::Secret> ask_secret(const std::string& question);
+Result<auth::Secret> prompt_secret(const std::string& prompt);
 
 }  // namespace weir::cli

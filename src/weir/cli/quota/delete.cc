@@ -32,33 +32,33 @@ example
 
 struct QuotaDeleteArgs {
   ClusterArgs cluster;
-  QuotaSubjectArgs whose;
+  QuotaEntityArgs entity_args;
 };
 
 Task<Result<void>> delete_quotas(ClientContext& context, QuotaDeleteArgs args) {
-  WEIR_CO_TRY(const client::QuotaSubject subject, args.whose.subject());
+  WEIR_CO_TRY(const client::QuotaEntity entity, args.entity_args.entity());
   WEIR_CO_TRY(const std::vector<client::QuotaEntry> entries,
               co_await client::describe_quotas(context.cluster, context.patience()));
-  const auto entry = std::ranges::find(entries, subject, &client::QuotaEntry::subject);
+  const auto entry = std::ranges::find(entries, entity, &client::QuotaEntry::entity);
   if (entry == entries.end()) {
     co_return fail(ErrorCode::kInvalidArgument,
-                   fmt::format("{} has no quota: weir quota list shows who has", quota_subject_text(subject)));
+                   fmt::format("{} has no quota: weir quota list shows who has", quota_entity_text(entity)));
   }
   std::vector<std::pair<std::string, std::optional<double>>> quotas;
   for (const auto& [name, value] : entry->quotas) quotas.emplace_back(name, std::nullopt);
   const size_t count = quotas.size();
-  WEIR_CO_CHECK(co_await client::alter_quotas(context.cluster, subject, std::move(quotas), context.patience()));
+  WEIR_CO_CHECK(co_await client::alter_quotas(context.cluster, entity, std::move(quotas), context.patience()));
   if (args.cluster.json)
     fmt::print("{{\"deleted\":{}}}\n", count);
   else
-    fmt::print("deleted {} of {}\n", command::counted(count, "quota"), quota_subject_text(subject));
+    fmt::print("deleted {} of {}\n", command::counted(count, "quota"), quota_entity_text(entity));
   co_return Result<void>();
 }
 
 std::function<int()> declare_quota_delete(OptionList& options) {
   const auto args = std::make_shared<QuotaDeleteArgs>();
   options.cluster(args->cluster);
-  declare_subject(options, args->whose);
+  declare_entity(options, args->entity_args);
   return [args] { return run_client(*args, args->cluster, &delete_quotas); };
 }
 

@@ -4,20 +4,20 @@
 
 namespace weir::cli {
 
-Result<client::QuotaSubject> QuotaSubjectArgs::subject() const {
-  client::QuotaSubject subject;
+Result<client::QuotaEntity> QuotaEntityArgs::entity() const {
+  client::QuotaEntity entity;
   const auto add = [&](const char* type, const std::optional<std::string>& name, bool any) {
-    if (name || any) subject.emplace_back(type, name);
+    if (name || any) entity.emplace_back(type, name);
   };
   add("client-id", client, any_client);
   add("ip", ip, any_ip);
   add("user", user, any_user);
-  if (subject.empty())
+  if (entity.empty())
     return fail(ErrorCode::kInvalidArgument, "whose quota? --client ID, --user NAME, --ip ADDRESS, or --any-client");
-  return subject;
+  return entity;
 }
 
-void declare_subject(command::OptionList& options, QuotaSubjectArgs& into) {
+void declare_entity(command::OptionList& options, QuotaEntityArgs& into) {
   command::Option client = options.text("--client", into.client);
   command::Option user = options.text("--user", into.user);
   command::Option ip = options.text("--ip", into.ip);
@@ -26,9 +26,9 @@ void declare_subject(command::OptionList& options, QuotaSubjectArgs& into) {
   options.flag("--any-ip", into.any_ip).excludes(ip);
 }
 
-std::string quota_subject_text(const client::QuotaSubject& subject) {
+std::string quota_entity_text(const client::QuotaEntity& entity) {
   std::string text;
-  for (const auto& [type, name] : subject) {
+  for (const auto& [type, name] : entity) {
     const std::string_view word = type == "client-id" ? std::string_view("client") : std::string_view(type);
     if (!text.empty()) text += " of ";
     text += name ? fmt::format("{} {}", word, *name) : fmt::format("any {}", word);

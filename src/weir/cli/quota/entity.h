@@ -10,18 +10,18 @@
 
 namespace weir::cli {
 
-struct QuotaSubjectArgs {
+struct QuotaEntityArgs {
   std::optional<std::string> client, user, ip;
   bool any_client = false;
   bool any_user = false;
   bool any_ip = false;
 
   // Errors: kInvalidArgument, nobody is named.
-  Result<client::QuotaSubject> subject() const;
+  Result<client::QuotaEntity> entity() const;
 };
-void declare_subject(command::OptionList& options, QuotaSubjectArgs& into);
+void declare_entity(command::OptionList& options, QuotaEntityArgs& into);
 
 // "client web of user alice", "any client".
-std::string quota_subject_text(const client::QuotaSubject& subject);
+std::string quota_entity_text(const client::QuotaEntity& entity);
 
 }  // namespace weir::cli

@@ -44,15 +44,14 @@ Task<Result<void>> list_quotas(ClientContext& context, ClusterArgs args) {
   for (const client::QuotaEntry& entry : entries) {
     if (args.json) {
       std::string line;
-      for (const auto& [type, name] : entry.subject)
+      for (const auto& [type, name] : entry.entity)
         line += fmt::format("{}:{},", json_string(type), name ? json_string(*name) : "null");
       for (const auto& [quota, value] : entry.quotas) line += fmt::format("{}:{},", json_string(quota), value);
       line.pop_back();
       fmt::print("{{{}}}\n", line);
       continue;
     }
-    for (const auto& [quota, value] : entry.quotas)
-      table.add({quota_subject_text(entry.subject), quota, amount_of(quota, value)});
+    for (const auto& [quota, value] : entry.quotas) table.add({quota_entity_text(entry.entity), quota, amount_of(quota, value)});
   }
   if (!args.json) table.print();
   co_return Result<void>();

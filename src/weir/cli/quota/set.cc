@@ -44,7 +44,7 @@ examples
 
 struct QuotaSetArgs {
   ClusterArgs cluster;
-  QuotaSubjectArgs whose;
+  QuotaEntityArgs entity_args;
   uint64_t produce = 0;
   uint64_t consume = 0;
   double requests = 0;
@@ -53,7 +53,7 @@ struct QuotaSetArgs {
 };
 
 Task<Result<void>> set_quotas(ClientContext& context, QuotaSetArgs args) {
-  WEIR_CO_TRY(const client::QuotaSubject subject, args.whose.subject());
+  WEIR_CO_TRY(const client::QuotaEntity entity, args.entity_args.entity());
   std::vector<std::pair<std::string, std::optional<double>>> quotas;
   const auto add = [&](const char* name, double value) {
     if (value > 0) quotas.emplace_back(name, value);
@@ -66,18 +66,18 @@ Task<Result<void>> set_quotas(ClientContext& context, QuotaSetArgs args) {
   if (quotas.empty())
     co_return fail(ErrorCode::kInvalidArgument, "which limit? --produce, --consume, --requests, --changes or --connections");
   const size_t count = quotas.size();
-  WEIR_CO_CHECK(co_await client::alter_quotas(context.cluster, subject, std::move(quotas), context.patience()));
+  WEIR_CO_CHECK(co_await client::alter_quotas(context.cluster, entity, std::move(quotas), context.patience()));
   if (args.cluster.json)
     fmt::print("{{\"changed\":{}}}\n", count);
   else
-    fmt::print("set {} of {}\n", command::counted(count, "quota"), quota_subject_text(subject));
+    fmt::print("set {} of {}\n", command::counted(count, "quota"), quota_entity_text(entity));
   co_return Result<void>();
 }
 
 std::function<int()> declare_quota_set(OptionList& options) {
   const auto args = std::make_shared<QuotaSetArgs>();
   options.cluster(args->cluster);
-  declare_subject(options, args->whose);
+  declare_entity(options, args->entity_args);
   options.bytes("--produce", args->produce, INT64_MAX);
   options.bytes("--consume", args->consume, INT64_MAX);
   options.number("--requests", args->requests);

@@ -50,9 +50,9 @@ Task<Result<void>> delete_topics(ClientContext& context, TopicDeleteArgs args) {
     co_return fail(explained.code(), explained.message() + "\nnothing was deleted");
   }
   for (const std::string& name : names) {
-    const auto gone = co_await context.admin.delete_topic(name, context.patience());
-    if (!gone) {
-      Error explained = co_await explain_topic_error(context, name, gone.error());
+    const auto deleted = co_await context.admin.delete_topic(name, context.patience());
+    if (!deleted) {
+      Error explained = co_await explain_topic_error(context, name, deleted.error());
       co_return fail(std::move(explained));
     }
     if (args.cluster.json)

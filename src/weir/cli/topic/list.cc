@@ -50,20 +50,21 @@ Task<Result<void>> list_topics(ClientContext& context, TopicListArgs args) {
   Table table({"TOPIC", ">PARTITIONS", ">REPLICAS", "STATE"});
   for (const client::TopicPtr& topic : topics) {
     if (topic->is_internal && !args.all) continue;
-    const auto sick =
+    const auto offline =
         std::ranges::count_if(topic->partitions, [](const client::Partition& one) { return one.leader == kNoBroker; });
-    const auto behind = std::ranges::count_if(topic->partitions,
-                                              [](const client::Partition& one) { return one.isr.size() < one.replicas.size(); });
+    const auto under_replicated = std::ranges::count_if(
+        topic->partitions, [](const client::Partition& one) { return one.isr.size() < one.replicas.size(); });
     if (args.cluster.json) {
       fmt::print(
           "{{\"topic\":{},\"id\":\"{}\",\"partitions\":{},\"replicas\":{},\"internal\":{},\"offline\":{},\"under_replicated\":{}}"
           "}\n",
-          json_string(topic->name), topic->id, topic->partitions.size(), replicas_of(*topic), topic->is_internal, sick, behind);
+          json_string(topic->name), topic->id, topic->partitions.size(), replicas_of(*topic), topic->is_internal, offline,
+          under_replicated);
       continue;
     }
-    const std::string state = sick > 0     ? fmt::format("{} without leader", sick)
-                              : behind > 0 ? fmt::format("{} under-replicated", behind)
-                                           : "ok";
+    const std::string state = offline > 0            ? fmt::format("{} without leader", offline)
+                              : under_replicated > 0 ? fmt::format("{} under-replicated", under_replicated)
+                                                     : "ok";
     table.add({topic->name, fmt::to_string(topic->partitions.size()), fmt::to_string(replicas_of(*topic)), state});
   }
   if (!args.cluster.json) table.print();

@@ -15,7 +15,7 @@
 
 namespace weir::cli {
 
-using client::OpenInPartition;
+using client::OpenTransaction;
 using client::PartitionKey;
 using client::TransactionDescription;
 using command::ClientContext;
@@ -50,7 +50,7 @@ constexpr int64_t kMaxTimeoutDefaultMs = 900'000;
 
 struct TxnAbortArgs {
   ClusterArgs cluster;
-  std::string subject;
+  std::string target;
 };
 
 Task<Result<void>> abort_by_id(ClientContext& context, TransactionDescription one, bool as_json) {
@@ -70,7 +70,7 @@ Task<Result<void>> abort_by_id(ClientContext& context, TransactionDescription on
 }
 
 // No transaction that somebody may still end is older.
-Task<Result<Duration>> oldest_transaction(ClientContext& context, PartitionKey partition) {
+Task<Result<Duration>> max_transaction_timeout(ClientContext& context, PartitionKey partition) {
   WEIR_CO_TRY(const client::TopicPtr topic, co_await context.cluster.topic(partition.topic, context.patience()));
   const std::string leader = fmt::to_string(topic->partition(partition.index)->leader);
   WEIR_CO_TRY(const auto configs,
@@ -83,10 +83,10 @@ Task<Result<Duration>> oldest_transaction(ClientContext& context, PartitionKey p
   co_return longest_ms * 1ms;
 }
 
-Task<Result<void>> abort_orphan(ClientContext& context, PartitionKey key, OpenInPartition orphan, bool as_json) {
+Task<Result<void>> abort_orphan(ClientContext& context, PartitionKey key, OpenTransaction orphan, bool as_json) {
   client::TransactionAdmin admin(context.cluster);
   const std::string name = fmt::format("{}-{}", key.topic, key.index);
-  WEIR_CO_TRY(const Duration longest, co_await oldest_transaction(context, key));
+  WEIR_CO_TRY(const Duration longest, co_await max_transaction_timeout(context, key));
   const Duration age = (context.env.clock.wall_ms() - orphan.last_written) * 1ms;
   if (age <= longest) {
     co_return fail(ErrorCode::kInvalidTxnState,
@@ -101,7 +101,7 @@ Task<Result<void>> abort_orphan(ClientContext& context, PartitionKey key, OpenIn
                                "all brokers are up: weir doctor",
                                name, *owner));
   }
-  WEIR_CO_TRY(const auto open, co_await admin.open_in(key, context.patience()));
+  WEIR_CO_TRY(const auto open, co_await admin.open_transactions(key, context.patience()));
   if (open.empty() || !(open.front() == orphan))
     co_return fail(ErrorCode::kInvalidTxnState, fmt::format("{}: that transaction has just ended", name));
   WEIR_CO_CHECK(co_await admin.write_abort(key, orphan, context.patience()));
@@ -115,20 +115,20 @@ Task<Result<void>> abort_orphan(ClientContext& context, PartitionKey key, OpenIn
 }
 
 Task<Result<void>> abort_transaction(ClientContext& context, TxnAbortArgs args) {
-  WEIR_CO_TRY(TxnSubject subject, co_await find_txn_subject(context, args.subject));
-  if (subject.transaction) co_return co_await abort_by_id(context, std::move(*subject.transaction), args.cluster.json);
-  const PartitionKey key = *subject.partition;
-  WEIR_CO_TRY(Hold hold, co_await find_hold(context, key));
-  if (hold.open.empty())
+  WEIR_CO_TRY(TxnTarget target, co_await find_txn_target(context, args.target));
+  if (target.transaction) co_return co_await abort_by_id(context, std::move(*target.transaction), args.cluster.json);
+  const PartitionKey key = *target.partition;
+  WEIR_CO_TRY(PartitionTxnState state, co_await fetch_txn_state(context, key));
+  if (state.open.empty())
     co_return fail(ErrorCode::kInvalidTxnState, fmt::format("{}-{}: no transaction is open there", key.topic, key.index));
-  if (hold.holder) co_return co_await abort_by_id(context, std::move(*hold.holder), args.cluster.json);
-  co_return co_await abort_orphan(context, key, hold.open.front(), args.cluster.json);
+  if (state.holder) co_return co_await abort_by_id(context, std::move(*state.holder), args.cluster.json);
+  co_return co_await abort_orphan(context, key, state.open.front(), args.cluster.json);
 }
 
 std::function<int()> declare_txn_abort(OptionList& options) {
   const auto args = std::make_shared<TxnAbortArgs>();
   options.cluster(args->cluster);
-  options.only("subject", args->subject);
+  options.only("subject", args->target);
   return [args] { return run_client(*args, args->cluster, &abort_transaction); };
 }
 

@@ -46,14 +46,14 @@ Task<Result<TransactionDescription>> find_transaction(ClientContext& context, st
   co_return fail(error);
 }
 
-Task<Result<TxnSubject>> find_txn_subject(ClientContext& context, std::string text) {
+Task<Result<TxnTarget>> find_txn_target(ClientContext& context, std::string text) {
   auto found = co_await client::TransactionAdmin(context.cluster).describe(text, context.patience());
-  if (found) co_return TxnSubject{std::move(*found), std::nullopt};
+  if (found) co_return TxnTarget{std::move(*found), std::nullopt};
   if (found.error().code() != ErrorCode::kTransactionalIdNotFound) co_return fail(found.error());
   const std::optional<PartitionKey> partition = partition_named(text);
   if (partition) {
     const auto topic = co_await context.cluster.topic(partition->topic, context.patience());
-    if (topic && (*topic)->partition(partition->index) != nullptr) co_return TxnSubject{std::nullopt, partition};
+    if (topic && (*topic)->partition(partition->index) != nullptr) co_return TxnTarget{std::nullopt, partition};
     if (!topic && topic.error().code() != ErrorCode::kUnknownTopicOrPartition) co_return fail(topic.error());
   }
   const Error error =
@@ -61,25 +61,25 @@ Task<Result<TxnSubject>> find_txn_subject(ClientContext& context, std::string te
   co_return fail(error);
 }
 
-Task<Result<Hold>> find_hold(ClientContext& context, PartitionKey partition) {
+Task<Result<PartitionTxnState>> fetch_txn_state(ClientContext& context, PartitionKey partition) {
   client::TransactionAdmin admin(context.cluster);
   const auto offset = [&](client::Isolation isolation) {
     return context.admin.list_offsets(partition.topic, {partition.index}, client::kLatest, context.patience(), isolation);
   };
-  Hold hold;
-  WEIR_CO_TRY(hold.open, co_await admin.open_in(partition, context.patience()));
+  PartitionTxnState state;
+  WEIR_CO_TRY(state.open, co_await admin.open_transactions(partition, context.patience()));
   WEIR_CO_TRY(const auto stable, co_await offset(client::Isolation::kReadCommitted));
   WEIR_CO_TRY(const auto end, co_await offset(client::Isolation::kReadUncommitted));
-  hold.stable = stable.front().offset;
-  hold.end = end.front().offset;
-  if (hold.open.empty()) co_return hold;
-  WEIR_CO_TRY(const auto known, co_await admin.list(hold.open.front().producer.id, context.patience()));
+  state.stable = stable.front().offset;
+  state.end = end.front().offset;
+  if (state.open.empty()) co_return state;
+  WEIR_CO_TRY(const auto known, co_await admin.list(state.open.front().producer.id, context.patience()));
   for (const client::ListedTransaction& one : known) {
     WEIR_CO_TRY(TransactionDescription holder, co_await admin.describe(one.id, context.patience()));
     // Its coordinator may have ended it meanwhile: then it knows nothing of the partition any more.
-    if (holder.partitions.contains(partition)) hold.holder = std::move(holder);
+    if (holder.partitions.contains(partition)) state.holder = std::move(holder);
   }
-  co_return hold;
+  co_return state;
 }
 
 std::string since_text(TimestampMs when, TimestampMs now) {

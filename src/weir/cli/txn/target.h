@@ -13,21 +13,21 @@ namespace weir::cli {
 runtime::Task<Result<client::TransactionDescription>> find_transaction(command::ClientContext& context, std::string id);
 
 // One of both.
-struct TxnSubject {
+struct TxnTarget {
   std::optional<client::TransactionDescription> transaction;
   std::optional<client::PartitionKey> partition;
 };
 // A transactional id, else "TOPIC-PARTITION" or "TOPIC:PARTITION". Errors: a sentence.
-runtime::Task<Result<TxnSubject>> find_txn_subject(command::ClientContext& context, std::string text);
+runtime::Task<Result<TxnTarget>> find_txn_target(command::ClientContext& context, std::string text);
 
 // Who keeps readers with read_committed from the end of a partition.
-struct Hold {
+struct PartitionTxnState {
   Offset stable;  // they see what lies before it
   Offset end;
-  std::vector<client::OpenInPartition> open;             // by first offset: the first one holds `stable`
+  std::vector<client::OpenTransaction> open;             // by first offset: the first one holds `stable`
   std::optional<client::TransactionDescription> holder;  // as its coordinator knows it; none: nothing is open, or it is an orphan
 };
-runtime::Task<Result<Hold>> find_hold(command::ClientContext& context, client::PartitionKey partition);
+runtime::Task<Result<PartitionTxnState>> fetch_txn_state(command::ClientContext& context, client::PartitionKey partition);
 
 // "2026-11-28T10:00:00.250Z (3 min 2 s ago)".
 std::string since_text(TimestampMs when, TimestampMs now);

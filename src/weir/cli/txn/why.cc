@@ -44,7 +44,7 @@ examples
 
 struct TxnWhyArgs {
   ClusterArgs cluster;
-  std::string subject;
+  std::string target;
 };
 
 // "ends by itself in 55 s at the latest".
@@ -55,56 +55,56 @@ std::string end_text(const TransactionDescription& one, TimestampMs now) {
   return fmt::format("ends by itself in {} at the latest, after {}", duration_text(left), duration_text(one.timeout));
 }
 
-std::string holder_name(const Hold& hold) {
-  if (hold.holder) return printable(hold.holder->id);
-  return hold.open.empty() ? "-" : fmt::format("producer {}", hold.open.front().producer.id);
+std::string holder_name(const PartitionTxnState& state) {
+  if (state.holder) return printable(state.holder->id);
+  return state.open.empty() ? "-" : fmt::format("producer {}", state.open.front().producer.id);
 }
 
-void print_partition(const PartitionKey& key, const Hold& hold, TimestampMs now) {
+void print_partition(const PartitionKey& key, const PartitionTxnState& state, TimestampMs now) {
   const std::string name = fmt::format("{}-{}", printable(key.topic), key.index);
-  if (hold.open.empty()) {
-    fmt::print("{}: nothing is open, readers see all of it up to {}\n", name, hold.end);
+  if (state.open.empty()) {
+    fmt::print("{}: nothing is open, readers see all of it up to {}\n", name, state.end);
     return;
   }
-  const client::OpenInPartition& oldest = hold.open.front();
-  fmt::print("{}: readers with --read-committed see nothing from offset {} on; it ends at {}\n", name, hold.stable, hold.end);
-  if (hold.holder) {
-    fmt::print("held by transactional id {}, producer {} epoch {}\nopen since {}\n{}\n", printable(hold.holder->id),
-               oldest.producer.id, oldest.producer.epoch, since_text(hold.holder->started, now), end_text(*hold.holder, now));
+  const client::OpenTransaction& oldest = state.open.front();
+  fmt::print("{}: readers with --read-committed see nothing from offset {} on; it ends at {}\n", name, state.stable, state.end);
+  if (state.holder) {
+    fmt::print("held by transactional id {}, producer {} epoch {}\nopen since {}\n{}\n", printable(state.holder->id),
+               oldest.producer.id, oldest.producer.epoch, since_text(state.holder->started, now), end_text(*state.holder, now));
   } else {
     fmt::print("held by producer {} epoch {}, which no coordinator knows: nobody will end it\nlast written {}\n",
                oldest.producer.id, oldest.producer.epoch, since_text(oldest.last_written, now));
   }
-  if (hold.open.size() > 1)
+  if (state.open.size() > 1)
     fmt::print("behind it {} open\n",
-               hold.open.size() == 2 ? "another one is" : fmt::format("{} others are", hold.open.size() - 1));
-  fmt::print("weir txn abort {} ends it now\n", hold.holder ? printable(hold.holder->id) : name);
+               state.open.size() == 2 ? "another one is" : fmt::format("{} others are", state.open.size() - 1));
+  fmt::print("weir txn abort {} ends it now\n", state.holder ? printable(state.holder->id) : name);
 }
 
-std::string json_of_hold(const PartitionKey& key, const Hold& hold) {
+std::string json_of_state(const PartitionKey& key, const PartitionTxnState& state) {
   std::string holder = "null";
-  if (!hold.open.empty()) {
-    const client::OpenInPartition& oldest = hold.open.front();
-    const auto number = [&](auto value) { return hold.holder ? fmt::to_string(value) : std::string("null"); };
+  if (!state.open.empty()) {
+    const client::OpenTransaction& oldest = state.open.front();
+    const auto number = [&](auto value) { return state.holder ? fmt::to_string(value) : std::string("null"); };
     holder = fmt::format("{{\"id\":{},\"producer\":{},\"epoch\":{},\"last_written\":{},\"started\":{},\"timeout_ms\":{}}}",
-                         hold.holder ? json_string(hold.holder->id) : "null", oldest.producer.id, oldest.producer.epoch,
-                         oldest.last_written, number(hold.holder ? hold.holder->started : 0),
-                         number(hold.holder ? hold.holder->timeout / 1ms : 0));
+                         state.holder ? json_string(state.holder->id) : "null", oldest.producer.id, oldest.producer.epoch,
+                         oldest.last_written, number(state.holder ? state.holder->started : 0),
+                         number(state.holder ? state.holder->timeout / 1ms : 0));
   }
   return fmt::format("{{\"topic\":{},\"partition\":{},\"stable\":{},\"end\":{},\"open\":{},\"held_by\":{}}}",
-                     json_string(key.topic), key.index, hold.stable, hold.end, hold.open.size(), holder);
+                     json_string(key.topic), key.index, state.stable, state.end, state.open.size(), holder);
 }
 
 Task<Result<void>> explain_id(ClientContext& context, TransactionDescription one, bool as_json) {
-  std::vector<std::pair<PartitionKey, Hold>> holds;
+  std::vector<std::pair<PartitionKey, PartitionTxnState>> states;
   for (const PartitionKey& key : one.partitions) {
     if (key.topic.starts_with("__")) continue;  // positions of groups: nobody reads them there
-    WEIR_CO_TRY(Hold hold, co_await find_hold(context, key));
-    holds.emplace_back(key, std::move(hold));
+    WEIR_CO_TRY(PartitionTxnState state, co_await fetch_txn_state(context, key));
+    states.emplace_back(key, std::move(state));
   }
   if (as_json) {
     std::string partitions;
-    for (const auto& [key, hold] : holds) partitions += (partitions.empty() ? "" : ",") + json_of_hold(key, hold);
+    for (const auto& [key, state] : states) partitions += (partitions.empty() ? "" : ",") + json_of_state(key, state);
     fmt::print("{{\"id\":{},\"state\":{},\"partitions\":[{}]}}\n", json_string(one.id), json_string(one.state), partitions);
     co_return Result<void>();
   }
@@ -114,11 +114,11 @@ Task<Result<void>> explain_id(ClientContext& context, TransactionDescription one
   }
   const TimestampMs now = context.env.clock.wall_ms();
   fmt::print("{}: open since {}\n{}\n", printable(one.id), since_text(one.started, now), end_text(one, now));
-  if (holds.empty()) co_return Result<void>();
+  if (states.empty()) co_return Result<void>();
   Table table({"TOPIC", ">PARTITION", ">READABLE TO", ">END", "HELD BY"});
-  for (const auto& [key, hold] : holds) {
-    table.add({printable(key.topic), fmt::to_string(key.index), fmt::to_string(hold.stable), fmt::to_string(hold.end),
-               holder_name(hold)});
+  for (const auto& [key, state] : states) {
+    table.add({printable(key.topic), fmt::to_string(key.index), fmt::to_string(state.stable), fmt::to_string(state.end),
+               holder_name(state)});
   }
   fmt::print("\n");
   table.print();
@@ -126,21 +126,21 @@ Task<Result<void>> explain_id(ClientContext& context, TransactionDescription one
 }
 
 Task<Result<void>> explain_wait(ClientContext& context, TxnWhyArgs args) {
-  WEIR_CO_TRY(TxnSubject subject, co_await find_txn_subject(context, args.subject));
-  if (subject.transaction) co_return co_await explain_id(context, std::move(*subject.transaction), args.cluster.json);
-  const PartitionKey key = *subject.partition;
-  WEIR_CO_TRY(const Hold hold, co_await find_hold(context, key));
+  WEIR_CO_TRY(TxnTarget target, co_await find_txn_target(context, args.target));
+  if (target.transaction) co_return co_await explain_id(context, std::move(*target.transaction), args.cluster.json);
+  const PartitionKey key = *target.partition;
+  WEIR_CO_TRY(const PartitionTxnState state, co_await fetch_txn_state(context, key));
   if (args.cluster.json)
-    fmt::print("{}\n", json_of_hold(key, hold));
+    fmt::print("{}\n", json_of_state(key, state));
   else
-    print_partition(key, hold, context.env.clock.wall_ms());
+    print_partition(key, state, context.env.clock.wall_ms());
   co_return Result<void>();
 }
 
 std::function<int()> declare_txn_why(OptionList& options) {
   const auto args = std::make_shared<TxnWhyArgs>();
   options.cluster(args->cluster);
-  options.only("subject", args->subject);
+  options.only("subject", args->target);
   return [args] { return run_client(*args, args->cluster, &explain_wait); };
 }
 

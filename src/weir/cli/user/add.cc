@@ -48,8 +48,8 @@ examples
   weir user add alice --read 'orders.*' --write invoices > alice.properties
 )";
 
-constexpr size_t kAuthorityMax = 64 << 10;
-constexpr size_t kMadeUpBytes = 18;  // 24 characters
+constexpr size_t kCaFileBytesMax = 64 << 10;
+constexpr size_t kGeneratedPasswordBytes = 18;  // 24 characters
 constexpr std::string_view kMechanism = "SCRAM-SHA-512";
 
 struct UserAddArgs {
@@ -60,28 +60,28 @@ struct UserAddArgs {
   bool ends_tokens = false;
 };
 
-constexpr std::string_view kEndThem = "kafka-delegation-tokens.sh --expire ends them";
+constexpr std::string_view kExpireHint = "kafka-delegation-tokens.sh --expire ends them";
 
 // For the person: the file that clients need is what the command prints.
-void tell_of_tokens(const UserAddArgs& args, std::optional<int32_t> left) {
+void report_tokens(const UserAddArgs& args, std::optional<int32_t> left) {
   if (!left && args.ends_tokens) {
-    fmt::print(stderr, "weir: the delegation tokens of {} go on, if there are any: {}\n", args.name, kEndThem);
+    fmt::print(stderr, "weir: the delegation tokens of {} go on, if there are any: {}\n", args.name, kExpireHint);
   } else if (left.value_or(0) > 0) {
     fmt::print(stderr, "weir: {} of {} {} on with the new password: --end-tokens ends {}\n",
                command::counted(*left, "delegation token"), args.name, *left == 1 ? "goes" : "go", *left == 1 ? "it" : "them");
   }
 }
 
-std::vector<client::AccessRule> rules_of(const UserAddArgs& args) {
+std::vector<client::AclBinding> rules_of(const UserAddArgs& args) {
   std::vector<std::string> groups = args.groups;
   if (groups.empty() && !args.reads.empty()) groups.push_back(args.name + "*");
-  std::vector<client::AccessRule> rules = rules_to_read(args.name, args.reads, groups);
-  for (client::AccessRule& rule : rules_to_write(args.name, args.writes)) rules.push_back(std::move(rule));
+  std::vector<client::AclBinding> rules = rules_to_read(args.name, args.reads, groups);
+  for (client::AclBinding& rule : rules_to_write(args.name, args.writes)) rules.push_back(std::move(rule));
   return rules;
 }
 
-auth::Secret made_up_password(runtime::Random& random) {
-  Bytes bytes(kMadeUpBytes);
+auth::Secret generate_password(runtime::Random& random) {
+  Bytes bytes(kGeneratedPasswordBytes);
   random.fill(bytes);
   std::string text = auth::base64_of(bytes);
   for (char& c : text) c = c == '+' ? '-' : c == '/' ? '_' : c;
@@ -89,7 +89,7 @@ auth::Secret made_up_password(runtime::Random& random) {
 }
 
 // Where users log in, and how: SASL_SSL where a listener speaks it.
-struct LoginDoor {
+struct LoginListener {
   std::string protocol = "SASL_PLAINTEXT";
   std::string address;  // empty: not known
 };
@@ -100,8 +100,8 @@ std::string option_value(const std::vector<client::ConfigEntry>& options, std::s
 }
 
 // Of a list like "EXTERNAL://kafka1:9092,OWNER:///run/owner.sock" and one like "EXTERNAL:SASL_SSL".
-LoginDoor door_in(std::string_view listeners, std::string_view protocols) {
-  LoginDoor door;
+LoginListener login_listener_in(std::string_view listeners, std::string_view protocols) {
+  LoginListener listener;
   for (const std::string_view wanted : {"SASL_SSL", "SASL_PLAINTEXT"}) {
     for (std::string_view rest = listeners; !rest.empty();) {
       const std::string_view one = rest.substr(0, rest.find(','));
@@ -114,12 +114,13 @@ LoginDoor door_in(std::string_view listeners, std::string_view protocols) {
         return {std::string(wanted), std::string(one.substr(mark + 3))};
     }
   }
-  return door;
+  return listener;
 }
 
-Task<LoginDoor> find_door(ClientContext& context) {
+Task<LoginListener> find_login_listener(ClientContext& context) {
   const std::vector<client::ConfigEntry> options = co_await command::broker_options(context);
-  co_return door_in(option_value(options, "advertised.listeners"), option_value(options, "listener.security.protocol.map"));
+  co_return login_listener_in(option_value(options, "advertised.listeners"),
+                              option_value(options, "listener.security.protocol.map"));
 }
 
 Task<Result<void>> add_user(ClientContext& context, UserAddArgs args) {
@@ -127,24 +128,24 @@ Task<Result<void>> add_user(ClientContext& context, UserAddArgs args) {
     co_return fail(ErrorCode::kInvalidArgument,
                    fmt::format("\"{}\" can be no user: rules take it for something else", args.name));
   }
-  auth::Secret password = made_up_password(context.env.random);
+  auth::Secret password = generate_password(context.env.random);
   if (!args.password_file.empty()) {
-    WEIR_CO_TRY(password, command::password_in(args.password_file));
+    WEIR_CO_TRY(password, command::read_password(args.password_file));
   }
   // Rights first: without an authorizer they are refused, and nothing has happened.
-  std::vector<client::AccessRule> rules = rules_of(args);
-  if (!rules.empty()) WEIR_CO_CHECK(co_await client::add_rules(context.cluster, std::move(rules), context.patience()));
+  std::vector<client::AclBinding> rules = rules_of(args);
+  if (!rules.empty()) WEIR_CO_CHECK(co_await client::create_acls(context.cluster, std::move(rules), context.patience()));
   WEIR_CO_TRY(const std::optional<int32_t> tokens_left,
               co_await client::set_password(context.cluster, args.name, password, context.patience(), args.ends_tokens));
-  tell_of_tokens(args, tokens_left);
-  const LoginDoor door = co_await find_door(context);
-  std::string authority;  // what the node signs with, where it has no certificate of somebody else's
-  if (!context.state_dir.empty() && door.protocol == "SASL_SSL") {
-    authority = command::read_text_file(command::trusted_file(context.state_dir), kAuthorityMax).value_or("");
+  report_tokens(args, tokens_left);
+  const LoginListener listener = co_await find_login_listener(context);
+  std::string ca_pem;  // what the node signs with, where it has no certificate of somebody else's
+  if (!context.state_dir.empty() && listener.protocol == "SASL_SSL") {
+    ca_pem = command::read_text_file(command::trusted_file(context.state_dir), kCaFileBytesMax).value_or("");
   }
-  const auth::Identity who{.mechanism = std::string(kMechanism), .user = args.name, .password = password};
+  const auth::Identity identity{.mechanism = std::string(kMechanism), .user = args.name, .password = password};
   const std::string properties =
-      command::text_of({.bootstrap = door.address, .protocol = door.protocol, .who = &who, .authority = authority});
+      command::text_of({.bootstrap = listener.address, .protocol = listener.protocol, .identity = &identity, .ca_pem = ca_pem});
   if (args.cluster.json) {
     fmt::print("{{\"user\":{},\"properties\":{}}}\n", command::json_string(args.name), command::json_string(properties));
   } else {
