@@ -13,7 +13,7 @@
 #include "weir/metadata/controller/scram.h"
 #include "weir/metadata/controller/topics.h"
 #include "weir/metadata/controller/update_features.h"
-#include "weir/metadata/on_behalf.h"
+#include "weir/metadata/envelope.h"
 #include "weir/protocol/api_messages.h"
 
 namespace weir::metadata {

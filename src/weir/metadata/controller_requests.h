@@ -6,8 +6,8 @@
 #include <optional>
 #include <vector>
 
+#include "weir/metadata/controller/broker_sessions.h"
 #include "weir/metadata/controller/decision.h"
-#include "weir/metadata/controller/sessions.h"
 
 namespace weir::metadata {
 

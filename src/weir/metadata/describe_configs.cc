@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "weir/metadata/ended_logins.h"
+#include "weir/metadata/revoked_logins.h"
 
 namespace weir::metadata {
 namespace {

@@ -1,7 +1,7 @@
 #include "weir/node/caller_transport.h"
 
 #include "weir/rpc/network_connection.h"
-#include "weir/server/vouched_call.h"
+#include "weir/server/proxied_request.h"
 
 namespace weir::node {
 

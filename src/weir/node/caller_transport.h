@@ -1,5 +1,5 @@
 // How somebody who came over HTTP reaches the brokers: this node's by its handlers, which know his rights, and others through
-// this node, which checks them itself (server/vouched_call.h).
+// this node, which checks them itself (server/proxied_request.h).
 //
 // Owner    the caller's room. Shard    the broker's.
 #pragma once

@@ -4,7 +4,7 @@
 #include <charconv>
 
 #include "weir/console/login/ticket.h"
-#include "weir/metadata/ended_logins.h"
+#include "weir/metadata/revoked_logins.h"
 
 namespace weir::node {
 

@@ -2,7 +2,7 @@
 // while after it would have ended by itself.
 //
 // Owner    Web. Shard    the broker's. close() before the metadata stops.
-// Format   metadata/ended_logins.h
+// Format   metadata/revoked_logins.h
 // Bounds   kEndedMax logins, kOfUserMax of one user; above that his other way is a new password
 #pragma once
 

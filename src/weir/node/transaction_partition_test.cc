@@ -15,8 +15,8 @@
 #include "weir/protocol/txn_offset_commit.h"
 #include "weir/protocol/write_txn_markers.h"
 #include "weir/replication/partition_manager.h"
-#include "weir/server/admission.h"
 #include "weir/server/fetch_session.h"
+#include "weir/server/txn_verifier.h"
 
 namespace weir::node {
 namespace {

@@ -19,7 +19,7 @@
 #include "weir/runtime/task_group.h"
 #include "weir/server/context.h"
 #include "weir/server/frame_reader.h"
-#include "weir/server/newcomers.h"
+#include "weir/server/unauthenticated_connections.h"
 #include "weir/server/outbox.h"
 #include "weir/server/pipeline.h"
 #include "weir/server/refusal_log.h"

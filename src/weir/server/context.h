@@ -19,7 +19,7 @@
 #include "weir/runtime/stop.h"
 #include "weir/security/audit_trail.h"
 #include "weir/security/authorizer.h"
-#include "weir/server/admission.h"
+#include "weir/server/txn_verifier.h"
 #include "weir/server/byte_budget.h"
 #include "weir/server/fetch_session.h"
 #include "weir/server/options.h"

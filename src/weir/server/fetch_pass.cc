@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "weir/server/audit/changes.h"
-#include "weir/server/nearest_copy.h"
+#include "weir/server/preferred_read_replica.h"
 
 namespace weir::server {
 namespace {

@@ -15,7 +15,7 @@
 #include "weir/runtime/environment.h"
 #include "weir/runtime/stop.h"
 #include "weir/runtime/wait_queue.h"
-#include "weir/security/web_token.h"
+#include "weir/security/jwt.h"
 #include "weir/server/refusal_log.h"
 
 namespace weir::server {

@@ -7,7 +7,7 @@
 
 #include "weir/metadata/controller/config_resources.h"
 #include "weir/metadata/controller/min_insync.h"
-#include "weir/metadata/ended_logins.h"
+#include "weir/metadata/revoked_logins.h"
 
 namespace weir::metadata {
 namespace {

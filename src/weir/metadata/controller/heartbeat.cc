@@ -8,8 +8,8 @@
 #include <set>
 
 #include "weir/metadata/controller/broker_partitions.h"
+#include "weir/metadata/controller/broker_sessions.h"
 #include "weir/metadata/controller/brokers.h"
-#include "weir/metadata/controller/sessions.h"
 #include "weir/metadata/metadata_version.h"
 
 namespace weir::metadata {

@@ -42,8 +42,8 @@
 #include "weir/protocol/update_raft_voter.h"
 #include "weir/protocol/vote.h"
 #include "weir/protocol/write_share_group_state.h"
+#include "weir/server/access/denial.h"
 #include "weir/server/access/guards.h"
-#include "weir/server/access/refusal.h"
 
 namespace weir::server::access {
 namespace {

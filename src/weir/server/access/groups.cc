@@ -25,8 +25,8 @@
 #include "weir/protocol/streams_group_describe.h"
 #include "weir/protocol/streams_group_heartbeat.h"
 #include "weir/protocol/sync_group.h"
+#include "weir/server/access/denial.h"
 #include "weir/server/access/guards.h"
-#include "weir/server/access/refusal.h"
 
 namespace weir::server::access {
 namespace {

@@ -15,8 +15,8 @@
 #include "weir/protocol/list_offsets.h"
 #include "weir/protocol/offset_for_leader_epoch.h"
 #include "weir/protocol/produce.h"
+#include "weir/server/access/denial.h"
 #include "weir/server/access/guards.h"
-#include "weir/server/access/refusal.h"
 #include "weir/server/transactional.h"
 
 namespace weir::server::access {

@@ -8,8 +8,8 @@
 #include "weir/protocol/init_producer_id.h"
 #include "weir/protocol/txn_offset_commit.h"
 #include "weir/protocol/write_txn_markers.h"
+#include "weir/server/access/denial.h"
 #include "weir/server/access/guards.h"
-#include "weir/server/access/refusal.h"
 
 namespace weir::server::access {
 namespace {

@@ -6,7 +6,7 @@
 //   NOT_LEADER_OR_FOLLOWER carries the leader and where it is (10+, KIP-951).
 //   A transactional batch in a request without a transactional id: TRANSACTIONAL_ID_AUTHORIZATION_FAILED for all of it. Batches
 //   of several producers: INVALID_PRODUCER_ID_MAPPING.
-//   The first batch of a transaction in a partition waits for the transaction's coordinator (server/admission.h): 12+ adds the
+//   The first batch of a transaction in a partition waits for the transaction's coordinator (server/txn_verifier.h): 12+ adds the
 //   partition; below, one that was not added is TRANSACTION_ABORTABLE (11) or INVALID_TXN_STATE. Requests of one connection reach
 //   the logs in their order all the same.
 #include <map>

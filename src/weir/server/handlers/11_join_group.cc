@@ -4,7 +4,7 @@
 #include "weir/protocol/join_group.h"
 #include "weir/coordinator/group_coordinator.h"
 #include "weir/server/handlers/handlers.h"
-#include "weir/server/member_sight.h"
+#include "weir/server/member_topic_visibility.h"
 
 namespace weir::server {
 namespace {

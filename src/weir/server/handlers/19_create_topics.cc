@@ -4,7 +4,7 @@
 #include "weir/metadata/topic_config.h"
 #include "weir/protocol/create_topics.h"
 #include "weir/server/handlers/handlers.h"
-#include "weir/server/quota/change_quota.h"
+#include "weir/server/quota/mutation_quota.h"
 
 namespace weir::server {
 namespace {

@@ -3,7 +3,7 @@
 //   Over controller_mutation_rate: 5+ THROTTLING_QUOTA_EXCEEDED for what is too much; before, all of it and a rest.
 #include "weir/protocol/delete_topics.h"
 #include "weir/server/handlers/handlers.h"
-#include "weir/server/quota/change_quota.h"
+#include "weir/server/quota/mutation_quota.h"
 
 namespace weir::server {
 namespace {

@@ -1,6 +1,6 @@
 // TxnOffsetCommit 0-5: stores a group's positions as a part of a transaction; readers find them when it is committed.
-//   The group's partition of __consumer_offsets must be in the transaction (server/admission.h): 5 adds it; below, one that was
-//   not added is TRANSACTION_ABORTABLE (4) or INVALID_TXN_STATE. 3+ may name the member that read: UNKNOWN_MEMBER_ID,
+//   The group's partition of __consumer_offsets must be in the transaction (server/txn_verifier.h): 5 adds it; below, one that
+//   was not added is TRANSACTION_ABORTABLE (4) or INVALID_TXN_STATE. 3+ may name the member that read: UNKNOWN_MEMBER_ID,
 //   FENCED_INSTANCE_ID, ILLEGAL_GENERATION (also for a group that is not there). Unknown partitions fail alone, and so does
 //   OFFSET_METADATA_TOO_LARGE.
 #include "weir/base/internal_topics.h"

@@ -2,7 +2,7 @@
 //   Over controller_mutation_rate: 3 THROTTLING_QUOTA_EXCEEDED for what is too much; before, all of it and a rest.
 #include "weir/protocol/create_partitions.h"
 #include "weir/server/handlers/handlers.h"
-#include "weir/server/quota/change_quota.h"
+#include "weir/server/quota/mutation_quota.h"
 
 namespace weir::server {
 namespace {

@@ -1,8 +1,8 @@
 // BrokerHeartbeat 0-2, on controller listeners: a broker says that it lives, and what it wants. The controller decides
-// (metadata/controller/sessions.h), and hears when the connection ends.
+// (metadata/controller/broker_sessions.h), and hears when the connection ends.
 #include "weir/protocol/broker_heartbeat.h"
+#include "weir/server/handlers/forwarding.h"
 #include "weir/server/handlers/handlers.h"
-#include "weir/server/handlers/passed_on.h"
 
 namespace weir::server {
 

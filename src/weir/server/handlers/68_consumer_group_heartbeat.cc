@@ -5,7 +5,7 @@
 #include "weir/coordinator/group_coordinator.h"
 #include "weir/protocol/consumer_group_heartbeat.h"
 #include "weir/server/handlers/handlers.h"
-#include "weir/server/member_sight.h"
+#include "weir/server/member_topic_visibility.h"
 
 namespace weir::server {
 namespace {

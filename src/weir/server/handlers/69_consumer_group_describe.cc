@@ -2,7 +2,7 @@
 //   GROUP_ID_NOT_FOUND for classic groups too: clients then ask DescribeGroups. 1 tells which protocol a member speaks.
 #include "weir/coordinator/group_coordinator.h"
 #include "weir/protocol/consumer_group_describe.h"
-#include "weir/server/error_sentence.h"
+#include "weir/server/error_message.h"
 #include "weir/server/handlers/handlers.h"
 #include "weir/server/hidden_topics.h"
 

@@ -2,7 +2,7 @@
 //   GROUP_ID_NOT_FOUND for groups of another kind too.
 #include "weir/coordinator/group_coordinator.h"
 #include "weir/protocol/share_group_describe.h"
-#include "weir/server/error_sentence.h"
+#include "weir/server/error_message.h"
 #include "weir/server/handlers/handlers.h"
 #include "weir/server/hidden_topics.h"
 #include "weir/server/share_request.h"

@@ -3,7 +3,7 @@
 #include "weir/coordinator/group_coordinator.h"
 #include "weir/coordinator/share/persister.h"
 #include "weir/protocol/alter_share_group_offsets.h"
-#include "weir/server/error_sentence.h"
+#include "weir/server/error_message.h"
 #include "weir/server/handlers/handlers.h"
 #include "weir/server/share_request.h"
 

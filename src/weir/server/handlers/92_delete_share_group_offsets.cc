@@ -2,7 +2,7 @@
 //   NON_EMPTY_GROUP, GROUP_ID_NOT_FOUND; UNKNOWN_TOPIC_OR_PARTITION for a topic.
 #include "weir/coordinator/group_coordinator.h"
 #include "weir/protocol/delete_share_group_offsets.h"
-#include "weir/server/error_sentence.h"
+#include "weir/server/error_message.h"
 #include "weir/server/handlers/handlers.h"
 #include "weir/server/share_request.h"
 

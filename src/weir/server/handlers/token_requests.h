@@ -1,7 +1,7 @@
 // What the requests about delegation tokens share: who may make them, and how the controller hears who does.
 #pragma once
 
-#include "weir/metadata/on_behalf.h"
+#include "weir/metadata/envelope.h"
 #include "weir/server/context.h"
 
 namespace weir::server {

@@ -1,4 +1,4 @@
-#include "weir/server/quota/change_quota.h"
+#include "weir/server/quota/mutation_quota.h"
 
 namespace weir::server {
 

@@ -1,5 +1,5 @@
 // Sessions and heartbeats of brokers, in made-up time.
-#include "weir/metadata/controller/sessions.h"
+#include "weir/metadata/controller/broker_sessions.h"
 
 #include "weir/metadata/controller/brokers.h"
 #include "weir/metadata/controller/controller_fixture_test.h"

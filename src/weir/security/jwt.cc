@@ -1,4 +1,4 @@
-#include "weir/security/web_token.h"
+#include "weir/security/jwt.h"
 
 #include <algorithm>
 #include <charconv>

@@ -1,4 +1,4 @@
-#include "weir/metadata/controller/sessions.h"
+#include "weir/metadata/controller/broker_sessions.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "weir/server/nearest_copy.h"
+#include "weir/server/preferred_read_replica.h"
 
 #include <algorithm>
 

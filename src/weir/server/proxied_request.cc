@@ -1,4 +1,4 @@
-#include "weir/server/vouched_call.h"
+#include "weir/server/proxied_request.h"
 
 #include <algorithm>
 #include <array>

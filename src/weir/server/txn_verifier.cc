@@ -1,4 +1,4 @@
-#include "weir/server/admission.h"
+#include "weir/server/txn_verifier.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "weir/server/audit/refuse_all.h"
+#include "weir/server/audit/reject_all.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "weir/metadata/on_behalf.h"
+#include "weir/metadata/envelope.h"
 
 #include "weir/metadata/client_limits.h"
 #include "weir/metadata/controller/tokens.h"
