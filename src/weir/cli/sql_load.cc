@@ -163,7 +163,7 @@ int run_load(const LoadArgs& args) {
   if (args.is_dry_run) return run_node_command(args.node, [&](NodeClient& node) { return preview(node, *request); });
   const bool can_ask = !args.is_confirmed && ::isatty(STDIN_FILENO) == 1 && ::isatty(STDERR_FILENO) == 1;
   // Queries and INSERT rebuild nothing, and have no dry run.
-  if (can_ask && !sql::outline_of(request->sql).asks) {
+  if (can_ask && !sql::outline_of(request->sql).has_query) {
     if (const int code = confirm_rebuild(args.node, *request); code != command::kDone) return code;
   }
   return run_node_command(args.node, [&](NodeClient& node) { return load(node, *request); });

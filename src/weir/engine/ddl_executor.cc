@@ -129,7 +129,7 @@ Task<Result<DdlExecutor::CheckedText>> DdlExecutor::check_text(const std::string
   CheckedText checked{.prepared = std::move(*prepared), .results = {}};
   for (const sql::Prepared& one : is_limited ? seen : checked.prepared) {
     StatementResult& result = checked.results.emplace_back(StatementResult{.tag = one.tag, .text = ""});
-    if (const auto* const answer = std::get_if<sql::Answer>(&one.what)) {
+    if (const auto* const answer = std::get_if<sql::TextResult>(&one.what)) {
       const ObjectWarnings warnings(store_, privileges_, jobs_);
       result.text = co_await told(answer, who);
       result.warning = co_await warnings.text_for(answer, who);
@@ -149,7 +149,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_locked(std::stri
   const std::vector<std::string> creates = options.unit.empty() ? std::vector<std::string>() : sql::outline_of(sql).creates;
   Remainder rest = without_unit(store_.objects(), options.unit, owner, creates);
   WEIR_CO_TRY(CheckedText text, co_await check_text(&sql, &rest, who));
-  const auto only_tells = [](const sql::Prepared& one) { return std::holds_alternative<sql::Answer>(one.what); };
+  const auto only_tells = [](const sql::Prepared& one) { return std::holds_alternative<sql::TextResult>(one.what); };
   if (rest.gone.empty() && std::ranges::all_of(text.prepared, only_tells)) co_return std::move(text.results);
 
   WEIR_CO_TRY(const Owners owners, co_await privileges_.owners_after(&text.prepared, who));
@@ -212,7 +212,7 @@ Task<void> DdlExecutor::restart_resumed(const std::vector<sql::Prepared>* prepar
   }
 }
 
-Task<std::string> DdlExecutor::told(const sql::Answer* answer, const auth::Caller* who) {
+Task<std::string> DdlExecutor::told(const sql::TextResult* answer, const auth::Caller* who) {
   const RunningJob* const job = answer->about.empty() ? nullptr : jobs_.serving(answer->about);
   if (job == nullptr || (!job->is_paused() && job->is_open())) co_return answer->text;
   const Error failure = jobs_.status(answer->about).failure.value_or(Error(ErrorCode::kUnavailable));

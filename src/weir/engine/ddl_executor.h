@@ -43,7 +43,7 @@ class DdlExecutor {
   Task<void> hide_changes(std::vector<ObjectChange>* changes, const auth::Caller* who);
   Task<void> restart_resumed(const std::vector<sql::Prepared>* prepared);
   // The text of SHOW or EXPLAIN, after a comment if the object is paused.
-  Task<std::string> told(const sql::Answer* answer, const auth::Caller* who);
+  Task<std::string> told(const sql::TextResult* answer, const auth::Caller* who);
   // Creates the missing topics of new tables and sinks.
   Task<Result<void>> make_topics(CheckedText* text);
 

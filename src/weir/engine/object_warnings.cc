@@ -39,7 +39,7 @@ Task<std::string> ObjectWarnings::text(std::vector<WarningSubject> subjects, con
   co_return warning;
 }
 
-Task<std::string> ObjectWarnings::text_for(const sql::Answer* shown, const auth::Caller* who) const {
+Task<std::string> ObjectWarnings::text_for(const sql::TextResult* shown, const auth::Caller* who) const {
   std::vector<WarningSubject> subjects;
   if (!shown->about.empty()) subjects.push_back(subject(shown->about));
   for (const std::string& name : shown->listed) subjects.push_back(subject(name));

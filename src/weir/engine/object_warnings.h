@@ -26,7 +26,7 @@ class ObjectWarnings {
   // All of them, one per line.
   Task<std::string> text(std::vector<WarningSubject> subjects, const auth::Caller* who) const;
   // For the objects that a SHOW statement shows or lists.
-  Task<std::string> text_for(const sql::Answer* shown, const auth::Caller* who) const;
+  Task<std::string> text_for(const sql::TextResult* shown, const auth::Caller* who) const;
 
  private:
   const ObjectStore& store_;

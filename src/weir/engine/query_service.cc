@@ -91,7 +91,7 @@ Task<Result<Described>> QueryService::describe(std::string sql, std::vector<colu
   const sql::Prepared& last = prepared.back();
   if (const auto* const question = std::get_if<sql::SelectRows>(&last.what)) {
     described.columns = columns_of(*question);
-  } else if (std::holds_alternative<sql::Answer>(last.what)) {
+  } else if (std::holds_alternative<sql::TextResult>(last.what)) {
     described.columns = text_columns(last.tag);
   }
   co_return described;
@@ -143,7 +143,7 @@ Task<Result<Questions>> QueryService::questions_of(std::string sql, const auth::
   questions.request = request != nullptr ? std::move(request) : std::make_shared<Request>();
   questions.request->caller = *who;
   const sql::Outline outline = sql::outline_of(sql);
-  if (!outline.asks) co_return questions;
+  if (!outline.has_query) co_return questions;
   questions.text = sql;
   questions.who = *who;
   sql::Catalog catalog = co_await privileges_.catalog_for(who);
@@ -158,7 +158,7 @@ Task<Result<Questions>> QueryService::questions_of(std::string sql, const auth::
   }
   const auto asks = [](const sql::Prepared& one) {
     return std::holds_alternative<sql::SelectRows>(one.what) || std::holds_alternative<sql::InsertRows>(one.what) ||
-           std::holds_alternative<sql::Answer>(one.what);
+           std::holds_alternative<sql::TextResult>(one.what);
   };
   if (privileges_.is_limited(*who) || !who->who.is_anonymous())
     questions.known = std::make_shared<const sql::Catalog>(std::move(catalog));
@@ -179,7 +179,8 @@ Task<Result<void>> QueryService::check_read_only(std::string_view sql, const Que
     WEIR_CO_TRY(definitions, co_await names_.prepare(sql, &catalog, who));
   }
   for (const sql::Prepared& statement : questions->asked.empty() ? definitions : questions->asked) {
-    if (std::holds_alternative<sql::SelectRows>(statement.what) || std::holds_alternative<sql::Answer>(statement.what)) continue;
+    if (std::holds_alternative<sql::SelectRows>(statement.what) || std::holds_alternative<sql::TextResult>(statement.what))
+      continue;
     co_return fail(SqlState::kReadOnlySqlTransaction, fmt::format("cannot execute {} in a read-only transaction", statement.tag));
   }
   co_return Result<void>();
@@ -193,7 +194,7 @@ Task<Result<std::vector<StatementResult>>> QueryService::answer_all(const Questi
   for (const sql::Prepared& asked : questions->asked) {
     WEIR_CO_CHECK(control.check());
     StatementResult& result = answers.emplace_back(StatementResult{.tag = asked.tag, .text = ""});
-    if (const auto* const text = std::get_if<sql::Answer>(&asked.what)) {
+    if (const auto* const text = std::get_if<sql::TextResult>(&asked.what)) {
       result.text = text->text;
       result.warning = co_await warnings_.text_for(text, &questions->who);
       continue;

@@ -59,9 +59,9 @@ Result<size_t> parameter_number(std::string_view text, const Token& parameter, s
   const std::string_view written = text.substr(parameter.at.begin, parameter.at.end - parameter.at.begin);
   std::from_chars(written.data() + 1, written.data() + written.size(), number);
   if (number >= 1 && number <= most) return number;
-  return sql::SourceText(text).refuse(parameter.at, SqlState::kUndefinedParameter,
-                                      fmt::format("there is no parameter {}", written),
-                                      fmt::format("parameters are numbered from $1 to ${}", kParametersMax));
+  return sql::SourceText(text).error_at(parameter.at, SqlState::kUndefinedParameter,
+                                        fmt::format("there is no parameter {}", written),
+                                        fmt::format("parameters are numbered from $1 to ${}", kParametersMax));
 }
 
 }  // namespace
@@ -78,7 +78,7 @@ std::optional<ScriptStatement> Script::next() {
     const bool may_be_malformed = !is_first && end == text_.size();
     const std::vector<Token> tokens = may_be_malformed ? sql::tokens_of(text) : first_tokens(text);
     if (tokens.front().kind == TokenKind::kEnd) continue;
-    const bool is_malformed = may_be_malformed && tokens.back().kind == TokenKind::kBad;
+    const bool is_malformed = may_be_malformed && tokens.back().kind == TokenKind::kError;
     return ScriptStatement{text.substr(tokens.front().at.begin), is_malformed ? StatementKind::kOther : kind_of(tokens)};
   }
 }

@@ -63,12 +63,12 @@ Result<std::vector<std::string_view>> TokenReader::parenthesised_list() {
 }
 
 std::unexpected<Error> TokenReader::reject(SqlState state, std::string_view summary, std::string_view hint) const {
-  return sql::SourceText(text_).refuse(peek().at, state, summary, hint);
+  return sql::SourceText(text_).error_at(peek().at, state, summary, hint);
 }
 
 std::unexpected<Error> TokenReader::unexpected(std::string_view expected) const {
   const sql::Token& next = peek();
-  if (next.kind == sql::TokenKind::kBad) return reject(next.state, next.text, next.hint);
+  if (next.kind == sql::TokenKind::kError) return reject(next.state, next.text, next.hint);
   constexpr size_t kShownBytesMax = 80;
   const size_t size = next.at.end - next.at.begin;
   const std::string summary = next.kind == sql::TokenKind::kEnd ? "syntax error at end of input"

@@ -22,7 +22,9 @@ std::string_view name_of(ObjectKind kind) {
   WEIR_UNREACHABLE(static_cast<int>(kind));
 }
 
-std::string a_kind(ObjectKind kind) { return (kind == ObjectKind::kAlert ? "an " : "a ") + std::string(name_of(kind)); }
+std::string kind_with_article(ObjectKind kind) {
+  return (kind == ObjectKind::kAlert ? "an " : "a ") + std::string(name_of(kind));
+}
 
 ObjectPtr Catalog::find(std::string_view name) const {
   const auto found = objects_.find(name);

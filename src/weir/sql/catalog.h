@@ -14,13 +14,13 @@
 namespace weir::sql {
 
 enum class ObjectKind : uint8_t { kSource, kTable, kView, kMaterializedView, kAlert, kSink, kSystemTable };
-std::string_view name_of(ObjectKind kind);  // "materialized view"
-std::string a_kind(ObjectKind kind);        // "an alert"
+std::string_view name_of(ObjectKind kind);       // "materialized view"
+std::string kind_with_article(ObjectKind kind);  // "an alert"
 
 // What INSERT must know of a table's columns, by their numbers.
-struct TableRules {
-  std::vector<bool> required;          // NOT NULL
-  std::vector<std::string> otherwise;  // DEFAULT: the expression as typed; empty: NULL
+struct TableConstraints {
+  std::vector<bool> required;         // NOT NULL
+  std::vector<std::string> defaults;  // DEFAULT: the expression as typed; empty: NULL
 };
 
 struct Object {
@@ -33,10 +33,10 @@ struct Object {
   size_t hidden = 0;                // of a system table: columns at the end that * leaves out
   std::vector<size_t> key;          // of a materialized view, and of a table with a PRIMARY KEY
   std::vector<size_t> event_times;  // columns that go with event time, so that windows can be made of them
-  std::shared_ptr<const TableRules> table = {};
+  std::shared_ptr<const TableConstraints> table = {};
   std::string topic = {};               // of a source, a table, a sink
   bool has_key = false;                 // `key` tells its rows apart, though it may be empty: there is one row then
-  bool only_adds = false;               // no row of it ever changes or goes
+  bool is_append_only = false;          // no row of it ever changes or goes
   bool has_ambiguous_null_key = false;  // see Query
 };
 using ObjectPtr = std::shared_ptr<const Object>;

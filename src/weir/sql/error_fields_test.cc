@@ -126,7 +126,7 @@ TEST(SqlErrorFields, size_is_checked_before_lexing) {
   const std::string large = "SELECT " + std::string(kTextBytesMax, ',');
   EXPECT_EQ(tokens_of(large).size(), 1U);
   EXPECT_EQ(rejection_of(large).sql_state(), SqlState::kProgramLimitExceeded);
-  EXPECT_FALSE(outline_of(large).asks);
+  EXPECT_FALSE(outline_of(large).has_query);
   EXPECT_TRUE(first_token(large).is_word("select"));
 
   const std::string first = "SELECT ';' /* ; */ -- ;\r";

@@ -73,7 +73,7 @@ TEST(SqlManual, errors_and_plans_look_like_this) {
   for (const ManualExample& example : examples("explain")) {
     const auto prepared = prepare("EXPLAIN " + example.text, catalog);
     ASSERT_TRUE(prepared) << prepared.error().message();
-    EXPECT_EQ(std::get<Answer>(prepared->front().what).text, example.shown);
+    EXPECT_EQ(std::get<TextResult>(prepared->front().what).text, example.shown);
   }
 }
 

@@ -16,7 +16,7 @@ namespace weir::sql {
 
 namespace {
 
-constexpr size_t kAnswersMax = size_t{16} << 20;  // of one text together
+constexpr size_t kTextResultBytesMax = size_t{16} << 20;  // of one text together
 
 std::string column_names(const columnar::Schema& schema, const std::vector<size_t>& columns) {
   std::string names;
@@ -25,46 +25,47 @@ std::string column_names(const columnar::Schema& schema, const std::vector<size_
 }
 
 // Nothing between the source and the view makes fewer rows of many.
-bool keeps_all(const PlanNode& plan) {
+bool retains_every_row(const PlanNode& plan) {
   if (plan.inputs.empty()) return plan.kind == PlanNode::Kind::kSource;
   const bool makes_fewer = plan.kind == PlanNode::Kind::kGroup || plan.kind == PlanNode::Kind::kLatest ||
                            (plan.kind == PlanNode::Kind::kRank && plan.first);
-  return !makes_fewer && std::ranges::all_of(plan.inputs, [](const streams::PlanPtr& input) { return keeps_all(*input); });
+  return !makes_fewer &&
+         std::ranges::all_of(plan.inputs, [](const streams::PlanPtr& input) { return retains_every_row(*input); });
 }
 
 // "order: price DESC, name; first 10"
-std::string rows_text(const SelectRows& question) {
+std::string rows_text(const SelectRows& query) {
   std::string text;
-  for (const SelectRows::Order& by : question.order) {
-    if (!question.is_ordered) break;
-    text += fmt::format("{}{}{}", text.empty() ? "order: " : ", ", question.plan->schema->fields[by.column].name,
+  for (const SelectRows::Order& by : query.order) {
+    if (!query.is_ordered) break;
+    text += fmt::format("{}{}{}", text.empty() ? "order: " : ", ", query.plan->schema->fields[by.column].name,
                         by.order.is_descending ? " DESC" : "");
   }
-  if (question.limit) text += fmt::format("{}first {}", text.empty() ? "" : "; ", *question.limit);
+  if (query.limit) text += fmt::format("{}first {}", text.empty() ? "" : "; ", *query.limit);
   return text.empty() ? text : text + "\n";
 }
 
 std::string time_text(int64_t us) { return columnar::interval_text({.microseconds = us}); }
 
 // EXPLAIN SELECT tells of a view; what cannot be one is asked once: it has an order, or reads a topic by its name.
-bool takes_as_question(Statement& statement) {
+bool convert_to_ad_hoc(Statement& statement) {
   auto* const view = std::get_if<CreateViewStatement>(&statement.what);
   if (view == nullptr || !view->name.text.empty()) return false;
-  SelectStatement question{std::move(view->query)};
-  statement.what = std::move(question);
+  SelectStatement query{std::move(view->query)};
+  statement.what = std::move(query);
   return true;
 }
 
 // Null unless it is a CREATE statement.
-const Word* created_name(const Statement& statement) {
-  const auto name_in = [](const auto& what) -> const Word* {
+const Identifier* created_name(const Statement& statement) {
+  const auto name_in = [](const auto& what) -> const Identifier* {
     if constexpr (requires { what.creation; }) return &what.name;
     return nullptr;
   };
   return statement.is_explained ? nullptr : std::visit(name_in, statement.what);
 }
 
-Result<void> apply(const Context& context, const Prepared& prepared, Catalog& catalog) {
+Result<void> apply(const StatementContext& context, const Prepared& prepared, Catalog& catalog) {
   if (prepared.is_skipped) return {};
   if (const auto* drop = std::get_if<DropObjects>(&prepared.what)) {
     for (const std::string& name : drop->names) catalog.remove(name);
@@ -85,19 +86,19 @@ Outline outline_of(std::string_view text) {
   for (;;) {
     const Result<std::optional<Statement>> statement = parser.next();
     if (!statement || !*statement) break;
-    if (const Word* const name = created_name(**statement)) outline.creates.push_back(name->text);
+    if (const Identifier* const name = created_name(**statement)) outline.creates.push_back(name->text);
     const auto* const shown = std::get_if<ShowStatement>(&(*statement)->what);
-    outline.asks = outline.asks || std::holds_alternative<SelectStatement>((*statement)->what) ||
-                   std::holds_alternative<InsertStatement>((*statement)->what) ||
-                   std::holds_alternative<UpdateStatement>((*statement)->what) ||
-                   ((*statement)->is_explained && !parser.topics().empty()) ||
-                   (shown != nullptr && shown->name.text.starts_with(kTopicsSchema));
+    outline.has_query = outline.has_query || std::holds_alternative<SelectStatement>((*statement)->what) ||
+                        std::holds_alternative<InsertStatement>((*statement)->what) ||
+                        std::holds_alternative<UpdateStatement>((*statement)->what) ||
+                        ((*statement)->is_explained && !parser.topics().empty()) ||
+                        (shown != nullptr && shown->name.text.starts_with(kTopicsSchema));
   }
   outline.topics = parser.topics();
   return outline;
 }
 
-std::string explained(const Prepared& prepared) {
+std::string explain_text(const Prepared& prepared) {
   if (const auto* source = std::get_if<CreateSource>(&prepared.what)) {
     const streams::SourceDefinition& is = source->source;
     const std::string time = is.time_column ? is.schema->fields[*is.time_column].name : "_timestamp";
@@ -110,11 +111,10 @@ std::string explained(const Prepared& prepared) {
                        time_text(is.delay_us));
   }
   if (const auto* view = std::get_if<CreateView>(&prepared.what)) return streams::text_of(*view->object->plan);
-  if (const auto* question = std::get_if<SelectRows>(&prepared.what))
-    return streams::text_of(*question->plan) + rows_text(*question);
+  if (const auto* query = std::get_if<SelectRows>(&prepared.what)) return streams::text_of(*query->plan) + rows_text(*query);
   if (const auto* view = std::get_if<CreateMaterializedView>(&prepared.what)) {
     const std::string key = column_names(*view->view.plan->schema, view->view.key);
-    const std::string_view growth = keeps_all(*view->view.plan) ? "every row is kept, for ever\n" : "";
+    const std::string_view growth = retains_every_row(*view->view.plan) ? "every row is kept, for ever\n" : "";
     return streams::text_of(*view->view.plan) + (key.empty() ? "" : fmt::format("key: {}\n", key)) + std::string(growth);
   }
   if (const auto* sink = std::get_if<CreateSink>(&prepared.what)) {
@@ -146,28 +146,28 @@ Result<std::vector<Prepared>> prepare(std::string_view text, Catalog& catalog, s
   Parser parser(source);
   Catalog after = catalog;
   std::vector<Prepared> all;
-  size_t answered = 0;
+  size_t result_bytes = 0;
   while (true) {
     WEIR_TRY(std::optional<Statement> statement, parser.next());
     if (!statement) break;
     budget.begin_statement(statement->at.end - statement->at.begin);
     const columnar::FoldingScope folding(is_bounded ? std::optional(kFoldedBytesMax) : std::nullopt);
-    const Context context{source, after, statement->at};
+    const StatementContext context{source, after, statement->at};
     const auto bind = [&] {
       return std::visit([&](const auto& what) { return bind_statement(context, what); }, statement->what);
     };
     Result<Prepared> bound = bind();
-    if (!bound && statement->is_explained && takes_as_question(*statement)) bound = bind();
+    if (!bound && statement->is_explained && convert_to_ad_hoc(*statement)) bound = bind();
     if (!bound) return fail(bound.error());
     Prepared prepared = std::move(*bound);
     if (const ObjectPtr object = object_of(prepared); object != nullptr && !prepared.is_skipped) prepared.reads = object->reads;
     if (statement->is_explained) {
-      prepared = Prepared{"EXPLAIN", Answer{format_explain(prepared, statement->explain)}, false, std::move(prepared.reads)};
+      prepared = Prepared{"EXPLAIN", TextResult{format_explain(prepared, statement->explain)}, false, std::move(prepared.reads)};
     }
-    if (const auto* answer = std::get_if<Answer>(&prepared.what)) answered += answer->text.size();
-    if (answered > kAnswersMax)
-      return source.refuse(statement->at, SqlState::kProgramLimitExceeded,
-                           fmt::format("the answers are longer than {} MiB", kAnswersMax >> 20), "ask one by one");
+    if (const auto* result = std::get_if<TextResult>(&prepared.what)) result_bytes += result->text.size();
+    if (result_bytes > kTextResultBytesMax)
+      return source.error_at(statement->at, SqlState::kProgramLimitExceeded,
+                             fmt::format("the answers are longer than {} MiB", kTextResultBytesMax >> 20), "ask one by one");
     WEIR_CHECK(apply(context, prepared, after));
     all.push_back(std::move(prepared));
   }

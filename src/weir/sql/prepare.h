@@ -88,7 +88,7 @@ struct InsertRows {
   std::optional<SelectRows> query = {};
   std::vector<columnar::ExpressionPtr> columns = {};
 };
-struct Answer {  // EXPLAIN, SHOW
+struct TextResult {  // EXPLAIN, SHOW
   std::string text;
   std::string about = {};                // of SHOW CREATE: the object
   std::vector<std::string> listed = {};  // of SHOW VIEWS and the like: the objects
@@ -96,7 +96,7 @@ struct Answer {  // EXPLAIN, SHOW
 
 struct Prepared {
   std::string tag;  // as PostgreSQL says it: "CREATE SOURCE", "DROP VIEW", "EXPLAIN"
-  std::variant<SelectRows, CreateSource, CreateView, CreateMaterializedView, CreateAlert, DropObjects, Answer, InsertRows,
+  std::variant<SelectRows, CreateSource, CreateView, CreateMaterializedView, CreateAlert, DropObjects, TextResult, InsertRows,
                CreateSink, ChangeOwner, SetPaused>
       what;
   bool is_skipped = false;              // IF NOT EXISTS, IF EXISTS: there is nothing to do
@@ -105,7 +105,7 @@ struct Prepared {
 
 // What a text is about, before anything is known of what it names; as far as it can be read.
 struct Outline {
-  bool asks = false;                      // there is a SELECT or an INSERT by itself, or a topic that is described
+  bool has_query = false;                 // there is a SELECT or an INSERT by itself, or a topic that is described
   std::vector<std::string> topics;        // relations that stand for topics: "topics.shop"
   std::vector<std::string> creates = {};  // the names in its CREATE statements
 };

@@ -107,13 +107,13 @@ TEST(SqlAlerts, rows_are_told_apart) {
 // Property: a query that is asked once may be ordered by what it shows, by a number of a column, and by what it does not show.
 TEST(SqlQueries, order_and_limits) {
   Catalog catalog = shop();
-  const auto ask = [&](std::string_view text) {
+  const auto prepare_query = [&](std::string_view text) {
     const auto prepared = prepare(text, catalog);
     EXPECT_TRUE(prepared) << prepared.error().message();
     return std::get<SelectRows>(prepared->front().what);
   };
   const SelectRows rows =
-      ask("SELECT user_id, event AS e, event AS e FROM events ORDER BY e DESC, 1, price * 2 LIMIT 3 OFFSET 1 + 1");
+      prepare_query("SELECT user_id, event AS e, event AS e FROM events ORDER BY e DESC, 1, price * 2 LIMIT 3 OFFSET 1 + 1");
   EXPECT_EQ(rows.names, (std::vector<std::string>{"user_id", "e", "e"}));
   ASSERT_EQ(rows.order.size(), 3u);
   EXPECT_EQ(rows.order[0], (SelectRows::Order{1, {.is_descending = true, .has_nulls_first = true}}));
@@ -121,8 +121,8 @@ TEST(SqlQueries, order_and_limits) {
   EXPECT_EQ(rows.order[2], (SelectRows::Order{3, {}}));
   EXPECT_EQ(rows.limit, 3u);
   EXPECT_EQ(rows.offset, 2u);
-  EXPECT_FALSE(ask("SELECT 1 LIMIT ALL").limit.has_value());
-  EXPECT_EQ(ask("SELECT event, count(*) FROM events GROUP BY event ORDER BY count(*)").order.front().column, 2u);
+  EXPECT_FALSE(prepare_query("SELECT 1 LIMIT ALL").limit.has_value());
+  EXPECT_EQ(prepare_query("SELECT event, count(*) FROM events GROUP BY event ORDER BY count(*)").order.front().column, 2u);
 }
 
 // Property: records come as they lie in their topic, unless the query says otherwise. Fails when rows are sorted by their values,
@@ -170,11 +170,11 @@ TEST(SqlQueries, conditions_on_a_topic_s_columns_say_which_part_is_read) {
 TEST(SqlQueries, topics_are_found_before_anything_is_known_of_them) {
   const Outline inner = outline_of("WITH a AS (SELECT * FROM topics.shop.events) SELECT * FROM a, topics.\"My-topic\"");
   EXPECT_THAT(inner.topics, ElementsAre("topics.shop.events", "topics.My-topic"));
-  EXPECT_TRUE(outline_of("SELECT 1 FROM (SELECT * FROM topics.\"My-topic\") AS x").asks);
-  EXPECT_TRUE(outline_of("SHOW CREATE SOURCE topics.a").asks);
-  EXPECT_TRUE(outline_of("EXPLAIN SELECT x FROM topics.a").asks);
-  EXPECT_FALSE(outline_of("CREATE VIEW v AS SELECT * FROM topics.a").asks);
-  EXPECT_FALSE(outline_of("SHOW SOURCES").asks);
+  EXPECT_TRUE(outline_of("SELECT 1 FROM (SELECT * FROM topics.\"My-topic\") AS x").has_query);
+  EXPECT_TRUE(outline_of("SHOW CREATE SOURCE topics.a").has_query);
+  EXPECT_TRUE(outline_of("EXPLAIN SELECT x FROM topics.a").has_query);
+  EXPECT_FALSE(outline_of("CREATE VIEW v AS SELECT * FROM topics.a").has_query);
+  EXPECT_FALSE(outline_of("SHOW SOURCES").has_query);
 }
 
 // Property: a parameter has the type that its use gives it, as in PostgreSQL: drivers send it in that type's binary form.

@@ -16,12 +16,12 @@ using namespace weir;
 const sql::Catalog& known_objects() {
   static const sql::Catalog known = [] {
     sql::Catalog catalog;
-    const auto made = sql::prepare(
+    const auto result = sql::prepare(
         "CREATE SOURCE s (a int, b text, c numeric(10,2), d timestamptz, e boolean, f jsonb, g float8, WATERMARK FOR d AS d) "
         "WITH (topic = 's');"
         "CREATE MATERIALIZED VIEW m AS SELECT a, count(*) AS n FROM s GROUP BY a; CREATE VIEW v AS SELECT * FROM m WHERE n > 1;",
         catalog);
-    WEIR_ASSERT(made.has_value(), made.error().message());
+    WEIR_ASSERT(result.has_value(), result.error().message());
     return catalog;
   }();
   return known;

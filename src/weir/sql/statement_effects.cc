@@ -19,9 +19,9 @@ bool calls_function_with_effect(const Token& name, const Token& next) {
 }
 
 // Null for a statement that is not a CREATE.
-const Word* name_created_by(const Statement& statement) {
+const Identifier* name_created_by(const Statement& statement) {
   return std::visit(
-      [](const auto& what) -> const Word* {
+      [](const auto& what) -> const Identifier* {
         if constexpr (requires { what.creation; })
           return &what.name;
         else
@@ -39,8 +39,8 @@ bool only_reads(const Statement& statement) {
 bool is_shared_declaration(const Statement& statement) {
   const auto* const source = std::get_if<CreateSourceStatement>(&statement.what);
   const auto* const table = std::get_if<CreateTableStatement>(&statement.what);
-  return (source != nullptr && source->creation == Creation::kUnlessExists) ||
-         (table != nullptr && table->creation == Creation::kUnlessExists);
+  return (source != nullptr && source->creation == CreateMode::kIfNotExists) ||
+         (table != nullptr && table->creation == CreateMode::kIfNotExists);
 }
 
 }  // namespace
@@ -53,14 +53,14 @@ Result<void> require_read_only(std::string_view text) {
     WEIR_TRY(const std::optional<Statement> statement, parser.next());
     if (!statement) break;
     if (only_reads(*statement)) continue;
-    return source.refuse(statement->at, SqlState::kReadOnlySqlTransaction,
-                         "cannot execute this statement in a read-only request");
+    return source.error_at(statement->at, SqlState::kReadOnlySqlTransaction,
+                           "cannot execute this statement in a read-only request");
   }
   const std::vector<Token> tokens = tokens_of(text);
   const auto call = std::ranges::adjacent_find(tokens, calls_function_with_effect);
   if (call == tokens.end()) return {};
-  return source.refuse(call->at, SqlState::kReadOnlySqlTransaction,
-                       fmt::format("cannot execute {}() in a read-only request", call->text));
+  return source.error_at(call->at, SqlState::kReadOnlySqlTransaction,
+                         fmt::format("cannot execute {}() in a read-only request", call->text));
 }
 
 std::vector<std::string> defined_names(std::string_view text) {
@@ -72,7 +72,7 @@ std::vector<std::string> defined_names(std::string_view text) {
     const Result<std::optional<Statement>> next = parser.next();
     if (!next || !*next) return names;
     const Statement& statement = **next;
-    const Word* const name = name_created_by(statement);
+    const Identifier* const name = name_created_by(statement);
     if (name != nullptr && !statement.is_explained && !is_shared_declaration(statement)) names.push_back(name->text);
   }
 }

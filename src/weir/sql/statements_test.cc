@@ -131,7 +131,7 @@ TEST(SqlStatements, text_as_editors_write_it) {
   ASSERT_TRUE(prepared) << prepared.error().message();
   ASSERT_EQ(prepared->size(), 2U);
   EXPECT_EQ(catalog.find("a")->text, "CREATE VIEW a AS SELECT product FROM events");
-  EXPECT_EQ(std::get<Answer>((*prepared)[1].what).text, "a\nbig\ncarts\n");
+  EXPECT_EQ(std::get<TextResult>((*prepared)[1].what).text, "a\nbig\ncarts\n");
   EXPECT_EQ(
       error("\r\n\r\nSHOW VEWS", catalog),
       "syntax error at \"VEWS\"\nline 3: SHOW VEWS\n             ^ expected SOURCES, TABLES, VIEWS, MATERIALIZED VIEWS, SINKS, "

@@ -14,7 +14,7 @@ using columnar::Aggregate;
 using columnar::SortKey;
 using columnar::TypeKind;
 
-constexpr std::string_view kComposed[] = {
+constexpr std::string_view kCompositeAggregates[] = {
     "array_agg",  "string_agg",     "json_agg", "jsonb_agg",  "json_object_agg", "jsonb_object_agg", "stddev",    "stddev_samp",
     "stddev_pop", "variance",       "var_samp", "var_pop",    "percentile_cont", "percentile_disc",  "mode",      "any_value",
     "bit_and",    "bit_or",         "bit_xor",  "corr",       "covar_pop",       "covar_samp",       "regr_avgx", "regr_avgy",
@@ -26,25 +26,25 @@ ExpressionPtr number(int64_t value) { return columnar::make_literal({{TypeKind::
 }  // namespace
 
 bool is_aggregate_name(std::string_view name) {
-  if (std::ranges::find(kComposed, name) != std::end(kComposed)) return true;
+  if (std::ranges::find(kCompositeAggregates, name) != std::end(kCompositeAggregates)) return true;
   const Result<Aggregate> probe = columnar::make_aggregate(name, nullptr, false, nullptr);
   return probe || probe.error().code() != ErrorCode::kNotFound;
 }
 
-Result<void> Binder::check_aggregate(const Term& term) const {
-  const Word& name = term.words[0];
+Result<void> Binder::check_aggregate(const Expr& expr) const {
+  const Identifier& name = expr.words[0];
   if (in_aggregate_)
-    return text_.refuse(name.at, SqlState::kGroupingError, "aggregates cannot stand in one another",
-                        "make a view of the inner one");
+    return text_.error_at(name.at, SqlState::kGroupingError, "aggregates cannot stand in one another",
+                          "make a view of the inner one");
   if (grouping_ == nullptr) {
-    return text_.refuse(name.at, SqlState::kGroupingError, fmt::format("aggregate functions are not allowed in {}", place_),
-                        place_ == "WHERE" ? "write the condition in HAVING" : "");
+    return text_.error_at(name.at, SqlState::kGroupingError, fmt::format("aggregate functions are not allowed in {}", clause_),
+                          clause_ == "WHERE" ? "write the condition in HAVING" : "");
   }
   return {};
 }
 
-Result<ExpressionPtr> Binder::add_aggregate(const Term& term, Result<Aggregate> one) {
-  if (!one) return text_.refuse(term.words[0].at, one.error());
+Result<ExpressionPtr> Binder::add_aggregate(const Expr& expr, Result<Aggregate> one) {
+  if (!one) return text_.error_at(expr.words[0].at, one.error());
   // In SQL, an aggregate of outer columns alone belongs to the outer query.
   std::vector<size_t> read;
   if (one->argument != nullptr) one->argument->collect_columns(read);
@@ -53,10 +53,10 @@ Result<ExpressionPtr> Binder::add_aggregate(const Term& term, Result<Aggregate> 
     return std::ranges::any_of(scope_.columns,
                                [&](const ScopeColumn& known) { return known.column == column && known.is_outer; });
   };
-  if (!read.empty() && std::ranges::all_of(read, is_outer) && !keeps_first_plan()) {
-    return text_.refuse(term.words[0].at, SqlState::kFeatureNotSupported,
-                        "an aggregate of the outer query's columns is not supported in a subquery",
-                        "compute it in a subquery in FROM");
+  if (!read.empty() && std::ranges::all_of(read, is_outer) && !is_planner_v1()) {
+    return text_.error_at(expr.words[0].at, SqlState::kFeatureNotSupported,
+                          "an aggregate of the outer query's columns is not supported in a subquery",
+                          "compute it in a subquery in FROM");
   }
   // What is asked for twice is counted once.
   const size_t key_count = grouping_->keys.size();
@@ -66,118 +66,118 @@ Result<ExpressionPtr> Binder::add_aggregate(const Term& term, Result<Aggregate> 
   return columnar::make_column(scope_.schema->fields.size() + place->second, type, place->first);
 }
 
-Result<ExpressionPtr> Binder::aggregate(const Term& term) {
-  WEIR_CHECK(check_aggregate(term));
-  const Word& name = term.words[0];
+Result<ExpressionPtr> Binder::aggregate(const Expr& expr) {
+  WEIR_CHECK(check_aggregate(expr));
+  const Identifier& name = expr.words[0];
   in_aggregate_ = true;
-  const bool is_composed = std::ranges::find(kComposed, name.text) != std::end(kComposed);
-  Result<ExpressionPtr> made = fail(ErrorCode::kInvalidArgument);
-  if (is_composed) {
-    made = composed(term);
+  const bool is_composite = std::ranges::find(kCompositeAggregates, name.text) != std::end(kCompositeAggregates);
+  Result<ExpressionPtr> result = fail(ErrorCode::kInvalidArgument);
+  if (is_composite) {
+    result = composite_aggregate(expr);
   } else {
-    Result<Aggregate> one = aggregate_of(term);
-    made = one ? add_aggregate(term, std::move(one)) : fail(one.error());
+    Result<Aggregate> one = aggregate_of(expr);
+    result = one ? add_aggregate(expr, std::move(one)) : fail(one.error());
   }
   in_aggregate_ = false;
-  return made;
+  return result;
 }
 
-Result<Aggregate> Binder::aggregate_of(const Term& term) {
-  const Word& name = term.words[0];
-  if (term.operands.size() > 1 || (term.operands.empty() && !term.has_first)) {
-    const bool lacks_star = name.text == "count" && term.operands.empty();
-    return text_.refuse(name.at, lacks_star ? SqlState::kWrongObjectType : SqlState::kUndefinedFunction,
-                        fmt::format("{} takes one argument", name.text),
-                        name.text == "count" ? "write count(*) to count rows" : "");
+Result<Aggregate> Binder::aggregate_of(const Expr& expr) {
+  const Identifier& name = expr.words[0];
+  if (expr.operands.size() > 1 || (expr.operands.empty() && !expr.has_first)) {
+    const bool lacks_star = name.text == "count" && expr.operands.empty();
+    return text_.error_at(name.at, lacks_star ? SqlState::kWrongObjectType : SqlState::kUndefinedFunction,
+                          fmt::format("{} takes one argument", name.text),
+                          name.text == "count" ? "write count(*) to count rows" : "");
   }
   ExpressionPtr argument;
-  if (!term.has_first) {
-    WEIR_TRY(argument, bind(*term.operands[0]));
+  if (!expr.has_first) {
+    WEIR_TRY(argument, bind(*expr.operands[0]));
   }
   ExpressionPtr filter;
-  if (term.filter != nullptr) {
-    WEIR_TRY(filter, bind(*term.filter));
+  if (expr.filter != nullptr) {
+    WEIR_TRY(filter, bind(*expr.filter));
   }
   if (name.text == "array_agg" && argument != nullptr) {
-    WEIR_TRY(std::vector<SortKey> by, order(term.order));
-    Result<Aggregate> made = columnar::make_collection(std::move(argument), std::move(by), term.is_distinct, std::move(filter));
-    if (!made) return text_.refuse(name.at, made.error());
-    return made;
+    WEIR_TRY(std::vector<SortKey> by, order(expr.order));
+    Result<Aggregate> result = columnar::make_collection(std::move(argument), std::move(by), expr.is_distinct, std::move(filter));
+    if (!result) return text_.error_at(name.at, result.error());
+    return result;
   }
-  Result<Aggregate> made = columnar::make_aggregate(name.text, std::move(argument), term.is_distinct, std::move(filter));
-  if (!made) return text_.refuse(name.at, made.error());
-  return made;
+  Result<Aggregate> result = columnar::make_aggregate(name.text, std::move(argument), expr.is_distinct, std::move(filter));
+  if (!result) return text_.error_at(name.at, result.error());
+  return result;
 }
 
 // An array of all values of the group.
-Result<ExpressionPtr> Binder::collected(const Term& term, ExpressionPtr value, std::vector<SortKey> order, bool has_nulls) {
+Result<ExpressionPtr> Binder::collect_values(const Expr& expr, ExpressionPtr value, std::vector<SortKey> order, bool has_nulls) {
   ExpressionPtr filter;
-  if (term.filter != nullptr) {
-    WEIR_TRY(filter, bind(*term.filter));
+  if (expr.filter != nullptr) {
+    WEIR_TRY(filter, bind(*expr.filter));
   }
   if (!has_nulls) {
-    WEIR_TRY(ExpressionPtr is_there, columnar::make_call("is not null", {value}));
+    WEIR_TRY(ExpressionPtr is_present, columnar::make_call("is not null", {value}));
     if (filter != nullptr) {
-      WEIR_TRY(filter, columnar::make_call("and", {std::move(filter), std::move(is_there)}));
+      WEIR_TRY(filter, columnar::make_call("and", {std::move(filter), std::move(is_present)}));
     } else {
-      filter = std::move(is_there);
+      filter = std::move(is_present);
     }
   }
-  return add_aggregate(term, columnar::make_collection(std::move(value), std::move(order), term.is_distinct, std::move(filter)));
+  return add_aggregate(expr, columnar::make_collection(std::move(value), std::move(order), expr.is_distinct, std::move(filter)));
 }
 
-Result<ExpressionPtr> Binder::composed(const Term& term) {
-  const std::string& name = term.words[0].text;
-  if (name.starts_with("std") || name.starts_with("var")) return variance(term);
-  if (name.starts_with("percentile") || name == "mode") return percentile(term);
-  if (name.ends_with("object_agg")) return object_of_pairs(term);
-  if (name.starts_with("corr") || name.starts_with("covar") || name.starts_with("regr")) return of_pairs(term);
+Result<ExpressionPtr> Binder::composite_aggregate(const Expr& expr) {
+  const std::string& name = expr.words[0].text;
+  if (name.starts_with("std") || name.starts_with("var")) return variance(expr);
+  if (name.starts_with("percentile") || name == "mode") return percentile(expr);
+  if (name.ends_with("object_agg")) return json_object_aggregate(expr);
+  if (name.starts_with("corr") || name.starts_with("covar") || name.starts_with("regr")) return regression_aggregate(expr);
   const size_t wanted = name == "string_agg" ? 2 : 1;
-  if (term.operands.size() != wanted) {
-    return text_.refuse(term.words[0].at, SqlState::kUndefinedFunction,
-                        fmt::format("{} takes {}", name, wanted == 1 ? "one argument" : "a value and what stands between"),
-                        wanted == 2 ? "write string_agg(name, ', ')" : "");
+  if (expr.operands.size() != wanted) {
+    return text_.error_at(expr.words[0].at, SqlState::kUndefinedFunction,
+                          fmt::format("{} takes {}", name, wanted == 1 ? "one argument" : "a value and what stands between"),
+                          wanted == 2 ? "write string_agg(name, ', ')" : "");
   }
-  WEIR_TRY(ExpressionPtr value, bind(*term.operands[0]));
+  WEIR_TRY(ExpressionPtr value, bind(*expr.operands[0]));
   if (name == "any_value") {
     ExpressionPtr filter;
-    if (term.filter != nullptr && !keeps_first_plan()) {
-      WEIR_TRY(filter, bind(*term.filter));
+    if (expr.filter != nullptr && !is_planner_v1()) {
+      WEIR_TRY(filter, bind(*expr.filter));
     }
-    return add_aggregate(term, columnar::make_aggregate("min", std::move(value), false, std::move(filter)));
+    return add_aggregate(expr, columnar::make_aggregate("min", std::move(value), false, std::move(filter)));
   }
-  WEIR_TRY(std::vector<SortKey> by, order(term.order));
-  if (name == "string_agg") return string_aggregate(term, std::move(value), std::move(by));
+  WEIR_TRY(std::vector<SortKey> by, order(expr.order));
+  if (name == "string_agg") return string_aggregate(expr, std::move(value), std::move(by));
   if (name.starts_with("bit_") && !columnar::is_integer(value->type().kind)) {
-    return text_.refuse(term.words[0].at, SqlState::kUndefinedFunction,
-                        fmt::format("function {}({}) does not exist", name, name_of(value->type())));
+    return text_.error_at(expr.words[0].at, SqlState::kUndefinedFunction,
+                          fmt::format("function {}({}) does not exist", name, name_of(value->type())));
   }
   if (name.starts_with("json") && value->type().kind == TypeKind::kArray) {
-    WEIR_TRY(value, call(term, term.words[0].at, "to_jsonb", {std::move(value)}));
+    WEIR_TRY(value, call(expr, expr.words[0].at, "to_jsonb", {std::move(value)}));
   }
-  WEIR_TRY(ExpressionPtr all, collected(term, std::move(value), std::move(by), true));
+  WEIR_TRY(ExpressionPtr all, collect_values(expr, std::move(value), std::move(by), true));
   if (name == "array_agg") return all;
   if (name.starts_with("bit_")) {
     const columnar::Type type = element_of(all->type());
-    WEIR_TRY(ExpressionPtr bits, call(term, term.words[0].at, name, {std::move(all)}));
-    return keeps_first_plan() ? bits : columnar::make_cast(std::move(bits), type);
+    WEIR_TRY(ExpressionPtr bits, call(expr, expr.words[0].at, name, {std::move(all)}));
+    return is_planner_v1() ? bits : columnar::make_cast(std::move(bits), type);
   }
-  return call(term, term.words[0].at, "to_jsonb", {std::move(all)});
+  return call(expr, expr.words[0].at, "to_jsonb", {std::move(all)});
 }
 
-Result<ExpressionPtr> Binder::string_aggregate(const Term& term, ExpressionPtr value, std::vector<SortKey> order) {
+Result<ExpressionPtr> Binder::string_aggregate(const Expr& expr, ExpressionPtr value, std::vector<SortKey> order) {
   const auto apply = [&](std::string_view function, std::vector<ExpressionPtr> arguments) {
-    return call(term, term.words[0].at, function, std::move(arguments));
+    return call(expr, expr.words[0].at, function, std::move(arguments));
   };
   if (value->type().kind != TypeKind::kText) {
     WEIR_TRY(value, columnar::make_cast(std::move(value), {TypeKind::kText}));
   }
-  WEIR_TRY(ExpressionPtr separator, bind(*term.operands[1]));
+  WEIR_TRY(ExpressionPtr separator, bind(*expr.operands[1]));
   const ExpressionPtr empty = columnar::make_literal({{TypeKind::kText}, std::string()});
   if (columns_read(*separator).empty()) {
     const bool is_null = separator->literal() != nullptr && separator->literal()->is_null() && separator->parameter() == nullptr;
-    if (is_null && !keeps_first_plan()) separator = empty;
-    WEIR_TRY(ExpressionPtr all, collected(term, std::move(value), std::move(order), false));
+    if (is_null && !is_planner_v1()) separator = empty;
+    WEIR_TRY(ExpressionPtr all, collect_values(expr, std::move(value), std::move(order), false));
     return apply("array_to_string", {std::move(all), std::move(separator)});
   }
   // Each row has its own separator, which precedes its value. The first row's separator is cut off the result.
@@ -186,11 +186,11 @@ Result<ExpressionPtr> Binder::string_aggregate(const Term& term, ExpressionPtr v
   order.push_back({value, {}});
   order.push_back({separator, {}});
   WEIR_TRY(ExpressionPtr piece, apply("||", {separator, value}));
-  WEIR_TRY(ExpressionPtr pieces, collected(term, std::move(piece), order, false));
+  WEIR_TRY(ExpressionPtr pieces, collect_values(expr, std::move(piece), order, false));
   WEIR_TRY(ExpressionPtr has_value, apply("is not null", {value}));
   WEIR_TRY(ExpressionPtr length, apply("length", {separator}));
   WEIR_TRY(length, columnar::make_case({{std::move(has_value), std::move(length)}}, nullptr));
-  WEIR_TRY(ExpressionPtr lengths, collected(term, std::move(length), std::move(order), false));
+  WEIR_TRY(ExpressionPtr lengths, collect_values(expr, std::move(length), std::move(order), false));
   WEIR_TRY(ExpressionPtr whole, apply("array_to_string", {std::move(pieces), empty}));
   WEIR_TRY(ExpressionPtr cut, apply("[]", {std::move(lengths), number(1)}));
   WEIR_TRY(ExpressionPtr start, apply("+", {std::move(cut), number(1)}));
@@ -198,47 +198,47 @@ Result<ExpressionPtr> Binder::string_aggregate(const Term& term, ExpressionPtr v
 }
 
 // Names and values in the same order, whatever their types.
-Result<ExpressionPtr> Binder::object_of_pairs(const Term& term) {
-  if (term.operands.size() != 2)
-    return text_.refuse(term.words[0].at, SqlState::kUndefinedFunction,
-                        fmt::format("{} takes a name and a value", term.words[0].text));
-  WEIR_TRY(ExpressionPtr name, bind(*term.operands[0]));
-  WEIR_TRY(ExpressionPtr value, bind(*term.operands[1]));
-  WEIR_TRY(std::vector<SortKey> by, order(term.order));
+Result<ExpressionPtr> Binder::json_object_aggregate(const Expr& expr) {
+  if (expr.operands.size() != 2)
+    return text_.error_at(expr.words[0].at, SqlState::kUndefinedFunction,
+                          fmt::format("{} takes a name and a value", expr.words[0].text));
+  WEIR_TRY(ExpressionPtr name, bind(*expr.operands[0]));
+  WEIR_TRY(ExpressionPtr value, bind(*expr.operands[1]));
+  WEIR_TRY(std::vector<SortKey> by, order(expr.order));
   by.push_back({name, {}});
   by.push_back({value, {}});
-  WEIR_TRY(ExpressionPtr names, collected(term, std::move(name), by, true));
-  WEIR_TRY(ExpressionPtr values, collected(term, std::move(value), by, true));
-  return call(term, term.words[0].at, "json_object_of_arrays", {std::move(names), std::move(values)});
+  WEIR_TRY(ExpressionPtr names, collect_values(expr, std::move(name), by, true));
+  WEIR_TRY(ExpressionPtr values, collect_values(expr, std::move(value), by, true));
+  return call(expr, expr.words[0].at, "json_object_of_arrays", {std::move(names), std::move(values)});
 }
 
 // corr(y, x) and its like: of both columns' values, in one order, where both are there.
-Result<ExpressionPtr> Binder::of_pairs(const Term& term) {
-  const Word& name = term.words[0];
-  if (term.operands.size() != 2)
-    return text_.refuse(name.at, SqlState::kUndefinedFunction, fmt::format("{} takes two numbers", name.text));
-  WEIR_TRY(std::vector<ExpressionPtr> sides, bind_all(term.operands));
+Result<ExpressionPtr> Binder::regression_aggregate(const Expr& expr) {
+  const Identifier& name = expr.words[0];
+  if (expr.operands.size() != 2)
+    return text_.error_at(name.at, SqlState::kUndefinedFunction, fmt::format("{} takes two numbers", name.text));
+  WEIR_TRY(std::vector<ExpressionPtr> sides, bind_all(expr.operands));
   for (ExpressionPtr& side : sides) {
-    WEIR_TRY(side, made(term, name.at, columnar::make_cast(std::move(side), {TypeKind::kFloat8})));
+    WEIR_TRY(side, locate_error(expr, name.at, columnar::make_cast(std::move(side), {TypeKind::kFloat8})));
   }
-  WEIR_TRY(ExpressionPtr first, call(term, name.at, "is not null", {sides[0]}));
-  WEIR_TRY(ExpressionPtr second, call(term, name.at, "is not null", {sides[1]}));
-  WEIR_TRY(const ExpressionPtr are_there, call(term, name.at, "and", {std::move(first), std::move(second)}));
+  WEIR_TRY(ExpressionPtr first, call(expr, name.at, "is not null", {sides[0]}));
+  WEIR_TRY(ExpressionPtr second, call(expr, name.at, "is not null", {sides[1]}));
+  WEIR_TRY(const ExpressionPtr both_not_null, call(expr, name.at, "and", {std::move(first), std::move(second)}));
   const std::vector<SortKey> order = {{sides[0], {}}, {sides[1], {}}};
   std::vector<ExpressionPtr> arrays;
   for (const ExpressionPtr& side : sides) {
-    WEIR_TRY(ExpressionPtr value, made(term, name.at, columnar::make_case({{are_there, side}}, nullptr)));
-    WEIR_TRY(ExpressionPtr all, collected(term, std::move(value), order, false));
+    WEIR_TRY(ExpressionPtr value, locate_error(expr, name.at, columnar::make_case({{both_not_null, side}}, nullptr)));
+    WEIR_TRY(ExpressionPtr all, collect_values(expr, std::move(value), order, false));
     arrays.push_back(std::move(all));
   }
-  return call(term, name.at, name.text, std::move(arrays));
+  return call(expr, name.at, name.text, std::move(arrays));
 }
 
-Result<ExpressionPtr> Binder::sum_of_squares(const Term& term, const ExpressionPtr& value, const ExpressionPtr& filter) {
+Result<ExpressionPtr> Binder::sum_of_squares(const Expr& expr, const ExpressionPtr& value, const ExpressionPtr& filter) {
   const auto sum = [&](ExpressionPtr of) {
-    return add_aggregate(term, columnar::make_aggregate("sum", std::move(of), term.is_distinct, filter));
+    return add_aggregate(expr, columnar::make_aggregate("sum", std::move(of), expr.is_distinct, filter));
   };
-  if (!term.is_distinct || keeps_first_plan()) {
+  if (!expr.is_distinct || is_planner_v1()) {
     WEIR_TRY(ExpressionPtr square, columnar::make_call("*", {value, value}));
     return sum(std::move(square));
   }
@@ -254,72 +254,72 @@ Result<ExpressionPtr> Binder::sum_of_squares(const Term& term, const ExpressionP
 }
 
 // (n * sum(x * x) - sum(x) ^ 2) / (n * (n - 1)): exact until the division.
-Result<ExpressionPtr> Binder::variance(const Term& term) {
-  const Word& name = term.words[0];
-  if (term.operands.size() != 1)
-    return text_.refuse(name.at, SqlState::kUndefinedFunction, fmt::format("{} takes one argument", name.text));
-  WEIR_TRY(ExpressionPtr value, bind(*term.operands[0]));
+Result<ExpressionPtr> Binder::variance(const Expr& expr) {
+  const Identifier& name = expr.words[0];
+  if (expr.operands.size() != 1)
+    return text_.error_at(name.at, SqlState::kUndefinedFunction, fmt::format("{} takes one argument", name.text));
+  WEIR_TRY(ExpressionPtr value, bind(*expr.operands[0]));
   ExpressionPtr filter;
-  if (term.filter != nullptr) {
-    WEIR_TRY(filter, bind(*term.filter));
+  if (expr.filter != nullptr) {
+    WEIR_TRY(filter, bind(*expr.filter));
   }
   const TypeKind kind = value->type().kind == TypeKind::kFloat8 ? TypeKind::kFloat8 : TypeKind::kNumeric;
   if (!columnar::is_number(value->type().kind))
-    return text_.refuse(name.at, SqlState::kUndefinedFunction, fmt::format("{} takes a number", name.text));
+    return text_.error_at(name.at, SqlState::kUndefinedFunction, fmt::format("{} takes a number", name.text));
   WEIR_TRY(value, columnar::make_cast(std::move(value), {kind}));
   const auto add = [&](std::string_view function, ExpressionPtr of) {
-    return add_aggregate(term, columnar::make_aggregate(function, std::move(of), term.is_distinct, filter));
+    return add_aggregate(expr, columnar::make_aggregate(function, std::move(of), expr.is_distinct, filter));
   };
   WEIR_TRY(ExpressionPtr count, add("count", value));
   WEIR_TRY(const ExpressionPtr sum, add("sum", value));
-  WEIR_TRY(const ExpressionPtr squares, sum_of_squares(term, value, filter));
+  WEIR_TRY(const ExpressionPtr squares, sum_of_squares(expr, value, filter));
   WEIR_TRY(const ExpressionPtr wide, columnar::make_cast(count, {kind}));
   const bool is_whole = name.text.ends_with("_pop");
   const auto apply = [&](std::string_view sign, ExpressionPtr a, ExpressionPtr b) {
-    return call(term, name.at, sign, {std::move(a), std::move(b)});
+    return call(expr, name.at, sign, {std::move(a), std::move(b)});
   };
   WEIR_TRY(ExpressionPtr left, apply("*", wide, squares));
   WEIR_TRY(ExpressionPtr right, apply("*", sum, sum));
   WEIR_TRY(const ExpressionPtr squares_apart, apply("-", std::move(left), std::move(right)));
   WEIR_TRY(ExpressionPtr others, apply("-", wide, number(is_whole ? 0 : 1)));
   WEIR_TRY(ExpressionPtr below, apply("*", wide, std::move(others)));
-  WEIR_TRY(ExpressionPtr made, apply("/", squares_apart, std::move(below)));
+  WEIR_TRY(ExpressionPtr result, apply("/", squares_apart, std::move(below)));
   if (name.text.starts_with("std")) {
-    WEIR_TRY(made, call(term, name.at, "sqrt", {std::move(made)}));
+    WEIR_TRY(result, call(expr, name.at, "sqrt", {std::move(result)}));
   }
   WEIR_TRY(const ExpressionPtr has_enough, apply(">", std::move(count), number(is_whole ? 0 : 1)));
   WEIR_TRY(ExpressionPtr is_same, apply("=", squares_apart, number(0)));  // a numeric 0 has no digits behind the point then
   WEIR_TRY(is_same, apply("and", has_enough, std::move(is_same)));
-  return this->made(term, name.at,
-                    columnar::make_case({{std::move(is_same), number(0)}, {has_enough, std::move(made)}}, nullptr));
+  return locate_error(expr, name.at,
+                      columnar::make_case({{std::move(is_same), number(0)}, {has_enough, std::move(result)}}, nullptr));
 }
 
-Result<ExpressionPtr> Binder::percentile(const Term& term) {
-  const Word& name = term.words[0];
+Result<ExpressionPtr> Binder::percentile(const Expr& expr) {
+  const Identifier& name = expr.words[0];
   const size_t wanted = name.text == "mode" ? 0 : 1;
-  if (term.order.size() != 1 || term.operands.size() != wanted) {
-    const bool has_all_arguments = term.order.empty() && term.operands.size() == wanted + 1;
-    return text_.refuse(
+  if (expr.order.size() != 1 || expr.operands.size() != wanted) {
+    const bool has_all_arguments = expr.order.empty() && expr.operands.size() == wanted + 1;
+    return text_.error_at(
         name.at, has_all_arguments ? SqlState::kWrongObjectType : SqlState::kUndefinedFunction,
         fmt::format("{} needs WITHIN GROUP (ORDER BY value)", name.text),
         wanted == 0 ? "write mode() WITHIN GROUP (ORDER BY price)" : "write percentile_cont(0.5) WITHIN GROUP (ORDER BY price)");
   }
-  WEIR_TRY(std::vector<SortKey> by, order(term.order));
+  WEIR_TRY(std::vector<SortKey> by, order(expr.order));
   ExpressionPtr value = by[0].value;
   const columnar::Type type = value->type();
   const bool is_array = type.kind == TypeKind::kArray && name.text != "percentile_cont";
   if (is_array) {  // an array cannot hold arrays, but it can hold their text
     WEIR_TRY(value, columnar::make_cast(std::move(value), {TypeKind::kText}));
   }
-  WEIR_TRY(ExpressionPtr all, collected(term, std::move(value), std::move(by), false));
+  WEIR_TRY(ExpressionPtr all, collect_values(expr, std::move(value), std::move(by), false));
   std::vector<ExpressionPtr> arguments = {std::move(all)};
   if (wanted == 1) {
     in_aggregate_ = false;  // the fraction is one value for the group: it may read grouped columns only
-    WEIR_TRY(ExpressionPtr part, bind(*term.operands[0]));
+    WEIR_TRY(ExpressionPtr part, bind(*expr.operands[0]));
     arguments.push_back(std::move(part));
   }
-  WEIR_TRY(ExpressionPtr result, call(term, name.at, name.text, std::move(arguments)));
-  return is_array ? made(term, name.at, columnar::make_cast(std::move(result), type)) : result;
+  WEIR_TRY(ExpressionPtr result, call(expr, name.at, name.text, std::move(arguments)));
+  return is_array ? locate_error(expr, name.at, columnar::make_cast(std::move(result), type)) : result;
 }
 
 }  // namespace weir::sql

@@ -6,7 +6,7 @@
 #include "weir/columnar/time_text.h"
 #include "weir/sql/binder/statements.h"
 #include "weir/sql/planner/columns.h"
-#include "weir/sql/planner/query.h"
+#include "weir/sql/planner/query_planner.h"
 
 namespace weir::sql {
 
@@ -24,11 +24,11 @@ std::vector<std::string_view> names_of(const columnar::Schema& schema) {
 }
 
 // Every {{column}} of a text is a column of the alert's query.
-Result<void> check_template(const SourceText& text, const Word& value, const columnar::Schema& schema) {
+Result<void> check_template(const SourceText& text, const Identifier& value, const columnar::Schema& schema) {
   for (size_t at = value.text.find("{{"); at != std::string::npos; at = value.text.find("{{", at + 2)) {
     const size_t end = value.text.find("}}", at);
     if (end == std::string::npos)
-      return text.refuse(value.at, SqlState::kSyntaxError, "{{ has no }} behind it", "a column stands in {{ and }}");
+      return text.error_at(value.at, SqlState::kSyntaxError, "{{ has no }} behind it", "a column stands in {{ and }}");
     std::string_view name = std::string_view(value.text).substr(at + 2, end - at - 2);
     while (name.starts_with(' ')) name.remove_prefix(1);
     while (name.ends_with(' ')) name.remove_suffix(1);
@@ -38,55 +38,55 @@ Result<void> check_template(const SourceText& text, const Word& value, const col
     if (const size_t typed = text.at(value.at).find(value.text.substr(at, end - at)); typed != std::string_view::npos) {
       place = {value.at.begin + static_cast<uint32_t>(typed), value.at.end};
     }
-    return text.refuse(place, SqlState::kUndefinedColumn, fmt::format("{{{{{}}}}} is no column of the query", name),
-                       hint_of_names(name, names_of(schema)));
+    return text.error_at(place, SqlState::kUndefinedColumn, fmt::format("{{{{{}}}}} is no column of the query", name),
+                         suggest_names(name, names_of(schema)));
   }
   return {};
 }
 
 Result<Notification> bind_notification(const SourceText& text, const NotificationCall& call, const columnar::Schema& schema) {
-  Notification made;
-  made.is_email = call.channel.text == "email";
-  if (!made.is_email && call.channel.text != "webhook") {
-    return text.refuse(call.channel.at, SqlState::kUndefinedFunction,
-                       fmt::format("\"{}\" is nothing to notify with", call.channel.text),
-                       hint_of_names(call.channel.text, {"email", "webhook"}));
+  Notification result;
+  result.is_email = call.channel.text == "email";
+  if (!result.is_email && call.channel.text != "webhook") {
+    return text.error_at(call.channel.at, SqlState::kUndefinedFunction,
+                         fmt::format("\"{}\" is nothing to notify with", call.channel.text),
+                         suggest_names(call.channel.text, {"email", "webhook"}));
   }
   std::vector<std::string_view> known(std::begin(kEmailArguments), std::end(kEmailArguments));
-  if (!made.is_email) known.assign(std::begin(kWebhookArguments), std::end(kWebhookArguments));
+  if (!result.is_email) known.assign(std::begin(kWebhookArguments), std::end(kWebhookArguments));
   constexpr size_t kArgumentsMax = 100;
   if (call.arguments.size() > kArgumentsMax)
-    return text.refuse(call.channel.at, SqlState::kTooManyArguments,
-                       fmt::format("there are more than {} arguments", kArgumentsMax));
+    return text.error_at(call.channel.at, SqlState::kTooManyArguments,
+                         fmt::format("there are more than {} arguments", kArgumentsMax));
   for (const Option& argument : call.arguments) {
     const std::string& name = argument.name.text;
-    const bool is_header = !made.is_email && name.starts_with("header_") && name.size() > std::string_view("header_").size();
+    const bool is_header = !result.is_email && name.starts_with("header_") && name.size() > std::string_view("header_").size();
     if (!is_header && std::ranges::find(known, name) == known.end()) {
-      if (!made.is_email) known.push_back("header_NAME");
-      return text.refuse(argument.name.at, SqlState::kUndefinedFunction,
-                         fmt::format("{} has no argument {}", call.channel.text, name), hint_of_names(name, known));
+      if (!result.is_email) known.push_back("header_NAME");
+      return text.error_at(argument.name.at, SqlState::kUndefinedFunction,
+                           fmt::format("{} has no argument {}", call.channel.text, name), suggest_names(name, known));
     }
-    if (std::ranges::find(made.arguments, name, &std::pair<std::string, std::string>::first) != made.arguments.end()) {
-      return text.refuse(argument.name.at, SqlState::kSyntaxError, fmt::format("argument {} is there twice", name));
+    if (std::ranges::find(result.arguments, name, &std::pair<std::string, std::string>::first) != result.arguments.end()) {
+      return text.error_at(argument.name.at, SqlState::kSyntaxError, fmt::format("argument {} is there twice", name));
     }
     WEIR_CHECK(check_template(text, argument.value, schema));
-    made.arguments.emplace_back(name, argument.value.text);
+    result.arguments.emplace_back(name, argument.value.text);
   }
-  const std::string_view needed = made.is_email ? "to" : "url";
-  if (std::ranges::find(made.arguments, needed, &std::pair<std::string, std::string>::first) == made.arguments.end()) {
-    return text.refuse(call.channel.at, SqlState::kUndefinedFunction,
-                       fmt::format("{} needs the argument {}", call.channel.text, needed),
-                       made.is_email ? "write to => 'somebody@shop.example'" : "write url => 'https://...'");
+  const std::string_view needed = result.is_email ? "to" : "url";
+  if (std::ranges::find(result.arguments, needed, &std::pair<std::string, std::string>::first) == result.arguments.end()) {
+    return text.error_at(call.channel.at, SqlState::kUndefinedFunction,
+                         fmt::format("{} needs the argument {}", call.channel.text, needed),
+                         result.is_email ? "write to => 'somebody@shop.example'" : "write url => 'https://...'");
   }
-  return made;
+  return result;
 }
 
-Result<int64_t> bind_time(const SourceText& text, const std::optional<Word>& written) {
+Result<int64_t> bind_time(const SourceText& text, const std::optional<Identifier>& written) {
   if (!written) return 0;
   const std::optional<columnar::Interval> interval = columnar::parse_interval(written->text);
   if (!interval)
-    return text.refuse(written->at, SqlState::kInvalidParameterValue, fmt::format("'{}' is no length of time", written->text),
-                       "write '20 seconds' or '1 day'");
+    return text.error_at(written->at, SqlState::kInvalidParameterValue, fmt::format("'{}' is no length of time", written->text),
+                         "write '20 seconds' or '1 day'");
   return bind_duration(text, written->at, {{columnar::TypeKind::kInterval}, *interval}, true);
 }
 
@@ -94,21 +94,21 @@ Result<std::vector<size_t>> bind_key(const SourceText& text, const CreateAlertSt
   const columnar::Schema& schema = *query.plan->schema;
   if (!statement.key) {
     if (query.is_keyed) return query.key;
-    if (statement.query.group_by.empty()) return first_columns(query.shown);
-    return text.refuse(statement.name.at, SqlState::kInvalidObjectDefinition,
-                       "the rows of this alert cannot be told apart: SELECT lacks columns of GROUP BY",
-                       "add them to SELECT, or write KEY (column, ...)");
+    if (statement.query.group_by.empty()) return first_columns(query.visible);
+    return text.error_at(statement.name.at, SqlState::kInvalidObjectDefinition,
+                         "the rows of this alert cannot be told apart: SELECT lacks columns of GROUP BY",
+                         "add them to SELECT, or write KEY (column, ...)");
   }
   std::vector<size_t> key;
-  for (const Word& name : *statement.key) {
+  for (const Identifier& name : *statement.key) {
     const std::optional<size_t> column = schema.find(name.text);
     if (!column) {
-      return text.refuse(name.at, SqlState::kUndefinedColumn,
-                         fmt::format("column \"{}\" is not in the alert's SELECT", name.text),
-                         hint_of_names(name.text, names_of(schema)));
+      return text.error_at(name.at, SqlState::kUndefinedColumn,
+                           fmt::format("column \"{}\" is not in the alert's SELECT", name.text),
+                           suggest_names(name.text, names_of(schema)));
     }
     if (std::ranges::find(key, *column) != key.end())
-      return text.refuse(name.at, SqlState::kDuplicateColumn, fmt::format("column \"{}\" is there twice", name.text));
+      return text.error_at(name.at, SqlState::kDuplicateColumn, fmt::format("column \"{}\" is there twice", name.text));
     key.push_back(*column);
   }
   return key;
@@ -116,9 +116,9 @@ Result<std::vector<size_t>> bind_key(const SourceText& text, const CreateAlertSt
 
 }  // namespace
 
-Result<Prepared> bind_statement(const Context& context, const CreateAlertStatement& statement) {
+Result<Prepared> bind_statement(const StatementContext& context, const CreateAlertStatement& statement) {
   const SourceText& text = context.text;
-  WEIR_TRY(const bool exists, is_taken(context, statement.name, ObjectKind::kAlert, statement.creation));
+  WEIR_TRY(const bool exists, check_name_conflict(context, statement.name, ObjectKind::kAlert, statement.creation));
   CreateAlert alert;
   if (exists) {
     alert.object = context.catalog.find(statement.name.text);
@@ -131,8 +131,8 @@ Result<Prepared> bind_statement(const Context& context, const CreateAlertStateme
   WEIR_TRY(alert.cooldown_us, bind_time(text, statement.cooldown));
   constexpr size_t kNotificationsMax = 100;
   if (statement.notifications.size() > kNotificationsMax) {
-    return text.refuse(statement.notifications[0].channel.at, SqlState::kProgramLimitExceeded,
-                       fmt::format("there are more than {} notifications", kNotificationsMax));
+    return text.error_at(statement.notifications[0].channel.at, SqlState::kProgramLimitExceeded,
+                         fmt::format("there are more than {} notifications", kNotificationsMax));
   }
   for (const NotificationCall& call : statement.notifications) {
     WEIR_TRY(Notification notification, bind_notification(text, call, *query.plan->schema));

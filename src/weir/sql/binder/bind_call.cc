@@ -25,7 +25,7 @@ constexpr std::string_view kWindowOnlyFunctions[] = {"row_number", "rank", "dens
                                                      "lag",        "lead", "first_value", "last_value",   "nth_value"};
 
 // Each of their elements is a row, in SELECT and behind FROM.
-constexpr std::string_view kRowFunctions[] = {
+constexpr std::string_view kSetReturningFunctions[] = {
     "unnest",
     "generate_series",
     "generate_subscripts",
@@ -49,14 +49,14 @@ constexpr std::string_view kRowFunctions[] = {
 std::optional<TypeKind> type_of_clock(std::string_view name) {
   if (name == "current_date") return TypeKind::kDate;
   if (name == "localtimestamp") return TypeKind::kTimestamp;
-  constexpr std::string_view kMoments[] = {"now", "current_timestamp", "transaction_timestamp", "statement_timestamp",
-                                           "clock_timestamp"};
-  if (std::ranges::find(kMoments, name) == std::end(kMoments)) return std::nullopt;
+  constexpr std::string_view kTimestampFunctions[] = {"now", "current_timestamp", "transaction_timestamp", "statement_timestamp",
+                                                      "clock_timestamp"};
+  if (std::ranges::find(kTimestampFunctions, name) == std::end(kTimestampFunctions)) return std::nullopt;
   return TypeKind::kTimestamptz;
 }
 
 // What other engines call their types.
-constexpr std::pair<std::string_view, std::string_view> kOthersTypes[] = {
+constexpr std::pair<std::string_view, std::string_view> kForeignTypeNames[] = {
     {"real", "double precision"},
     {"float4", "double precision"},
     {"json", "jsonb"},
@@ -94,8 +94,10 @@ std::optional<int32_t> length_of(const TypeName& type) {
 
 }  // namespace
 
-bool gives_pairs(std::string_view function) { return function.starts_with("json") && function.contains("_each"); }
-bool gives_rows(std::string_view function) { return std::ranges::find(kRowFunctions, function) != std::end(kRowFunctions); }
+bool returns_pairs(std::string_view function) { return function.starts_with("json") && function.contains("_each"); }
+bool returns_set(std::string_view function) {
+  return std::ranges::find(kSetReturningFunctions, function) != std::end(kSetReturningFunctions);
+}
 
 Result<Type> bind_type(const SourceText& text, const TypeName& name) {
   const std::optional<TypeKind> kind = columnar::type_named(name.name);
@@ -103,139 +105,140 @@ Result<Type> bind_type(const SourceText& text, const TypeName& name) {
   if (!kind) {
     constexpr std::string_view kNames[] = {"boolean", "smallint", "integer",   "bigint",      "numeric",  "float8",
                                            "text",    "date",     "timestamp", "timestamptz", "interval", "jsonb"};
-    for (const auto& [other, ours] : kOthersTypes) {
+    for (const auto& [other, ours] : kForeignTypeNames) {
       if (name.name == other)
-        return text.refuse(name.at, SqlState::kUndefinedObject, fmt::format("type \"{}\" does not exist", name.name),
-                           fmt::format("write {}", ours));
+        return text.error_at(name.at, SqlState::kUndefinedObject, fmt::format("type \"{}\" does not exist", name.name),
+                             fmt::format("write {}", ours));
     }
-    const std::string near = hint_of_names(name.name, {std::begin(kNames), std::end(kNames)});
-    return text.refuse(name.at, SqlState::kUndefinedObject, fmt::format("type \"{}\" does not exist", name.name),
-                       near.starts_with("nearest") ? near : kTypeHint);
+    const std::string near = suggest_names(name.name, {std::begin(kNames), std::end(kNames)});
+    return text.error_at(name.at, SqlState::kUndefinedObject, fmt::format("type \"{}\" does not exist", name.name),
+                         near.starts_with("nearest") ? near : kTypeHint);
   }
   Type type{*kind};
   if (*kind != TypeKind::kNumeric || name.parameters.empty()) return type;
   int16_t numbers[2] = {0, 0};
-  bool is_right = name.parameters.size() <= 2;
-  for (size_t i = 0; is_right && i < name.parameters.size(); ++i) {
+  bool is_valid = name.parameters.size() <= 2;
+  for (size_t i = 0; is_valid && i < name.parameters.size(); ++i) {
     const std::string& written = name.parameters[i];
     const auto [end, problem] = std::from_chars(written.data(), written.data() + written.size(), numbers[i]);
-    is_right = problem == std::errc() && end == written.data() + written.size();
+    is_valid = problem == std::errc() && end == written.data() + written.size();
   }
   constexpr int16_t kPrecisionMax = 1000;
-  if (!is_right || numbers[0] < 1 || numbers[0] > kPrecisionMax || numbers[1] < 0 || numbers[1] > numbers[0]) {
-    return text.refuse(name.at, SqlState::kInvalidParameterValue, "this is no precision of numeric",
-                       "write numeric(10,2): 10 digits, 2 of them behind the point");
+  if (!is_valid || numbers[0] < 1 || numbers[0] > kPrecisionMax || numbers[1] < 0 || numbers[1] > numbers[0]) {
+    return text.error_at(name.at, SqlState::kInvalidParameterValue, "this is no precision of numeric",
+                         "write numeric(10,2): 10 digits, 2 of them behind the point");
   }
   type.precision = numbers[0];
   type.scale = numbers[1];
   return type;
 }
 
-Result<ExpressionPtr> Binder::cast(const Term& term) {
-  const Term& operand = *term.operands[0];
-  if (around_ != nullptr && !columnar::type_named(term.type.name) && term.type.parameters.empty()) {
+Result<ExpressionPtr> Binder::cast(const Expr& expr) {
+  const Expr& operand = *expr.operands[0];
+  if (context_ != nullptr && !columnar::type_named(expr.type.name) && expr.type.parameters.empty()) {
     WEIR_TRY(ExpressionPtr value, bind(operand));
-    Result<ExpressionPtr> cast = around_->catalog_cast(value, term.type.name + (term.type.is_array ? "[]" : ""));
-    if (!cast) return text_.refuse(term.at, cast.error());
+    Result<ExpressionPtr> cast = context_->catalog_cast(value, expr.type.name + (expr.type.is_array ? "[]" : ""));
+    if (!cast) return text_.error_at(expr.at, cast.error());
     if (*cast != nullptr) return cast;
   }
-  WEIR_TRY(const Type type, bind_type(text_, term.type));
+  WEIR_TRY(const Type type, bind_type(text_, expr.type));
   // INTERVAL '5' MINUTE: the type's parameter is the unit of a bare number.
-  const bool has_unit = type.kind == TypeKind::kInterval && !term.type.parameters.empty() && operand.kind == Term::Kind::kString;
+  const bool has_unit = type.kind == TypeKind::kInterval && !expr.type.parameters.empty() && operand.kind == Expr::Kind::kString;
   if (has_unit && operand.words[0].text.find_first_not_of("+-.0123456789") == std::string::npos) {
-    const std::string text = fmt::format("{} {}", operand.words[0].text, term.type.parameters[0]);
-    return made(term, term.at, columnar::make_cast(columnar::make_literal({{}, text}), type));
+    const std::string text = fmt::format("{} {}", operand.words[0].text, expr.type.parameters[0]);
+    return locate_error(expr, expr.at, columnar::make_cast(columnar::make_literal({{}, text}), type));
   }
   WEIR_TRY(ExpressionPtr value, bind(operand));
-  if (around_ != nullptr && value->type().numbered != columnar::Numbered::kNothing) {  // c.oid::regclass::text is a name
-    WEIR_TRY(ExpressionPtr name, around_->catalog_cast(value, term.type.name));
+  if (context_ != nullptr && value->type().numbered != columnar::Numbered::kNothing) {  // c.oid::regclass::text is a name
+    WEIR_TRY(ExpressionPtr name, context_->catalog_cast(value, expr.type.name));
     if (name != nullptr) return name;
   }
-  Result<ExpressionPtr> cast = made(term, term.at, columnar::make_cast(std::move(value), type));
-  const std::optional<int32_t> length = length_of(term.type);
+  Result<ExpressionPtr> cast = locate_error(expr, expr.at, columnar::make_cast(std::move(value), type));
+  const std::optional<int32_t> length = length_of(expr.type);
   if (!cast || type.kind != TypeKind::kText || !length) return cast;
-  return call(term, term.at, "left", {std::move(*cast), columnar::make_literal({{TypeKind::kInteger}, int64_t{*length}})});
+  return call(expr, expr.at, "left", {std::move(*cast), columnar::make_literal({{TypeKind::kInteger}, int64_t{*length}})});
 }
 
-Result<ExpressionPtr> Binder::array_of_rows(const Term& term, std::string_view function) {
-  WEIR_TRY(std::vector<ExpressionPtr> arguments, bind_all(term.operands));
-  return call(term, term.words[0].at, function.empty() ? term.words[0].text : function, std::move(arguments));
+Result<ExpressionPtr> Binder::set_function_array(const Expr& expr, std::string_view function) {
+  WEIR_TRY(std::vector<ExpressionPtr> arguments, bind_all(expr.operands));
+  return call(expr, expr.words[0].at, function.empty() ? expr.words[0].text : function, std::move(arguments));
 }
 
-Result<ExpressionPtr> Binder::function(const Term& term) {
-  const Word& name = term.words[0];
+Result<ExpressionPtr> Binder::function(const Expr& expr) {
+  const Identifier& name = expr.words[0];
   const auto identity = std::ranges::find(kIdentity, name.text, &std::pair<std::string_view, std::string_view>::first);
-  if (identity != std::end(kIdentity) && term.operands.empty()) {
+  if (identity != std::end(kIdentity) && expr.operands.empty()) {
     return columnar::make_literal({{TypeKind::kText}, std::string(identity->second)});
   }
-  if (term.operands.empty() && std::ranges::find(kUserNames, name.text) != std::end(kUserNames))
+  if (expr.operands.empty() && std::ranges::find(kUserNames, name.text) != std::end(kUserNames))
     return columnar::make_literal({{TypeKind::kText}, std::string(text_.user())});
-  if (const std::optional<TypeKind> kind = type_of_clock(name.text); kind && term.operands.empty()) {
+  if (const std::optional<TypeKind> kind = type_of_clock(name.text); kind && expr.operands.empty()) {
     ExpressionPtr moment = columnar::make_literal({{TypeKind::kTimestamptz}, text_.now()});
-    return made(term, term.at, columnar::make_cast(std::move(moment), {*kind}));
+    return locate_error(expr, expr.at, columnar::make_cast(std::move(moment), {*kind}));
   }
-  if (term.over != nullptr) {
-    if (around_ == nullptr || in_aggregate_) {
-      return text_.refuse(name.at, in_aggregate_ ? SqlState::kGroupingError : SqlState::kWindowingError,
-                          fmt::format("a window function cannot stand in {}", in_aggregate_ ? "an aggregate" : place_),
-                          "compute it in a query within FROM, then ask for it");
+  if (expr.over != nullptr) {
+    if (context_ == nullptr || in_aggregate_) {
+      return text_.error_at(name.at, in_aggregate_ ? SqlState::kGroupingError : SqlState::kWindowingError,
+                            fmt::format("a window function cannot stand in {}", in_aggregate_ ? "an aggregate" : clause_),
+                            "compute it in a query within FROM, then ask for it");
     }
-    return around_->over_window(term, *this);
+    return context_->bind_window_call(expr, *this);
   }
   if (std::ranges::find(kWindowOnlyFunctions, name.text) != std::end(kWindowOnlyFunctions)) {
-    return text_.refuse(name.at, SqlState::kWrongObjectType, fmt::format("window function {} requires an OVER clause", name.text),
-                        "write OVER (PARTITION BY ... ORDER BY ...)");
+    return text_.error_at(name.at, SqlState::kWrongObjectType,
+                          fmt::format("window function {} requires an OVER clause", name.text),
+                          "write OVER (PARTITION BY ... ORDER BY ...)");
   }
-  if (is_aggregate_name(name.text)) return aggregate(term);
+  if (is_aggregate_name(name.text)) return aggregate(expr);
   if (is_window_function_name(name.text)) {
-    return text_.refuse(name.at, SqlState::kWrongObjectType, fmt::format("window function {} requires an OVER clause", name.text),
-                        "add OVER (ORDER BY ...)");
+    return text_.error_at(name.at, SqlState::kWrongObjectType,
+                          fmt::format("window function {} requires an OVER clause", name.text), "add OVER (ORDER BY ...)");
   }
-  if (gives_rows(name.text)) {
-    WEIR_TRY(ExpressionPtr array, array_of_rows(term));
-    if (gives_pairs(name.text))
-      return text_.refuse(name.at, SqlState::kFeatureNotSupported, "there are no rows as values",
-                          fmt::format("write FROM {}(...)", name.text));
-    if (around_ != nullptr && !in_aggregate_) {
-      WEIR_TRY(ExpressionPtr row, around_->rows_of(term, std::move(array), *this));
-      return name.text == kMatches ? columnar::make_cast(std::move(row), columnar::array_of(TypeKind::kText)) : row;
+  if (returns_set(name.text)) {
+    WEIR_TRY(ExpressionPtr array, set_function_array(expr));
+    if (returns_pairs(name.text))
+      return text_.error_at(name.at, SqlState::kFeatureNotSupported, "there are no rows as values",
+                            fmt::format("write FROM {}(...)", name.text));
+    if (context_ != nullptr && !in_aggregate_) {
+      WEIR_TRY(ExpressionPtr row, context_->bind_set_function(expr, std::move(array), *this));
+      return name.text == kRegexpMatches ? columnar::make_cast(std::move(row), columnar::array_of(TypeKind::kText)) : row;
     }
-    return text_.refuse(name.at, SqlState::kFeatureNotSupported,
-                        fmt::format("{} gives several rows, which cannot be in {}", name.text, place_), "put it behind FROM");
+    return text_.error_at(name.at, SqlState::kFeatureNotSupported,
+                          fmt::format("{} gives several rows, which cannot be in {}", name.text, clause_), "put it behind FROM");
   }
-  if (term.has_first)
-    return text_.refuse(name.at, SqlState::kUndefinedFunction, fmt::format("{}(*) does not exist", name.text),
-                        "nearest: count(*)");
-  if (term.is_distinct)
-    return text_.refuse(name.at, SqlState::kWrongObjectType,
-                        fmt::format("{} is no aggregate, so it cannot have DISTINCT", name.text));
-  if (term.filter != nullptr) {
-    return text_.refuse(name.at, SqlState::kWrongObjectType,
-                        fmt::format("{} is no aggregate, so it cannot have FILTER", name.text),
-                        "write CASE WHEN ... THEN ... END");
+  if (expr.has_first)
+    return text_.error_at(name.at, SqlState::kUndefinedFunction, fmt::format("{}(*) does not exist", name.text),
+                          "nearest: count(*)");
+  if (expr.is_distinct)
+    return text_.error_at(name.at, SqlState::kWrongObjectType,
+                          fmt::format("{} is no aggregate, so it cannot have DISTINCT", name.text));
+  if (expr.filter != nullptr) {
+    return text_.error_at(name.at, SqlState::kWrongObjectType,
+                          fmt::format("{} is no aggregate, so it cannot have FILTER", name.text),
+                          "write CASE WHEN ... THEN ... END");
   }
-  WEIR_TRY(std::vector<ExpressionPtr> arguments, bind_all(term.operands));
+  WEIR_TRY(std::vector<ExpressionPtr> arguments, bind_all(expr.operands));
   std::string function = name.text;
-  if (function == "trim" && term.words.size() > 1) {
-    const std::string& side = term.words[1].text;
+  if (function == "trim" && expr.words.size() > 1) {
+    const std::string& side = expr.words[1].text;
     function = side == "leading" ? "ltrim" : side == "trailing" ? "rtrim" : "btrim";
   }
   // trim('x' FROM a) and position(a IN b) name the other argument first.
-  const bool is_turned = (name.text == "trim" && term.has_last) || (name.text == "position" && term.has_last);
-  if (is_turned && arguments.size() == 2) std::swap(arguments[0], arguments[1]);
+  const bool is_swapped = (name.text == "trim" && expr.has_last) || (name.text == "position" && expr.has_last);
+  if (is_swapped && arguments.size() == 2) std::swap(arguments[0], arguments[1]);
   // format() prints a boolean as t or f, unlike a cast to text.
-  for (size_t i = 1; function == "format" && i < arguments.size() && !keeps_first_plan(); ++i) {
+  for (size_t i = 1; function == "format" && i < arguments.size() && !is_planner_v1(); ++i) {
     if (arguments[i]->type().kind != TypeKind::kBoolean) continue;
     WEIR_TRY(ExpressionPtr word, columnar::make_cast(std::move(arguments[i]), {TypeKind::kText}));
     WEIR_TRY(arguments[i],
              columnar::make_call("left", {std::move(word), columnar::make_literal({{TypeKind::kInteger}, int64_t{1}})}));
   }
-  if (around_ != nullptr) {
-    Result<ExpressionPtr> known = around_->catalog_call(function, arguments);
-    if (!known) return text_.refuse(name.at, known.error());
+  if (context_ != nullptr) {
+    Result<ExpressionPtr> known = context_->catalog_call(function, arguments);
+    if (!known) return text_.error_at(name.at, known.error());
     if (*known != nullptr) return known;
   }
-  return call(term, name.at, function, std::move(arguments));
+  return call(expr, name.at, function, std::move(arguments));
 }
 
 }  // namespace weir::sql

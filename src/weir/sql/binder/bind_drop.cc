@@ -18,18 +18,18 @@ std::string upper(std::string_view words) {
   return out;
 }
 
-std::unexpected<Error> missing(const Context& context, const Word& name, std::string_view kind) {
+std::unexpected<Error> undefined_object(const StatementContext& context, const Identifier& name, std::string_view kind) {
   std::vector<std::string_view> names;
   for (const auto& [known, object] : context.catalog.all()) {
     if (kind.empty() || name_of(object->kind) == kind) names.push_back(known);
   }
-  return context.text.refuse_relation(name.at, name.text, SqlState::kUndefinedTable,
-                                      fmt::format("{} \"{}\" does not exist", kind.empty() ? "object" : kind, name.text),
-                                      hint_of_names(name.text, std::move(names)));
+  return context.text.relation_error_at(name.at, name.text, SqlState::kUndefinedTable,
+                                        fmt::format("{} \"{}\" does not exist", kind.empty() ? "object" : kind, name.text),
+                                        suggest_names(name.text, std::move(names)));
 }
 
 std::string description_of(const Object& object) {
-  if (object.plan == nullptr) return fmt::format("{0} is {1}: SHOW CREATE {0}\n", object.name, a_kind(object.kind));
+  if (object.plan == nullptr) return fmt::format("{0} is {1}: SHOW CREATE {0}\n", object.name, kind_with_article(object.kind));
   std::string text;
   for (const columnar::Field& field : object.plan->schema->fields)
     text += fmt::format("{} {}\n", field.name, name_of(field.type));
@@ -37,18 +37,19 @@ std::string description_of(const Object& object) {
 }
 
 // Null: it is not there, and need not be. `verb`: what is done with it.
-Result<ObjectPtr> object_named(const Context& context, const Word& name, const std::string& kind, bool if_exists,
+Result<ObjectPtr> object_named(const StatementContext& context, const Identifier& name, const std::string& kind, bool if_exists,
                                std::string_view verb) {
   ObjectPtr object = context.catalog.find(name.text);
   if (object == nullptr && if_exists) return object;
-  if (object == nullptr) return missing(context, name, kind);
+  if (object == nullptr) return undefined_object(context, name, kind);
   if (name_of(object->kind) == kind) return object;
-  return context.text.refuse(name.at, SqlState::kWrongObjectType, fmt::format("\"{}\" is {}", name.text, a_kind(object->kind)),
-                             fmt::format("write {} {} {}", verb, upper(name_of(object->kind)), name.text));
+  return context.text.error_at(name.at, SqlState::kWrongObjectType,
+                               fmt::format("\"{}\" is {}", name.text, kind_with_article(object->kind)),
+                               fmt::format("write {} {} {}", verb, upper(name_of(object->kind)), name.text));
 }
 
 // Those first that nothing else of them reads.
-std::vector<std::string> readers_first(const Catalog& catalog, const std::set<std::string>& names) {
+std::vector<std::string> dependents_first(const Catalog& catalog, const std::set<std::string>& names) {
   std::vector<std::string> order = catalog.in_order();
   std::erase_if(order, [&](const std::string& name) { return !names.contains(name); });
   std::ranges::reverse(order);
@@ -57,21 +58,22 @@ std::vector<std::string> readers_first(const Catalog& catalog, const std::set<st
 
 }  // namespace
 
-Result<bool> is_taken(const Context& context, const Word& name, ObjectKind kind, Creation creation) {
+Result<bool> check_name_conflict(const StatementContext& context, const Identifier& name, ObjectKind kind, CreateMode creation) {
   const ObjectPtr taken = context.catalog.find(name.text);
   if (taken == nullptr) return false;
-  if (creation == Creation::kUnlessExists && taken->kind == kind) return true;
-  if (creation == Creation::kReplacing && taken->kind == kind) return false;
-  return context.text.refuse_relation(
-      name.at, name.text, SqlState::kDuplicateTable, fmt::format("there is {} \"{}\" already", a_kind(taken->kind), name.text),
+  if (creation == CreateMode::kIfNotExists && taken->kind == kind) return true;
+  if (creation == CreateMode::kOrReplace && taken->kind == kind) return false;
+  return context.text.relation_error_at(
+      name.at, name.text, SqlState::kDuplicateTable,
+      fmt::format("there is {} \"{}\" already", kind_with_article(taken->kind), name.text),
       fmt::format("choose another name, or DROP {} {} first", upper(name_of(taken->kind)), name.text));
 }
 
-Result<Prepared> bind_statement(const Context& context, const DropStatement& statement) {
+Result<Prepared> bind_statement(const StatementContext& context, const DropStatement& statement) {
   const Catalog& catalog = context.catalog;
-  std::map<std::string, Word> named;
+  std::map<std::string, Identifier> named;
   std::vector<std::string> absent;
-  for (const Word& name : statement.names) {
+  for (const Identifier& name : statement.names) {
     WEIR_TRY(const ObjectPtr object, object_named(context, name, statement.kind, statement.if_exists, "DROP"));
     if (object != nullptr)
       named.emplace(name.text, name);
@@ -83,21 +85,22 @@ Result<Prepared> bind_statement(const Context& context, const DropStatement& sta
     names.insert(name);
     for (const std::string& reader : catalog.dependents(name)) {
       if (!statement.is_cascade && !named.contains(reader)) {
-        return context.text.refuse(word.at, SqlState::kDependentObjectsStillExist,
-                                   fmt::format("{} \"{}\" reads \"{}\"", name_of(catalog.find(reader)->kind), reader, name),
-                                   "write CASCADE at the end to drop it too");
+        return context.text.error_at(word.at, SqlState::kDependentObjectsStillExist,
+                                     fmt::format("{} \"{}\" reads \"{}\"", name_of(catalog.find(reader)->kind), reader, name),
+                                     "write CASCADE at the end to drop it too");
       }
       names.insert(reader);
     }
   }
-  Prepared prepared{fmt::format("DROP {}", upper(statement.kind)), DropObjects{readers_first(catalog, names), std::move(absent)}};
+  Prepared prepared{fmt::format("DROP {}", upper(statement.kind)),
+                    DropObjects{dependents_first(catalog, names), std::move(absent)}};
   prepared.is_skipped = names.empty();
   return prepared;
 }
 
-Result<Prepared> bind_statement(const Context& context, const OwnerStatement& statement) {
+Result<Prepared> bind_statement(const StatementContext& context, const OwnerStatement& statement) {
   ChangeOwner change{.names = {}, .absent = {}, .from = statement.from, .to = statement.to};
-  for (const Word& name : statement.names) {
+  for (const Identifier& name : statement.names) {
     WEIR_TRY(const ObjectPtr object, object_named(context, name, statement.kind, statement.if_exists, "ALTER"));
     (object != nullptr ? change.names : change.absent).push_back(name.text);
   }
@@ -107,7 +110,7 @@ Result<Prepared> bind_statement(const Context& context, const OwnerStatement& st
   return prepared;
 }
 
-Result<Prepared> bind_statement(const Context& context, const PauseStatement& statement) {
+Result<Prepared> bind_statement(const StatementContext& context, const PauseStatement& statement) {
   // ALTER VIEW also means a materialized view: a plain view cannot be paused.
   const ObjectPtr named = context.catalog.find(statement.name.text);
   const bool is_materialized = statement.kind == "view" && named != nullptr && named->kind == ObjectKind::kMaterializedView;
@@ -116,29 +119,29 @@ Result<Prepared> bind_statement(const Context& context, const PauseStatement& st
   const bool runs = object == nullptr || object->kind == ObjectKind::kMaterializedView || object->kind == ObjectKind::kSink ||
                     object->kind == ObjectKind::kAlert;
   if (!runs) {
-    return context.text.refuse(statement.name.at, SqlState::kWrongObjectType,
-                               fmt::format("\"{}\" is {}", object->name, a_kind(object->kind)),
-                               "only materialized views, sinks and alerts can be paused and resumed");
+    return context.text.error_at(statement.name.at, SqlState::kWrongObjectType,
+                                 fmt::format("\"{}\" is {}", object->name, kind_with_article(object->kind)),
+                                 "only materialized views, sinks and alerts can be paused and resumed");
   }
   return Prepared{fmt::format("ALTER {}", upper(kind)), SetPaused{statement.name.text, !statement.is_resume}, object == nullptr};
 }
 
-Result<Prepared> bind_statement(const Context& context, const ShowStatement& statement) {
+Result<Prepared> bind_statement(const StatementContext& context, const ShowStatement& statement) {
   if (statement.kind.empty()) {
     const ObjectPtr object = context.catalog.find(statement.name.text);
-    if (object == nullptr) return missing(context, statement.name, "");
-    if (statement.is_description) return Prepared{"DESCRIBE", Answer{description_of(*object)}};
-    return Prepared{"SHOW", Answer{object->text, object->name}};
+    if (object == nullptr) return undefined_object(context, statement.name, "");
+    if (statement.is_description) return Prepared{"DESCRIBE", TextResult{description_of(*object)}};
+    return Prepared{"SHOW", TextResult{object->text, object->name}};
   }
-  Answer answer;
+  TextResult listing;
   for (const auto& [name, object] : context.catalog.all()) {
     const bool is_wanted = name_of(object->kind) == statement.kind;
     // SHOW VIEWS means both kinds.
     if (!is_wanted && (statement.kind != "view" || object->kind != ObjectKind::kMaterializedView)) continue;
-    answer.text += name + "\n";
-    answer.listed.push_back(name);
+    listing.text += name + "\n";
+    listing.listed.push_back(name);
   }
-  return Prepared{"SHOW", std::move(answer)};
+  return Prepared{"SHOW", std::move(listing)};
 }
 
 }  // namespace weir::sql

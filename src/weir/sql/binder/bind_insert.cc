@@ -4,7 +4,7 @@
 #include <fmt/format.h>
 
 #include "weir/base/assert.h"
-#include "weir/sql/binder/insert.h"
+#include "weir/sql/binder/assignment.h"
 #include "weir/sql/binder/statements.h"
 #include "weir/sql/parser/parser.h"
 #include "weir/sql/planner/columns.h"
@@ -15,7 +15,7 @@ namespace {
 
 using columnar::TypeKind;
 
-bool is_moment(TypeKind kind) {
+bool is_datetime(TypeKind kind) {
   return kind == TypeKind::kDate || kind == TypeKind::kTimestamp || kind == TypeKind::kTimestamptz;
 }
 
@@ -23,13 +23,13 @@ constexpr size_t kInsertedBytesMax = size_t{256} << 20;
 
 bool can_assign(TypeKind from, TypeKind to) {
   return from == to || from == TypeKind::kUnknown || to == TypeKind::kText ||
-         (columnar::is_number(from) && columnar::is_number(to)) || (is_moment(from) && is_moment(to));
+         (columnar::is_number(from) && columnar::is_number(to)) || (is_datetime(from) && is_datetime(to));
 }
 
-Result<ObjectPtr> table_of(const Context& context, const Word& name) {
+Result<ObjectPtr> table_of(const StatementContext& context, const Identifier& name) {
   const ObjectPtr object = context.catalog.find(name.text);
   if (name.text.starts_with(kTopicsSchema)) {
-    return context.text.refuse(
+    return context.text.error_at(
         name.at, SqlState::kWrongObjectType, "rows are written into a table, which says what its columns are",
         fmt::format("write CREATE TABLE name (column type, ...) WITH (topic = '{}')", name.text.substr(kTopicsSchema.size())));
   }
@@ -38,38 +38,38 @@ Result<ObjectPtr> table_of(const Context& context, const Word& name) {
     for (const auto& [known, one] : context.catalog.all()) {
       if (one->kind == ObjectKind::kTable) tables.push_back(known);
     }
-    std::string hint = hint_of_names(name.text, std::move(tables));
+    std::string hint = suggest_names(name.text, std::move(tables));
     if (hint.empty()) hint = "write CREATE TABLE first";
-    return context.text.refuse_relation(name.at, name.text, SqlState::kUndefinedTable,
-                                        fmt::format("table \"{}\" does not exist", name.text), hint);
+    return context.text.relation_error_at(name.at, name.text, SqlState::kUndefinedTable,
+                                          fmt::format("table \"{}\" does not exist", name.text), hint);
   }
   if (object->kind == ObjectKind::kTable) return object;
   const bool is_source = object->kind == ObjectKind::kSource;
-  return context.text.refuse(name.at, SqlState::kWrongObjectType,
-                             fmt::format("\"{}\" is a {}, which cannot be written to", name.text, name_of(object->kind)),
-                             is_source ? "write CREATE TABLE name (column type, ...) WITH (topic = '...') over the same topic"
-                                       : "its rows come from its query: write to a table that it reads");
+  return context.text.error_at(name.at, SqlState::kWrongObjectType,
+                               fmt::format("\"{}\" is a {}, which cannot be written to", name.text, name_of(object->kind)),
+                               is_source ? "write CREATE TABLE name (column type, ...) WITH (topic = '...') over the same topic"
+                                         : "its rows come from its query: write to a table that it reads");
 }
 
 // The table's columns that values are given for, in the order of the values.
-Result<std::vector<size_t>> targets_of(const Context& context, const InsertStatement& statement, const columnar::Schema& schema,
-                                       size_t declared) {
+Result<std::vector<size_t>> targets_of(const StatementContext& context, const InsertStatement& statement,
+                                       const columnar::Schema& schema, size_t declared) {
   std::vector<size_t> targets;
   if (statement.columns.empty()) {
     for (size_t i = 0; i < declared; ++i) targets.push_back(i);
     return targets;
   }
-  for (const Word& word : statement.columns) {
+  for (const Identifier& word : statement.columns) {
     const std::optional<size_t> column = schema.find(word.text);
     if (!column || *column >= declared) {
       std::vector<std::string_view> names;
       for (size_t i = 0; i < declared; ++i) names.push_back(schema.fields[i].name);
-      return context.text.refuse(word.at, SqlState::kUndefinedColumn,
-                                 fmt::format("column \"{}\" of \"{}\" does not exist", word.text, statement.table.text),
-                                 hint_of_names(word.text, std::move(names)));
+      return context.text.error_at(word.at, SqlState::kUndefinedColumn,
+                                   fmt::format("column \"{}\" of \"{}\" does not exist", word.text, statement.table.text),
+                                   suggest_names(word.text, std::move(names)));
     }
     if (std::ranges::find(targets, *column) != targets.end())
-      return context.text.refuse(word.at, SqlState::kDuplicateColumn, fmt::format("column \"{}\" is there twice", word.text));
+      return context.text.error_at(word.at, SqlState::kDuplicateColumn, fmt::format("column \"{}\" is there twice", word.text));
     targets.push_back(*column);
   }
   return targets;
@@ -84,13 +84,13 @@ ExpressionPtr given(const streams::PlanNode& query, size_t i) {
   return columnar::make_literal(std::move(value));
 }
 
-Result<void> check_count(const Context& context, Span at, size_t values, size_t targets, bool may_be_fewer) {
+Result<void> check_count(const StatementContext& context, Span at, size_t values, size_t targets, bool may_be_fewer) {
   if (values > targets)
-    return context.text.refuse(at, SqlState::kSyntaxError, fmt::format("there are {} values for {} columns", values, targets),
-                               "leave some out");
+    return context.text.error_at(at, SqlState::kSyntaxError, fmt::format("there are {} values for {} columns", values, targets),
+                                 "leave some out");
   if (values < targets && !may_be_fewer)
-    return context.text.refuse(at, SqlState::kSyntaxError, fmt::format("there are {} values for {} columns", values, targets),
-                               "write DEFAULT for one that is to have none");
+    return context.text.error_at(at, SqlState::kSyntaxError, fmt::format("there are {} values for {} columns", values, targets),
+                                 "write DEFAULT for one that is to have none");
   return {};
 }
 
@@ -101,74 +101,74 @@ Result<void> count_value_bytes(const SourceText& text, Span at, std::span<const 
     if (characters != nullptr) bytes += characters->size();
   }
   if (bytes <= kInsertedBytesMax) return {};
-  return text.refuse(at, SqlState::kProgramLimitExceeded,
-                     fmt::format("the values of this INSERT take more than {} MiB", kInsertedBytesMax >> 20),
-                     "insert fewer rows at a time");
+  return text.error_at(at, SqlState::kProgramLimitExceeded,
+                       fmt::format("the values of this INSERT take more than {} MiB", kInsertedBytesMax >> 20),
+                       "insert fewer rows at a time");
 }
 
 }  // namespace
 
-Result<ExpressionPtr> assigned(const SourceText& text, Span at, ExpressionPtr value, const columnar::Field& column) {
+Result<ExpressionPtr> cast_for_assignment(const SourceText& text, Span at, ExpressionPtr value, const columnar::Field& column) {
   const columnar::Type from = value->type();
   const bool is_null = value->literal() != nullptr && value->literal()->is_null();
   if (!is_null && !can_assign(from.kind, column.type.kind)) {
-    return text.refuse(
+    return text.error_at(
         at, SqlState::kDatatypeMismatch,
         fmt::format("column \"{}\" is of type {} but expression is of type {}", column.name, name_of(column.type), name_of(from)),
         fmt::format("cast it: CAST(value AS {})", name_of(column.type)));
   }
-  Result<ExpressionPtr> made = columnar::make_cast(std::move(value), column.type);
-  if (!made) return text.refuse(at, made.error());
-  return made;
+  Result<ExpressionPtr> result = columnar::make_cast(std::move(value), column.type);
+  if (!result) return text.error_at(at, result.error());
+  return result;
 }
 
-Result<columnar::Value> default_value(const std::string& otherwise, const columnar::Field& column, const SourceText& asked) {
-  if (otherwise.empty()) return columnar::Value{column.type, {}};
-  const std::string query = "SELECT " + otherwise;
-  SourceText text(query, nullptr, asked.now(), asked.user());
-  text.set_budget(asked.budget());
+Result<columnar::Value> default_value(const std::string& default_text, const columnar::Field& column, const SourceText& inner) {
+  if (default_text.empty()) return columnar::Value{column.type, {}};
+  const std::string query = "SELECT " + default_text;
+  SourceText text(query, nullptr, inner.now(), inner.user());
+  text.set_budget(inner.budget());
   WEIR_TRY(const std::optional<Statement> statement, Parser(text).next());
-  const Term& term = *std::get<SelectStatement>(statement->what).query.items.at(0).value;
-  const Scope nothing = Scope::nothing();
-  WEIR_TRY(ExpressionPtr value, Binder(text, nothing, "DEFAULT").value(term));
-  WEIR_TRY(value, assigned(text, term.at, std::move(value), column));
+  const Expr& expr = *std::get<SelectStatement>(statement->what).query.items.at(0).value;
+  const Scope no_columns = Scope::empty();
+  WEIR_TRY(ExpressionPtr value, Binder(text, no_columns, "DEFAULT").value(expr));
+  WEIR_TRY(value, cast_for_assignment(text, expr.at, std::move(value), column));
   Result<columnar::Value> known = columnar::constant(*value);
-  if (!known) return text.refuse(term.at, known.error());
+  if (!known) return text.error_at(expr.at, known.error());
   return known;
 }
 
-Result<Prepared> bind_statement(const Context& context, const InsertStatement& statement) {
+Result<Prepared> bind_statement(const StatementContext& context, const InsertStatement& statement) {
   const SourceText& text = context.text;
   WEIR_TRY(const ObjectPtr table, table_of(context, statement.table));
   const columnar::Schema& schema = *table->plan->schema;
-  const TableRules& rules = *table->table;
-  const size_t declared = rules.required.size();
+  const TableConstraints& constraints = *table->table;
+  const size_t declared = constraints.required.size();
   WEIR_TRY(const std::vector<size_t> targets, targets_of(context, statement, schema, declared));
   InsertRows insert{.table = table, .rows = {}};
   std::vector<columnar::Value> others;
   for (size_t i = 0; i < declared; ++i) {
-    Result<columnar::Value> value = default_value(rules.otherwise[i], schema.fields[i], text);
+    Result<columnar::Value> value = default_value(constraints.defaults[i], schema.fields[i], text);
     if (!value) return fail(without_position(value.error()));
     others.push_back(std::move(*value));
   }
 
   if (statement.query) {
-    WEIR_TRY(Prepared asked, bind_statement(context, *statement.query));
-    SelectRows& query = std::get<SelectRows>(asked.what);
+    WEIR_TRY(Prepared inner, bind_statement(context, *statement.query));
+    SelectRows& query = std::get<SelectRows>(inner.what);
     WEIR_CHECK(check_count(context, statement.query->query.at, query.names.size(), targets.size(), statement.columns.empty()));
     for (columnar::Value& value : others) insert.columns.push_back(columnar::make_literal(std::move(value)));
     for (size_t i = 0; i < query.names.size(); ++i) {
       WEIR_TRY(insert.columns[targets[i]],
-               assigned(text, statement.query->query.at, given(*query.plan, i), schema.fields[targets[i]]));
+               cast_for_assignment(text, statement.query->query.at, given(*query.plan, i), schema.fields[targets[i]]));
     }
     insert.query = std::move(query);
-    return Prepared{"INSERT", std::move(insert), false, std::move(asked.reads)};
+    return Prepared{"INSERT", std::move(insert), false, std::move(inner.reads)};
   }
 
-  const Scope nothing = Scope::nothing();
+  const Scope no_columns = Scope::empty();
   size_t bytes = 0;
-  for (const std::vector<TermPtr>& row : statement.rows) {
-    const auto first = std::ranges::find_if(row, [](const TermPtr& term) { return term != nullptr; });
+  for (const std::vector<ExprPtr>& row : statement.rows) {
+    const auto first = std::ranges::find_if(row, [](const ExprPtr& expr) { return expr != nullptr; });
     const Span row_at = first == row.end() ? statement.table.at : (*first)->at;
     WEIR_CHECK(check_count(context, row_at, row.size(), targets.size(), statement.columns.empty()));
     WEIR_CHECK(count_value_bytes(text, row_at, others, bytes));
@@ -176,36 +176,36 @@ Result<Prepared> bind_statement(const Context& context, const InsertStatement& s
     for (size_t i = 0; i < row.size(); ++i) {
       if (row[i] == nullptr) continue;
       const columnar::Field& column = schema.fields[targets[i]];
-      WEIR_TRY(ExpressionPtr value, Binder(text, nothing, "VALUES").value(*row[i]));
-      WEIR_TRY(value, assigned(text, row[i]->at, std::move(value), column));
+      WEIR_TRY(ExpressionPtr value, Binder(text, no_columns, "VALUES").value(*row[i]));
+      WEIR_TRY(value, cast_for_assignment(text, row[i]->at, std::move(value), column));
       Result<columnar::Value> known = columnar::constant(*value);
-      if (!known) return text.refuse(row[i]->at, known.error());
+      if (!known) return text.error_at(row[i]->at, known.error());
       WEIR_CHECK(count_value_bytes(text, row_at, {&*known, 1}, bytes));
       values[targets[i]] = std::move(*known);
     }
     for (size_t i = 0; i < declared && text.parameters() == nullptr; ++i) {
-      if (!rules.required[i] || !values[i].is_null()) continue;
+      if (!constraints.required[i] || !values[i].is_null()) continue;
       const auto given = std::ranges::find(targets, i);
       const auto place = static_cast<size_t>(given - targets.begin());
       const Span at = place < row.size() && row[place] != nullptr ? row[place]->at : row_at;
-      return text.refuse(at, SqlState::kNotNullViolation,
-                         fmt::format("column \"{}\" of \"{}\" cannot be NULL", schema.fields[i].name, table->name),
-                         "give it a value");
+      return text.error_at(at, SqlState::kNotNullViolation,
+                           fmt::format("column \"{}\" of \"{}\" cannot be NULL", schema.fields[i].name, table->name),
+                           "give it a value");
     }
     insert.rows.push_back(std::move(values));
   }
   return Prepared{"INSERT", std::move(insert)};
 }
 
-Result<Prepared> bind_statement(const Context& context, const UpdateStatement& statement) {
+Result<Prepared> bind_statement(const StatementContext& context, const UpdateStatement& statement) {
   const SourceText& text = context.text;
   WEIR_TRY(const ObjectPtr table, table_of(context, statement.table));
   const columnar::Schema& schema = *table->plan->schema;
   const size_t declared = table->table->required.size();
   if (!table->has_key) {
-    return text.refuse(statement.table.at, SqlState::kObjectNotInPrerequisiteState,
-                       fmt::format("\"{}\" has no PRIMARY KEY: each of its records is a row for ever", table->name),
-                       "declare the table with a PRIMARY KEY");
+    return text.error_at(statement.table.at, SqlState::kObjectNotInPrerequisiteState,
+                         fmt::format("\"{}\" has no PRIMARY KEY: each of its records is a row for ever", table->name),
+                         "declare the table with a PRIMARY KEY");
   }
   std::vector<size_t> set;
   if (!statement.is_deletion) {
@@ -213,22 +213,22 @@ Result<Prepared> bind_statement(const Context& context, const UpdateStatement& s
   }
   for (size_t i = 0; i < set.size(); ++i) {
     if (std::ranges::find(table->key, set[i]) == table->key.end()) continue;
-    return text.refuse(statement.columns[i].at, SqlState::kFeatureNotSupported,
-                       fmt::format("\"{}\" belongs to the key, which tells the rows apart", schema.fields[set[i]].name),
-                       "DELETE the row, and INSERT another one");
+    return text.error_at(statement.columns[i].at, SqlState::kFeatureNotSupported,
+                         fmt::format("\"{}\" belongs to the key, which tells the rows apart", schema.fields[set[i]].name),
+                         "DELETE the row, and INSERT another one");
   }
-  WEIR_TRY(Prepared asked, bind_statement(context, statement.query));
+  WEIR_TRY(Prepared inner, bind_statement(context, statement.query));
   InsertRows rows{
       .kind = statement.is_deletion ? InsertRows::Kind::kDelete : InsertRows::Kind::kUpdate, .table = table, .rows = {}};
-  rows.query = std::move(std::get<SelectRows>(asked.what));
+  rows.query = std::move(std::get<SelectRows>(inner.what));
   const columnar::Schema& found = *rows.query->plan->schema;
   WEIR_ASSERT(rows.query->names.size() == set.size() + declared, rows.query->names.size(), declared);
   for (size_t i = 0; i < declared; ++i) rows.columns.push_back(column_of(found, set.size() + i));
   for (size_t i = 0; i < set.size(); ++i) {
     const Span at = statement.query.query.items[i].value->at;
-    WEIR_TRY(rows.columns[set[i]], assigned(text, at, given(*rows.query->plan, i), schema.fields[set[i]]));
+    WEIR_TRY(rows.columns[set[i]], cast_for_assignment(text, at, given(*rows.query->plan, i), schema.fields[set[i]]));
   }
-  return Prepared{statement.is_deletion ? "DELETE" : "UPDATE", std::move(rows), false, std::move(asked.reads)};
+  return Prepared{statement.is_deletion ? "DELETE" : "UPDATE", std::move(rows), false, std::move(inner.reads)};
 }
 
 }  // namespace weir::sql

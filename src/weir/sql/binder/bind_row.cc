@@ -5,15 +5,15 @@
 
 namespace weir::sql {
 
-Result<ExpressionPtr> Binder::compare_rows(const Word& comparison, const Term& left, const Term& right) {
+Result<ExpressionPtr> Binder::compare_rows(const Identifier& comparison, const Expr& left, const Expr& right) {
   constexpr std::string_view kComparisons[] = {"=", "<>", "<", ">", "<=", ">="};
-  const Term& row = left.kind == Term::Kind::kRow ? left : right;
+  const Expr& row = left.kind == Expr::Kind::kRow ? left : right;
   const bool are_rows = left.kind == right.kind && std::ranges::find(kComparisons, comparison.text) != std::end(kComparisons);
   if (!are_rows)
-    return text_.refuse(row.at, SqlState::kFeatureNotSupported, "a row can only be compared with a row",
-                        "name the columns one by one");
+    return text_.error_at(row.at, SqlState::kFeatureNotSupported, "a row can only be compared with a row",
+                          "name the columns one by one");
   if (left.operands.size() != right.operands.size())
-    return text_.refuse(comparison.at, SqlState::kSyntaxError, "unequal number of entries in row expressions");
+    return text_.error_at(comparison.at, SqlState::kSyntaxError, "unequal number of entries in row expressions");
   WEIR_TRY(const std::vector<ExpressionPtr> a, bind_all(left.operands));
   WEIR_TRY(const std::vector<ExpressionPtr> b, bind_all(right.operands));
 
@@ -36,16 +36,16 @@ Result<ExpressionPtr> Binder::compare_rows(const Word& comparison, const Term& l
 }
 
 // (a, b) IN ((1, 2), (3, 4))
-Result<ExpressionPtr> Binder::in_rows(const Term& term) {
-  const Word equals{.text = "=", .at = term.words[0].at};
+Result<ExpressionPtr> Binder::in_rows(const Expr& expr) {
+  const Identifier equals{.text = "=", .at = expr.words[0].at};
   std::vector<ExpressionPtr> found;
-  for (size_t i = 1; i < term.operands.size(); ++i) {
-    WEIR_TRY(ExpressionPtr one, compare_rows(equals, *term.operands[0], *term.operands[i]));
+  for (size_t i = 1; i < expr.operands.size(); ++i) {
+    WEIR_TRY(ExpressionPtr one, compare_rows(equals, *expr.operands[0], *expr.operands[i]));
     found.push_back(std::move(one));
   }
-  WEIR_TRY(ExpressionPtr any, found.size() == 1 ? Result<ExpressionPtr>(found[0]) : call(term, term.at, "or", std::move(found)));
-  if (!term.is_negated) return any;
-  return call(term, term.words[0].at, "not", {std::move(any)});
+  WEIR_TRY(ExpressionPtr any, found.size() == 1 ? Result<ExpressionPtr>(found[0]) : call(expr, expr.at, "or", std::move(found)));
+  if (!expr.is_negated) return any;
+  return call(expr, expr.words[0].at, "not", {std::move(any)});
 }
 
 }  // namespace weir::sql

@@ -1,12 +1,12 @@
 // A query that is asked once.
 #include "weir/sql/binder/statements.h"
-#include "weir/sql/planner/query.h"
+#include "weir/sql/planner/query_planner.h"
 
 namespace weir::sql {
 
-Result<Prepared> bind_statement(const Context& context, const SelectStatement& statement) {
+Result<Prepared> bind_statement(const StatementContext& context, const SelectStatement& statement) {
   QueryPlanner planner(context.text, context.catalog);
-  WEIR_TRY(QueryPlanner::Ordered ordered, planner.plan_ordered(statement));
+  WEIR_TRY(QueryPlanner::AdHocQuery ordered, planner.plan_ad_hoc(statement));
   Query& query = ordered.query;
   SelectRows rows{.plan = std::move(query.plan), .names = std::move(query.names)};
   for (const ResultOrder& by : query.order) rows.order.push_back({by.column, by.order});

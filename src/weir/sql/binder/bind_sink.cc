@@ -5,7 +5,7 @@
 
 #include "weir/sql/binder/statements.h"
 #include "weir/sql/binder/topic_options.h"
-#include "weir/sql/planner/query.h"
+#include "weir/sql/planner/query_planner.h"
 
 namespace weir::sql {
 
@@ -30,19 +30,19 @@ Result<size_t> text_column(const SourceText& text, const Query& query, Span at) 
   }
   if (others.size() == 1 && query.plan->schema->fields[others.front()].type.kind == columnar::TypeKind::kText)
     return others.front();
-  return text.refuse(at, SqlState::kInvalidObjectDefinition,
-                     "a record of text is made of one column of type text, besides those of the key",
-                     "put them together: SELECT concat_ws(',', a, b) AS line");
+  return text.error_at(at, SqlState::kInvalidObjectDefinition,
+                       "a record of text is made of one column of type text, besides those of the key",
+                       "put them together: SELECT concat_ws(',', a, b) AS line");
 }
 
 }  // namespace
 
-bool only_adds(const PlanNode& plan, const Catalog& catalog) {
+bool is_append_only(const PlanNode& plan, const Catalog& catalog) {
   switch (plan.kind) {
     case PlanNode::Kind::kSource: return true;
     case PlanNode::Kind::kView: {
       const ObjectPtr view = catalog.find(plan.name);
-      return view != nullptr && view->only_adds;
+      return view != nullptr && view->is_append_only;
     }
     case PlanNode::Kind::kJoin:
       if (plan.keeps_left || plan.keeps_right) return false;
@@ -51,27 +51,27 @@ bool only_adds(const PlanNode& plan, const Catalog& catalog) {
     case PlanNode::Kind::kWindow:
     case PlanNode::Kind::kExpand:
     case PlanNode::Kind::kUnion:
-      return std::ranges::all_of(plan.inputs, [&](const PlanPtr& input) { return only_adds(*input, catalog); });
+      return std::ranges::all_of(plan.inputs, [&](const PlanPtr& input) { return is_append_only(*input, catalog); });
     default: return false;
   }
 }
 
-Result<Prepared> bind_statement(const Context& context, const CreateSinkStatement& statement) {
+Result<Prepared> bind_statement(const StatementContext& context, const CreateSinkStatement& statement) {
   const SourceText& text = context.text;
-  WEIR_TRY(const bool exists, is_taken(context, statement.name, ObjectKind::kSink, statement.creation));
+  WEIR_TRY(const bool exists, check_name_conflict(context, statement.name, ObjectKind::kSink, statement.creation));
   if (exists) return Prepared{"CREATE SINK", CreateSink{context.catalog.find(statement.name.text), {}}, true};
   QueryPlanner planner(text, context.catalog);
   WEIR_TRY(Query query, planner.plan(statement.query));
   WEIR_TRY(const TopicOptions where, bind_topic_options(text, statement.name, statement.options, true));
   if (const std::string source = reader_of(where.topic, planner.reads(), context.catalog); !source.empty()) {
-    return text.refuse(context.at, SqlState::kInvalidObjectDefinition,
-                       fmt::format("the sink would read what it writes: \"{}\" reads topic \"{}\"", source, where.topic),
-                       "write WITH (topic = '...') with another topic");
+    return text.error_at(context.at, SqlState::kInvalidObjectDefinition,
+                         fmt::format("the sink would read what it writes: \"{}\" reads topic \"{}\"", source, where.topic),
+                         "write WITH (topic = '...') with another topic");
   }
-  if (!query.is_keyed && !only_adds(*query.plan, context.catalog)) {
-    return text.refuse(statement.query.at, SqlState::kInvalidObjectDefinition,
-                       "rows of this query change, and no columns tell which is which",
-                       "show all columns of GROUP BY, or of the view's key: they become the key of the records");
+  if (!query.is_keyed && !is_append_only(*query.plan, context.catalog)) {
+    return text.error_at(statement.query.at, SqlState::kInvalidObjectDefinition,
+                         "rows of this query change, and no columns tell which is which",
+                         "show all columns of GROUP BY, or of the view's key: they become the key of the records");
   }
   std::optional<size_t> value;
   if (where.is_text) {
@@ -83,12 +83,12 @@ Result<Prepared> bind_statement(const Context& context, const CreateSinkStatemen
   object->text = text.at(context.at);
   object->reads = planner.reads();
   object->topic = where.topic;
-  CreateSink made{.object = std::move(object), .sink = {}, .partitions = where.partitions};
-  made.sink = {.name = statement.name.text, .plan = std::move(query.plan), .key = std::nullopt, .topic = where.topic};
-  if (query.is_keyed) made.sink.key = std::move(query.key);
-  made.sink.text = value;
-  made.sink.is_transactional = where.is_transactional;
-  return Prepared{"CREATE SINK", std::move(made)};
+  CreateSink result{.object = std::move(object), .sink = {}, .partitions = where.partitions};
+  result.sink = {.name = statement.name.text, .plan = std::move(query.plan), .key = std::nullopt, .topic = where.topic};
+  if (query.is_keyed) result.sink.key = std::move(query.key);
+  result.sink.text = value;
+  result.sink.is_transactional = where.is_transactional;
+  return Prepared{"CREATE SINK", std::move(result)};
 }
 
 }  // namespace weir::sql

@@ -5,7 +5,7 @@
 
 #include "weir/columnar/time_text.h"
 #include "weir/sql/binder/statements.h"
-#include "weir/sql/planner/query.h"
+#include "weir/sql/planner/query_planner.h"
 
 namespace weir::sql {
 
@@ -19,15 +19,15 @@ constexpr std::string_view kOptions[] = {"topic", "format", "time_unit", "missin
 
 Result<void> set_option(const SourceText& text, const Option& option, SourceDefinition& source) {
   const std::string& value = option.value.text;
-  const auto refuse = [&](std::string_view hint) {
-    return text.refuse(option.value.at, SqlState::kInvalidParameterValue,
-                       fmt::format("{} cannot be '{}'", option.name.text, value), hint);
+  const auto invalid_value = [&](std::string_view hint) {
+    return text.error_at(option.value.at, SqlState::kInvalidParameterValue,
+                         fmt::format("{} cannot be '{}'", option.name.text, value), hint);
   };
   if (option.name.text == "topic") {
-    if (value.empty()) return refuse("write the name of a topic");
+    if (value.empty()) return invalid_value("write the name of a topic");
     source.topic = value;
   } else if (option.name.text == "format") {
-    if (value != "json") return refuse("there is json; other formats come later");
+    if (value != "json") return invalid_value("there is json; other formats come later");
   } else if (option.name.text == "time_unit") {
     if (value == "seconds")
       source.time_unit = EpochUnit::kSeconds;
@@ -36,16 +36,16 @@ Result<void> set_option(const SourceText& text, const Option& option, SourceDefi
     else if (value == "microseconds")
       source.time_unit = EpochUnit::kMicroseconds;
     else
-      return refuse("expected seconds, milliseconds or microseconds");
+      return invalid_value("expected seconds, milliseconds or microseconds");
   } else if (option.name.text == "missing_topic") {
-    if (value != "wait" && value != "fail") return refuse("expected wait or fail");
+    if (value != "wait" && value != "fail") return invalid_value("expected wait or fail");
     source.fails_on_missing_topic = value == "fail";
   } else if (option.name.text == "connector" || option.name.text.starts_with("properties.")) {
-    return text.refuse(option.name.at, SqlState::kInvalidParameterValue, fmt::format("there is no option {}", option.name.text),
-                       "leave it out: a source reads the cluster that Weir is connected to");
+    return text.error_at(option.name.at, SqlState::kInvalidParameterValue, fmt::format("there is no option {}", option.name.text),
+                         "leave it out: a source reads the cluster that Weir is connected to");
   } else {
-    return text.refuse(option.name.at, SqlState::kInvalidParameterValue, fmt::format("there is no option {}", option.name.text),
-                       hint_of_names(option.name.text, {std::begin(kOptions), std::end(kOptions)}));
+    return text.error_at(option.name.at, SqlState::kInvalidParameterValue, fmt::format("there is no option {}", option.name.text),
+                         suggest_names(option.name.text, {std::begin(kOptions), std::end(kOptions)}));
   }
   return {};
 }
@@ -55,86 +55,86 @@ Result<void> set_options(const SourceText& text, const CreateSourceStatement& st
     const Option& option = statement.options[i];
     const auto is_same = [&](const Option& other) { return other.name.text == option.name.text; };
     if (std::any_of(statement.options.begin(), statement.options.begin() + static_cast<ptrdiff_t>(i), is_same)) {
-      return text.refuse(option.name.at, SqlState::kSyntaxError, fmt::format("option {} is there twice", option.name.text));
+      return text.error_at(option.name.at, SqlState::kSyntaxError, fmt::format("option {} is there twice", option.name.text));
     }
     WEIR_CHECK(set_option(text, option, source));
   }
   if (source.topic.empty())
-    return text.refuse(statement.options_at, SqlState::kInvalidParameterValue, "the topic is missing",
-                       "write WITH (topic = '...', format = 'json')");
+    return text.error_at(statement.options_at, SqlState::kInvalidParameterValue, "the topic is missing",
+                         "write WITH (topic = '...', format = 'json')");
   return {};
 }
 
 // WATERMARK FOR column AS column - INTERVAL '...', or AS column.
 Result<void> set_watermark(const SourceText& text, const CreateSourceStatement& statement, SourceDefinition& source) {
-  const Word& name = *statement.watermark;
-  Term column;
-  column.kind = Term::Kind::kName;
+  const Identifier& name = *statement.watermark;
+  Expr column;
+  column.kind = Expr::Kind::kName;
   column.at = name.at;
   column.words.push_back(name);
   const Scope scope = Scope::of("", source.schema, source.declared);
   WEIR_TRY(const size_t time, Binder(text, scope, "WATERMARK").column(column));
   const columnar::Type type = source.schema->fields[time].type;
   if (type.kind != TypeKind::kTimestamptz && type.kind != TypeKind::kTimestamp) {
-    return text.refuse(name.at, SqlState::kDatatypeMismatch, fmt::format("\"{}\" is no time but {}", name.text, name_of(type)),
-                       "event time has type timestamptz or timestamp");
+    return text.error_at(name.at, SqlState::kDatatypeMismatch, fmt::format("\"{}\" is no time but {}", name.text, name_of(type)),
+                         "event time has type timestamptz or timestamp");
   }
   if (time < source.declared) source.time_column = time;
 
-  const auto is_column = [&](const Term& term) {
-    return term.kind == Term::Kind::kName && term.words.size() == 1 && term.words[0].text == name.text;
+  const auto is_column = [&](const Expr& expr) {
+    return expr.kind == Expr::Kind::kName && expr.words.size() == 1 && expr.words[0].text == name.text;
   };
-  const Term& value = *statement.watermark_value;
+  const Expr& value = *statement.watermark_value;
   if (is_column(value)) return {};
-  const bool is_difference = value.kind == Term::Kind::kInfix && value.operands.size() == 2 && value.words[0].text == "-" &&
+  const bool is_difference = value.kind == Expr::Kind::kInfix && value.operands.size() == 2 && value.words[0].text == "-" &&
                              is_column(*value.operands[0]);
   if (!is_difference)
-    return text.refuse(value.at, SqlState::kInvalidObjectDefinition, "a watermark is the time column, less a length of time",
-                       fmt::format("write {} - INTERVAL '5 seconds'", name.text));
-  const Term& delay = *value.operands[1];
-  const Scope nothing = Scope::nothing();
-  WEIR_TRY(ExpressionPtr bound, Binder(text, nothing, "WATERMARK").value(delay));
+    return text.error_at(value.at, SqlState::kInvalidObjectDefinition, "a watermark is the time column, less a length of time",
+                         fmt::format("write {} - INTERVAL '5 seconds'", name.text));
+  const Expr& delay = *value.operands[1];
+  const Scope no_columns = Scope::empty();
+  WEIR_TRY(ExpressionPtr bound, Binder(text, no_columns, "WATERMARK").value(delay));
   const Result<ExpressionPtr> interval = columnar::make_cast(std::move(bound), {TypeKind::kInterval}, true);
-  if (!interval) return text.refuse(delay.at, interval.error(), "write INTERVAL '5 seconds'");
+  if (!interval) return text.error_at(delay.at, interval.error(), "write INTERVAL '5 seconds'");
   const Result<columnar::Value> constant = columnar::constant(**interval);
-  if (!constant) return text.refuse(delay.at, constant.error());
+  if (!constant) return text.error_at(delay.at, constant.error());
   WEIR_TRY(source.delay_us, bind_duration(text, delay.at, *constant, true));
   return {};
 }
 
 }  // namespace
 
-Result<columnar::SchemaPtr> bind_columns(const SourceText& text, const Word& name,
+Result<columnar::SchemaPtr> bind_columns(const SourceText& text, const Identifier& name,
                                          const std::vector<ColumnDeclaration>& columns) {
   constexpr size_t kColumnsMax = 1600;
   std::vector<columnar::Field> fields;
   if (columns.empty())
-    return text.refuse(name.at, SqlState::kInvalidTableDefinition, "there is no column", "write (column type, ...)");
+    return text.error_at(name.at, SqlState::kInvalidTableDefinition, "there is no column", "write (column type, ...)");
   if (columns.size() > kColumnsMax)
-    return text.refuse(name.at, SqlState::kTooManyColumns, fmt::format("there are more than {} columns", kColumnsMax));
+    return text.error_at(name.at, SqlState::kTooManyColumns, fmt::format("there are more than {} columns", kColumnsMax));
   for (const ColumnDeclaration& column : columns) {
     WEIR_TRY(const columnar::Type type, bind_type(text, column.type));
     fields.push_back({column.name.text, type});
   }
   columnar::SchemaPtr schema = streams::source_schema(std::move(fields));
   for (size_t i = 0; i < columns.size(); ++i) {
-    const Word& column = columns[i].name;
+    const Identifier& column = columns[i].name;
     if (const size_t first = *schema->find(column.text); first != i) {
-      return text.refuse(column.at, SqlState::kDuplicateColumn, fmt::format("column \"{}\" is there twice", column.text));
+      return text.error_at(column.at, SqlState::kDuplicateColumn, fmt::format("column \"{}\" is there twice", column.text));
     }
     for (size_t hidden = columns.size(); hidden < schema->fields.size(); ++hidden) {
       if (schema->fields[hidden].name != column.text) continue;
-      return text.refuse(column.at, SqlState::kDuplicateColumn,
-                         fmt::format("there is a column {} already, which every record has", column.text),
-                         "give this one another name");
+      return text.error_at(column.at, SqlState::kDuplicateColumn,
+                           fmt::format("there is a column {} already, which every record has", column.text),
+                           "give this one another name");
     }
   }
   return schema;
 }
 
-Result<Prepared> bind_statement(const Context& context, const CreateSourceStatement& statement) {
+Result<Prepared> bind_statement(const StatementContext& context, const CreateSourceStatement& statement) {
   const SourceText& text = context.text;
-  WEIR_TRY(const bool exists, is_taken(context, statement.name, ObjectKind::kSource, statement.creation));
+  WEIR_TRY(const bool exists, check_name_conflict(context, statement.name, ObjectKind::kSource, statement.creation));
   if (exists) return Prepared{"CREATE SOURCE", CreateSource{context.catalog.find(statement.name.text), {}}, true};
   SourceDefinition source;
   source.name = statement.name.text;
@@ -147,7 +147,7 @@ Result<Prepared> bind_statement(const Context& context, const CreateSourceStatem
   object->name = source.name;
   object->text = text.at(context.at);
   object->topic = source.topic;
-  object->only_adds = true;
+  object->is_append_only = true;
   object->plan = leaf(PlanNode::Kind::kSource, source.name, source.schema);
   object->event_times = {source.time_column.value_or(source.declared + static_cast<size_t>(streams::HiddenColumn::kTimestamp))};
   return Prepared{"CREATE SOURCE", CreateSource{std::move(object), std::move(source)}};

@@ -1,13 +1,13 @@
 // CREATE VIEW and CREATE MATERIALIZED VIEW.
 #include "weir/sql/binder/statements.h"
-#include "weir/sql/planner/query.h"
+#include "weir/sql/planner/query_planner.h"
 
 namespace weir::sql {
 
-Result<Prepared> bind_statement(const Context& context, const CreateViewStatement& statement) {
+Result<Prepared> bind_statement(const StatementContext& context, const CreateViewStatement& statement) {
   const ObjectKind kind = statement.is_materialized ? ObjectKind::kMaterializedView : ObjectKind::kView;
   const std::string tag = statement.is_materialized ? "CREATE MATERIALIZED VIEW" : "CREATE VIEW";
-  WEIR_TRY(const bool exists, is_taken(context, statement.name, kind, statement.creation));
+  WEIR_TRY(const bool exists, check_name_conflict(context, statement.name, kind, statement.creation));
   if (exists) {
     const ObjectPtr object = context.catalog.find(statement.name.text);
     if (!statement.is_materialized) return Prepared{tag, CreateView{object}, true};
@@ -23,7 +23,7 @@ Result<Prepared> bind_statement(const Context& context, const CreateViewStatemen
   object->key = query.key;
   object->has_key = query.is_keyed;
   object->has_ambiguous_null_key = query.has_ambiguous_null_key;
-  object->only_adds = only_adds(*query.plan, context.catalog);
+  object->is_append_only = is_append_only(*query.plan, context.catalog);
   object->event_times = event_times_of(*query.plan, context.catalog);
   if (!statement.is_materialized) {
     object->plan = std::move(query.plan);

@@ -19,11 +19,11 @@ ObjectPtr object_of(const Prepared& prepared) {
   return nullptr;
 }
 
-Result<void> replace(const Context& context, const ObjectPtr& object, Catalog& catalog) {
+Result<void> replace(const StatementContext& context, const ObjectPtr& object, Catalog& catalog) {
   const std::vector<std::string> readers = catalog.dependents(object->name);
   for (const std::string& read : object->reads) {
     if (read != object->name && std::ranges::find(readers, read) == readers.end()) continue;
-    return context.text.refuse(
+    return context.text.error_at(
         context.at, SqlState::kInvalidObjectDefinition,
         fmt::format("\"{}\" would read itself{}", object->name, read == object->name ? "" : " through " + read),
         "DROP it first, or choose another name");
@@ -42,7 +42,7 @@ Result<void> replace(const Context& context, const ObjectPtr& object, Catalog& c
     if (text.budget() != nullptr) text.budget()->begin_statement(texts[i].size());
     const columnar::FoldingScope folding(text.budget() != nullptr ? std::optional(kFoldedBytesMax) : std::nullopt);
     WEIR_TRY(const std::optional<Statement> statement, Parser(text).next());
-    const Context again{text, catalog, statement->at};
+    const StatementContext again{text, catalog, statement->at};
     const Result<Prepared> bound = std::visit([&](const auto& what) { return bind_statement(again, what); }, statement->what);
     if (!bound) {
       const std::string reader = fmt::format("\"{}\" reads \"{}\" and would not work any more", order[i], object->name);

@@ -9,7 +9,7 @@
 
 namespace weir::sql {
 
-std::string hint_of_names(std::string_view wanted, std::vector<std::string_view> names) {
+std::string suggest_names(std::string_view wanted, std::vector<std::string_view> names) {
   constexpr size_t kShownMax = 12;
   const std::string_view near = nearest(wanted, names);
   if (!near.empty()) return fmt::format("nearest: {}", near);
@@ -19,12 +19,12 @@ std::string hint_of_names(std::string_view wanted, std::vector<std::string_view>
   return fmt::format("there are {}{}", fmt::join(names, ", "), is_long ? ", ..." : "");
 }
 
-Scope Scope::nothing() { return {.schema = std::make_shared<const columnar::Schema>(), .columns = {}}; }
+Scope Scope::empty() { return {.schema = std::make_shared<const columnar::Schema>(), .columns = {}}; }
 
-Scope Scope::of(std::string relation, columnar::SchemaPtr schema, size_t shown) {
+Scope Scope::of(std::string relation, columnar::SchemaPtr schema, size_t visible) {
   Scope scope{.schema = std::move(schema), .columns = {}};
   for (size_t i = 0; i < scope.schema->fields.size(); ++i) {
-    scope.columns.push_back({.relation = relation, .name = scope.schema->fields[i].name, .column = i, .is_shown = i < shown});
+    scope.columns.push_back({.relation = relation, .name = scope.schema->fields[i].name, .column = i, .is_visible = i < visible});
   }
   return scope;
 }
@@ -39,7 +39,7 @@ std::vector<std::string_view> Scope::relations() const {
 }
 
 // schema.relation.column, as some clients write it, means the relation.
-Result<std::optional<size_t>> Scope::find(const SourceText& text, const Term& name) const {
+Result<std::optional<size_t>> Scope::find(const SourceText& text, const Expr& name) const {
   const std::string& wanted = name.words.back().text;
   const std::string* const relation = name.words.size() > 1 ? &name.words[name.words.size() - 2].text : nullptr;
   std::optional<size_t> own;
@@ -48,46 +48,46 @@ Result<std::optional<size_t>> Scope::find(const SourceText& text, const Term& na
     if (column.name != wanted || (relation != nullptr ? column.relation != *relation : column.needs_relation)) continue;
     std::optional<size_t>& found = column.is_outer ? outer : own;
     if (found && !column.is_outer) {
-      return text.refuse(name.at, SqlState::kAmbiguousColumn, fmt::format("column reference \"{}\" is ambiguous", wanted),
-                         fmt::format("write {}.{}", relations().empty() ? "relation" : relations().front(), wanted));
+      return text.error_at(name.at, SqlState::kAmbiguousColumn, fmt::format("column reference \"{}\" is ambiguous", wanted),
+                           fmt::format("write {}.{}", relations().empty() ? "relation" : relations().front(), wanted));
     }
     if (!found) found = column.column;
   }
   return own ? own : outer;
 }
 
-std::unexpected<Error> Scope::missing(const SourceText& text, const Term& name) const {
-  const Word& word = name.words.back();
+std::unexpected<Error> Scope::missing_column(const SourceText& text, const Expr& name) const {
+  const Identifier& word = name.words.back();
   const std::vector<std::string_view> known = relations();
   if (name.words.size() > 1) {
-    const Word& relation = name.words[name.words.size() - 2];
+    const Identifier& relation = name.words[name.words.size() - 2];
     if (std::ranges::find(known, relation.text) == known.end()) {
       const std::string hint = known.empty()       ? "write the column alone"
                                : known.size() == 1 ? fmt::format("the query reads {}", known[0])
-                                                   : hint_of_names(relation.text, known);
-      return text.refuse(relation.at, SqlState::kUndefinedTable,
-                         fmt::format("missing FROM-clause entry for table \"{}\"", relation.text), hint);
+                                                   : suggest_names(relation.text, known);
+      return text.error_at(relation.at, SqlState::kUndefinedTable,
+                           fmt::format("missing FROM-clause entry for table \"{}\"", relation.text), hint);
     }
   }
-  const std::string sentence = name.words.size() > 1
-                                   ? fmt::format("column {}.{} does not exist", name.words[name.words.size() - 2].text, word.text)
-                                   : fmt::format("column \"{}\" does not exist", word.text);
-  if (std::ranges::find(given, word.text) != given.end()) {
-    return text.refuse(word.at, SqlState::kUndefinedColumn, sentence, "SELECT gives this name: write here what it stands for");
+  const std::string summary = name.words.size() > 1
+                                  ? fmt::format("column {}.{} does not exist", name.words[name.words.size() - 2].text, word.text)
+                                  : fmt::format("column \"{}\" does not exist", word.text);
+  if (std::ranges::find(output_aliases, word.text) != output_aliases.end()) {
+    return text.error_at(word.at, SqlState::kUndefinedColumn, summary, "SELECT gives this name: write here what it stands for");
   }
   if (word.text == "window_start" || word.text == "window_end") {
-    return text.refuse(word.at, SqlState::kUndefinedColumn, sentence,
-                       "windows come from FROM TUMBLE(relation, time_column, INTERVAL '1 hour')");
+    return text.error_at(word.at, SqlState::kUndefinedColumn, summary,
+                         "windows come from FROM TUMBLE(relation, time_column, INTERVAL '1 hour')");
   }
   std::vector<std::string_view> names;
   for (const ScopeColumn& column : columns) {
     const bool is_meant = name.words.size() == 1 || column.relation == name.words[name.words.size() - 2].text;
-    if (column.is_shown && is_meant && std::ranges::find(names, column.name) == names.end()) names.push_back(column.name);
+    if (column.is_visible && is_meant && std::ranges::find(names, column.name) == names.end()) names.push_back(column.name);
   }
-  std::string hint = hint_of_names(word.text, std::move(names));
+  std::string hint = suggest_names(word.text, std::move(names));
   if (word.is_quoted && !hint.starts_with("nearest"))
     hint = fmt::format("text stands in single quotes: {}", print_string(word.text));
-  return text.refuse(word.at, SqlState::kUndefinedColumn, sentence, hint);
+  return text.error_at(word.at, SqlState::kUndefinedColumn, summary, hint);
 }
 
 }  // namespace weir::sql

@@ -16,30 +16,30 @@ struct ScopeColumn {
   std::string relation;  // before the dot; empty: it has no such name
   std::string name;
   size_t column = 0;            // of the schema
-  bool is_shown = true;         // * stands for it, too
+  bool is_visible = true;       // * stands for it, too
   bool needs_relation = false;  // the name alone means another one: that of USING
   bool is_outer = false;        // of a query around this one, whose own columns come first
 };
 
 struct Scope {
   columnar::SchemaPtr schema;
-  std::vector<ScopeColumn> columns;          // as * shows them
-  std::vector<std::string_view> given = {};  // names that SELECT gives, which only GROUP BY may use: for errors
-  bool is_log = false;                       // rows are records of a topic
+  std::vector<ScopeColumn> columns;                   // as * shows them
+  std::vector<std::string_view> output_aliases = {};  // names that SELECT gives, which only GROUP BY may use: for errors
+  bool is_topic_log = false;                          // rows are records of a topic
 
   // Where no column can be named.
-  static Scope nothing();
+  static Scope empty();
   // The columns of `schema`, the first `shown` of them for *.
-  static Scope of(std::string relation, columnar::SchemaPtr schema, size_t shown);
+  static Scope of(std::string relation, columnar::SchemaPtr schema, size_t visible);
 
   // None: there is no such column. Errors: there are several.
-  Result<std::optional<size_t>> find(const SourceText& text, const Term& name) const;
+  Result<std::optional<size_t>> find(const SourceText& text, const Expr& name) const;
   // Why there is none, with what was meant.
-  std::unexpected<Error> missing(const SourceText& text, const Term& name) const;
+  std::unexpected<Error> missing_column(const SourceText& text, const Expr& name) const;
   std::vector<std::string_view> relations() const;  // each once
 };
 
 // "nearest: b", "there are a, b, c".
-std::string hint_of_names(std::string_view wanted, std::vector<std::string_view> names);
+std::string suggest_names(std::string_view wanted, std::vector<std::string_view> names);
 
 }  // namespace weir::sql

@@ -16,31 +16,32 @@ constexpr int32_t kPartitionsMax = 100'000;
 
 Result<void> set_topic_option(const SourceText& text, const Option& option, bool is_sink, TopicOptions& into) {
   const std::string& value = option.value.text;
-  const auto refuse = [&](std::string_view hint) {
-    return text.refuse(option.value.at, SqlState::kInvalidParameterValue,
-                       fmt::format("{} cannot be '{}'", option.name.text, value), hint);
+  const auto invalid_value = [&](std::string_view hint) {
+    return text.error_at(option.value.at, SqlState::kInvalidParameterValue,
+                         fmt::format("{} cannot be '{}'", option.name.text, value), hint);
   };
   if (option.name.text == "topic") {
-    if (value.empty()) return refuse("write the name of a topic, or leave it out: it is that of the statement then");
+    if (value.empty()) return invalid_value("write the name of a topic, or leave it out: it is that of the statement then");
     into.topic = value;
   } else if (option.name.text == "format") {
     into.is_text = value == "text" && is_sink;
     into.format_at = option.value.at;
-    if (value != "json" && !into.is_text) return refuse(is_sink ? "there are json and text" : "there is json");
+    if (value != "json" && !into.is_text) return invalid_value(is_sink ? "there are json and text" : "there is json");
   } else if (option.name.text == "partitions") {
     const auto [end, problem] = std::from_chars(value.data(), value.data() + value.size(), into.partitions);
     const bool is_number = problem == std::errc() && end == value.data() + value.size();
     if (!is_number || into.partitions < 1 || into.partitions > kPartitionsMax)
-      return refuse(fmt::format("expected a number from 1 to {}", kPartitionsMax));
+      return invalid_value(fmt::format("expected a number from 1 to {}", kPartitionsMax));
   } else if (option.name.text == "transactional" && is_sink) {
     into.is_transactional = value == "true";
-    if (value != "true" && value != "false") return refuse("it is true or false");
+    if (value != "true" && value != "false") return invalid_value("it is true or false");
   } else if (option.name.text == "connector" || option.name.text.starts_with("properties.")) {
-    return text.refuse(option.name.at, SqlState::kInvalidParameterValue, fmt::format("there is no option {}", option.name.text),
-                       "leave it out: rows go to the cluster that Weir is connected to");
+    return text.error_at(option.name.at, SqlState::kInvalidParameterValue, fmt::format("there is no option {}", option.name.text),
+                         "leave it out: rows go to the cluster that Weir is connected to");
   } else {
-    return text.refuse(option.name.at, SqlState::kInvalidParameterValue, fmt::format("there is no option {}", option.name.text),
-                       hint_of_names(option.name.text, {std::begin(kTopicOptions), std::end(kTopicOptions) - (is_sink ? 0 : 1)}));
+    return text.error_at(
+        option.name.at, SqlState::kInvalidParameterValue, fmt::format("there is no option {}", option.name.text),
+        suggest_names(option.name.text, {std::begin(kTopicOptions), std::end(kTopicOptions) - (is_sink ? 0 : 1)}));
   }
   return {};
 }
@@ -55,21 +56,21 @@ bool can_name_topic(const std::string& topic) {
 
 }  // namespace
 
-Result<TopicOptions> bind_topic_options(const SourceText& text, const Word& name, const std::vector<Option>& options,
+Result<TopicOptions> bind_topic_options(const SourceText& text, const Identifier& name, const std::vector<Option>& options,
                                         bool is_sink) {
-  TopicOptions made{.topic = name.text};
+  TopicOptions result{.topic = name.text};
   Span topic_at = name.at;
   for (size_t i = 0; i < options.size(); ++i) {
     const Option& option = options[i];
     const auto is_same = [&](const Option& other) { return other.name.text == option.name.text; };
     if (std::any_of(options.begin(), options.begin() + static_cast<ptrdiff_t>(i), is_same))
-      return text.refuse(option.name.at, SqlState::kSyntaxError, fmt::format("option {} is there twice", option.name.text));
-    WEIR_CHECK(set_topic_option(text, option, is_sink, made));
+      return text.error_at(option.name.at, SqlState::kSyntaxError, fmt::format("option {} is there twice", option.name.text));
+    WEIR_CHECK(set_topic_option(text, option, is_sink, result));
     if (option.name.text == "topic") topic_at = option.value.at;
   }
-  if (can_name_topic(made.topic)) return made;
-  return text.refuse(topic_at, SqlState::kInvalidName, fmt::format("no topic can be called \"{}\"", made.topic),
-                     "it has letters, digits, '.', '_' and '-': write WITH (topic = '...')");
+  if (can_name_topic(result.topic)) return result;
+  return text.error_at(topic_at, SqlState::kInvalidName, fmt::format("no topic can be called \"{}\"", result.topic),
+                       "it has letters, digits, '.', '_' and '-': write WITH (topic = '...')");
 }
 
 }  // namespace weir::sql

@@ -18,7 +18,7 @@ struct TopicOptions {
 };
 
 // Of a sink: format may be text, besides json, and transactional is an option.
-Result<TopicOptions> bind_topic_options(const SourceText& text, const Word& name, const std::vector<Option>& options,
+Result<TopicOptions> bind_topic_options(const SourceText& text, const Identifier& name, const std::vector<Option>& options,
                                         bool is_sink);
 
 }  // namespace weir::sql

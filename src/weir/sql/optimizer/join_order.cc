@@ -15,67 +15,68 @@ using streams::JoinKey;
 bool is_inner_join(const PlanNode& plan) { return plan.kind == PlanNode::Kind::kJoin && !plan.keeps_left && !plan.keeps_right; }
 
 // Inner joins of one another, taken apart. Keys speak of the columns of all parts, one after the other.
-struct Joined {
+struct JoinGraph {
   std::vector<PlanPtr> parts;
   std::vector<size_t> part_of;  // by column
   std::vector<JoinKey> keys;
-  bool has_pairs = false;  // some join has no keys
+  bool has_cross_join = false;  // some join has no keys
 };
 
-void take_apart(const PlanPtr& plan, const std::vector<ExpressionPtr>& columns, size_t first, Joined& into) {
+void flatten_joins(const PlanPtr& plan, const std::vector<ExpressionPtr>& columns, size_t first, JoinGraph& into) {
   if (!is_inner_join(*plan)) {
     into.part_of.insert(into.part_of.end(), plan->schema->fields.size(), into.parts.size());
     into.parts.push_back(plan);
     return;
   }
   const size_t middle = first + plan->inputs[0]->schema->fields.size();
-  take_apart(plan->inputs[0], columns, first, into);
-  take_apart(plan->inputs[1], columns, middle, into);
+  flatten_joins(plan->inputs[0], columns, first, into);
+  flatten_joins(plan->inputs[1], columns, middle, into);
   const std::vector<ExpressionPtr> left(columns.begin() + static_cast<ptrdiff_t>(first), columns.end());
   const std::vector<ExpressionPtr> right(columns.begin() + static_cast<ptrdiff_t>(middle), columns.end());
   for (const JoinKey& key : plan->join_keys)
     into.keys.push_back({key.left->substitute(left), key.right->substitute(right), key.is_null_a_value});
-  into.has_pairs = into.has_pairs || plan->join_keys.empty();
+  into.has_cross_join = into.has_cross_join || plan->join_keys.empty();
 }
 
 // Parts that were put together, and where their columns are now.
-class Order {
+class JoinOrder {
  public:
-  explicit Order(Joined joined) : joined_(std::move(joined)), places_(joined_.part_of.size()), is_there_(joined_.parts.size()) {
-    plan_ = joined_.parts[0];
+  explicit JoinOrder(JoinGraph joined)
+      : graph_(std::move(joined)), places_(graph_.part_of.size()), is_joined_(graph_.parts.size()) {
+    plan_ = graph_.parts[0];
     place(0, 0);
   }
 
   PlanPtr run() {
-    for (size_t count = 1; count < joined_.parts.size(); ++count) add(next());
+    for (size_t count = 1; count < graph_.parts.size(); ++count) add(next());
     return plan_;
   }
   ExpressionPtr column(size_t column) const { return column_of(*plan_->schema, *places_[column]); }
 
  private:
   void place(size_t part, size_t first) {
-    is_there_[part] = true;
+    is_joined_[part] = true;
     for (size_t column = 0; column < places_.size(); ++column) {
-      if (joined_.part_of[column] == part) places_[column] = first++;
+      if (graph_.part_of[column] == part) places_[column] = first++;
     }
   }
   // Whether all columns of `side` are of parts that are there, or of `part` alone.
   bool is_known(const ExpressionPtr& side) const {
-    return std::ranges::all_of(columns_read(*side), [&](size_t column) { return is_there_[joined_.part_of[column]]; });
+    return std::ranges::all_of(columns_read(*side), [&](size_t column) { return is_joined_[graph_.part_of[column]]; });
   }
   bool is_of(const ExpressionPtr& side, size_t part) const {
     const std::vector<size_t> columns = columns_read(*side);
-    return !columns.empty() && std::ranges::all_of(columns, [&](size_t column) { return joined_.part_of[column] == part; });
+    return !columns.empty() && std::ranges::all_of(columns, [&](size_t column) { return graph_.part_of[column] == part; });
   }
   bool connects(const JoinKey& key, size_t part) const {
     return (is_known(key.left) && is_of(key.right, part)) || (is_known(key.right) && is_of(key.left, part));
   }
   size_t next() const {
     std::optional<size_t> first;
-    for (size_t part = 0; part < is_there_.size(); ++part) {
-      if (is_there_[part]) continue;
+    for (size_t part = 0; part < is_joined_.size(); ++part) {
+      if (is_joined_[part]) continue;
       if (!first) first = part;
-      if (std::ranges::any_of(joined_.keys, [&](const JoinKey& key) { return connects(key, part); })) return part;
+      if (std::ranges::any_of(graph_.keys, [&](const JoinKey& key) { return connects(key, part); })) return part;
     }
     return *first;
   }
@@ -89,18 +90,18 @@ class Order {
   }
 
   void add(size_t part) {
-    const PlanPtr& added = joined_.parts[part];
+    const PlanPtr& added = graph_.parts[part];
     std::vector<ExpressionPtr> own(places_.size());
     for (size_t column = 0, place = 0; column < places_.size(); ++column) {
-      if (joined_.part_of[column] == part) own[column] = column_of(*added->schema, place++);
+      if (graph_.part_of[column] == part) own[column] = column_of(*added->schema, place++);
     }
     const std::vector<ExpressionPtr> known = columns_now();
     std::vector<JoinKey> keys;
-    std::erase_if(joined_.keys, [&](const JoinKey& key) {
+    std::erase_if(graph_.keys, [&](const JoinKey& key) {
       if (!connects(key, part)) return false;
-      const bool is_turned = !(is_known(key.left) && is_of(key.right, part));
-      const ExpressionPtr& left = is_turned ? key.right : key.left;
-      const ExpressionPtr& right = is_turned ? key.left : key.right;
+      const bool is_swapped = !(is_known(key.left) && is_of(key.right, part));
+      const ExpressionPtr& left = is_swapped ? key.right : key.left;
+      const ExpressionPtr& right = is_swapped ? key.left : key.right;
       keys.push_back({left->substitute(known), right->substitute(own), key.is_null_a_value});
       return true;
     });
@@ -110,7 +111,7 @@ class Order {
     // Keys whose sides came together otherwise.
     const std::vector<ExpressionPtr> now = columns_now();
     std::vector<ExpressionPtr> conditions;
-    std::erase_if(joined_.keys, [&](const JoinKey& key) {
+    std::erase_if(graph_.keys, [&](const JoinKey& key) {
       if (!is_known(key.left) || !is_known(key.right)) return false;
       Result<ExpressionPtr> equal = columnar::make_call(key.is_null_a_value ? "is not distinct from" : "=",
                                                         {key.left->substitute(now), key.right->substitute(now)});
@@ -121,9 +122,9 @@ class Order {
     plan_ = filtered(plan_, conditions);
   }
 
-  Joined joined_;
+  JoinGraph graph_;
   std::vector<std::optional<size_t>> places_;  // of each column in `plan_`
-  std::vector<bool> is_there_;
+  std::vector<bool> is_joined_;
   PlanPtr plan_;
 };
 
@@ -132,19 +133,19 @@ class Order {
 PlanPtr with_join_order(const PlanPtr& plan) {
   if (plan->inputs.empty()) return plan;
   if (is_inner_join(*plan)) {
-    Joined parts;
-    take_apart(plan, columns_of(*plan->schema), 0, parts);
-    if (parts.has_pairs && parts.parts.size() > 2) {
+    JoinGraph parts;
+    flatten_joins(plan, columns_of(*plan->schema), 0, parts);
+    if (parts.has_cross_join && parts.parts.size() > 2) {
       for (PlanPtr& part : parts.parts) part = with_join_order(part);
-      Order order(std::move(parts));
-      PlanPtr made = order.run();
+      JoinOrder order(std::move(parts));
+      PlanPtr result = order.run();
       std::vector<ExpressionPtr> columns;
       std::vector<std::string> names;
       for (size_t i = 0; i < plan->schema->fields.size(); ++i) {
         columns.push_back(order.column(i));
         names.push_back(plan->schema->fields[i].name);
       }
-      return mapped(std::move(made), std::move(columns), std::move(names));
+      return mapped(std::move(result), std::move(columns), std::move(names));
     }
   }
   auto node = std::make_shared<PlanNode>(*plan);

@@ -15,67 +15,69 @@ using columnar::Schema;
 using Kind = PlanNode::Kind;
 
 // A plan with some of the columns that it had: those are `columns`, null for one that is gone.
-struct Thinner {
+struct PrunedPlan {
   PlanPtr plan;
   std::vector<ExpressionPtr> columns;
 };
 
-Thinner thinned(const PlanPtr& plan, const std::vector<bool>& wanted);
+PrunedPlan pruned(const PlanPtr& plan, const std::vector<bool>& wanted);
 
-void want(std::vector<bool>& wanted, const ExpressionPtr& expression) {
+void mark_used(std::vector<bool>& wanted, const ExpressionPtr& expression) {
   if (expression == nullptr) return;
   for (const size_t column : columns_read(*expression)) wanted[column] = true;
 }
 
-ExpressionPtr over(const ExpressionPtr& expression, const std::vector<ExpressionPtr>& columns) {
+ExpressionPtr rebased(const ExpressionPtr& expression, const std::vector<ExpressionPtr>& columns) {
   return expression == nullptr ? nullptr : expression->substitute(columns);
 }
 
 // Places `kept` of the old schema, in their order.
-std::vector<ExpressionPtr> columns_at(const Schema& schema, const std::vector<size_t>& kept, size_t before) {
+std::vector<ExpressionPtr> columns_at(const Schema& schema, const std::vector<size_t>& retained, size_t before) {
   std::vector<ExpressionPtr> columns(before);
-  for (size_t i = 0; i < kept.size(); ++i) columns[kept[i]] = column_of(schema, i);
+  for (size_t i = 0; i < retained.size(); ++i) columns[retained[i]] = column_of(schema, i);
   return columns;
 }
 
-columnar::SchemaPtr part_of(const Schema& schema, const std::vector<size_t>& kept) {
+columnar::SchemaPtr part_of(const Schema& schema, const std::vector<size_t>& retained) {
   Schema part;
-  for (const size_t i : kept) part.fields.push_back(schema.fields[i]);
+  for (const size_t i : retained) part.fields.push_back(schema.fields[i]);
   return std::make_shared<const Schema>(std::move(part));
 }
 
-Thinner thinned_map(const PlanNode& map, std::vector<bool> wanted) {
+PrunedPlan pruned_map(const PlanNode& map, std::vector<bool> wanted) {
   for (size_t i = 0; i < wanted.size(); ++i) wanted[i] = wanted[i] || has_effect(*map.columns[i]);
   // Rows that only count still need a column, unless they never had one: a query without FROM.
   if (!wanted.empty() && std::ranges::find(wanted, true) == wanted.end()) {
-    const std::vector<size_t> asked = map.condition == nullptr ? std::vector<size_t>{} : columns_read(*map.condition);
-    const auto is_asked = [&](const ExpressionPtr& column) { return !asked.empty() && as_column(*column) == asked[0]; };
-    const auto cheapest = std::ranges::find_if(map.columns, is_asked);
+    const std::vector<size_t> filter_columns = map.condition == nullptr ? std::vector<size_t>{} : columns_read(*map.condition);
+    const auto is_filter_column = [&](const ExpressionPtr& column) {
+      return !filter_columns.empty() && as_column(*column) == filter_columns[0];
+    };
+    const auto cheapest = std::ranges::find_if(map.columns, is_filter_column);
     wanted[cheapest == map.columns.end() ? 0 : static_cast<size_t>(cheapest - map.columns.begin())] = true;
   }
   std::vector<bool> needed(map.inputs[0]->schema->fields.size());
-  std::vector<size_t> kept;
+  std::vector<size_t> retained;
   for (size_t i = 0; i < wanted.size(); ++i) {
     if (!wanted[i]) continue;
-    kept.push_back(i);
-    want(needed, map.columns[i]);
+    retained.push_back(i);
+    mark_used(needed, map.columns[i]);
   }
-  want(needed, map.condition);
-  Thinner input = thinned(map.inputs[0], needed);
+  mark_used(needed, map.condition);
+  PrunedPlan input = pruned(map.inputs[0], needed);
   auto node = std::make_shared<PlanNode>(map);
-  node->schema = part_of(*map.schema, kept);
+  node->schema = part_of(*map.schema, retained);
   node->columns.clear();
-  for (const size_t i : kept) node->columns.push_back(over(map.columns[i], input.columns));
-  node->condition = over(map.condition, input.columns);
+  for (const size_t i : retained) node->columns.push_back(rebased(map.columns[i], input.columns));
+  node->condition = rebased(map.condition, input.columns);
   node->inputs[0] = std::move(input.plan);
-  return {node, columns_at(*node->schema, kept, wanted.size())};
+  return {node, columns_at(*node->schema, retained, wanted.size())};
 }
 
-Thinner thinned_window(const PlanNode& window, const std::vector<bool>& wanted) {
+PrunedPlan pruned_window(const PlanNode& window, const std::vector<bool>& wanted) {
   const size_t before = window.inputs[0]->schema->fields.size();
   std::vector<bool> needed(wanted.begin(), wanted.begin() + static_cast<ptrdiff_t>(before));
   needed[window.time_column] = true;
-  Thinner input = thinned(window.inputs[0], needed);
+  PrunedPlan input = pruned(window.inputs[0], needed);
   const size_t time = *as_column(*input.columns[window.time_column]);
   PlanPtr node = windowed(std::move(input.plan), time, window.window_us, window.slide_us);
   const size_t after = node->schema->fields.size();
@@ -85,57 +87,57 @@ Thinner thinned_window(const PlanNode& window, const std::vector<bool>& wanted) 
 }
 
 // The keys stay: without one there would be other groups.
-Thinner thinned_group(const PlanNode& group, const std::vector<bool>& wanted) {
+PrunedPlan pruned_group(const PlanNode& group, const std::vector<bool>& wanted) {
   std::vector<bool> needed(group.inputs[0]->schema->fields.size());
-  std::vector<size_t> kept;
+  std::vector<size_t> retained;
   for (size_t i = 0; i < group.columns.size(); ++i) {
-    kept.push_back(i);
-    want(needed, group.columns[i]);
+    retained.push_back(i);
+    mark_used(needed, group.columns[i]);
   }
   for (size_t i = 0; i < group.aggregates.size(); ++i) {
     // A total has a row although nobody may want what it says.
-    if (!wanted[group.columns.size() + i] && !(group.columns.empty() && kept.empty() && i + 1 == group.aggregates.size()))
+    if (!wanted[group.columns.size() + i] && !(group.columns.empty() && retained.empty() && i + 1 == group.aggregates.size()))
       continue;
-    kept.push_back(group.columns.size() + i);
-    want(needed, group.aggregates[i].argument);
-    want(needed, group.aggregates[i].filter);
+    retained.push_back(group.columns.size() + i);
+    mark_used(needed, group.aggregates[i].argument);
+    mark_used(needed, group.aggregates[i].filter);
   }
-  Thinner input = thinned(group.inputs[0], needed);
+  PrunedPlan input = pruned(group.inputs[0], needed);
   auto node = std::make_shared<PlanNode>(group);
-  node->schema = part_of(*group.schema, kept);
-  for (ExpressionPtr& key : node->columns) key = over(key, input.columns);
+  node->schema = part_of(*group.schema, retained);
+  for (ExpressionPtr& key : node->columns) key = rebased(key, input.columns);
   node->aggregates.clear();
-  for (size_t i = group.columns.size(); i < kept.size(); ++i) {
-    columnar::Aggregate aggregate = group.aggregates[kept[i] - group.columns.size()];
-    aggregate.argument = over(aggregate.argument, input.columns);
-    aggregate.filter = over(aggregate.filter, input.columns);
+  for (size_t i = group.columns.size(); i < retained.size(); ++i) {
+    columnar::Aggregate aggregate = group.aggregates[retained[i] - group.columns.size()];
+    aggregate.argument = rebased(aggregate.argument, input.columns);
+    aggregate.filter = rebased(aggregate.filter, input.columns);
     node->aggregates.push_back(std::move(aggregate));
   }
   node->inputs[0] = std::move(input.plan);
-  return {node, columns_at(*node->schema, kept, wanted.size())};
+  return {node, columns_at(*node->schema, retained, wanted.size())};
 }
 
 // An input that nobody wants a column of still says how many rows there are.
-void want_something(std::vector<bool>& needed) {
+void keep_one_column(std::vector<bool>& needed) {
   if (!needed.empty() && std::ranges::find(needed, true) == needed.end()) needed[0] = true;
 }
 
-Thinner thinned_join(const PlanNode& join, const std::vector<bool>& wanted) {
+PrunedPlan pruned_join(const PlanNode& join, const std::vector<bool>& wanted) {
   const auto middle = static_cast<ptrdiff_t>(join.inputs[0]->schema->fields.size());
   std::vector<bool> left_needed(wanted.begin(), wanted.begin() + middle);
   std::vector<bool> right_needed(wanted.begin() + middle, wanted.end());
   for (const streams::JoinKey& key : join.join_keys) {
-    want(left_needed, key.left);
-    want(right_needed, key.right);
+    mark_used(left_needed, key.left);
+    mark_used(right_needed, key.right);
   }
-  want_something(left_needed);
-  want_something(right_needed);
-  Thinner left = thinned(join.inputs[0], left_needed);
-  Thinner right = thinned(join.inputs[1], right_needed);
+  keep_one_column(left_needed);
+  keep_one_column(right_needed);
+  PrunedPlan left = pruned(join.inputs[0], left_needed);
+  PrunedPlan right = pruned(join.inputs[1], right_needed);
   std::vector<streams::JoinKey> keys = join.join_keys;
   for (streams::JoinKey& key : keys) {
-    key.left = over(key.left, left.columns);
-    key.right = over(key.right, right.columns);
+    key.left = rebased(key.left, left.columns);
+    key.right = rebased(key.right, right.columns);
   }
   const size_t before = left.plan->schema->fields.size();
   PlanPtr node = joined(left.plan, right.plan, std::move(keys), join.keeps_left, join.keeps_right);
@@ -149,64 +151,64 @@ Thinner thinned_join(const PlanNode& join, const std::vector<bool>& wanted) {
 }
 
 // All inputs keep the same columns.
-Thinner thinned_union(const PlanNode& all, std::vector<bool> wanted) {
-  want_something(wanted);
-  std::vector<size_t> kept;
+PrunedPlan pruned_union(const PlanNode& all, std::vector<bool> wanted) {
+  keep_one_column(wanted);
+  std::vector<size_t> retained;
   for (size_t i = 0; i < wanted.size(); ++i) {
-    if (wanted[i]) kept.push_back(i);
+    if (wanted[i]) retained.push_back(i);
   }
   std::vector<PlanPtr> inputs;
   for (const PlanPtr& input : all.inputs) {
-    const Thinner thin = thinned(input, wanted);
+    const PrunedPlan pruned_input = pruned(input, wanted);
     std::vector<ExpressionPtr> columns;
     std::vector<std::string> names;
-    for (const size_t i : kept) {
-      columns.push_back(thin.columns[i]);
+    for (const size_t i : retained) {
+      columns.push_back(pruned_input.columns[i]);
       names.push_back(all.schema->fields[i].name);
     }
-    inputs.push_back(mapped(thin.plan, std::move(columns), std::move(names)));
+    inputs.push_back(mapped(pruned_input.plan, std::move(columns), std::move(names)));
   }
-  PlanPtr node = united(std::move(inputs));
-  std::vector<ExpressionPtr> columns = columns_at(*node->schema, kept, wanted.size());
+  PlanPtr node = union_all(std::move(inputs));
+  std::vector<ExpressionPtr> columns = columns_at(*node->schema, retained, wanted.size());
   return {std::move(node), std::move(columns)};
 }
 
-Thinner thinned_expansion(const PlanNode& expansion, const std::vector<bool>& wanted) {
+PrunedPlan pruned_unnest(const PlanNode& expansion, const std::vector<bool>& wanted) {
   const size_t before = expansion.inputs[0]->schema->fields.size();
   std::vector<bool> needed(wanted.begin(), wanted.begin() + static_cast<ptrdiff_t>(before));
-  for (const ExpressionPtr& array : expansion.columns) want(needed, array);
-  want_something(needed);
-  Thinner input = thinned(expansion.inputs[0], needed);
+  for (const ExpressionPtr& array : expansion.columns) mark_used(needed, array);
+  keep_one_column(needed);
+  PrunedPlan input = pruned(expansion.inputs[0], needed);
   std::vector<ExpressionPtr> arrays;
-  for (const ExpressionPtr& array : expansion.columns) arrays.push_back(over(array, input.columns));
+  for (const ExpressionPtr& array : expansion.columns) arrays.push_back(rebased(array, input.columns));
   std::vector<std::string> names;
   for (size_t i = before; i < expansion.schema->fields.size(); ++i) names.push_back(expansion.schema->fields[i].name);
   const size_t first = input.plan->schema->fields.size();
   const size_t added = names.size();
   PlanPtr node =
-      expanded(std::move(input.plan), std::move(arrays), std::move(names), expansion.has_ordinal, expansion.keeps_left);
+      unnested(std::move(input.plan), std::move(arrays), std::move(names), expansion.has_ordinal, expansion.keeps_left);
   for (size_t i = 0; i < added; ++i) input.columns.push_back(column_of(*node->schema, first + i));
   return {std::move(node), std::move(input.columns)};
 }
 
-Thinner thinned_rank(const PlanNode& rank, const std::vector<bool>& wanted) {
+PrunedPlan pruned_rank(const PlanNode& rank, const std::vector<bool>& wanted) {
   const size_t before = rank.inputs[0]->schema->fields.size();
   std::vector<bool> needed(wanted.begin(), wanted.begin() + static_cast<ptrdiff_t>(before));
-  for (const ExpressionPtr& by : rank.columns) want(needed, by);
-  for (const columnar::SortKey& by : rank.order) want(needed, by.value);
+  for (const ExpressionPtr& by : rank.columns) mark_used(needed, by);
+  for (const columnar::SortKey& by : rank.order) mark_used(needed, by.value);
   for (const streams::RankFunction& function : rank.ranks) {
     if (function.argument) needed[*function.argument] = true;
     if (function.otherwise) needed[*function.otherwise] = true;
   }
-  want_something(needed);
-  Thinner input = thinned(rank.inputs[0], needed);
+  keep_one_column(needed);
+  PrunedPlan input = pruned(rank.inputs[0], needed);
   auto node = std::make_shared<PlanNode>(rank);
   Schema schema = *input.plan->schema;
   const size_t first = schema.fields.size();
   for (size_t i = before; i < rank.schema->fields.size(); ++i) schema.fields.push_back(rank.schema->fields[i]);
   node->schema = std::make_shared<const Schema>(std::move(schema));
-  for (ExpressionPtr& by : node->columns) by = over(by, input.columns);
-  for (columnar::SortKey& by : node->order) by.value = over(by.value, input.columns);
+  for (ExpressionPtr& by : node->columns) by = rebased(by, input.columns);
+  for (columnar::SortKey& by : node->order) by.value = rebased(by.value, input.columns);
   for (streams::RankFunction& function : node->ranks) {
     if (function.argument) function.argument = as_column(*input.columns[*function.argument]);
     if (function.otherwise) function.otherwise = as_column(*input.columns[*function.otherwise]);
@@ -217,15 +219,15 @@ Thinner thinned_rank(const PlanNode& rank, const std::vector<bool>& wanted) {
   return {node, std::move(input.columns)};
 }
 
-Thinner thinned(const PlanPtr& plan, const std::vector<bool>& wanted) {
+PrunedPlan pruned(const PlanPtr& plan, const std::vector<bool>& wanted) {
   switch (plan->kind) {
-    case Kind::kMap: return thinned_map(*plan, wanted);
-    case Kind::kWindow: return thinned_window(*plan, wanted);
-    case Kind::kGroup: return thinned_group(*plan, wanted);
-    case Kind::kJoin: return thinned_join(*plan, wanted);
-    case Kind::kUnion: return thinned_union(*plan, wanted);
-    case Kind::kExpand: return thinned_expansion(*plan, wanted);
-    case Kind::kRank: return thinned_rank(*plan, wanted);
+    case Kind::kMap: return pruned_map(*plan, wanted);
+    case Kind::kWindow: return pruned_window(*plan, wanted);
+    case Kind::kGroup: return pruned_group(*plan, wanted);
+    case Kind::kJoin: return pruned_join(*plan, wanted);
+    case Kind::kUnion: return pruned_union(*plan, wanted);
+    case Kind::kExpand: return pruned_unnest(*plan, wanted);
+    case Kind::kRank: return pruned_rank(*plan, wanted);
     case Kind::kSource:
     case Kind::kLatest:
     case Kind::kView: break;
@@ -277,10 +279,10 @@ PlanPtr merged_group(const PlanNode& group) {
   const PlanNode& map = *node->inputs[0];
   const auto is_column = [](const ExpressionPtr& column) { return as_column(*column).has_value(); };
   if (map.kind != Kind::kMap || map.condition != nullptr || !std::ranges::all_of(map.columns, is_column)) return node;
-  for (ExpressionPtr& key : node->columns) key = over(key, map.columns);
+  for (ExpressionPtr& key : node->columns) key = rebased(key, map.columns);
   for (columnar::Aggregate& aggregate : node->aggregates) {
-    aggregate.argument = over(aggregate.argument, map.columns);
-    aggregate.filter = over(aggregate.filter, map.columns);
+    aggregate.argument = rebased(aggregate.argument, map.columns);
+    aggregate.filter = rebased(aggregate.filter, map.columns);
   }
   PlanPtr below = map.inputs[0];
   node->inputs[0] = std::move(below);
@@ -320,7 +322,7 @@ PlanPtr with_window_keys(const PlanPtr& plan) {
 }  // namespace
 
 PlanPtr simplified(const PlanPtr& plan) {
-  const Thinner all = thinned(with_join_order(plan), std::vector<bool>(plan->schema->fields.size(), true));
+  const PrunedPlan all = pruned(with_join_order(plan), std::vector<bool>(plan->schema->fields.size(), true));
   return with_window_keys(merged(all.plan));
 }
 

@@ -29,7 +29,7 @@ bool is_true(const columnar::Expression& condition) {
 }
 
 // Equal values of these types look alike, so that a condition on a group's key holds for all of its rows or for none.
-bool has_one_form(columnar::TypeKind kind) {
+bool has_canonical_form(columnar::TypeKind kind) {
   using enum columnar::TypeKind;
   return kind != kNumeric && kind != kFloat8 && kind != kInterval && kind != kJsonb;
 }
@@ -53,13 +53,13 @@ std::vector<ExpressionPtr> columns_below(const PlanNode& node, size_t input) {
     case Kind::kRank:  // a partition stays whole, or goes
       for (const ExpressionPtr& by : node.columns) {
         const std::optional<size_t> column = as_column(*by);
-        if (column && has_one_form(by->type().kind)) below[*column] = by;
+        if (column && has_canonical_form(by->type().kind)) below[*column] = by;
       }
       break;
     case Kind::kMap:
     case Kind::kGroup:
       for (size_t i = 0; i < node.columns.size(); ++i) {
-        const bool is_whole = node.kind == Kind::kMap || has_one_form(node.columns[i]->type().kind);
+        const bool is_whole = node.kind == Kind::kMap || has_canonical_form(node.columns[i]->type().kind);
         if (is_whole && is_simple(node.columns[i])) below[i] = node.columns[i];
       }
       break;
@@ -86,7 +86,7 @@ std::optional<streams::JoinKey> join_key_of(const PlanNode& join, const Expressi
 }
 
 // How many rows of each partition can have a row_number() for which `condition` is true.
-std::optional<uint64_t> first_wanted(const PlanNode& rank, const Expression& condition) {
+std::optional<uint64_t> row_number_limit(const PlanNode& rank, const Expression& condition) {
   const auto sides = condition.operands();
   const std::string_view sign = condition.function();
   if (rank.kind != Kind::kRank || rank.skipped > 0 || sides.size() != 2 || (sign != "<=" && sign != "<" && sign != "="))
@@ -121,9 +121,9 @@ ExpressionPtr all_of(std::vector<ExpressionPtr> conditions) {
   return *both;
 }
 
-size_t steps_of(const PlanNode& plan) {
+size_t plan_depth(const PlanNode& plan) {
   size_t most = 0;
-  for (const PlanPtr& input : plan.inputs) most = std::max(most, steps_of(*input));
+  for (const PlanPtr& input : plan.inputs) most = std::max(most, plan_depth(*input));
   return most + 1;
 }
 
@@ -146,14 +146,14 @@ PlanPtr filtered(const PlanPtr& input, const std::vector<ExpressionPtr>& conditi
   for (const ExpressionPtr& condition : conditions) {
     if (is_true(*condition)) continue;
     const std::vector<size_t> read = columns_read(*condition);
-    bool has_sunk = false;
-    for (size_t i = 0; i < columns.size() && (!has_sunk || is_union); ++i) {
-      const auto is_there = [&](size_t column) { return column < columns[i].size() && columns[i][column] != nullptr; };
-      if (read.empty() || condition->can_fail() || !std::ranges::all_of(read, is_there)) continue;
+    bool is_pushed_down = false;
+    for (size_t i = 0; i < columns.size() && (!is_pushed_down || is_union); ++i) {
+      const auto is_present = [&](size_t column) { return column < columns[i].size() && columns[i][column] != nullptr; };
+      if (read.empty() || condition->can_fail() || !std::ranges::all_of(read, is_present)) continue;
       below[i].push_back(condition->substitute(columns[i]));
-      has_sunk = true;
+      is_pushed_down = true;
     }
-    if (has_sunk) continue;
+    if (is_pushed_down) continue;
     if (std::optional<streams::JoinKey> key = join_key_of(*input, *condition))
       keys.push_back(std::move(*key));
     else
@@ -169,7 +169,7 @@ PlanPtr filtered(const PlanPtr& input, const std::vector<ExpressionPtr>& conditi
   }
   if (here.empty()) return rest;
   for (const ExpressionPtr& condition : here) {
-    const std::optional<uint64_t> first = first_wanted(*rest, *condition);
+    const std::optional<uint64_t> first = row_number_limit(*rest, *condition);
     if (!first || (rest->first && *rest->first <= *first)) continue;
     auto fewer = std::make_shared<PlanNode>(*rest);
     fewer->first = first;
@@ -236,7 +236,7 @@ PlanPtr joined(const PlanPtr& left, const PlanPtr& right, std::vector<streams::J
   return node;
 }
 
-PlanPtr united(std::vector<PlanPtr> inputs) {
+PlanPtr union_all(std::vector<PlanPtr> inputs) {
   auto node = std::make_shared<PlanNode>();
   node->kind = Kind::kUnion;
   node->schema = inputs.front()->schema;
@@ -244,7 +244,7 @@ PlanPtr united(std::vector<PlanPtr> inputs) {
   return node;
 }
 
-PlanPtr expanded(PlanPtr input, std::vector<ExpressionPtr> arrays, std::vector<std::string> names, bool has_ordinal,
+PlanPtr unnested(PlanPtr input, std::vector<ExpressionPtr> arrays, std::vector<std::string> names, bool has_ordinal,
                  bool keeps_empty) {
   auto node = std::make_shared<PlanNode>();
   node->kind = Kind::kExpand;
@@ -275,8 +275,8 @@ PlanPtr ranked(PlanPtr input, std::vector<ExpressionPtr> partition, std::vector<
   return node;
 }
 
-PlanPtr first_ranked(PlanPtr input, std::vector<ExpressionPtr> partition, std::vector<columnar::SortKey> order, uint64_t skipped,
-                     std::optional<uint64_t> first) {
+PlanPtr top_n(PlanPtr input, std::vector<ExpressionPtr> partition, std::vector<columnar::SortKey> order, uint64_t skipped,
+              std::optional<uint64_t> first) {
   auto node = std::make_shared<PlanNode>(*ranked(std::move(input), std::move(partition), std::move(order), {}, {}));
   node->skipped = skipped;
   node->first = first;

@@ -18,8 +18,8 @@ using streams::PlanNode;
 using streams::PlanPtr;
 
 // Steps that a plan may have: they are walked by recursion. A materialized view between begins anew.
-inline constexpr size_t kStepsMax = 200;
-size_t steps_of(const PlanNode& plan);
+inline constexpr size_t kPlanDepthMax = 200;
+size_t plan_depth(const PlanNode& plan);
 
 // Conditions come with room for one AND more: less deep than columnar::kExpressionDepthMax, and at most kConditionsMax of them.
 inline constexpr size_t kConditionsMax = 5000;
@@ -34,16 +34,16 @@ PlanPtr windowed(PlanPtr input, size_t time_column, int64_t window_us, int64_t s
 // Pairs of rows: the columns of `left`, then those of `right`.
 PlanPtr joined(const PlanPtr& left, const PlanPtr& right, std::vector<streams::JoinKey> keys, bool keeps_left, bool keeps_right);
 // All rows of `inputs`, which have the same types; the columns are called as in the first.
-PlanPtr united(std::vector<PlanPtr> inputs);
+PlanPtr union_all(std::vector<PlanPtr> inputs);
 // A row for each element of `arrays`, behind the columns of `input`; with `has_ordinal` a last column counts them.
-PlanPtr expanded(PlanPtr input, std::vector<ExpressionPtr> arrays, std::vector<std::string> names, bool has_ordinal,
+PlanPtr unnested(PlanPtr input, std::vector<ExpressionPtr> arrays, std::vector<std::string> names, bool has_ordinal,
                  bool keeps_empty);
 // Window functions behind the columns of `input`.
 PlanPtr ranked(PlanPtr input, std::vector<ExpressionPtr> partition, std::vector<columnar::SortKey> order,
                std::vector<streams::RankFunction> functions, std::vector<std::string> names);
 // Of each partition the rows from `skipped` on, at most `first`.
-PlanPtr first_ranked(PlanPtr input, std::vector<ExpressionPtr> partition, std::vector<columnar::SortKey> order, uint64_t skipped,
-                     std::optional<uint64_t> first);
+PlanPtr top_n(PlanPtr input, std::vector<ExpressionPtr> partition, std::vector<columnar::SortKey> order, uint64_t skipped,
+              std::optional<uint64_t> first);
 // `names`: of the keys, then of the aggregates.
 PlanPtr grouped(PlanPtr input, std::vector<ExpressionPtr> keys, std::vector<columnar::Aggregate> aggregates,
                 std::vector<std::string> names);

@@ -78,18 +78,18 @@ bool is_in(std::span<const std::string_view> words, std::string_view word) { ret
 
 }  // namespace
 
-WordKind kind_of(std::string_view word) {
-  if (is_in(kReservedWords, word)) return WordKind::kReserved;
-  if (is_in(kFunctionWords, word)) return WordKind::kFunction;
-  return is_in(kColumnWords, word) ? WordKind::kColumn : WordKind::kFree;
+KeywordCategory keyword_category(std::string_view word) {
+  if (is_in(kReservedWords, word)) return KeywordCategory::kReserved;
+  if (is_in(kFunctionWords, word)) return KeywordCategory::kFunctionName;
+  return is_in(kColumnWords, word) ? KeywordCategory::kColumnName : KeywordCategory::kUnreserved;
 }
 
-std::span<const std::string_view> words_of(WordKind kind) {
+std::span<const std::string_view> keywords_in(KeywordCategory kind) {
   switch (kind) {
-    case WordKind::kFree: return {};
-    case WordKind::kColumn: return kColumnWords;
-    case WordKind::kFunction: return kFunctionWords;
-    case WordKind::kReserved: return kReservedWords;
+    case KeywordCategory::kUnreserved: return {};
+    case KeywordCategory::kColumnName: return kColumnWords;
+    case KeywordCategory::kFunctionName: return kFunctionWords;
+    case KeywordCategory::kReserved: return kReservedWords;
   }
   WEIR_UNREACHABLE(static_cast<int>(kind));
 }

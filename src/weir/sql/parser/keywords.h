@@ -7,15 +7,15 @@
 
 namespace weir::sql {
 
-enum class WordKind : uint8_t {
-  kFree,      // may be any name
-  kColumn,    // of a column or a relation, not of a function: int, values
-  kFunction,  // of a function or a type, not of a column: left, join
+enum class KeywordCategory : uint8_t {
+  kUnreserved,    // may be any name
+  kColumnName,    // of a column or a relation, not of a function: int, values
+  kFunctionName,  // of a function or a type, not of a column: left, join
   kReserved,
 };
 
-WordKind kind_of(std::string_view word);
-std::span<const std::string_view> words_of(WordKind kind);  // none for kFree
+KeywordCategory keyword_category(std::string_view word);
+std::span<const std::string_view> keywords_in(KeywordCategory kind);  // none for kFree
 // As the name of a column in SELECT it must stand behind AS.
 bool needs_as(std::string_view word);
 // What begins a clause of ours is never the name of what stands before it, unless AS says so: KEY, DELAY, NOTIFY, EMIT.

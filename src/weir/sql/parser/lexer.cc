@@ -71,7 +71,7 @@ class Lexer {
   std::vector<Token> run() {
     while (skip_blanks() && at_ < text_.size() && next()) {
     }
-    if (tokens_.empty() || tokens_.back().kind != TokenKind::kBad) {
+    if (tokens_.empty() || tokens_.back().kind != TokenKind::kError) {
       const uint32_t end = tokens_.empty() ? position() : tokens_.back().at.end;
       tokens_.push_back({TokenKind::kEnd, {end, end}, {}});
     }
@@ -101,9 +101,9 @@ class Lexer {
     tokens_.push_back({kind, {static_cast<uint32_t>(begin), position()}, std::move(text)});
     return true;
   }
-  bool bad(size_t at, std::string text, std::string_view hint = {}, SqlState state = SqlState::kSyntaxError) {
+  bool add_error(size_t at, std::string text, std::string_view hint = {}, SqlState state = SqlState::kSyntaxError) {
     const auto begin = static_cast<uint32_t>(at);
-    tokens_.push_back({TokenKind::kBad, {begin, begin + 1}, std::move(text), hint, state});
+    tokens_.push_back({TokenKind::kError, {begin, begin + 1}, std::move(text), hint, state});
     return false;
   }
 
@@ -128,7 +128,7 @@ class Lexer {
     const size_t begin = at_;
     size_t depth = 0;
     do {
-      if (at_ >= text_.size()) return bad(begin, "this comment does not end", "expected */");
+      if (at_ >= text_.size()) return add_error(begin, "this comment does not end", "expected */");
       if (rest().starts_with("/*")) {
         ++depth;
         at_ += 2;
@@ -149,7 +149,8 @@ class Lexer {
     if (c == '\'' || c == '"' || c == '$' || (std::string_view("eEbBxXnN").contains(c) && peek(1) == '\'')) {
       if (auto quoted = read_quoted(text_, at_)) {
         at_ = quoted->end;
-        if (!quoted->problem.empty()) return bad(quoted->problem_at, std::move(quoted->problem), quoted->hint, quoted->state);
+        if (!quoted->problem.empty())
+          return add_error(quoted->problem_at, std::move(quoted->problem), quoted->hint, quoted->state);
         return add(c == '"' ? TokenKind::kQuotedName : TokenKind::kString, begin, std::move(quoted->text));
       }
     }
@@ -186,7 +187,7 @@ class Lexer {
     if (std::isalpha(static_cast<unsigned char>(peek())) != 0 || peek() == '_') {
       const std::string_view hint =
           peek() == '_' ? "digits stand without _" : "a name that begins with a digit stands in double quotes";
-      return bad(begin, fmt::format("\"{}{}\" is no number", written, peek()), hint);
+      return add_error(begin, fmt::format("\"{}{}\" is no number", written, peek()), hint);
     }
     return add(TokenKind::kNumber, begin, std::string(written));
   }
@@ -221,22 +222,23 @@ class Lexer {
         folded += text_.substr(at_, one.bytes);
       at_ += one.bytes;
     }
-    if (at_ == begin) return stray();
+    if (at_ == begin) return invalid_character();
     return add(TokenKind::kName, begin, std::move(folded));
   }
 
   // What begins no token.
-  bool stray() {
+  bool invalid_character() {
     const Character one = first_character(rest());
     if (!one.is_valid)
-      return bad(at_, fmt::format("this byte (0x{:02x}) is no UTF-8", one.code), "save the file as UTF-8",
-                 SqlState::kCharacterNotInRepertoire);
+      return add_error(at_, fmt::format("this byte (0x{:02x}) is no UTF-8", one.code), "save the file as UTF-8",
+                       SqlState::kCharacterNotInRepertoire);
     if (const Lookalike* known = find_lookalike(one.code)) {
-      return bad(at_, fmt::format("{} is {}", rest().substr(0, one.bytes), known->name), known->hint);
+      return add_error(at_, fmt::format("{} is {}", rest().substr(0, one.bytes), known->name), known->hint);
     }
-    if (one.code == '\\') return bad(at_, "commands with \\ are psql's own", "expected a statement of SQL");
-    if (one.code < 0x20 || one.code == 0x7f) return bad(at_, fmt::format("a control character (0x{:02x}) stands here", one.code));
-    return bad(at_, fmt::format("{} has no meaning here", rest().substr(0, one.bytes)));
+    if (one.code == '\\') return add_error(at_, "commands with \\ are psql's own", "expected a statement of SQL");
+    if (one.code < 0x20 || one.code == 0x7f)
+      return add_error(at_, fmt::format("a control character (0x{:02x}) stands here", one.code));
+    return add_error(at_, fmt::format("{} has no meaning here", rest().substr(0, one.bytes)));
   }
 
   std::string_view text_;
@@ -246,7 +248,7 @@ class Lexer {
 
 std::vector<Token> tokens_of(std::string_view text) {
   if (text.size() <= kTextBytesMax) return Lexer(text).run();
-  return {{TokenKind::kBad,
+  return {{TokenKind::kError,
            {0, 1},
            fmt::format("the text is longer than {} MiB", kTextBytesMax >> 20),
            "send it in several statements",

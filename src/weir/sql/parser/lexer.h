@@ -14,7 +14,7 @@ namespace weir::sql {
 
 enum class TokenKind : uint8_t {
   kEnd,
-  kBad,         // text: what is wrong
+  kError,       // text: what is wrong
   kName,        // text: in lower case; a keyword is one too
   kQuotedName,  // text: as it stands between the quotes
   kString,      // text: the value; pieces on lines of their own are joined

@@ -56,7 +56,7 @@ void expect_same(const std::string& query) {
 
 // Property: operators bind as tightly as there. Fails when a level in precedence.h is wrong.
 TEST(SqlOracle, operators_bind_as_in_postgresql) {
-  for (const std::string_view term : {
+  for (const std::string_view expr : {
            "a + b * c",
            "(a + b) * c",
            "a - b - c",
@@ -160,7 +160,7 @@ TEST(SqlOracle, operators_bind_as_in_postgresql) {
            "(f(a)).n",
            "a ~ 'b' AND a !~* 'c' || 'd'",
        }) {
-    expect_same(fmt::format("SELECT {} FROM t", term));
+    expect_same(fmt::format("SELECT {} FROM t", expr));
   }
 }
 
@@ -206,35 +206,37 @@ TEST(SqlOracle, words_are_names_where_postgresql_takes_them) {
         "value",   "values",  "varchar",   "varying", "verbose",  "when",     "where",    "window",    "with",      "within",
         "without", "year",    "zone"}) {
     const auto allows = [](const std::string& query) { return !oracle_tree(query).starts_with("error"); };
-    const WordKind kind = kind_of(word);
-    EXPECT_EQ(allows(fmt::format("SELECT a FROM {}", word)), kind == WordKind::kFree || kind == WordKind::kColumn) << word;
+    const KeywordCategory kind = keyword_category(word);
+    EXPECT_EQ(allows(fmt::format("SELECT a FROM {}", word)),
+              kind == KeywordCategory::kUnreserved || kind == KeywordCategory::kColumnName)
+        << word;
     EXPECT_EQ(allows(fmt::format("SELECT 1 {}", word)), !needs_as(word)) << word;
-    const bool is_type = kind == WordKind::kFree || kind == WordKind::kFunction;
-    if (kind != WordKind::kColumn)
+    const bool is_type = kind == KeywordCategory::kUnreserved || kind == KeywordCategory::kFunctionName;
+    if (kind != KeywordCategory::kColumnName)
       EXPECT_EQ(allows(fmt::format("CREATE FUNCTION {}() RETURNS int LANGUAGE sql AS ''", word)), is_type) << word;
   }
 }
 
 // Terms of random shape, printed with as few parentheses as chance wills.
-class Terms {
+class RandomExprs {
  public:
-  explicit Terms(uint64_t seed) : random_(seed) {}
+  explicit RandomExprs(uint64_t seed) : random_(seed) {}
 
-  std::string term(int depth) {
+  std::string expr(int depth) {
     if (depth == 0) return pick({"a", "b.c", "1", "2.5", "'x'", "NULL", "true", "\"D\"", "f(a)", "count(*)"});
-    const std::string left = term(depth - 1);
+    const std::string left = expr(depth - 1);
     switch (random_.below(12)) {
       case 0: return fmt::format("({})", left);
       case 1: return fmt::format("{} {}", pick({"-", "+", "NOT", "~"}), left);
       case 2: return left + pick({" IS NULL", " IS NOT TRUE", "::int", "::text", " ISNULL"});
-      case 3: return fmt::format("CASE WHEN {} THEN {} END", left, term(depth - 1));
-      case 4: return fmt::format("{}{} ({}, 1)", left, pick({" IN", " NOT IN"}), term(depth - 1));
-      case 5: return fmt::format("{} {} {} AND {}", left, pick({"BETWEEN", "NOT BETWEEN"}), term(0), term(depth - 1));
-      case 6: return fmt::format("{} {} {}", left, pick({"LIKE", "NOT ILIKE", "IS DISTINCT FROM"}), term(depth - 1));
+      case 3: return fmt::format("CASE WHEN {} THEN {} END", left, expr(depth - 1));
+      case 4: return fmt::format("{}{} ({}, 1)", left, pick({" IN", " NOT IN"}), expr(depth - 1));
+      case 5: return fmt::format("{} {} {} AND {}", left, pick({"BETWEEN", "NOT BETWEEN"}), expr(0), expr(depth - 1));
+      case 6: return fmt::format("{} {} {}", left, pick({"LIKE", "NOT ILIKE", "IS DISTINCT FROM"}), expr(depth - 1));
       default:
         return fmt::format("{} {} {}", left,
                            pick({"+", "-", "*", "/", "%", "^", "||", "->", "=", "<", ">=", "<>", "AND", "OR", "AT TIME ZONE"}),
-                           term(depth - 1));
+                           expr(depth - 1));
     }
   }
 
@@ -247,7 +249,7 @@ class Terms {
 TEST(SqlOracle, random_terms_are_read_as_in_postgresql) {
   size_t read = 0;
   for (uint64_t seed = 0; seed < 4000; ++seed) {
-    const std::string query = fmt::format("SELECT {} FROM t", Terms(seed).term(1 + static_cast<int>(seed % 4)));
+    const std::string query = fmt::format("SELECT {} FROM t", RandomExprs(seed).expr(1 + static_cast<int>(seed % 4)));
     const std::string theirs = oracle_tree(query);
     const std::string ours = printed(query);
     ASSERT_EQ(theirs.starts_with("error"), ours.starts_with("error")) << "seed " << seed << "\n"

@@ -3,7 +3,7 @@
 namespace weir::sql {
 
 // The clauses behind the query may come in any order, each once.
-Result<CreateAlertStatement> Parser::alert(Creation creation) {
+Result<CreateAlertStatement> Parser::alert(CreateMode creation) {
   CreateAlertStatement alert;
   WEIR_CHECK(if_not_exists(creation));
   alert.creation = creation;
@@ -15,7 +15,7 @@ Result<CreateAlertStatement> Parser::alert(Creation creation) {
       WEIR_CHECK(expect_symbol("("));
       alert.key.emplace();
       do {
-        WEIR_TRY(Word column, name("a column of the query"));
+        WEIR_TRY(Identifier column, name("a column of the query"));
         alert.key->push_back(std::move(column));
       } while (take_symbol(","));
       WEIR_CHECK(expect_list_end());
@@ -46,10 +46,10 @@ Result<NotificationCall> Parser::notification() {
   do {
     Option argument;
     if (peek().kind == TokenKind::kString)
-      return refuse(peek(), SqlState::kSyntaxError, "the argument has no name",
-                    "write name => 'text': to => 'sales@shop.example'");
+      return error_at(peek(), SqlState::kSyntaxError, "the argument has no name",
+                      "write name => 'text': to => 'sales@shop.example'");
     if (peek().kind != TokenKind::kName && peek().kind != TokenKind::kQuotedName) return unexpected("a name and => 'text'");
-    argument.name = word_of(take());  // `to` is a reserved word
+    argument.name = identifier_of(take());  // `to` is a reserved word
     if (!take_symbol("=>") && !take_symbol(":=")) return unexpected("=> and a text in single quotes");
     WEIR_TRY(argument.value, string("a text in single quotes"));
     call.arguments.push_back(std::move(argument));

@@ -17,20 +17,20 @@ Result<bool> explain_flag(const SourceText& text, const Token& name, const Token
   for (char& c : word) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
   if (word == "true" || word == "on" || word == "1") return true;
   if (word == "false" || word == "off" || word == "0") return false;
-  return text.refuse(value->at, SqlState::kSyntaxError, fmt::format("{} requires a Boolean value", name.text));
+  return text.error_at(value->at, SqlState::kSyntaxError, fmt::format("{} requires a Boolean value", name.text));
 }
 
 Result<void> set_explain_format(const SourceText& text, const Token& name, const Token* value, ExplainOptions& options) {
   constexpr std::string_view kHint = "supported formats: TEXT, JSON";
-  if (value == nullptr) return text.refuse(name.at, SqlState::kSyntaxError, "format requires a parameter", kHint);
+  if (value == nullptr) return text.error_at(name.at, SqlState::kSyntaxError, "format requires a parameter", kHint);
   options.is_json = value->text == "json";
   if (options.is_json || value->text == "text") return {};
   if (value->text == "xml" || value->text == "yaml") {
-    return text.refuse(value->at, SqlState::kFeatureNotSupported, fmt::format("EXPLAIN format {} is not supported", value->text),
-                       kHint);
+    return text.error_at(value->at, SqlState::kFeatureNotSupported,
+                         fmt::format("EXPLAIN format {} is not supported", value->text), kHint);
   }
-  return text.refuse(value->at, SqlState::kInvalidParameterValue,
-                     fmt::format("unrecognized value for EXPLAIN option \"format\": \"{}\"", value->text), kHint);
+  return text.error_at(value->at, SqlState::kInvalidParameterValue,
+                       fmt::format("unrecognized value for EXPLAIN option \"format\": \"{}\"", value->text), kHint);
 }
 
 Result<void> set_explain_option(const SourceText& text, const Token& name, const Token* value, ExplainOptions& options) {
@@ -39,7 +39,7 @@ Result<void> set_explain_option(const SourceText& text, const Token& name, const
   constexpr std::string_view kHint = "supported options: VERBOSE, COSTS, FORMAT";
   if (name.text == "format") return set_explain_format(text, name, value, options);
   if (std::ranges::find(kFlags, name.text) == std::end(kFlags)) {
-    return text.refuse(name.at, SqlState::kSyntaxError, fmt::format("unrecognized EXPLAIN option \"{}\"", name.text), kHint);
+    return text.error_at(name.at, SqlState::kSyntaxError, fmt::format("unrecognized EXPLAIN option \"{}\"", name.text), kHint);
   }
   WEIR_TRY(const bool is_on, explain_flag(text, name, value));
   if (name.text == "verbose") {
@@ -47,8 +47,8 @@ Result<void> set_explain_option(const SourceText& text, const Token& name, const
   } else if (name.text == "costs") {
     options.has_costs = is_on;
   } else if (is_on) {
-    return text.refuse(name.at, SqlState::kFeatureNotSupported, fmt::format("EXPLAIN option \"{}\" is not supported", name.text),
-                       kHint);
+    return text.error_at(name.at, SqlState::kFeatureNotSupported,
+                         fmt::format("EXPLAIN option \"{}\" is not supported", name.text), kHint);
   }
   return {};
 }
@@ -98,11 +98,11 @@ Result<Statement> Parser::explain() {
   explained.is_explained = true;
   explained.explain = options;
   // What is there already can be explained, too.
-  if (auto* source = std::get_if<CreateSourceStatement>(&explained.what)) source->creation = Creation::kReplacing;
-  if (auto* table = std::get_if<CreateTableStatement>(&explained.what)) table->creation = Creation::kReplacing;
-  if (auto* sink = std::get_if<CreateSinkStatement>(&explained.what)) sink->creation = Creation::kReplacing;
-  if (auto* view = std::get_if<CreateViewStatement>(&explained.what)) view->creation = Creation::kReplacing;
-  if (auto* alert = std::get_if<CreateAlertStatement>(&explained.what)) alert->creation = Creation::kReplacing;
+  if (auto* source = std::get_if<CreateSourceStatement>(&explained.what)) source->creation = CreateMode::kOrReplace;
+  if (auto* table = std::get_if<CreateTableStatement>(&explained.what)) table->creation = CreateMode::kOrReplace;
+  if (auto* sink = std::get_if<CreateSinkStatement>(&explained.what)) sink->creation = CreateMode::kOrReplace;
+  if (auto* view = std::get_if<CreateViewStatement>(&explained.what)) view->creation = CreateMode::kOrReplace;
+  if (auto* alert = std::get_if<CreateAlertStatement>(&explained.what)) alert->creation = CreateMode::kOrReplace;
   return explained;
 }
 

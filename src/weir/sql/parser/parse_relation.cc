@@ -6,7 +6,7 @@
 #include "weir/base/is_among.h"
 #include "weir/sql/parser/keywords.h"
 #include "weir/sql/parser/parser.h"
-#include "weir/sql/parser/refusals.h"
+#include "weir/sql/parser/unsupported_syntax.h"
 
 namespace weir::sql {
 
@@ -48,10 +48,10 @@ Result<Relation> Parser::relations() {
   WEIR_TRY(Relation all, joined());
   for (size_t count = 1; is_at_symbol(","); ++count) {
     if (count == kRelationsMax)
-      return refuse(peek(), SqlState::kStatementTooComplex, fmt::format("more than {} relations are joined", kRelationsMax));
+      return error_at(peek(), SqlState::kStatementTooComplex, fmt::format("more than {} relations are joined", kRelationsMax));
     Join pairs;
     pairs.at = take().at;
-    pairs.is_listed = true;
+    pairs.is_comma_join = true;
     WEIR_TRY(Relation next, joined());
     all = join_of(std::move(all), std::move(next), std::move(pairs));
   }
@@ -82,7 +82,7 @@ Result<Relation> Parser::joined() {
       return all;
     }
     if (count == kRelationsMax)
-      return refuse(peek(), SqlState::kStatementTooComplex, fmt::format("more than {} relations are joined", kRelationsMax));
+      return error_at(peek(), SqlState::kStatementTooComplex, fmt::format("more than {} relations are joined", kRelationsMax));
     join.at = take().at;
     WEIR_TRY(Relation next, relation());
     WEIR_CHECK(join_condition(join, is_cross));
@@ -95,8 +95,8 @@ Result<void> Parser::join_condition(Join& join, bool is_cross) {
   if (take_words("using")) {
     WEIR_CHECK(expect_symbol("("));
     do {
-      WEIR_TRY(Word column, name("a column that both relations have"));
-      join.equal.push_back(std::move(column));
+      WEIR_TRY(Identifier column, name("a column that both relations have"));
+      join.using_columns.push_back(std::move(column));
     } while (take_symbol(","));
     return expect_list_end();
   }
@@ -120,14 +120,14 @@ Result<Relation> Parser::relation() {
     WEIR_TRY(relation, windows());
   } else {
     if (is_at("table") && peek(1).is_symbol("(")) {
-      return refuse(peek(), SqlState::kSyntaxError, "TABLE(...) is Flink's",
-                    "write FROM TUMBLE(relation, time_column, INTERVAL '1 hour')");
+      return error_at(peek(), SqlState::kSyntaxError, "TABLE(...) is Flink's",
+                      "write FROM TUMBLE(relation, time_column, INTERVAL '1 hour')");
     }
     take_words("only");
     const bool is_function = peek(1).is_symbol("(") || (is_at("pg_catalog") && peek(1).is_symbol(".") && peek(3).is_symbol("("));
     if (is_function && (is_at("session") || is_at("cumulate"))) {
-      return refuse(peek(1), SqlState::kUndefinedFunction, fmt::format("there is no table function {} yet", peek().text),
-                    "write FROM TUMBLE(relation, time_column, INTERVAL '1 hour')");
+      return error_at(peek(1), SqlState::kUndefinedFunction, fmt::format("there is no table function {} yet", peek().text),
+                      "write FROM TUMBLE(relation, time_column, INTERVAL '1 hour')");
     }
     if (is_function) {
       WEIR_TRY(relation, function_relation());
@@ -146,7 +146,7 @@ Result<Relation> Parser::relation() {
 // Joins in parentheses.
 Result<Relation> Parser::deeper_relation() {
   if (depth_ >= kDepthMax)
-    return refuse(peek(), SqlState::kStatementTooComplex, fmt::format("queries are nested more than {} deep", kDepthMax));
+    return error_at(peek(), SqlState::kStatementTooComplex, fmt::format("queries are nested more than {} deep", kDepthMax));
   ++depth_;
   take();
   Result<Relation> inner = joined();
@@ -158,8 +158,8 @@ Result<Relation> Parser::deeper_relation() {
 Result<Relation> Parser::function_relation() {
   Relation relation;
   WEIR_TRY(relation.function, primary());
-  if (relation.function->kind != Term::Kind::kCall)
-    return text_.refuse(relation.function->at, SqlState::kSyntaxError, "this is no function that gives rows");
+  if (relation.function->kind != Expr::Kind::kCall)
+    return text_.error_at(relation.function->at, SqlState::kSyntaxError, "this is no function that gives rows");
   if (take_words("with")) {
     WEIR_CHECK(expect_words("ordinality"));
     relation.has_ordinal = true;
@@ -174,12 +174,12 @@ Result<Relation> Parser::windows() {
   const std::string_view example = is_hop ? "write HOP(relation, time_column, INTERVAL '5 minutes', INTERVAL '1 hour')"
                                           : "write TUMBLE(relation, time_column, INTERVAL '1 hour')";
   Relation relation;
-  if (is_at("table")) return refuse(peek(), SqlState::kSyntaxError, "TABLE and DESCRIPTOR are Flink's", example);
+  if (is_at("table")) return error_at(peek(), SqlState::kSyntaxError, "TABLE and DESCRIPTOR are Flink's", example);
   WEIR_TRY(relation.name, relation_name("a source or a view"));
   WEIR_CHECK(expect_symbol(","));
-  if (is_at("descriptor")) return refuse(peek(), SqlState::kSyntaxError, "DESCRIPTOR is Flink's", "write the column alone");
+  if (is_at("descriptor")) return error_at(peek(), SqlState::kSyntaxError, "DESCRIPTOR is Flink's", "write the column alone");
   if (peek(1).kind == TokenKind::kString)
-    return refuse(peek(), SqlState::kSyntaxError, "the column of event time is missing", example);
+    return error_at(peek(), SqlState::kSyntaxError, "the column of event time is missing", example);
   WEIR_TRY(relation.time_column, name("the column of event time"));
   WEIR_CHECK(expect_symbol(","));
   if (is_hop) {
@@ -188,33 +188,35 @@ Result<Relation> Parser::windows() {
   }
   WEIR_TRY(relation.window, expression());
   if (is_at_symbol(","))
-    return refuse(peek(), SqlState::kFeatureNotSupported, "windows cannot be shifted yet", "they begin at full hours, in UTC");
+    return error_at(peek(), SqlState::kFeatureNotSupported, "windows cannot be shifted yet", "they begin at full hours, in UTC");
   WEIR_CHECK(expect_symbol(")"));
   return relation;
 }
 
-Result<std::vector<Word>> Parser::column_names() {
-  std::vector<Word> names;
+Result<std::vector<Identifier>> Parser::column_names() {
+  std::vector<Identifier> names;
   if (!take_symbol("(")) return names;
   do {
-    WEIR_TRY(Word column, name("a name for the column"));
+    WEIR_TRY(Identifier column, name("a name for the column"));
     names.push_back(std::move(column));
   } while (take_symbol(","));
   WEIR_CHECK(expect_list_end());
   return names;
 }
 
-Result<std::optional<Word>> Parser::alias() {
+Result<std::optional<Identifier>> Parser::alias() {
   if (take_words("as")) {
-    WEIR_TRY(Word word, name("a name"));
+    WEIR_TRY(Identifier word, name("a name"));
     return word;
   }
   const Token& next = peek();
-  if (next.kind == TokenKind::kQuotedName) return word_of(take());
-  if (next.kind != TokenKind::kName || begins_clause(next.text) || refusal_of_clause(rest()) != nullptr) return std::nullopt;
-  if (const WordKind kind = kind_of(next.text); kind != WordKind::kFree && kind != WordKind::kColumn) return std::nullopt;
+  if (next.kind == TokenKind::kQuotedName) return identifier_of(take());
+  if (next.kind != TokenKind::kName || begins_clause(next.text) || unsupported_clause(rest()) != nullptr) return std::nullopt;
+  if (const KeywordCategory kind = keyword_category(next.text);
+      kind != KeywordCategory::kUnreserved && kind != KeywordCategory::kColumnName)
+    return std::nullopt;
   bare_alias_ = place_;
-  return word_of(take());
+  return identifier_of(take());
 }
 
 }  // namespace weir::sql

@@ -3,7 +3,7 @@
 
 #include "weir/sql/parser/keywords.h"
 #include "weir/sql/parser/parser.h"
-#include "weir/sql/parser/refusals.h"
+#include "weir/sql/parser/unsupported_syntax.h"
 
 namespace weir::sql {
 
@@ -12,8 +12,8 @@ bool Parser::is_at_query() const { return is_at("select") || is_at("with") || is
 // In parentheses.
 Result<Select> Parser::nested_query() {
   if (depth_ >= kDepthMax) {
-    return refuse(peek(), SqlState::kStatementTooComplex, fmt::format("queries are nested more than {} deep", kDepthMax),
-                  "make a view of the inner one");
+    return error_at(peek(), SqlState::kStatementTooComplex, fmt::format("queries are nested more than {} deep", kDepthMax),
+                    "make a view of the inner one");
   }
   take();
   ++depth_;
@@ -25,7 +25,7 @@ Result<Select> Parser::nested_query() {
 
 Result<void> Parser::with(std::vector<NamedQuery>& with) {
   if (is_at("recursive"))
-    return refuse(peek(), SqlState::kFeatureNotSupported, "WITH RECURSIVE is not there", "a view cannot read itself");
+    return error_at(peek(), SqlState::kFeatureNotSupported, "WITH RECURSIVE is not there", "a view cannot read itself");
   do {
     NamedQuery one;
     WEIR_TRY(one.name, name("a name for the query"));
@@ -44,22 +44,22 @@ Result<Select> Parser::query() {
   const Span begin = peek().at;
   std::vector<NamedQuery> names;
   if (take_words("with")) WEIR_CHECK(with(names));
-  WEIR_TRY(Select query, put_together(SetOperation::kUnion));
+  WEIR_TRY(Select query, set_operation(SetOperation::kUnion));
   // (SELECT ... LIMIT 5) ORDER BY a is one query, as in PostgreSQL.
   WEIR_CHECK(order_and_limit(query));
   if (!names.empty() && !query.with.empty())
-    return text_.refuse(begin, SqlState::kSyntaxError, "multiple WITH clauses not allowed", "name all queries in one");
+    return text_.error_at(begin, SqlState::kSyntaxError, "multiple WITH clauses not allowed", "name all queries in one");
   if (!names.empty()) query.with = std::move(names);
   query.at = since(begin);
   return query;
 }
 
 // INTERSECT binds more tightly than UNION and EXCEPT, which are read from the left.
-Result<Select> Parser::put_together(SetOperation strongest) {
+Result<Select> Parser::set_operation(SetOperation strongest) {
   constexpr size_t kPartsMax = 1000;
   const bool is_product = strongest == SetOperation::kIntersect;
   const auto part = [&]() -> Result<Select> {
-    if (!is_product) return put_together(SetOperation::kIntersect);
+    if (!is_product) return set_operation(SetOperation::kIntersect);
     if (is_at_symbol("(")) return nested_query();
     return is_at("values") ? values() : select();
   };
@@ -78,7 +78,7 @@ Result<Select> Parser::put_together(SetOperation strongest) {
   all.parts.back().query = std::make_unique<Select>(std::move(first));
   while (const std::optional<SetOperation> next = operation()) {
     if (all.parts.size() == kPartsMax)
-      return refuse(peek(), SqlState::kStatementTooComplex, fmt::format("more than {} queries are put together", kPartsMax));
+      return error_at(peek(), SqlState::kStatementTooComplex, fmt::format("more than {} queries are put together", kPartsMax));
     SetPart more;
     more.operation = *next;
     more.at = take().at;
@@ -98,19 +98,19 @@ Result<Select> Parser::values() {
   const Span begin = take().at;
   do {
     WEIR_CHECK(expect_symbol("("));
-    std::vector<TermPtr> row;
+    std::vector<ExprPtr> row;
     do {
-      WEIR_TRY(TermPtr value, expression());
+      WEIR_TRY(ExprPtr value, expression());
       row.push_back(std::move(value));
     } while (take_symbol(","));
     WEIR_CHECK(expect_list_end());
     if (!query.rows.empty() && row.size() != query.rows.front().size()) {
-      return text_.refuse(row.back()->at, SqlState::kSyntaxError, "the rows of VALUES have different lengths",
-                          fmt::format("the first one has {} values", query.rows.front().size()));
+      return text_.error_at(row.back()->at, SqlState::kSyntaxError, "the rows of VALUES have different lengths",
+                            fmt::format("the first one has {} values", query.rows.front().size()));
     }
     if (query.rows.size() == kRowsMax)
-      return refuse(peek(), SqlState::kProgramLimitExceeded, fmt::format("VALUES has more than {} rows", kRowsMax),
-                    "send them in parts");
+      return error_at(peek(), SqlState::kProgramLimitExceeded, fmt::format("VALUES has more than {} rows", kRowsMax),
+                      "send them in parts");
     query.rows.push_back(std::move(row));
   } while (take_symbol(","));
   query.at = since(begin);
@@ -127,7 +127,7 @@ Result<Select> Parser::select() {
     query.is_distinct = false;
     WEIR_CHECK(expect_symbol("("));
     do {
-      WEIR_TRY(TermPtr by, expression());
+      WEIR_TRY(ExprPtr by, expression());
       query.distinct_on.push_back(std::move(by));
     } while (take_symbol(","));
     WEIR_CHECK(expect_list_end());
@@ -135,7 +135,7 @@ Result<Select> Parser::select() {
     take_words("all");
   }
   if (is_at("from") && depth_ > 0 && depth_ == depth_of_exists_) {  // EXISTS (SELECT FROM a): any column will do
-    SelectItem any{.value = make(Term::Kind::kNumber, peek().at)};
+    SelectItem any{.value = make(Expr::Kind::kNumber, peek().at)};
     any.value->words.push_back({.text = "1", .at = peek().at});
     query.items.push_back(std::move(any));
   } else {
@@ -159,9 +159,10 @@ Result<Select> Parser::select() {
   if (take_words("group")) {
     WEIR_CHECK(expect_words("by"));
     do {
-      if (const Refusal* known = refusal_in_expression(rest())) return refuse(peek(), known->state, known->sentence, known->hint);
-      WEIR_TRY(TermPtr key, expression());
-      if (key->kind != Term::Kind::kRow)
+      if (const UnsupportedSyntax* known = unsupported_expression(rest()))
+        return error_at(peek(), known->state, known->summary, known->hint);
+      WEIR_TRY(ExprPtr key, expression());
+      if (key->kind != Expr::Kind::kRow)
         query.group_by.push_back(std::move(key));
       else  // GROUP BY (a, b)
         std::ranges::move(key->operands, std::back_inserter(query.group_by));
@@ -198,8 +199,8 @@ Result<void> Parser::order_and_limit(Select& query) {
   const auto begins = [&](std::string_view clause, bool is_taken) -> Result<void> {
     if (query.order_at.end == 0) query.order_at = peek().at;
     if (!is_taken) return {};
-    return refuse(peek(), SqlState::kSyntaxError, fmt::format("multiple {} clauses not allowed", clause),
-                  "write SELECT * FROM (...) around the inner one");
+    return error_at(peek(), SqlState::kSyntaxError, fmt::format("multiple {} clauses not allowed", clause),
+                    "write SELECT * FROM (...) around the inner one");
   };
   if (is_at("order")) {
     WEIR_CHECK(begins("ORDER BY", !query.order.empty()));
@@ -223,10 +224,10 @@ Result<void> Parser::order_and_limit(Select& query) {
 }
 
 // FETCH FIRST 5 ROWS ONLY
-Result<TermPtr> Parser::fetched_rows() {
+Result<ExprPtr> Parser::fetched_rows() {
   take();
   if (!take_words("first")) WEIR_CHECK(expect_words("next"));
-  TermPtr count = make(Term::Kind::kNumber, peek().at);
+  ExprPtr count = make(Expr::Kind::kNumber, peek().at);
   count->words.push_back({"1", peek().at});
   if (!is_at("row") && !is_at("rows")) {
     WEIR_TRY(count, expression(kOperatorLevel));
@@ -239,20 +240,20 @@ Result<TermPtr> Parser::fetched_rows() {
 Result<SelectItem> Parser::select_item() {
   SelectItem item;
   if (is_at_symbol("*")) {
-    item.value = make(Term::Kind::kStar, take().at);
+    item.value = make(Expr::Kind::kStar, take().at);
     return item;
   }
   WEIR_TRY(item.value, expression());
   if (take_words("as")) {
     if (peek().kind != TokenKind::kName && peek().kind != TokenKind::kQuotedName) return unexpected("a name");
-    item.name = word_of(take());
+    item.name = identifier_of(take());
     return item;
   }
   const Token& next = peek();
   if (next.kind == TokenKind::kQuotedName ||
       (next.kind == TokenKind::kName && !needs_as(next.text) && !begins_clause(next.text))) {
     if (next.kind == TokenKind::kName) bare_alias_ = place_;
-    item.name = word_of(take());
+    item.name = identifier_of(take());
   }
   return item;
 }

@@ -3,7 +3,7 @@
 namespace weir::sql {
 
 // CREATE SINK name {FROM relation | AS SELECT ...} WITH (topic = '...').
-Result<CreateSinkStatement> Parser::sink(Creation creation) {
+Result<CreateSinkStatement> Parser::sink(CreateMode creation) {
   CreateSinkStatement sink;
   WEIR_CHECK(if_not_exists(creation));
   sink.creation = creation;
@@ -13,13 +13,13 @@ Result<CreateSinkStatement> Parser::sink(Creation creation) {
     WEIR_TRY(sink.query.from.name, relation_name("a view, a table or a source"));
     sink.query.from.at = sink.query.at = since(begin);
     SelectItem all;
-    all.value = make(Term::Kind::kStar, sink.query.at);
+    all.value = make(Expr::Kind::kStar, sink.query.at);
     sink.query.items.push_back(std::move(all));
   } else if (take_words("as")) {
     WEIR_TRY(sink.query, query());
   } else if (is_at("into")) {
-    return refuse(peek(), SqlState::kSyntaxError, "a sink writes to a topic",
-                  "write CREATE SINK name FROM view WITH (topic = '...')");
+    return error_at(peek(), SqlState::kSyntaxError, "a sink writes to a topic",
+                    "write CREATE SINK name FROM view WITH (topic = '...')");
   } else {
     return unexpected("FROM and a view, or AS SELECT ...");
   }

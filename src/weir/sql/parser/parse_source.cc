@@ -4,19 +4,19 @@
 
 namespace weir::sql {
 
-Result<CreateSourceStatement> Parser::source(Creation creation) {
+Result<CreateSourceStatement> Parser::source(CreateMode creation) {
   CreateSourceStatement source;
   WEIR_CHECK(if_not_exists(creation));
   source.creation = creation;
   WEIR_TRY(source.name, name("a name for the source"));
   if (is_at("with"))
-    return refuse(peek(), SqlState::kSyntaxError, "the columns are missing", "write (column type, ...) before WITH");
+    return error_at(peek(), SqlState::kSyntaxError, "the columns are missing", "write (column type, ...) before WITH");
   WEIR_CHECK(expect_symbol("("));
   do {
     if (take_words("watermark")) {
       WEIR_CHECK(expect_words("for"));
       if (source.watermark)
-        return refuse(peek(), SqlState::kInvalidTableDefinition, "a source has one WATERMARK", "leave one out");
+        return error_at(peek(), SqlState::kInvalidTableDefinition, "a source has one WATERMARK", "leave one out");
       WEIR_TRY(source.watermark, name("a column"));
       WEIR_CHECK(expect_words("as"));
       WEIR_TRY(source.watermark_value, expression());
@@ -25,16 +25,16 @@ Result<CreateSourceStatement> Parser::source(Creation creation) {
     ColumnDeclaration column;
     WEIR_TRY(column.name, name("a column"));
     if (is_at_symbol(",") || is_at_symbol(")"))
-      return refuse(peek(), SqlState::kSyntaxError, fmt::format("column \"{}\" has no type", column.name.text),
-                    "expected a type: text, bigint, numeric, timestamptz");
+      return error_at(peek(), SqlState::kSyntaxError, fmt::format("column \"{}\" has no type", column.name.text),
+                      "expected a type: text, bigint, numeric, timestamptz");
     WEIR_TRY(column.type, type_name());
     if (is_at("primary") || is_at("key") || is_at("not") || is_at("null") || is_at("unique") || is_at("default") ||
         is_at("check")) {
-      return refuse(peek(), SqlState::kFeatureNotSupported, "a source has no constraints: its records are as they are",
-                    "leave it out; a field that is missing is NULL");
+      return error_at(peek(), SqlState::kFeatureNotSupported, "a source has no constraints: its records are as they are",
+                      "leave it out; a field that is missing is NULL");
     }
     if (is_at("as") || is_at("generated"))
-      return refuse(peek(), SqlState::kFeatureNotSupported, "a source has no computed columns", "compute it in a view");
+      return error_at(peek(), SqlState::kFeatureNotSupported, "a source has no computed columns", "compute it in a view");
     source.columns.push_back(std::move(column));
   } while (take_symbol(","));
   WEIR_CHECK(expect_list_end());
@@ -51,11 +51,11 @@ Result<std::vector<Option>> Parser::options(std::string_view examples) {
     Option option;
     // RisingWave and Flink write properties.bootstrap.server = '...' and 'connector' = '...'.
     if (peek().kind == TokenKind::kString) {
-      option.name = word_of(take());
+      option.name = identifier_of(take());
     } else {
       WEIR_TRY(option.name, name(fmt::format("an option: {}", examples)));
       while (take_symbol(".")) {
-        WEIR_TRY(const Word part, name("the rest of the option's name"));
+        WEIR_TRY(const Identifier part, name("the rest of the option's name"));
         option.name.text += "." + part.text;
       }
     }
@@ -67,11 +67,11 @@ Result<std::vector<Option>> Parser::options(std::string_view examples) {
   return options;
 }
 
-Result<Word> Parser::option_value() {
+Result<Identifier> Parser::option_value() {
   const TokenKind kind = peek().kind;
   if (kind != TokenKind::kString && kind != TokenKind::kNumber && kind != TokenKind::kName)
     return unexpected("a value in single quotes");
-  return word_of(take());
+  return identifier_of(take());
 }
 
 }  // namespace weir::sql

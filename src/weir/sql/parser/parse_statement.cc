@@ -5,7 +5,7 @@
 
 #include "weir/sql/parser/nearest.h"
 #include "weir/sql/parser/parser.h"
-#include "weir/sql/parser/refusals.h"
+#include "weir/sql/parser/unsupported_syntax.h"
 
 namespace weir::sql {
 
@@ -23,10 +23,11 @@ constexpr KindWords kKinds[] = {{"source", "sources"}, {"table", "tables"},
 
 Result<Statement> Parser::statement() {
   if (take_words("explain")) return explain();
-  if (is_at_query() || is_at_symbol("(")) return question();
+  if (is_at_query() || is_at_symbol("(")) return ad_hoc_query();
   if (is_at_pause()) return pause();
   if (is_at_owner_change()) return change_owner();
-  if (const Refusal* known = refusal_of_statement(rest())) return refuse(peek(), known->state, known->sentence, known->hint);
+  if (const UnsupportedSyntax* known = unsupported_statement(rest()))
+    return error_at(peek(), known->state, known->summary, known->hint);
   if (is_at("create")) return create();
   if (is_at("insert")) return insert();
   if (is_at("update") || is_at("delete")) return update();
@@ -41,15 +42,15 @@ Result<Statement> Parser::statement() {
 }
 
 // A query that is asked once, with what only such a one may have behind it.
-Result<Statement> Parser::question() {
-  SelectStatement question;
+Result<Statement> Parser::ad_hoc_query() {
+  SelectStatement ad_hoc_query;
   needs_from_ = false;
   Result<Select> asked = query();
   needs_from_ = true;
   if (!asked) return fail(asked.error());
-  question.query = std::move(*asked);
+  ad_hoc_query.query = std::move(*asked);
   Statement statement;
-  statement.what = std::move(question);
+  statement.what = std::move(ad_hoc_query);
   return statement;
 }
 
@@ -67,20 +68,21 @@ Result<std::string> Parser::object_kind(bool is_plural) {
   return unexpected(fmt::format("{}{}{}", is_plural ? kMany : kOne, meant.empty() ? "" : "; nearest: ", meant));
 }
 
-Result<void> Parser::if_not_exists(Creation& creation) {
+Result<void> Parser::if_not_exists(CreateMode& creation) {
   if (!is_at("if")) return {};
-  if (creation == Creation::kReplacing)
-    return refuse(peek(), SqlState::kSyntaxError, "OR REPLACE and IF NOT EXISTS exclude each other", "leave one out");
+  if (creation == CreateMode::kOrReplace)
+    return error_at(peek(), SqlState::kSyntaxError, "OR REPLACE and IF NOT EXISTS exclude each other", "leave one out");
   take();
-  creation = Creation::kUnlessExists;
+  creation = CreateMode::kIfNotExists;
   return expect_words("not exists");
 }
 
 Result<Statement> Parser::create() {
   take();
   Statement statement;
-  Creation creation = take_words("or replace") ? Creation::kReplacing : Creation::kOnce;
-  if (const Refusal* known = refusal_of_kind(rest())) return refuse(peek(), known->state, known->sentence, known->hint);
+  CreateMode creation = take_words("or replace") ? CreateMode::kOrReplace : CreateMode::kPlain;
+  if (const UnsupportedSyntax* known = unsupported_object_kind(rest()))
+    return error_at(peek(), known->state, known->summary, known->hint);
   WEIR_TRY(const std::string kind, object_kind(false));
   if (kind == "source") {
     WEIR_TRY(statement.what, source(creation));
@@ -97,8 +99,8 @@ Result<Statement> Parser::create() {
     view.creation = creation;
     WEIR_TRY(view.name, name("a name for the view"));
     if (is_at_symbol("("))
-      return refuse(peek(), SqlState::kFeatureNotSupported, "columns are named in the query", "write SELECT ... AS name");
-    if (is_at("with")) return refuse(peek(), SqlState::kFeatureNotSupported, "a view has no options", "write AS SELECT");
+      return error_at(peek(), SqlState::kFeatureNotSupported, "columns are named in the query", "write SELECT ... AS name");
+    if (is_at("with")) return error_at(peek(), SqlState::kFeatureNotSupported, "a view has no options", "write AS SELECT");
     WEIR_CHECK(expect_words("as"));
     WEIR_TRY(view.query, query());
     statement.what = std::move(view);
@@ -115,7 +117,7 @@ Result<Statement> Parser::drop() {
     drop.if_exists = true;
   }
   do {
-    WEIR_TRY(Word word, name("a name"));
+    WEIR_TRY(Identifier word, name("a name"));
     drop.names.push_back(std::move(word));
   } while (take_symbol(","));
   drop.is_cascade = take_words("cascade");
@@ -163,7 +165,7 @@ Result<Statement> Parser::change_owner() {
       WEIR_CHECK(expect_words("exists"));
       change.if_exists = true;
     }
-    WEIR_TRY(Word word, name("a name"));
+    WEIR_TRY(Identifier word, name("a name"));
     change.names.push_back(std::move(word));
     WEIR_CHECK(expect_words("owner to"));
   } else {
@@ -184,7 +186,7 @@ Result<std::string> Parser::user_name() {
   for (const std::string_view self : {"current_user", "session_user", "current_role", "user"}) {
     if (take_words(self)) return std::string();
   }
-  WEIR_TRY(Word user, name("the name of a user"));
+  WEIR_TRY(Identifier user, name("the name of a user"));
   return std::move(user.text);
 }
 

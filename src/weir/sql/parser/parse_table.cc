@@ -11,19 +11,19 @@ constexpr std::string_view kRowHint = "write INSERT INTO table (column, ...) VAL
 
 }  // namespace
 
-Result<CreateTableStatement> Parser::table(Creation creation) {
+Result<CreateTableStatement> Parser::table(CreateMode creation) {
   CreateTableStatement table;
   WEIR_CHECK(if_not_exists(creation));
   table.creation = creation;
   WEIR_TRY(table.name, name("a name for the table"));
   if (is_at("as"))
-    return refuse(peek(), SqlState::kFeatureNotSupported, "a table is not made of a query",
-                  "write CREATE MATERIALIZED VIEW name AS SELECT ..., which stays up to date");
+    return error_at(peek(), SqlState::kFeatureNotSupported, "a table is not made of a query",
+                    "write CREATE MATERIALIZED VIEW name AS SELECT ..., which stays up to date");
   WEIR_CHECK(expect_symbol("("));
   do {
     if (is_at("watermark")) {
-      return refuse(peek(), SqlState::kSyntaxError, "a table has no WATERMARK: the time of its records counts",
-                    "leave it out, or write CREATE SOURCE for records that others send");
+      return error_at(peek(), SqlState::kSyntaxError, "a table has no WATERMARK: the time of its records counts",
+                      "leave it out, or write CREATE SOURCE for records that others send");
     }
     const bool is_key = is_at("primary") || (is_at("constraint") && peek(2).is_word("primary"));
     if (is_key) {
@@ -32,8 +32,8 @@ Result<CreateTableStatement> Parser::table(Creation creation) {
       continue;
     }
     if (is_at("unique") || is_at("foreign") || is_at("check") || is_at("constraint"))
-      return refuse(peek(), SqlState::kFeatureNotSupported, fmt::format("there is no {} here", text_.at(peek().at)),
-                    "a table has PRIMARY KEY, NOT NULL and DEFAULT");
+      return error_at(peek(), SqlState::kFeatureNotSupported, fmt::format("there is no {} here", text_.at(peek().at)),
+                      "a table has PRIMARY KEY, NOT NULL and DEFAULT");
     WEIR_TRY(ColumnDeclaration column, table_column(table));
     table.columns.push_back(std::move(column));
   } while (take_symbol(","));
@@ -48,13 +48,13 @@ Result<CreateTableStatement> Parser::table(Creation creation) {
 
 Result<void> Parser::primary_key(CreateTableStatement& table) {
   if (!table.key.empty())
-    return refuse(peek(), SqlState::kInvalidTableDefinition, "a table has one PRIMARY KEY",
-                  "name all of its columns in one: PRIMARY KEY (a, b)");
+    return error_at(peek(), SqlState::kInvalidTableDefinition, "a table has one PRIMARY KEY",
+                    "name all of its columns in one: PRIMARY KEY (a, b)");
   take();
   WEIR_CHECK(expect_words("key"));
   WEIR_CHECK(expect_symbol("("));
   do {
-    WEIR_TRY(Word column, name("a column"));
+    WEIR_TRY(Identifier column, name("a column"));
     table.key.push_back(std::move(column));
   } while (take_symbol(","));
   return expect_list_end();
@@ -64,11 +64,11 @@ Result<ColumnDeclaration> Parser::table_column(CreateTableStatement& table) {
   ColumnDeclaration column;
   WEIR_TRY(column.name, name("a column"));
   if (is_at_symbol(",") || is_at_symbol(")"))
-    return refuse(peek(), SqlState::kSyntaxError, fmt::format("column \"{}\" has no type", column.name.text),
-                  "expected a type: text, bigint, numeric, timestamptz");
+    return error_at(peek(), SqlState::kSyntaxError, fmt::format("column \"{}\" has no type", column.name.text),
+                    "expected a type: text, bigint, numeric, timestamptz");
   if (is_at("serial") || is_at("bigserial"))
-    return refuse(peek(), SqlState::kFeatureNotSupported, "there are no sequences",
-                  "write bigint, and give the number with each row");
+    return error_at(peek(), SqlState::kFeatureNotSupported, "there are no sequences",
+                    "write bigint, and give the number with each row");
   WEIR_TRY(column.type, type_name());
   while (!is_at_symbol(",") && !is_at_symbol(")")) {
     if (take_words("not null")) {
@@ -77,21 +77,21 @@ Result<ColumnDeclaration> Parser::table_column(CreateTableStatement& table) {
       take();
       const Span begin = peek().at;
       needs_from_ = false;  // now() is that of the INSERT
-      const Result<TermPtr> value = expression();
+      const Result<ExprPtr> value = expression();
       needs_from_ = true;
       if (!value) return fail(value.error());
-      column.otherwise = text_.at(since(begin));
+      column.default_text = text_.at(since(begin));
     } else if (is_at("primary")) {
       if (!table.key.empty())
-        return refuse(peek(), SqlState::kInvalidTableDefinition, "a table has one PRIMARY KEY",
-                      "name all of its columns in one, behind them: PRIMARY KEY (a, b)");
+        return error_at(peek(), SqlState::kInvalidTableDefinition, "a table has one PRIMARY KEY",
+                        "name all of its columns in one, behind them: PRIMARY KEY (a, b)");
       take();
       WEIR_CHECK(expect_words("key"));
       table.key.push_back(column.name);
     } else if (!take_words("null")) {
       if (is_at("unique") || is_at("references") || is_at("check") || is_at("generated") || is_at("collate"))
-        return refuse(peek(), SqlState::kFeatureNotSupported, fmt::format("there is no {} here", text_.at(peek().at)),
-                      "a column has PRIMARY KEY, NOT NULL and DEFAULT");
+        return error_at(peek(), SqlState::kFeatureNotSupported, fmt::format("there is no {} here", text_.at(peek().at)),
+                        "a column has PRIMARY KEY, NOT NULL and DEFAULT");
       return unexpected("\",\", ), NOT NULL, DEFAULT or PRIMARY KEY");
     }
   }
@@ -106,46 +106,46 @@ Result<Statement> Parser::insert() {
   if (is_at_symbol("(") && !peek(1).is_word("select") && !peek(1).is_word("with")) {
     take();
     do {
-      WEIR_TRY(Word column, name("a column"));
+      WEIR_TRY(Identifier column, name("a column"));
       insert.columns.push_back(std::move(column));
     } while (take_symbol(","));
     WEIR_CHECK(expect_list_end());
   }
-  if (is_at("default")) return refuse(peek(), SqlState::kSyntaxError, "a row needs a value", kRowHint);
+  if (is_at("default")) return error_at(peek(), SqlState::kSyntaxError, "a row needs a value", kRowHint);
   if (take_words("values")) {
     needs_from_ = false;
     do {
-      Result<std::vector<TermPtr>> values = row();
+      Result<std::vector<ExprPtr>> values = row();
       if (!values) return fail(values.error());
       insert.rows.push_back(std::move(*values));
     } while (take_symbol(","));
     needs_from_ = true;
     may_follow_ = "\",\" and a row, or the end";
   } else if (is_at("select") || is_at("with") || is_at_symbol("(")) {
-    WEIR_TRY(Statement query, question());
+    WEIR_TRY(Statement query, ad_hoc_query());
     insert.query = std::move(std::get<SelectStatement>(query.what));
   } else {
     return unexpected("VALUES (...) or SELECT");
   }
   if (is_at("on"))
-    return refuse(peek(), SqlState::kFeatureNotSupported,
-                  "ON CONFLICT is not needed: a row with a key that is there takes the place of the old one", "leave it out");
+    return error_at(peek(), SqlState::kFeatureNotSupported,
+                    "ON CONFLICT is not needed: a row with a key that is there takes the place of the old one", "leave it out");
   if (is_at("returning"))
-    return refuse(peek(), SqlState::kFeatureNotSupported, "RETURNING is not there", "ask for the rows with SELECT");
+    return error_at(peek(), SqlState::kFeatureNotSupported, "RETURNING is not there", "ask for the rows with SELECT");
   Statement statement;
   statement.what = std::move(insert);
   return statement;
 }
 
-Result<std::vector<TermPtr>> Parser::row() {
-  std::vector<TermPtr> values;
+Result<std::vector<ExprPtr>> Parser::row() {
+  std::vector<ExprPtr> values;
   WEIR_CHECK(expect_symbol("("));
   do {
     if (take_words("default")) {
       values.push_back(nullptr);
       continue;
     }
-    WEIR_TRY(TermPtr value, expression());
+    WEIR_TRY(ExprPtr value, expression());
     values.push_back(std::move(value));
   } while (take_symbol(","));
   WEIR_CHECK(expect_list_end());
@@ -174,8 +174,8 @@ Result<Statement> Parser::update() {
     WEIR_CHECK(expect_words("set"));
     do {
       if (is_at_symbol("("))
-        return refuse(peek(), SqlState::kFeatureNotSupported, "columns are set one by one", "write SET a = 1, b = 2");
-      WEIR_TRY(Word column, name("a column"));
+        return error_at(peek(), SqlState::kFeatureNotSupported, "columns are set one by one", "write SET a = 1, b = 2");
+      WEIR_TRY(Identifier column, name("a column"));
       WEIR_CHECK(expect_symbol("="));
       SelectItem item;
       WEIR_TRY(item.value, expression());
@@ -185,14 +185,15 @@ Result<Statement> Parser::update() {
   }
   may_follow_ = update.is_deletion ? "WHERE or the end" : "\",\", WHERE or the end";
   if (is_at("from") || is_at("using"))
-    return refuse(peek(), SqlState::kFeatureNotSupported, "one table is changed by its own rows", "leave the other relation out");
+    return error_at(peek(), SqlState::kFeatureNotSupported, "one table is changed by its own rows",
+                    "leave the other relation out");
   if (take_words("where")) {
     WEIR_TRY(query.where, expression());
     may_follow_ = "AND, OR or the end";
   }
   needs_from_ = true;
   SelectItem all;
-  all.value = make(Term::Kind::kStar, update.table.at);
+  all.value = make(Expr::Kind::kStar, update.table.at);
   query.items.push_back(std::move(all));
   query.at = since(begin);
   Statement statement;

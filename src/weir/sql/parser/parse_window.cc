@@ -14,7 +14,7 @@ Result<std::shared_ptr<WindowSpec>> Parser::window_spec() {
   if (take_words("partition")) {
     WEIR_CHECK(expect_words("by"));
     do {
-      WEIR_TRY(TermPtr by, expression());
+      WEIR_TRY(ExprPtr by, expression());
       window->partition.push_back(std::move(by));
     } while (take_symbol(","));
   }
@@ -31,19 +31,19 @@ Result<void> Parser::named_windows(size_t first) {
   if (is_at("window") && peek(2).is_word("as")) {
     take();
     do {
-      WEIR_TRY(const Word word, name("a name for the window"));
+      WEIR_TRY(const Identifier word, name("a name for the window"));
       WEIR_CHECK(expect_words("as"));
       WEIR_TRY(std::shared_ptr<WindowSpec> window, window_spec());
       known.emplace_back(word.text, std::move(window));
     } while (take_symbol(","));
   }
   for (size_t i = first; i < named_windows_.size(); ++i) {
-    const auto& [term, word] = named_windows_[i];
+    const auto& [expr, word] = named_windows_[i];
     const auto found = std::ranges::find(known, word.text, &std::pair<std::string, std::shared_ptr<WindowSpec>>::first);
     if (found == known.end())
-      return text_.refuse(word.at, SqlState::kUndefinedObject, "window \"" + word.text + "\" does not exist",
-                          "write WINDOW " + word.text + " AS (PARTITION BY ... ORDER BY ...)");
-    term->over = found->second;
+      return text_.error_at(word.at, SqlState::kUndefinedObject, "window \"" + word.text + "\" does not exist",
+                            "write WINDOW " + word.text + " AS (PARTITION BY ... ORDER BY ...)");
+    expr->over = found->second;
   }
   named_windows_.resize(first);
   return {};
@@ -63,9 +63,9 @@ Result<void> Parser::frame(WindowSpec& window) {
   }
   const bool has_distance = window.begin.value_or(0) != 0 || window.end.value_or(0) != 0;
   if (!window.counts_rows && has_distance)
-    return refuse(kind, SqlState::kFeatureNotSupported, "RANGE and GROUPS with a distance are not there yet",
-                  "write ROWS BETWEEN 5 PRECEDING AND CURRENT ROW");
-  if (is_at("exclude")) return refuse(peek(), SqlState::kFeatureNotSupported, "EXCLUDE is not there yet", "leave it out");
+    return error_at(kind, SqlState::kFeatureNotSupported, "RANGE and GROUPS with a distance are not there yet",
+                    "write ROWS BETWEEN 5 PRECEDING AND CURRENT ROW");
+  if (is_at("exclude")) return error_at(peek(), SqlState::kFeatureNotSupported, "EXCLUDE is not there yet", "leave it out");
   return {};
 }
 
@@ -77,9 +77,9 @@ Result<std::optional<int64_t>> Parser::frame_edge(bool is_begin) {
     return std::optional<int64_t>();
   }
   if (is_at_symbol("-") && peek(1).kind == TokenKind::kNumber) {
-    return refuse(peek(), SqlState::kInvalidPrecedingOrFollowingSize, "frame offset must not be negative");
+    return error_at(peek(), SqlState::kInvalidPrecedingOrFollowingSize, "frame offset must not be negative");
   }
-  if (is_at("null")) return refuse(peek(), SqlState::kNullValueNotAllowed, "frame offset must not be null");
+  if (is_at("null")) return error_at(peek(), SqlState::kNullValueNotAllowed, "frame offset must not be null");
   const Token& number = peek();
   int64_t rows = 0;
   const auto [end, problem] = std::from_chars(number.text.data(), number.text.data() + number.text.size(), rows);

@@ -6,7 +6,7 @@
 
 #include "weir/sql/parser/keywords.h"
 #include "weir/sql/parser/nearest.h"
-#include "weir/sql/parser/refusals.h"
+#include "weir/sql/parser/unsupported_syntax.h"
 
 namespace weir::sql {
 
@@ -48,13 +48,13 @@ Result<void> Parser::expect_list_end() {
 
 Span Parser::since(Span begin) const { return {begin.begin, place_ == 0 ? begin.end : tokens_[place_ - 1].at.end}; }
 
-std::unexpected<Error> Parser::refuse(const Token& at, SqlState state, std::string_view sentence, std::string_view hint) const {
-  return text_.refuse(at.at, state, sentence, hint);
+std::unexpected<Error> Parser::error_at(const Token& at, SqlState state, std::string_view summary, std::string_view hint) const {
+  return text_.error_at(at.at, state, summary, hint);
 }
 
 std::unexpected<Error> Parser::unexpected(std::string_view expected) const {
   const Token& here = peek();
-  if (here.kind == TokenKind::kBad) return refuse(here, here.state, here.text, here.hint);
+  if (here.kind == TokenKind::kError) return error_at(here, here.state, here.text, here.hint);
   if (bare_alias_ && *bare_alias_ + 1 == place_) {
     // SELECT a FORM events, SELECT a count(*): the word was taken for a name, and what is wrong is seen too late.
     constexpr std::string_view kAfterNames[] = {"from", "where", "group", "having", "delay", "cooldown", "notify"};
@@ -63,56 +63,59 @@ std::unexpected<Error> Parser::unexpected(std::string_view expected) const {
     const std::string hint =
         meant.empty() ? "expected \",\" before it" : fmt::format("expected {}; nearest: {}", expected, meant);
     if (!meant.empty() || here.kind == TokenKind::kSymbol) {
-      return refuse(alias, SqlState::kSyntaxError, fmt::format("syntax error at \"{}\"", text_.at(alias.at)), hint);
+      return error_at(alias, SqlState::kSyntaxError, fmt::format("syntax error at \"{}\"", text_.at(alias.at)), hint);
     }
   }
-  if (const Refusal* known = refusal_of_clause(rest())) return refuse(here, known->state, known->sentence, known->hint);
+  if (const UnsupportedSyntax* known = unsupported_clause(rest()))
+    return error_at(here, known->state, known->summary, known->hint);
   const std::string hint = fmt::format("expected {}", expected);
-  if (here.kind == TokenKind::kEnd) return refuse(here, SqlState::kSyntaxError, "the statement ends too early", hint);
-  return refuse(here, SqlState::kSyntaxError, fmt::format("syntax error at \"{}\"", text_.at(here.at)), hint);
+  if (here.kind == TokenKind::kEnd) return error_at(here, SqlState::kSyntaxError, "the statement ends too early", hint);
+  return error_at(here, SqlState::kSyntaxError, fmt::format("syntax error at \"{}\"", text_.at(here.at)), hint);
 }
 
-Word Parser::word_of(const Token& token) const { return {token.text, token.at, token.kind == TokenKind::kQuotedName}; }
+Identifier Parser::identifier_of(const Token& token) const {
+  return {token.text, token.at, token.kind == TokenKind::kQuotedName};
+}
 
-Result<Word> Parser::name(std::string_view expected) {
+Result<Identifier> Parser::name(std::string_view expected) {
   const Token& here = peek();
-  if (here.kind == TokenKind::kQuotedName) return word_of(take());
+  if (here.kind == TokenKind::kQuotedName) return identifier_of(take());
   if (here.kind != TokenKind::kName) return unexpected(expected);
-  const WordKind kind = kind_of(here.text);
-  if (kind == WordKind::kFree || kind == WordKind::kColumn) return word_of(take());
-  if (refusal_of_clause(rest()) != nullptr) return unexpected(expected);
-  return refuse(here, SqlState::kSyntaxError, fmt::format("{} is a word of SQL", text_.at(here.at)),
-                fmt::format("expected {}; as a name it stands in double quotes: \"{}\"", expected, here.text));
+  const KeywordCategory kind = keyword_category(here.text);
+  if (kind == KeywordCategory::kUnreserved || kind == KeywordCategory::kColumnName) return identifier_of(take());
+  if (unsupported_clause(rest()) != nullptr) return unexpected(expected);
+  return error_at(here, SqlState::kSyntaxError, fmt::format("{} is a word of SQL", text_.at(here.at)),
+                  fmt::format("expected {}; as a name it stands in double quotes: \"{}\"", expected, here.text));
 }
 
-Result<Word> Parser::relation_name(std::string_view expected) {
+Result<Identifier> Parser::relation_name(std::string_view expected) {
   const Span begin = peek().at;
-  WEIR_TRY(Word word, name(expected));
+  WEIR_TRY(Identifier word, name(expected));
   if (!is_at_symbol(".") || word.is_quoted) return word;
   const bool is_topic = word.text + "." == kTopicsSchema;
   if (word.text == "pg_catalog" || word.text == "information_schema") {
     take();
-    WEIR_TRY(const Word table, name("a name"));
-    return Word{word.text + "." + table.text, since(begin), word.is_quoted};
+    WEIR_TRY(const Identifier table, name("a name"));
+    return Identifier{word.text + "." + table.text, since(begin), word.is_quoted};
   }
   if (!is_topic && word.text != "public")
-    return refuse(peek(), SqlState::kUndefinedTable, fmt::format("there is no schema {}", word.text),
-                  "write the name alone, or topics.NAME for a topic");
+    return error_at(peek(), SqlState::kUndefinedTable, fmt::format("there is no schema {}", word.text),
+                    "write the name alone, or topics.NAME for a topic");
   std::string text = is_topic ? std::string(kTopicsSchema) : "";
   // Names of topics have dots themselves.
   for (bool is_first = true; (is_first || is_topic) && take_symbol("."); is_first = false) {
-    WEIR_TRY(const Word part, name("a name"));
+    WEIR_TRY(const Identifier part, name("a name"));
     text += (is_first ? "" : ".") + part.text;
   }
   if (is_topic && is_at_symbol("-"))
-    return refuse(peek(), SqlState::kSyntaxError, "a name with this sign stands in quotes", "write topics.\"my-topic\"");
+    return error_at(peek(), SqlState::kSyntaxError, "a name with this sign stands in quotes", "write topics.\"my-topic\"");
   if (is_topic) topics_.push_back(text);
-  return Word{std::move(text), since(begin), word.is_quoted};
+  return Identifier{std::move(text), since(begin), word.is_quoted};
 }
 
-Result<Word> Parser::string(std::string_view expected) {
+Result<Identifier> Parser::string(std::string_view expected) {
   if (peek().kind != TokenKind::kString) return unexpected(expected);
-  return word_of(take());
+  return identifier_of(take());
 }
 
 Result<std::optional<Statement>> Parser::next() {
@@ -125,8 +128,8 @@ Result<std::optional<Statement>> Parser::next() {
   statement.at = since(begin);
   if (peek().kind != TokenKind::kEnd && !take_symbol(";")) return unexpected(may_follow_);
   if (!named_windows_.empty()) {
-    return text_.refuse(named_windows_[0].second.at, SqlState::kUndefinedObject, "here a window has no name",
-                        "write OVER (PARTITION BY ... ORDER BY ...)");
+    return text_.error_at(named_windows_[0].second.at, SqlState::kUndefinedObject, "here a window has no name",
+                          "write OVER (PARTITION BY ... ORDER BY ...)");
   }
   return statement;
 }

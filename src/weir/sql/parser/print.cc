@@ -18,15 +18,15 @@ std::string doubled(std::string_view text, char quote) {
   return out + quote;
 }
 
-std::string print_names(const std::vector<Word>& words) {
+std::string print_names(const std::vector<Identifier>& words) {
   std::string out;
-  for (const Word& word : words) out += (out.empty() ? "" : ".") + print_name(word.text);
+  for (const Identifier& word : words) out += (out.empty() ? "" : ".") + print_name(word.text);
   return out;
 }
 
-std::string print_list(const std::vector<TermPtr>& terms, size_t from = 0) {
+std::string print_list(const std::vector<ExprPtr>& exprs, size_t from = 0) {
   std::string out;
-  for (size_t i = from; i < terms.size(); ++i) out += (i == from ? "" : ", ") + print(*terms[i]);
+  for (size_t i = from; i < exprs.size(); ++i) out += (i == from ? "" : ", ") + print(*exprs[i]);
   return out;
 }
 
@@ -37,7 +37,9 @@ std::string print_type(const TypeName& type) {
     const size_t word = std::min(type.name.find(' '), type.name.size());
     return type.name.substr(0, word) + parameters + type.name.substr(word);
   }
-  return (kind_of(type.name) == WordKind::kFree && type.name.find(' ') == std::string::npos ? print_name(type.name) : type.name) +
+  return (keyword_category(type.name) == KeywordCategory::kUnreserved && type.name.find(' ') == std::string::npos
+              ? print_name(type.name)
+              : type.name) +
          parameters;
 }
 
@@ -70,81 +72,81 @@ std::string print_window(const WindowSpec& window) {
 }
 
 // (((a + b) - c) + d)
-std::string print_infix(const Term& term) {
-  const std::string junction = term.kind == Term::Kind::kAnd ? "AND" : "OR";
-  std::string out(term.operands.size() - 1, '(');
-  out += print(*term.operands[0]);
-  for (size_t i = 1; i < term.operands.size(); ++i) {
-    const bool is_junction = term.kind != Term::Kind::kInfix;
-    out += fmt::format(" {} {})", is_junction ? junction : term.words[i - 1].text, print(*term.operands[i]));
+std::string print_infix(const Expr& expr) {
+  const std::string junction = expr.kind == Expr::Kind::kAnd ? "AND" : "OR";
+  std::string out(expr.operands.size() - 1, '(');
+  out += print(*expr.operands[0]);
+  for (size_t i = 1; i < expr.operands.size(); ++i) {
+    const bool is_junction = expr.kind != Expr::Kind::kInfix;
+    out += fmt::format(" {} {})", is_junction ? junction : expr.words[i - 1].text, print(*expr.operands[i]));
   }
   return out;
 }
 
-std::string print_case(const Term& term) {
+std::string print_case(const Expr& expr) {
   std::string out = "CASE";
   size_t at = 0;
-  if (term.has_first) out += " " + print(*term.operands[at++]);
-  for (; at + 1 < term.operands.size(); at += 2) {
-    out += fmt::format(" WHEN {} THEN {}", print(*term.operands[at]), print(*term.operands[at + 1]));
+  if (expr.has_first) out += " " + print(*expr.operands[at++]);
+  for (; at + 1 < expr.operands.size(); at += 2) {
+    out += fmt::format(" WHEN {} THEN {}", print(*expr.operands[at]), print(*expr.operands[at + 1]));
   }
-  if (term.has_last) out += " ELSE " + print(*term.operands[at]);
+  if (expr.has_last) out += " ELSE " + print(*expr.operands[at]);
   return out + " END";
 }
 
-std::string print_special_call(const Term& term) {
-  const std::string& name = term.words[0].text;
+std::string print_special_call(const Expr& expr) {
+  const std::string& name = expr.words[0].text;
   if (name == "extract")
-    return fmt::format("extract({} FROM {})", print_string(term.operands[0]->words[0].text), print(*term.operands[1]));
-  if (name == "position") return fmt::format("position({} IN {})", print(*term.operands[0]), print(*term.operands[1]));
-  const std::string first = print(*term.operands[0]);
-  const std::string side = term.words.size() > 1 ? term.words[1].text + " " : "";
-  if (term.operands.size() == 1) return fmt::format("{}({}FROM {})", name, side, first);
-  const std::string last = term.operands.size() > 2 ? " FOR " + print(*term.operands[2]) : "";
-  return fmt::format("{}({}{} FROM {}{})", name, side, first, print(*term.operands[1]), last);
+    return fmt::format("extract({} FROM {})", print_string(expr.operands[0]->words[0].text), print(*expr.operands[1]));
+  if (name == "position") return fmt::format("position({} IN {})", print(*expr.operands[0]), print(*expr.operands[1]));
+  const std::string first = print(*expr.operands[0]);
+  const std::string side = expr.words.size() > 1 ? expr.words[1].text + " " : "";
+  if (expr.operands.size() == 1) return fmt::format("{}({}FROM {})", name, side, first);
+  const std::string last = expr.operands.size() > 2 ? " FOR " + print(*expr.operands[2]) : "";
+  return fmt::format("{}({}{} FROM {}{})", name, side, first, print(*expr.operands[1]), last);
 }
 
 bool is_ordered_set(std::string_view name) { return name.starts_with("percentile_") || name == "mode"; }
 
-std::string print_call(const Term& term) {
-  if (term.has_last) return print_special_call(term);
-  const std::string& name = term.words[0].text;
-  if (name == "array") return fmt::format("ARRAY[{}]", print_list(term.operands));
+std::string print_call(const Expr& expr) {
+  if (expr.has_last) return print_special_call(expr);
+  const std::string& name = expr.words[0].text;
+  if (name == "array") return fmt::format("ARRAY[{}]", print_list(expr.operands));
   if (name == "[]") {
-    const std::string last = term.operands.size() > 2 ? ":" + print(*term.operands[2]) : "";
-    return fmt::format("({})[{}{}]", print(*term.operands[0]), print(*term.operands[1]), last);
+    const std::string last = expr.operands.size() > 2 ? ":" + print(*expr.operands[2]) : "";
+    return fmt::format("({})[{}{}]", print(*expr.operands[0]), print(*expr.operands[1]), last);
   }
-  std::string out = (kind_of(name) == WordKind::kFree ? print_name(name) : name) + "(";
-  if (term.has_first) out += "*";
-  if (term.is_distinct) out += "DISTINCT ";
-  out += print_list(term.operands);
-  if (!term.order.empty())
-    out += fmt::format("{} ORDER BY {}", is_ordered_set(name) ? ") WITHIN GROUP (" : "", print_order(term.order));
+  std::string out = (keyword_category(name) == KeywordCategory::kUnreserved ? print_name(name) : name) + "(";
+  if (expr.has_first) out += "*";
+  if (expr.is_distinct) out += "DISTINCT ";
+  out += print_list(expr.operands);
+  if (!expr.order.empty())
+    out += fmt::format("{} ORDER BY {}", is_ordered_set(name) ? ") WITHIN GROUP (" : "", print_order(expr.order));
   out += ")";
-  if (term.filter != nullptr) out += fmt::format(" FILTER (WHERE {})", print(*term.filter));
-  if (term.over != nullptr) out += fmt::format(" OVER ({})", print_window(*term.over));
+  if (expr.filter != nullptr) out += fmt::format(" FILTER (WHERE {})", print(*expr.filter));
+  if (expr.over != nullptr) out += fmt::format(" OVER ({})", print_window(*expr.over));
   return out;
 }
 
-std::string print_query_term(const Term& term) {
-  const std::string query = fmt::format("({})", print(*term.query));
-  if (term.kind == Term::Kind::kQuery) return query;
-  if (term.kind == Term::Kind::kExists) return "EXISTS " + query;
-  if (term.kind == Term::Kind::kArrayQuery) return "ARRAY" + query;
-  const std::string value = print(*term.operands[0]);
-  if (term.words[0].text == "in") return fmt::format("({} {}IN {})", value, term.is_negated ? "NOT " : "", query);
-  return fmt::format("({} {} {} {})", value, term.words[0].text, term.is_negated ? "ALL" : "ANY", query);
+std::string print_subquery(const Expr& expr) {
+  const std::string query = fmt::format("({})", print(*expr.query));
+  if (expr.kind == Expr::Kind::kQuery) return query;
+  if (expr.kind == Expr::Kind::kExists) return "EXISTS " + query;
+  if (expr.kind == Expr::Kind::kArrayQuery) return "ARRAY" + query;
+  const std::string value = print(*expr.operands[0]);
+  if (expr.words[0].text == "in") return fmt::format("({} {}IN {})", value, expr.is_negated ? "NOT " : "", query);
+  return fmt::format("({} {} {} {})", value, expr.words[0].text, expr.is_negated ? "ALL" : "ANY", query);
 }
 
-std::string print_range(const Term& term) {
-  const std::string value = print(*term.operands[0]);
-  const std::string_view negation = term.is_negated ? "NOT " : "";
-  if (term.kind == Term::Kind::kIn) return fmt::format("({} {}IN ({}))", value, negation, print_list(term.operands, 1));
-  const std::string second = print(*term.operands[1]);
-  if (term.kind == Term::Kind::kBetween)
-    return fmt::format("({} {}BETWEEN {} AND {})", value, negation, second, print(*term.operands[2]));
-  const std::string escape = term.operands.size() > 2 ? " ESCAPE " + print(*term.operands[2]) : "";
-  return fmt::format("({} {}{} {}{})", value, negation, term.words[0].text, second, escape);
+std::string print_range(const Expr& expr) {
+  const std::string value = print(*expr.operands[0]);
+  const std::string_view negation = expr.is_negated ? "NOT " : "";
+  if (expr.kind == Expr::Kind::kIn) return fmt::format("({} {}IN ({}))", value, negation, print_list(expr.operands, 1));
+  const std::string second = print(*expr.operands[1]);
+  if (expr.kind == Expr::Kind::kBetween)
+    return fmt::format("({} {}BETWEEN {} AND {})", value, negation, second, print(*expr.operands[2]));
+  const std::string escape = expr.operands.size() > 2 ? " ESCAPE " + print(*expr.operands[2]) : "";
+  return fmt::format("({} {}{} {}{})", value, negation, expr.words[0].text, second, escape);
 }
 
 }  // namespace
@@ -153,8 +155,8 @@ std::string print(const std::vector<OrderItem>& order) { return print_order(orde
 
 std::string print_name(std::string_view name) {
   const bool is_plain =
-      !name.empty() && std::isdigit(static_cast<unsigned char>(name[0])) == 0 && kind_of(name) == WordKind::kFree &&
-      !begins_clause(name) && !needs_as(name) &&
+      !name.empty() && std::isdigit(static_cast<unsigned char>(name[0])) == 0 &&
+      keyword_category(name) == KeywordCategory::kUnreserved && !begins_clause(name) && !needs_as(name) &&
       std::ranges::all_of(name, [](char c) { return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '_'; });
   return is_plain ? std::string(name) : print_quoted_name(name);
 }
@@ -163,41 +165,41 @@ std::string print_quoted_name(std::string_view name) { return doubled(name, '"')
 
 std::string print_string(std::string_view text) { return doubled(text, '\''); }
 
-std::string print(const Term& term) {
-  using Kind = Term::Kind;
-  switch (term.kind) {
-    case Kind::kName: return print_names(term.words);
-    case Kind::kStar: return term.words.empty() ? "*" : print_names(term.words) + ".*";
+std::string print(const Expr& expr) {
+  using Kind = Expr::Kind;
+  switch (expr.kind) {
+    case Kind::kName: return print_names(expr.words);
+    case Kind::kStar: return expr.words.empty() ? "*" : print_names(expr.words) + ".*";
     case Kind::kNull: return "NULL";
-    case Kind::kParameter: return "$" + term.words[0].text;
+    case Kind::kParameter: return "$" + expr.words[0].text;
     case Kind::kBoolean:
-    case Kind::kNumber: return term.words[0].text;
-    case Kind::kString: return print_string(term.words[0].text);
-    case Kind::kCast: return fmt::format("CAST({} AS {})", print(*term.operands[0]), print_type_name(term.type));
+    case Kind::kNumber: return expr.words[0].text;
+    case Kind::kString: return print_string(expr.words[0].text);
+    case Kind::kCast: return fmt::format("CAST({} AS {})", print(*expr.operands[0]), print_type_name(expr.type));
     case Kind::kInfix:
     case Kind::kAnd:
-    case Kind::kOr: return print_infix(term);
-    case Kind::kPrefix: return fmt::format("({} {})", term.words[0].text, print(*term.operands[0]));
-    case Kind::kNot: return fmt::format("(NOT {})", print(*term.operands[0]));
+    case Kind::kOr: return print_infix(expr);
+    case Kind::kPrefix: return fmt::format("({} {})", expr.words[0].text, print(*expr.operands[0]));
+    case Kind::kNot: return fmt::format("(NOT {})", print(*expr.operands[0]));
     case Kind::kIs:
-      return fmt::format("({} IS {}{})", print(*term.operands[0]), term.is_negated ? "NOT " : "", term.words[0].text);
+      return fmt::format("({} IS {}{})", print(*expr.operands[0]), expr.is_negated ? "NOT " : "", expr.words[0].text);
     case Kind::kDistinct:
-      return fmt::format("({} IS {}DISTINCT FROM {})", print(*term.operands[0]), term.is_negated ? "NOT " : "",
-                         print(*term.operands[1]));
+      return fmt::format("({} IS {}DISTINCT FROM {})", print(*expr.operands[0]), expr.is_negated ? "NOT " : "",
+                         print(*expr.operands[1]));
     case Kind::kLike:
     case Kind::kBetween:
-    case Kind::kIn: return print_range(term);
-    case Kind::kCase: return print_case(term);
-    case Kind::kCall: return print_call(term);
+    case Kind::kIn: return print_range(expr);
+    case Kind::kCase: return print_case(expr);
+    case Kind::kCall: return print_call(expr);
     case Kind::kQuantified:
-      return fmt::format("({} {} {} ({}))", print(*term.operands[0]), term.words[0].text, term.has_first ? "ALL" : "ANY",
-                         print(*term.operands[1]));
-    case Kind::kField: return fmt::format("({}).{}", print(*term.operands[0]), print_name(term.words[0].text));
-    case Kind::kRow: return fmt::format("({})", print_list(term.operands));
+      return fmt::format("({} {} {} ({}))", print(*expr.operands[0]), expr.words[0].text, expr.has_first ? "ALL" : "ANY",
+                         print(*expr.operands[1]));
+    case Kind::kField: return fmt::format("({}).{}", print(*expr.operands[0]), print_name(expr.words[0].text));
+    case Kind::kRow: return fmt::format("({})", print_list(expr.operands));
     case Kind::kQuery:
     case Kind::kExists:
     case Kind::kInQuery:
-    case Kind::kArrayQuery: return print_query_term(term);
+    case Kind::kArrayQuery: return print_subquery(expr);
   }
   return {};
 }

@@ -10,7 +10,7 @@
 
 namespace weir::sql {
 
-std::string print(const Term& term);
+std::string print(const Expr& expr);
 std::string print(const Select& query);
 std::string print(const std::vector<OrderItem>& order);  // without ORDER BY
 // In double quotes where it needs them.

@@ -7,15 +7,15 @@ namespace weir::sql {
 
 namespace {
 
-std::string print_terms(const std::vector<TermPtr>& terms) {
+std::string print_exprs(const std::vector<ExprPtr>& exprs) {
   std::string out;
-  for (const TermPtr& term : terms) out += (out.empty() ? "" : ", ") + print(*term);
+  for (const ExprPtr& expr : exprs) out += (out.empty() ? "" : ", ") + print(*expr);
   return out;
 }
 
-std::string print_columns(const std::vector<Word>& columns) {
+std::string print_columns(const std::vector<Identifier>& columns) {
   std::string out;
-  for (const Word& column : columns) out += (out.empty() ? "" : ", ") + print_name(column.text);
+  for (const Identifier& column : columns) out += (out.empty() ? "" : ", ") + print_name(column.text);
   return columns.empty() ? out : fmt::format("({})", out);
 }
 
@@ -23,12 +23,12 @@ std::string print_relation(const Relation& from);
 
 std::string print_join(const Join& join) {
   constexpr std::string_view kKinds[] = {"JOIN", "LEFT JOIN", "RIGHT JOIN", "FULL JOIN"};
-  if (join.is_listed) return fmt::format("{}, {}", print_relation(join.left), print_relation(join.right));
-  const bool is_cross = join.condition == nullptr && join.equal.empty() && !join.is_natural;
+  if (join.is_comma_join) return fmt::format("{}, {}", print_relation(join.left), print_relation(join.right));
+  const bool is_cross = join.condition == nullptr && join.using_columns.empty() && !join.is_natural;
   std::string out = fmt::format("({} {}{} {}", print_relation(join.left), join.is_natural ? "NATURAL " : "",
                                 is_cross ? "CROSS JOIN" : kKinds[static_cast<size_t>(join.kind)], print_relation(join.right));
   if (join.condition != nullptr) out += " ON " + print(*join.condition);
-  if (!join.equal.empty()) out += " USING " + print_columns(join.equal);
+  if (!join.using_columns.empty()) out += " USING " + print_columns(join.using_columns);
   return out + ")";
 }
 
@@ -53,7 +53,7 @@ std::string print_relation(const Relation& from) {
 
 std::string print_select(const Select& query) {
   std::string out = query.is_distinct ? "SELECT DISTINCT " : "SELECT ";
-  if (!query.distinct_on.empty()) out += fmt::format("DISTINCT ON ({}) ", print_terms(query.distinct_on));
+  if (!query.distinct_on.empty()) out += fmt::format("DISTINCT ON ({}) ", print_exprs(query.distinct_on));
   for (const SelectItem& item : query.items) {
     out += (&item == query.items.data() ? "" : ", ") + print(*item.value);
     if (item.name) out += " AS " + print_name(item.name->text);
@@ -62,7 +62,7 @@ std::string print_select(const Select& query) {
   const bool has_from = from.join != nullptr || from.query != nullptr || from.function != nullptr || !from.name.text.empty();
   if (has_from) out += " FROM " + print_relation(from);
   if (query.where != nullptr) out += " WHERE " + print(*query.where);
-  if (!query.group_by.empty()) out += " GROUP BY " + print_terms(query.group_by);
+  if (!query.group_by.empty()) out += " GROUP BY " + print_exprs(query.group_by);
   if (query.having != nullptr) out += " HAVING " + print(*query.having);
   return out;
 }
@@ -96,8 +96,8 @@ std::string print(const Select& query) {
     out += print_set(query);
   } else if (!query.rows.empty()) {
     out += "VALUES ";
-    for (const std::vector<TermPtr>& row : query.rows)
-      out += fmt::format("{}({})", &row == query.rows.data() ? "" : ", ", print_terms(row));
+    for (const std::vector<ExprPtr>& row : query.rows)
+      out += fmt::format("{}({})", &row == query.rows.data() ? "" : ", ", print_exprs(row));
   } else {
     out += print_select(query);
   }

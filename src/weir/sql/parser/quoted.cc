@@ -9,7 +9,7 @@ namespace weir::sql {
 
 namespace {
 
-Quoted broken(size_t at, std::string problem, std::string_view hint, SqlState state = SqlState::kSyntaxError) {
+Quoted malformed(size_t at, std::string problem, std::string_view hint, SqlState state = SqlState::kSyntaxError) {
   Quoted out;
   out.end = at;
   out.problem = std::move(problem);
@@ -93,15 +93,15 @@ Quoted between(std::string_view sql, size_t begin, size_t at, char quote, bool h
   while (true) {
     const size_t stop = sql.find_first_of(has_escapes ? "'\\" : quote == '"' ? "\"" : "'", at);
     if (stop == std::string_view::npos) {
-      return broken(begin, quote == '"' ? "this name does not end" : "this text does not end",
-                    quote == '"' ? "expected \"" : "expected '");
+      return malformed(begin, quote == '"' ? "this name does not end" : "this text does not end",
+                       quote == '"' ? "expected \"" : "expected '");
     }
     out.text += sql.substr(at, stop - at);
     at = stop;
     if (sql[at] == '\\') {
-      if (at + 1 == sql.size()) return broken(begin, "this text does not end", "expected '");
+      if (at + 1 == sql.size()) return malformed(begin, "this text does not end", "expected '");
       if (const size_t escape = at; !append_escape(out.text, sql, at)) {
-        return broken(escape, "no character has this number", "expected \\uXXXX or \\UXXXXXXXX");
+        return malformed(escape, "no character has this number", "expected \\uXXXX or \\UXXXXXXXX");
       }
       continue;
     }
@@ -129,7 +129,8 @@ std::optional<Quoted> dollars(std::string_view sql, size_t begin) {
   if (at >= sql.size() || sql[at] != '$') return std::nullopt;
   const std::string_view tag = sql.substr(begin, at + 1 - begin);
   const size_t end = sql.find(tag, at + 1);
-  if (end == std::string_view::npos) return broken(begin, "this text does not end", "it ends with the same signs as it begins");
+  if (end == std::string_view::npos)
+    return malformed(begin, "this text does not end", "it ends with the same signs as it begins");
   Quoted out;
   out.text = sql.substr(at + 1, end - at - 1);
   out.end = end + tag.size();
@@ -143,19 +144,19 @@ std::optional<Quoted> read_quoted(std::string_view sql, size_t begin) {
   if (c == '$') {
     auto quoted = dollars(sql, begin);
     if (quoted && quoted->problem.empty() && !is_utf8(quoted->text))
-      return broken(begin, "this text is no UTF-8", "save the file as UTF-8", SqlState::kCharacterNotInRepertoire);
+      return malformed(begin, "this text is no UTF-8", "save the file as UTF-8", SqlState::kCharacterNotInRepertoire);
     return quoted;
   }
   if (c == 'b' || c == 'B' || c == 'x' || c == 'X')
-    return broken(begin, "there are no bit strings", "expected text or a number", SqlState::kFeatureNotSupported);
+    return malformed(begin, "there are no bit strings", "expected text or a number", SqlState::kFeatureNotSupported);
   const bool has_prefix = c != '\'' && c != '"';
   Quoted quoted = between(sql, begin, begin + (has_prefix ? 2 : 1), c == '"' ? '"' : '\'', c == 'e' || c == 'E');
   if (!quoted.problem.empty()) return quoted;
   if (!is_utf8(quoted.text))
-    return broken(begin, "this text is no UTF-8", "save the file as UTF-8", SqlState::kCharacterNotInRepertoire);
-  if (quoted.text.contains('\0')) return broken(begin, "text cannot have a byte 0", "", SqlState::kCharacterNotInRepertoire);
+    return malformed(begin, "this text is no UTF-8", "save the file as UTF-8", SqlState::kCharacterNotInRepertoire);
+  if (quoted.text.contains('\0')) return malformed(begin, "text cannot have a byte 0", "", SqlState::kCharacterNotInRepertoire);
   if (c == '"' && quoted.text.empty())
-    return broken(begin, "a name has at least one character", "text stands in single quotes: ''");
+    return malformed(begin, "a name has at least one character", "text stands in single quotes: ''");
   return quoted;
 }
 

@@ -25,12 +25,12 @@ size_t line_number(std::string_view before) {
 }
 
 // `text` as a terminal may show it, and below it as many columns of blanks.
-struct Shown {
+struct DisplayText {
   std::string text;
   std::string blanks;
 };
-Shown shown(std::string_view text) {
-  Shown out;
+DisplayText displayed(std::string_view text) {
+  DisplayText out;
   while (!text.empty()) {
     const Character one = first_character(text);
     const bool is_control = one.code < 0x20 || (one.code >= 0x7f && one.code < 0xa0) || !one.is_valid;
@@ -59,12 +59,12 @@ size_t character_start(std::string_view text, size_t at) {
 
 }  // namespace
 
-std::unexpected<Error> SourceText::refuse(Span at, SqlState state, std::string_view sentence, std::string_view hint) const {
-  return refuse_relation(at, {}, state, sentence, hint);
+std::unexpected<Error> SourceText::error_at(Span at, SqlState state, std::string_view summary, std::string_view hint) const {
+  return relation_error_at(at, {}, state, summary, hint);
 }
 
-std::unexpected<Error> SourceText::refuse_relation(Span at, std::string_view relation, SqlState state, std::string_view sentence,
-                                                   std::string_view hint) const {
+std::unexpected<Error> SourceText::relation_error_at(Span at, std::string_view relation, SqlState state, std::string_view summary,
+                                                     std::string_view hint) const {
   const size_t place = std::min<size_t>(at.begin, text_.size());
   size_t begin = place;
   while (begin > 0 && !ends_line(text_[begin - 1])) --begin;
@@ -76,25 +76,25 @@ std::unexpected<Error> SourceText::refuse_relation(Span at, std::string_view rel
   const size_t column = place - begin;
   const size_t from = column > kBeforeMax ? character_start(line, column - kBeforeMax / 2) : 0;
   const size_t to = line.size() - from > kShownMax ? character_start(line, from + kShownMax) : line.size();
-  const Shown before = shown(line.substr(from, column - from));
-  const Shown after = shown(line.substr(column, to - column));
+  const DisplayText before = displayed(line.substr(from, column - from));
+  const DisplayText after = displayed(line.substr(column, to - column));
 
   const std::string label = fmt::format("line {}: {}", line_number(text_.substr(0, begin)), from > 0 ? "..." : "");
-  std::string message = fmt::format("{}\n{}{}{}{}\n{}{}^", sentence, label, before.text, after.text,
-                                    to < line.size() ? "..." : "", std::string(label.size(), ' '), before.blanks);
+  std::string message = fmt::format("{}\n{}{}{}{}\n{}{}^", summary, label, before.text, after.text, to < line.size() ? "..." : "",
+                                    std::string(label.size(), ' '), before.blanks);
   if (!hint.empty()) message += fmt::format(" {}", hint);
   const auto characters = static_cast<uint32_t>(std::ranges::count_if(text_.substr(0, place), begins_character));
   return fail(Error(state, std::move(message))
-                  .with(SqlDetail{.summary = std::string(sentence),
+                  .with(SqlDetail{.summary = std::string(summary),
                                   .hint = std::string(hint),
                                   .position = characters + 1,
                                   .object = std::string(relation)}));
 }
 
-std::unexpected<Error> SourceText::refuse(Span at, const Error& error, std::string_view hint) const {
+std::unexpected<Error> SourceText::error_at(Span at, const Error& error, std::string_view hint) const {
   const SqlDetail* const detail = error.sql_detail();
-  if (detail == nullptr) return refuse(at, sql_state_of(error), error.message(), hint);
-  return refuse_relation(at, detail->object, sql_state_of(error), detail->summary, hint.empty() ? detail->hint : hint);
+  if (detail == nullptr) return error_at(at, sql_state_of(error), error.message(), hint);
+  return relation_error_at(at, detail->object, sql_state_of(error), detail->summary, hint.empty() ? detail->hint : hint);
 }
 
 std::string summary_of(const Error& error) {

@@ -40,13 +40,13 @@ class SourceText {
   std::string_view all() const { return text_; }
   std::string_view at(Span span) const { return text_.substr(span.begin, span.end - span.begin); }
   // An error with SqlDetail. Its message has the sentence, the line, a caret and `hint`: what was expected, the nearest name.
-  [[nodiscard]] std::unexpected<Error> refuse(Span at, SqlState state, std::string_view sentence,
-                                              std::string_view hint = {}) const;
+  [[nodiscard]] std::unexpected<Error> error_at(Span at, SqlState state, std::string_view summary,
+                                                std::string_view hint = {}) const;
   // The same for `relation`, which is missing or exists already.
-  [[nodiscard]] std::unexpected<Error> refuse_relation(Span at, std::string_view relation, SqlState state,
-                                                       std::string_view sentence, std::string_view hint = {}) const;
+  [[nodiscard]] std::unexpected<Error> relation_error_at(Span at, std::string_view relation, SqlState state,
+                                                         std::string_view summary, std::string_view hint = {}) const;
   // Gives an error a position. It keeps its SQLSTATE, and its hint unless `hint` is given.
-  [[nodiscard]] std::unexpected<Error> refuse(Span at, const Error& error, std::string_view hint = {}) const;
+  [[nodiscard]] std::unexpected<Error> error_at(Span at, const Error& error, std::string_view hint = {}) const;
 
  private:
   std::string_view text_;

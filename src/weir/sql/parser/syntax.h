@@ -19,7 +19,7 @@ inline constexpr uint32_t kDepthMax = 200;
 // What stands before the name of a topic where a relation is expected.
 inline constexpr std::string_view kTopicsSchema = "topics.";
 
-struct Word {
+struct Identifier {
   std::string text;
   Span at;
   bool is_quoted = false;
@@ -33,14 +33,14 @@ struct TypeName {
   bool is_array = false;
 };
 
-struct Term;
-using TermPtr = std::unique_ptr<Term>;
+struct Expr;
+using ExprPtr = std::unique_ptr<Expr>;
 struct OrderItem;
 struct WindowSpec;
 struct Select;
 
 // An expression.
-struct Term {
+struct Expr {
   enum class Kind : uint8_t {
     kName,  // words: a column, perhaps with its relation
     kStar,  // *, or words.*
@@ -78,9 +78,9 @@ struct Term {
   bool has_last = false;
   uint32_t depth = 1;
   Span at;  // the whole
-  std::vector<Word> words;
-  std::vector<TermPtr> operands;
-  TermPtr filter;                    // of an aggregate
+  std::vector<Identifier> words;
+  std::vector<ExprPtr> operands;
+  ExprPtr filter;                    // of an aggregate
   std::vector<OrderItem> order;      // of an aggregate, within its parentheses or in WITHIN GROUP
   std::shared_ptr<WindowSpec> over;  // of a window function
   std::shared_ptr<Select> query;     // shared, since Select is known later only
@@ -88,14 +88,14 @@ struct Term {
 };
 
 struct OrderItem {
-  TermPtr value;
+  ExprPtr value;
   bool is_descending = false;
   std::optional<bool> has_nulls_first;
 };
 
 // OVER (PARTITION BY ... ORDER BY ... ROWS BETWEEN ... AND ...)
 struct WindowSpec {
-  std::vector<TermPtr> partition;
+  std::vector<ExprPtr> partition;
   std::vector<OrderItem> order;
   // As streams::RankFunction::Frame.
   bool has_frame = false;
@@ -109,16 +109,16 @@ struct Join;
 
 // Something behind FROM. Neither of the first four: there is no FROM, which is one row without columns.
 struct Relation {
-  Word name;
+  Identifier name;
   std::unique_ptr<Select> query;
-  TermPtr function;            // unnest(...), generate_series(...): a row for each element
+  ExprPtr function;            // unnest(...), generate_series(...): a row for each element
   std::shared_ptr<Join> join;  // shared, since Join is known later only
   bool has_ordinal = false;    // WITH ORDINALITY
-  TermPtr window;              // TUMBLE, HOP: its length
-  TermPtr slide;               // HOP: how often one begins
-  Word time_column;
-  std::optional<Word> alias;
-  std::vector<Word> column_names;  // alias (name, ...)
+  ExprPtr window;              // TUMBLE, HOP: its length
+  ExprPtr slide;               // HOP: how often one begins
+  Identifier time_column;
+  std::optional<Identifier> alias;
+  std::vector<Identifier> column_names;  // alias (name, ...)
   Span at;
 };
 
@@ -127,22 +127,22 @@ struct Join {
   Relation left;
   Relation right;
   JoinKind kind = JoinKind::kInner;
-  TermPtr condition;        // ON; null: every pair
-  std::vector<Word> equal;  // USING
+  ExprPtr condition;                      // ON; null: every pair
+  std::vector<Identifier> using_columns;  // USING
   bool is_natural = false;
-  bool is_listed = false;  // a comma, not JOIN
-  Span at;                 // of the word JOIN
+  bool is_comma_join = false;  // a comma, not JOIN
+  Span at;                     // of the word JOIN
 };
 
 struct SelectItem {
-  TermPtr value;
-  std::optional<Word> name;  // AS
+  ExprPtr value;
+  std::optional<Identifier> name;  // AS
 };
 
 // WITH name (column, ...) AS (query).
 struct NamedQuery {
-  Word name;
-  std::vector<Word> column_names;
+  Identifier name;
+  std::vector<Identifier> column_names;
   std::unique_ptr<Select> query;
 };
 
@@ -159,107 +159,107 @@ struct SetPart {
 struct Select {
   std::vector<NamedQuery> with;
   std::vector<SetPart> parts;              // then it has none of what follows up to `order`
-  std::vector<std::vector<TermPtr>> rows;  // VALUES; likewise
+  std::vector<std::vector<ExprPtr>> rows;  // VALUES; likewise
   bool is_distinct = false;
-  std::vector<TermPtr> distinct_on;
+  std::vector<ExprPtr> distinct_on;
   std::vector<SelectItem> items;
   Relation from;
-  TermPtr where;
-  std::vector<TermPtr> group_by;
-  TermPtr having;
+  ExprPtr where;
+  std::vector<ExprPtr> group_by;
+  ExprPtr having;
 
   std::vector<OrderItem> order;
-  TermPtr limit;   // null: all rows
-  TermPtr offset;  // null: from the first
+  ExprPtr limit;   // null: all rows
+  ExprPtr offset;  // null: from the first
   Span order_at;   // of the first word of these three
   Span at;
 };
 
 struct ColumnDeclaration {
-  Word name;
+  Identifier name;
   TypeName type;
   // Of a table.
-  bool is_required = false;    // NOT NULL
-  std::string otherwise = {};  // DEFAULT: the expression as typed
+  bool is_required = false;       // NOT NULL
+  std::string default_text = {};  // DEFAULT: the expression as typed
 };
 struct Option {
-  Word name;
-  Word value;
+  Identifier name;
+  Identifier value;
 };
 
 // What CREATE does when the name is taken.
-enum class Creation : uint8_t { kOnce, kUnlessExists, kReplacing };
+enum class CreateMode : uint8_t { kPlain, kIfNotExists, kOrReplace };
 
 struct CreateSourceStatement {
-  Word name;
+  Identifier name;
   std::vector<ColumnDeclaration> columns;
-  std::optional<Word> watermark;  // the column of event time
-  TermPtr watermark_value;
+  std::optional<Identifier> watermark;  // the column of event time
+  ExprPtr watermark_value;
   std::vector<Option> options;
   Span options_at;
-  Creation creation = Creation::kOnce;
+  CreateMode creation = CreateMode::kPlain;
 };
 struct CreateTableStatement {
-  Word name;
+  Identifier name;
   std::vector<ColumnDeclaration> columns;
-  std::vector<Word> key;
+  std::vector<Identifier> key;
   std::vector<Option> options;
   Span options_at;
-  Creation creation = Creation::kOnce;
+  CreateMode creation = CreateMode::kPlain;
 };
 // A query that is asked once.
 struct SelectStatement {
   Select query;
 };
 struct InsertStatement {
-  Word table;
-  std::vector<Word> columns;               // none: all, in their order
-  std::vector<std::vector<TermPtr>> rows;  // VALUES; null: DEFAULT
+  Identifier table;
+  std::vector<Identifier> columns;         // none: all, in their order
+  std::vector<std::vector<ExprPtr>> rows;  // VALUES; null: DEFAULT
   std::optional<SelectStatement> query;    // instead of them
 };
 // UPDATE, and DELETE, which sets nothing.
 struct UpdateStatement {
-  Word table;
-  std::vector<Word> columns;  // that are set
-  SelectStatement query;      // their values, then the rows' columns, of the rows that WHERE chooses
+  Identifier table;
+  std::vector<Identifier> columns;  // that are set
+  SelectStatement query;            // their values, then the rows' columns, of the rows that WHERE chooses
   bool is_deletion = false;
 };
 struct CreateViewStatement {
-  Word name;
+  Identifier name;
   Select query;
   bool is_materialized = false;
-  Creation creation = Creation::kOnce;
+  CreateMode creation = CreateMode::kPlain;
 };
 struct CreateSinkStatement {
-  Word name;
+  Identifier name;
   Select query;  // FROM relation is SELECT * FROM it
   std::vector<Option> options;
   Span options_at;
-  Creation creation = Creation::kOnce;
+  CreateMode creation = CreateMode::kPlain;
 };
 struct NotificationCall {
-  Word channel;  // email, webhook
+  Identifier channel;  // email, webhook
   std::vector<Option> arguments;
 };
 struct CreateAlertStatement {
-  Word name;
+  Identifier name;
   Select query;
-  std::optional<std::vector<Word>> key;
-  std::optional<Word> delay;
-  std::optional<Word> cooldown;
+  std::optional<std::vector<Identifier>> key;
+  std::optional<Identifier> delay;
+  std::optional<Identifier> cooldown;
   std::vector<NotificationCall> notifications;
-  Creation creation = Creation::kOnce;
+  CreateMode creation = CreateMode::kPlain;
 };
 struct DropStatement {
   std::string kind;  // "source", "table", "view", "materialized view", "alert", "sink"
-  std::vector<Word> names;
+  std::vector<Identifier> names;
   bool if_exists = false;
   bool is_cascade = false;
 };
 // ALTER ... OWNER TO, REASSIGN OWNED BY. An empty name of a user is whoever asks.
 struct OwnerStatement {
   std::string kind;  // as in DropStatement; empty: what the users `from` own
-  std::vector<Word> names;
+  std::vector<Identifier> names;
   bool if_exists = false;
   std::vector<std::string> from;
   std::string to;
@@ -267,13 +267,13 @@ struct OwnerStatement {
 // ALTER ... PAUSE, ALTER ... RESUME
 struct PauseStatement {
   std::string kind;  // as in DropStatement
-  Word name;
+  Identifier name;
   bool if_exists = false;
   bool is_resume = false;
 };
 struct ShowStatement {
   std::string kind;  // as in DropStatement; empty: of `name`
-  Word name;
+  Identifier name;
   bool is_description = false;  // DESCRIBE, not SHOW CREATE
 };
 struct ExplainOptions {

@@ -17,11 +17,11 @@ using columnar::Type;
 using columnar::TypeKind;
 using columnar::Value;
 
-struct NumberedType {
+struct OidAliasType {
   std::string_view name;
   Numbered what;
 };
-constexpr NumberedType kNumberedTypes[] = {
+constexpr OidAliasType kOidAliasTypes[] = {
     {"regclass", Numbered::kRelation},      {"regtype", Numbered::kType},        {"regproc", Numbered::kFunction},
     {"regprocedure", Numbered::kSignature}, {"regnamespace", Numbered::kSchema}, {"regrole", Numbered::kRole},
 };
@@ -33,37 +33,37 @@ constexpr std::pair<std::string_view, TypeKind> kPlainTypes[] = {
     {"name", TypeKind::kText},           {"char", TypeKind::kText},        {"pg_node_tree", TypeKind::kText},
 };
 
-class NumberOfName final : public columnar::Lookup {
+class OidOfName final : public columnar::Lookup {
  public:
-  NumberOfName(const Catalog& catalog, Numbered what) : directory_(catalog), what_(what) {}
+  OidOfName(const Catalog& catalog, Numbered what) : oids_(catalog), what_(what) {}
   Result<Value> find(std::span<const Value> arguments) const override {
-    WEIR_TRY(const int64_t number, number_of(what_, std::get<std::string>(arguments[0].is), directory_));
+    WEIR_TRY(const int64_t number, resolve_oid(what_, std::get<std::string>(arguments[0].is), oids_));
     return Value{{.kind = TypeKind::kBigint, .numbered = what_}, number};
   }
 
  private:
-  Directory directory_;
+  OidMap oids_;
   Numbered what_;
 };
 
-class NameOfNumber final : public columnar::Lookup {
+class NameOfOid final : public columnar::Lookup {
  public:
-  NameOfNumber(const Catalog& catalog, Numbered what) : directory_(catalog), what_(what) {}
+  NameOfOid(const Catalog& catalog, Numbered what) : oids_(catalog), what_(what) {}
   Result<Value> find(std::span<const Value> arguments) const override {
     if (arguments[0].type.kind != TypeKind::kArray) {
-      return Value{{TypeKind::kText}, name_of(what_, std::get<int64_t>(arguments[0].is), directory_)};
+      return Value{{TypeKind::kText}, name_of(what_, std::get<int64_t>(arguments[0].is), oids_)};
     }
     const columnar::ColumnPtr numbers = columnar::elements_of(std::get<std::string>(arguments[0].is), arguments[0].type.element);
     columnar::ColumnBuilder names({TypeKind::kText});
     for (uint32_t row = 0; row < numbers->rows; ++row) {
       const Value number = numbers->value(row);
-      number.is_null() ? names.add_null() : names.add_text(name_of(what_, std::get<int64_t>(number.is), directory_));
+      number.is_null() ? names.add_null() : names.add_text(name_of(what_, std::get<int64_t>(number.is), oids_));
     }
     return Value{columnar::array_of(TypeKind::kText), columnar::array_from(*names.finish())};
   }
 
  private:
-  Directory directory_;
+  OidMap oids_;
   Numbered what_;
 };
 
@@ -87,30 +87,29 @@ Result<ExpressionPtr> cast_array(const Catalog& catalog, const ExpressionPtr& va
   if (type.kind != TypeKind::kArray || !is_integer(type.element)) {
     return columnar::make_cast(value, columnar::array_of(TypeKind::kText));
   }
-  return columnar::make_lookup("names", {value}, columnar::array_of(TypeKind::kText),
-                               std::make_shared<NameOfNumber>(catalog, what));
+  return columnar::make_lookup("names", {value}, columnar::array_of(TypeKind::kText), std::make_shared<NameOfOid>(catalog, what));
 }
 
-Result<ExpressionPtr> name_shown(const Catalog& catalog, const ExpressionPtr& value) {
+Result<ExpressionPtr> oid_as_name(const Catalog& catalog, const ExpressionPtr& value) {
   const Numbered what = value->type().numbered;
   if (what == Numbered::kNothing) return value;
   if (what == Numbered::kVector)
     return columnar::make_lookup("text", {value}, {TypeKind::kText}, std::make_shared<TextOfVector>());
-  return columnar::make_lookup("name", {value}, {TypeKind::kText}, std::make_shared<NameOfNumber>(catalog, what));
+  return columnar::make_lookup("name", {value}, {TypeKind::kText}, std::make_shared<NameOfOid>(catalog, what));
 }
 
 }  // namespace
 
-Result<streams::PlanPtr> with_names_shown(const Catalog& catalog, streams::PlanPtr plan, size_t shown) {
+Result<streams::PlanPtr> with_oids_as_names(const Catalog& catalog, streams::PlanPtr plan, size_t visible) {
   const std::span<const columnar::Field> fields = plan->schema->fields;
   const auto has_name = [](const columnar::Field& field) { return field.type.numbered != Numbered::kNothing; };
-  if (std::ranges::none_of(fields.first(shown), has_name)) return plan;
+  if (std::ranges::none_of(fields.first(visible), has_name)) return plan;
   std::vector<ExpressionPtr> columns = columns_of(*plan->schema);
   std::vector<std::string> names;
   for (size_t i = 0; i < fields.size(); ++i) {
     names.push_back(fields[i].name);
-    if (i >= shown) continue;
-    WEIR_TRY(columns[i], name_shown(catalog, columns[i]));
+    if (i >= visible) continue;
+    WEIR_TRY(columns[i], oid_as_name(catalog, columns[i]));
   }
   return mapped(std::move(plan), std::move(columns), std::move(names));
 }
@@ -118,8 +117,8 @@ Result<streams::PlanPtr> with_names_shown(const Catalog& catalog, streams::PlanP
 Result<ExpressionPtr> cast_by_catalog(const Catalog& catalog, const ExpressionPtr& value, std::string_view type) {
   const bool is_array = type.ends_with("[]");
   if (is_array) type.remove_suffix(2);
-  const auto numbered = std::ranges::find(kNumberedTypes, type, &NumberedType::name);
-  if (numbered != std::end(kNumberedTypes)) {
+  const auto numbered = std::ranges::find(kOidAliasTypes, type, &OidAliasType::name);
+  if (numbered != std::end(kOidAliasTypes)) {
     if (is_array) return cast_array(catalog, value, numbered->what);
     const Type wanted{.kind = TypeKind::kBigint, .numbered = numbered->what};
     const bool is_null = value->literal() != nullptr && value->literal()->is_null() && value->parameter() == nullptr;
@@ -127,7 +126,7 @@ Result<ExpressionPtr> cast_by_catalog(const Catalog& catalog, const ExpressionPt
     if (!is_name) return columnar::make_cast(value, wanted);
     WEIR_TRY(ExpressionPtr name, columnar::make_cast(value, {TypeKind::kText}));
     return columnar::make_lookup(std::string(type), {std::move(name)}, wanted,
-                                 std::make_shared<NumberOfName>(catalog, numbered->what));
+                                 std::make_shared<OidOfName>(catalog, numbered->what));
   }
   if (type == "int2vector" || type == "oidvector") {
     return columnar::make_cast(value, columnar::array_of(type == "oidvector" ? TypeKind::kBigint : TypeKind::kSmallint));
@@ -137,11 +136,11 @@ Result<ExpressionPtr> cast_by_catalog(const Catalog& catalog, const ExpressionPt
     return columnar::make_call("left", {std::move(text), columnar::make_literal({{TypeKind::kInteger}, int64_t{1}})});
   }
   const bool has_name = value->type().numbered != Numbered::kNothing;
-  if (has_name && !is_array && columnar::type_named(type) == TypeKind::kText) return name_shown(catalog, value);
+  if (has_name && !is_array && columnar::type_named(type) == TypeKind::kText) return oid_as_name(catalog, value);
   const auto plain = std::ranges::find(kPlainTypes, type, &std::pair<std::string_view, TypeKind>::first);
   if (plain == std::end(kPlainTypes)) return nullptr;
   if (is_array) return columnar::make_cast(value, columnar::array_of(plain->second));
-  if (has_name && plain->second == TypeKind::kText) return name_shown(catalog, value);
+  if (has_name && plain->second == TypeKind::kText) return oid_as_name(catalog, value);
   return columnar::make_cast(value, {plain->second});
 }
 

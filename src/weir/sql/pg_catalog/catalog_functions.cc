@@ -27,16 +27,16 @@ using Found = decltype(Value::is);
 
 // One row of a call.
 struct CatalogCall {
-  const Directory& directory;
+  const OidMap& oids;
   std::span<const Value> arguments;
 
   bool has(size_t argument) const { return argument < arguments.size() && !arguments[argument].is_null(); }
   int64_t number(size_t argument) const { return std::get<int64_t>(arguments[argument].is); }
   const std::string& text(size_t argument) const { return std::get<std::string>(arguments[argument].is); }
-  bool truth(size_t argument) const { return std::get<bool>(arguments[argument].is); }
-  const ListedRelation* relation(size_t argument) const { return directory.relation(number(argument)); }
+  bool boolean(size_t argument) const { return std::get<bool>(arguments[argument].is); }
+  const RelationEntry* relation(size_t argument) const { return oids.relation(number(argument)); }
 };
-using CatalogAnswer = Result<Found> (*)(const CatalogCall& call);
+using CatalogEvaluator = Result<Found> (*)(const CatalogCall& call);
 
 std::string list_of_texts(std::initializer_list<std::string_view> texts) {
   columnar::ColumnBuilder elements({TypeKind::kText});
@@ -45,28 +45,28 @@ std::string list_of_texts(std::initializer_list<std::string_view> texts) {
 }
 
 // --- What cannot be found here: there are no comments, triggers, partitions.
-Result<Found> nothing(const CatalogCall&) { return Found(); }
-Result<Found> no(const CatalogCall&) { return Found(false); }
-Result<Found> yes(const CatalogCall&) { return Found(true); }
-Result<Found> zero(const CatalogCall&) { return Found(int64_t{0}); }
+Result<Found> always_null(const CatalogCall&) { return Found(); }
+Result<Found> always_false(const CatalogCall&) { return Found(false); }
+Result<Found> always_true(const CatalogCall&) { return Found(true); }
+Result<Found> always_zero(const CatalogCall&) { return Found(int64_t{0}); }
 Result<Found> empty_text(const CatalogCall&) { return Found(std::string()); }
 Result<Found> first_text(const CatalogCall& call) { return Found(call.text(0)); }
 
 // --- Relations
 Result<Found> view_definition(const CatalogCall& call) {
-  const ListedRelation* const relation = call.relation(0);
+  const RelationEntry* const relation = call.relation(0);
   if (relation == nullptr || relation->object == nullptr || !relation->is_view()) return Found();
   return Found(definition_text(*relation->object));
 }
 Result<Found> relation_is_visible(const CatalogCall& call) {
-  const ListedRelation* const relation = call.relation(0);
+  const RelationEntry* const relation = call.relation(0);
   if (relation == nullptr) return Found();
-  return Found(call.directory.searched(relation->name) == relation);
+  return Found(call.oids.find_in_search_path(relation->name) == relation);
 }
 // Views have no size of their own, and what tables take is not known here.
 Result<Found> relation_size(const CatalogCall& call) { return call.relation(0) == nullptr ? Found() : Found(int64_t{0}); }
 Result<Found> column_sequence(const CatalogCall& call) {
-  const ListedRelation* const relation = call.relation(0);
+  const RelationEntry* const relation = call.relation(0);
   if (relation == nullptr) return Found();
   const std::vector<Attribute> attributes = relation->attributes();
   if (std::ranges::find(attributes, call.text(1), &Attribute::name) != attributes.end()) return Found();
@@ -75,7 +75,7 @@ Result<Found> column_sequence(const CatalogCall& call) {
 }
 
 Result<Found> index_definition(const CatalogCall& call) {
-  const ListedRelation* const index = call.relation(0);
+  const RelationEntry* const index = call.relation(0);
   if (index == nullptr || !index->is_index()) return Found();
   const int64_t column = call.has(1) ? call.number(1) : 0;  // 0: the whole
   if (column == 0) return Found(index_text(*index));
@@ -84,7 +84,7 @@ Result<Found> index_definition(const CatalogCall& call) {
   return Found(print_name(attributes[static_cast<size_t>(column) - 1].name));
 }
 Result<Found> constraint_definition(const CatalogCall& call) {
-  const ListedRelation* const key = call.directory.primary_key(call.number(0));
+  const RelationEntry* const key = call.oids.primary_key(call.number(0));
   return key == nullptr ? Found() : Found(fmt::format("PRIMARY KEY ({})", key_text(*key)));
 }
 
@@ -104,13 +104,13 @@ Result<Found> function_arguments(const CatalogCall& call) {
 Result<Found> function_result(const CatalogCall& call) {
   const SystemFunction* const function = system_function(call.number(0));
   if (function == nullptr) return Found();
-  return Found((function->gives_rows ? "SETOF " : "") + type_text(function->result->oid, std::nullopt));
+  return Found((function->returns_set ? "SETOF " : "") + type_text(function->result->oid, std::nullopt));
 }
 
 // Null where a name means nothing: what to_regclass and its like differ in from casts.
 template <Numbered kWhat>
-Result<Found> number_if_known(const CatalogCall& call) {
-  const Result<int64_t> number = number_of(kWhat, call.text(0), call.directory);
+Result<Found> oid_or_null(const CatalogCall& call) {
+  const Result<int64_t> number = resolve_oid(kWhat, call.text(0), call.oids);
   if (number) return Found(*number);
   if (number.error().code() == ErrorCode::kNotFound) return Found();
   return fail(number.error());
@@ -145,14 +145,14 @@ Result<Found> owner_name(const CatalogCall& call) {
   return Found(fmt::format("unknown (OID={})", call.number(0)));
 }
 Result<Found> searched_schemas(const CatalogCall& call) {
-  return Found(call.truth(0) ? list_of_texts({kCatalogSchema, "public"}) : list_of_texts({"public"}));
+  return Found(call.boolean(0) ? list_of_texts({kCatalogSchema, "public"}) : list_of_texts({"public"}));
 }
 std::unexpected<Error> no_such_setting(std::string_view name) {
   return fail(SqlState::kUndefinedObject, fmt::format("unrecognized configuration parameter \"{}\"", name));
 }
 Result<Found> setting_value(const CatalogCall& call) {
-  if (std::optional<std::string> value = call.directory.setting(call.text(0))) return Found(std::move(*value));
-  if (call.has(1) && call.truth(1)) return Found();
+  if (std::optional<std::string> value = call.oids.setting(call.text(0))) return Found(std::move(*value));
+  if (call.has(1) && call.boolean(1)) return Found();
   return no_such_setting(call.text(0));
 }
 // In a stored object, which has no session to change. A name with a dot belongs to the application.
@@ -189,16 +189,16 @@ Result<Found> is_allowed(std::string_view privileges, bool can_write) {
 }
 // The relation may stand behind a user; the privilege is last.
 template <size_t kRelation>
-Result<Found> may_use_relation(const CatalogCall& call) {
-  const ListedRelation* const relation = call.relation(kRelation);
+Result<Found> has_relation_privilege(const CatalogCall& call) {
+  const RelationEntry* const relation = call.relation(kRelation);
   if (relation == nullptr) return Found();
   return is_allowed(call.text(call.arguments.size() - 1), relation->object != nullptr && relation->kind == 'r');
 }
-Result<Found> may_use(const CatalogCall& call) { return is_allowed(call.text(call.arguments.size() - 1), false); }
+Result<Found> has_privilege(const CatalogCall& call) { return is_allowed(call.text(call.arguments.size() - 1), false); }
 
-constexpr Type kOneText{TypeKind::kText}, kOneNumber{TypeKind::kBigint}, kOneInteger{TypeKind::kInteger},
-    kTruth{TypeKind::kBoolean};
-constexpr Type kTexts{.kind = TypeKind::kArray, .element = TypeKind::kText};
+constexpr Type kTextResult{TypeKind::kText}, kBigintResult{TypeKind::kBigint}, kIntegerResult{TypeKind::kInteger},
+    kBooleanResult{TypeKind::kBoolean};
+constexpr Type kTextArrayResult{.kind = TypeKind::kArray, .element = TypeKind::kText};
 constexpr Type numbered(Numbered what) { return {.kind = TypeKind::kBigint, .numbered = what}; }
 
 struct CatalogFunction {
@@ -207,115 +207,115 @@ struct CatalogFunction {
   // number; 'i'nteger, 's' a text, 'b'oolean, 'a'nything. Those behind | may be left out.
   std::string_view parameters;
   Type result;
-  CatalogAnswer answer;
+  CatalogEvaluator evaluate;
   bool takes_nulls = false;
 };
 constexpr CatalogFunction kCatalogFunctions[] = {
-    {"pg_get_viewdef", "r|a", kOneText, view_definition},
-    {"pg_get_expr", "so|b", kOneText, first_text},
-    {"pg_table_is_visible", "o", kTruth, relation_is_visible},
-    {"pg_table_size", "r", kOneNumber, relation_size},
-    {"pg_relation_size", "r|s", kOneNumber, relation_size},
-    {"pg_total_relation_size", "r", kOneNumber, relation_size},
-    {"pg_indexes_size", "r", kOneNumber, relation_size},
-    {"pg_database_size", "a", kOneNumber, zero},
-    {"pg_tablespace_size", "a", kOneNumber, zero},
-    {"pg_get_serial_sequence", "rs", kOneText, column_sequence},
-    {"pg_relation_is_publishable", "r", kTruth, no},
-    {"pg_relation_is_updatable", "rb", kOneInteger, zero},
-    {"pg_column_is_updatable", "rib", kTruth, no},
-    {"pg_relation_filenode", "r", kOneNumber, nothing},
-    {"row_security_active", "r", kTruth, no},
+    {"pg_get_viewdef", "r|a", kTextResult, view_definition},
+    {"pg_get_expr", "so|b", kTextResult, first_text},
+    {"pg_table_is_visible", "o", kBooleanResult, relation_is_visible},
+    {"pg_table_size", "r", kBigintResult, relation_size},
+    {"pg_relation_size", "r|s", kBigintResult, relation_size},
+    {"pg_total_relation_size", "r", kBigintResult, relation_size},
+    {"pg_indexes_size", "r", kBigintResult, relation_size},
+    {"pg_database_size", "a", kBigintResult, always_zero},
+    {"pg_tablespace_size", "a", kBigintResult, always_zero},
+    {"pg_get_serial_sequence", "rs", kTextResult, column_sequence},
+    {"pg_relation_is_publishable", "r", kBooleanResult, always_false},
+    {"pg_relation_is_updatable", "rb", kIntegerResult, always_zero},
+    {"pg_column_is_updatable", "rib", kBooleanResult, always_false},
+    {"pg_relation_filenode", "r", kBigintResult, always_null},
+    {"row_security_active", "r", kBooleanResult, always_false},
 
-    {"pg_get_indexdef", "o|ib", kOneText, index_definition},
-    {"pg_get_constraintdef", "o|b", kOneText, constraint_definition},
-    {"pg_get_ruledef", "o|b", kOneText, nothing},
-    {"pg_get_triggerdef", "o|b", kOneText, nothing},
-    {"pg_get_partkeydef", "o", kOneText, nothing},
-    {"pg_get_partition_constraintdef", "o", kOneText, nothing},
-    {"pg_get_statisticsobjdef", "o", kOneText, nothing},
-    {"pg_get_statisticsobjdef_columns", "o", kOneText, nothing},
-    {"obj_description", "o|s", kOneText, nothing},
-    {"col_description", "oi", kOneText, nothing},
-    {"shobj_description", "os", kOneText, nothing},
+    {"pg_get_indexdef", "o|ib", kTextResult, index_definition},
+    {"pg_get_constraintdef", "o|b", kTextResult, constraint_definition},
+    {"pg_get_ruledef", "o|b", kTextResult, always_null},
+    {"pg_get_triggerdef", "o|b", kTextResult, always_null},
+    {"pg_get_partkeydef", "o", kTextResult, always_null},
+    {"pg_get_partition_constraintdef", "o", kTextResult, always_null},
+    {"pg_get_statisticsobjdef", "o", kTextResult, always_null},
+    {"pg_get_statisticsobjdef_columns", "o", kTextResult, always_null},
+    {"obj_description", "o|s", kTextResult, always_null},
+    {"col_description", "oi", kTextResult, always_null},
+    {"shobj_description", "os", kTextResult, always_null},
 
-    {"format_type", "oi", kOneText, type_name, true},
-    {"pg_type_is_visible", "o", kTruth, type_is_visible},
-    {"pg_function_is_visible", "o", kTruth, function_is_visible},
-    {"pg_collation_is_visible", "o", kTruth, yes},
-    {"pg_operator_is_visible", "o", kTruth, nothing},
-    {"pg_opclass_is_visible", "o", kTruth, yes},
-    {"pg_opfamily_is_visible", "o", kTruth, nothing},
-    {"pg_conversion_is_visible", "o", kTruth, nothing},
-    {"pg_statistics_obj_is_visible", "o", kTruth, nothing},
-    {"pg_ts_config_is_visible", "o", kTruth, nothing},
-    {"pg_ts_dict_is_visible", "o", kTruth, nothing},
-    {"pg_ts_parser_is_visible", "o", kTruth, nothing},
-    {"pg_ts_template_is_visible", "o", kTruth, nothing},
-    {"pg_get_function_arguments", "f", kOneText, function_arguments},
-    {"pg_get_function_identity_arguments", "f", kOneText, function_arguments},
-    {"pg_get_function_result", "f", kOneText, function_result},
-    {"pg_get_function_sqlbody", "f", kOneText, nothing},
-    {"pg_get_function_arg_default", "fi", kOneText, nothing},
-    {"pg_get_functiondef", "f", kOneText, nothing},
+    {"format_type", "oi", kTextResult, type_name, true},
+    {"pg_type_is_visible", "o", kBooleanResult, type_is_visible},
+    {"pg_function_is_visible", "o", kBooleanResult, function_is_visible},
+    {"pg_collation_is_visible", "o", kBooleanResult, always_true},
+    {"pg_operator_is_visible", "o", kBooleanResult, always_null},
+    {"pg_opclass_is_visible", "o", kBooleanResult, always_true},
+    {"pg_opfamily_is_visible", "o", kBooleanResult, always_null},
+    {"pg_conversion_is_visible", "o", kBooleanResult, always_null},
+    {"pg_statistics_obj_is_visible", "o", kBooleanResult, always_null},
+    {"pg_ts_config_is_visible", "o", kBooleanResult, always_null},
+    {"pg_ts_dict_is_visible", "o", kBooleanResult, always_null},
+    {"pg_ts_parser_is_visible", "o", kBooleanResult, always_null},
+    {"pg_ts_template_is_visible", "o", kBooleanResult, always_null},
+    {"pg_get_function_arguments", "f", kTextResult, function_arguments},
+    {"pg_get_function_identity_arguments", "f", kTextResult, function_arguments},
+    {"pg_get_function_result", "f", kTextResult, function_result},
+    {"pg_get_function_sqlbody", "f", kTextResult, always_null},
+    {"pg_get_function_arg_default", "fi", kTextResult, always_null},
+    {"pg_get_functiondef", "f", kTextResult, always_null},
 
-    {"to_regclass", "s", numbered(Numbered::kRelation), number_if_known<Numbered::kRelation>},
-    {"to_regtype", "s", numbered(Numbered::kType), number_if_known<Numbered::kType>},
-    {"to_regproc", "s", numbered(Numbered::kFunction), number_if_known<Numbered::kFunction>},
-    {"to_regprocedure", "s", numbered(Numbered::kSignature), number_if_known<Numbered::kSignature>},
-    {"to_regnamespace", "s", numbered(Numbered::kSchema), number_if_known<Numbered::kSchema>},
-    {"to_regrole", "s", numbered(Numbered::kRole), number_if_known<Numbered::kRole>},
+    {"to_regclass", "s", numbered(Numbered::kRelation), oid_or_null<Numbered::kRelation>},
+    {"to_regtype", "s", numbered(Numbered::kType), oid_or_null<Numbered::kType>},
+    {"to_regproc", "s", numbered(Numbered::kFunction), oid_or_null<Numbered::kFunction>},
+    {"to_regprocedure", "s", numbered(Numbered::kSignature), oid_or_null<Numbered::kSignature>},
+    {"to_regnamespace", "s", numbered(Numbered::kSchema), oid_or_null<Numbered::kSchema>},
+    {"to_regrole", "s", numbered(Numbered::kRole), oid_or_null<Numbered::kRole>},
 
-    {"pg_get_userbyid", "o", kOneText, owner_name},
-    {"pg_encoding_to_char", "i", kOneText, encoding_name},
-    {"pg_char_to_encoding", "s", kOneInteger, encoding_number},
-    {"current_schemas", "b", kTexts, searched_schemas},
-    {"current_setting", "s|b", kOneText, setting_value},
-    {"set_config", "ssb", kOneText, new_setting_value},
-    {"pg_tablespace_location", "o", kOneText, empty_text},
-    {"pg_is_other_temp_schema", "o", kTruth, no},
-    {"pg_my_temp_schema", "", kOneNumber, zero},
-    {"pg_is_in_recovery", "", kTruth, no},
-    {"pg_jit_available", "", kTruth, no},
-    {"pg_advisory_unlock_all", "", kOneText, empty_text},
-    {"pg_backend_pid", "", kOneInteger, zero},
-    {"txid_current_if_assigned", "", kOneNumber, nothing},
-    {"pg_current_xact_id_if_assigned", "", kOneNumber, nothing},
-    {"inet_client_addr", "", kOneText, nothing},
-    {"inet_client_port", "", kOneInteger, nothing},
-    {"inet_server_addr", "", kOneText, nothing},
-    {"inet_server_port", "", kOneInteger, nothing},
+    {"pg_get_userbyid", "o", kTextResult, owner_name},
+    {"pg_encoding_to_char", "i", kTextResult, encoding_name},
+    {"pg_char_to_encoding", "s", kIntegerResult, encoding_number},
+    {"current_schemas", "b", kTextArrayResult, searched_schemas},
+    {"current_setting", "s|b", kTextResult, setting_value},
+    {"set_config", "ssb", kTextResult, new_setting_value},
+    {"pg_tablespace_location", "o", kTextResult, empty_text},
+    {"pg_is_other_temp_schema", "o", kBooleanResult, always_false},
+    {"pg_my_temp_schema", "", kBigintResult, always_zero},
+    {"pg_is_in_recovery", "", kBooleanResult, always_false},
+    {"pg_jit_available", "", kBooleanResult, always_false},
+    {"pg_advisory_unlock_all", "", kTextResult, empty_text},
+    {"pg_backend_pid", "", kIntegerResult, always_zero},
+    {"txid_current_if_assigned", "", kBigintResult, always_null},
+    {"pg_current_xact_id_if_assigned", "", kBigintResult, always_null},
+    {"inet_client_addr", "", kTextResult, always_null},
+    {"inet_client_port", "", kIntegerResult, always_null},
+    {"inet_server_addr", "", kTextResult, always_null},
+    {"inet_server_port", "", kIntegerResult, always_null},
 
-    {"has_table_privilege", "rs", kTruth, may_use_relation<0>},
-    {"has_table_privilege", "urs", kTruth, may_use_relation<1>},
-    {"has_any_column_privilege", "rs", kTruth, may_use_relation<0>},
-    {"has_any_column_privilege", "urs", kTruth, may_use_relation<1>},
-    {"has_column_privilege", "ras", kTruth, may_use_relation<0>},
-    {"has_column_privilege", "uras", kTruth, may_use_relation<1>},
-    {"has_sequence_privilege", "rs", kTruth, may_use_relation<0>},
-    {"has_schema_privilege", "ns", kTruth, may_use},
-    {"has_schema_privilege", "uns", kTruth, may_use},
-    {"has_type_privilege", "ts", kTruth, may_use},
-    {"has_function_privilege", "fs", kTruth, may_use},
-    {"has_database_privilege", "as", kTruth, may_use},
-    {"has_database_privilege", "uas", kTruth, may_use},
-    {"has_language_privilege", "as", kTruth, may_use},
-    {"has_tablespace_privilege", "as", kTruth, may_use},
-    {"pg_has_role", "us", kTruth, may_use},
-    {"pg_has_role", "uus", kTruth, may_use},
+    {"has_table_privilege", "rs", kBooleanResult, has_relation_privilege<0>},
+    {"has_table_privilege", "urs", kBooleanResult, has_relation_privilege<1>},
+    {"has_any_column_privilege", "rs", kBooleanResult, has_relation_privilege<0>},
+    {"has_any_column_privilege", "urs", kBooleanResult, has_relation_privilege<1>},
+    {"has_column_privilege", "ras", kBooleanResult, has_relation_privilege<0>},
+    {"has_column_privilege", "uras", kBooleanResult, has_relation_privilege<1>},
+    {"has_sequence_privilege", "rs", kBooleanResult, has_relation_privilege<0>},
+    {"has_schema_privilege", "ns", kBooleanResult, has_privilege},
+    {"has_schema_privilege", "uns", kBooleanResult, has_privilege},
+    {"has_type_privilege", "ts", kBooleanResult, has_privilege},
+    {"has_function_privilege", "fs", kBooleanResult, has_privilege},
+    {"has_database_privilege", "as", kBooleanResult, has_privilege},
+    {"has_database_privilege", "uas", kBooleanResult, has_privilege},
+    {"has_language_privilege", "as", kBooleanResult, has_privilege},
+    {"has_tablespace_privilege", "as", kBooleanResult, has_privilege},
+    {"pg_has_role", "us", kBooleanResult, has_privilege},
+    {"pg_has_role", "uus", kBooleanResult, has_privilege},
 };
 
 class CatalogLookup final : public columnar::Lookup {
  public:
-  CatalogLookup(const Catalog& catalog, const CatalogFunction& function) : directory_(catalog), function_(function) {}
+  CatalogLookup(const Catalog& catalog, const CatalogFunction& function) : oids_(catalog), function_(function) {}
   bool takes_nulls() const override { return function_.takes_nulls; }
   Result<Value> find(std::span<const Value> arguments) const override {
-    WEIR_TRY(Found found, function_.answer({directory_, arguments}));
+    WEIR_TRY(Found found, function_.evaluate({oids_, arguments}));
     return Value{function_.result, std::move(found)};
   }
 
  private:
-  Directory directory_;
+  OidMap oids_;
   const CatalogFunction& function_;
 };
 
@@ -356,8 +356,10 @@ Result<ExpressionPtr> call_catalog(const Catalog& catalog, std::string_view name
   }
   WEIR_TRY(ExpressionPtr of_session, call_session(catalog, name, arguments));
   if (of_session != nullptr) return of_session;
-  const auto is_it = [&](const CatalogFunction& function) { return function.name == name && takes(function, arguments.size()); };
-  const auto function = std::ranges::find_if(kCatalogFunctions, is_it);
+  const auto matches = [&](const CatalogFunction& function) {
+    return function.name == name && takes(function, arguments.size());
+  };
+  const auto function = std::ranges::find_if(kCatalogFunctions, matches);
   if (function == std::end(kCatalogFunctions)) return nullptr;
   std::string letters(function->parameters);
   std::erase(letters, '|');

@@ -17,6 +17,6 @@ Result<columnar::ExpressionPtr> call_catalog(const Catalog& catalog, std::string
 Result<columnar::ExpressionPtr> cast_by_catalog(const Catalog& catalog, const columnar::ExpressionPtr& value,
                                                 std::string_view type);
 // Numbers of the catalog's objects (columnar::Numbered) in the first `shown` columns of `plan` as people see them: by name.
-Result<streams::PlanPtr> with_names_shown(const Catalog& catalog, streams::PlanPtr plan, size_t shown);
+Result<streams::PlanPtr> with_oids_as_names(const Catalog& catalog, streams::PlanPtr plan, size_t visible);
 
 }  // namespace weir::sql

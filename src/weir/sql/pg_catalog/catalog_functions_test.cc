@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "weir/columnar/lookup.h"
-#include "weir/sql/pg_catalog/directory.h"
+#include "weir/sql/pg_catalog/oid_map.h"
 #include "weir/sql/pg_catalog/system_tables.h"
 #include "weir/sql/prepare.h"
 
@@ -26,24 +26,24 @@ Catalog small_catalog() {
 }
 
 // The value of a term without columns, as a client sees it: NULL as "-", an error as "!" and its first line.
-std::string answer(std::string_view term, const Catalog& catalog) {
+std::string evaluate(std::string_view expr, const Catalog& catalog) {
   Catalog copy = catalog;
-  const auto prepared = prepare("SELECT " + std::string(term), copy);
+  const auto prepared = prepare("SELECT " + std::string(expr), copy);
   if (!prepared) return "!" + prepared.error().message().substr(0, prepared.error().message().find('\n'));
   const auto value = columnar::constant(*std::get<SelectRows>(prepared->front().what).plan->columns.front());
   if (!value) return "!" + value.error().message();
   return value->is_null() ? "-" : columnar::text_of(*value);
 }
 
-struct TermAndValue {
-  const char* term;
+struct ExprAndValue {
+  const char* expr;
   const char* value;
 };
 
 // Property: names become numbers and numbers names, as regclass and its like do it. Each line was asked there too.
 TEST(CatalogFunctions, casts) {
   const Catalog catalog = small_catalog();
-  constexpr TermAndValue kExamples[] = {
+  constexpr ExprAndValue kExamples[] = {
       {"'pg_class'::regclass", "pg_class"},
       {"'pg_class'::regclass::oid", "1259"},
       {"'PG_CATALOG.pg_class'::regclass::bigint", "1259"},
@@ -85,13 +85,13 @@ TEST(CatalogFunctions, casts) {
       {"'looks'::name", "looks"},
       {"'12'::oid", "12"},
   };
-  for (const auto& [term, value] : kExamples) EXPECT_EQ(answer(term, catalog), value) << term;
+  for (const auto& [expr, value] : kExamples) EXPECT_EQ(evaluate(expr, catalog), value) << expr;
 }
 
 // Property: what clients ask about the catalog has PostgreSQL's answers.
 TEST(CatalogFunctions, functions) {
   const Catalog catalog = small_catalog();
-  constexpr TermAndValue kExamples[] = {
+  constexpr ExprAndValue kExamples[] = {
       {"format_type(1700, 655366)", "numeric(10,2)"},
       {"format_type(1043, 24)", "character varying(20)"},
       {"format_type(1184, 3)", "timestamp(3) with time zone"},
@@ -147,7 +147,7 @@ TEST(CatalogFunctions, functions) {
       {"pg_is_in_recovery()", "f"},
       {"pg_advisory_unlock_all()", ""},
   };
-  for (const auto& [term, value] : kExamples) EXPECT_EQ(answer(term, catalog), value) << term;
+  for (const auto& [expr, value] : kExamples) EXPECT_EQ(evaluate(expr, catalog), value) << expr;
 }
 
 // Property: over a column each row has its own answer, NULL where the argument is, and an error stays with its row.
@@ -189,10 +189,10 @@ TEST(CatalogFunctions, vectors) {
   ASSERT_EQ(indexes.size(), 1U);
   const size_t place = *indexes[0].schema->find("indkey");
   const auto keys = columnar::make_column(place, indexes[0].schema->fields[place].type, "indkey");
-  const auto show = [&](const Result<columnar::ExpressionPtr>& made) {
-    if (!made) return made.error().message();
+  const auto show = [&](const Result<columnar::ExpressionPtr>& result) {
+    if (!result) return result.error().message();
     columnar::RowErrors errors;
-    return columnar::text_of((*made)->evaluate(indexes[0], nullptr, errors)->value(0));
+    return columnar::text_of((*result)->evaluate(indexes[0], nullptr, errors)->value(0));
   };
   const auto number = [](int64_t value) { return columnar::make_literal({{columnar::TypeKind::kInteger}, value}); };
   EXPECT_EQ(show(cast_by_catalog(catalog, keys, "text")), "2 1");

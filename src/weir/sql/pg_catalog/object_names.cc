@@ -21,18 +21,18 @@ std::optional<int64_t> digits(std::string_view text) {
   return number;
 }
 
-std::unexpected<Error> missing(SqlState state, std::string_view what, std::string_view name) {
+std::unexpected<Error> undefined_object(SqlState state, std::string_view what, std::string_view name) {
   return fail(Error(ErrorCode::kNotFound, fmt::format("{} \"{}\" does not exist", what, name)).with(state));
 }
 
-Result<int64_t> relation_number(std::string_view text, const Directory& directory) {
+Result<int64_t> relation_oid(std::string_view text, const OidMap& oids) {
   WEIR_TRY(const QualifiedName name, name_from(text));
-  const ListedRelation* const found =
-      name.schema.empty() ? directory.searched(name.name) : directory.relation(name.schema, name.name);
+  const RelationEntry* const found =
+      name.schema.empty() ? oids.find_in_search_path(name.name) : oids.relation(name.schema, name.name);
   if (found != nullptr) return found->oid;
   return name.schema.empty() || system_schema(name.schema) != nullptr
-             ? missing(SqlState::kUndefinedTable, "relation", text)
-             : missing(SqlState::kInvalidSchemaName, "schema", name.schema);
+             ? undefined_object(SqlState::kUndefinedTable, "relation", text)
+             : undefined_object(SqlState::kInvalidSchemaName, "schema", name.schema);
 }
 
 // "Timestamp  (3) with time zone" is "timestamp with time zone".
@@ -62,9 +62,9 @@ const SystemType* type_from(std::string_view text) {
   return is_quoted ? system_type(std::string_view(name).substr(1, name.size() - 2)) : nullptr;
 }
 
-Result<int64_t> type_number(std::string_view text) {
+Result<int64_t> type_oid(std::string_view text) {
   const SystemType* const type = type_from(text);
-  if (type == nullptr) return missing(SqlState::kUndefinedObject, "type", text);
+  if (type == nullptr) return undefined_object(SqlState::kUndefinedObject, "type", text);
   return type->oid;
 }
 
@@ -73,16 +73,16 @@ std::span<const SystemFunction> functions_named(const QualifiedName& name) {
   return system_functions(name.name);
 }
 
-Result<int64_t> function_number(std::string_view text) {
+Result<int64_t> function_oid(std::string_view text) {
   WEIR_TRY(const QualifiedName name, name_from(text));
   const std::span<const SystemFunction> found = functions_named(name);
-  if (found.empty()) return missing(SqlState::kUndefinedFunction, "function", text);
+  if (found.empty()) return undefined_object(SqlState::kUndefinedFunction, "function", text);
   if (found.size() == 1) return found[0].oid;
   return fail(SqlState::kAmbiguousFunction, fmt::format("more than one function named \"{}\"", text));
 }
 
 // "lower(text)"
-Result<int64_t> signature_number(std::string_view text) {
+Result<int64_t> signature_oid(std::string_view text) {
   const size_t open = text.find('(');
   if (open == std::string_view::npos || !text.ends_with(')')) {
     return fail(SqlState::kInvalidTextRepresentation,
@@ -94,34 +94,34 @@ Result<int64_t> signature_number(std::string_view text) {
   for (size_t at = 0; at < list.size();) {
     const size_t end = std::min(list.find(',', at), list.size());
     const SystemType* const type = type_from(list.substr(at, end - at));
-    if (type == nullptr) return missing(SqlState::kUndefinedObject, "type", list.substr(at, end - at));
+    if (type == nullptr) return undefined_object(SqlState::kUndefinedObject, "type", list.substr(at, end - at));
     arguments.push_back(type);
     at = end + 1;
   }
   const std::span<const SystemFunction> functions = functions_named(name);
   const auto found = std::ranges::find(functions, arguments, &SystemFunction::arguments);
-  if (found == functions.end()) return missing(SqlState::kUndefinedFunction, "function", text);
+  if (found == functions.end()) return undefined_object(SqlState::kUndefinedFunction, "function", text);
   return found->oid;
 }
 
-Result<int64_t> schema_number(std::string_view text) {
+Result<int64_t> schema_oid(std::string_view text) {
   WEIR_TRY(const QualifiedName name, name_from(text));
   const SystemSchema* const schema = name.schema.empty() ? system_schema(name.name) : nullptr;
-  if (schema == nullptr) return missing(SqlState::kInvalidSchemaName, "schema", text);
+  if (schema == nullptr) return undefined_object(SqlState::kInvalidSchemaName, "schema", text);
   return schema->oid;
 }
 
-Result<int64_t> role_number(std::string_view text) {
+Result<int64_t> role_oid(std::string_view text) {
   WEIR_TRY(const QualifiedName name, name_from(text));
   const auto role = std::ranges::find(system_roles(), name.name, &SystemRole::name);
-  if (!name.schema.empty() || role == system_roles().end()) return missing(SqlState::kUndefinedObject, "role", text);
+  if (!name.schema.empty() || role == system_roles().end()) return undefined_object(SqlState::kUndefinedObject, "role", text);
   return role->oid;
 }
 
-std::string relation_name(int64_t number, const Directory& directory) {
-  const ListedRelation* const relation = directory.relation(number);
+std::string relation_name(int64_t number, const OidMap& oids) {
+  const RelationEntry* const relation = oids.relation(number);
   if (relation == nullptr) return {};
-  const bool is_found = directory.searched(relation->name) == relation;
+  const bool is_found = oids.find_in_search_path(relation->name) == relation;
   return (is_found ? "" : print_name(relation->schema->name) + ".") + print_name(relation->name);
 }
 
@@ -161,27 +161,27 @@ Result<QualifiedName> name_from(std::string_view text) {
   return fail(SqlState::kSyntaxError, fmt::format("improper qualified name (too many dotted names): {}", text));
 }
 
-Result<int64_t> number_of(Numbered what, std::string_view text, const Directory& directory) {
+Result<int64_t> resolve_oid(Numbered what, std::string_view text, const OidMap& oids) {
   if (text == "-") return 0;
   if (const std::optional<int64_t> number = digits(text)) return *number;
   switch (what) {
-    case Numbered::kRelation: return relation_number(text, directory);
-    case Numbered::kType: return type_number(text);
-    case Numbered::kFunction: return function_number(text);
-    case Numbered::kSignature: return signature_number(text);
-    case Numbered::kSchema: return schema_number(text);
-    case Numbered::kRole: return role_number(text);
+    case Numbered::kRelation: return relation_oid(text, oids);
+    case Numbered::kType: return type_oid(text);
+    case Numbered::kFunction: return function_oid(text);
+    case Numbered::kSignature: return signature_oid(text);
+    case Numbered::kSchema: return schema_oid(text);
+    case Numbered::kRole: return role_oid(text);
     case Numbered::kVector:
     case Numbered::kNothing: break;
   }
   return fail(SqlState::kInvalidTextRepresentation, fmt::format("invalid input syntax for type oid: \"{}\"", text));
 }
 
-std::string name_of(Numbered what, int64_t number, const Directory& directory) {
+std::string name_of(Numbered what, int64_t number, const OidMap& oids) {
   if (number == 0 && what != Numbered::kNothing) return "-";
   std::string name;
   switch (what) {
-    case Numbered::kRelation: name = relation_name(number, directory); break;
+    case Numbered::kRelation: name = relation_name(number, oids); break;
     case Numbered::kType: name = system_type(number) == nullptr ? "" : type_text(number, std::nullopt); break;
     case Numbered::kFunction: name = function_name(number, false); break;
     case Numbered::kSignature: name = function_name(number, true); break;

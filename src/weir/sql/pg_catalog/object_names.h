@@ -8,7 +8,7 @@
 
 #include "weir/base/error.h"
 #include "weir/columnar/type.h"
-#include "weir/sql/pg_catalog/directory.h"
+#include "weir/sql/pg_catalog/oid_map.h"
 
 namespace weir::sql {
 
@@ -20,8 +20,8 @@ struct QualifiedName {
 Result<QualifiedName> name_from(std::string_view text);
 
 // A number in digits, "-" for 0, or a name. Errors: kNotFound when nothing has that name, kInvalidArgument when it can be none.
-Result<int64_t> number_of(columnar::Numbered what, std::string_view text, const Directory& directory);
+Result<int64_t> resolve_oid(columnar::Numbered what, std::string_view text, const OidMap& oids);
 // With its schema where the name alone would not find it; the number itself when nothing has it.
-std::string name_of(columnar::Numbered what, int64_t number, const Directory& directory);
+std::string name_of(columnar::Numbered what, int64_t number, const OidMap& oids);
 
 }  // namespace weir::sql

@@ -7,10 +7,10 @@
 
 namespace weir::sql {
 
-extern const std::string_view kCatalogTables;   // pg_catalog; oid
-extern const std::string_view kCatalogViews;    // pg_catalog; name
-extern const std::string_view kCatalogCalls;    // functions of pg_catalog that are read as a relation, with the number 0; text
-extern const std::string_view kStandardTables;  // information_schema; sql_identifier
-extern const std::string_view kStandardViews;   // likewise
+extern const std::string_view kCatalogTables;  // pg_catalog; oid
+extern const std::string_view kCatalogViews;   // pg_catalog; name
+extern const std::string_view kCatalogCalls;   // functions of pg_catalog that are read as a relation, with the number 0; text
+extern const std::string_view kInformationSchemaTables;  // information_schema; sql_identifier
+extern const std::string_view kInformationSchemaViews;   // likewise
 
 }  // namespace weir::sql

@@ -294,7 +294,7 @@ SystemFunction function_from(std::string_view name, std::string_view word) {
     if (trait == 'a' || trait == 'w') function.kind = trait;
     if (trait == 's' || trait == 'v') function.volatility = trait;
     if (trait == '?') function.is_strict = false;
-    if (trait == '*') function.gives_rows = true;
+    if (trait == '*') function.returns_set = true;
     if (trait == '+') function.is_variadic = true;
   }
   return function;
@@ -335,9 +335,9 @@ std::span<const SystemFunction> system_functions() {
 
 const SystemFunction* system_function(int64_t oid) {
   static const std::map<int64_t, const SystemFunction*> by_oid = [] {
-    std::map<int64_t, const SystemFunction*> made;
-    for (const SystemFunction& function : system_functions()) made.emplace(function.oid, &function);
-    return made;
+    std::map<int64_t, const SystemFunction*> result;
+    for (const SystemFunction& function : system_functions()) result.emplace(function.oid, &function);
+    return result;
   }();
   const auto found = by_oid.find(oid);
   return found == by_oid.end() ? nullptr : found->second;

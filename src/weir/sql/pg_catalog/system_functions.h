@@ -22,7 +22,7 @@ struct SystemFunction {
   char kind = 'f';        // as in pg_proc: also 'a' for an aggregate, 'w' for a window function
   char volatility = 'i';  // 's', 'v'
   bool is_strict = true;  // NULL when an argument is NULL
-  bool gives_rows = false;
+  bool returns_set = false;
   bool is_variadic = false;  // the last argument may come many times
 
   std::string arguments_text() const;  // "text, integer"

@@ -21,7 +21,7 @@ constexpr OperatorClass kOperatorClasses[] = {
     {10022, "interval_ops", 1982, 1186}, {3125, "numeric_ops", 1988, 1700},  {10088, "jsonb_ops", 4033, 3802},
 };
 
-void fill_opclass(const Directory&, SystemRows& rows) {
+void fill_opclass(const OidMap&, SystemRows& rows) {
   constexpr int64_t kBtree = 403;
   for (const OperatorClass& one : kOperatorClasses) {
     rows.add().set("oid", one.oid).set("opcmethod", kBtree).set("opcname", one.name).set("opcfamily", one.family);
@@ -30,23 +30,23 @@ void fill_opclass(const Directory&, SystemRows& rows) {
   }
 }
 
-std::vector<const ListedRelation*> indexes_of(const Directory& directory) {
-  std::vector<const ListedRelation*> indexes;
-  for (const ListedRelation& relation : directory.relations()) {
+std::vector<const RelationEntry*> indexes_of(const OidMap& oids) {
+  std::vector<const RelationEntry*> indexes;
+  for (const RelationEntry& relation : oids.relations()) {
     if (relation.is_index()) indexes.push_back(&relation);
   }
   return indexes;
 }
 
 // The numbers of the table's columns.
-std::vector<int64_t> key_columns(const ListedRelation& index) {
+std::vector<int64_t> key_columns(const RelationEntry& index) {
   std::vector<int64_t> columns;
   for (const size_t column : index.object->key) columns.push_back(static_cast<int64_t>(column) + 1);
   return columns;
 }
 
-void fill_index(const Directory& directory, SystemRows& rows) {
-  for (const ListedRelation* index : indexes_of(directory)) {
+void fill_index(const OidMap& oids, SystemRows& rows) {
+  for (const RelationEntry* index : indexes_of(oids)) {
     std::vector<int64_t> collations, classes;
     for (const Attribute& attribute : index->attributes()) {
       collations.push_back(system_type(attribute.type)->collation);
@@ -63,8 +63,8 @@ void fill_index(const Directory& directory, SystemRows& rows) {
   }
 }
 
-void fill_constraint(const Directory& directory, SystemRows& rows) {
-  for (const ListedRelation* index : indexes_of(directory)) {
+void fill_constraint(const OidMap& oids, SystemRows& rows) {
+  for (const RelationEntry* index : indexes_of(oids)) {
     rows.add().set("oid", index->constraint).set("conname", index->name).set("connamespace", index->schema->oid);
     rows.set("contype", 'p').set("convalidated", true).set("conrelid", index->table).set("conindid", index->oid);
     rows.set("confupdtype", ' ').set("confdeltype", ' ').set("confmatchtype", ' ').set("conislocal", true);
@@ -72,35 +72,35 @@ void fill_constraint(const Directory& directory, SystemRows& rows) {
   }
 }
 
-void fill_indexes(const Directory& directory, SystemRows& rows) {
-  for (const ListedRelation* index : indexes_of(directory)) {
+void fill_indexes(const OidMap& oids, SystemRows& rows) {
+  for (const RelationEntry* index : indexes_of(oids)) {
     rows.add().set("schemaname", index->schema->name).set("tablename", index->object->name).set("indexname", index->name);
     rows.set("indexdef", index_text(*index));
   }
 }
 
-SystemRows& add_constraint(const ListedRelation& index, SystemRows& rows) {
+SystemRows& add_constraint(const RelationEntry& index, SystemRows& rows) {
   rows.add().set("constraint_catalog", kDatabase).set("constraint_schema", index.schema->name).set("constraint_name", index.name);
   return rows.set("table_catalog", kDatabase).set("table_schema", index.schema->name).set("table_name", index.object->name);
 }
 
-void fill_table_constraints(const Directory& directory, SystemRows& rows) {
-  for (const ListedRelation* index : indexes_of(directory)) {
+void fill_table_constraints(const OidMap& oids, SystemRows& rows) {
+  for (const RelationEntry* index : indexes_of(oids)) {
     add_constraint(*index, rows).set("constraint_type", "PRIMARY KEY").set("is_deferrable", "NO");
     rows.set("initially_deferred", "NO").set("enforced", "YES");
   }
 }
 
-void fill_key_usage(const Directory& directory, SystemRows& rows) {
-  for (const ListedRelation* index : indexes_of(directory)) {
+void fill_key_usage(const OidMap& oids, SystemRows& rows) {
+  for (const RelationEntry* index : indexes_of(oids)) {
     for (const Attribute& attribute : index->attributes()) {
       add_constraint(*index, rows).set("column_name", attribute.name).set("ordinal_position", attribute.number);
     }
   }
 }
 
-void fill_constraint_usage(const Directory& directory, SystemRows& rows) {
-  for (const ListedRelation* index : indexes_of(directory)) {
+void fill_constraint_usage(const OidMap& oids, SystemRows& rows) {
+  for (const RelationEntry* index : indexes_of(oids)) {
     for (const Attribute& attribute : index->attributes()) add_constraint(*index, rows).set("column_name", attribute.name);
   }
 }

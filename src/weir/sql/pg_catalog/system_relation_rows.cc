@@ -8,8 +8,8 @@ namespace {
 constexpr int64_t kHeapOid = 2, kBtreeOid = 403;  // in pg_am
 constexpr int64_t kClassOid = 1259, kRewriteOid = 2618;
 
-void fill_class(const Directory& directory, SystemRows& rows) {
-  for (const ListedRelation& relation : directory.relations()) {
+void fill_class(const OidMap& oids, SystemRows& rows) {
+  for (const RelationEntry& relation : oids.relations()) {
     int64_t columns = 0;
     for (const Attribute& attribute : relation.attributes()) columns += attribute.number > 0 ? 1 : 0;
     rows.add().set("oid", relation.oid).set("relname", relation.name).set("relnamespace", relation.schema->oid);
@@ -21,63 +21,63 @@ void fill_class(const Directory& directory, SystemRows& rows) {
   }
 }
 
-void fill_attribute(const Directory& directory, SystemRows& rows) {
-  for (const ListedRelation& relation : directory.relations()) {
+void fill_attribute(const OidMap& oids, SystemRows& rows) {
+  for (const RelationEntry& relation : oids.relations()) {
     for (const Attribute& attribute : relation.attributes()) {
       const SystemType& type = *system_type(attribute.type);
       rows.add().set("attrelid", relation.oid).set("attname", attribute.name).set("atttypid", attribute.type);
       rows.set("attnum", attribute.number).set("atttypmod", attribute.modifier).set("attnotnull", !attribute.is_nullable);
       rows.set("attlen", type.length).set("attbyval", type.is_by_value()).set("attalign", type.traits[2]);
       rows.set("attstorage", type.traits[3]).set("attcollation", type.collation).set("attndims", type.traits[1] == 'A' ? 1 : 0);
-      rows.set("atthasdef", !attribute.otherwise.empty());
+      rows.set("atthasdef", !attribute.default_text.empty());
       rows.set("attstattarget", -1).set("attcacheoff", -1).set("attislocal", true);
     }
   }
 }
 
-void fill_attrdef(const Directory& directory, SystemRows& rows) {
-  for (const ListedRelation& relation : directory.relations()) {
+void fill_attrdef(const OidMap& oids, SystemRows& rows) {
+  for (const RelationEntry& relation : oids.relations()) {
     for (const Attribute& attribute : relation.attributes()) {
-      if (attribute.otherwise.empty()) continue;
+      if (attribute.default_text.empty()) continue;
       rows.add().set("oid", relation.oid).set("adrelid", relation.oid).set("adnum", attribute.number);
-      rows.set("adbin", attribute.otherwise);
+      rows.set("adbin", attribute.default_text);
     }
   }
 }
 
 // A view is a rule of its relation, and what the rule reads the view depends on.
-void fill_rewrite(const Directory& directory, SystemRows& rows) {
-  for (const ListedRelation& relation : directory.relations()) {
+void fill_rewrite(const OidMap& oids, SystemRows& rows) {
+  for (const RelationEntry& relation : oids.relations()) {
     if (relation.rule == 0) continue;
     rows.add().set("oid", relation.rule).set("rulename", "_RETURN").set("ev_class", relation.oid).set("ev_type", '1');
     rows.set("ev_enabled", 'O').set("is_instead", true).set("ev_qual", "<>");
   }
 }
 
-void fill_depend(const Directory& directory, SystemRows& rows) {
-  const auto add = [&](const ListedRelation& relation, const ListedRelation& on, char kind) {
+void fill_depend(const OidMap& oids, SystemRows& rows) {
+  const auto add = [&](const RelationEntry& relation, const RelationEntry& on, char kind) {
     rows.add().set("classid", kRewriteOid).set("objid", relation.rule).set("refclassid", kClassOid).set("refobjid", on.oid);
     rows.set("deptype", kind);
   };
-  for (const ListedRelation& relation : directory.relations()) {
+  for (const RelationEntry& relation : oids.relations()) {
     if (relation.rule == 0) continue;
     add(relation, relation, 'i');
     for (const std::string& read : relation.object->reads) {
-      if (const ListedRelation* const on = directory.searched(read)) add(relation, *on, 'n');
+      if (const RelationEntry* const on = oids.find_in_search_path(read)) add(relation, *on, 'n');
     }
   }
 }
 
-void fill_views(const Directory& directory, SystemRows& rows) {
-  for (const ListedRelation& relation : directory.relations()) {
+void fill_views(const OidMap& oids, SystemRows& rows) {
+  for (const RelationEntry& relation : oids.relations()) {
     if (!relation.is_view()) continue;
     rows.add().set("schemaname", relation.schema->name).set("viewname", relation.name).set("viewowner", kOwner);
     if (relation.object != nullptr) rows.set("definition", definition_text(*relation.object));
   }
 }
 
-void fill_tables(const Directory& directory, SystemRows& rows) {
-  for (const ListedRelation& relation : directory.relations()) {
+void fill_tables(const OidMap& oids, SystemRows& rows) {
+  for (const RelationEntry& relation : oids.relations()) {
     if (relation.kind != 'r') continue;
     rows.add().set("schemaname", relation.schema->name).set("tablename", relation.name).set("tableowner", kOwner);
     rows.set("hasindexes", relation.object != nullptr && !relation.object->key.empty())

@@ -60,25 +60,25 @@ void add_relations(const ColumnList& list, std::vector<SystemRelation>& relation
 
 std::span<const SystemRelation> system_relations() {
   static const std::vector<SystemRelation> relations = [] {
-    std::vector<SystemRelation> made;
-    add_relations({kCatalogSchema, kCatalogTables, false, "oid"}, made);
-    add_relations({kCatalogSchema, kCatalogViews, true, "name"}, made);
-    add_relations({kCatalogSchema, kCatalogCalls, true, "text"}, made);
-    add_relations({kStandardSchema, kStandardTables, false, "sql_identifier"}, made);
-    add_relations({kStandardSchema, kStandardViews, true, "sql_identifier"}, made);
-    return made;
+    std::vector<SystemRelation> result;
+    add_relations({kCatalogSchema, kCatalogTables, false, "oid"}, result);
+    add_relations({kCatalogSchema, kCatalogViews, true, "name"}, result);
+    add_relations({kCatalogSchema, kCatalogCalls, true, "text"}, result);
+    add_relations({kInformationSchema, kInformationSchemaTables, false, "sql_identifier"}, result);
+    add_relations({kInformationSchema, kInformationSchemaViews, true, "sql_identifier"}, result);
+    return result;
   }();
   return relations;
 }
 
 const SystemRelation* system_relation(std::string_view name) {
   static const std::map<std::string_view, const SystemRelation*> by_name = [] {
-    std::map<std::string_view, const SystemRelation*> made;
+    std::map<std::string_view, const SystemRelation*> result;
     for (const SystemRelation& relation : system_relations()) {
-      made.emplace(relation.full_name, &relation);
-      if (relation.schema == kCatalogSchema) made.emplace(relation.name, &relation);
+      result.emplace(relation.full_name, &relation);
+      if (relation.schema == kCatalogSchema) result.emplace(relation.name, &relation);
     }
-    return made;
+    return result;
   }();
   const auto found = by_name.find(name);
   return found == by_name.end() ? nullptr : found->second;

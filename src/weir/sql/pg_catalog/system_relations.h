@@ -14,7 +14,7 @@
 namespace weir::sql {
 
 inline constexpr std::string_view kCatalogSchema = "pg_catalog";
-inline constexpr std::string_view kStandardSchema = "information_schema";
+inline constexpr std::string_view kInformationSchema = "information_schema";
 
 struct SystemColumn {
   std::string_view name;

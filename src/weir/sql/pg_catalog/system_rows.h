@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "weir/columnar/batch.h"
-#include "weir/sql/pg_catalog/directory.h"
+#include "weir/sql/pg_catalog/oid_map.h"
 
 namespace weir::sql {
 
@@ -50,14 +50,14 @@ columnar::SchemaPtr schema_of(const SystemRelation& relation);
 
 struct SystemTableFiller {
   std::string_view table;  // its full name
-  void (*fill)(const Directory& directory, SystemRows& rows);
+  void (*fill)(const OidMap& oids, SystemRows& rows);
 };
 // Those that ever have rows, by what they are about.
-std::span<const SystemTableFiller> relation_tables();  // pg_class, pg_attribute, pg_rewrite
-std::span<const SystemTableFiller> key_tables();       // pg_index, pg_constraint
-std::span<const SystemTableFiller> type_tables();      // pg_type, pg_proc
-std::span<const SystemTableFiller> server_tables();    // pg_namespace, pg_database, pg_roles
-std::span<const SystemTableFiller> session_tables();   // pg_stat_activity, pg_settings
-std::span<const SystemTableFiller> standard_tables();  // information_schema
+std::span<const SystemTableFiller> relation_tables();            // pg_class, pg_attribute, pg_rewrite
+std::span<const SystemTableFiller> key_tables();                 // pg_index, pg_constraint
+std::span<const SystemTableFiller> type_tables();                // pg_type, pg_proc
+std::span<const SystemTableFiller> server_tables();              // pg_namespace, pg_database, pg_roles
+std::span<const SystemTableFiller> session_tables();             // pg_stat_activity, pg_settings
+std::span<const SystemTableFiller> information_schema_tables();  // information_schema
 
 }  // namespace weir::sql

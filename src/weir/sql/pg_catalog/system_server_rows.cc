@@ -10,19 +10,19 @@ namespace {
 constexpr int64_t kUtf8 = 6;  // as PostgreSQL numbers encodings
 constexpr int64_t kDefaultSpace = 1663;
 
-void fill_namespace(const Directory&, SystemRows& rows) {
+void fill_namespace(const OidMap&, SystemRows& rows) {
   for (const SystemSchema& schema : system_schemas()) {
     rows.add().set("oid", schema.oid).set("nspname", schema.name).set("nspowner", kOwnerOid);
   }
 }
 
-void fill_database(const Directory&, SystemRows& rows) {
+void fill_database(const OidMap&, SystemRows& rows) {
   rows.add().set("oid", kDatabaseOid).set("datname", kDatabase).set("datdba", kOwnerOid).set("encoding", kUtf8);
   rows.set("datlocprovider", 'c').set("datallowconn", true).set("datconnlimit", -1).set("dattablespace", kDefaultSpace);
   rows.set("datcollate", "C").set("datctype", "C");
 }
 
-void fill_roles(const Directory& directory, SystemRows& rows) {
+void fill_roles(const OidMap& oids, SystemRows& rows) {
   const auto add = [&](int64_t oid, std::string_view name) {
     rows.add().set("oid", oid).set("rolname", name).set("rolconnlimit", -1).set("rolinherit", true);
     for (const char* right : {"rolsuper", "rolcreaterole", "rolcreatedb", "rolcanlogin", "rolreplication", "rolbypassrls"}) {
@@ -32,26 +32,26 @@ void fill_roles(const Directory& directory, SystemRows& rows) {
   for (const SystemRole& role : system_roles()) add(role.oid, role.name);
   // Clients look themselves up.
   constexpr int64_t kUserOid = 16383;  // people have those above, PostgreSQL those below
-  if (std::ranges::find(system_roles(), directory.user(), &SystemRole::name) != system_roles().end()) return;
-  add(kUserOid, directory.user());
+  if (std::ranges::find(system_roles(), oids.user(), &SystemRole::name) != system_roles().end()) return;
+  add(kUserOid, oids.user());
   rows.set("rolcanlogin", true);
 }
 
-void fill_user(const Directory&, SystemRows& rows) {
+void fill_user(const OidMap&, SystemRows& rows) {
   rows.add().set("usename", kOwner).set("usesysid", kOwnerOid);
   for (const char* right : {"usecreatedb", "usesuper", "userepl", "usebypassrls"}) rows.set(right, true);
 }
 
-void fill_am(const Directory&, SystemRows& rows) {
+void fill_am(const OidMap&, SystemRows& rows) {
   rows.add().set("oid", 2).set("amname", "heap").set("amtype", 't');
   rows.add().set("oid", 403).set("amname", "btree").set("amtype", 'i');
 }
 
-void fill_tablespace(const Directory&, SystemRows& rows) {
+void fill_tablespace(const OidMap&, SystemRows& rows) {
   rows.add().set("oid", kDefaultSpace).set("spcname", "pg_default").set("spcowner", kOwnerOid);
 }
 
-void fill_collation(const Directory&, SystemRows& rows) {
+void fill_collation(const OidMap&, SystemRows& rows) {
   const auto add = [&](int64_t oid, std::string_view name, char provider) {
     rows.add().set("oid", oid).set("collname", name).set("collnamespace", system_schema(kCatalogSchema)->oid);
     rows.set("collowner", kOwnerOid).set("collprovider", provider).set("collisdeterministic", true).set("collencoding", -1);
@@ -63,26 +63,26 @@ void fill_collation(const Directory&, SystemRows& rows) {
   }
 }
 
-void fill_language(const Directory&, SystemRows& rows) {
+void fill_language(const OidMap&, SystemRows& rows) {
   rows.add().set("oid", 12).set("lanname", "internal").set("lanowner", kOwnerOid);
 }
 
-void fill_timezone_names(const Directory&, SystemRows& rows) {
+void fill_timezone_names(const OidMap&, SystemRows& rows) {
   rows.add().set("name", "UTC").set("abbrev", "UTC").set("is_dst", false);
 }
 
 // Words with a meaning; PostgreSQL names others too, which may stand anywhere.
-void fill_keywords(const Directory&, SystemRows& rows) {
-  const auto add = [&](WordKind kind, char letter, std::string_view description) {
-    for (const std::string_view word : words_of(kind)) {
+void fill_keywords(const OidMap&, SystemRows& rows) {
+  const auto add = [&](KeywordCategory kind, char letter, std::string_view description) {
+    for (const std::string_view word : keywords_in(kind)) {
       const bool is_bare = !needs_as(word);
       rows.add().set("word", word).set("catcode", letter).set("barelabel", is_bare).set("catdesc", description);
       rows.set("baredesc", is_bare ? "can be bare label" : "requires AS");
     }
   };
-  add(WordKind::kColumn, 'C', "unreserved (cannot be function or type name)");
-  add(WordKind::kFunction, 'T', "reserved (can be function or type name)");
-  add(WordKind::kReserved, 'R', "reserved");
+  add(KeywordCategory::kColumnName, 'C', "unreserved (cannot be function or type name)");
+  add(KeywordCategory::kFunctionName, 'T', "reserved (can be function or type name)");
+  add(KeywordCategory::kReserved, 'R', "reserved");
 }
 
 constexpr SystemTableFiller kServerTables[] = {

@@ -21,30 +21,30 @@ void fill_activity_details(const SessionActivity& session, SystemRows& rows) {
   rows.set("backend_type", "client backend");
 }
 
-void fill_activity(const Directory& directory, SystemRows& rows) {
-  const SessionContext* const context = directory.session();
+void fill_activity(const OidMap& oids, SystemRows& rows) {
+  const SessionContext* const context = oids.session();
   if (context == nullptr) return;
   for (const std::shared_ptr<const SessionActivity>& session : context->sessions) {
     rows.add().set("datid", kDatabaseOid).set("datname", kDatabase).set("pid", session->pid).set("usesysid", kOwnerOid);
     rows.set("usename", session->user).set("application_name", session->application_name);
-    if (session->pid == context->pid || context->may_control(*session, directory.user()))
+    if (session->pid == context->pid || context->may_control(*session, oids.user()))
       fill_activity_details(*session, rows);
     else
       rows.set("query", "<insufficient privilege>");
   }
 }
 
-void fill_prepared_statements(const Directory& directory, SystemRows& rows) {
-  if (directory.session() == nullptr) return;
-  for (const PreparedStatementRow& row : directory.session()->prepared) {
+void fill_prepared_statements(const OidMap& oids, SystemRows& rows) {
+  if (oids.session() == nullptr) return;
+  for (const PreparedStatementRow& row : oids.session()->prepared) {
     rows.add().set("name", row.name).set("statement", row.statement).set("prepare_time", row.prepare_time_us);
     rows.set_list("parameter_types", row.parameter_types).set("from_sql", row.is_from_sql);
   }
 }
 
-void fill_settings(const Directory& directory, SystemRows& rows) {
+void fill_settings(const OidMap& oids, SystemRows& rows) {
   for (const SystemSetting& setting : system_settings()) {
-    std::string value = directory.setting(setting.name).value_or("");
+    std::string value = oids.setting(setting.name).value_or("");
     // In the setting's base unit, unlike SHOW.
     if (setting.name.ends_with("_timeout")) value = std::to_string(parse_setting_duration(value).value_or(0ms) / 1ms);
     rows.add().set("name", setting.name).set("setting", value).set("context", setting.context).set("vartype", setting.type);

@@ -71,8 +71,8 @@ std::span<const SystemSetting> system_settings() {
 
 const SystemSetting* system_setting(std::string_view name) {
   const std::string wanted = columnar::in_small_letters(name);
-  const auto is_it = [&](const SystemSetting& setting) { return columnar::in_small_letters(setting.name) == wanted; };
-  const auto found = std::ranges::find_if(system_settings(), is_it);
+  const auto matches = [&](const SystemSetting& setting) { return columnar::in_small_letters(setting.name) == wanted; };
+  const auto found = std::ranges::find_if(system_settings(), matches);
   return found == system_settings().end() ? nullptr : &*found;
 }
 

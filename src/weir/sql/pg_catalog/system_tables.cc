@@ -11,16 +11,16 @@ namespace weir::sql {
 
 ObjectPtr system_table(std::string_view name) {
   static const std::map<const SystemRelation*, ObjectPtr> objects = [] {
-    std::map<const SystemRelation*, ObjectPtr> made;
+    std::map<const SystemRelation*, ObjectPtr> result;
     for (const SystemRelation& relation : system_relations()) {
       auto object = std::make_shared<Object>();
       object->kind = ObjectKind::kSystemTable;
       object->name = relation.full_name;
       object->hidden = relation.is_view ? 0 : std::size(kHiddenSystemColumns);
       object->plan = leaf(PlanNode::Kind::kView, relation.full_name, schema_of(relation));
-      made.emplace(&relation, std::move(object));
+      result.emplace(&relation, std::move(object));
     }
-    return made;
+    return result;
   }();
   const SystemRelation* const relation = system_relation(name);
   return relation == nullptr ? nullptr : objects.at(relation);
@@ -31,10 +31,10 @@ std::vector<columnar::Batch> rows_of_system_table(std::string_view name, const C
   WEIR_ASSERT(relation != nullptr, name);
   SystemRows rows(*relation);
   for (const auto& tables :
-       {relation_tables(), key_tables(), type_tables(), server_tables(), session_tables(), standard_tables()}) {
+       {relation_tables(), key_tables(), type_tables(), server_tables(), session_tables(), information_schema_tables()}) {
     const auto found = std::ranges::find(tables, relation->full_name, &SystemTableFiller::table);
     if (found == tables.end()) continue;
-    found->fill(Directory(catalog), rows);
+    found->fill(OidMap(catalog), rows);
     break;
   }
   return rows.finish();

@@ -28,7 +28,7 @@ std::string_view analyze_function(const SystemType& type) {
   return type.traits[0] == 'r' ? "range_typanalyze" : type.traits[0] == 'm' ? "multirange_typanalyze" : "";
 }
 
-void fill_type(const Directory&, SystemRows& rows) {
+void fill_type(const OidMap&, SystemRows& rows) {
   for (const SystemType& type : system_types()) {
     std::string_view stem = type.functions;
     if (stem.ends_with('!')) stem.remove_suffix(1);
@@ -62,22 +62,22 @@ constexpr Range kRanges[] = {
     {3904, 23, 4451}, {3906, 1700, 4532}, {3908, 1114, 4533}, {3910, 1184, 4534}, {3912, 1082, 4535}, {3926, 20, 4536},
 };
 
-void fill_range(const Directory&, SystemRows& rows) {
+void fill_range(const OidMap&, SystemRows& rows) {
   for (const Range& range : kRanges)
     rows.add().set("rngtypid", range.type).set("rngsubtype", range.of).set("rngmultitypid", range.many);
 }
 
-void fill_proc(const Directory&, SystemRows& rows) {
+void fill_proc(const OidMap&, SystemRows& rows) {
   for (const SystemFunction& function : system_functions()) {
     std::vector<int64_t> arguments;
     for (const SystemType* argument : function.arguments) arguments.push_back(argument->oid);
     rows.add().set("oid", function.oid).set("proname", function.name).set("pronamespace", kCatalogOid).set("proowner", kOwnerOid);
-    rows.set("prolang", kInternalLanguage).set("procost", 1.0).set("prorows", function.gives_rows ? 1000.0 : 0.0);
+    rows.set("prolang", kInternalLanguage).set("procost", 1.0).set("prorows", function.returns_set ? 1000.0 : 0.0);
     if (function.is_variadic) {  // each of an array's elements, or any value
       const SystemType& last = *function.arguments.back();
       rows.set("provariadic", last.element == 0 ? last.oid : last.element);
     }
-    rows.set("prokind", function.kind).set("proisstrict", function.is_strict).set("proretset", function.gives_rows);
+    rows.set("prokind", function.kind).set("proisstrict", function.is_strict).set("proretset", function.returns_set);
     rows.set("provolatile", function.volatility).set("proparallel", 's').set("pronargs", arguments.size());
     rows.set("prorettype", function.result->oid).set_list("proargtypes", arguments).set("prosrc", function.name);
   }

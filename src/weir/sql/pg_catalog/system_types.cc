@@ -151,13 +151,13 @@ constexpr TypeSpelling kOtherSpellings[] = {
     {23, "int"}, {701, "float"}, {1700, "decimal"}, {1700, "dec"}, {1083, "time"}, {1114, "timestamp"}, {1042, "char"},
 };
 
-struct TypeHolder {
+struct TypeMapping {
   int64_t oid;
   columnar::Type type;
 };
 constexpr columnar::Type numbered(Numbered what) { return {.kind = TypeKind::kBigint, .numbered = what}; }
 // The first of a kind is the type that it is in PostgreSQL. All that are not named are text.
-constexpr TypeHolder kHolders[] = {
+constexpr TypeMapping kTypeMappings[] = {
     {16, {TypeKind::kBoolean}},
     {20, {TypeKind::kBigint}},
     {21, {TypeKind::kSmallint}},
@@ -186,9 +186,9 @@ constexpr TypeHolder kHolders[] = {
 // The arrays of kBaseTypes have all else in common.
 std::vector<SystemType> with_arrays() {
   static const std::vector<std::string> names = [] {
-    std::vector<std::string> made;
-    for (const SystemType& type : kBaseTypes) made.push_back(fmt::format("_{}", type.name));
-    return made;
+    std::vector<std::string> result;
+    for (const SystemType& type : kBaseTypes) result.push_back(fmt::format("_{}", type.name));
+    return result;
   }();
   std::vector<SystemType> types(std::begin(kBaseTypes), std::end(kBaseTypes));
   for (size_t i = 0; i < names.size(); ++i) {
@@ -271,7 +271,7 @@ int64_t oid_of(const columnar::Type& type) {
     const SystemType* const element = system_type(oid_of(columnar::element_of(type)));
     return element->array;
   }
-  for (const TypeHolder& row : kHolders) {
+  for (const TypeMapping& row : kTypeMappings) {
     if (row.type.kind == type.kind && row.type.numbered == type.numbered) return row.oid;
   }
   return kTextOid;
@@ -289,8 +289,8 @@ columnar::Type type_of(const SystemType& type) {
     if (!type.is_array()) array.numbered = Numbered::kVector;
     return array;
   }
-  const auto found = std::ranges::find(kHolders, type.oid, &TypeHolder::oid);
-  return found == std::end(kHolders) ? columnar::Type{TypeKind::kText} : found->type;
+  const auto found = std::ranges::find(kTypeMappings, type.oid, &TypeMapping::oid);
+  return found == std::end(kTypeMappings) ? columnar::Type{TypeKind::kText} : found->type;
 }
 
 std::string type_text(int64_t oid, std::optional<int32_t> modifier) {

@@ -21,13 +21,13 @@ std::string definition_text(const Object& object) {
   return " " + object.text.substr(begin) + ";";
 }
 
-std::string key_text(const ListedRelation& index) {
+std::string key_text(const RelationEntry& index) {
   std::string text;
   for (const Attribute& attribute : index.attributes()) text += (text.empty() ? "" : ", ") + print_name(attribute.name);
   return text;
 }
 
-std::string index_text(const ListedRelation& index) {
+std::string index_text(const RelationEntry& index) {
   return fmt::format("CREATE UNIQUE INDEX {} ON public.{} USING btree ({})", print_name(index.name),
                      print_name(index.object->name), key_text(index));
 }

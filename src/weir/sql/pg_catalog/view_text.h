@@ -4,7 +4,7 @@
 #include <string>
 
 #include "weir/sql/catalog.h"
-#include "weir/sql/pg_catalog/directory.h"
+#include "weir/sql/pg_catalog/oid_map.h"
 
 namespace weir::sql {
 
@@ -12,7 +12,7 @@ namespace weir::sql {
 std::string definition_text(const Object& object);
 
 // Of the index of a PRIMARY KEY: "shop, id"; the whole statement that would make it.
-std::string key_text(const ListedRelation& index);
-std::string index_text(const ListedRelation& index);
+std::string key_text(const RelationEntry& index);
+std::string index_text(const RelationEntry& index);
 
 }  // namespace weir::sql

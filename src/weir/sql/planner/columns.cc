@@ -11,7 +11,7 @@ namespace {
 
 std::string column_text(std::string_view name) {
   const bool is_word =
-      !name.empty() && !(name[0] >= '0' && name[0] <= '9') && kind_of(name) != WordKind::kReserved &&
+      !name.empty() && !(name[0] >= '0' && name[0] <= '9') && keyword_category(name) != KeywordCategory::kReserved &&
       std::ranges::all_of(name, [](char c) { return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '_'; });
   return is_word ? std::string(name) : print_quoted_name(name);
 }

@@ -86,7 +86,7 @@ std::vector<std::string> note_lines(std::string_view notes) {
 }  // namespace
 
 std::string format_explain(const Prepared& prepared, const ExplainOptions& options) {
-  std::string plain = explained(prepared);
+  std::string plain = explain_text(prepared);
   if (options.has_costs) plain += "costs: not estimated; plans are chosen by rules\n";
   if (!options.is_verbose && !options.is_json) return plain;
   // The plain text is the plan, then notes on keys, order and the like.

@@ -18,7 +18,7 @@ std::string explain_with(std::string_view options, std::string_view statement = 
   Catalog catalog;
   EXPECT_TRUE(prepare("CREATE SOURCE s (a int) WITH (topic = 's')", catalog));
   const auto prepared = prepare(fmt::format("EXPLAIN {} {}", options, statement), catalog);
-  return prepared ? std::get<Answer>(prepared->front().what).text : std::string(code_of(prepared.error().sql_state()));
+  return prepared ? std::get<TextResult>(prepared->front().what).text : std::string(code_of(prepared.error().sql_state()));
 }
 
 // Property: options that are off, in any spelling, leave the output as it is without options.

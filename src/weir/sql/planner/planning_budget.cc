@@ -52,8 +52,8 @@ PlanSize size_of_plan(const PlanNode& plan, std::unordered_map<const PlanNode*, 
 
 Result<void> spend_work(const SourceText& text, Span at, uint64_t work) {
   if (text.budget()->spend(work)) return {};
-  return text.refuse(at, SqlState::kStatementTooComplex, "statement is too complex to plan",
-                     "nest fewer subqueries, or send fewer statements at a time");
+  return text.error_at(at, SqlState::kStatementTooComplex, "statement is too complex to plan",
+                       "nest fewer subqueries, or send fewer statements at a time");
 }
 
 // The work that walking the plan takes.
@@ -62,14 +62,14 @@ Result<uint64_t> checked_work(const SourceText& text, Span at, const PlanNode& p
   std::unordered_map<const PlanNode*, PlanSize> known;
   PlanSize size = size_of_plan(plan, known);
   if (size.steps > kPlanStepsMax) {
-    return text.refuse(at, SqlState::kStatementTooComplex,
-                       fmt::format("query is too complex: its plan has more than {} steps", kPlanStepsMax), kHint);
+    return text.error_at(at, SqlState::kStatementTooComplex,
+                         fmt::format("query is too complex: its plan has more than {} steps", kPlanStepsMax), kHint);
   }
   for (const ExpressionPtr& condition : conditions) size.add({.nodes = condition->size() * (size.extra_branches + 1)});
   if (size.nodes > kPlanNodesMax) {
-    return text.refuse(at, SqlState::kStatementTooComplex,
-                       fmt::format("query is too complex: its plan has more than {} columns and operations", kPlanNodesMax),
-                       kHint);
+    return text.error_at(at, SqlState::kStatementTooComplex,
+                         fmt::format("query is too complex: its plan has more than {} columns and operations", kPlanNodesMax),
+                         kHint);
   }
   return size.steps * kWorkPerStep + size.nodes;
 }
@@ -91,9 +91,9 @@ bool PlanningBudget::spend(uint64_t work) {
 Result<void> check_expression(const SourceText& text, Span at, const columnar::Expression& expression, uint64_t work) {
   if (text.budget() == nullptr) return {};
   if (expression.size() <= kExpressionNodesMax) return spend_work(text, at, work);
-  return text.refuse(at, SqlState::kStatementTooComplex,
-                     fmt::format("expression is too complex: it has more than {} operations", kExpressionNodesMax),
-                     "NULLIF, BETWEEN, IN and CASE repeat their first argument; compute it in a subquery in FROM");
+  return text.error_at(at, SqlState::kStatementTooComplex,
+                       fmt::format("expression is too complex: it has more than {} operations", kExpressionNodesMax),
+                       "NULLIF, BETWEEN, IN and CASE repeat their first argument; compute it in a subquery in FROM");
 }
 
 Result<void> check_plan(const SourceText& text, Span at, const PlanNode& plan, std::span<const ExpressionPtr> conditions) {

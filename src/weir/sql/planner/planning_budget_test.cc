@@ -38,7 +38,7 @@ std::string doubling_with(int levels) {
 size_t plan_lines(int planner_version, const std::string& query) {
   const auto prepared = prepared_by(planner_version, "EXPLAIN " + query);
   EXPECT_TRUE(prepared) << prepared.error().message();
-  return prepared ? static_cast<size_t>(std::ranges::count(std::get<Answer>(prepared->back().what).text, '\n')) : 0;
+  return prepared ? static_cast<size_t>(std::ranges::count(std::get<TextResult>(prepared->back().what).text, '\n')) : 0;
 }
 
 // Property: a plan that uses a part twice at each level is planned while it is small, and rejected with 54001 when it is not.
@@ -102,7 +102,7 @@ TEST(PlanningBudget, large_constants) {
   ASSERT_TRUE(doubled) << doubled.error().message();
   const auto large = prepared_by(kPlannerVersion, "EXPLAIN SELECT repeat('x', 900000000)");
   ASSERT_TRUE(large) << large.error().message();
-  EXPECT_TRUE(std::get<Answer>(large->back().what).text.starts_with("select repeat('x', 900000000)"));
+  EXPECT_TRUE(std::get<TextResult>(large->back().what).text.starts_with("select repeat('x', 900000000)"));
   const std::string table = "CREATE TABLE t (a text); INSERT INTO t VALUES ('')";
   EXPECT_EQ(planning_outcome(table + ", (repeat('x', 900000000))"), "54000");
   EXPECT_EQ(planning_outcome(wrapped(table, "{0}, (repeat('x', 10000000))", 1000)), "54000");

@@ -5,10 +5,10 @@
 #include <fmt/format.h>
 
 #include "weir/base/assert.h"
+#include "weir/sql/planner/clause_planner.h"
 #include "weir/sql/planner/columns.h"
 #include "weir/sql/planner/planning_budget.h"
-#include "weir/sql/planner/query.h"
-#include "weir/sql/planner/stage.h"
+#include "weir/sql/planner/query_planner.h"
 
 namespace weir::sql {
 
@@ -16,38 +16,38 @@ using columnar::AggregateKind;
 
 // A key may be an ordinal of SELECT, a column, or a name that SELECT gives.
 Result<void> QueryPlanner::add_keys(const Select& query, const Scope& scope, Items& items, Grouping& grouping,
-                                    Surroundings& around) {
+                                    BindContext& around) {
   constexpr size_t kKeysMax = 1600;
   Binder binder(text_, scope, "GROUP BY", nullptr, &around);
-  for (const TermPtr& term : query.group_by) {
+  for (const ExprPtr& expr : query.group_by) {
     Item* item = nullptr;
-    if (term->kind == Term::Kind::kNumber) {
-      const std::string& written = term->words[0].text;
+    if (expr->kind == Expr::Kind::kNumber) {
+      const std::string& written = expr->words[0].text;
       size_t ordinal = 0;
       std::from_chars(written.data(), written.data() + written.size(), ordinal);
-      if (ordinal < 1 || ordinal > items.shown) {
-        return text_.refuse(term->at, SqlState::kInvalidColumnReference,
-                            fmt::format("GROUP BY position {} is not in select list", written),
-                            fmt::format("it has {}", items.shown));
+      if (ordinal < 1 || ordinal > items.visible) {
+        return text_.error_at(expr->at, SqlState::kInvalidColumnReference,
+                              fmt::format("GROUP BY position {} is not in select list", written),
+                              fmt::format("it has {}", items.visible));
       }
       item = &items.all[ordinal - 1];
-    } else if (term->kind == Term::Kind::kName && term->words.size() == 1) {
-      WEIR_TRY(const std::optional<size_t> column, scope.find(text_, *term));
-      const auto found = std::ranges::find(items.all, term->words[0].text, &Item::name);
+    } else if (expr->kind == Expr::Kind::kName && expr->words.size() == 1) {
+      WEIR_TRY(const std::optional<size_t> column, scope.find(text_, *expr));
+      const auto found = std::ranges::find(items.all, expr->words[0].text, &Item::name);
       if (!column && found != items.all.end()) item = &*found;
     }
     ExpressionPtr key;
-    if (item != nullptr && item->term == nullptr) {
+    if (item != nullptr && item->expr == nullptr) {
       key = column_of(*scope.schema, item->column);
     } else {
-      WEIR_TRY(key, binder.column_value(item != nullptr ? *item->term : *term));
+      WEIR_TRY(key, binder.column_value(item != nullptr ? *item->expr : *expr));
     }
     const std::string text = key->text();
     grouping.add_key(std::move(key));
     if (item != nullptr) item->key = grouping.places.at(text);
   }
   if (grouping.keys.size() > kKeysMax)
-    return text_.refuse(query.at, SqlState::kTooManyColumns, fmt::format("GROUP BY has more than {} columns", kKeysMax));
+    return text_.error_at(query.at, SqlState::kTooManyColumns, fmt::format("GROUP BY has more than {} columns", kKeysMax));
   return {};
 }
 
@@ -85,17 +85,17 @@ Result<Query> QueryPlanner::grouped_query(const Select& query, const Input& inpu
   const size_t before = input.scope.schema->fields.size();
   Grouping grouping;
   // The columns of the queries around come first: each of their values has groups of its own.
-  size_t carried = 0;
+  size_t outer_columns = 0;
   for (const ScopeColumn& column : input.scope.columns) {
-    if (column.is_outer && grouping.add_key(column_of(*input.scope.schema, column.column))) ++carried;
+    if (column.is_outer && grouping.add_key(column_of(*input.scope.schema, column.column))) ++outer_columns;
   }
-  Stage keying(*this, outer_, false, "GROUP BY");
-  WEIR_CHECK(add_keys(query, input.scope, items, grouping, keying));
-  const bool is_total = grouping.keys.size() == carried;
-  Stage asking(*this, outer_, false, "HAVING");
+  ClausePlanner group_clause(*this, outer_, false, "GROUP BY");
+  WEIR_CHECK(add_keys(query, input.scope, items, grouping, group_clause));
+  const bool is_total = grouping.keys.size() == outer_columns;
+  ClausePlanner having_clause(*this, outer_, false, "HAVING");
   std::vector<ExpressionPtr> conditions;
-  Stage selecting(*this, outer_, true, "SELECT");
-  Binder binder(text_, input.scope, "SELECT", &grouping, &selecting);
+  ClausePlanner select_clause(*this, outer_, true, "SELECT");
+  Binder binder(text_, input.scope, "SELECT", &grouping, &select_clause);
   std::vector<ExpressionPtr> columns;
   for (const Item& item : items.all) {
     if (item.key) {
@@ -103,15 +103,15 @@ Result<Query> QueryPlanner::grouped_query(const Select& query, const Input& inpu
       columns.push_back(columnar::make_column(before + *item.key, key->type(), key->text()));
       continue;
     }
-    Term star;  // a column that * stands for
-    star.kind = Term::Kind::kName;
+    Expr star;  // a column that * stands for
+    star.kind = Expr::Kind::kName;
     star.at = item.at;
     star.words.push_back({item.name, item.at});
-    WEIR_TRY(ExpressionPtr column, binder.column_value(item.term != nullptr ? *item.term : star));
+    WEIR_TRY(ExpressionPtr column, binder.column_value(item.expr != nullptr ? *item.expr : star));
     columns.push_back(std::move(column));
   }
   if (query.having != nullptr) {
-    WEIR_TRY(conditions, Binder(text_, input.scope, "HAVING", &grouping, &asking).conditions(*query.having));
+    WEIR_TRY(conditions, Binder(text_, input.scope, "HAVING", &grouping, &having_clause).conditions(*query.having));
   }
 
   // What the group's columns are called: as SELECT says, else by what they are.
@@ -132,46 +132,46 @@ Result<Query> QueryPlanner::grouped_query(const Select& query, const Input& inpu
 
   const size_t key_count = grouping.keys.size();
   PlanPtr plan = input.query.plan;
-  if (!keying.is_empty()) {
+  if (!group_clause.is_empty()) {
     const std::vector<ExpressionPtr> own = columns_of(*input.scope.schema);
-    plan = keying.apply(std::move(plan), own);
+    plan = group_clause.apply(std::move(plan), own);
     for (ExpressionPtr& key : grouping.keys) key = key->substitute(own);
   }
   PlanPtr group = grouped(std::move(plan), grouping.keys, grouping.aggregates, std::move(names));
-  if (is_total && carried > 0) group = with_empty_groups(std::move(group), grouping);
+  if (is_total && outer_columns > 0) group = with_empty_groups(std::move(group), grouping);
   std::vector<ExpressionPtr> by(before);
   std::ranges::move(columns_of(*group->schema), std::back_inserter(by));
-  group = asking.apply(std::move(group), by);
+  group = having_clause.apply(std::move(group), by);
   for (ExpressionPtr& condition : conditions) condition = condition->substitute(by);
   if (!conditions.empty()) WEIR_CHECK(check_plan(text_, query.at, *group, conditions));
   group = filtered(group, conditions);
-  group = selecting.apply(std::move(group), by, first_columns(carried));
+  group = select_clause.apply(std::move(group), by, first_columns(outer_columns));
   for (ExpressionPtr& column : columns) column = column->substitute(by);
 
-  Query made;
+  Query result;
   std::vector<size_t> key;
-  for (size_t i = carried; i < key_count; ++i) key.push_back(i);
-  const bool is_row_per_group = !selecting.has_set_returning_calls() || keeps_first_plan();
-  made.is_keyed = is_row_per_group;
+  for (size_t i = outer_columns; i < key_count; ++i) key.push_back(i);
+  const bool is_row_per_group = !select_clause.has_set_returning_calls() || is_planner_v1();
+  result.is_keyed = is_row_per_group;
   for (const size_t column : key) {
-    const auto shown = std::span(columns).first(items.shown);
-    const auto found = std::ranges::find_if(shown, [&](const ExpressionPtr& one) { return as_column(*one) == column; });
-    made.is_keyed = made.is_keyed && found != shown.end();
-    if (made.is_keyed) made.key.push_back(static_cast<size_t>(found - shown.begin()));
+    const auto visible = std::span(columns).first(items.visible);
+    const auto found = std::ranges::find_if(visible, [&](const ExpressionPtr& one) { return as_column(*one) == column; });
+    result.is_keyed = result.is_keyed && found != visible.end();
+    if (result.is_keyed) result.key.push_back(static_cast<size_t>(found - visible.begin()));
   }
-  if (!made.is_keyed) made.key.clear();
-  std::vector<std::string> shown;
-  std::set<std::string> shown_names;
-  for (const Item& item : items.all) shown.push_back(unique_name(item.name, shown_names));
-  for (size_t i = 0; i < items.shown; ++i) made.names.push_back(items.all[i].name);
-  for (size_t i = 0; i < carried; ++i) {
+  if (!result.is_keyed) result.key.clear();
+  std::vector<std::string> visible;
+  std::set<std::string> visible_names;
+  for (const Item& item : items.all) visible.push_back(unique_name(item.name, visible_names));
+  for (size_t i = 0; i < items.visible; ++i) result.names.push_back(items.all[i].name);
+  for (size_t i = 0; i < outer_columns; ++i) {
     columns.push_back(column_of(*group->schema, i));
-    shown.push_back(fresh_name("outer"));
+    visible.push_back(fresh_name("outer"));
   }
-  made.carried = carried;
-  made.is_single = is_total && is_row_per_group;
-  made.plan = mapped(std::move(group), std::move(columns), std::move(shown));
-  return made;
+  result.outer_columns = outer_columns;
+  result.is_single_row = is_total && is_row_per_group;
+  result.plan = mapped(std::move(group), std::move(columns), std::move(visible));
+  return result;
 }
 
 }  // namespace weir::sql

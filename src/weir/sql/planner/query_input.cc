@@ -4,9 +4,9 @@
 #include <fmt/format.h>
 
 #include "weir/columnar/time_text.h"
+#include "weir/sql/planner/clause_planner.h"
 #include "weir/sql/planner/columns.h"
-#include "weir/sql/planner/query.h"
-#include "weir/sql/planner/stage.h"
+#include "weir/sql/planner/query_planner.h"
 
 namespace weir::sql {
 
@@ -55,50 +55,50 @@ Result<int64_t> bind_duration(const SourceText& text, Span at, const columnar::V
   constexpr int64_t kDayUs = int64_t{24} * 3600 * 1'000'000;
   constexpr int64_t kDaysMax = 36500;
   const auto* interval = std::get_if<columnar::Interval>(&value.is);
-  if (interval == nullptr) return text.refuse(at, SqlState::kInvalidParameterValue, "this is no length of time", kWindowHint);
+  if (interval == nullptr) return text.error_at(at, SqlState::kInvalidParameterValue, "this is no length of time", kWindowHint);
   if (interval->months != 0)
-    return text.refuse(at, SqlState::kInvalidParameterValue, "months and years have no fixed length",
-                       "write days: INTERVAL '30 days'");
+    return text.error_at(at, SqlState::kInvalidParameterValue, "months and years have no fixed length",
+                         "write days: INTERVAL '30 days'");
   if (std::abs(int64_t{interval->days}) > kDaysMax || std::abs(interval->microseconds) > kDaysMax * kDayUs) {
-    return text.refuse(at, SqlState::kInvalidParameterValue, "this time is longer than 100 years");
+    return text.error_at(at, SqlState::kInvalidParameterValue, "this time is longer than 100 years");
   }
   const int64_t us = interval->days * kDayUs + interval->microseconds;
   if (us < 0 || (us == 0 && !may_be_zero))
-    return text.refuse(at, SqlState::kInvalidParameterValue,
-                       fmt::format("this time must be {}", may_be_zero ? "0 or more" : "above 0"));
+    return text.error_at(at, SqlState::kInvalidParameterValue,
+                         fmt::format("this time must be {}", may_be_zero ? "0 or more" : "above 0"));
   return us;
 }
 
-Result<QueryPlanner::Input> QueryPlanner::named(const Word& name) {
+Result<QueryPlanner::Input> QueryPlanner::named_input(const Identifier& name) {
   // public.name is never a query that WITH names.
-  const bool has_schema = !name.is_quoted && text_.at(name.at).contains('.') && !keeps_first_plan();
+  const bool has_schema = !name.is_quoted && text_.at(name.at).contains('.') && !is_planner_v1();
   for (size_t i = has_schema ? 0 : with_.size(); i-- > 0;) {
     if (with_[i].first == name.text) return with_[i].second;
   }
   ObjectPtr object = catalog_.find(name.text);
   const bool is_topic = name.text.starts_with(kTopicsSchema);
   if (object == nullptr && is_topic) {
-    return text_.refuse(name.at, SqlState::kFeatureNotSupported, "only a query that is asked once reads a topic by its name",
-                        fmt::format("a view reads a source: SHOW CREATE {} proposes one", text_.at(name.at)));
+    return text_.error_at(name.at, SqlState::kFeatureNotSupported, "only a query that is asked once reads a topic by its name",
+                          fmt::format("a view reads a source: SHOW CREATE {} proposes one", text_.at(name.at)));
   }
   if (object == nullptr) {
     std::vector<std::string_view> readable;
     for (const auto& [known, one] : catalog_.all()) {
       if (one->plan != nullptr && one->kind != ObjectKind::kSystemTable) readable.push_back(known);
     }
-    std::string hint = hint_of_names(name.text, std::move(readable));
+    std::string hint = suggest_names(name.text, std::move(readable));
     if (hint.empty()) hint = "write CREATE SOURCE first";
-    return text_.refuse_relation(name.at, name.text, SqlState::kUndefinedTable,
-                                 fmt::format("relation \"{}\" does not exist", name.text), hint);
+    return text_.relation_error_at(name.at, name.text, SqlState::kUndefinedTable,
+                                   fmt::format("relation \"{}\" does not exist", name.text), hint);
   }
   if (object->plan == nullptr) {
-    return text_.refuse(name.at, SqlState::kWrongObjectType,
-                        fmt::format("\"{}\" is {}, which cannot be read", name.text, a_kind(object->kind)),
-                        "make a view of its query");
+    return text_.error_at(name.at, SqlState::kWrongObjectType,
+                          fmt::format("\"{}\" is {}, which cannot be read", name.text, kind_with_article(object->kind)),
+                          "make a view of its query");
   }
   if (is_view_ && object->kind == ObjectKind::kSystemTable) {
-    return text_.refuse(name.at, SqlState::kFeatureNotSupported, "only a query that is asked once reads a system table",
-                        "ask for it when you read the view");
+    return text_.error_at(name.at, SqlState::kFeatureNotSupported, "only a query that is asked once reads a system table",
+                          "ask for it when you read the view");
   }
   if (std::ranges::find(reads_, name.text) == reads_.end()) reads_.push_back(name.text);
   Input input;
@@ -106,14 +106,14 @@ Result<QueryPlanner::Input> QueryPlanner::named(const Word& name) {
   const bool is_topic_read = object->kind == ObjectKind::kSource || object->kind == ObjectKind::kTable;
   input.query = {.plan = object->plan, .key = object->key, .is_keyed = object->has_key};
   input.query.has_ambiguous_null_key = object->has_ambiguous_null_key;
-  input.query.shown = schema->fields.size() - (is_topic_read ? streams::kHiddenColumns : object->hidden);
+  input.query.visible = schema->fields.size() - (is_topic_read ? streams::kHiddenColumns : object->hidden);
   const size_t schema_end = name.text.rfind('.');
   const std::string relation = is_topic ? name.text.substr(kTopicsSchema.size())
                                : object->kind == ObjectKind::kSystemTable && schema_end != std::string::npos
                                    ? name.text.substr(schema_end + 1)
                                    : name.text;
-  input.scope = Scope::of(relation, schema, input.query.shown);
-  input.scope.is_log = is_topic_read && object->key.empty();
+  input.scope = Scope::of(relation, schema, input.query.visible);
+  input.scope.is_topic_log = is_topic_read && object->key.empty();
   return input;
 }
 
@@ -121,28 +121,28 @@ Result<QueryPlanner::Input> QueryPlanner::input(const Relation& from) {
   if (from.join != nullptr) return joined_input(*from.join);
   if (from.function != nullptr) {
     // Some functions are system tables: pg_get_keywords().
-    const Word call{from.function->words[0].text + "()", from.function->at};
+    const Identifier call{from.function->words[0].text + "()", from.function->at};
     const bool is_table = from.function->operands.empty() && catalog_.find(call.text) != nullptr;
-    if (!is_table) return rows_of(from, nullptr);
-    WEIR_TRY(Input input, named(call));
+    if (!is_table) return function_input(from, nullptr);
+    WEIR_TRY(Input input, named_input(call));
     WEIR_CHECK(rename(from, input));
     return input;
   }
   Input input;
   if (from.query != nullptr) {
-    Outer* const outer = std::exchange(outer_, nullptr);
-    Result<Query> planned = plan_select(*from.query, Place::kWithin);
+    OuterReferences* const outer = std::exchange(outer_, nullptr);
+    Result<Query> planned = plan_select(*from.query, QueryRole::kNested);
     outer_ = outer;
     if (!planned) return fail(planned.error());
     input.query = std::move(*planned);
     // What only its ORDER BY names stays behind.
-    input.scope = Scope::of("", input.query.plan->schema, input.query.shown);
-    input.scope.columns.resize(input.query.shown);
+    input.scope = Scope::of("", input.query.plan->schema, input.query.visible);
+    input.scope.columns.resize(input.query.visible);
   } else if (from.name.text.empty()) {
     input.query.plan = leaf(PlanNode::Kind::kView, "", std::make_shared<const columnar::Schema>());
-    input.scope = Scope::nothing();
+    input.scope = Scope::empty();
   } else {
-    WEIR_TRY(input, named(from.name));
+    WEIR_TRY(input, named_input(from.name));
   }
   if (from.window != nullptr) WEIR_CHECK(add_windows(from, input));
   WEIR_CHECK(rename(from, input));
@@ -157,56 +157,56 @@ Result<void> QueryPlanner::rename(const Relation& from, Input& input) const {
   size_t next = 0;
   for (ScopeColumn& column : input.scope.columns) {
     if (next == from.column_names.size()) return {};
-    if (column.is_shown) column.name = from.column_names[next++].text;
+    if (column.is_visible) column.name = from.column_names[next++].text;
   }
   if (next == from.column_names.size()) return {};
-  return text_.refuse(from.column_names[next].at, SqlState::kInvalidColumnReference,
-                      fmt::format("there are {} columns, but more names", next), "leave it out");
+  return text_.error_at(from.column_names[next].at, SqlState::kInvalidColumnReference,
+                        fmt::format("there are {} columns, but more names", next), "leave it out");
 }
 
 // A function that gives rows: by itself, or for each row of `before`, whose columns it may read. `keeps_empty`: a
 // row for which it gives none stays, as in LEFT JOIN.
-Result<QueryPlanner::Input> QueryPlanner::rows_of(const Relation& from, const Input* before, bool keeps_empty) {
-  const Term& term = *from.function;
-  const std::string& function = term.words[0].text;
+Result<QueryPlanner::Input> QueryPlanner::function_input(const Relation& from, const Input* before, bool keeps_empty) {
+  const Expr& expr = *from.function;
+  const std::string& function = expr.words[0].text;
   Input input;
   if (before != nullptr) {
     input = *before;
   } else {
     input.query.plan = leaf(PlanNode::Kind::kView, "", std::make_shared<const columnar::Schema>());
-    input.scope = Scope::nothing();
+    input.scope = Scope::empty();
   }
-  input.scope.is_log = false;
+  input.scope.is_topic_log = false;
   add_domain(input);  // its arguments may be columns of the query around
-  Stage stage(*this, outer_, false, "FROM");
-  Binder binder(text_, input.scope, "FROM", nullptr, &stage);
+  ClausePlanner clause_planner(*this, outer_, false, "FROM");
+  Binder binder(text_, input.scope, "FROM", nullptr, &clause_planner);
   ExpressionPtr array;
   std::vector<ExpressionPtr> arrays;
-  if (gives_rows(function)) {
-    WEIR_TRY(array, binder.array_of_rows(term));
-    if (gives_pairs(function)) {
-      WEIR_TRY(ExpressionPtr keys, binder.array_of_rows(term, "jsonb_object_keys"));
+  if (returns_set(function)) {
+    WEIR_TRY(array, binder.set_function_array(expr));
+    if (returns_pairs(function)) {
+      WEIR_TRY(ExpressionPtr keys, binder.set_function_array(expr, "jsonb_object_keys"));
       arrays.push_back(std::move(keys));
     }
   } else {  // any other function gives one row
-    WEIR_TRY(array, binder.column_value(term));
+    WEIR_TRY(array, binder.column_value(expr));
   }
-  if (!stage.is_empty()) {  // subqueries among the arguments
+  if (!clause_planner.is_empty()) {  // subqueries among the arguments
     const std::vector<ExpressionPtr> by = columns_of(*input.scope.schema);
-    input.query.plan = stage.apply(std::move(input.query.plan), by);
+    input.query.plan = clause_planner.apply(std::move(input.query.plan), by);
     array = array->substitute(by);
     for (ExpressionPtr& one : arrays) one = one->substitute(by);
   }
   const size_t first = input.query.plan->schema->fields.size();
   const std::string name = from.alias ? from.alias->text : function;
   std::vector<std::string> names = {fresh_name(name)};
-  if (gives_pairs(function)) names.push_back(fresh_name("value"));
+  if (returns_pairs(function)) names.push_back(fresh_name("value"));
   if (from.has_ordinal) names.push_back(fresh_name("ordinality"));
-  if (gives_rows(function)) {
+  if (returns_set(function)) {
     arrays.push_back(std::move(array));
-    if (function == kMatches && keeps_first_plan()) keeps_empty = false;
-    input.query.plan = expanded(std::move(input.query.plan), std::move(arrays), std::move(names), from.has_ordinal, keeps_empty);
-    if (function == kMatches) {
+    if (function == kRegexpMatches && is_planner_v1()) keeps_empty = false;
+    input.query.plan = unnested(std::move(input.query.plan), std::move(arrays), std::move(names), from.has_ordinal, keeps_empty);
+    if (function == kRegexpMatches) {
       std::vector<ExpressionPtr> columns = columns_of(*input.query.plan->schema);
       std::vector<std::string> all;
       for (const columnar::Field& field : input.query.plan->schema->fields) all.push_back(field.name);
@@ -224,12 +224,12 @@ Result<QueryPlanner::Input> QueryPlanner::rows_of(const Relation& from, const In
   input.query.is_keyed = false;
   input.query.key.clear();
   input.scope.schema = input.query.plan->schema;
-  std::vector<std::string> shown = {name};
-  if (gives_pairs(function)) shown = {"key", "value"};
-  if (from.has_ordinal) shown.emplace_back("ordinality");
-  for (size_t i = 0; i < shown.size(); ++i) {
-    if (i < from.column_names.size()) shown[i] = from.column_names[i].text;
-    input.scope.columns.push_back({.relation = name, .name = shown[i], .column = first + i});
+  std::vector<std::string> visible = {name};
+  if (returns_pairs(function)) visible = {"key", "value"};
+  if (from.has_ordinal) visible.emplace_back("ordinality");
+  for (size_t i = 0; i < visible.size(); ++i) {
+    if (i < from.column_names.size()) visible[i] = from.column_names[i].text;
+    input.scope.columns.push_back({.relation = name, .name = visible[i], .column = first + i});
   }
   return input;
 }
@@ -238,40 +238,40 @@ Result<void> QueryPlanner::add_windows(const Relation& from, Input& input) const
   const std::string_view function = from.slide != nullptr ? "HOP" : "TUMBLE";
   const columnar::SchemaPtr before = input.scope.schema;
   const columnar::Schema& schema = *before;
-  Term name;
-  name.kind = Term::Kind::kName;
+  Expr name;
+  name.kind = Expr::Kind::kName;
   name.at = from.time_column.at;
   name.words.push_back(from.time_column);
   WEIR_TRY(const size_t time, Binder(text_, input.scope, function).column(name));
   if (!is_time(schema.fields[time].type)) {
-    return text_.refuse(name.at, SqlState::kDatatypeMismatch,
-                        fmt::format("\"{}\" is no time but {}", from.time_column.text, name_of(schema.fields[time].type)),
-                        "windows need a column of type timestamptz or timestamp");
+    return text_.error_at(name.at, SqlState::kDatatypeMismatch,
+                          fmt::format("\"{}\" is no time but {}", from.time_column.text, name_of(schema.fields[time].type)),
+                          "windows need a column of type timestamptz or timestamp");
   }
   if (!is_event_time(*input.query.plan, time, catalog_)) {
     const std::string& column = from.time_column.text;
-    return text_.refuse(
+    return text_.error_at(
         name.at, SqlState::kInvalidColumnReference,
         fmt::format("\"{}\" is not the event time of \"{}\", by which windows close", column, from.name.text),
         fmt::format("write WATERMARK FOR {0} AS {0} into the source, or GROUP BY date_trunc('hour', {0})", column));
   }
   for (const std::string_view added : {"window_start", "window_end"}) {
     if (!schema.find(added)) continue;
-    return text_.refuse(from.name.at, SqlState::kDuplicateColumn,
-                        fmt::format("\"{}\" has a column {} already", from.name.text, added), "give it another name in a view");
+    return text_.error_at(from.name.at, SqlState::kDuplicateColumn,
+                          fmt::format("\"{}\" has a column {} already", from.name.text, added), "give it another name in a view");
   }
-  const auto length_of = [&](const Term& term) -> Result<int64_t> {
-    const Scope nothing = Scope::nothing();
-    WEIR_TRY(const ExpressionPtr bound, Binder(text_, nothing, function).value(term));
+  const auto length_of = [&](const Expr& expr) -> Result<int64_t> {
+    const Scope no_columns = Scope::empty();
+    WEIR_TRY(const ExpressionPtr bound, Binder(text_, no_columns, function).value(expr));
     ExpressionPtr size = bound;
     if (size->type().kind == columnar::TypeKind::kUnknown) {
       Result<ExpressionPtr> interval = columnar::make_cast(size, {columnar::TypeKind::kInterval});
-      if (!interval) return text_.refuse(term.at, interval.error(), kWindowHint);
+      if (!interval) return text_.error_at(expr.at, interval.error(), kWindowHint);
       size = std::move(*interval);
     }
     const Result<columnar::Value> value = columnar::constant(*size);
-    if (!value) return text_.refuse(term.at, value.error());
-    return bind_duration(text_, term.at, *value, false);
+    if (!value) return text_.error_at(expr.at, value.error());
+    return bind_duration(text_, expr.at, *value, false);
   };
   WEIR_TRY(const int64_t window_us, length_of(*from.window));
   int64_t slide_us = 0;
@@ -279,15 +279,15 @@ Result<void> QueryPlanner::add_windows(const Relation& from, Input& input) const
     constexpr int64_t kOverlapsMax = 1000;
     WEIR_TRY(slide_us, length_of(*from.slide));
     if (window_us % slide_us != 0 || window_us / slide_us > kOverlapsMax) {
-      return text_.refuse(from.window->at, SqlState::kInvalidParameterValue,
-                          "the length of a window must be a multiple of how often one begins",
-                          fmt::format("at most {} times as long", kOverlapsMax));
+      return text_.error_at(from.window->at, SqlState::kInvalidParameterValue,
+                            "the length of a window must be a multiple of how often one begins",
+                            fmt::format("at most {} times as long", kOverlapsMax));
     }
   }
   input.query.plan = windowed(input.query.plan, time, window_us, slide_us);
   // A row is in several windows of HOP.
   const bool has_overlaps = slide_us != 0 && slide_us != window_us;
-  if (has_overlaps && input.query.is_keyed && !keeps_first_plan()) input.query.key.push_back(schema.fields.size());
+  if (has_overlaps && input.query.is_keyed && !is_planner_v1()) input.query.key.push_back(schema.fields.size());
   input.scope.schema = input.query.plan->schema;
   const std::string relation = input.scope.columns.empty() ? "" : input.scope.columns.front().relation;
   for (size_t i = 0; i < 2; ++i) {

@@ -8,10 +8,10 @@
 #include <fmt/format.h>
 
 #include "weir/base/assert.h"
+#include "weir/sql/planner/clause_planner.h"
 #include "weir/sql/planner/columns.h"
 #include "weir/sql/planner/planning_budget.h"
-#include "weir/sql/planner/query.h"
-#include "weir/sql/planner/stage.h"
+#include "weir/sql/planner/query_planner.h"
 
 namespace weir::sql {
 
@@ -23,12 +23,12 @@ using streams::JoinKey;
 ExpressionPtr true_value() { return columnar::make_literal({{TypeKind::kBoolean}, true}); }
 
 // Conditions of ON by what they look at.
-struct OnParts {
+struct JoinConditions {
   std::vector<JoinKey> keys;
-  std::vector<ExpressionPtr> rest;  // of both sides together
+  std::vector<ExpressionPtr> residual;  // of both sides together
 };
 
-OnParts parts_of(const std::vector<ExpressionPtr>& conditions, const PlanNode& left, const PlanNode& right) {
+JoinConditions split_join_conditions(const std::vector<ExpressionPtr>& conditions, const PlanNode& left, const PlanNode& right) {
   const size_t before = left.schema->fields.size();
   std::vector<ExpressionPtr> to_right(before);
   std::ranges::move(columns_of(*right.schema), std::back_inserter(to_right));
@@ -37,11 +37,11 @@ OnParts parts_of(const std::vector<ExpressionPtr>& conditions, const PlanNode& l
     return std::ranges::all_of(columns, [&](size_t column) { return (column < before) == is_left; });
   };
   const auto when = [](const ExpressionPtr& condition) {
-    Result<ExpressionPtr> made = columnar::make_case({{condition, true_value()}}, nullptr);
-    WEIR_ASSERT(made.has_value());
-    return std::move(*made);
+    Result<ExpressionPtr> result = columnar::make_case({{condition, true_value()}}, nullptr);
+    WEIR_ASSERT(result.has_value());
+    return std::move(*result);
   };
-  OnParts parts;
+  JoinConditions parts;
   for (const ExpressionPtr& condition : conditions) {
     const columnar::Value* const known = condition->literal();
     if (known != nullptr && !known->is_null() && std::get<bool>(known->is)) continue;
@@ -59,14 +59,14 @@ OnParts parts_of(const std::vector<ExpressionPtr>& conditions, const PlanNode& l
     else if (reads(condition, false))
       parts.keys.push_back({.left = true_value(), .right = when(condition->substitute(to_right))});
     else
-      parts.rest.push_back(condition);
+      parts.residual.push_back(condition);
   }
   return parts;
 }
 
 // A left join whose partners are told by more than equal columns: the pairs, and the rows that are in none.
-PlanPtr left_join_by_rest(const PlanPtr& left, const PlanPtr& right, OnParts parts, const std::string& mark) {
-  const PlanPtr pairs = filtered(joined(left, right, std::move(parts.keys), false, false), parts.rest);
+PlanPtr left_join_with_residual(const PlanPtr& left, const PlanPtr& right, JoinConditions parts, const std::string& mark) {
+  const PlanPtr pairs = filtered(joined(left, right, std::move(parts.keys), false, false), parts.residual);
   const size_t before = left->schema->fields.size();
   std::vector<ExpressionPtr> columns = columns_of(*pairs->schema);
   columns.resize(before);
@@ -81,17 +81,17 @@ PlanPtr left_join_by_rest(const PlanPtr& left, const PlanPtr& right, OnParts par
     same.push_back({.left = column_of(*left->schema, i), .right = column_of(*taken->schema, i), .is_null_a_value = true});
   }
   const PlanPtr all = joined(left, taken, std::move(same), true, false);
-  Result<ExpressionPtr> is_alone = columnar::make_call("is null", {column_of(*all->schema, before * 2)});
-  WEIR_ASSERT(is_alone.has_value());
-  const PlanPtr alone = filtered(all, {std::move(*is_alone)});
+  Result<ExpressionPtr> is_unmatched = columnar::make_call("is null", {column_of(*all->schema, before * 2)});
+  WEIR_ASSERT(is_unmatched.has_value());
+  const PlanPtr alone = filtered(all, {std::move(*is_unmatched)});
   std::vector<ExpressionPtr> filled = columns_of(*alone->schema);
   filled.resize(before);
-  std::vector<std::string> shown;
+  std::vector<std::string> visible;
   for (size_t i = 0; i < pairs->schema->fields.size(); ++i) {
     if (i >= before) filled.push_back(columnar::make_literal({pairs->schema->fields[i].type, {}}));
-    shown.push_back(pairs->schema->fields[i].name);
+    visible.push_back(pairs->schema->fields[i].name);
   }
-  return united({pairs, mapped(alone, std::move(filled), std::move(shown))});
+  return union_all({pairs, mapped(alone, std::move(filled), std::move(visible))});
 }
 
 // Whether the column is one of a table's PRIMARY KEY, and so never NULL.
@@ -102,7 +102,7 @@ bool is_primary_key(const PlanNode& plan, size_t column) {
 }
 
 // The columns of both sides in the order in which they were named, after sides were exchanged.
-PlanPtr turned(const PlanPtr& plan, size_t first) {
+PlanPtr with_sides_swapped(const PlanPtr& plan, size_t first) {
   const std::vector<ExpressionPtr> columns = columns_of(*plan->schema);
   std::vector<ExpressionPtr> order(columns.begin() + static_cast<ptrdiff_t>(first), columns.end());
   order.insert(order.end(), columns.begin(), columns.begin() + static_cast<ptrdiff_t>(first));
@@ -117,21 +117,21 @@ Result<QueryPlanner::Input> QueryPlanner::joined_input(const Join& join) {
   WEIR_TRY(Input left, input(join.left));
   if (join.right.function != nullptr) {  // it may read the columns before it
     const bool is_plain = join.kind == JoinKind::kInner || join.kind == JoinKind::kLeft;
-    if (!is_plain || !join.equal.empty() || join.is_natural)
-      return text_.refuse(join.at, SqlState::kFeatureNotSupported, "a function that gives rows cannot be joined this way",
-                          "write FROM relation, function(...)");
+    if (!is_plain || !join.using_columns.empty() || join.is_natural)
+      return text_.error_at(join.at, SqlState::kFeatureNotSupported, "a function that gives rows cannot be joined this way",
+                            "write FROM relation, function(...)");
     // One that reads no column before it is a relation like others, which may be joined in any order.
     const bool may_be_alone = join.kind == JoinKind::kInner && outer_ == nullptr;
-    Result<Input> alone = may_be_alone ? rows_of(join.right, nullptr) : fail(ErrorCode::kInvalidArgument);
+    Result<Input> alone = may_be_alone ? function_input(join.right, nullptr) : fail(ErrorCode::kInvalidArgument);
     if (alone) return joined_inputs(join, std::move(left), *alone);
-    WEIR_TRY(Input rows, rows_of(join.right, &left, join.kind == JoinKind::kLeft));
+    WEIR_TRY(Input rows, function_input(join.right, &left, join.kind == JoinKind::kLeft));
     if (join.condition == nullptr) return rows;
     WEIR_TRY(const std::vector<ExpressionPtr> conditions, Binder(text_, rows.scope, "ON").conditions(*join.condition));
     const columnar::Value* const known = conditions.size() == 1 ? conditions[0]->literal() : nullptr;
-    const bool is_always = known != nullptr && (keeps_first_plan() || (!known->is_null() && std::get<bool>(known->is)));
+    const bool is_always = known != nullptr && (is_planner_v1() || (!known->is_null() && std::get<bool>(known->is)));
     if (join.kind == JoinKind::kLeft && !is_always)
-      return text_.refuse(join.condition->at, SqlState::kFeatureNotSupported, "here ON takes true only",
-                          "write the condition into WHERE");
+      return text_.error_at(join.condition->at, SqlState::kFeatureNotSupported, "here ON takes true only",
+                            "write the condition into WHERE");
     WEIR_CHECK(check_plan(text_, join.at, *rows.query.plan, conditions));
     rows.query.plan = filtered(rows.query.plan, conditions);
     return rows;
@@ -144,9 +144,9 @@ Result<QueryPlanner::Input> QueryPlanner::joined_inputs(const Join& join, Input 
   const std::vector<std::string_view> known = left.scope.relations();
   for (const std::string_view relation : right.scope.relations()) {
     if (std::ranges::find(known, relation) == known.end()) continue;
-    return text_.refuse(join.right.at, SqlState::kDuplicateAlias,
-                        fmt::format("table name \"{}\" specified more than once", relation),
-                        fmt::format("give one of them another name: {} AS other", relation));
+    return text_.error_at(join.right.at, SqlState::kDuplicateAlias,
+                          fmt::format("table name \"{}\" specified more than once", relation),
+                          fmt::format("give one of them another name: {} AS other", relation));
   }
   Input both;
   WEIR_CHECK(join_on(join, left, right, both));
@@ -168,7 +168,7 @@ Result<QueryPlanner::Input> QueryPlanner::joined_inputs(const Join& join, Input 
   };
   both.query.has_ambiguous_null_key =
       left.query.has_ambiguous_null_key || right.query.has_ambiguous_null_key ||
-      (join.kind == JoinKind::kFull && !keeps_first_plan() && may_be_null(left) && may_be_null(right));
+      (join.kind == JoinKind::kFull && !is_planner_v1() && may_be_null(left) && may_be_null(right));
   if (left.query.is_keyed && (join.kind == JoinKind::kInner || join.kind == JoinKind::kLeft) && is_found_by_key(right, false)) {
     return both;
   }
@@ -189,11 +189,11 @@ Result<void> QueryPlanner::join_on(const Join& join, Input& left, const Input& r
   std::vector<ExpressionPtr> conditions;
   WEIR_CHECK(merge_columns(join, left, right, both, conditions));
   if (join.condition != nullptr) {
-    Stage stage(*this, outer_, false, "ON");
-    WEIR_TRY(conditions, Binder(text_, both.scope, "ON", nullptr, &stage).conditions(*join.condition));
-    if (!stage.is_empty())
-      return text_.refuse(join.condition->at, SqlState::kFeatureNotSupported, "a query cannot stand in ON",
-                          "write the condition into WHERE");
+    ClausePlanner clause_planner(*this, outer_, false, "ON");
+    WEIR_TRY(conditions, Binder(text_, both.scope, "ON", nullptr, &clause_planner).conditions(*join.condition));
+    if (!clause_planner.is_empty())
+      return text_.error_at(join.condition->at, SqlState::kFeatureNotSupported, "a query cannot stand in ON",
+                            "write the condition into WHERE");
   }
   WEIR_CHECK(check_plan(text_, join.at, *pairs, conditions));
   if (join.kind == JoinKind::kInner) {
@@ -207,24 +207,24 @@ Result<void> QueryPlanner::join_on(const Join& join, Input& left, const Input& r
     for (size_t i = 0; i < before; ++i) exchanged.push_back(column_of(*other->schema, after + i));
     for (size_t i = 0; i < after; ++i) exchanged.push_back(column_of(*other->schema, i));
     for (ExpressionPtr& condition : conditions) condition = condition->substitute(exchanged);
-    OnParts parts = parts_of(conditions, *right.query.plan, *left.query.plan);
-    const PlanPtr made = parts.rest.empty()
-                             ? joined(right.query.plan, left.query.plan, std::move(parts.keys), true, false)
-                             : left_join_by_rest(right.query.plan, left.query.plan, std::move(parts), fresh_name("pair"));
-    both.query.plan = turned(made, after);
+    JoinConditions parts = split_join_conditions(conditions, *right.query.plan, *left.query.plan);
+    const PlanPtr result = parts.residual.empty()
+                               ? joined(right.query.plan, left.query.plan, std::move(parts.keys), true, false)
+                               : left_join_with_residual(right.query.plan, left.query.plan, std::move(parts), fresh_name("pair"));
+    both.query.plan = with_sides_swapped(result, after);
     both.scope.schema = both.query.plan->schema;
     return {};
   }
-  OnParts parts = parts_of(conditions, *left.query.plan, *right.query.plan);
+  JoinConditions parts = split_join_conditions(conditions, *left.query.plan, *right.query.plan);
   const bool is_full = join.kind == JoinKind::kFull;
-  if (!parts.rest.empty() && is_full) {
-    return text_.refuse(join.condition->at, SqlState::kFeatureNotSupported,
-                        "FULL JOIN is only supported with merge-joinable or hash-joinable join conditions",
-                        "compare columns of both sides with =");
+  if (!parts.residual.empty() && is_full) {
+    return text_.error_at(join.condition->at, SqlState::kFeatureNotSupported,
+                          "FULL JOIN is only supported with merge-joinable or hash-joinable join conditions",
+                          "compare columns of both sides with =");
   }
-  both.query.plan = parts.rest.empty()
+  both.query.plan = parts.residual.empty()
                         ? joined(left.query.plan, right.query.plan, std::move(parts.keys), true, is_full)
-                        : left_join_by_rest(left.query.plan, right.query.plan, std::move(parts), fresh_name("pair"));
+                        : left_join_with_residual(left.query.plan, right.query.plan, std::move(parts), fresh_name("pair"));
   both.scope.schema = both.query.plan->schema;
   return {};
 }
@@ -232,29 +232,29 @@ Result<void> QueryPlanner::join_on(const Join& join, Input& left, const Input& r
 // USING and NATURAL: columns of one name are equal, and are one column from then on.
 Result<void> QueryPlanner::merge_columns(const Join& join, const Input& left, const Input& right, Input& both,
                                          std::vector<ExpressionPtr>& conditions) const {
-  std::vector<Word> names = join.equal;
+  std::vector<Identifier> names = join.using_columns;
   if (join.is_natural) {
     for (const ScopeColumn& column : left.scope.columns) {
-      const auto is_same = [&](const ScopeColumn& other) { return other.is_shown && other.name == column.name; };
-      if (column.is_shown && std::ranges::any_of(right.scope.columns, is_same)) names.push_back({column.name, join.at});
+      const auto is_same = [&](const ScopeColumn& other) { return other.is_visible && other.name == column.name; };
+      if (column.is_visible && std::ranges::any_of(right.scope.columns, is_same)) names.push_back({column.name, join.at});
     }
   }
   if (names.empty()) return {};
   if (join.kind == JoinKind::kFull)
-    return text_.refuse(join.at, SqlState::kFeatureNotSupported, "FULL JOIN takes ON",
-                        "write ON a.column = b.column, and coalesce(a.column, b.column)");
+    return text_.error_at(join.at, SqlState::kFeatureNotSupported, "FULL JOIN takes ON",
+                          "write ON a.column = b.column, and coalesce(a.column, b.column)");
   std::vector<ScopeColumn> merged;
-  for (const Word& name : names) {
-    Term term;
-    term.kind = Term::Kind::kName;
-    term.at = name.at;
-    term.words.push_back(name);
-    WEIR_TRY(const size_t a, Binder(text_, left.scope, "USING").column(term));
-    WEIR_TRY(const size_t b, Binder(text_, right.scope, "USING").column(term));
+  for (const Identifier& name : names) {
+    Expr expr;
+    expr.kind = Expr::Kind::kName;
+    expr.at = name.at;
+    expr.words.push_back(name);
+    WEIR_TRY(const size_t a, Binder(text_, left.scope, "USING").column(expr));
+    WEIR_TRY(const size_t b, Binder(text_, right.scope, "USING").column(expr));
     const size_t other = left.query.plan->schema->fields.size() + b;
     Result<ExpressionPtr> equal =
         columnar::make_call("=", {column_of(*both.scope.schema, a), column_of(*both.scope.schema, other)});
-    if (!equal) return text_.refuse(name.at, equal.error());
+    if (!equal) return text_.error_at(name.at, equal.error());
     conditions.push_back(std::move(*equal));
     for (ScopeColumn& column : both.scope.columns) {
       if (column.column == a || column.column == other) column.needs_relation = true;

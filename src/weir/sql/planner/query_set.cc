@@ -7,9 +7,9 @@
 #include "weir/base/assert.h"
 #include "weir/columnar/functions/function.h"
 #include "weir/sql/pg_catalog/session_functions.h"
+#include "weir/sql/planner/clause_planner.h"
 #include "weir/sql/planner/columns.h"
-#include "weir/sql/planner/query.h"
-#include "weir/sql/planner/stage.h"
+#include "weir/sql/planner/query_planner.h"
 
 namespace weir::sql {
 
@@ -18,7 +18,7 @@ namespace {
 using columnar::Type;
 using columnar::TypeKind;
 
-std::string_view word_of(SetOperation operation) {
+std::string_view keyword_of(SetOperation operation) {
   return operation == SetOperation::kUnion ? "UNION" : operation == SetOperation::kExcept ? "EXCEPT" : "INTERSECT";
 }
 
@@ -34,7 +34,7 @@ PlanPtr distinct(PlanPtr plan) {
 }
 
 // The rows of `left` that `right` has too, or has not: both counted together by all of their columns.
-PlanPtr compared(const PlanPtr& left, const PlanPtr& right, bool is_wanted_in_both) {
+PlanPtr intersect_or_except(const PlanPtr& left, const PlanPtr& right, bool is_wanted_in_both) {
   const auto marked = [](const PlanPtr& plan, bool is_right) {
     std::vector<ExpressionPtr> columns = columns_of(*plan->schema);
     columns.push_back(columnar::make_literal({{TypeKind::kBoolean}, is_right}));
@@ -42,18 +42,18 @@ PlanPtr compared(const PlanPtr& left, const PlanPtr& right, bool is_wanted_in_bo
     names.emplace_back("?right?");
     return mapped(plan, std::move(columns), std::move(names));
   };
-  const PlanPtr all = united({marked(left, false), marked(right, true)});
+  const PlanPtr all = union_all({marked(left, false), marked(right, true)});
   const size_t count = left->schema->fields.size();
   const ExpressionPtr is_right = column_of(*all->schema, count);
   const auto any = [&](ExpressionPtr of) {
-    Result<columnar::Aggregate> made = columnar::make_aggregate("bool_or", std::move(of), false, nullptr);
-    WEIR_ASSERT(made.has_value());
-    return std::move(*made);
+    Result<columnar::Aggregate> result = columnar::make_aggregate("bool_or", std::move(of), false, nullptr);
+    WEIR_ASSERT(result.has_value());
+    return std::move(*result);
   };
   const auto call = [](std::string_view name, std::vector<ExpressionPtr> arguments) {
-    Result<ExpressionPtr> made = columnar::make_call(name, std::move(arguments));
-    WEIR_ASSERT(made.has_value(), made.error().message());
-    return std::move(*made);
+    Result<ExpressionPtr> result = columnar::make_call(name, std::move(arguments));
+    WEIR_ASSERT(result.has_value(), result.error().message());
+    return std::move(*result);
   };
   std::vector<ExpressionPtr> keys = columns_of(*all->schema);
   keys.resize(count);
@@ -72,51 +72,51 @@ PlanPtr compared(const PlanPtr& left, const PlanPtr& right, bool is_wanted_in_bo
 }  // namespace
 
 // The shown columns and those carried, each part's as the types that all have in common.
-Result<Query> QueryPlanner::put_together(const Select& query) {
+Result<Query> QueryPlanner::plan_set_operation(const Select& query) {
   std::vector<Query> parts;
   for (const SetPart& part : query.parts) {
-    WEIR_TRY(Query planned, plan_select(*part.query, Place::kWithin));
-    if (!parts.empty() && planned.shown != parts[0].shown) {
-      return text_.refuse(part.query->at, SqlState::kSyntaxError,
-                          fmt::format("each {} query must have the same number of columns", word_of(part.operation)),
-                          fmt::format("this one has {}, the first one {}", planned.shown, parts[0].shown));
+    WEIR_TRY(Query planned, plan_select(*part.query, QueryRole::kNested));
+    if (!parts.empty() && planned.visible != parts[0].visible) {
+      return text_.error_at(part.query->at, SqlState::kSyntaxError,
+                            fmt::format("each {} query must have the same number of columns", keyword_of(part.operation)),
+                            fmt::format("this one has {}, the first one {}", planned.visible, parts[0].visible));
     }
     parts.push_back(std::move(planned));
   }
-  const size_t carried = parts[0].carried;
+  const size_t outer_columns = parts[0].outer_columns;
   const auto is_untyped = [](const Query& part, size_t column) {
     return column < part.is_untyped.size() && part.is_untyped[column];
   };
   std::vector<Type> types;
-  for (size_t column = 0; column < parts[0].shown; ++column) {
+  for (size_t column = 0; column < parts[0].visible; ++column) {
     std::vector<ExpressionPtr> values;
     for (const Query& part : parts) {
       if (!is_untyped(part, column)) values.push_back(column_of(*part.plan->schema, column));
     }
     if (values.empty()) values.push_back(column_of(*parts[0].plan->schema, column));
     const Result<Type> common = columnar::common_type("UNION", values);
-    if (!common) return text_.refuse(query.parts[1].at, common.error());
+    if (!common) return text_.error_at(query.parts[1].at, common.error());
     types.push_back(*common);
   }
   for (size_t i = 0; i < parts.size(); ++i) {  // NULL and 'text' become what the others are
     if (std::ranges::find(parts[i].is_untyped, true) == parts[i].is_untyped.end()) continue;
     wanted_ = &types;
-    WEIR_TRY(parts[i], plan_select(*query.parts[i].query, Place::kWithin));
+    WEIR_TRY(parts[i], plan_select(*query.parts[i].query, QueryRole::kNested));
   }
   const std::vector<std::string> names = names_of(*parts[0].plan->schema);
   const auto aligned = [&](const Query& part) -> Result<PlanPtr> {
     std::vector<ExpressionPtr> columns;
-    std::vector<std::string> shown(names.begin(), names.begin() + static_cast<ptrdiff_t>(types.size()));
+    std::vector<std::string> visible(names.begin(), names.begin() + static_cast<ptrdiff_t>(types.size()));
     for (size_t i = 0; i < types.size(); ++i) {
       WEIR_TRY(ExpressionPtr column, columnar::make_cast(column_of(*part.plan->schema, i), types[i], true));
       columns.push_back(std::move(column));
     }
-    const size_t first = part.plan->schema->fields.size() - carried;
-    for (size_t i = 0; i < carried; ++i) {
+    const size_t first = part.plan->schema->fields.size() - outer_columns;
+    for (size_t i = 0; i < outer_columns; ++i) {
       columns.push_back(column_of(*part.plan->schema, first + i));
-      shown.push_back(fmt::format("?outer {}?", i));
+      visible.push_back(fmt::format("?outer {}?", i));
     }
-    return mapped(part.plan, std::move(columns), std::move(shown));
+    return mapped(part.plan, std::move(columns), std::move(visible));
   };
   WEIR_TRY(PlanPtr all, aligned(parts[0]));
   for (size_t i = 1; i < parts.size(); ++i) {
@@ -124,62 +124,62 @@ Result<Query> QueryPlanner::put_together(const Select& query) {
     WEIR_TRY(PlanPtr next, aligned(parts[i]));
     if (part.operation == SetOperation::kUnion) {
       // Parts that only follow one another are one step, however many.
-      const bool goes_on = all->kind == PlanNode::Kind::kUnion;
-      std::vector<PlanPtr> inputs = goes_on ? all->inputs : std::vector{all};
+      const bool extends_union = all->kind == PlanNode::Kind::kUnion;
+      std::vector<PlanPtr> inputs = extends_union ? all->inputs : std::vector{all};
       inputs.push_back(std::move(next));
-      all = united(std::move(inputs));
+      all = union_all(std::move(inputs));
       const bool is_last =
           i + 1 == parts.size() || query.parts[i + 1].operation != SetOperation::kUnion || query.parts[i + 1].is_all;
       if (!part.is_all && is_last) all = distinct(std::move(all));
     } else if (part.is_all) {
-      return text_.refuse(part.at, SqlState::kFeatureNotSupported,
-                          fmt::format("{} ALL is not there yet", word_of(part.operation)), "leave ALL out");
+      return text_.error_at(part.at, SqlState::kFeatureNotSupported,
+                            fmt::format("{} ALL is not there yet", keyword_of(part.operation)), "leave ALL out");
     } else {
-      all = compared(all, next, part.operation == SetOperation::kIntersect);
+      all = intersect_or_except(all, next, part.operation == SetOperation::kIntersect);
     }
   }
-  Query made{.plan = std::move(all), .shown = types.size(), .carried = carried, .names = parts[0].names};
+  Query result{.plan = std::move(all), .visible = types.size(), .outer_columns = outer_columns, .names = parts[0].names};
   if (parts.size() == 1) {
-    made.order = {};
-    made.is_single = parts[0].is_single;
+    result.order = {};
+    result.is_single_row = parts[0].is_single_row;
   }
-  return made;
+  return result;
 }
 
 // VALUES: each column as an array, then a row for each element.
-Result<Query> QueryPlanner::rows_given(const Select& query) {
-  const Scope nothing = Scope::nothing();
+Result<Query> QueryPlanner::plan_values(const Select& query) {
+  const Scope no_columns = Scope::empty();
   const size_t count = query.rows.front().size();
   std::vector<ExpressionPtr> arrays;
   std::vector<std::string> names;
   std::vector<std::pair<size_t, Type>> array_columns;
   for (size_t column = 0; column < count; ++column) {
     std::vector<ExpressionPtr> values;
-    for (const std::vector<TermPtr>& row : query.rows) {
-      Stage stage(*this, nullptr, false, "VALUES");  // for casts and functions of the catalog
-      WEIR_TRY(ExpressionPtr value, Binder(text_, nothing, "VALUES", nullptr, &stage).value(*row[column]));
-      if (!stage.is_empty())
-        return text_.refuse(row[column]->at, SqlState::kFeatureNotSupported, "a query cannot stand in VALUES",
-                            "write SELECT ... UNION SELECT ...");
+    for (const std::vector<ExprPtr>& row : query.rows) {
+      ClausePlanner clause_planner(*this, nullptr, false, "VALUES");  // for casts and functions of the catalog
+      WEIR_TRY(ExpressionPtr value, Binder(text_, no_columns, "VALUES", nullptr, &clause_planner).value(*row[column]));
+      if (!clause_planner.is_empty())
+        return text_.error_at(row[column]->at, SqlState::kFeatureNotSupported, "a query cannot stand in VALUES",
+                              "write SELECT ... UNION SELECT ...");
       values.push_back(std::move(value));
     }
     // An array cannot hold arrays: it holds their text, which is cast back for each row.
     const auto is_array = [](const ExpressionPtr& value) { return value->type().kind == TypeKind::kArray; };
     if (std::ranges::any_of(values, is_array)) {
       const Result<Type> type = columnar::common_type("VALUES", values);
-      if (!type) return text_.refuse(query.rows.front()[column]->at, type.error());
+      if (!type) return text_.error_at(query.rows.front()[column]->at, type.error());
       array_columns.emplace_back(column, *type);
       for (ExpressionPtr& value : values) {
         WEIR_TRY(value, columnar::make_cast(std::move(value), {TypeKind::kText}));
       }
     }
     Result<ExpressionPtr> array = columnar::make_call("array", std::move(values));
-    if (!array) return text_.refuse(query.rows.front()[column]->at, array.error());
+    if (!array) return text_.error_at(query.rows.front()[column]->at, array.error());
     arrays.push_back(std::move(*array));
     names.push_back(fmt::format("column{}", column + 1));
   }
   const PlanPtr one = leaf(PlanNode::Kind::kView, "", std::make_shared<const columnar::Schema>());
-  Input input{.query = {.plan = expanded(one, std::move(arrays), names, false, false), .shown = count}, .scope = {}};
+  Input input{.query = {.plan = unnested(one, std::move(arrays), names, false, false), .visible = count}, .scope = {}};
   if (!array_columns.empty()) {
     std::vector<ExpressionPtr> columns = columns_of(*input.query.plan->schema);
     for (const auto& [column, type] : array_columns) {
@@ -194,56 +194,57 @@ Result<Query> QueryPlanner::rows_given(const Select& query) {
 }
 
 // ORDER BY behind several queries takes the columns that they give.
-Result<Query> QueryPlanner::ordered_set(const Select& query, Place place, Query made) {
-  WEIR_CHECK(check_order(query, place));
+Result<Query> QueryPlanner::order_set_result(const Select& query, QueryRole role, Query result) {
+  WEIR_CHECK(check_order(query, role));
   for (const OrderItem& by : query.order) {
-    const Term& term = *by.value;
-    size_t column = made.shown;
-    if (term.kind == Term::Kind::kNumber) {
-      const std::string& written = term.words[0].text;
+    const Expr& expr = *by.value;
+    size_t column = result.visible;
+    if (expr.kind == Expr::Kind::kNumber) {
+      const std::string& written = expr.words[0].text;
       std::from_chars(written.data(), written.data() + written.size(), column);
-      if (--column >= made.shown) {
-        return text_.refuse(term.at, SqlState::kInvalidColumnReference,
-                            fmt::format("ORDER BY position {} is not in select list", written),
-                            fmt::format("it has {}", made.shown));
+      if (--column >= result.visible) {
+        return text_.error_at(expr.at, SqlState::kInvalidColumnReference,
+                              fmt::format("ORDER BY position {} is not in select list", written),
+                              fmt::format("it has {}", result.visible));
       }
-    } else if (term.kind == Term::Kind::kName && term.words.size() == 1) {
-      column = static_cast<size_t>(std::ranges::find(made.names, term.words[0].text) - made.names.begin());
-      if (column >= made.shown) {
-        return text_.refuse(term.at, SqlState::kUndefinedColumn, fmt::format("column \"{}\" does not exist", term.words[0].text),
-                            hint_of_names(term.words[0].text, {made.names.begin(), made.names.end()}));
+    } else if (expr.kind == Expr::Kind::kName && expr.words.size() == 1) {
+      column = static_cast<size_t>(std::ranges::find(result.names, expr.words[0].text) - result.names.begin());
+      if (column >= result.visible) {
+        return text_.error_at(expr.at, SqlState::kUndefinedColumn,
+                              fmt::format("column \"{}\" does not exist", expr.words[0].text),
+                              suggest_names(expr.words[0].text, {result.names.begin(), result.names.end()}));
       }
     }
-    if (column >= made.shown) {
-      return text_.refuse(term.at, SqlState::kFeatureNotSupported, "here ORDER BY takes names and numbers of columns",
-                          "for more, write SELECT * FROM (... UNION ...) ORDER BY ...");
+    if (column >= result.visible) {
+      return text_.error_at(expr.at, SqlState::kFeatureNotSupported, "here ORDER BY takes names and numbers of columns",
+                            "for more, write SELECT * FROM (... UNION ...) ORDER BY ...");
     }
-    made.order.push_back({column, {by.is_descending, by.has_nulls_first.value_or(by.is_descending)}});
+    result.order.push_back({column, {by.is_descending, by.has_nulls_first.value_or(by.is_descending)}});
   }
-  if (place == Place::kQuestion) return made;
+  if (role == QueryRole::kAdHoc) return result;
   WEIR_TRY(const Limits wanted, limits(query));
-  if (wanted.limit || wanted.offset > 0) made.plan = first_rows(made, wanted);
-  return made;
+  if (wanted.limit || wanted.offset > 0) result.plan = first_rows(result, wanted);
+  return result;
 }
 
 // LIMIT and OFFSET: whole numbers that read no column. NULL is none.
 Result<QueryPlanner::Limits> QueryPlanner::limits(const Select& query) const {
-  const auto count_of = [&](const TermPtr& term, std::string_view clause) -> Result<std::optional<uint64_t>> {
-    if (term == nullptr) return std::nullopt;
-    const Scope nothing = Scope::nothing();
-    WEIR_TRY(const ExpressionPtr bound, Binder(text_, nothing, clause).value(*term));
+  const auto count_of = [&](const ExprPtr& expr, std::string_view clause) -> Result<std::optional<uint64_t>> {
+    if (expr == nullptr) return std::nullopt;
+    const Scope no_columns = Scope::empty();
+    WEIR_TRY(const ExpressionPtr bound, Binder(text_, no_columns, clause).value(*expr));
     const Result<ExpressionPtr> whole = columnar::make_cast(bound, {TypeKind::kBigint});
     if (!whole && whole.error().sql_state() == SqlState::kCannotCoerce) {
-      return text_.refuse(term->at, SqlState::kDatatypeMismatch,
-                          fmt::format("argument of {} must be type bigint, not type {}", clause, name_of(bound->type())));
+      return text_.error_at(expr->at, SqlState::kDatatypeMismatch,
+                            fmt::format("argument of {} must be type bigint, not type {}", clause, name_of(bound->type())));
     }
     const Result<columnar::Value> value = whole ? columnar::constant(**whole) : fail(whole.error());
-    if (!value) return text_.refuse(term->at, value.error());
+    if (!value) return text_.error_at(expr->at, value.error());
     if (value->is_null()) return std::nullopt;
     const int64_t count = std::get<int64_t>(value->is);
     if (count < 0)
-      return text_.refuse(
-          term->at, clause == "LIMIT" ? SqlState::kInvalidRowCountInLimitClause : SqlState::kInvalidRowCountInResultOffsetClause,
+      return text_.error_at(
+          expr->at, clause == "LIMIT" ? SqlState::kInvalidRowCountInLimitClause : SqlState::kInvalidRowCountInResultOffsetClause,
           fmt::format("{} must not be negative", clause));
     return static_cast<uint64_t>(count);
   };
@@ -258,10 +259,10 @@ Result<QueryPlanner::Limits> QueryPlanner::limits(const Select& query) const {
 PlanPtr QueryPlanner::first_rows(const Query& query, const Limits& limits) const {
   const columnar::Schema& schema = *query.plan->schema;
   std::vector<ExpressionPtr> each;
-  for (size_t i = schema.fields.size() - query.carried; i < schema.fields.size(); ++i) each.push_back(column_of(schema, i));
+  for (size_t i = schema.fields.size() - query.outer_columns; i < schema.fields.size(); ++i) each.push_back(column_of(schema, i));
   std::vector<columnar::SortKey> order;
   for (const ResultOrder& by : query.order) order.push_back({column_of(schema, by.column), by.order});
-  return first_ranked(query.plan, std::move(each), std::move(order), limits.offset, limits.limit);
+  return top_n(query.plan, std::move(each), std::move(order), limits.offset, limits.limit);
 }
 
 }  // namespace weir::sql

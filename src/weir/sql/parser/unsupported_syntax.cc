@@ -1,4 +1,4 @@
-#include "weir/sql/parser/refusals.h"
+#include "weir/sql/parser/unsupported_syntax.h"
 
 namespace weir::sql {
 
@@ -8,7 +8,7 @@ constexpr std::string_view kSourceHint = "write CREATE SOURCE name (column type,
 constexpr std::string_view kClockHint =
     "a view changes with its records only; for a time that goes on take the column of event time";
 
-constexpr Refusal kStatements[] = {
+constexpr UnsupportedSyntax kStatements[] = {
     {"table", "TABLE name is not there", "write SELECT * FROM name"},
     {"truncate", "TRUNCATE is not there", "write DELETE FROM name"},
     {"copy", "COPY is not there", "write INSERT INTO name VALUES (...), (...), or weir produce TOPIC < FILE"},
@@ -24,7 +24,7 @@ constexpr Refusal kStatements[] = {
 };
 
 // Behind CREATE.
-constexpr Refusal kCreations[] = {
+constexpr UnsupportedSyntax kCreations[] = {
     {"stream", "CREATE STREAM is ksqlDB's", kSourceHint, SqlState::kSyntaxError},
     {"index", "indexes are not there yet", "GROUP BY a column to look it up at once"},
     {"topic", "topics are not made with SQL", "weir topic create NAME", SqlState::kSyntaxError},
@@ -34,7 +34,7 @@ constexpr Refusal kCreations[] = {
     {"database", "there are no databases", "one name is enough"},
 };
 
-constexpr Refusal kClauses[] = {
+constexpr UnsupportedSyntax kClauses[] = {
     {"emit", "EMIT is ksqlDB's and Flink's", "leave it out: a view always shows its changes", SqlState::kSyntaxError},
     {"window tumbling", "WINDOW is ksqlDB's", "write FROM TUMBLE(relation, time_column, INTERVAL '1 hour') GROUP BY window_start",
      SqlState::kSyntaxError},
@@ -53,7 +53,7 @@ constexpr Refusal kClauses[] = {
      SqlState::kSyntaxError},
 };
 
-constexpr Refusal kExpressions[] = {
+constexpr UnsupportedSyntax kExpressions[] = {
     {"row (", "there are no rows as values", "name the columns one by one"},
     {"current_timestamp", "a view cannot ask the clock", kClockHint},
     {"current_date", "a view cannot ask the clock", kClockHint},
@@ -77,18 +77,18 @@ bool begins_with(std::span<const Token> tokens, std::string_view words) {
   return true;
 }
 
-const Refusal* find(std::span<const Refusal> table, std::span<const Token> tokens) {
-  for (const Refusal& refusal : table) {
-    if (begins_with(tokens, refusal.words)) return &refusal;
+const UnsupportedSyntax* find(std::span<const UnsupportedSyntax> table, std::span<const Token> tokens) {
+  for (const UnsupportedSyntax& entry : table) {
+    if (begins_with(tokens, entry.words)) return &entry;
   }
   return nullptr;
 }
 
 }  // namespace
 
-const Refusal* refusal_of_statement(std::span<const Token> tokens) { return find(kStatements, tokens); }
-const Refusal* refusal_of_kind(std::span<const Token> tokens) { return find(kCreations, tokens); }
-const Refusal* refusal_of_clause(std::span<const Token> tokens) { return find(kClauses, tokens); }
-const Refusal* refusal_in_expression(std::span<const Token> tokens) { return find(kExpressions, tokens); }
+const UnsupportedSyntax* unsupported_statement(std::span<const Token> tokens) { return find(kStatements, tokens); }
+const UnsupportedSyntax* unsupported_object_kind(std::span<const Token> tokens) { return find(kCreations, tokens); }
+const UnsupportedSyntax* unsupported_clause(std::span<const Token> tokens) { return find(kClauses, tokens); }
+const UnsupportedSyntax* unsupported_expression(std::span<const Token> tokens) { return find(kExpressions, tokens); }
 
 }  // namespace weir::sql

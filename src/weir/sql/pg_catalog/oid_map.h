@@ -33,7 +33,7 @@ std::span<const SystemRole> system_roles();
 struct SystemSchema {
   int64_t oid;
   std::string_view name;
-  bool is_searched;  // its relations may be named without it
+  bool is_in_search_path;  // its relations may be named without it
 };
 std::span<const SystemSchema> system_schemas();
 const SystemSchema* system_schema(std::string_view name);  // null: there is none
@@ -44,10 +44,10 @@ struct Attribute {
   int64_t type;  // its oid
   int32_t modifier;
   bool is_nullable;
-  std::string_view otherwise = {};  // DEFAULT; empty: NULL
+  std::string_view default_text = {};  // DEFAULT; empty: NULL
 };
 
-struct ListedRelation {
+struct RelationEntry {
   int64_t oid;
   const SystemSchema* schema;
   std::string name;
@@ -63,23 +63,23 @@ struct ListedRelation {
   bool is_view() const { return kind == 'v'; }
 };
 
-class Directory {
+class OidMap {
  public:
-  explicit Directory(const Catalog& catalog);
-  Directory(const Directory&) = delete;  // names point into it
+  explicit OidMap(const Catalog& catalog);
+  OidMap(const OidMap&) = delete;  // names point into it
 
   // Who asks.
   const std::string& user() const { return user_; }
   const SessionContext* session() const { return session_.get(); }  // null for stored objects
   // The session's value, else the server's. None: there is no such setting.
   std::optional<std::string> setting(std::string_view name) const;
-  std::span<const ListedRelation> relations() const { return relations_; }  // by oid
-  const ListedRelation* relation(int64_t oid) const;                        // null: there is none
-  const ListedRelation* relation(std::string_view schema, std::string_view name) const;
+  std::span<const RelationEntry> relations() const { return relations_; }  // by oid
+  const RelationEntry* relation(int64_t oid) const;                        // null: there is none
+  const RelationEntry* relation(std::string_view schema, std::string_view name) const;
   // The index of the PRIMARY KEY with this number.
-  const ListedRelation* primary_key(int64_t constraint) const;
+  const RelationEntry* primary_key(int64_t constraint) const;
   // Where its name alone finds it.
-  const ListedRelation* searched(std::string_view name) const;
+  const RelationEntry* find_in_search_path(std::string_view name) const;
 
  private:
   using Name = std::pair<std::string_view, std::string_view>;  // the schema, the relation; as relations_ holds them
@@ -88,7 +88,7 @@ class Directory {
 
   std::string user_;
   std::shared_ptr<const SessionContext> session_;
-  std::vector<ListedRelation> relations_;
+  std::vector<RelationEntry> relations_;
   std::map<Name, size_t> by_name_;
 };
 

@@ -25,17 +25,17 @@ struct Query {
   PlanPtr plan;
   std::vector<size_t> key;  // columns that tell its rows apart; empty: all of them, or there is one row
   bool is_keyed = false;    // false: rows come twice, or GROUP BY has columns that SELECT does not show
-  size_t shown = 0;
+  size_t visible = 0;
   std::vector<ResultOrder> order = {};
-  size_t carried = 0;                   // how many of the queries around it
-  bool is_single = false;               // an aggregate over all rows: there is exactly one
+  size_t outer_columns = 0;             // how many of the queries around it
+  bool is_single_row = false;           // an aggregate over all rows: there is exactly one
   std::vector<std::string> names = {};  // of the shown columns as SELECT gives them; those of the plan are unique
   std::vector<bool> is_untyped = {};    // of the shown columns: a literal that can still be anything
   bool has_ambiguous_null_key = false;  // a FULL JOIN may give two rows whose key columns are all NULL
 };
 
 // Columns of the query around, as a query within looks at them.
-struct Outer {
+struct OuterReferences {
   struct Column {
     std::string relation;
     std::string name;
@@ -53,21 +53,21 @@ class QueryPlanner {
   // Of a view: it has no order.
   Result<Query> plan(const Select& query);
   // What is asked once: order, LIMIT and OFFSET are for the reader.
-  struct Ordered {
+  struct AdHocQuery {
     Query query;
     streams::LogPart part;  // of the topic that it reads, if it does
     std::optional<uint64_t> limit;
     uint64_t offset = 0;
   };
-  Result<Ordered> plan_ordered(const SelectStatement& question);
+  Result<AdHocQuery> plan_ad_hoc(const SelectStatement& statement);
   // The objects that the queries so far name, each once.
   const std::vector<std::string>& reads() const { return reads_; }
 
   // For Stage. A query within a term of `around`; the columns of it that it looks at are added to `outer`.
-  Result<Query> plan_within(const Select& query, Binder& around, Outer& outer);
+  Result<Query> plan_subquery(const Select& query, Binder& around, OuterReferences& outer);
   const SourceText& text() const { return text_; }
   const Catalog& catalog() const { return catalog_; }
-  bool keeps_first_plan() const { return catalog_.planner_version() == 1; }
+  bool is_planner_v1() const { return catalog_.planner_version() == 1; }
   // A name for a column that nobody typed, each time another.
   std::string fresh_name(std::string_view what);
 
@@ -78,7 +78,7 @@ class QueryPlanner {
   };
   struct Item {
     std::string name;
-    const Term* term = nullptr;  // null: column `column` of the input, from *
+    const Expr* expr = nullptr;  // null: column `column` of the input, from *
     size_t column = 0;
     Span at;
     std::optional<size_t> key = {};  // of GROUP BY, when that names the item
@@ -86,7 +86,7 @@ class QueryPlanner {
   // What SELECT computes: the items that are shown, then hidden ones.
   struct Items {
     std::vector<Item> all;
-    size_t shown = 0;
+    size_t visible = 0;
     std::vector<ResultOrder> order;   // places in `all`
     std::vector<size_t> distinct_on;  // likewise
   };
@@ -94,35 +94,35 @@ class QueryPlanner {
     std::optional<uint64_t> limit;
     uint64_t offset = 0;
   };
-  enum class Place : uint8_t { kWithin, kView, kQuestion };
+  enum class QueryRole : uint8_t { kNested, kView, kAdHoc };
 
   // query.cc
-  Result<Query> plan_select(const Select& query, Place place);
+  Result<Query> plan_select(const Select& query, QueryRole role);
   Result<void> plan_with(const Select& query);
-  Result<Query> plan_body(const Select& query, Place place);
-  Result<Query> plain(const Input& input, const Items& items, const std::vector<columnar::Type>* wanted);
+  Result<Query> plan_body(const Select& query, QueryRole role);
+  Result<Query> ungrouped_query(const Input& input, const Items& items, const std::vector<columnar::Type>* wanted);
   void add_domain(Input& input) const;
-  Result<Query> finished(const Select& query, Place place, Query made, const Items& items);
-  Result<void> check_order(const Select& query, Place place) const;
+  Result<Query> apply_distinct_and_limit(const Select& query, QueryRole role, Query result, const Items& items);
+  Result<void> check_order(const Select& query, QueryRole role) const;
   // query_items.cc
-  Result<Items> items(const Select& query, const Scope& scope, Place place);
-  Result<void> add_star(const Term& star, const Scope& scope, std::vector<Item>& items) const;
+  Result<Items> items(const Select& query, const Scope& scope, QueryRole role);
+  Result<void> add_star(const Expr& star, const Scope& scope, std::vector<Item>& items) const;
   Result<void> add_order(const Select& query, Items& items) const;
-  void add_log_order(const Select& query, const Scope& scope, Items& items) const;
+  void add_offset_order(const Select& query, const Scope& scope, Items& items) const;
   // query_group.cc
   Result<Query> grouped_query(const Select& query, const Input& input, Items items);
-  Result<void> add_keys(const Select& query, const Scope& scope, Items& items, Grouping& grouping, Surroundings& around);
+  Result<void> add_keys(const Select& query, const Scope& scope, Items& items, Grouping& grouping, BindContext& around);
   PlanPtr with_empty_groups(PlanPtr group, const Grouping& grouping) const;
   // query_set.cc
-  Result<Query> put_together(const Select& query);
-  Result<Query> rows_given(const Select& query);
-  Result<Query> ordered_set(const Select& query, Place place, Query made);
+  Result<Query> plan_set_operation(const Select& query);
+  Result<Query> plan_values(const Select& query);
+  Result<Query> order_set_result(const Select& query, QueryRole role, Query result);
   Result<Limits> limits(const Select& query) const;
   PlanPtr first_rows(const Query& query, const Limits& limits) const;
   // query_input.cc
   Result<Input> input(const Relation& from);
-  Result<Input> named(const Word& name);
-  Result<Input> rows_of(const Relation& from, const Input* before, bool keeps_empty = false);
+  Result<Input> named_input(const Identifier& name);
+  Result<Input> function_input(const Relation& from, const Input* before, bool keeps_empty = false);
   Result<void> add_windows(const Relation& from, Input& input) const;
   Result<void> rename(const Relation& from, Input& input) const;
   // query_join.cc
@@ -134,11 +134,11 @@ class QueryPlanner {
 
   const SourceText& text_;
   const Catalog& catalog_;
-  Ordered ordered_;
+  AdHocQuery ad_hoc_;
   std::vector<std::string> reads_;
   std::vector<std::pair<std::string_view, Input>> with_;  // queries that WITH names, the nearest last
   const std::vector<columnar::Type>* wanted_ = nullptr;   // of the query that is planned next: what its untyped columns become
-  Outer* outer_ = nullptr;                                // of the query that is planned; null: it may look at nothing around it
+  OuterReferences* outer_ = nullptr;                      // of the query that is planned; null: it may look at nothing around it
   bool is_view_ = false;                                  // what is planned lasts
   size_t names_ = 0;
   size_t nesting_ = 0;  // queries in terms of one another
@@ -153,7 +153,7 @@ Result<int64_t> bind_duration(const SourceText& text, Span at, const columnar::V
 
 // `name`, or with a number where `taken` has it already.
 std::string unique_name(const std::string& name, std::set<std::string>& taken);
-bool has_aggregate(const Term& term);
+bool has_aggregate(const Expr& expr);
 std::vector<size_t> first_columns(size_t count);
 
 }  // namespace weir::sql

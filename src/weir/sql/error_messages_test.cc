@@ -26,7 +26,7 @@ CREATE ALERT full_cart AS SELECT user_id, items FROM carts WHERE items > 100 NOT
 
 struct Mistake {
   std::string_view text;
-  std::string_view sentence;
+  std::string_view summary;
   std::string_view hint;
 };
 
@@ -279,7 +279,7 @@ std::string error_of(std::string_view text) {
 }
 
 // The message for a text with a mark.
-std::string expected_message(std::string_view marked, std::string_view sentence, std::string_view hint) {
+std::string expected_message(std::string_view marked, std::string_view summary, std::string_view hint) {
   constexpr std::string_view kMark = "»";
   const size_t at = marked.find(kMark);
   std::string text(marked);
@@ -288,7 +288,7 @@ std::string expected_message(std::string_view marked, std::string_view sentence,
   const size_t end = std::min(text.find('\n', at), text.size());
   const size_t line = 1 + static_cast<size_t>(std::count(text.begin(), text.begin() + static_cast<ptrdiff_t>(begin), '\n'));
   const std::string label = fmt::format("line {}: ", line);
-  return fmt::format("{}\n{}{}\n{:{}}^{}{}", sentence, label, text.substr(begin, end - begin), "", label.size() + at - begin,
+  return fmt::format("{}\n{}{}\n{:{}}^{}{}", summary, label, text.substr(begin, end - begin), "", label.size() + at - begin,
                      hint.empty() ? "" : " ", hint);
 }
 
@@ -301,7 +301,7 @@ std::string unmarked(std::string_view marked) {
 // Property: the sentence, the place and the hint of each row above. Fails when a mistake is noticed later, or a hint is lost.
 TEST(SqlMistakes, are_shown_where_they_are) {
   for (const Mistake& mistake : kMistakes) {
-    EXPECT_EQ(error_of(unmarked(mistake.text)), expected_message(mistake.text, mistake.sentence, mistake.hint));
+    EXPECT_EQ(error_of(unmarked(mistake.text)), expected_message(mistake.text, mistake.summary, mistake.hint));
   }
 }
 
@@ -317,7 +317,7 @@ TEST(SqlMistakes, have_fields) {
     const SqlDetail* const detail = prepared.error().sql_detail();
     ASSERT_NE(detail, nullptr);
     EXPECT_NE(code_of(prepared.error().sql_state()), "XX000");
-    EXPECT_EQ(detail->summary, mistake.sentence);
+    EXPECT_EQ(detail->summary, mistake.summary);
     EXPECT_EQ(detail->hint, mistake.hint);
     EXPECT_EQ(detail->position, mistake.text.find("»") + 1);
   }

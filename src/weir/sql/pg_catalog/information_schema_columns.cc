@@ -2,7 +2,7 @@
 
 namespace weir::sql {
 
-const std::string_view kStandardTables = R"(
+const std::string_view kInformationSchemaTables = R"(
 sql_features=13391 feature_id:character_data? feature_name:character_data? sub_feature_id:character_data?
   sub_feature_name:character_data? is_supported:yes_or_no? is_verified_by:character_data? comments:character_data?
 sql_implementation_info=13396 implementation_info_id:character_data? implementation_info_name:character_data?
@@ -12,7 +12,7 @@ sql_parts=13401 feature_id:character_data? feature_name:character_data? is_suppo
 sql_sizing=13406 sizing_id:cardinal_number? sizing_name:character_data? supported_value:cardinal_number? comments:character_data?
 )";
 
-const std::string_view kStandardViews = R"(
+const std::string_view kInformationSchemaViews = R"(
 _pg_foreign_data_wrappers=13507 oid:oid fdwowner:oid fdwoptions:text[] foreign_data_wrapper_catalog foreign_data_wrapper_name
   authorization_identifier foreign_data_wrapper_language:character_data
 _pg_foreign_servers=13519 oid:oid srvoptions:text[] foreign_server_catalog foreign_server_name foreign_data_wrapper_catalog

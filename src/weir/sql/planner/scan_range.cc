@@ -1,4 +1,4 @@
-#include "weir/sql/planner/log_part.h"
+#include "weir/sql/planner/scan_range.h"
 
 #include <algorithm>
 #include <optional>
@@ -9,14 +9,14 @@ namespace {
 
 using columnar::TypeKind;
 
-bool is_column(const Term& term, std::string_view name) {
-  return term.kind == Term::Kind::kName && term.words.back().text == name;
+bool is_column(const Expr& expr, std::string_view name) {
+  return expr.kind == Expr::Kind::kName && expr.words.back().text == name;
 }
 
 // Nothing when it reads a column, or is of another type.
-std::optional<int64_t> constant_of(const SourceText& text, const Term& term, TypeKind wanted) {
-  const Scope nothing = Scope::nothing();
-  const Result<ExpressionPtr> bound = Binder(text, nothing, "WHERE").value(term);
+std::optional<int64_t> constant_of(const SourceText& text, const Expr& expr, TypeKind wanted) {
+  const Scope no_columns = Scope::empty();
+  const Result<ExpressionPtr> bound = Binder(text, no_columns, "WHERE").value(expr);
   if (!bound || (*bound)->parameter() != nullptr) return std::nullopt;
   // A fraction would be rounded, and 10.5 to beyond itself.
   const TypeKind is = (*bound)->type().kind;
@@ -30,7 +30,7 @@ std::optional<int64_t> constant_of(const SourceText& text, const Term& term, Typ
 void raise(std::optional<int64_t>& bound, int64_t to) { bound = std::max(bound.value_or(to), to); }
 
 // `column` is at least `value`, or more.
-void begin_at(const SourceText& text, const Term& column, const Term& value, streams::LogPart& part) {
+void begin_at(const SourceText& text, const Expr& column, const Expr& value, streams::LogPart& part) {
   if (is_column(column, "_offset")) {
     if (const std::optional<int64_t> offset = constant_of(text, value, TypeKind::kBigint))
       raise(part.offset, std::max<int64_t>(*offset, 0));
@@ -42,7 +42,7 @@ void begin_at(const SourceText& text, const Term& column, const Term& value, str
 }
 
 // `column` is below `value`, or perhaps the same. Times have no such end: a later record may be an older one.
-void end_at(const SourceText& text, const Term& column, const Term& value, bool is_included, streams::LogPart& part) {
+void end_at(const SourceText& text, const Expr& column, const Expr& value, bool is_included, streams::LogPart& part) {
   if (!is_column(column, "_offset")) return;
   const std::optional<int64_t> offset = constant_of(text, value, TypeKind::kBigint);
   if (!offset || *offset == INT64_MAX) return;
@@ -50,25 +50,25 @@ void end_at(const SourceText& text, const Term& column, const Term& value, bool 
   part.end = std::min(part.end.value_or(end), end);
 }
 
-void add(const SourceText& text, const Term& condition, streams::LogPart& part) {
-  if (condition.kind == Term::Kind::kAnd) {
-    for (const TermPtr& one : condition.operands) add(text, *one, part);
+void add(const SourceText& text, const Expr& condition, streams::LogPart& part) {
+  if (condition.kind == Expr::Kind::kAnd) {
+    for (const ExprPtr& one : condition.operands) add(text, *one, part);
     return;
   }
-  if (condition.kind == Term::Kind::kBetween && !condition.is_negated) {
+  if (condition.kind == Expr::Kind::kBetween && !condition.is_negated) {
     end_at(text, *condition.operands[0], *condition.operands[2], true, part);
     return begin_at(text, *condition.operands[0], *condition.operands[1], part);
   }
-  if (condition.kind != Term::Kind::kInfix || condition.operands.size() != 2) return;
+  if (condition.kind != Expr::Kind::kInfix || condition.operands.size() != 2) return;
   const std::string& sign = condition.words[0].text;
-  const Term& left = *condition.operands[0];
-  const Term& right = *condition.operands[1];
+  const Expr& left = *condition.operands[0];
+  const Expr& right = *condition.operands[1];
   if (sign == ">" || sign == ">=" || sign == "=") begin_at(text, left, right, part);
   if (sign == "<" || sign == "<=" || sign == "=") begin_at(text, right, left, part);
   if (sign == "<" || sign == "<=" || sign == "=") end_at(text, left, right, sign != "<", part);
   if (sign == ">" || sign == ">=" || sign == "=") end_at(text, right, left, sign != ">", part);
   if (sign != "=") return;
-  const Term* const value = is_column(left, "_partition") ? &right : is_column(right, "_partition") ? &left : nullptr;
+  const Expr* const value = is_column(left, "_partition") ? &right : is_column(right, "_partition") ? &left : nullptr;
   if (value == nullptr) return;
   const std::optional<int64_t> index = constant_of(text, *value, TypeKind::kBigint);
   if (index) part.partition = index;
@@ -76,7 +76,7 @@ void add(const SourceText& text, const Term& condition, streams::LogPart& part) 
 
 }  // namespace
 
-streams::LogPart log_part_of(const SourceText& text, const Term& where) {
+streams::LogPart scan_range_of(const SourceText& text, const Expr& where) {
   streams::LogPart part;
   add(text, where, part);
   return part;

@@ -10,39 +10,39 @@
 #include <vector>
 
 #include "weir/sql/binder/binder.h"
-#include "weir/sql/planner/query.h"
+#include "weir/sql/planner/query_planner.h"
 
 namespace weir::sql {
 
-class Stage final : public Surroundings {
+class ClausePlanner final : public BindContext {
  public:
   // `has_windows`: window functions and functions of several rows may stand here.
-  Stage(QueryPlanner& planner, Outer* outer, bool has_windows, std::string_view place)
-      : planner_(planner), outer_(outer), has_windows_(has_windows), place_(place) {}
+  ClausePlanner(QueryPlanner& planner, OuterReferences* outer, bool has_windows, std::string_view clause)
+      : planner_(planner), outer_(outer), has_windows_(has_windows), clause_(clause) {}
 
-  Result<ExpressionPtr> nested(const Term& term, Binder& binder, bool is_condition) override;
-  Result<ExpressionPtr> over_window(const Term& term, Binder& binder) override;
-  Result<ExpressionPtr> rows_of(const Term& term, ExpressionPtr array, Binder& binder) override;
-  Result<ExpressionPtr> outer_column(const Term& name) override;
-  bool keeps_first_plan() const override { return planner_.keeps_first_plan(); }
+  Result<ExpressionPtr> bind_subquery(const Expr& expr, Binder& binder, bool is_condition) override;
+  Result<ExpressionPtr> bind_window_call(const Expr& expr, Binder& binder) override;
+  Result<ExpressionPtr> bind_set_function(const Expr& expr, ExpressionPtr array, Binder& binder) override;
+  Result<ExpressionPtr> outer_column(const Expr& name) override;
+  bool is_planner_v1() const override { return planner_.is_planner_v1(); }
   Result<ExpressionPtr> catalog_call(std::string_view name, std::vector<ExpressionPtr>& arguments) override;
   Result<ExpressionPtr> catalog_cast(const ExpressionPtr& value, std::string_view type) override;
 
   // `by`: what the columns that terms were bound to are in `plan`. Window functions run for each value of `carried`, columns of
   // it.
-  PlanPtr apply(PlanPtr plan, const std::vector<ExpressionPtr>& by, const std::vector<size_t>& carried = {});
+  PlanPtr apply(PlanPtr plan, const std::vector<ExpressionPtr>& by, const std::vector<size_t>& outer_columns = {});
   // Whether a row may become several.
   bool has_set_returning_calls() const { return !arrays_.empty(); }
-  bool is_empty() const { return queries_.empty() && windows_.empty() && arrays_.empty(); }
+  bool is_empty() const { return subqueries_.empty() && windows_.empty() && arrays_.empty(); }
 
  private:
   using Slot = std::shared_ptr<ExpressionPtr>;
 
-  struct Nested {
-    Term::Kind kind;
+  struct Subquery {
+    Expr::Kind kind;
     bool is_condition;
     Query query;
-    Outer outer;
+    OuterReferences outer;
     std::string domain;  // the leaf of its plan that stands for the columns around it
     ExpressionPtr left;  // value IN (query): both sides as one type, the right one in terms of the query
     ExpressionPtr right;
@@ -61,24 +61,24 @@ class Stage final : public Surroundings {
     Slot slot;
   };
 
-  static bool sees_the_same(const Window& a, const Window& b);
-  ExpressionPtr later(const columnar::Type& type, std::string text, Slot slot) const;
-  Result<void> bind_in(const Term& term, Binder& binder, Nested& nested) const;
+  static bool has_same_window(const Window& a, const Window& b);
+  ExpressionPtr placeholder(const columnar::Type& type, std::string text, Slot slot) const;
+  Result<void> bind_in(const Expr& expr, Binder& binder, Subquery& subquery) const;
   // stage_nested.cc
   // `outer_rows`: a plan with the first columns of `plan` and at least its rows.
-  PlanPtr attach(PlanPtr plan, const PlanPtr& outer_rows, const std::vector<ExpressionPtr>& by, Nested& nested) const;
-  PlanPtr attach_in(PlanPtr plan, Nested& nested, const std::vector<streams::JoinKey>& keys,
+  PlanPtr attach(PlanPtr plan, const PlanPtr& outer_rows, const std::vector<ExpressionPtr>& by, Subquery& subquery) const;
+  PlanPtr attach_in(PlanPtr plan, Subquery& subquery, const std::vector<streams::JoinKey>& keys,
                     const std::vector<ExpressionPtr>& by) const;
   // stage_window.cc
-  Result<void> bind_function(const Term& term, Binder& binder, Window& window) const;
-  PlanPtr rank(PlanPtr plan, const std::vector<ExpressionPtr>& by, const std::vector<size_t>& carried,
+  Result<void> bind_function(const Expr& expr, Binder& binder, Window& window) const;
+  PlanPtr rank(PlanPtr plan, const std::vector<ExpressionPtr>& by, const std::vector<size_t>& outer_columns,
                std::vector<Window*> windows);
 
   QueryPlanner& planner_;
-  Outer* outer_;
+  OuterReferences* outer_;
   bool has_windows_;
-  std::string_view place_;
-  std::vector<Nested> queries_;
+  std::string_view clause_;
+  std::vector<Subquery> subqueries_;
   std::vector<Window> windows_;
   std::vector<Rows> arrays_;
 };

@@ -1,4 +1,4 @@
-#include "weir/sql/pg_catalog/directory.h"
+#include "weir/sql/pg_catalog/oid_map.h"
 
 #include <algorithm>
 #include <set>
@@ -14,7 +14,7 @@ namespace {
 constexpr SystemSchema kSchemas[] = {
     {11, kCatalogSchema, true},
     {2200, "public", true},
-    {13207, kStandardSchema, false},
+    {13207, kInformationSchema, false},
     {16383, "topics", false},
 };
 
@@ -62,7 +62,7 @@ const SystemSchema* system_schema(std::string_view name) {
   return found == std::end(kSchemas) ? nullptr : found;
 }
 
-std::vector<Attribute> ListedRelation::attributes() const {
+std::vector<Attribute> RelationEntry::attributes() const {
   std::vector<Attribute> all;
   if (system != nullptr) {
     for (const SystemColumn& column : system->columns) {
@@ -79,30 +79,30 @@ std::vector<Attribute> ListedRelation::attributes() const {
     return all;
   }
   const bool is_topic = object->kind == ObjectKind::kSource || object->kind == ObjectKind::kTable;
-  const size_t shown = fields.size() - (is_topic ? streams::kHiddenColumns : 0);
-  for (size_t i = 0; i < fields.size(); ++i) add(i < shown ? i + 1 : shown - i - 1, fields[i]);
+  const size_t visible = fields.size() - (is_topic ? streams::kHiddenColumns : 0);
+  for (size_t i = 0; i < fields.size(); ++i) add(i < visible ? i + 1 : visible - i - 1, fields[i]);
   if (object->table == nullptr) return all;
-  for (size_t i = 0; i < shown; ++i) {
+  for (size_t i = 0; i < visible; ++i) {
     all[i].is_nullable = !object->table->required[i];
-    all[i].otherwise = object->table->otherwise[i];
+    all[i].default_text = object->table->defaults[i];
   }
   return all;
 }
 
-void Directory::add(const ObjectPtr& object, std::set<int64_t>& taken) {
+void OidMap::add(const ObjectPtr& object, std::set<int64_t>& taken) {
   const std::string& name = object->name;
   const bool is_topic = name.starts_with(kTopicsSchema);
   const bool is_table = object->kind == ObjectKind::kTable;
-  ListedRelation relation{.oid = new_oid(name, taken),
-                          .schema = system_schema(is_topic ? "topics" : "public"),
-                          .name = name.substr(is_topic ? kTopicsSchema.size() : 0),
-                          .kind = is_table ? 'r' : 'v',
-                          .object = object};
+  RelationEntry relation{.oid = new_oid(name, taken),
+                         .schema = system_schema(is_topic ? "topics" : "public"),
+                         .name = name.substr(is_topic ? kTopicsSchema.size() : 0),
+                         .kind = is_table ? 'r' : 'v',
+                         .object = object};
   const bool has_query = object->kind == ObjectKind::kView || object->kind == ObjectKind::kMaterializedView;
   if (has_query) relation.rule = new_oid(name + " AS", taken);
   relations_.push_back(relation);
   if (!is_table || object->key.empty()) return;
-  ListedRelation index = relation;
+  RelationEntry index = relation;
   index.table = relation.oid;
   index.name += "_pkey";
   index.oid = new_oid(name + " KEY", taken);
@@ -111,7 +111,7 @@ void Directory::add(const ObjectPtr& object, std::set<int64_t>& taken) {
   relations_.push_back(std::move(index));
 }
 
-std::optional<std::string> Directory::setting(std::string_view name) const {
+std::optional<std::string> OidMap::setting(std::string_view name) const {
   if (session_ != nullptr) {
     const auto own = session_->settings.find(columnar::in_small_letters(name));
     if (own != session_->settings.end()) return own->second;
@@ -120,7 +120,7 @@ std::optional<std::string> Directory::setting(std::string_view name) const {
   return known == nullptr ? std::nullopt : std::optional(std::string(known->value));
 }
 
-Directory::Directory(const Catalog& catalog) : user_(catalog.user()), session_(catalog.session()) {
+OidMap::OidMap(const Catalog& catalog) : user_(catalog.user()), session_(catalog.session()) {
   for (const SystemRelation& system : system_relations()) {
     if (system.oid == 0) continue;
     relations_.push_back({.oid = system.oid,
@@ -133,28 +133,28 @@ Directory::Directory(const Catalog& catalog) : user_(catalog.user()), session_(c
   for (const auto& [name, object] : catalog.all()) {
     if (object->plan != nullptr) add(object, taken);  // alerts and sinks cannot be read
   }
-  std::ranges::sort(relations_, {}, &ListedRelation::oid);
+  std::ranges::sort(relations_, {}, &RelationEntry::oid);
   for (size_t i = 0; i < relations_.size(); ++i) by_name_.emplace(Name(relations_[i].schema->name, relations_[i].name), i);
 }
 
-const ListedRelation* Directory::primary_key(int64_t constraint) const {
-  const auto found = std::ranges::find(relations_, constraint, &ListedRelation::constraint);
+const RelationEntry* OidMap::primary_key(int64_t constraint) const {
+  const auto found = std::ranges::find(relations_, constraint, &RelationEntry::constraint);
   return constraint == 0 || found == relations_.end() ? nullptr : &*found;
 }
 
-const ListedRelation* Directory::relation(int64_t oid) const {
-  const auto found = std::ranges::lower_bound(relations_, oid, {}, &ListedRelation::oid);
+const RelationEntry* OidMap::relation(int64_t oid) const {
+  const auto found = std::ranges::lower_bound(relations_, oid, {}, &RelationEntry::oid);
   return found == relations_.end() || found->oid != oid ? nullptr : &*found;
 }
 
-const ListedRelation* Directory::relation(std::string_view schema, std::string_view name) const {
+const RelationEntry* OidMap::relation(std::string_view schema, std::string_view name) const {
   const auto found = by_name_.find(Name(schema, name));
   return found == by_name_.end() ? nullptr : &relations_[found->second];
 }
 
-const ListedRelation* Directory::searched(std::string_view name) const {
+const RelationEntry* OidMap::find_in_search_path(std::string_view name) const {
   for (const SystemSchema& schema : kSchemas) {
-    const ListedRelation* const found = schema.is_searched ? relation(schema.name, name) : nullptr;
+    const RelationEntry* const found = schema.is_in_search_path ? relation(schema.name, name) : nullptr;
     if (found != nullptr) return found;
   }
   return nullptr;

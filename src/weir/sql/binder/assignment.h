@@ -8,10 +8,10 @@
 namespace weir::sql {
 
 // `value` as one of the column's type, for something that is written into it. Errors: it does not convert by itself.
-Result<ExpressionPtr> assigned(const SourceText& text, Span at, ExpressionPtr value, const columnar::Field& column);
+Result<ExpressionPtr> cast_for_assignment(const SourceText& text, Span at, ExpressionPtr value, const columnar::Field& column);
 
 // What DEFAULT says, `otherwise` as it was typed, for the statement in `asked`.
-Result<columnar::Value> default_value(const std::string& otherwise, const columnar::Field& column, const SourceText& asked);
+Result<columnar::Value> default_value(const std::string& default_text, const columnar::Field& column, const SourceText& inner);
 
 // Of an error with a line and a caret: its sentence.
 

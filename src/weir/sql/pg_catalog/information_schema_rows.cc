@@ -9,19 +9,19 @@ namespace {
 
 constexpr int64_t kTextBytesMax = 1 << 30;
 
-void fill_schemata(const Directory&, SystemRows& rows) {
+void fill_schemata(const OidMap&, SystemRows& rows) {
   for (const SystemSchema& schema : system_schemas()) {
     rows.add().set("catalog_name", kDatabase).set("schema_name", schema.name).set("schema_owner", kOwner);
   }
 }
 
 // The three columns that name a relation.
-SystemRows& add_named(const ListedRelation& relation, SystemRows& rows) {
+SystemRows& add_named(const RelationEntry& relation, SystemRows& rows) {
   return rows.add().set("table_catalog", kDatabase).set("table_schema", relation.schema->name).set("table_name", relation.name);
 }
 
-void fill_standard_tables(const Directory& directory, SystemRows& rows) {
-  for (const ListedRelation& relation : directory.relations()) {
+void fill_standard_tables(const OidMap& oids, SystemRows& rows) {
+  for (const RelationEntry& relation : oids.relations()) {
     if (relation.is_index()) continue;
     add_named(relation, rows).set("table_type", relation.is_view() ? "VIEW" : "BASE TABLE");
     rows.set("is_insertable_into", relation.object != nullptr && relation.kind == 'r' ? "YES" : "NO").set("is_typed", "NO");
@@ -52,14 +52,14 @@ void set_size(const Attribute& attribute, const SystemType& type, SystemRows& ro
   if (type.name == "text" || type.name == "varchar") rows.set("character_octet_length", kTextBytesMax);
 }
 
-void fill_columns(const Directory& directory, SystemRows& rows) {
-  for (const ListedRelation& relation : directory.relations()) {
+void fill_columns(const OidMap& oids, SystemRows& rows) {
+  for (const RelationEntry& relation : oids.relations()) {
     if (relation.is_index()) continue;
     for (const Attribute& attribute : relation.attributes()) {
       if (attribute.number < 1) continue;
       const SystemType& type = *system_type(attribute.type);
       add_named(relation, rows).set("column_name", attribute.name).set("ordinal_position", attribute.number);
-      if (!attribute.otherwise.empty()) rows.set("column_default", attribute.otherwise);
+      if (!attribute.default_text.empty()) rows.set("column_default", attribute.default_text);
       rows.set("is_nullable", attribute.is_nullable ? "YES" : "NO");
       rows.set("data_type", type.is_array() ? "ARRAY" : type_text(type.oid, std::nullopt));
       set_size(attribute, type, rows);
@@ -70,8 +70,8 @@ void fill_columns(const Directory& directory, SystemRows& rows) {
   }
 }
 
-void fill_standard_views(const Directory& directory, SystemRows& rows) {
-  for (const ListedRelation& relation : directory.relations()) {
+void fill_standard_views(const OidMap& oids, SystemRows& rows) {
+  for (const RelationEntry& relation : oids.relations()) {
     if (!relation.is_view()) continue;
     add_named(relation, rows).set("check_option", "NONE");
     if (relation.object != nullptr) rows.set("view_definition", definition_text(*relation.object));
@@ -82,11 +82,11 @@ void fill_standard_views(const Directory& directory, SystemRows& rows) {
   }
 }
 
-void fill_view_usage(const Directory& directory, SystemRows& rows) {
-  for (const ListedRelation& relation : directory.relations()) {
+void fill_view_usage(const OidMap& oids, SystemRows& rows) {
+  for (const RelationEntry& relation : oids.relations()) {
     if (relation.rule == 0) continue;
     for (const std::string& read : relation.object->reads) {
-      const ListedRelation* const on = directory.searched(read);
+      const RelationEntry* const on = oids.find_in_search_path(read);
       if (on == nullptr) continue;
       add_named(*on, rows)
           .set("view_catalog", kDatabase)
@@ -96,22 +96,22 @@ void fill_view_usage(const Directory& directory, SystemRows& rows) {
   }
 }
 
-void fill_privileges(const Directory& directory, SystemRows& rows) {
-  for (const ListedRelation& relation : directory.relations()) {
+void fill_privileges(const OidMap& oids, SystemRows& rows) {
+  for (const RelationEntry& relation : oids.relations()) {
     if (relation.is_index()) continue;
     add_named(relation, rows).set("grantor", kOwner).set("grantee", kOwner).set("privilege_type", "SELECT");
     rows.set("is_grantable", "YES").set("with_hierarchy", "YES");
   }
 }
 
-void fill_catalog_name(const Directory&, SystemRows& rows) { rows.add().set("catalog_name", kDatabase); }
-void fill_enabled_roles(const Directory& directory, SystemRows& rows) { rows.add().set("role_name", directory.user()); }
-void fill_character_sets(const Directory&, SystemRows& rows) {
+void fill_catalog_name(const OidMap&, SystemRows& rows) { rows.add().set("catalog_name", kDatabase); }
+void fill_enabled_roles(const OidMap& oids, SystemRows& rows) { rows.add().set("role_name", oids.user()); }
+void fill_character_sets(const OidMap&, SystemRows& rows) {
   rows.add().set("character_set_name", "UTF8").set("character_repertoire", "UCS").set("form_of_use", "UTF8");
   rows.set("default_collate_catalog", kDatabase);
 }
 
-constexpr SystemTableFiller kStandardFillers[] = {
+constexpr SystemTableFiller kInformationSchemaFillers[] = {
     {"information_schema.schemata", fill_schemata},
     {"information_schema.tables", fill_standard_tables},
     {"information_schema.columns", fill_columns},
@@ -126,6 +126,6 @@ constexpr SystemTableFiller kStandardFillers[] = {
 
 }  // namespace
 
-std::span<const SystemTableFiller> standard_tables() { return kStandardFillers; }
+std::span<const SystemTableFiller> information_schema_tables() { return kInformationSchemaFillers; }
 
 }  // namespace weir::sql

@@ -1,0 +1,269 @@
+// Terms with operators, literals and names.
+#include <algorithm>
+#include <charconv>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "weir/columnar/functions/function.h"
+#include "weir/sql/binder/binder.h"
+#include "weir/sql/planner/columns.h"
+#include "weir/sql/planner/planning_budget.h"
+
+namespace weir::sql {
+
+namespace {
+
+using columnar::TypeKind;
+using columnar::Value;
+
+// By PostgreSQL's rule: integer if it fits, then bigint, then numeric; what has more digits than that is a float8.
+Result<ExpressionPtr> number(const std::string& written) {
+  int64_t whole = 0;
+  const auto [end, problem] = std::from_chars(written.data(), written.data() + written.size(), whole);
+  if (problem == std::errc() && end == written.data() + written.size()) {
+    return columnar::make_literal({{std::in_range<int32_t>(whole) ? TypeKind::kInteger : TypeKind::kBigint}, whole});
+  }
+  const bool is_numeric = columnar::parse_numeric(written).has_value();
+  return columnar::make_cast(columnar::make_literal({{}, written}), {is_numeric ? TypeKind::kNumeric : TypeKind::kFloat8});
+}
+
+bool is_text_and_number(const std::vector<ExpressionPtr>& sides) {
+  if (sides.size() != 2) return false;
+  const TypeKind a = sides[0]->type().kind;
+  const TypeKind b = sides[1]->type().kind;
+  return (a == TypeKind::kText && is_number(b)) || (b == TypeKind::kText && is_number(a));
+}
+
+// For PlanningBudget: a name is looked up among the columns, a call among the functions. `compared`: the size of an expression
+// that is compared with the keys of a grouping.
+uint64_t binding_work(const Expr& expr, const Scope& scope, uint64_t compared) {
+  constexpr uint64_t kColumnsPerUnit = 32;
+  constexpr uint64_t kCallWork = 10;
+  if (expr.kind == Expr::Kind::kName) return 1 + scope.columns.size() / kColumnsPerUnit + compared;
+  return (expr.operands.empty() ? 1 : kCallWork) + compared;
+}
+
+}  // namespace
+
+Result<ExpressionPtr> Binder::locate_error(const Expr& expr, Span at, Result<ExpressionPtr> result) const {
+  if (result) return result;
+  // What is wrong with a literal is shown at the literal.
+  for (const ExprPtr& operand : expr.operands) {
+    const bool is_named =
+        operand->kind == Expr::Kind::kString && result.error().message().contains(fmt::format("\"{}\"", operand->words[0].text));
+    if (is_named) return text_.error_at(operand->at, result.error());
+  }
+  return text_.error_at(at, result.error());
+}
+
+Result<ExpressionPtr> Binder::call(const Expr& expr, Span at, std::string_view function,
+                                   std::vector<ExpressionPtr> arguments) const {
+  Result<ExpressionPtr> result = columnar::make_call(function, arguments);
+  if (!result && result.error().sql_state() == SqlState::kUndefinedFunction &&
+      (columnar::is_operator(function) || function == "in" || function == "nullif")) {
+    std::string_view hint = "cast one side: CAST(value AS type)";
+    if (function == "&&")
+      hint = "write AND";
+    else if (function == "||" && arguments[0]->type().kind == TypeKind::kBoolean)
+      hint = "write OR";
+    else if (is_text_and_number(arguments))
+      hint = "text stands in quotes, a number does not; or cast one side: value::text";
+    return text_.error_at(at, result.error(), hint);
+  }
+  return locate_error(expr, at, std::move(result));
+}
+
+Result<std::vector<ExpressionPtr>> Binder::bind_all(const std::vector<ExprPtr>& exprs) {
+  std::vector<ExpressionPtr> bound;
+  for (const ExprPtr& expr : exprs) {
+    WEIR_TRY(ExpressionPtr one, bind(*expr));
+    bound.push_back(std::move(one));
+  }
+  return bound;
+}
+
+Result<ExpressionPtr> Binder::bind(const Expr& expr) {
+  const size_t ungrouped_before = ungrouped_.size();
+  Result<ExpressionPtr> bound = bind_node(expr);
+  if (!bound) return bound;
+  WEIR_CHECK(check_expression(text_, expr.at, **bound, binding_work(expr, scope_, grouping_ != nullptr ? (*bound)->size() : 0)));
+  if (grouping_ == nullptr || in_aggregate_) return bound;
+  return as_key(std::move(*bound), ungrouped_before);
+}
+
+Result<ExpressionPtr> Binder::bind_node(const Expr& expr) {
+  using Kind = Expr::Kind;
+  switch (expr.kind) {
+    case Kind::kName: return name(expr);
+    case Kind::kStar:
+      return text_.error_at(expr.at, SqlState::kSyntaxError, "* stands for all columns, in SELECT only", "name a column");
+    case Kind::kNull: return columnar::make_literal({});
+    case Kind::kBoolean: return columnar::make_literal({{TypeKind::kBoolean}, expr.words[0].text == "true"});
+    case Kind::kNumber: return locate_error(expr, expr.at, number(expr.words[0].text));
+    case Kind::kString: return columnar::make_literal({{}, expr.words[0].text});
+    case Kind::kParameter: return parameter(expr);
+    case Kind::kCast: return cast(expr);
+    case Kind::kInfix: return infix(expr);
+    case Kind::kLike: return like(expr);
+    case Kind::kBetween: return between(expr);
+    case Kind::kIn: return in(expr);
+    case Kind::kCase: return case_of(expr);
+    case Kind::kCall: return function(expr);
+    case Kind::kQuantified: {
+      WEIR_TRY(std::vector<ExpressionPtr> sides, bind_all(expr.operands));
+      return locate_error(
+          expr, expr.words[0].at,
+          columnar::make_quantified(expr.words[0].text, std::move(sides[0]), std::move(sides[1]), expr.has_first));
+    }
+    case Kind::kField: return field(expr);
+    case Kind::kRow:
+      return text_.error_at(expr.at, SqlState::kFeatureNotSupported, "there are no rows as values",
+                            "name the columns one by one");
+    case Kind::kQuery:
+    case Kind::kExists:
+    case Kind::kInQuery:
+    case Kind::kArrayQuery: return subquery(expr);
+    case Kind::kPrefix:
+    case Kind::kAnd:
+    case Kind::kOr:
+    case Kind::kNot:
+    case Kind::kIs:
+    case Kind::kDistinct: break;
+  }
+  // The sign belongs to the number: -2147483648 is an integer.
+  const bool is_negative = expr.kind == Kind::kPrefix && expr.words[0].text == "-" && expr.operands[0]->kind == Kind::kNumber;
+  if (is_negative && !is_planner_v1()) return locate_error(expr, expr.at, number("-" + expr.operands[0]->words[0].text));
+  WEIR_TRY(std::vector<ExpressionPtr> operands, bind_all(expr.operands));
+  if (expr.kind == Kind::kPrefix) {
+    const std::string& sign = expr.words[0].text;
+    return call(expr, expr.words[0].at, sign == "@" ? "abs" : sign, std::move(operands));
+  }
+  const std::string_view negation = expr.is_negated ? "not " : "";
+  const std::string name = expr.kind == Kind::kAnd   ? "and"
+                           : expr.kind == Kind::kOr  ? "or"
+                           : expr.kind == Kind::kNot ? "not"
+                           : expr.kind == Kind::kIs  ? fmt::format("is {}{}", negation, expr.words[0].text)
+                                                     : fmt::format("is {}distinct from", negation);
+  return call(expr, expr.at, name, std::move(operands));
+}
+
+Result<ExpressionPtr> Binder::name(const Expr& expr) {
+  WEIR_TRY(const std::optional<size_t> found, scope_.find(text_, expr));
+  if (found) {
+    if (!in_aggregate_) ungrouped_.push_back({expr.at, *found});
+    return column_of(*scope_.schema, *found);
+  }
+  if (context_ != nullptr) {
+    WEIR_TRY(ExpressionPtr outer, context_->outer_column(expr));
+    if (outer != nullptr) return outer;
+  }
+  return scope_.missing_column(text_, expr);
+}
+
+Result<ExpressionPtr> Binder::subquery(const Expr& expr) {
+  if (!expr.operands.empty() && expr.operands[0]->kind == Expr::Kind::kRow) {
+    return text_.error_at(expr.operands[0]->at, SqlState::kFeatureNotSupported, "rows are not there yet before IN (SELECT ...)",
+                          "write EXISTS (SELECT FROM ... WHERE x = a AND y = b)");
+  }
+  if (context_ == nullptr || in_aggregate_) {
+    return text_.error_at(expr.at, SqlState::kFeatureNotSupported,
+                          fmt::format("a query cannot stand in {}", in_aggregate_ ? "an aggregate" : clause_),
+                          "make a view of it, and join");
+  }
+  return context_->bind_subquery(expr, *this, &expr == condition_ && !expr.is_negated);
+}
+
+// (information_schema._pg_expandarray(column)).n: pairs of an element and its number, of which jsonb is made.
+Result<ExpressionPtr> Binder::field(const Expr& expr) {
+  WEIR_TRY(ExpressionPtr value, bind(*expr.operands[0]));
+  const std::string& name = expr.words[0].text;
+  if (value->type().kind != TypeKind::kJsonb || (name != "x" && name != "n")) {
+    return text_.error_at(expr.at, SqlState::kFeatureNotSupported, "there are no rows as values", "name the columns one by one");
+  }
+  WEIR_TRY(ExpressionPtr part, call(expr, expr.at, "->>", {std::move(value), columnar::make_literal({{TypeKind::kText}, name})}));
+  return locate_error(expr, expr.at,
+                      columnar::make_cast(std::move(part), {name == "n" ? TypeKind::kInteger : TypeKind::kBigint}));
+}
+
+Result<ExpressionPtr> Binder::parameter(const Expr& expr) const {
+  const std::string& written = expr.words[0].text;
+  size_t number = 0;
+  std::from_chars(written.data(), written.data() + written.size(), number);
+  std::vector<columnar::Type>& types = *text_.parameters();
+  if (number < 1 || number > types.size())
+    return text_.error_at(expr.at, SqlState::kUndefinedParameter, fmt::format("there is no parameter ${}", written));
+  return columnar::make_parameter(&types[number - 1]);
+}
+
+Result<ExpressionPtr> Binder::infix(const Expr& expr) {
+  const auto is_row = [](const ExprPtr& operand) { return operand->kind == Expr::Kind::kRow; };
+  if (std::ranges::any_of(expr.operands, is_row)) return compare_rows(expr.words[0], *expr.operands[0], *expr.operands[1]);
+  const size_t ungrouped_before = ungrouped_.size();
+  WEIR_TRY(ExpressionPtr left, bind(*expr.operands[0]));
+  for (size_t i = 1; i < expr.operands.size(); ++i) {
+    WEIR_TRY(ExpressionPtr right, bind(*expr.operands[i]));
+    const Identifier& word = expr.words[i - 1];
+    // In a view it is a mistake. Programs ask with it: their parameters may be NULL.
+    const bool is_stored_object = text_.now() == 0 && text_.parameters() == nullptr;
+    const bool is_comparison = is_stored_object && (word.text == "=" || word.text == "<>");
+    if (is_comparison && (expr.operands[i]->kind == Expr::Kind::kNull || expr.operands[i - 1]->kind == Expr::Kind::kNull)) {
+      return text_.error_at(word.at, SqlState::kInvalidObjectDefinition, "a comparison with NULL is never true",
+                            word.text == "=" ? "write IS NULL" : "write IS NOT NULL");
+    }
+    std::vector<ExpressionPtr> sides{std::move(left), std::move(right)};
+    WEIR_TRY(left, call(expr, word.at, word.text, std::move(sides)));
+    WEIR_CHECK(check_expression(text_, word.at, *left, binding_work(expr, scope_, grouping_ != nullptr ? left->size() : 0)));
+    if (grouping_ != nullptr && !in_aggregate_ && i + 1 < expr.operands.size()) left = as_key(std::move(left), ungrouped_before);
+  }
+  return left;
+}
+
+Result<ExpressionPtr> Binder::like(const Expr& expr) {
+  WEIR_TRY(std::vector<ExpressionPtr> operands, bind_all(expr.operands));
+  if (expr.words[0].text == "similar") {
+    std::vector<ExpressionPtr> pattern(operands.begin() + 1, operands.end());
+    WEIR_TRY(ExpressionPtr regular, call(expr, expr.at, "similar to", std::move(pattern)));
+    return call(expr, expr.words[0].at, expr.is_negated ? "!~" : "~", {operands[0], std::move(regular)});
+  }
+  if (operands.size() > 2) {
+    std::vector<ExpressionPtr> escaped{operands[1], operands[2]};
+    WEIR_TRY(operands[1], call(expr, expr.at, "like_escape", std::move(escaped)));
+    operands.pop_back();
+  }
+  const std::string name = fmt::format("{}~~{}", expr.is_negated ? "!" : "", expr.words[0].text == "ilike" ? "*" : "");
+  return call(expr, expr.words[0].at, name, std::move(operands));
+}
+
+Result<ExpressionPtr> Binder::between(const Expr& expr) {
+  WEIR_TRY(const std::vector<ExpressionPtr> operands, bind_all(expr.operands));
+  const Span at = expr.words[0].at;
+  WEIR_TRY(ExpressionPtr low, call(expr, at, expr.is_negated ? "<" : ">=", {operands[0], operands[1]}));
+  WEIR_TRY(ExpressionPtr high, call(expr, at, expr.is_negated ? ">" : "<=", {operands[0], operands[2]}));
+  return call(expr, at, expr.is_negated ? "or" : "and", {std::move(low), std::move(high)});
+}
+
+Result<ExpressionPtr> Binder::in(const Expr& expr) {
+  if (expr.operands[0]->kind == Expr::Kind::kRow) return in_rows(expr);
+  WEIR_TRY(std::vector<ExpressionPtr> operands, bind_all(expr.operands));
+  WEIR_TRY(ExpressionPtr found, call(expr, expr.words[0].at, "in", std::move(operands)));
+  if (!expr.is_negated) return found;
+  return call(expr, expr.words[0].at, "not", {std::move(found)});
+}
+
+// CASE x WHEN y is CASE WHEN x = y.
+Result<ExpressionPtr> Binder::case_of(const Expr& expr) {
+  WEIR_TRY(const std::vector<ExpressionPtr> operands, bind_all(expr.operands));
+  std::vector<columnar::CaseBranch> branches;
+  size_t at = expr.has_first ? 1 : 0;
+  for (; at + 1 < operands.size(); at += 2) {
+    ExpressionPtr condition = operands[at];
+    if (expr.has_first) {
+      WEIR_TRY(condition, call(expr, expr.operands[at]->at, "=", {operands[0], condition}));
+    }
+    branches.push_back({std::move(condition), operands[at + 1]});
+  }
+  return locate_error(expr, expr.at, columnar::make_case(std::move(branches), expr.has_last ? operands.back() : nullptr));
+}
+
+}  // namespace weir::sql

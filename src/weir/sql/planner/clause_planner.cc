@@ -1,0 +1,156 @@
+#include "weir/sql/planner/clause_planner.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "weir/sql/pg_catalog/catalog_functions.h"
+#include "weir/sql/planner/columns.h"
+
+namespace weir::sql {
+
+using columnar::TypeKind;
+
+namespace {
+
+bool has_set_returning_call(const ExprPtr& expr) {
+  if (expr->kind == Expr::Kind::kCall && returns_set(expr->words[0].text)) return true;
+  return std::ranges::any_of(expr->operands, has_set_returning_call);
+}
+
+}  // namespace
+
+ExpressionPtr ClausePlanner::placeholder(const columnar::Type& type, std::string text, Slot slot) const {
+  return columnar::make_later(type, std::move(text), std::move(slot));
+}
+
+Result<ExpressionPtr> ClausePlanner::outer_column(const Expr& name) {
+  if (outer_ == nullptr) return nullptr;
+  Result<ExpressionPtr> found = outer_->around->bind_operand(name);
+  if (!found) return nullptr;
+  if ((*found)->literal() != nullptr) return found;  // of a query further out, which is in its first pass
+  if (outer_->domain != nullptr) return nullptr;     // in the second pass, the scope has the columns that may be used
+  const std::string relation = name.words.size() > 1 ? name.words[name.words.size() - 2].text : "";
+  const std::string& column = name.words.back().text;
+  const auto is_same = [&](const OuterReferences::Column& one) { return one.relation == relation && one.name == column; };
+  const columnar::Type type = (*found)->type();
+  if (std::ranges::none_of(outer_->columns, is_same)) outer_->columns.push_back({relation, column, std::move(*found)});
+  // The query is planned again once all of them are known: until then any value will do.
+  return columnar::make_literal({type, {}});
+}
+
+Result<ExpressionPtr> ClausePlanner::catalog_call(std::string_view name, std::vector<ExpressionPtr>& arguments) {
+  return call_catalog(planner_.catalog(), name, arguments);
+}
+Result<ExpressionPtr> ClausePlanner::catalog_cast(const ExpressionPtr& value, std::string_view type) {
+  return cast_by_catalog(planner_.catalog(), value, type);
+}
+
+Result<ExpressionPtr> ClausePlanner::bind_subquery(const Expr& expr, Binder& binder, bool is_condition) {
+  constexpr size_t kNestedMax = 100;  // in one clause
+  const SourceText& text = planner_.text();
+  if (subqueries_.size() >= kNestedMax)
+    return text.error_at(expr.at, SqlState::kStatementTooComplex,
+                         fmt::format("there are more than {} queries in {}", kNestedMax, clause_));
+  Subquery subquery{.kind = expr.kind, .is_condition = is_condition, .slot = std::make_shared<ExpressionPtr>()};
+  WEIR_TRY(subquery.query, planner_.plan_subquery(*expr.query, binder, subquery.outer));
+  if (subquery.outer.domain != nullptr) subquery.domain = subquery.outer.domain->name;
+  if (expr.kind != Expr::Kind::kExists && subquery.query.visible != 1) {
+    return text.error_at(expr.at, SqlState::kSyntaxError, "subquery must return only one column",
+                         fmt::format("it has {}", subquery.query.visible));
+  }
+  // EXISTS (SELECT FROM ...) has no column.
+  const columnar::Type column = subquery.query.visible == 0 ? columnar::Type{} : subquery.query.plan->schema->fields[0].type;
+  subquery.type = {TypeKind::kBoolean};
+  if (expr.kind == Expr::Kind::kQuery) subquery.type = column;
+  if (expr.kind == Expr::Kind::kArrayQuery) {
+    if (column.kind == TypeKind::kArray)
+      return text.error_at(expr.at, SqlState::kFeatureNotSupported, "arrays have one dimension", "take jsonb for lists of lists");
+    subquery.type = columnar::array_of(column.kind);
+  }
+  if (expr.kind == Expr::Kind::kInQuery) WEIR_CHECK(bind_in(expr, binder, subquery));
+  ExpressionPtr value = placeholder(subquery.type, fmt::format("query {}", planner_.fresh_name("value")), subquery.slot);
+  subqueries_.push_back(std::move(subquery));
+  if (!expr.is_negated) return value;
+  return columnar::make_call("not", {std::move(value)});
+}
+
+// Both sides as = takes them.
+Result<void> ClausePlanner::bind_in(const Expr& expr, Binder& binder, Subquery& subquery) const {
+  const size_t later_steps = windows_.size() + arrays_.size();
+  WEIR_TRY(ExpressionPtr value, binder.bind_operand(*expr.operands[0]));
+  if (windows_.size() + arrays_.size() != later_steps) {  // they are computed after the subqueries
+    return planner_.text().error_at(expr.operands[0]->at, SqlState::kFeatureNotSupported,
+                                    "window functions and set-returning functions are not supported before IN (SELECT ...)",
+                                    "compute the value in a subquery in FROM");
+  }
+  const columnar::Schema& schema = *subquery.query.plan->schema;
+  if (value->type().kind == TypeKind::kUnknown) {
+    WEIR_TRY(value, columnar::make_cast(std::move(value), columnar::plain(schema.fields[0].type)));
+  }
+  const auto as_left = columnar::make_column(0, value->type(), "the value");
+  const Result<ExpressionPtr> equal = columnar::make_call("=", {as_left, column_of(schema, 0)});
+  if (!equal) return planner_.text().error_at(expr.words.empty() ? expr.at : expr.words[0].at, equal.error());
+  const std::span<const ExpressionPtr> sides = (*equal)->operands();
+  subquery.left = sides[0]->substitute({std::move(value)});
+  subquery.right = sides[1];
+  return {};
+}
+
+Result<ExpressionPtr> ClausePlanner::bind_set_function(const Expr& expr, ExpressionPtr array, Binder&) {
+  if (!has_windows_) {
+    return planner_.text().error_at(expr.words[0].at, SqlState::kFeatureNotSupported,
+                                    fmt::format("{} gives several rows, which cannot be in {}", expr.words[0].text, clause_),
+                                    "put it behind FROM");
+  }
+  if (std::ranges::any_of(expr.operands, has_set_returning_call)) {
+    return planner_.text().error_at(expr.words[0].at, SqlState::kFeatureNotSupported,
+                                    "nested set-returning functions are not supported", "move the inner function to FROM");
+  }
+  if (array->type().kind != TypeKind::kArray) return array;
+  const columnar::Type element = element_of(array->type());
+  std::string text = fmt::format("each {}", array->text());
+  Rows rows{std::move(array), std::make_shared<ExpressionPtr>()};
+  ExpressionPtr value = placeholder(element, std::move(text), rows.slot);
+  arrays_.push_back(std::move(rows));
+  return value;
+}
+
+bool ClausePlanner::has_same_window(const Window& a, const Window& b) {
+  const auto same_key = [](const columnar::SortKey& x, const columnar::SortKey& y) {
+    return x.order == y.order && x.value->text() == y.value->text();
+  };
+  const auto same_text = [](const ExpressionPtr& x, const ExpressionPtr& y) { return x->text() == y->text(); };
+  return std::ranges::equal(a.partition, b.partition, same_text) && std::ranges::equal(a.order, b.order, same_key);
+}
+
+PlanPtr ClausePlanner::apply(PlanPtr plan, const std::vector<ExpressionPtr>& by, const std::vector<size_t>& outer_columns) {
+  // Version 1 takes the outer values of a correlated subquery from the plan with the earlier subqueries, which doubles it each
+  // time.
+  const bool is_version_1 = planner_.catalog().planner_version() < 2;
+  const PlanPtr input = plan;
+  for (Subquery& subquery : subqueries_) plan = attach(plan, is_version_1 ? plan : input, by, subquery);
+  std::vector<Window*> open;
+  for (Window& window : windows_) open.push_back(&window);
+  while (!open.empty()) {  // one step for all that look at the same rows in the same order
+    const Window& first = *open[0];
+    std::vector<Window*> same;
+    std::vector<Window*> others;
+    for (Window* const window : open) (has_same_window(first, *window) ? same : others).push_back(window);
+    plan = rank(std::move(plan), by, outer_columns, std::move(same));
+    open = std::move(others);
+  }
+  if (arrays_.empty()) return plan;
+  std::vector<ExpressionPtr> arrays;
+  std::vector<std::string> names;
+  for (const Rows& rows : arrays_) {
+    arrays.push_back(rows.array->substitute(by));
+    names.push_back(planner_.fresh_name("element"));
+  }
+  const size_t before = plan->schema->fields.size();
+  plan = unnested(std::move(plan), std::move(arrays), std::move(names), false, false);
+  for (size_t i = 0; i < arrays_.size(); ++i) *arrays_[i].slot = column_of(*plan->schema, before + i);
+  return plan;
+}
+
+}  // namespace weir::sql

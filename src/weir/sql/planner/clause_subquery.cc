@@ -1,0 +1,158 @@
+// The result of a query within a term, beside the rows that it is for.
+//
+// A query that looks at columns around it is asked for all their values at once: its plan reads them as one more relation, the
+// domain, and gives them back with each row. Then its result is joined to the rows by those columns.
+#include "weir/base/assert.h"
+#include "weir/sql/planner/clause_planner.h"
+#include "weir/sql/planner/columns.h"
+
+namespace weir::sql {
+
+namespace {
+
+using columnar::Aggregate;
+using columnar::TypeKind;
+using streams::JoinKey;
+
+// `plan` with `by` in place of the leaf `name`.
+PlanPtr with_leaf(const PlanPtr& plan, const std::string& name, const PlanPtr& by) {
+  if (plan->inputs.empty()) return plan->name == name ? by : plan;
+  auto node = std::make_shared<PlanNode>(*plan);
+  for (PlanPtr& input : node->inputs) input = with_leaf(input, name, by);
+  return node;
+}
+
+ExpressionPtr must_succeed(Result<ExpressionPtr> result) {
+  WEIR_ASSERT(result.has_value(), result.error().message());
+  return std::move(*result);
+}
+ExpressionPtr boolean_literal(bool is) { return columnar::make_literal({{TypeKind::kBoolean}, is}); }
+
+Aggregate count_of(ExpressionPtr value) {
+  Result<Aggregate> count = columnar::make_aggregate("count", std::move(value), false, nullptr);
+  WEIR_ASSERT(count.has_value(), count.error().message());
+  return std::move(*count);
+}
+
+Aggregate array_of_values(const Query& query) {
+  const columnar::Schema& schema = *query.plan->schema;
+  std::vector<columnar::SortKey> order;
+  for (const ResultOrder& by : query.order) order.push_back({column_of(schema, by.column), by.order});
+  ExpressionPtr value = column_of(schema, 0);
+  // An array cannot hold arrays, but it can hold their text.
+  if (value->type().kind == TypeKind::kArray) value = must_succeed(columnar::make_cast(std::move(value), {TypeKind::kText}));
+  Result<Aggregate> all = columnar::make_collection(std::move(value), std::move(order), false, nullptr);
+  WEIR_ASSERT(all.has_value(), all.error().message());
+  return std::move(*all);
+}
+
+// The columns of the queries around, which are the last ones.
+std::vector<ExpressionPtr> outer_columns_of(const Query& query) {
+  const columnar::Schema& schema = *query.plan->schema;
+  std::vector<ExpressionPtr> columns;
+  for (size_t i = schema.fields.size() - query.outer_columns; i < schema.fields.size(); ++i)
+    columns.push_back(column_of(schema, i));
+  return columns;
+}
+
+}  // namespace
+
+PlanPtr ClausePlanner::attach(PlanPtr plan, const PlanPtr& outer_rows, const std::vector<ExpressionPtr>& by,
+                              Subquery& subquery) const {
+  Query& query = subquery.query;
+  std::vector<ExpressionPtr> around;
+  for (const OuterReferences::Column& column : subquery.outer.columns) around.push_back(column.value->substitute(by));
+  if (!subquery.domain.empty()) {
+    std::vector<std::string> names;
+    for (const columnar::Field& field : subquery.outer.domain->schema->fields) names.push_back(field.name);
+    query.plan = with_leaf(query.plan, subquery.domain, grouped(outer_rows, around, {}, std::move(names)));
+  }
+  // The results have the carried columns first.
+  std::vector<JoinKey> keys;
+  const std::vector<ExpressionPtr> outer_columns = outer_columns_of(query);
+  for (size_t i = 0; i < around.size(); ++i) {
+    keys.push_back({.left = around[i],
+                    .right = columnar::make_column(i, outer_columns[i]->type(), outer_columns[i]->text()),
+                    .is_null_a_value = true});
+  }
+  if (subquery.kind == Expr::Kind::kInQuery) return attach_in(std::move(plan), subquery, keys, by);
+
+  if (subquery.kind == Expr::Kind::kQuery && query.is_single_row) {
+    const size_t first = query.plan->schema->fields.size() - outer_columns.size();
+    for (size_t i = 0; i < outer_columns.size(); ++i) keys[i].right = column_of(*query.plan->schema, first + i);
+    const size_t value = plan->schema->fields.size();
+    plan = joined(plan, query.plan, std::move(keys), true, false);
+    *subquery.slot = column_of(*plan->schema, value);
+    return plan;
+  }
+  const auto names_for = [&](std::string_view what) {
+    std::vector<std::string> names;
+    for (size_t i = 0; i < outer_columns.size(); ++i) names.push_back(planner_.fresh_name("outer"));
+    names.push_back(planner_.fresh_name(what));
+    return names;
+  };
+  const size_t before = plan->schema->fields.size();
+  const bool is_count = subquery.kind == Expr::Kind::kExists;
+  const PlanPtr result =
+      grouped(query.plan, outer_columns, {is_count ? count_of(nullptr) : array_of_values(query)}, names_for("found"));
+  plan = joined(plan, result, keys, true, false);
+  const ExpressionPtr found = column_of(*plan->schema, before + outer_columns.size());
+  if (is_count) {
+    const ExpressionPtr none = columnar::make_literal({{TypeKind::kBigint}, int64_t{0}});
+    *subquery.slot = must_succeed(columnar::make_call(">", {must_succeed(columnar::make_call("coalesce", {found, none})), none}));
+  } else if (subquery.kind == Expr::Kind::kArrayQuery) {
+    const ExpressionPtr empty = columnar::make_literal({subquery.type, std::string()});
+    *subquery.slot = must_succeed(columnar::make_call("coalesce", {found, empty}));
+  } else {
+    *subquery.slot = must_succeed(columnar::make_call("only", {found}));
+    if (subquery.type.kind == TypeKind::kArray) *subquery.slot = must_succeed(columnar::make_cast(*subquery.slot, subquery.type));
+  }
+  return plan;
+}
+
+// value IN (query) is NULL where it might be true: for a NULL, or when the query gave one.
+PlanPtr ClausePlanner::attach_in(PlanPtr plan, Subquery& subquery, const std::vector<JoinKey>& keys,
+                                 const std::vector<ExpressionPtr>& by) const {
+  const Query& query = subquery.query;
+  const ExpressionPtr value = subquery.left->substitute(by);
+  std::vector<ExpressionPtr> each = outer_columns_of(query);
+  std::vector<std::string> names;
+  for (size_t i = 0; i < each.size(); ++i) names.push_back(planner_.fresh_name("outer"));
+  std::vector<std::string> more_names = names;
+  const size_t outer_columns = each.size();
+  const std::vector<ExpressionPtr> around = each;
+  each.push_back(subquery.right);
+  names.push_back(planner_.fresh_name("found"));
+  const PlanPtr values = grouped(query.plan, std::move(each), {}, std::move(names));
+  std::vector<JoinKey> value_keys = keys;
+  value_keys.push_back({.left = value, .right = column_of(*values->schema, outer_columns)});
+  const size_t before = plan->schema->fields.size();
+  plan = joined(plan, values, std::move(value_keys), !subquery.is_condition, false);
+  if (subquery.is_condition) {  // rows without a partner are not wanted
+    *subquery.slot = boolean_literal(true);
+    return plan;
+  }
+  const ExpressionPtr is_found =
+      must_succeed(columnar::make_call("is not null", {column_of(*plan->schema, before + outer_columns)}));
+  more_names.push_back(planner_.fresh_name("rows"));
+  more_names.push_back(planner_.fresh_name("values"));
+  for (size_t i = 0; i < outer_columns; ++i) more_names[i] = planner_.fresh_name("outer");
+  const PlanPtr counts = grouped(query.plan, around, {count_of(nullptr), count_of(subquery.right)}, std::move(more_names));
+  const size_t between = plan->schema->fields.size();
+  plan = joined(plan, counts, keys, true, false);
+  const ExpressionPtr none = columnar::make_literal({{TypeKind::kBigint}, int64_t{0}});
+  const ExpressionPtr rows =
+      must_succeed(columnar::make_call("coalesce", {column_of(*plan->schema, between + outer_columns), none}));
+  const ExpressionPtr known =
+      must_succeed(columnar::make_call("coalesce", {column_of(*plan->schema, between + outer_columns + 1), none}));
+  const ExpressionPtr is_open = must_succeed(columnar::make_call(
+      "or", {must_succeed(columnar::make_call("is null", {value})), must_succeed(columnar::make_call("<", {known, rows}))}));
+  *subquery.slot =
+      must_succeed(columnar::make_case({{is_found, boolean_literal(true)},
+                                        {must_succeed(columnar::make_call("=", {rows, none})), boolean_literal(false)},
+                                        {is_open, columnar::make_literal({{TypeKind::kBoolean}, {}})}},
+                                       boolean_literal(false)));
+  return plan;
+}
+
+}  // namespace weir::sql

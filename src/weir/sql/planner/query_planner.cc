@@ -1,0 +1,290 @@
+#include "weir/sql/planner/query_planner.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "weir/sql/pg_catalog/catalog_functions.h"
+#include "weir/sql/planner/clause_planner.h"
+#include "weir/sql/planner/columns.h"
+#include "weir/sql/planner/planning_budget.h"
+#include "weir/sql/planner/scan_range.h"
+
+namespace weir::sql {
+
+namespace {
+
+// Where SELECT shows the columns of `key`: all of them, or nothing.
+std::optional<std::vector<size_t>> visible_key(const std::vector<size_t>& key, std::span<const ExpressionPtr> columns) {
+  std::vector<size_t> visible;
+  for (const size_t column : key) {
+    const auto found = std::ranges::find_if(columns, [&](const ExpressionPtr& one) { return as_column(*one) == column; });
+    if (found == columns.end()) return std::nullopt;
+    visible.push_back(static_cast<size_t>(found - columns.begin()));
+  }
+  return visible;
+}
+
+}  // namespace
+
+std::vector<size_t> first_columns(size_t count) {
+  std::vector<size_t> columns(count);
+  for (size_t i = 0; i < count; ++i) columns[i] = i;
+  return columns;
+}
+
+std::string unique_name(const std::string& name, std::set<std::string>& taken) {
+  std::string unique = name;
+  for (size_t i = 2; !taken.insert(unique).second; ++i) unique = fmt::format("{}_{}", name, i);
+  return unique;
+}
+
+std::string QueryPlanner::fresh_name(std::string_view what) { return fmt::format("{} {}", what, ++names_); }
+
+Result<Query> QueryPlanner::plan(const Select& query) {
+  is_view_ = true;
+  WEIR_TRY(Query planned, plan_select(query, QueryRole::kView));
+  WEIR_TRY(planned.plan, checked_simplified(text_, query.at, planned.plan));
+  return planned;
+}
+
+Result<QueryPlanner::AdHocQuery> QueryPlanner::plan_ad_hoc(const SelectStatement& statement) {
+  ad_hoc_ = {};
+  WEIR_TRY(ad_hoc_.query, plan_select(statement.query, QueryRole::kAdHoc));
+  WEIR_TRY(ad_hoc_.query.plan, with_oids_as_names(catalog_, std::move(ad_hoc_.query.plan), ad_hoc_.query.visible));
+  WEIR_TRY(ad_hoc_.query.plan, checked_simplified(text_, statement.query.at, ad_hoc_.query.plan));
+  WEIR_TRY(const Limits wanted, limits(statement.query));
+  ad_hoc_.limit = wanted.limit;
+  ad_hoc_.offset = wanted.offset;
+  return std::move(ad_hoc_);
+}
+
+Result<Query> QueryPlanner::plan_subquery(const Select& query, Binder& around, OuterReferences& outer) {
+  constexpr size_t kNestingMax = 10;  // each level is planned twice when it looks at columns around it
+  if (nesting_ == kNestingMax) {
+    return text_.error_at(query.at, SqlState::kStatementTooComplex,
+                          fmt::format("queries as values are nested more than {} deep", kNestingMax),
+                          "make a view of the inner one");
+  }
+  outer.around = &around;
+  OuterReferences* const before = std::exchange(outer_, &outer);
+  ++nesting_;
+  Result<Query> planned = plan_select(query, QueryRole::kNested);
+  if (planned && !outer.columns.empty()) {
+    columnar::Schema values;
+    for (const OuterReferences::Column& column : outer.columns)
+      values.fields.push_back({fresh_name("outer"), column.value->type()});
+    outer.domain =
+        leaf(PlanNode::Kind::kView, fresh_name("the rows around"), std::make_shared<const columnar::Schema>(std::move(values)));
+    planned = plan_select(query, QueryRole::kNested);
+  }
+  --nesting_;
+  outer_ = before;
+  return planned;
+}
+
+Result<void> QueryPlanner::plan_with(const Select& query) {
+  constexpr size_t kNamedMax = 100;
+  const size_t before = with_.size();
+  if (query.with.size() > kNamedMax)
+    return text_.error_at(query.at, SqlState::kStatementTooComplex, fmt::format("WITH names more than {} queries", kNamedMax),
+                          "make views of them");
+  OuterReferences* const outer = std::exchange(outer_, nullptr);
+  Result<void> done;
+  for (const NamedQuery& named : query.with) {
+    const std::string& name = named.name.text;
+    const auto is_same = [&](const auto& other) { return other.first == name; };
+    if (std::any_of(with_.begin() + static_cast<ptrdiff_t>(before), with_.end(), is_same)) {
+      done = text_.error_at(named.name.at, SqlState::kDuplicateAlias, fmt::format("WITH names \"{}\" twice", name));
+      break;
+    }
+    Result<Query> planned = plan_select(*named.query, QueryRole::kNested);
+    if (!planned) {
+      done = fail(planned.error());
+      break;
+    }
+    Input input{.query = std::move(*planned), .scope = {}};
+    input.scope = Scope::of(name, input.query.plan->schema, input.query.visible);
+    Relation columns;
+    columns.name = named.name;
+    for (const Identifier& column : named.column_names) columns.column_names.push_back(column);
+    done = rename(columns, input);
+    if (!done) break;
+    with_.emplace_back(name, std::move(input));
+  }
+  outer_ = outer;
+  return done;
+}
+
+Result<Query> QueryPlanner::plan_select(const Select& query, QueryRole role) {
+  const size_t before = with_.size();
+  Result<Query> planned = fail(ErrorCode::kInvalidArgument);
+  const std::vector<columnar::Type>* const wanted = is_planner_v1() ? nullptr : std::exchange(wanted_, nullptr);
+  const Result<void> with = plan_with(query);
+  if (wanted != nullptr) wanted_ = wanted;  // they are the types of this query's columns, not of those that WITH names
+  if (!with) {
+    planned = fail(with.error());
+  } else if (!query.parts.empty() || !query.rows.empty()) {
+    planned = query.rows.empty() ? plan_set_operation(query) : plan_values(query);
+    if (planned) planned = order_set_result(query, role, std::move(*planned));
+  } else {
+    planned = plan_body(query, role);
+  }
+  with_.erase(with_.begin() + static_cast<ptrdiff_t>(before), with_.end());
+  if (planned) WEIR_CHECK(check_plan(text_, query.at, *planned->plan));
+  return planned;
+}
+
+// The columns of the queries around, for each of whose values the query is asked.
+void QueryPlanner::add_domain(Input& input) const {
+  if (outer_ == nullptr || outer_->domain == nullptr) return;
+  if (std::ranges::any_of(input.scope.columns, &ScopeColumn::is_outer)) return;  // a function behind FROM needed them
+  const size_t before = input.query.plan->schema->fields.size();
+  input.query.plan = joined(input.query.plan, outer_->domain, {}, false, false);
+  input.query.outer_columns = outer_->columns.size();
+  input.query.is_keyed = false;
+  input.scope.schema = input.query.plan->schema;
+  for (size_t i = 0; i < outer_->columns.size(); ++i) {
+    const OuterReferences::Column& column = outer_->columns[i];
+    input.scope.columns.push_back(
+        {.relation = column.relation, .name = column.name, .column = before + i, .is_visible = false, .is_outer = true});
+  }
+}
+
+Result<Query> QueryPlanner::plan_body(const Select& query, QueryRole role) {
+  const std::vector<columnar::Type>* const wanted = std::exchange(wanted_, nullptr);
+  WEIR_TRY(Input from, input(query.from));
+  WEIR_CHECK(check_plan(text_, query.at, *from.query.plan));
+  if (plan_depth(*from.query.plan) > kPlanDepthMax - 5) {
+    return text_.error_at(query.from.at, SqlState::kStatementTooComplex,
+                          fmt::format("more than {} views and queries stand on one another", kPlanDepthMax),
+                          "make one of them a MATERIALIZED VIEW");
+  }
+  WEIR_CHECK(check_order(query, role));
+  add_domain(from);
+  WEIR_TRY(const Items selected, items(query, from.scope, role));
+  for (const Item& item : selected.all) {
+    const bool is_given =
+        item.expr != nullptr && !(item.expr->kind == Expr::Kind::kName && item.expr->words.back().text == item.name);
+    if (is_given) from.scope.output_aliases.push_back(item.name);
+  }
+  if (query.where != nullptr && role == QueryRole::kAdHoc && from.scope.is_topic_log)
+    ad_hoc_.part = scan_range_of(text_, *query.where);
+  if (query.where != nullptr) {
+    ClausePlanner clause_planner(*this, outer_, false, "WHERE");
+    WEIR_TRY(std::vector<ExpressionPtr> conditions,
+             Binder(text_, from.scope, "WHERE", nullptr, &clause_planner).conditions(*query.where));
+    if (!clause_planner.is_empty()) {
+      const std::vector<ExpressionPtr> by = columns_of(*from.scope.schema);
+      from.query.plan = clause_planner.apply(from.query.plan, by);
+      for (ExpressionPtr& condition : conditions) condition = condition->substitute(by);
+    }
+    WEIR_CHECK(check_plan(text_, query.where->at, *from.query.plan, conditions));
+    from.query.plan = filtered(from.query.plan, conditions);
+  }
+  const bool is_grouped =
+      !query.group_by.empty() || query.having != nullptr ||
+      std::ranges::any_of(selected.all, [](const Item& item) { return item.expr != nullptr && has_aggregate(*item.expr); });
+  WEIR_TRY(Query planned, is_grouped ? grouped_query(query, from, selected) : ungrouped_query(from, selected, wanted));
+  return apply_distinct_and_limit(query, role, std::move(planned), selected);
+}
+
+Result<Query> QueryPlanner::ungrouped_query(const Input& input, const Items& items, const std::vector<columnar::Type>* wanted) {
+  ClausePlanner clause_planner(*this, outer_, true, "SELECT");
+  Binder binder(text_, input.scope, "SELECT", nullptr, &clause_planner);
+  std::vector<ExpressionPtr> columns;
+  std::vector<std::string> names;
+  std::set<std::string> taken;
+  Query result;
+  result.is_untyped.resize(items.visible);
+  for (const Item& item : items.all) {
+    names.push_back(unique_name(item.name, taken));
+    if (names.size() <= items.visible) result.names.push_back(item.name);
+    if (item.expr == nullptr) {
+      columns.push_back(column_of(*input.scope.schema, item.column));
+      continue;
+    }
+    WEIR_TRY(ExpressionPtr column, binder.value(*item.expr));
+    const bool is_untyped = column->type().kind == columnar::TypeKind::kUnknown;
+    if (result.names.size() == names.size()) result.is_untyped[names.size() - 1] = is_untyped;
+    if (is_untyped) {
+      const bool is_wanted = wanted != nullptr && names.size() <= wanted->size();
+      Result<ExpressionPtr> typed =
+          columnar::make_cast(column, is_wanted ? (*wanted)[names.size() - 1] : columnar::Type{columnar::TypeKind::kText});
+      if (!typed) return text_.error_at(item.at, typed.error());
+      column = std::move(*typed);
+    }
+    columns.push_back(std::move(column));
+  }
+  PlanPtr plan = input.query.plan;
+  std::vector<size_t> outer_columns;
+  for (const ScopeColumn& column : input.scope.columns) {
+    if (column.is_outer) outer_columns.push_back(column.column);
+  }
+  if (!clause_planner.is_empty()) {
+    const std::vector<ExpressionPtr> by = columns_of(*input.scope.schema);
+    plan = clause_planner.apply(std::move(plan), by, outer_columns);
+    for (ExpressionPtr& column : columns) column = column->substitute(by);
+  }
+  const std::optional<std::vector<size_t>> key = visible_key(input.query.key, std::span(columns).first(items.visible));
+  result.is_keyed = input.query.is_keyed && key && clause_planner.is_empty();
+  if (result.is_keyed) result.key = *key;
+  result.has_ambiguous_null_key = result.is_keyed && input.query.has_ambiguous_null_key;
+  result.outer_columns = outer_columns.size();
+  for (const size_t column : outer_columns) {
+    columns.push_back(column_of(*input.scope.schema, column));
+    names.push_back(fresh_name("outer"));
+  }
+  result.plan = mapped(std::move(plan), std::move(columns), std::move(names));
+  return result;
+}
+
+Result<void> QueryPlanner::check_order(const Select& query, QueryRole role) const {
+  const bool has_limit = query.limit != nullptr || query.offset != nullptr;
+  if (role != QueryRole::kView || query.order.empty() || has_limit || !query.distinct_on.empty()) return {};
+  return text_.error_at(query.order_at, SqlState::kFeatureNotSupported, "a view has no order",
+                        "order when you read, or write LIMIT too: the first rows of an order");
+}
+
+// DISTINCT, ORDER BY and LIMIT of what SELECT has computed.
+Result<Query> QueryPlanner::apply_distinct_and_limit(const Select& query, QueryRole role, Query result, const Items& items) {
+  result.visible = items.visible;
+  result.order = items.order;
+  const columnar::SchemaPtr schema = result.plan->schema;
+  if (query.is_distinct || !items.distinct_on.empty()) result.has_ambiguous_null_key = false;
+  if (query.is_distinct) {
+    std::vector<std::string> names;
+    for (const columnar::Field& field : schema->fields) names.push_back(field.name);
+    result.plan = grouped(std::move(result.plan), columns_of(*schema), {}, std::move(names));
+    result.key = first_columns(result.visible);
+    result.is_keyed = result.visible == items.all.size();
+  }
+  if (!items.distinct_on.empty()) {
+    std::vector<ExpressionPtr> each;
+    for (size_t i = schema->fields.size() - result.outer_columns; i < schema->fields.size(); ++i)
+      each.push_back(column_of(*schema, i));
+    for (const size_t column : items.distinct_on) each.push_back(column_of(*schema, column));
+    std::vector<columnar::SortKey> order;
+    for (const ResultOrder& by : result.order) order.push_back({column_of(*schema, by.column), by.order});
+    result.plan = top_n(std::move(result.plan), std::move(each), std::move(order), 0, 1);
+    result.is_keyed = std::ranges::all_of(items.distinct_on, [&](size_t column) { return column < result.visible; });
+    result.key = result.is_keyed ? items.distinct_on : std::vector<size_t>();
+  }
+  if (role == QueryRole::kAdHoc) return result;
+  WEIR_TRY(const Limits wanted, limits(query));
+  if (wanted.limit || wanted.offset > 0) {
+    result.plan = first_rows(result, wanted);
+    result.is_single_row = false;
+  }
+  if (role != QueryRole::kView || result.visible == schema->fields.size()) return result;
+  // What only ORDER BY names is no column of a view.
+  std::vector<ExpressionPtr> columns = columns_of(*result.plan->schema);
+  columns.resize(result.visible);
+  std::vector<std::string> names;
+  for (size_t i = 0; i < result.visible; ++i) names.push_back(schema->fields[i].name);
+  result.plan = mapped(std::move(result.plan), std::move(columns), std::move(names));
+  result.order.clear();
+  return result;
+}
+
+}  // namespace weir::sql
