@@ -12,7 +12,7 @@
 #include "weir/command/own_process.h"
 #include "weir/command/report.h"
 #include "weir/command/whole_file.h"
-#include "weir/node/sql_process.h"
+#include "weir/node/sql/sql_process.h"
 
 namespace weir::cli {
 

@@ -7,8 +7,8 @@
 #include "weir/metadata/controller/features.h"
 #include "weir/metadata/controller/tokens.h"
 #include "weir/metadata/topic_config.h"
-#include "weir/node/login_secret.h"
-#include "weir/node/registration.h"
+#include "weir/node/auth/login_secret.h"
+#include "weir/node/join/registration.h"
 
 namespace weir::node {
 namespace {

@@ -7,7 +7,7 @@
 #include <fmt/ranges.h>
 
 #include "weir/client/bootstrap.h"
-#include "weir/node/engine_config.h"
+#include "weir/node/sql/engine_config.h"
 #include "weir/node/doors.h"
 #include "weir/node/listeners.h"
 #include "weir/node/settings.h"

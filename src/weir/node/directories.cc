@@ -2,7 +2,7 @@
 
 #include <fmt/ranges.h>
 
-#include "weir/node/registration.h"
+#include "weir/node/join/registration.h"
 #include "weir/raft/snapshot.h"
 #include "weir/storage/clean_shutdown.h"
 

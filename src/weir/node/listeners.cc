@@ -8,8 +8,8 @@
 
 #include "weir/auth/bearer.h"
 #include "weir/auth/exchange.h"
-#include "weir/node/logins.h"
-#include "weir/node/own_identity.h"
+#include "weir/node/auth/logins.h"
+#include "weir/node/auth/own_identity.h"
 #include "weir/node/settings.h"
 #include "weir/tls/options.h"
 

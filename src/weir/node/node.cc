@@ -2,14 +2,14 @@
 
 #include <fmt/ranges.h>
 
-#include "weir/node/audit_writer.h"
+#include "weir/node/auth/audit_writer.h"
 #include "weir/node/broker.h"
-#include "weir/node/encryption.h"
-#include "weir/node/gatekeeper.h"
+#include "weir/node/auth/encryption.h"
+#include "weir/node/auth/gatekeeper.h"
 #include "weir/node/sql/sql_service.h"
-#include "weir/node/sql_door.h"
+#include "weir/node/sql/sql_door.h"
 #include "weir/node/version.h"
-#include "weir/node/web.h"
+#include "weir/node/http/web.h"
 
 namespace weir::node {
 namespace {

@@ -8,7 +8,7 @@
 #include "weir/coordinator/rebalances_page.h"
 #include "weir/http/text.h"
 #include "weir/metadata/metrics.h"
-#include "weir/node/process_metrics.h"
+#include "weir/node/http/process_metrics.h"
 #include "weir/node/sql/sql_service.h"
 #include "weir/node/version.h"
 #include "weir/replication/metrics.h"

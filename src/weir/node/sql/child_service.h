@@ -3,7 +3,7 @@
 // Owner    SqlChild. Shard    that of the sessions, which is not the engine's.
 #pragma once
 
-#include "weir/node/caller_engine.h"
+#include "weir/node/sql/caller_engine.h"
 #include "weir/node/sql/local_sessions.h"
 #include "weir/node/sql/messages.h"
 

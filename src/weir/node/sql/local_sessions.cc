@@ -1,6 +1,6 @@
 #include "weir/node/sql/local_sessions.h"
 
-#include "weir/node/caller_engine.h"
+#include "weir/node/sql/caller_engine.h"
 #include "weir/node/sql/cancel_link.h"
 #include "weir/pgwire/session.h"
 

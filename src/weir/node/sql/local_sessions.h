@@ -3,7 +3,7 @@
 // Owner    ChildService, or `weir sql run`. Shard    that of the EngineHost.
 #pragma once
 
-#include "weir/node/engine_host.h"
+#include "weir/node/sql/engine_host.h"
 #include "weir/pgwire/doorkeeper.h"
 
 namespace weir::node {

@@ -17,7 +17,7 @@
 #include "weir/node/options.h"
 #include "weir/node/sql/codec.h"
 #include "weir/node/sql/crash_history.h"
-#include "weir/node/view_metrics.h"
+#include "weir/node/sql/view_metrics.h"
 #include "weir/pgwire/session_start.h"
 
 namespace weir::node {

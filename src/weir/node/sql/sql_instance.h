@@ -9,9 +9,9 @@
 
 #include <memory>
 
-#include "weir/node/registered_nodes.h"
 #include "weir/node/sql/broker_service.h"
 #include "weir/node/sql/call_pool.h"
+#include "weir/node/sql/registered_nodes.h"
 
 namespace weir::node {
 

@@ -8,8 +8,8 @@
 #include "weir/node/sql/http_relay.h"
 #include "weir/node/sql/remote_engine.h"
 #include "weir/node/sql/session_relay.h"
+#include "weir/node/sql/sql_door.h"
 #include "weir/node/sql/sql_supervisor.h"
-#include "weir/node/sql_door.h"
 
 namespace weir::node {
 namespace {

@@ -11,9 +11,9 @@
 #include "weir/console/node_facts.h"
 #include "weir/console/sql_routes.h"
 #include "weir/node/component.h"
-#include "weir/node/registered_nodes.h"
+#include "weir/node/sql/registered_nodes.h"
+#include "weir/node/sql/view_metrics.h"
 #include "weir/node/surroundings.h"
-#include "weir/node/view_metrics.h"
 #include "weir/pgwire/doorkeeper.h"
 
 namespace weir::node {

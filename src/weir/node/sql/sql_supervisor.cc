@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "weir/node/masked_sql.h"
+#include "weir/sql/masked_sql.h"
 
 namespace weir::node {
 namespace {
@@ -12,7 +12,7 @@ std::string describe_crash_activity(const runtime::CrashReport& crash) {
   switch (crash.kind) {
     case Activity::Kind::kNone: return "";
     case Activity::Kind::kObject: return fmt::format(" while executing \"{}\"", crash.name);
-    case Activity::Kind::kStatement: return " while executing the statement: " + masked_sql(crash.name);
+    case Activity::Kind::kStatement: return " while executing the statement: " + sql::masked_sql(crash.name);
   }
   return "";
 }

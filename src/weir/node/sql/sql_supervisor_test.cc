@@ -10,7 +10,7 @@
 #include "weir/console/local_sql_routes.h"
 #include "weir/http/fetch.h"
 #include "weir/node/broker_fixture_test.h"
-#include "weir/node/caller_engine.h"
+#include "weir/node/sql/caller_engine.h"
 #include "weir/node/sql/http_relay.h"
 #include "weir/node/sql/sql_child.h"
 #include "weir/protocol/alter_user_scram_credentials.h"

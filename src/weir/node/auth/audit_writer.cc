@@ -1,0 +1,246 @@
+#include "weir/node/auth/audit_writer.h"
+
+#include <fmt/format.h>
+
+#include "weir/base/internal_topics.h"
+#include "weir/client/admin.h"
+#include "weir/client/consumer.h"
+#include "weir/codec/json.h"
+#include "weir/node/among_brokers.h"
+#include "weir/runtime/private_file.h"
+#include "weir/server/context.h"
+
+namespace weir::node {
+namespace {
+
+constexpr PartitionIndex kPartition{0};
+constexpr Duration kPatience = 30s;   // with the cluster, at a time
+constexpr Duration kAgain = 1s;       // after a failure
+constexpr Duration kLastWrites = 2s;  // that a stop waits for
+constexpr Duration kLook = 5s;        // for what was counted long enough
+constexpr uint64_t kCheckpointBytesMax = 4096;
+constexpr const char* kKeptForMs = "31622400000";  // a year; the topic's own option may say otherwise
+
+std::string checkpoint_path(const NodeOptions& options) { return options.state_dir + "/audit.json"; }
+
+struct Checkpoint {
+  Offset next{0};  // from where records may be ours
+  security::AuditLink last;
+};
+
+std::optional<Checkpoint> parse_checkpoint(std::string_view text) {
+  const Result<codec::JsonValue> parsed = codec::parse_json(text);
+  if (!parsed) return std::nullopt;
+  const codec::JsonValue* const next = parsed->field("next");
+  const codec::JsonValue* const number = parsed->field("number");
+  const codec::JsonValue* const hash = parsed->field("hash");
+  if (next == nullptr || number == nullptr || hash == nullptr || !next->whole || !number->whole) return std::nullopt;
+  return Checkpoint{Offset(*next->whole), {static_cast<uint64_t>(*number->whole), hash->text}};
+}
+
+}  // namespace
+
+AuditWriter::AuditWriter(Surroundings& around, const Broker& broker)
+    : around_(around),
+      environment_(around.named("audit", around.to_brokers)),
+      broker_(broker),
+      tasks_(around.environment.executor) {}
+
+Task<Result<void>> AuditWriter::serve() {
+  const security::AuditTrail& trail = broker_.services().audit;
+  around_.metrics.gauge("weir_audit_lost", "Entries of the audit log that found no room, since the start.", {},
+                        [&trail] { return static_cast<double>(trail.lost()); });
+  around_.metrics.gauge("weir_audit_waiting", "Entries of the audit log that are not in its topic yet.", {},
+                        [&trail] { return static_cast<double>(trail.unstored()); });
+  around_.metrics.gauge("weir_audit_refuses_changes",
+                        "1 while changes are refused, because the audit log takes no records and weir.audit.required is true.",
+                        {}, [&trail] { return trail.is_required() && trail.is_stuck() ? 1.0 : 0.0; });
+  if (!trail.is_on()) co_return Result<void>();
+  transport_.emplace(environment_.executor, broker_.services(), address_among_brokers(around_.options), "weir-audit");
+  client::ClientOptions client = transport_->client();
+  client.identity = around_.options.to_brokers.identity;
+  cluster_ = std::make_unique<client::Cluster>(environment_, std::move(client));
+  tasks_.spawn(&AuditWriter::run, this);
+  co_return Result<void>();
+}
+
+Task<Result<void>> AuditWriter::stop() {
+  stop_.request_stop();
+  const auto end = [](AuditWriter* self) -> Task<void> {
+    runtime::Executor& executor = self->environment_.executor;
+    (void)co_await runtime::sleep_until(executor, executor.now() + kLastWrites, self->give_up_.token());
+    self->give_up_.request_stop();
+  };
+  runtime::TaskGroup limit(environment_.executor);
+  limit.spawn(end, this);
+  (void)co_await tasks_.join();
+  if (cluster_ != nullptr) broker_.services().audit.close();
+  give_up_.request_stop();
+  (void)co_await limit.join();
+  if (producer_ != nullptr) co_await producer_->close();
+  if (cluster_ != nullptr) co_await cluster_->shut_down();
+  co_return Result<void>();
+}
+
+client::Patience AuditWriter::patience() const {
+  return {Deadline::at(environment_.executor.now() + kPatience), give_up_.token()};
+}
+
+Task<void> AuditWriter::run(AuditWriter* self) {
+  security::AuditTrail& trail = self->broker_.services().audit;
+  runtime::Executor& executor = self->environment_.executor;
+  // A node that nobody asks for anything has no such topic.
+  while (trail.is_empty() && !self->stop_.stop_requested()) {
+    (void)co_await trail.news().wait(executor, Deadline::never(), self->stop_.token());
+  }
+  if (!trail.is_empty()) co_await self->write_what_comes();
+}
+
+Task<void> AuditWriter::write_what_comes() {
+  security::AuditTrail& trail = broker_.services().audit;
+  runtime::Executor& executor = environment_.executor;
+  while (!give_up_.stop_requested()) {
+    const Result<void> prepared = co_await prepare();
+    if (prepared) break;
+    if (!std::exchange(is_told_, true)) environment_.log.warning("the audit log waits: {}", prepared.error().describe());
+    (void)co_await runtime::sleep_until(executor, executor.now() + kAgain, give_up_.token());
+  }
+  while (!give_up_.stop_requested()) {
+    const bool is_last = stop_.stop_requested();
+    std::vector<std::string> values;
+    for (const security::AuditEntry& entry : trail.take(environment_.clock.wall_ms(), is_last))
+      values.push_back(chain_->add(entry));
+    if (!values.empty()) {
+      if (!co_await store(&values)) break;
+      trail.mark_stored();
+      co_await remember();
+    }
+    if (is_last) break;
+    if (values.empty()) (void)co_await trail.news().wait(executor, Deadline::at(executor.now() + kLook), stop_.token());
+  }
+}
+
+Task<Result<void>> AuditWriter::prepare() {
+  WEIR_CO_CHECK(co_await make_topic());
+  WEIR_CO_TRY(security::AuditLink last, co_await find_end());
+  chain_.emplace(around_.options.server.node_id, std::move(last));
+  co_return Result<void>();
+}
+
+// Again when somebody has deleted it.
+Task<Result<void>> AuditWriter::make_topic() {
+  cluster_->forget(std::string(kAuditTopic));
+  if (co_await cluster_->topic(std::string(kAuditTopic), patience())) co_return Result<void>();
+  client::Admin admin(*cluster_);
+  const client::NewTopic topic{.name = std::string(kAuditTopic),
+                               .partitions = 1,
+                               .replication_factor = -1,
+                               .configs = {{"cleanup.policy", "delete"}, {"retention.ms", kKeptForMs}}};
+  const auto made = co_await admin.create_topic(topic, false, patience());
+  if (made || made.error().code() == ErrorCode::kTopicAlreadyExists) co_return Result<void>();
+  co_return fail(made.error());
+}
+
+Task<Result<security::AuditLink>> AuditWriter::find_end() {
+  Checkpoint known;
+  const Result<Bytes> file =
+      co_await runtime::read_file(environment_.disk, checkpoint_path(around_.options), kCheckpointBytesMax);
+  if (file) known = parse_checkpoint(as_text(*file)).value_or(Checkpoint());
+  client::Admin admin(*cluster_);
+  WEIR_CO_TRY(const auto begins,
+              co_await admin.list_offsets(std::string(kAuditTopic), {kPartition}, client::kEarliest, patience()));
+  WEIR_CO_TRY(const Offset end, co_await write_mark());
+  Offset at = begins.empty() ? Offset(0) : begins.front().offset;
+  if (known.next > end) known = {};  // of a topic before this one
+  at = std::max(at, known.next);
+  client::Consumer consumer(*cluster_, {});
+  consumer.assign(std::string(kAuditTopic), kPartition, {.kind = client::Start::Kind::kOffset, .value = at.value()});
+  Result<void> outcome;
+  while (at < end) {
+    auto batch = co_await consumer.poll(patience());
+    if (!batch)
+      outcome = fail(batch.error());
+    else if (!*batch)
+      outcome = fail(ErrorCode::kDeadlineExceeded, "its end cannot be read");
+    if (!batch || !*batch) break;
+    for (const record::Record& record : (*batch)->records) {
+      if (!record.value) continue;
+      const std::string_view value = as_text(*record.value);
+      const auto parsed = security::parse_audit_record(value);
+      if (parsed && parsed->node == around_.options.server.node_id.value()) {
+        known.last = {parsed->number, security::audit_hash(value)};
+      }
+    }
+    at = consumer.position(std::string(kAuditTopic), kPartition).value_or(end);
+  }
+  co_await consumer.close();
+  if (!outcome) co_return fail(outcome.error());
+  co_return known.last;
+}
+
+Task<Result<Offset>> AuditWriter::write_mark() {
+  client::Producer producer(*cluster_, {.linger = 0ms, .delivery_timeout = kPatience});
+  Result<Offset> at = kNoOffset;
+  auto sent = co_await producer.send({.topic = kAuditTopic, .partition = kPartition}, patience());
+  if (sent) {
+    const auto stored = co_await sent->wait(environment_.executor, patience());
+    at = stored ? Result<Offset>(stored->offset) : fail(stored.error());
+  } else {
+    at = fail(sent.error());
+  }
+  co_await producer.close();
+  co_return at;
+}
+
+Task<Result<void>> AuditWriter::store(const std::vector<std::string>* values) {
+  runtime::Executor& executor = environment_.executor;
+  for (;;) {
+    const Result<void> stored = co_await store_once(values);
+    if (stored) {
+      is_told_ = false;
+      co_return Result<void>();
+    }
+    if (give_up_.stop_requested()) co_return fail(ErrorCode::kCancelled);
+    if (!std::exchange(is_told_, true)) environment_.log.warning("the audit log waits: {}", stored.error().describe());
+    (void)co_await runtime::sleep_until(executor, executor.now() + kAgain, give_up_.token());
+    if (stored.error().code() == ErrorCode::kUnknownTopicOrPartition) (void)co_await make_topic();
+  }
+}
+
+Task<Result<void>> AuditWriter::store_once(const std::vector<std::string>* values) {
+  if (producer_ == nullptr) {
+    producer_ = std::make_unique<client::Producer>(
+        *cluster_, client::ProducerOptions{.linger = 0ms, .delivery_timeout = kPatience, .ends_at_failure = true});
+  }
+  std::vector<client::Delivery> deliveries;
+  Result<void> outcome;
+  for (const std::string& value : *values) {
+    auto sent = co_await producer_->send({.topic = kAuditTopic, .partition = kPartition, .value = as_bytes(value)}, patience());
+    if (!sent) {
+      outcome = fail(sent.error());
+      break;
+    }
+    deliveries.push_back(std::move(*sent));
+  }
+  for (client::Delivery& delivery : deliveries) {
+    const auto stored = co_await delivery.wait(environment_.executor, patience());
+    if (stored)
+      written_ = stored->offset;
+    else if (outcome)
+      outcome = fail(stored.error());
+  }
+  if (outcome) co_return outcome;
+  // What is behind a record that was not stored was not either; all are sent again.
+  co_await producer_->close();
+  producer_.reset();
+  co_return outcome;
+}
+
+Task<void> AuditWriter::remember() {
+  const security::AuditLink& last = chain_->last();
+  const std::string text =
+      fmt::format("{{\"next\":{},\"number\":{},\"hash\":\"{}\"}}\n", written_.value() + 1, last.number, last.hash);
+  (void)co_await runtime::write_private_file(environment_.disk, checkpoint_path(around_.options), to_bytes(text));
+}
+
+}  // namespace weir::node

@@ -1,0 +1,118 @@
+#include "weir/node/auth/logins.h"
+
+#include <algorithm>
+#include <charconv>
+
+#include <fmt/format.h>
+
+#include "weir/auth/bearer.h"
+#include "weir/auth/jaas.h"
+#include "weir/node/settings.h"
+#include "weir/oauth/provider.h"
+#include "weir/tls/options.h"
+
+namespace weir::node {
+namespace {
+
+constexpr std::string_view kJaas = "sasl.jaas.config";
+constexpr std::string_view kKeysUrl = "sasl.oauthbearer.jwks.endpoint.url";
+
+class LoginChooser {
+ public:
+  LoginChooser(const Settings& settings, server::ListenerOptions& listener) : settings_(settings), listener_(listener) {}
+
+  Problems run() && {
+    for (const std::string& mechanism : listener_.mechanisms) {
+      const std::string reauthenticate = nearest(mechanism, "connections.max.reauth.ms");
+      const int64_t ms = number_at(reauthenticate, "connections.max.reauth.ms");
+      if (ms > 0) listener_.session_max.emplace(mechanism, std::chrono::milliseconds(ms));
+      if (mechanism == "PLAIN") find_plain_users();
+      if (mechanism == auth::kOauthBearer) find_bearer_rules();
+    }
+    return std::move(problems_);
+  }
+
+ private:
+  std::string nearest(std::string_view mechanism, std::string_view option) const {
+    return name_for(settings_, listener_.name, mechanism, option);
+  }
+  std::string text_at(std::string_view option) const {
+    const std::string name = nearest(auth::kOauthBearer, option);
+    return text_of(settings_, name.empty() ? option : std::string_view(name));
+  }
+  int64_t number_at(std::string_view name, std::string_view option) const {
+    return number_of(settings_, name.empty() ? option : name);
+  }
+  void problem(std::string_view name, std::string_view sentence) {
+    problems_.push_back(problem_at(where_set(settings_, name), sentence));
+  }
+
+  // Users of PLAIN that the configuration has for this listener.
+  void find_plain_users() {
+    const std::string name = nearest("PLAIN", kJaas);
+    if (name.empty()) return;
+    auto users = auth::plain_users_in(text_of(settings_, name));
+    if (users)
+      listener_.plain_users = std::move(*users);
+    else
+      problem(name, fmt::format("{}: {}", name, users.error().message()));
+  }
+
+  void find_bearer_rules() {
+    auth::BearerRules rules;
+    rules.keys_url = text_at(kKeysUrl);
+    rules.issuer = text_at("sasl.oauthbearer.expected.issuer");
+    rules.user_claim = text_at("sasl.oauthbearer.sub.claim.name");
+    rules.scope_claim = text_at("sasl.oauthbearer.scope.claim.name");
+    const std::string audience = nearest(auth::kOauthBearer, "sasl.oauthbearer.expected.audience");
+    if (!audience.empty()) rules.audiences = list_of(settings_, audience);
+    rules.clock_skew = std::chrono::seconds(number_of(settings_, "sasl.oauthbearer.clock.skew.seconds"));
+    rules.keys_refresh = std::chrono::milliseconds(number_of(settings_, "sasl.oauthbearer.jwks.endpoint.refresh.ms"));
+    const std::string jaas = nearest(auth::kOauthBearer, kJaas);
+    const Result<auth::JaasEntry> entry = jaas.empty() ? auth::JaasEntry() : auth::parse_jaas(text_of(settings_, jaas));
+    if (!entry)
+      problem(jaas, fmt::format("{}: {}", jaas, entry.error().message()));
+    else if (rules.keys_url.empty())
+      take_unsecured(rules, jaas, *entry);
+    else
+      choose_trust(rules, jaas, *entry);
+    if (!rules.keys_url.empty() && !oauth::is_provider_url(rules.keys_url))
+      problem(kKeysUrl, fmt::format("{} = \"{}\" is no URL of https, http or file", kKeysUrl, rules.keys_url));
+    listener_.bearer_rules = std::make_shared<const auth::BearerRules>(std::move(rules));
+  }
+
+  void choose_trust(auth::BearerRules& rules, const std::string& name, const auth::JaasEntry& entry) {
+    for (const auto& [option, value] : entry.options) {
+      if (option.starts_with("ssl.")) rules.trust.emplace(option, value.reveal());
+    }
+    const auto tls = tls::settings_of(rules.trust);
+    if (!tls) problem(name, fmt::format("{}: {}", name, tls.error().message()));
+  }
+
+  // Kafka takes them where nothing is said about keys. Here somebody must have said so: the options of its login module that are
+  // about such tokens begin with "unsecured".
+  void take_unsecured(auth::BearerRules& rules, const std::string& name, const auth::JaasEntry& entry) {
+    for (const auto& [option, value] : entry.options) {
+      if (!option.starts_with("unsecured")) continue;
+      rules.takes_unsecured = true;
+      if (option == "unsecuredValidatorPrincipalClaimName") rules.user_claim = value.reveal();
+      if (option == "unsecuredValidatorRequiredScope") problem(name, fmt::format("{}: {} is not served", name, option));
+    }
+    if (rules.takes_unsecured) return;
+    problem("sasl.enabled.mechanisms",
+            fmt::format("listener {} takes {}, and nothing says whose tokens\nset {} to the keys of your identity provider",
+                        listener_.name, auth::kOauthBearer, kKeysUrl));
+  }
+
+  const Settings& settings_;
+  server::ListenerOptions& listener_;
+  Problems problems_;
+};
+
+}  // namespace
+
+Problems choose_logins(const Settings& settings, server::ListenerOptions& listener) {
+  return LoginChooser(settings, listener).run();
+}
+
+}  // namespace weir::node

@@ -1,0 +1,398 @@
+// Logins on a listener that asks who comes, as a client sees them: what it hears when it is refused, when its session ends, when
+// its password is taken away.
+#include <algorithm>
+
+#include <gtest/gtest.h>
+
+#include "weir/node/auth/gatekeeper.h"
+#include "weir/node/broker_fixture_test.h"
+#include "weir/oauth/token_request.h"
+#include "weir/protocol/alter_user_scram_credentials.h"
+#include "weir/protocol/create_delegation_token.h"
+#include "weir/protocol/expire_delegation_token.h"
+#include "weir/protocol/heartbeat.h"
+#include "weir/protocol/list_groups.h"
+#include "weir/protocol/sasl_authenticate.h"
+#include "weir/protocol/sasl_handshake.h"
+#include "weir/rpc/network_connection.h"
+
+namespace weir::node {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr uint16_t kOpenPort = 9093;  // the controller's listener asks nobody
+
+struct AskingBroker : SimBroker {
+  explicit AskingBroker(Duration session = 0ms, size_t connections_max = 100)
+      : SimBroker(1, quiet(), [=](NodeOptions& options) {
+          options.server.max_connections = connections_max;
+          server::ListenerOptions& clients = options.server.listeners.front();
+          clients.mechanisms = {"PLAIN", "SCRAM-SHA-256"};
+          if (session > 0ms) clients.session_max = {{"PLAIN", session}, {"SCRAM-SHA-256", session}};
+          options.static_config["delegation.token.secret.key"] = "a secret of the cluster";
+        }) {}
+
+  // Without a password: removes the user.
+  ErrorCode set_password(const std::string& user, std::optional<std::string> password) {
+    protocol::AlterUserScramCredentialsRequest request;
+    if (password) {
+      const Bytes salt = to_bytes("salt of " + user + *password);
+      const Bytes salted = auth::salted_password(auth::Hash::kSha256, *password, salt, auth::kIterationsMin);
+      request.upsertions.push_back({.name = user,
+                                    .mechanism = 1,
+                                    .iterations = auth::kIterationsMin,
+                                    .salt = SharedBytes::copy_of(salt),
+                                    .salted_password = SharedBytes::copy_of(salted)});
+    } else {
+      request.deletions.push_back({.name = user, .mechanism = 1});
+    }
+    const auto answer = connect(kOpenPort).call(request, 0);
+    return answer ? answer->results.at(0).error_code : answer.error().code();
+  }
+};
+
+protocol::SaslHandshakeRequest choose(const std::string& mechanism) {
+  protocol::SaslHandshakeRequest request;
+  request.mechanism = mechanism;
+  return request;
+}
+
+protocol::SaslAuthenticateRequest message_of(std::string_view text) {
+  protocol::SaslAuthenticateRequest request;
+  request.auth_bytes = SharedBytes::copy_of(as_bytes(text));
+  return request;
+}
+
+protocol::SaslAuthenticateRequest plain(std::string_view user, std::string_view password) {
+  std::string message(1, '\0');
+  message.append(user).append(1, '\0').append(password);
+  return message_of(message);
+}
+
+// What a login with PLAIN is answered; the error of the wire where it is not.
+Result<protocol::SaslAuthenticateResponse> log_in(Wire& wire, std::string_view user, std::string_view password) {
+  WEIR_TRY(const auto chosen, wire.call(choose("PLAIN"), 1));
+  if (chosen.error_code != ErrorCode::kNone) return fail(chosen.error_code);
+  return wire.call(plain(user, password), 2);
+}
+
+bool is_served(Wire& wire) { return wire.call(protocol::ListGroupsRequest(), 4).has_value(); }
+
+// Property: who is refused hears why, also when he has sent more than he may by then. Fails when the connection ends with what
+// follows the login, before the answer has left.
+TEST(Logins, a_refusal_reaches_who_sent_more) {
+  AskingBroker broker;
+  ASSERT_TRUE(broker.start());
+  Wire wire = broker.connect();
+  wire.ask(protocol::ApiVersionsRequest(), 0);
+  wire.ask(choose("PLAIN"), 1);
+  wire.ask(plain("nobody", "guessed"), 2);
+  for (int more = 0; more < 3; ++more) wire.ask(protocol::ListGroupsRequest(), 4);
+  ASSERT_TRUE(wire.answer<protocol::ApiVersionsRequest>(0).has_value());
+  ASSERT_TRUE(wire.answer<protocol::SaslHandshakeRequest>(1).has_value());
+  const auto refused = wire.answer<protocol::SaslAuthenticateRequest>(2);
+  ASSERT_TRUE(refused.has_value()) << refused.error().describe();
+  EXPECT_EQ(refused->error_code, ErrorCode::kSaslAuthenticationFailed);
+  EXPECT_EQ(wire.receive().error().code(), ErrorCode::kConnectionClosed);
+}
+
+// Property: connections end whose users are removed or have another password; those of others stay. Fails when somebody who may
+// come no more goes on with what he had open.
+TEST(Logins, connections_end_with_the_password) {
+  AskingBroker broker;
+  ASSERT_TRUE(broker.start());
+  for (const char* user : {"alice", "bob", "carol"}) ASSERT_EQ(broker.set_password(user, "first"), ErrorCode::kNone);
+  Wire alice = broker.connect();
+  Wire bob = broker.connect();
+  Wire carol = broker.connect();
+  ASSERT_EQ(log_in(alice, "alice", "first")->error_code, ErrorCode::kNone);
+  ASSERT_EQ(log_in(bob, "bob", "first")->error_code, ErrorCode::kNone);
+  ASSERT_EQ(log_in(carol, "carol", "first")->error_code, ErrorCode::kNone);
+  ASSERT_TRUE(is_served(alice) && is_served(bob) && is_served(carol));
+  ASSERT_EQ(broker.set_password("alice", std::nullopt), ErrorCode::kNone);
+  ASSERT_EQ(broker.set_password("bob", "second"), ErrorCode::kNone);
+  EXPECT_FALSE(is_served(alice));
+  EXPECT_FALSE(is_served(bob));
+  EXPECT_TRUE(is_served(carol));
+  Wire again = broker.connect();
+  EXPECT_EQ(log_in(again, "bob", "second")->error_code, ErrorCode::kNone);
+}
+
+// Property: of too many clients that do not say who they are the oldest go, one for each that comes, and who logs in is served.
+// Fails when silent clients take all the room there is.
+TEST(Logins, silent_clients_make_room) {
+  AskingBroker broker(0ms, 16);
+  ASSERT_TRUE(broker.start());
+  ASSERT_EQ(broker.set_password("alice", "secret"), ErrorCode::kNone);
+  std::vector<Wire> silent;
+  for (int i = 0; i < 40; ++i) silent.push_back(broker.connect());
+  Wire alice = broker.connect();
+  EXPECT_EQ(log_in(alice, "alice", "secret")->error_code, ErrorCode::kNone);
+  EXPECT_TRUE(is_served(alice));
+  EXPECT_EQ(silent.front().receive(1s).error().code(), ErrorCode::kConnectionClosed);
+  EXPECT_EQ(silent.back().receive(1s).error().code(), ErrorCode::kDeadlineExceeded);
+}
+
+// Property: a login that was begun with an old password does not end after a new one was set. Fails when somebody who knows the
+// old one comes in while it is changed, and stays.
+TEST(Logins, a_password_is_changed_under_a_login) {
+  AskingBroker broker;
+  ASSERT_TRUE(broker.start());
+  ASSERT_EQ(broker.set_password("alice", "first"), ErrorCode::kNone);
+  Wire wire = broker.connect();
+  auth::ScramClient client(auth::Hash::kSha256, "alice", auth::Secret("first"), "client");
+  ASSERT_TRUE(wire.call(choose("SCRAM-SHA-256"), 1).has_value());
+  const auto challenge = wire.call(message_of(client.begin()), 2);
+  ASSERT_EQ(challenge->error_code, ErrorCode::kNone);
+  const auto proof = client.answer(as_text(challenge->auth_bytes.view()));
+  ASSERT_TRUE(proof.has_value());
+  ASSERT_EQ(broker.set_password("alice", "second"), ErrorCode::kNone);
+  EXPECT_EQ(wire.call(message_of(*proof), 2)->error_code, ErrorCode::kSaslAuthenticationFailed);
+}
+
+// Property: a node whose identity provider has no address ends with a sentence. Fails when it crashes, or serves without it.
+TEST(Logins, a_provider_without_an_address) {
+  SimBroker broker(1, SimBroker::quiet(), [](NodeOptions& options) {
+    const auto rules = std::make_shared<auth::BearerRules>();
+    rules->keys_url = "https://";
+    options.server.listeners.front().bearer_rules = rules;
+  });
+  ASSERT_FALSE(broker.start());
+  EXPECT_EQ(broker.outcome().error().code(), ErrorCode::kInvalidConfig);
+}
+
+struct OneUser final : auth::Credentials {
+  std::optional<auth::ScramKeys> scram_keys(auth::Hash hash, std::string_view user) const override {
+    if (user != "stored") return std::nullopt;
+    return auth::make_scram_keys(hash, auth::Secret("in the log"), to_bytes("salt"), auth::kIterationsMin);
+  }
+  std::optional<auth::Secret> plain_password(std::string_view) const override { return std::nullopt; }
+  Bytes server_secret() const override { return to_bytes("secret"); }
+  auth::ScramLook look_near(auth::Hash, std::string_view) const override { return {.salt_bytes = 26, .iterations = 8192}; }
+};
+
+// Property: who stands in a configuration with a password logs in to SQL with it, and looks until then like somebody who does not
+// exist; a password of the cluster goes first. Fails when a salt gives away who is configured.
+TEST(DoorCredentials, know_configured_users) {
+  const OneUser cluster;
+  const auth::PlainUsers configured{{"app", auth::Secret("in the file")}, {"stored", auth::Secret("in the file")}};
+  DoorCredentials credentials(cluster, configured);
+  credentials.set_keys(keys_of_configured(configured, credentials.looks_of_configured()));
+  const auto opens = [&](const char* user, const char* password) {
+    const auto keys = credentials.scram_keys(auth::Hash::kSha256, user);
+    return keys && auth::is_password_of(auth::Hash::kSha256, *keys, auth::Secret(password));
+  };
+  EXPECT_TRUE(opens("app", "in the file"));
+  EXPECT_FALSE(opens("app", "in the log"));
+  EXPECT_TRUE(opens("stored", "in the log"));
+  EXPECT_FALSE(opens("stored", "in the file"));
+  EXPECT_FALSE(opens("nobody", "in the file"));
+  const auth::ScramKeys unknown = auth::keys_or_made_up(cluster, auth::Hash::kSha256, "app");
+  EXPECT_EQ(credentials.scram_keys(auth::Hash::kSha256, "app")->salt, unknown.salt);
+  EXPECT_EQ(credentials.scram_keys(auth::Hash::kSha256, "app")->iterations, 8192);
+}
+
+// Property: HTTP and SQL take tokens that somebody signed, from those whom clients of Kafka bring them. Fails when a listener for
+// tests on this machine, which takes any, opens the doors that other machines reach.
+TEST(Gatekeeper, takes_only_signed_tokens) {
+  struct NoTokens final : auth::BearerTokens {
+    Result<auth::Bearer> check(std::string_view) const override { return fail(ErrorCode::kSaslAuthenticationFailed); }
+    Task<void> look_for_keys() override { co_return; }
+  } tokens;
+  const auto listener = [&](bool is_unsecured, bool serves_controller) {
+    auth::BearerRules rules;
+    rules.takes_unsecured = is_unsecured;
+    server::ListenerOptions options;
+    options.serves_controller = serves_controller;
+    options.bearer_rules = std::make_shared<const auth::BearerRules>(std::move(rules));
+    options.bearer = &tokens;
+    return options;
+  };
+  EXPECT_EQ(provider_for_doors({listener(true, false), listener(false, true), {}}), nullptr);
+  EXPECT_EQ(provider_for_doors({listener(true, false), listener(false, false)}), &tokens);
+}
+
+// Property: a session that ends does so with the next request, and who logs in again in time stays, as the same user only.
+// KIP-368, as measured on Apache Kafka. Fails when an ended session is served, or somebody becomes another one.
+TEST(Logins, sessions_end_and_begin_again) {
+  AskingBroker broker(8s);
+  ASSERT_TRUE(broker.start());
+  for (const char* user : {"alice", "bob"}) ASSERT_EQ(broker.set_password(user, "secret"), ErrorCode::kNone);
+  const auto enter = [&](Wire& wire) {
+    const auto answer = log_in(wire, "alice", "secret");
+    return answer ? answer->session_lifetime_ms : -1;
+  };
+  Wire stays = broker.connect();
+  Wire leaves = broker.connect();
+  Wire changes = broker.connect();
+  for (Wire* wire : {&stays, &leaves, &changes}) EXPECT_EQ(enter(*wire), 8'000);
+  broker.world.run_for(7s);
+  ASSERT_TRUE(is_served(leaves) && is_served(stays));
+  EXPECT_EQ(enter(stays), 8'000);
+  EXPECT_EQ(stays.call(choose("PLAIN"), 1)->error_code, ErrorCode::kIllegalSaslState) << "within a second";
+  broker.world.run_for(2s);
+  EXPECT_TRUE(is_served(stays));
+  EXPECT_FALSE(is_served(leaves));
+  EXPECT_EQ(log_in(changes, "bob", "secret")->error_code, ErrorCode::kSaslAuthenticationFailed);
+  EXPECT_FALSE(is_served(changes));
+
+  Wire late = broker.connect();
+  EXPECT_EQ(enter(late), 8'000);
+  broker.world.run_for(20s);
+  EXPECT_EQ(enter(late), 8'000) << "a login after the end of the session";
+  EXPECT_TRUE(is_served(late));
+  broker.world.run_for(2s);
+  EXPECT_EQ(late.call(choose("SCRAM-SHA-256"), 1)->error_code, ErrorCode::kNone);
+  EXPECT_FALSE(is_served(late)) << "another mechanism than before";
+}
+
+// Property: a request that comes between two messages of a login is refused by its own answer, and ends the connection. KIP-368,
+// as measured on Apache Kafka. Fails when it is served, or its client never hears why it was cut off.
+TEST(Logins, nothing_comes_between_the_messages_of_a_login) {
+  AskingBroker broker(8s);
+  ASSERT_TRUE(broker.start());
+  ASSERT_EQ(broker.set_password("alice", "secret"), ErrorCode::kNone);
+  Wire first = broker.connect();
+  Wire again = broker.connect();
+  ASSERT_EQ(log_in(again, "alice", "secret")->error_code, ErrorCode::kNone);
+  for (Wire* wire : {&first, &again}) {
+    ASSERT_EQ(wire->call(choose("PLAIN"), 1)->error_code, ErrorCode::kNone);
+    const auto answer = wire->call(protocol::ListGroupsRequest(), 4);
+    ASSERT_TRUE(answer.has_value());
+    EXPECT_EQ(answer->error_code, ErrorCode::kIllegalSaslState);
+    EXPECT_EQ(wire->receive().error().code(), ErrorCode::kConnectionClosed);
+  }
+}
+
+struct Load {
+  int answered = 0;
+  std::vector<std::string> errors;
+};
+
+Task<void> ask_on(rpc::ConnectionPtr connection, runtime::Executor* executor, MonoTime until, Load* load) {
+  while (executor->now() < until) {
+    const auto answer = co_await connection->call(protocol::ListGroupsRequest(), {Deadline::at(executor->now() + 10s), {}});
+    if (answer)
+      ++load->answered;
+    else
+      co_return load->errors.push_back(answer.error().describe());
+    (void)co_await runtime::sleep_until(*executor, executor->now() + 5ms);
+  }
+}
+
+Task<Result<void>> load_connection(runtime::Environment environment, std::shared_ptr<const auth::Identity> identity, Load* load) {
+  runtime::TaskGroup group(environment.executor);
+  const MonoTime until = environment.executor.now() + 60s;
+  WEIR_CO_TRY(const rpc::ConnectionPtr connection,
+              co_await rpc::NetworkConnection::open(environment, group, {"broker", 9092}, {.identity = identity}, {}));
+  runtime::TaskGroup askers(environment.executor);
+  for (int i = 0; i < 8; ++i) askers.spawn(&ask_on, connection, &environment.executor, until, load);
+  (void)co_await askers.join();
+  connection->close();
+  (void)co_await group.join();
+  co_return Result<void>();
+}
+
+// Property: our own connections outlive their sessions while many calls share them. Fails when a request is sent between the
+// steps of a login, or the session ends first.
+TEST(Logins, our_clients_log_in_again_under_load) {
+  AskingBroker broker(2s);
+  ASSERT_TRUE(broker.start());
+  ASSERT_EQ(broker.set_password("alice", "secret"), ErrorCode::kNone);
+  const auto identity = std::make_shared<auth::Identity>(auth::Identity{"SCRAM-SHA-256", "alice", auth::Secret("secret")});
+  Load load;
+  const Result<void> done = broker.world.run(broker.visitor, load_connection(broker.visitor.environment(), identity, &load));
+  ASSERT_TRUE(done.has_value()) << done.error().describe();
+  EXPECT_TRUE(load.errors.empty()) << load.errors.front();
+  EXPECT_GT(load.answered, 10'000);
+}
+
+// Gives out tokens of ten seconds, one after the other.
+struct ShortTokens final : auth::TokenSource {
+  explicit ShortTokens(const runtime::Environment& environment) : environment(environment) {}
+  std::shared_ptr<TokenSource> on(const runtime::Environment& from) const override { return std::make_shared<ShortTokens>(from); }
+  Task<Result<auth::Secret>> next(Deadline, runtime::StopToken) override {
+    ++given;
+    co_return oauth::unsigned_token(R"("sub":"job")", environment.clock.wall_ms(), 10s);
+  }
+  runtime::Environment environment;
+  int given = 0;
+};
+
+// Property: our own connections outlive the tokens that they were made with, while many calls share them. Fails when a connection
+// ends with its first token, or comes again with the old one.
+TEST(Logins, our_clients_renew_their_tokens_under_load) {
+  SimBroker broker(1, SimBroker::quiet(), [](NodeOptions& options) {
+    const auto rules = std::make_shared<auth::BearerRules>();
+    rules->takes_unsecured = true;
+    rules->clock_skew = 0s;
+    options.server.listeners.front().mechanisms = {"OAUTHBEARER"};
+    options.server.listeners.front().bearer_rules = rules;
+  });
+  ASSERT_TRUE(broker.start());
+  const auto tokens = std::make_shared<ShortTokens>(broker.visitor.environment());
+  const auto identity = std::make_shared<auth::Identity>();
+  identity->mechanism = "OAUTHBEARER";
+  identity->tokens = tokens;
+  Load load;
+  const Result<void> done = broker.world.run(broker.visitor, load_connection(broker.visitor.environment(), identity, &load));
+  ASSERT_TRUE(done.has_value()) << done.error().describe();
+  EXPECT_TRUE(load.errors.empty()) << load.errors.front();
+  EXPECT_GT(load.answered, 10'000);
+  EXPECT_GE(tokens->given, 6);
+  EXPECT_LE(tokens->given, 9);
+}
+
+// As a Java client with tokenauth=true.
+Result<protocol::SaslAuthenticateResponse> log_in_with_token(Wire& wire, const protocol::CreateDelegationTokenResponse& token) {
+  WEIR_TRY(const auto chosen, wire.call(choose("SCRAM-SHA-256"), 1));
+  if (chosen.error_code != ErrorCode::kNone) return fail(chosen.error_code);
+  const auto say = [&](std::string_view message) { return wire.call(message_of(message), 2); };
+  auth::ScramClient client(auth::Hash::kSha256, token.token_id, auth::Secret(auth::base64_of(token.hmac.view())), "client", true);
+  WEIR_TRY(const auto challenge, say(client.begin()));
+  if (challenge.error_code != ErrorCode::kNone) return challenge;
+  WEIR_TRY(const std::string proof, client.answer(as_text(challenge.auth_bytes.view())));
+  return say(proof);
+}
+
+// Property: a token lets in its owner at once and until its end, makes no further tokens, and ends with its owner. Fails when
+// somebody who was removed lives on in what he made.
+TEST(Logins, delegation_tokens_end_with_their_owner) {
+  AskingBroker broker;
+  ASSERT_TRUE(broker.start());
+  ASSERT_EQ(broker.set_password("alice", "secret"), ErrorCode::kNone);
+  EXPECT_EQ(broker.connect(kOpenPort).call(protocol::CreateDelegationTokenRequest(), 3)->error_code,
+            ErrorCode::kDelegationTokenRequestNotAllowed);
+  Wire owner = broker.connect();
+  ASSERT_EQ(log_in(owner, "alice", "secret")->error_code, ErrorCode::kNone);
+  protocol::CreateDelegationTokenRequest wish;
+  wish.max_lifetime_ms = 60'000;
+  const auto token = owner.call(wish, 3);
+  const auto other = owner.call(protocol::CreateDelegationTokenRequest(), 3);
+  ASSERT_TRUE(token.has_value() && other.has_value());
+  ASSERT_EQ(token->error_code, ErrorCode::kNone);
+
+  Wire program = broker.connect();
+  const auto in = log_in_with_token(program, *token);
+  ASSERT_TRUE(in.has_value()) << in.error().describe();
+  ASSERT_EQ(in->error_code, ErrorCode::kNone) << in->error_message.value_or("");
+  EXPECT_GT(in->session_lifetime_ms, 50'000);
+  EXPECT_LE(in->session_lifetime_ms, 60'000);
+  EXPECT_EQ(program.call(wish, 3)->error_code, ErrorCode::kDelegationTokenRequestNotAllowed);
+
+  broker.world.run_for(61s);
+  Wire late = broker.connect();
+  EXPECT_EQ(log_in_with_token(late, *token)->error_code, ErrorCode::kSaslAuthenticationFailed);
+  EXPECT_FALSE(is_served(program));
+
+  Wire orphan = broker.connect();
+  ASSERT_EQ(log_in_with_token(orphan, *other)->error_code, ErrorCode::kNone);
+  ASSERT_EQ(broker.set_password("alice", std::nullopt), ErrorCode::kNone);
+  EXPECT_FALSE(is_served(orphan));
+  Wire after = broker.connect();
+  EXPECT_EQ(log_in_with_token(after, *other)->error_code, ErrorCode::kSaslAuthenticationFailed);
+}
+
+}  // namespace
+}  // namespace weir::node

@@ -1,0 +1,70 @@
+#include "weir/node/http/caller_transport.h"
+
+#include "weir/rpc/network_connection.h"
+#include "weir/server/proxied_request.h"
+
+namespace weir::node {
+
+using runtime::Task;
+
+namespace {
+
+// To another node: what any node can answer is asked here.
+class VouchedConnection final : public rpc::Connection {
+ public:
+  VouchedConnection(server::Services& services, rpc::ConnectionPtr here, rpc::ConnectionPtr there, const OwnTransport& own)
+      : Connection(there->peer()),
+        services_(services),
+        here_(std::move(here)),
+        there_(std::move(there)),
+        session_(own.begin_session()) {
+    for (const protocol::ApiInfo& api : protocol::kApis) {
+      const rpc::Connection& answering = server::depends_on_node(api.key) ? *there_ : *here_;
+      set_served(static_cast<int16_t>(api.key), answering.served(api.key));
+    }
+  }
+
+  using Connection::call;
+  using Connection::post;
+
+  Task<Result<void>> call(rpc::Call call, rpc::Patience patience, int16_t version_max = INT16_MAX) override {
+    const auto api = static_cast<protocol::ApiKey>(call.request_type.key);
+    if (!server::depends_on_node(api)) co_return co_await here_->call(call, patience, version_max);
+    // The connection may be given up while it is used.
+    const rpc::ConnectionPtr there = there_;
+    const std::shared_ptr<server::Session> session = session_;
+    co_return co_await server::vouched_call(services_, *session, call, {*there, patience, version_max});
+  }
+  // What is not answered has no place for a refusal.
+  Task<Result<void>> post(rpc::Call /*call*/, rpc::Patience /*patience*/, int16_t /*version_max*/) override {
+    co_return fail(ErrorCode::kInvalidRequest, "records are acknowledged here");
+  }
+
+  void close() override {
+    here_->close();
+    there_->close();
+  }
+  bool is_open() const override { return there_->is_open(); }
+  size_t in_flight() const override { return there_->in_flight(); }
+  ByteView certificate() const override { return there_->certificate(); }
+
+ private:
+  server::Services& services_;
+  rpc::ConnectionPtr here_;
+  rpc::ConnectionPtr there_;
+  std::shared_ptr<server::Session> session_;
+};
+
+}  // namespace
+
+Task<Result<rpc::ConnectionPtr>> CallerTransport::connect(runtime::Endpoint to, rpc::Patience patience) {
+  WEIR_CO_TRY(rpc::ConnectionPtr here, co_await own_->connect(to, patience));
+  if (own_->reaches(to)) co_return here;
+  const rpc::ConnectionOptions options{.client_id = "weir-console", .identity = node_};
+  WEIR_CO_TRY(rpc::ConnectionPtr there,
+              co_await rpc::NetworkConnection::open(to_brokers_, loops_, std::move(to), options, patience));
+  if (own_->is_owners()) co_return there;
+  co_return std::make_shared<VouchedConnection>(services_, std::move(here), std::move(there), *own_);
+}
+
+}  // namespace weir::node

@@ -1,0 +1,31 @@
+// How somebody who came over HTTP reaches the brokers: this node's by its handlers, which know his rights, and others through
+// this node, which checks them itself (server/proxied_request.h).
+//
+// Owner    the caller's room. Shard    the broker's.
+#pragma once
+
+#include "weir/console/room.h"
+#include "weir/node/own_transport.h"
+#include "weir/runtime/task_group.h"
+
+namespace weir::node {
+
+class CallerTransport final : public console::RoomTransport {
+ public:
+  // `to_brokers` is the way to other nodes, `node` who this one says there that it is; `own` asks as the caller.
+  CallerTransport(runtime::Environment to_brokers, std::shared_ptr<const auth::Identity> node, server::Services& services,
+                  std::unique_ptr<OwnTransport> own)
+      : to_brokers_(to_brokers), node_(std::move(node)), services_(services), own_(std::move(own)), loops_(to_brokers.executor) {}
+
+  runtime::Task<Result<rpc::ConnectionPtr>> connect(runtime::Endpoint to, rpc::Patience patience) override;
+  runtime::Task<void> close() override { (void)co_await loops_.join(); }
+
+ private:
+  runtime::Environment to_brokers_;
+  std::shared_ptr<const auth::Identity> node_;
+  server::Services& services_;
+  std::unique_ptr<OwnTransport> own_;
+  runtime::TaskGroup loops_;
+};
+
+}  // namespace weir::node

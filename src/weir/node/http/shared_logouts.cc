@@ -1,0 +1,109 @@
+#include "weir/node/http/shared_logouts.h"
+
+#include <algorithm>
+#include <charconv>
+
+#include "weir/console/login/ticket.h"
+#include "weir/metadata/revoked_logins.h"
+
+namespace weir::node {
+
+using runtime::Task;
+
+namespace {
+
+constexpr int8_t kSet = 0;
+constexpr int8_t kDelete = 1;
+
+// What cannot be read is kept by nobody's wish.
+TimestampMs end_of(const std::string& value) {
+  TimestampMs until = 0;
+  std::from_chars(value.data(), value.data() + value.size(), until);
+  return until;
+}
+
+}  // namespace
+
+const metadata::ConfigMap& SharedLogouts::known() const {
+  return metadata_.image()->config({metadata::ConfigResourceType::kBroker, ""});
+}
+
+bool SharedLogouts::has(std::string_view login) const {
+  return known().contains(fmt::format("{}{}", metadata::kEndedLoginPrefix, login));
+}
+
+Task<Result<void>> SharedLogouts::add(std::string login, TimestampMs until) {
+  const bool has_room = has_room_for(login);
+  if (has_room) owed_[login] = until;
+  if (!std::exchange(is_telling_, true)) tasks_.spawn(&SharedLogouts::tell, this);
+  if (!has_room) {
+    co_return fail(ErrorCode::kUnavailable,
+                   "too many logins were ended lately: this one has ended on this node alone; a new password ends it everywhere");
+  }
+  const Deadline deadline = Deadline::at(environment_.executor.now() + kPatience);
+  while (owed_.contains(login)) {
+    if (co_await told_.wait(environment_.executor, deadline, stop_.token())) continue;
+    co_return fail(ErrorCode::kUnavailable,
+                   "this login has ended on this node; no controller answers, so the others hear of it later");
+  }
+  co_return Result<void>();
+}
+
+// By then no node takes it, whatever its clock says.
+bool SharedLogouts::is_over(const std::string& value) const {
+  return end_of(value) < environment_.clock.wall_ms() - console::Tickets::kSkewMs;
+}
+
+bool SharedLogouts::has_room_for(const std::string& login) const {
+  const std::string of_user = fmt::format("{}{}", metadata::kEndedLoginPrefix, login.substr(0, login.find('.') + 1));
+  size_t all = owed_.size();
+  size_t his = 0;
+  for (const auto& [name, value] : known()) {
+    if (!name.starts_with(metadata::kEndedLoginPrefix) || is_over(value)) continue;
+    ++all;
+    if (name.starts_with(of_user)) ++his;
+  }
+  return all < kEndedMax && his < kOfUserMax;
+}
+
+SharedLogouts::Changes SharedLogouts::next_changes() const {
+  Changes changes;
+  auto& all_brokers = changes.resources.emplace_back();
+  all_brokers.resource_type = static_cast<int8_t>(metadata::ConfigResourceType::kBroker);
+  for (const auto& [login, until] : owed_) {
+    if (all_brokers.configs.size() == kAtOnceMax) break;
+    all_brokers.configs.push_back({fmt::format("{}{}", metadata::kEndedLoginPrefix, login), kSet, fmt::format("{}", until)});
+  }
+  for (const auto& [name, value] : known()) {
+    if (all_brokers.configs.size() == 2 * kAtOnceMax) break;
+    if (name.starts_with(metadata::kEndedLoginPrefix) && is_over(value))
+      all_brokers.configs.push_back({name, kDelete, std::nullopt});
+  }
+  return changes;
+}
+
+Task<void> SharedLogouts::tell(SharedLogouts* self) {
+  runtime::Executor& executor = self->environment_.executor;
+  while (!self->stop_.token().stop_requested()) {
+    const Changes changes = self->next_changes();
+    if (changes.resources.front().configs.empty()) break;
+    const auto answer = co_await self->metadata_.ask(changes, {Deadline::at(executor.now() + kPatience), self->stop_.token()});
+    if (answer && !answer->responses.empty() && answer->responses.front().error_code == ErrorCode::kNone) {
+      for (const auto& change : changes.resources.front().configs) {
+        if (change.config_operation == kSet) self->owed_.erase(change.name.substr(metadata::kEndedLoginPrefix.size()));
+      }
+      self->told_.notify_all();
+      if (self->owed_.empty()) break;  // more that may go does so with the next logout
+      continue;
+    }
+    (void)co_await runtime::sleep_until(executor, executor.now() + kRetryPause, self->stop_.token());
+  }
+  self->is_telling_ = false;
+}
+
+Task<void> SharedLogouts::close() {
+  stop_.request_stop();
+  (void)co_await tasks_.join();
+}
+
+}  // namespace weir::node

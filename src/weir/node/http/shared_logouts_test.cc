@@ -1,0 +1,128 @@
+// Logins over HTTP that are ended by hand, on a whole node: as the metadata log keeps them.
+#include <gtest/gtest.h>
+
+#include "weir/auth/scram.h"
+#include "weir/codec/json.h"
+#include "weir/console/login/ticket.h"
+#include "weir/http/fetch.h"
+#include "weir/metadata/revoked_logins.h"
+#include "weir/node/broker_fixture_test.h"
+#include "weir/node/http/shared_logouts.h"
+#include "weir/protocol/alter_configs.h"
+#include "weir/protocol/alter_user_scram_credentials.h"
+#include "weir/protocol/describe_configs.h"
+
+namespace weir::node {
+namespace {
+
+constexpr uint16_t kOpenPort = 9093;  // the controller's listener asks nobody
+
+class SharedLogoutsTest : public testing::Test {
+ protected:
+  SharedLogoutsTest() {
+    EXPECT_TRUE(broker_.start()) << broker_.outcome().error().describe();
+    const Bytes salt = to_bytes("salt");
+    protocol::AlterUserScramCredentialsRequest request;
+    request.upsertions.push_back({.name = "alice",
+                                  .mechanism = 1,
+                                  .iterations = auth::kIterationsMin,
+                                  .salt = SharedBytes::copy_of(salt),
+                                  .salted_password = SharedBytes::copy_of(
+                                      auth::salted_password(auth::Hash::kSha256, "secret", salt, auth::kIterationsMin))});
+    Wire wire = broker_.connect(kOpenPort);
+    EXPECT_TRUE(wire.call(request, 0).has_value());
+  }
+
+  static void adjust(NodeOptions& options) {
+    options.http = HttpOptions{.bind = {"broker", 8080}};
+    options.doors.asks = true;
+    options.server.listeners.front().mechanisms = {"SCRAM-SHA-256"};  // or it keeps no secret for logins
+  }
+
+  http::Response ask(std::string method, std::string target, std::vector<http::Field> fields, std::string body = "") {
+    http::Request request{
+        .method = std::move(method), .target = std::move(target), .fields = std::move(fields), .body = std::move(body)};
+    runtime::Environment environment = neighbour_.environment();
+    const Deadline deadline = Deadline::at(environment.executor.now() + 60s);
+    auto answer = broker_.world.run(neighbour_, http::fetch(environment, {"broker", 8080}, std::move(request), deadline));
+    EXPECT_TRUE(answer) << answer.error().describe();
+    return answer ? std::move(*answer) : http::Response{};
+  }
+  http::Field log_in() {
+    const http::Response in =
+        ask("POST", "/api/login", {{"Content-Type", "application/json"}}, R"({"user":"alice","password":"secret"})");
+    const auto said = codec::parse_json(in.body);
+    EXPECT_TRUE(said && said->field("token")) << in.body;
+    return {"Authorization", "Bearer " + (said && said->field("token") ? said->field("token")->text : "")};
+  }
+  int status_of(const http::Field& login) { return ask("GET", "/api/about", {login}).status; }
+
+  std::vector<std::string> kept() {
+    std::vector<std::string> names;
+    for (const auto& [name, value] : broker_.node().metadata().image()->config({metadata::ConfigResourceType::kBroker, ""}))
+      if (name.starts_with(metadata::kEndedLoginPrefix)) names.push_back(name);
+    return names;
+  }
+
+  SimBroker broker_{51, SimBroker::quiet(), &adjust};
+  runtime::SimNode& neighbour_ = broker_.world.add_node("127.0.0.2");  // passwords are not taken from other machines in the clear
+};
+
+// Property: a login that was ended stays so when the node loses its power, and no other one ends with it. Fails when what a node
+// remembers of it is in its memory alone.
+TEST_F(SharedLogoutsTest, outlast_a_restart) {
+  const http::Field goes = log_in();
+  const http::Field stays = log_in();
+  ASSERT_EQ(status_of(goes), 200);
+  EXPECT_EQ(ask("DELETE", "/api/login", {goes}).status, 200);
+  EXPECT_EQ(status_of(goes), 401);
+  ASSERT_TRUE(broker_.power_cycle());
+  EXPECT_EQ(status_of(goes), 401);
+  EXPECT_EQ(status_of(stays), 200);
+}
+
+// Property: what would have ended by itself goes with a later logout, and nobody who asks for the cluster's options sees any of
+// it.
+TEST_F(SharedLogoutsTest, are_forgotten_in_time) {
+  EXPECT_EQ(ask("DELETE", "/api/login", {log_in()}).status, 200);
+  const std::vector<std::string> first = kept();
+  ASSERT_EQ(first.size(), 1u);
+  broker_.world.run_for(std::chrono::milliseconds(console::Tickets::kLifeMs + console::Tickets::kSkewMs) +
+                        1min);  // clocks differ
+  EXPECT_EQ(ask("DELETE", "/api/login", {log_in()}).status, 200);
+  EXPECT_EQ(kept().size(), 1u);
+  EXPECT_NE(kept(), first);
+
+  protocol::DescribeConfigsRequest request;
+  request.resources.push_back({.resource_type = 4, .resource_name = "", .configuration_keys = std::nullopt});
+  const auto answer = broker_.connect(kOpenPort).call(request, 4);
+  ASSERT_TRUE(answer && answer->results.size() == 1);
+  for (const auto& option : answer->results.front().configs) EXPECT_FALSE(option.name.starts_with("weir.ended")) << option.name;
+}
+
+// Property: one user who logs out all the time does not use up the room of others, hears the truth, and may go on once his first
+// logins are over. Fails when nobody can log out everywhere any more.
+TEST_F(SharedLogoutsTest, have_room) {
+  for (size_t i = 0; i < SharedLogouts::kOfUserMax; ++i) ASSERT_EQ(ask("DELETE", "/api/login", {log_in()}).status, 200) << i;
+  const http::Field one_more = log_in();
+  EXPECT_EQ(ask("DELETE", "/api/login", {one_more}).status, 503);
+  EXPECT_EQ(status_of(one_more), 401);
+  broker_.world.run_for(std::chrono::milliseconds(console::Tickets::kLifeMs + console::Tickets::kSkewMs) + 1min);
+  EXPECT_EQ(ask("DELETE", "/api/login", {log_in()}).status, 200);
+  EXPECT_LE(kept().size(), 2u);
+}
+
+// Property: whoever replaces all options of all brokers, as Kafka's older tools do, leaves logins ended. Fails when an
+// administrator lets in whom a user has shut out.
+TEST_F(SharedLogoutsTest, outlast_other_options) {
+  const http::Field goes = log_in();
+  EXPECT_EQ(ask("DELETE", "/api/login", {goes}).status, 200);
+  protocol::AlterConfigsRequest request;
+  request.resources.push_back({.resource_type = 4, .resource_name = "", .configs = {{"log.retention.ms", "500000"}}});
+  const auto answer = broker_.connect(kOpenPort).call(request, 2);
+  ASSERT_TRUE(answer && answer->responses.at(0).error_code == ErrorCode::kNone);
+  EXPECT_EQ(kept().size(), 1u);
+}
+
+}  // namespace
+}  // namespace weir::node

@@ -1,0 +1,52 @@
+// The node's pages: the console, records by POST, metrics and health.
+#pragma once
+
+#include <memory>
+#include <optional>
+
+#include "weir/console/node_facts.h"
+#include "weir/node/auth/entrance.h"
+#include "weir/node/broker.h"
+#include "weir/node/component.h"
+#include "weir/node/http/door.h"
+#include "weir/node/http/shared_logouts.h"
+#include "weir/node/pages.h"
+
+namespace weir::node {
+
+// In the node's state_dir: the HTTP side of its owner.
+inline constexpr std::string_view kWebSocket = "web.sock";
+
+class Web final : public Component, public console::NodeFactsSource, console::MeansSource {
+ public:
+  Web(Surroundings& around, const Directories& directories, const Controller& controller, const Broker& broker, SqlService& sql,
+      const Entrance& entrance);
+
+  Task<Result<void>> check() override;
+  Task<Result<void>> open() override;
+  Task<Result<void>> stop() override;
+  console::NodeFacts facts() const override;
+
+  // Where it listens; once open.
+  std::optional<runtime::Endpoint> endpoint() const;
+
+  // Of the console's rooms, for tests; once open.
+  std::vector<std::string> routes() const { return door_->routes(); }
+
+ private:
+  console::RoomMeans means_for(const auth::Caller& caller) override;
+  console::HostNames names() const;
+  Task<void> listen_for_owner();
+
+  Surroundings& around_;
+  const Directories& directories_;
+  const Controller& controller_;
+  const Broker& broker_;
+  SqlService& sql_;
+  const Entrance& entrance_;
+  std::unique_ptr<Pages> pages_;
+  std::unique_ptr<SharedLogouts> logouts_;
+  std::unique_ptr<Door> door_;
+};
+
+}  // namespace weir::node

@@ -1,0 +1,209 @@
+#include "weir/node/join/join.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "weir/base/internal_topics.h"
+#include "weir/node/join/waiting_line.h"
+#include "weir/protocol/api_versions.h"
+#include "weir/protocol/describe_cluster.h"
+#include "weir/protocol/describe_configs.h"
+#include "weir/protocol/describe_quorum.h"
+#include "weir/rpc/pool.h"
+#include "weir/runtime/wait_queue.h"
+
+namespace weir::node {
+namespace {
+
+using protocol::DescribeClusterRequest;
+using protocol::DescribeClusterResponse;
+using protocol::DescribeQuorumRequest;
+using protocol::DescribeQuorumResponse;
+using rpc::ConnectionPtr;
+using rpc::Patience;
+using runtime::Endpoint;
+using runtime::Task;
+
+constexpr Duration kPatienceOfOneAddress = 5s;
+constexpr Duration kPauseBetweenRounds = 250ms;
+
+constexpr int8_t kBrokers = 1;  // endpoint types of DescribeCluster
+constexpr int8_t kControllers = 2;
+constexpr int16_t kFirstWithFenced = 2;
+constexpr int16_t kFirstWithSoftwareName = 3;
+constexpr int8_t kBrokerResource = 4;
+constexpr std::string_view kOwnOption = "weir.state.dir";  // Apache Kafka has none of that name
+
+std::unexpected<Error> refused(ErrorCode code, const std::optional<std::string>& message) {
+  return message && !message->empty() ? fail(code, *message) : fail(code, std::string(name_of(code)));
+}
+
+// One conversation with a cluster, over connections of its own.
+class ClusterQuestion {
+ public:
+  ClusterQuestion(const WaysIn& ways, Patience patience)
+      : brokers_(ways.brokers.environment, {.connection = {.client_id = "weir-join", .identity = ways.brokers.identity}}),
+        controllers_(ways.controllers.environment,
+                     {.connection = {.client_id = "weir-join", .identity = ways.controllers.identity}}),
+        patience_(std::move(patience)) {}
+
+  Task<Result<ClusterFound>> ask(Endpoint address) {
+    Result<ClusterFound> found = co_await ask_there(std::move(address));
+    co_await brokers_.shut_down();
+    co_await controllers_.shut_down();
+    co_return found;
+  }
+
+ private:
+  Task<Result<ClusterFound>> ask_there(Endpoint address) {
+    auto found = co_await brokers_.connection(address, rpc::Lane::kQuick, patience_);
+    // Nobody has said whether it is a broker's address or a controller's.
+    const Error why = found ? Error(ErrorCode::kNone) : found.error();
+    if (!found && !patience_.stop.stop_requested())
+      found = co_await controllers_.connection(address, rpc::Lane::kQuick, patience_);
+    if (!found) co_return fail(why);
+    ConnectionPtr there = std::move(*found);
+    WEIR_CO_TRY(const DescribeClusterResponse brokers, co_await describe_cluster(there, kBrokers));
+    ClusterFound cluster;
+    if (brokers.error_code == ErrorCode::kNone) {
+      cluster.cluster_id = brokers.cluster_id;
+      cluster.knows_all_brokers = there->version_of(protocol::ApiKey::kDescribeCluster).value_or(0) >= kFirstWithFenced;
+      for (const auto& broker : brokers.brokers) cluster.brokers.insert(broker.broker_id);
+    } else if (brokers.error_code == ErrorCode::kMismatchedEndpointType) {
+      WEIR_CO_TRY(there, co_await leading_controller(there, cluster));
+    } else {
+      co_return refused(brokers.error_code, brokers.error_message);
+    }
+    WEIR_CO_CHECK(co_await add_quorum(there, cluster));
+    WEIR_CO_CHECK(co_await add_features(there, cluster));
+    co_await add_maker(cluster);
+    co_return cluster;
+  }
+
+  Task<Result<DescribeClusterResponse>> describe_cluster(ConnectionPtr there, int8_t endpoint_type) {
+    WEIR_CO_TRY(const int16_t version, there->version_of(protocol::ApiKey::kDescribeCluster));
+    DescribeClusterRequest request;
+    request.endpoint_type = endpoint_type;
+    request.include_fenced_brokers = endpoint_type == kBrokers && version >= kFirstWithFenced;
+    co_return co_await there->call(request, patience_);
+  }
+
+  // Only the leader describes the quorum; every controller knows where it is.
+  Task<Result<ConnectionPtr>> leading_controller(ConnectionPtr there, ClusterFound& cluster) {
+    WEIR_CO_TRY(const DescribeClusterResponse controllers, co_await describe_cluster(there, kControllers));
+    if (controllers.error_code != ErrorCode::kNone) co_return refused(controllers.error_code, controllers.error_message);
+    cluster.cluster_id = controllers.cluster_id;
+    const auto leader = std::ranges::find(controllers.brokers, controllers.controller_id,
+                                          &DescribeClusterResponse::DescribeClusterBroker::broker_id);
+    if (leader == controllers.brokers.end()) co_return fail(ErrorCode::kNotController, "its quorum has no leader yet");
+    leader_ = Endpoint{leader->host, static_cast<uint16_t>(leader->port)};
+    co_return co_await controllers_.connection(*leader_, rpc::Lane::kQuick, patience_);
+  }
+
+  Task<Result<void>> add_quorum(ConnectionPtr there, ClusterFound& cluster) {
+    DescribeQuorumRequest request;
+    request.topics.push_back({.topic_name = std::string(kMetadataTopic), .partitions = {{PartitionIndex(0)}}});
+    WEIR_CO_TRY(const DescribeQuorumResponse answer, co_await there->call(std::move(request), patience_));
+    if (answer.error_code != ErrorCode::kNone) co_return refused(answer.error_code, answer.error_message);
+    if (answer.topics.size() != 1 || answer.topics[0].partitions.size() != 1)
+      co_return fail(ErrorCode::kMalformedFrame, "it does not describe its quorum");
+    const auto& quorum = answer.topics[0].partitions[0];
+    if (quorum.error_code != ErrorCode::kNone) co_return refused(quorum.error_code, quorum.error_message);
+    if (quorum.leader_id == kNoBroker) co_return fail(ErrorCode::kNotController, "its quorum has no leader yet");
+    leader_id_ = quorum.leader_id;
+    for (const auto& voter : quorum.current_voters) cluster.voters.insert(voter.replica_id);
+    for (const auto& observer : quorum.observers) cluster.brokers.insert(observer.replica_id);
+    for (const auto& node : answer.nodes) {
+      if (node.listeners.empty()) continue;
+      const Endpoint at{node.listeners[0].host, node.listeners[0].port};
+      cluster.controllers.insert(node.node_id == quorum.leader_id ? cluster.controllers.begin() : cluster.controllers.end(), at);
+    }
+    if (cluster.controllers.empty() && leader_) cluster.controllers.push_back(*leader_);
+    if (cluster.controllers.empty()) {
+      co_return fail(
+          ErrorCode::kUnsupportedVersion,
+          "it does not say where its controllers are, which Kafka does from 3.9 on: name a controller's address instead");
+    }
+    co_return Result<void>();
+  }
+
+  Task<Result<void>> add_features(ConnectionPtr there, ClusterFound& cluster) {
+    WEIR_CO_TRY(const int16_t version, there->version_of(protocol::ApiKey::kApiVersions));
+    protocol::ApiVersionsRequest request;
+    if (version >= kFirstWithSoftwareName) {
+      request.client_software_name = "weir";
+      request.client_software_version = "1";
+    }
+    WEIR_CO_TRY(const auto answer, co_await there->call(std::move(request), patience_));
+    if (answer.error_code != ErrorCode::kNone) co_return refused(answer.error_code, {});
+    for (const auto& feature : answer.finalized_features) cluster.features[feature.name] = feature.max_version_level;
+    co_return Result<void>();
+  }
+
+  // A controller describes its own options, and leaves out those that it does not know.
+  Task<void> add_maker(ClusterFound& cluster) {
+    const auto controller = co_await controllers_.connection(cluster.controllers.front(), rpc::Lane::kQuick, patience_);
+    if (!controller) co_return;
+    protocol::DescribeConfigsRequest request;
+    auto& resource = request.resources.emplace_back();
+    resource.resource_type = kBrokerResource;
+    resource.resource_name = fmt::to_string(leader_id_);
+    resource.configuration_keys = {std::string(kOwnOption)};
+    const auto answer = co_await (*controller)->call(std::move(request), patience_);
+    if (!answer || answer->results.size() != 1 || answer->results[0].error_code != ErrorCode::kNone) co_return;
+    cluster.is_weir = !answer->results[0].configs.empty();
+  }
+
+  rpc::Pool brokers_;
+  rpc::Pool controllers_;
+  Patience patience_;
+  std::optional<Endpoint> leader_;  // when a controller told us
+  BrokerId leader_id_ = kNoBroker;
+};
+
+}  // namespace
+
+Task<Result<ClusterFound>> ask_for_cluster(WaysIn ways, std::vector<Endpoint> join, Patience patience) {
+  WEIR_ASSERT(!join.empty());
+  Error last(ErrorCode::kUnavailable);
+  for (const Endpoint& address : join) {
+    Patience one = patience;
+    one.deadline.when = std::min(one.deadline.when, ways.brokers.environment.executor.now() + kPatienceOfOneAddress);
+    ClusterQuestion question(ways, one);
+    Result<ClusterFound> found = co_await question.ask(address);
+    if (found || patience.stop.stop_requested()) co_return found;
+    const std::string why = found.error().message().empty() ? found.error().describe() : found.error().message();
+    const bool is_named = why.find(address.text()) != std::string::npos;
+    last = Error(found.error().code(), is_named ? why : fmt::format("{}: {}", address.text(), why));
+  }
+  co_return fail(std::move(last));
+}
+
+Task<Result<ClusterFound>> find_cluster(WaysIn ways, std::vector<Endpoint> join, runtime::StopToken stop) {
+  const runtime::Environment environment = ways.brokers.environment;
+  WaitingLine line(environment);
+  for (;;) {
+    Result<ClusterFound> found = co_await ask_for_cluster(ways, join, {Deadline::never(), stop});
+    if (found) co_return found;
+    if (stop.stop_requested()) co_return fail(ErrorCode::kCancelled);
+    line.say(found.error());
+    WEIR_CO_CHECK(co_await runtime::sleep_until(environment.executor, environment.executor.now() + kPauseBetweenRounds, stop));
+  }
+}
+
+BrokerId free_id(const ClusterFound& cluster) {
+  int32_t id = cluster.brokers.empty() ? 1 : cluster.brokers.rbegin()->value() + 1;
+  while (cluster.voters.contains(BrokerId(id))) ++id;
+  return BrokerId(id);
+}
+
+Result<void> check_same_cluster(const ClusterFound& cluster, std::string_view cluster_id, std::string_view dir) {
+  if (cluster.cluster_id == cluster_id) return {};
+  return fail(ErrorCode::kInconsistentClusterId,
+              fmt::format("{} belongs to cluster {}, and --join names cluster {}\n"
+                          "choose an empty directory with --data-dir to join it, or leave --join out",
+                          dir, cluster_id, cluster.cluster_id));
+}
+
+}  // namespace weir::node

@@ -1,0 +1,115 @@
+#include "weir/node/sql/caller_engine.h"
+
+#include <fmt/format.h>
+
+#include "weir/node/sql/cancel_link.h"
+#include "weir/sql/masked_sql.h"
+
+namespace weir::node {
+namespace {
+
+class HttpStatement final : public console::ListedStatement, private engine::SignalTarget {
+ public:
+  HttpStatement(EngineHost& host, sql::SessionActivity activity, std::string_view sql, const runtime::StopToken& gone)
+      : registry_(host.sessions()), entry_(registry_, std::move(activity), std::nullopt, *this) {
+    entry_.begin_statement(sql, entry_.activity().backend_start_us);
+    request_ = entry_.new_request();
+    link_.emplace(host.engine_shard(), request_, gone);
+  }
+  engine::RequestPtr request() const override { return request_; }
+  void complete() override { registry_.deliver(request_->session.effects); }
+
+ private:
+  void on_signal(sql::SessionSignal) override { link_->cancel(); }
+
+  engine::SessionRegistry& registry_;
+  engine::SessionRegistry::Entry entry_;
+  engine::RequestPtr request_;
+  std::optional<CancelLink> link_;
+};
+
+}  // namespace
+
+std::unique_ptr<console::ListedStatement> CallerEngine::list_statement(std::string_view sql, const runtime::Endpoint& client,
+                                                                       const runtime::StopToken& gone) {
+  sql::SessionActivity activity{.user = caller_.who.is_anonymous() ? "weir" : caller_.who.name,
+                                .is_node_owner = caller_.is_owner,
+                                .application_name = "HTTP",
+                                .client_address = client.port == 0 ? "" : client.host,
+                                .client_port = client.port == 0 ? -1 : client.port,
+                                .backend_start_us = host_.wall_ms() * 1000};
+  return std::make_unique<HttpStatement>(host_, std::move(activity), sql, gone);
+}
+
+Task<Result<std::vector<engine::StatementResult>>> CallerEngine::execute(std::string sql, engine::ExecuteOptions options) {
+  WEIR_CO_CHECK(admit(sql));
+  WEIR_CO_TRY(engine::Engine* const engine, co_await host_.started());
+  if (!requires_login())
+    co_return co_await host_.call([&] { return engine->execute(std::move(sql), std::move(options), caller_); });
+  // A text with a unit takes the place of what the unit held, also one that defines nothing.
+  const bool is_change = !options.dry_run && (!options.unit.empty() || sql::defines_objects(sql));
+  const std::string unit = options.unit.empty() ? "" : fmt::format("unit {}: ", options.unit);
+  const std::string asked = (options.dry_run ? "dry run: " : "") + unit + sql::masked_sql(sql);
+  if (is_change) WEIR_CO_CHECK(co_await guard_->begin_change(caller_, asked));
+  auto done = co_await host_.call([&] { return engine->execute(std::move(sql), std::move(options), caller_); });
+  const bool is_refused = !done && done.error().code() == ErrorCode::kTopicAuthorizationFailed;
+  if (is_refused || is_change) {
+    const std::string_view failed = done ? std::string_view() : name_of(done.error().code());
+    co_await guard_->end_change(caller_, asked, std::string(is_refused ? "refused" : failed));
+  }
+  co_return done;
+}
+
+Task<Result<engine::FetchedRows>> CallerEngine::ask(std::string sql, bool is_tidy, Duration patience,
+                                                    engine::RequestPtr request) {
+  WEIR_CO_CHECK(admit(sql));
+  WEIR_CO_TRY(engine::Engine* const engine, co_await host_.started());
+  co_return co_await host_.call([&] { return engine->ask(std::move(sql), is_tidy, patience, caller_, std::move(request)); });
+}
+
+Task<Result<engine::FetchedRows>> CallerEngine::fetch(uint64_t cursor, Duration patience) {
+  WEIR_CO_TRY(engine::Engine* const engine, host_.now());
+  co_return co_await host_.call([&] { return engine->fetch(cursor, patience); });
+}
+
+Task<void> CallerEngine::close_cursor(uint64_t cursor) {
+  const Result<engine::Engine*> engine = host_.now();
+  if (!engine) co_return;  // it has closed them all
+  co_await host_.call([&] { return (*engine)->close_cursor(cursor); });
+}
+
+Task<Result<engine::Described>> CallerEngine::describe(std::string sql, std::vector<columnar::Type> parameters,
+                                                       engine::RequestPtr request) {
+  WEIR_CO_CHECK(admit(sql));
+  WEIR_CO_TRY(engine::Engine* const engine, co_await host_.started());
+  co_return co_await host_.call(
+      [&] { return engine->describe(std::move(sql), std::move(parameters), caller_, std::move(request)); });
+}
+
+Task<Result<std::vector<engine::ObjectStatus>>> CallerEngine::objects() {
+  WEIR_CO_TRY(engine::Engine* const engine, co_await host_.started());
+  co_return co_await host_.call([&] { return engine->objects_for(caller_); });
+}
+
+Task<std::vector<Result<engine::ViewRows>>> CallerEngine::read(std::vector<engine::Engine::ReadQuery> queries) {
+  const Result<engine::Engine*> engine = co_await host_.started();
+  if (!engine) co_return std::vector<Result<engine::ViewRows>>(queries.size(), fail(engine.error()));
+  co_return co_await host_.call([&] { return (*engine)->read_all(std::move(queries), caller_); });
+}
+
+Task<Result<uint64_t>> CallerEngine::changed(uint64_t change, Duration within) {
+  WEIR_CO_TRY(engine::Engine* const engine, host_.now());
+  co_return co_await host_.call([&] { return engine->changed(change, host_.deadline_in(within)); });
+}
+
+Task<Result<std::vector<alert::Firing>>> CallerEngine::firings(std::string alert, size_t limit) {
+  WEIR_CO_TRY(engine::Engine* const engine, co_await host_.started());
+  co_return co_await host_.call([&] { return engine->firings(alert, limit, caller_); });
+}
+
+Task<Result<alert::Firing>> CallerEngine::firing(uint64_t id) {
+  WEIR_CO_TRY(engine::Engine* const engine, co_await host_.started());
+  co_return co_await host_.call([&] { return engine->firing(id, caller_); });
+}
+
+}  // namespace weir::node

@@ -1,0 +1,53 @@
+#include "weir/node/sql/engine_config.h"
+
+#include <fmt/format.h>
+
+namespace weir::node {
+namespace {
+
+std::string absolute_path(std::string path, const ConfigInput& input) {
+  return path.starts_with('/') ? path : fmt::format("{}/{}", input.working_dir, path);
+}
+
+alert::SenderOptions choose_sender(const Settings& settings, const ConfigInput& input, bool is_loopback_only,
+                                   Problems& problems) {
+  alert::SenderOptions sender;
+  sender.smtp_url = text_of(settings, "weir.smtp.url");
+  sender.smtp_from = text_of(settings, "weir.smtp.from");
+  sender.smtp_password_file = text_of(settings, "weir.smtp.password.file");
+  if (!sender.smtp_password_file.empty()) sender.smtp_password_file = absolute_path(sender.smtp_password_file, input);
+  if (!sender.smtp_url.empty() && !sender.smtp_url.starts_with("smtp://") && !sender.smtp_url.starts_with("smtps://")) {
+    problems.push_back(problem_at(
+        where_set(settings, "weir.smtp.url"),
+        fmt::format("weir.smtp.url = \"{}\" is not of the form smtp://user@host:587 or smtps://user@host", sender.smtp_url)));
+  }
+  if (!sender.smtp_url.empty() && sender.smtp_from.empty()) {
+    problems.push_back(problem_at(where_set(settings, "weir.smtp.url"),
+                                  "weir.smtp.url needs weir.smtp.from: the address that e-mails come from"));
+  }
+  std::string allowed = text_of(settings, "weir.outbound.allow");
+  if (allowed.empty()) allowed = is_loopback_only ? "public,private,loopback" : "public,private";
+  Result<alert::OutboundRules> rules = alert::OutboundRules::parse(allowed);
+  if (rules) {
+    sender.outbound = std::move(*rules);
+  } else {
+    problems.push_back(problem_at(where_set(settings, "weir.outbound.allow"), "weir.outbound.allow: " + rules.error().message()));
+  }
+  return sender;
+}
+
+}  // namespace
+
+engine::EngineOptions choose_engine(const Settings& settings, const ConfigInput& input, const std::string& state_dir,
+                                    bool is_loopback_only, Problems& problems) {
+  const std::string chosen = text_of(settings, "weir.state.dir");
+  const int64_t budget = number_of(settings, "weir.sql.memory.budget");
+  return {
+      .dir = (chosen.empty() ? state_dir : absolute_path(chosen, input)) + "/sql",
+      .memory_max = static_cast<uint64_t>(number_of(settings, "weir.sql.memory.max")),
+      .sender = choose_sender(settings, input, is_loopback_only, problems),
+      .budget_bytes = budget < 0 ? input.memory_bytes / 2 : static_cast<uint64_t>(budget),
+  };
+}
+
+}  // namespace weir::node

@@ -1,0 +1,103 @@
+#include "weir/node/sql/engine_host.h"
+
+#include "weir/runtime/task_group.h"
+#include "weir/tls/dialer.h"
+
+namespace weir::node {
+
+namespace {
+// State of many gigabytes takes longer to read: then a caller hears that the views are starting.
+constexpr Duration kStartMax = 30s;
+constexpr Duration kLockRetryPause = 20ms;
+}  // namespace
+
+struct EngineHost::Inside {
+  Inside(runtime::Environment& env, engine::EngineOptions options, client::ClientOptions client)
+      : to_brokers(env),
+        cluster(to_brokers.environment(), std::move(client)),
+        engine(env, cluster, std::move(options)),
+        tasks(env.executor) {}
+
+  static Task<void> run(Inside* self) { (void)co_await self->engine.run(self->stopping.token()); }
+  static Task<void> watch(Inside* self) { co_await self->to_brokers.watch(self->stopping.token()); }
+
+  tls::Dialer to_brokers;
+  client::Cluster cluster;
+  engine::Engine engine;
+  runtime::StopSource stopping;
+  runtime::TaskGroup tasks;
+};
+
+EngineHost::EngineHost(runtime::Shard& here, runtime::Shard& there, runtime::Environment& environment, Duration lock_wait)
+    : here_(here), there_(there), environment_(environment), lock_wait_(lock_wait) {}
+
+EngineHost::~EngineHost() = default;
+
+Task<Result<void>> EngineHost::start(engine::EngineOptions options, client::ClientOptions client,
+                                     std::optional<tls::Settings> tls) {
+  runtime::Executor& executor = here_.executor();
+  const MonoTime give_up = executor.now() + lock_wait_;
+  Result<void> opened;
+  for (;;) {
+    opened = co_await runtime::call(here_, there_, [&] { return open(options, client, tls); });
+    if (opened || opened.error().code() != ErrorCode::kLocked || executor.now() >= give_up) break;
+    (void)co_await runtime::sleep_until(executor, executor.now() + kLockRetryPause);
+  }
+  if (opened) {
+    engine_ = &inside_->engine;
+  } else {
+    absence_ = opened.error().within("views are not served");
+  }
+  has_started_.set();
+  co_return opened;
+}
+
+Task<Result<engine::Engine*>> EngineHost::started(runtime::StopToken stop) {
+  (void)co_await has_started_.wait(here_.executor(), Deadline::at(here_.executor().now() + kStartMax), stop);
+  if (stop.stop_requested()) co_return fail(ErrorCode::kCancelled);
+  if (engine_ == nullptr) co_return fail(absence_);
+  co_return engine_;
+}
+
+Result<engine::Engine*> EngineHost::now() const {
+  if (engine_ == nullptr) return fail(absence_);
+  return engine_;
+}
+
+Task<Result<void>> EngineHost::open(engine::EngineOptions options, client::ClientOptions client,
+                                    std::optional<tls::Settings> tls) {
+  client.identity = auth::asking_from(environment_, std::move(client.identity));
+  inside_ = std::make_unique<Inside>(environment_, std::move(options), std::move(client));
+  if (tls) {
+    const Result<void> secured = co_await inside_->to_brokers.secure(std::move(*tls));
+    if (!secured) co_await close();
+    if (!secured) co_return secured;
+  }
+  Result<void> opened = co_await inside_->engine.open();
+  inside_->tasks.spawn(&Inside::run, inside_.get());
+  inside_->tasks.spawn(&Inside::watch, inside_.get());
+  if (!opened) co_await close();
+  co_return opened;
+}
+
+Task<void> EngineHost::set_nodes(std::set<BrokerId> nodes) {
+  co_await runtime::call(here_, there_, [&nodes, engine = engine_] {
+    if (engine != nullptr) engine->set_nodes(std::move(nodes));
+  });
+}
+
+Task<void> EngineHost::stop() {
+  if (engine_ == nullptr) co_return;
+  engine_ = nullptr;
+  absence_ = Error(ErrorCode::kUnavailable, "the node is stopping");
+  co_await runtime::call(here_, there_, [&] { return close(); });
+}
+
+Task<void> EngineHost::close() {
+  inside_->stopping.request_stop();
+  (void)co_await inside_->tasks.join();
+  co_await inside_->cluster.shut_down();
+  inside_.reset();
+}
+
+}  // namespace weir::node

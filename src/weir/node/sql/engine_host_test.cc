@@ -1,0 +1,43 @@
+#include "weir/node/sql/caller_engine.h"
+
+#include <filesystem>
+
+#include <gtest/gtest.h>
+
+#include "weir/runtime/real/process.h"
+#include "weir/runtime/task_group.h"
+
+namespace weir::node {
+namespace {
+
+Task<void> ask(EngineHost* host, std::string* answer) {
+  const auto made = co_await CallerEngine(*host).execute("CREATE SOURCE events (id int) WITH (topic = 'events')", {});
+  *answer = made ? made->front().tag : made.error().describe();
+}
+
+Task<int> ask_early(runtime::Environment& env, runtime::RealProcess* process, std::string dir, std::string* answer) {
+  EngineHost host(process->shard(0), process->shard(1), process->environment(1));
+  runtime::TaskGroup asking(env.executor);
+  asking.spawn(&ask, &host, answer);
+  const Result<void> started = co_await host.start({.dir = std::move(dir)}, {.bootstrap = {{"127.0.0.1", 1}}});
+  if (!started) *answer = started.error().describe();
+  (void)co_await asking.join();
+  co_await host.stop();
+  co_return 0;
+}
+
+// Property: SQL that comes while the engine starts is done when it has started. Fails when a script that starts weir and loads
+// its views is told to come again.
+TEST(EngineHost, early_callers_wait) {
+  const std::filesystem::path dir = std::filesystem::temp_directory_path() / ("weir-engine-host-" + std::to_string(getpid()));
+  std::string answer;
+  {
+    runtime::RealProcess process({.shards = 2, .log_level = LogLevel::kError});
+    EXPECT_EQ(process.run(&ask_early, &process, dir.string(), &answer), 0);
+  }
+  std::filesystem::remove_all(dir);
+  EXPECT_EQ(answer, "CREATE SOURCE");
+}
+
+}  // namespace
+}  // namespace weir::node

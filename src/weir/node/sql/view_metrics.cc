@@ -1,0 +1,86 @@
+#include "weir/node/sql/view_metrics.h"
+
+#include <fmt/format.h>
+
+#include "weir/base/metric_text.h"
+#include "weir/node/sql/engine_host.h"
+
+namespace weir::node {
+namespace {
+
+constexpr std::string_view kAlert = "alert";
+constexpr std::string_view kSink = "sink";
+
+using Objects = std::vector<engine::ObjectStatus>;
+
+// A family with a value for each object that has one.
+template <typename ValueOf>
+void add_family(std::string& text, const Objects& objects, std::string_view name, std::string_view type, std::string_view help,
+                const ValueOf& value_of) {
+  MetricRows rows(text, name, type, help);
+  for (const engine::ObjectStatus& object : objects) {
+    const std::optional<uint64_t> value = value_of(object);
+    if (value) rows.add(fmt::format("name=\"{}\",kind=\"{}\"", escaped_label(object.name), object.kind), *value);
+  }
+}
+
+void add_sql_memory_metrics(std::string& text, const streams::MemoryUsage& usage) {
+  add_metric(text, "weir_sql_memory_budget_bytes", "gauge", "weir.sql.memory.budget; 0: no limit.", usage.budget_bytes);
+  MetricRows used(text, "weir_sql_memory_used_bytes", "gauge", "Memory counted against the budget.");
+  used.add(R"(kind="objects")", usage.object_bytes);
+  used.add(R"(kind="queries")", usage.query_bytes);
+  MetricRows exceeded(text, "weir_sql_memory_limit_exceeded_total", "counter", "Objects and queries stopped by a memory limit.");
+  exceeded.add(R"(kind="objects")", usage.object_overruns);
+  exceeded.add(R"(kind="queries")", usage.query_overruns);
+}
+
+void add_view_metrics(std::string& text, std::vector<engine::ObjectStatus> objects) {
+  std::erase_if(objects, [](const engine::ObjectStatus& object) { return !object.has_job(); });
+
+  using Status = engine::ObjectStatus;
+  using Value = std::optional<uint64_t>;
+  add_family(text, objects, "weir_view_up", "gauge", "1 while the view, alert or sink goes on, 0 when it stands still.",
+             [](const Status& object) -> Value { return object.job.failure ? 0 : 1; });
+  add_family(text, objects, "weir_view_behind_records", "gauge", "Records of its topics that it has not counted yet.",
+             [](const Status& object) -> Value {
+               if (object.job.behind_records < 0) return std::nullopt;
+               return static_cast<uint64_t>(object.job.behind_records);
+             });
+  add_family(text, objects, "weir_view_records_total", "counter", "Records read since the start.",
+             [](const Status& object) -> Value { return object.job.records; });
+  add_family(text, objects, "weir_view_bad_records_total", "counter", "Records skipped because they could not be read.",
+             [](const Status& object) -> Value { return object.job.bad_records; });
+  add_family(text, objects, "weir_view_late_rows_total", "counter", "Rows skipped because their windows were closed.",
+             [](const Status& object) -> Value { return object.job.late_rows; });
+  add_family(text, objects, "weir_view_state_bytes", "gauge", "Memory of the state that it shares with the views of its file.",
+             [](const Status& object) -> Value { return object.job.state_bytes; });
+  add_family(text, objects, "weir_view_rows", "gauge", "Rows of a view.", [](const Status& object) -> Value {
+    if (object.kind == kAlert || object.kind == kSink) return std::nullopt;
+    return object.rows;
+  });
+  add_family(text, objects, "weir_alert_unsent", "gauge", "Firings of an alert with a message that is still to be sent.",
+             [](const Status& object) -> Value {
+               if (object.kind != kAlert) return std::nullopt;
+               return object.unsent;
+             });
+  add_family(text, objects, "weir_sink_unsent", "gauge", "Records of a sink that are not in its topic yet.",
+             [](const Status& object) -> Value {
+               if (object.kind != kSink) return std::nullopt;
+               return object.unsent;
+             });
+}
+
+}  // namespace
+
+Task<EngineMetrics> read_engine_metrics(EngineHost* host) {
+  const Result<engine::Engine*> engine = host->now();
+  if (!engine) co_return EngineMetrics();
+  co_return co_await host->call([&] { return EngineMetrics{(*engine)->objects(), (*engine)->memory_usage()}; });
+}
+
+void add_engine_metrics(std::string& text, EngineMetrics metrics) {
+  add_sql_memory_metrics(text, metrics.memory);
+  add_view_metrics(text, std::move(metrics.objects));
+}
+
+}  // namespace weir::node

@@ -1,0 +1,167 @@
+// Tables and sinks of SQL against a whole node in the simulator. It lies here because this is the floor that may see both.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <fmt/format.h>
+
+#include "weir/client/admin.h"
+#include "weir/node/tests/sql_sim_fixture_test.h"
+
+namespace weir {
+namespace {
+
+using runtime::Environment;
+using runtime::Task;
+using testing::ElementsAre;
+using testing::HasSubstr;
+
+// Property: what INSERT was answered is there for the next SELECT, after a restart too, and nothing is written of a text that is
+// partly wrong.
+TEST_F(SqlSim, a_table_has_the_rows_that_were_written) {
+  EXPECT_THAT(
+      ask("CREATE TABLE notes (id int NOT NULL, word text DEFAULT 'none', price numeric(10,2), at timestamptz, more jsonb)"),
+      ElementsAre("CREATE TABLE"));
+  EXPECT_THAT(ask("INSERT INTO notes VALUES (1, 'it''s', 2.5, '2026-03-29 01:30:00+00', '{\"a\": [1]}'), (2, DEFAULT, 3 * 2, "
+                  "NULL, NULL)"),
+              ElementsAre("INSERT 0 2"));
+  EXPECT_THAT(ask("INSERT INTO notes (id) VALUES (3); INSERT INTO notes (price, id) SELECT sum(price), 4 FROM notes"),
+              ElementsAre("INSERT 0 1", "INSERT 0 1"));
+  const std::vector<std::string> rows{R"(1|it's|2.50|2026-03-29 01:30:00+00|{"a": [1]})", "2|none|6.00|NULL|NULL",
+                                      "3|none|NULL|NULL|NULL", "4|none|8.50|NULL|NULL"};
+  EXPECT_EQ(ask("SELECT * FROM notes ORDER BY id"), rows);
+  EXPECT_THAT(ask("INSERT INTO notes (id) VALUES (5), (NULL)"), ElementsAre(HasSubstr("cannot be NULL")));
+  EXPECT_THAT(ask("INSERT INTO notes (id) SELECT NULL::int FROM notes"), ElementsAre(HasSubstr("cannot be NULL")));
+  EXPECT_THAT(ask("INSERT INTO notes (id) SELECT 1 / (id - 1) FROM notes"), ElementsAre(HasSubstr("division by zero")));
+  stop();
+  start();
+  EXPECT_EQ(ask("SELECT * FROM notes ORDER BY id"), rows);
+}
+
+// Property: of a key the newest record is the row, for queries and for views, and a record without a value deletes it.
+TEST_F(SqlSim, a_key_has_one_row) {
+  EXPECT_THAT(
+      ask("CREATE TABLE goods (shop int, product text, price int, PRIMARY KEY (product, shop)) WITH (partitions = 3);"
+          "CREATE MATERIALIZED VIEW worth AS SELECT shop, sum(price) AS worth, count(*) AS goods FROM goods GROUP BY shop"),
+      ElementsAre("CREATE TABLE", "CREATE MATERIALIZED VIEW"));
+  EXPECT_THAT(ask("INSERT INTO goods VALUES (1, 'shoes', 5), (1, 'hat', 7), (2, 'hat', 8), (1, 'shoes', 6)"),
+              ElementsAre("INSERT 0 4"));
+  EXPECT_THAT(ask("SELECT shop, product, price FROM goods ORDER BY shop, product"),
+              ElementsAre("1|hat|7", "1|shoes|6", "2|hat|8"));
+  EXPECT_THAT(ask("SELECT _key FROM goods WHERE shop = 2"), ElementsAre(R"({"product":"hat","shop":2})"));
+  expect_soon("SELECT * FROM worth ORDER BY shop", {"1|13|2", "2|8|1"});
+  EXPECT_THAT(ask("INSERT INTO goods VALUES (1, 'shoes', 1)"), ElementsAre("INSERT 0 1"));
+  expect_soon("SELECT * FROM worth ORDER BY shop", {"1|8|2", "2|8|1"});
+  EXPECT_THAT(ask("UPDATE goods SET price = price + 1 WHERE product = 'hat'"), ElementsAre("UPDATE 2"));
+  expect_soon("SELECT * FROM worth ORDER BY shop", {"1|9|2", "2|9|1"});
+  EXPECT_THAT(ask("UPDATE goods SET price = NULL WHERE shop = 2; UPDATE goods SET price = '9' WHERE shop = 2"),
+              ElementsAre("UPDATE 1", "UPDATE 1"));
+  EXPECT_THAT(ask("DELETE FROM goods WHERE shop = 1 AND price < 5; SELECT shop, product, price FROM goods ORDER BY shop"),
+              ElementsAre("DELETE 1", "1|hat|8", "2|hat|9"));
+  expect_soon("SELECT * FROM worth ORDER BY shop", {"1|8|1", "2|9|1"});
+  EXPECT_THAT(ask("DELETE FROM goods; SELECT count(*) FROM goods"), ElementsAre("DELETE 2", "0"));
+  expect_soon("SELECT * FROM worth", {});
+}
+
+// Property: the topic of a table with a key has a row for each record with a value. Fails when a tombstone retracts a row that
+// the query never had.
+TEST_F(SqlSim, the_topic_of_a_table_has_its_records) {
+  ASSERT_THAT(ask("CREATE TABLE goods (id int PRIMARY KEY, price int)"), ElementsAre("CREATE TABLE"));
+  ASSERT_THAT(ask("INSERT INTO goods VALUES (1, 5); DELETE FROM goods"), ElementsAre("INSERT 0 1", "DELETE 1"));
+  EXPECT_THAT(ask("SELECT id, price FROM topics.goods"), ElementsAre("1|5"));
+}
+
+// Property: a view that was made anew with other columns answers with these at once. Fails when the old one's rows are taken for
+// its.
+TEST_F(SqlSim, a_replaced_view_has_its_new_columns) {
+  ASSERT_THAT(
+      ask("CREATE TABLE goods (shop int, price int); CREATE MATERIALIZED VIEW worth AS SELECT shop, sum(price) AS worth FROM "
+          "goods GROUP BY shop"),
+      ElementsAre("CREATE TABLE", "CREATE MATERIALIZED VIEW"));
+  ASSERT_THAT(ask("INSERT INTO goods VALUES (1, 5), (1, 7)"), ElementsAre("INSERT 0 2"));
+  expect_soon("SELECT * FROM worth", {"1|12"});
+  ASSERT_THAT(
+      ask("CREATE OR REPLACE MATERIALIZED VIEW worth AS SELECT 'of' AS word, shop, count(*) AS n, max(price) AS most FROM goods "
+          "GROUP BY shop"),
+      ElementsAre("CREATE MATERIALIZED VIEW"));
+  EXPECT_THAT(ask("SELECT most, word FROM worth"), ElementsAre("7|of"));
+}
+
+// Property: statements that change a row by what it is do not overtake one another. Fails when two of them read the same row.
+TEST_F(SqlSim, updates_come_one_after_the_other) {
+  EXPECT_THAT(ask("CREATE TABLE counters (id int PRIMARY KEY, n int)"), ElementsAre("CREATE TABLE"));
+  EXPECT_THAT(ask("INSERT INTO counters VALUES (1, 0)"), ElementsAre("INSERT 0 1"));
+  std::vector<std::shared_ptr<Question>> questions;
+  for (int i = 0; i < 20; ++i) {
+    questions.push_back(std::make_shared<Question>(Question{"UPDATE counters SET n = n + 1 WHERE id = 1", {}}));
+    machine_.spawn(&EngineLife::put, life_.get(), questions.back());
+  }
+  world_.run_until_true([&] { return std::ranges::all_of(questions, [](const auto& one) { return one->answer.has_value(); }); },
+                        120s);
+  EXPECT_THAT(ask("SELECT n FROM counters"), ElementsAre("20"));
+}
+
+// Property: a sink's topic holds the view's rows as it does, the newest record of a key being the row, whatever the engine's
+// machine goes through; and rows that only come are there once each. Fails when what was under way at a crash is sent again
+// blindly, or not.
+TEST_F(SqlSim, a_sink_writes_each_row_once) {
+  EXPECT_THAT(ask("CREATE TABLE numbers (n int, kind int); CREATE MATERIALIZED VIEW kinds AS SELECT kind, count(*) AS n FROM "
+                  "numbers GROUP BY kind;"
+                  "CREATE SINK kinds_out FROM kinds WITH (partitions = 2); CREATE SINK copies AS SELECT n FROM numbers WITH "
+                  "(partitions = 3)"),
+              ElementsAre("CREATE TABLE", "CREATE MATERIALIZED VIEW", "CREATE SINK", "CREATE SINK"));
+  int written = 0;
+  for (int round = 0; round < 12; ++round) {
+    for (int i = 0; i < 5; ++i, ++written)
+      EXPECT_THAT(ask(fmt::format("INSERT INTO numbers VALUES ({}, {})", written, written % 3)), ElementsAre("INSERT 0 1"));
+    world_.run_for(Duration(1ms) * (round * 7));
+    crash();
+    start();
+  }
+  expect_soon("SELECT count(*), count(DISTINCT n) FROM topics.copies", {fmt::format("{0}|{0}", written)});
+  expect_soon("SELECT kind, max(n) FROM topics.kinds_out GROUP BY kind ORDER BY kind", {"0|20", "1|20", "2|20"});
+  EXPECT_THAT(ask("CREATE TABLE back (kind int PRIMARY KEY, n int) WITH (topic = 'kinds_out')"), ElementsAre("CREATE TABLE"));
+  EXPECT_THAT(ask("SELECT kind, n FROM back ORDER BY kind"), ElementsAre("0|20", "1|20", "2|20"));
+  EXPECT_THAT(ask("DROP SINK kinds_out, copies"), ElementsAre("DROP SINK"));
+}
+
+Task<void> allow_messages_of(EngineLife* life, std::string topic, std::string bytes, bool* is_done) {
+  client::Admin admin(life->cluster);
+  const client::Patience patience{Deadline::at(life->env.executor.now() + 30s), {}};
+  const Result<void> altered =
+      co_await admin.alter_configs({client::ResourceType::kTopic, std::move(topic)}, {{"max.message.bytes", bytes}}, patience);
+  EXPECT_TRUE(altered) << altered.error().describe();
+  *is_done = true;
+}
+
+// Property: a record that the topic refuses holds up its sink, which says why, and not the views beside it; it goes when it may,
+// and what came behind it, once each.
+TEST_F(SqlSim, a_refused_record_holds_up_its_sink_alone) {
+  const auto allow = [&](std::string bytes) {
+    bool is_done = false;
+    machine_.spawn(&allow_messages_of, life_.get(), "small", std::move(bytes), &is_done);
+    EXPECT_TRUE(world_.run_until_true([&] { return is_done; }, 60s));
+  };
+  const auto sink = [&] {
+    const std::vector<engine::ObjectStatus> objects = life_->engine.objects();
+    return *std::ranges::find(objects, "small", &engine::ObjectStatus::name);
+  };
+  EXPECT_THAT(ask("CREATE TABLE words (word text); CREATE MATERIALIZED VIEW total AS SELECT count(*) AS n FROM words;"
+                  "CREATE SINK small AS SELECT word FROM words WITH (format = 'text', partitions = 1)"),
+              ElementsAre("CREATE TABLE", "CREATE MATERIALIZED VIEW", "CREATE SINK"));
+  allow("2000");
+  EXPECT_THAT(ask("INSERT INTO words VALUES ('first'), (repeat('x', 5000)), ('last')"), ElementsAre("INSERT 0 3"));
+  ASSERT_TRUE(world_.run_until_true([&] { return sink().job.failure.has_value(); }, 60s));
+  EXPECT_THAT(sink().job.failure->message(), HasSubstr("small-0 does not take a batch"));
+  EXPECT_GT(sink().unsent, 0U);
+  EXPECT_THAT(ask("INSERT INTO words VALUES ('later')"), ElementsAre("INSERT 0 1"));
+  expect_soon("SELECT n FROM total", {"4"});
+  allow("1000000");
+  EXPECT_THAT(ask("INSERT INTO words VALUES ('a'), (repeat('x', 3000000)); SELECT count(*) FROM words WHERE word = 'a'"),
+              ElementsAre(HasSubstr("row 2 makes a record of 3000")));
+  EXPECT_THAT(ask("SELECT count(*) FROM words WHERE word = 'a'"), ElementsAre("0"));
+  ASSERT_TRUE(world_.run_until_true([&] { return !sink().job.failure && sink().unsent == 0; }, 180s));
+  EXPECT_THAT(ask("SELECT length(_value) FROM topics.small"), ElementsAre("5", "5000", "4", "5"));
+}
+
+}  // namespace
+}  // namespace weir

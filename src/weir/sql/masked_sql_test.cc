@@ -1,0 +1,45 @@
+#include "weir/sql/masked_sql.h"
+
+#include <gtest/gtest.h>
+
+namespace weir::sql {
+namespace {
+
+// Property: what is quoted as text is never kept, whichever way it is quoted and also when the quote is not closed; names are.
+// Fails when a password in a statement gets into the audit log.
+TEST(MaskedSql, keeps_names_alone) {
+  EXPECT_EQ(masked_sql("CREATE ALERT \"it's\"\n  WITH (token = 'can''ary', u='x')"),
+            "CREATE ALERT \"it's\" WITH (token = '...', u='...')");
+  EXPECT_EQ(masked_sql("SELECT E'a\\'canary' , e'canary'"), "SELECT '...' , '...'");
+  EXPECT_EQ(masked_sql("SELECT $$canary$$, $t$can$$ary$t$, $1"), "SELECT '...', '...', $1");
+  EXPECT_EQ(masked_sql("SELECT 'canary"), "SELECT '...'");
+  EXPECT_EQ(masked_sql("SELECT $t$canary"), "SELECT '...'");
+  EXPECT_EQ(masked_sql("-- canary\nDROP /* canary */ VIEW v -- canary"), "DROP VIEW v");
+  EXPECT_EQ(masked_sql("-- canary\rDROP VIEW v"), "DROP VIEW v");
+  EXPECT_EQ(masked_sql(""), "");
+  EXPECT_EQ(masked_sql("\""), "\"");
+}
+
+// Property: a text that makes or drops something is known for it however it is written, and no other is. Fails when a change
+// passes by the audit log.
+TEST(MaskedSql, knows_definitions) {
+  const std::string long_query = "SELECT '" + std::string(size_t{3} << 20, 'x') + "';";
+  EXPECT_TRUE(defines_objects(long_query + long_query + "DROP VIEW v"));
+  for (const char* const sql :
+       {"create view v as select 1", "DROP/**/VIEW v", "SELECT 1;-- x\n ALTER VIEW v RENAME TO w", "; ;Drop view v",
+        "\xC2\xA0"
+        "DROP VIEW v",
+        "\xEF\xBB\xBF"
+        "CREATE VIEW v AS SELECT 1",
+        "REASSIGN OWNED BY a TO b"}) {
+    EXPECT_TRUE(defines_objects(sql)) << sql;
+  }
+  for (const char* const sql :
+       {"", "SELECT 'a; DROP VIEW v'", "SELECT create FROM drop", "EXPLAIN CREATE VIEW v AS SELECT 1", "SHOW VIEWS"}) {
+    EXPECT_FALSE(defines_objects(sql)) << sql;
+  }
+  EXPECT_EQ(masked_sql("DROP/**/VIEW v"), "DROP VIEW v");
+}
+
+}  // namespace
+}  // namespace weir::sql
