@@ -9,7 +9,7 @@
 
 #include "weir/alert/courier.h"
 #include "weir/runtime/real/process.h"
-#include "weir/streams/job.h"
+#include "weir/streams/job/job.h"
 
 namespace {
 

@@ -6,9 +6,9 @@
 #include <fmt/format.h>
 
 #include "weir/runtime/task_group.h"
-#include "weir/streams/job.h"
-#include "weir/streams/sink_sender.h"
-#include "weir/streams/view.h"
+#include "weir/streams/job/job.h"
+#include "weir/streams/sink/sink_sender.h"
+#include "weir/streams/view/view.h"
 
 namespace weir::sim {
 

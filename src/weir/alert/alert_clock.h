@@ -10,7 +10,7 @@
 #include <optional>
 
 #include "weir/streams/frontier.h"
-#include "weir/streams/table.h"
+#include "weir/streams/state/table.h"
 
 namespace weir::alert {
 

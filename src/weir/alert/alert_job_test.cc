@@ -7,7 +7,7 @@
 #include "weir/alert/alert_fixture_test.h"
 #include "weir/alert/courier.h"
 #include "weir/columnar/time_text.h"
-#include "weir/streams/job_fixture_test.h"
+#include "weir/streams/job/job_fixture_test.h"
 
 namespace weir::alert {
 namespace {

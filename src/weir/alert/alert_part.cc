@@ -8,7 +8,7 @@
 #include "weir/alert/messages.h"
 #include "weir/alert/notes.h"
 #include "weir/base/assert.h"
-#include "weir/streams/source_columns.h"
+#include "weir/streams/source/source_columns.h"
 
 namespace weir::alert {
 namespace {

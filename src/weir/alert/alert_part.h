@@ -26,7 +26,7 @@
 #include "weir/alert/tick_rows.h"
 #include "weir/alert/view_rows.h"
 #include "weir/streams/graph.h"
-#include "weir/streams/part.h"
+#include "weir/streams/job/part.h"
 
 namespace weir::alert {
 

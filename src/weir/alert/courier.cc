@@ -8,7 +8,7 @@
 #include "weir/alert/transfer.h"
 #include "weir/base/assert.h"
 #include "weir/runtime/task_group.h"
-#include "weir/streams/job.h"
+#include "weir/streams/job/job.h"
 
 namespace weir::alert {
 namespace {

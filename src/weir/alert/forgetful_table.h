@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "weir/streams/table.h"
+#include "weir/streams/state/table.h"
 
 namespace weir::alert {
 

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "weir/alert/tick.h"
-#include "weir/streams/table.h"
+#include "weir/streams/state/table.h"
 
 namespace weir::alert {
 

@@ -5,7 +5,7 @@
 
 #include "weir/base/assert.h"
 #include "weir/columnar/row.h"
-#include "weir/streams/partition_clock.h"
+#include "weir/streams/source/partition_clock.h"
 
 namespace weir::alert {
 namespace {

@@ -13,7 +13,7 @@
 #include "weir/alert/tick.h"
 #include "weir/columnar/batch.h"
 #include "weir/streams/plan.h"
-#include "weir/streams/table.h"
+#include "weir/streams/state/table.h"
 
 namespace weir::alert {
 

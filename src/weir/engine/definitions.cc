@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 
 #include "weir/base/assert.h"
-#include "weir/streams/source_columns.h"
+#include "weir/streams/source/source_columns.h"
 
 namespace weir::engine {
 namespace {

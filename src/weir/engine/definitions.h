@@ -11,8 +11,8 @@
 #include "weir/alert/definition.h"
 #include "weir/sql/prepare.h"
 #include "weir/streams/plan.h"
-#include "weir/streams/sink_definition.h"
-#include "weir/streams/view_layout.h"
+#include "weir/streams/sink/sink_definition.h"
+#include "weir/streams/view/view_layout.h"
 
 namespace weir::engine {
 

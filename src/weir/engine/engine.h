@@ -1,7 +1,7 @@
 // The SQL objects that live: sources, views, alerts, and the jobs that keep them up to date.
 //
 // Owner    node, or `weir sql run`. Shard    its own; others call over (runtime/shard.h) and get values.
-// Dir      made with the first object: `objects`, and a directory for each job (streams/job.h)
+// Dir      made with the first object: `objects`, and a directory for each job (streams/job/job.h)
 // Units    what was executed together is one unit and one job: its views agree with each other at every read. A unit with a
 //          name (a file) is replaced by the next one of that name: views whose plan is unchanged keep their state, others are
 //          built beside the old ones and take their place once they have caught up.
@@ -24,8 +24,8 @@
 #include "weir/engine/home.h"
 #include "weir/engine/object_change.h"
 #include "weir/engine/rules.h"
-#include "weir/streams/job.h"
-#include "weir/streams/view.h"
+#include "weir/streams/job/job.h"
+#include "weir/streams/view/view.h"
 
 namespace weir::sql {
 class Catalog;

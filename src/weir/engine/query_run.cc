@@ -7,8 +7,8 @@
 #include "weir/engine/view_warnings.h"
 #include "weir/runtime/task_group.h"
 #include "weir/streams/batch_bytes.h"
-#include "weir/streams/job.h"
-#include "weir/streams/source_columns.h"
+#include "weir/streams/job/job.h"
+#include "weir/streams/source/source_columns.h"
 
 namespace weir::engine {
 

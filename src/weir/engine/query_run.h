@@ -15,7 +15,7 @@
 #include "weir/engine/query_rows.h"
 #include "weir/runtime/environment.h"
 #include "weir/streams/graph.h"
-#include "weir/streams/view.h"
+#include "weir/streams/view/view.h"
 
 namespace weir::engine {
 

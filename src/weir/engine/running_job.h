@@ -16,11 +16,11 @@
 #include "weir/engine/context.h"
 #include "weir/engine/job_layout.h"
 #include "weir/runtime/task_group.h"
-#include "weir/streams/job.h"
-#include "weir/streams/job_inputs.h"
-#include "weir/streams/sink_sender.h"
-#include "weir/streams/sink_transactions.h"
-#include "weir/streams/view.h"
+#include "weir/streams/job/job.h"
+#include "weir/streams/job/job_inputs.h"
+#include "weir/streams/sink/sink_sender.h"
+#include "weir/streams/sink/sink_transactions.h"
+#include "weir/streams/view/view.h"
 
 namespace weir::engine {
 

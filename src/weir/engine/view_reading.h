@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "weir/sql/prepare.h"
-#include "weir/streams/view.h"
+#include "weir/streams/view/view.h"
 
 namespace weir::engine {
 

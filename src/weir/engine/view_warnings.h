@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-#include "weir/streams/job.h"
+#include "weir/streams/job/job.h"
 
 namespace weir::engine {
 

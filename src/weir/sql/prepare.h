@@ -14,8 +14,8 @@
 
 #include "weir/base/error.h"
 #include "weir/sql/catalog.h"
-#include "weir/streams/sink_definition.h"
-#include "weir/streams/view.h"
+#include "weir/streams/sink/sink_definition.h"
+#include "weir/streams/view/view.h"
 
 namespace weir::sql {
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "weir/base/prng.h"
-#include "weir/streams/view.h"
+#include "weir/streams/view/view.h"
 
 namespace weir::streams {
 namespace {

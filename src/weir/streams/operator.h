@@ -14,7 +14,7 @@
 #include "weir/base/sql_state.h"
 #include "weir/columnar/batch.h"
 #include "weir/streams/frontier.h"
-#include "weir/streams/table.h"
+#include "weir/streams/state/table.h"
 
 namespace weir::streams {
 

@@ -7,7 +7,7 @@
 #include "weir/streams/ops/window.h"
 #include "weir/streams/random_plan_test.h"
 #include "weir/streams/recompute_test.h"
-#include "weir/streams/running_view_test.h"
+#include "weir/streams/view/running_view_test.h"
 
 namespace weir::streams::fixture {
 namespace {

@@ -5,7 +5,7 @@
 #include "weir/base/prng.h"
 #include "weir/columnar/expression.h"
 #include "weir/columnar/row.h"
-#include "weir/streams/source_rows.h"
+#include "weir/streams/source/source_rows.h"
 
 namespace weir::streams {
 namespace {

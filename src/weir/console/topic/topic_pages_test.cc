@@ -1,5 +1,5 @@
 #include "weir/console/console_fixture_test.h"
-#include "weir/streams/source_server_test.h"
+#include "weir/streams/source/source_server_test.h"
 
 namespace weir::console {
 namespace {

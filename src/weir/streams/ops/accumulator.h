@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "weir/columnar/expression.h"
-#include "weir/streams/table.h"
+#include "weir/streams/state/table.h"
 
 namespace weir::streams {
 

@@ -9,7 +9,7 @@
 
 #include "weir/columnar/type.h"
 #include "weir/streams/frontier.h"
-#include "weir/streams/table.h"
+#include "weir/streams/state/table.h"
 
 namespace weir::streams {
 

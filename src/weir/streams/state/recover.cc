@@ -5,7 +5,7 @@
 
 #include <fmt/core.h>
 
-#include "weir/streams/job_pace.h"
+#include "weir/streams/job/job_pace.h"
 #include "weir/streams/state/frame_reader.h"
 #include "weir/streams/state/replay.h"
 

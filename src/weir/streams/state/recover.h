@@ -12,7 +12,7 @@
 
 #include "weir/runtime/environment.h"
 #include "weir/streams/state/epoch_record.h"
-#include "weir/streams/table.h"
+#include "weir/streams/state/table.h"
 
 namespace weir::streams {
 

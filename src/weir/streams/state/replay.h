@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "weir/streams/state/epoch_record.h"
-#include "weir/streams/table.h"
+#include "weir/streams/state/table.h"
 
 namespace weir::streams {
 

@@ -1,0 +1,174 @@
+#include "weir/streams/job/job.h"
+
+#include <algorithm>
+
+#include "weir/base/assert.h"
+#include "weir/streams/job/job_state.h"
+
+namespace weir::streams {
+
+namespace {
+
+Catalogue catalogue_of(const std::vector<SourceDefinition>& sources, const JobParts& parts) {
+  Catalogue catalogue;
+  for (const SourceDefinition& source : sources) catalogue.sources.push_back({source.name, source.topic});
+  for (size_t part = 0; part < parts.size(); ++part) {
+    Catalogue::PartState& state = catalogue.parts.emplace_back();
+    state.name = parts[part].name();
+    state.plan_text = parts[part].plan_text();
+    for (const Table* table : parts.tables(part)) state.tables.push_back(table->name());
+  }
+  return catalogue;
+}
+
+}  // namespace
+
+Job::State::State(runtime::Environment& environment, client::Cluster& cluster, std::vector<SourceDefinition> definitions,
+                  std::vector<std::unique_ptr<Part>> given, JobOptions chosen)
+    : env(environment),
+      sources(std::move(definitions)),
+      options(std::move(chosen)),
+      clocks(sources.size(), PartitionClocks(options.idle_partition)),
+      parts(environment, std::move(given), sources, {options.memory_max, options.budget}, [this] { interrupt(); }),
+      feed(environment, cluster, sources, parts.sources_read(), clocks),
+      log(environment, options.dir),
+      tasks(environment.executor) {
+  for (size_t source = 0; source < sources.size(); ++source) rows.emplace_back(sources[source], parts.columns_read(source));
+  for (size_t part = 0; part < parts.size(); ++part) std::ranges::copy(parts.tables(part), std::back_inserter(tables));
+}
+
+Task<Result<void>> Job::State::open() {
+  if (options.dir.empty()) co_return Result<void>();
+  WEIR_CO_TRY(const Recovered recovered, co_await log.open(catalogue_of(sources, parts), tables));
+  if (recovered.epoch == 0) co_return Result<void>();
+  feed.restore(recovered.positions);
+  for (size_t source = 0; source < sources.size(); ++source) {
+    clocks[source].restore(recovered.source_watermarks[source]);
+    parts.progress().set_watermark(source, Watermark({.time = clocks[source].watermark(),
+                                                      .has_time_column = sources[source].time_column.has_value(),
+                                                      .is_catching_up = true}));
+  }
+  stored_positions = recovered.positions;
+  frontier = {recovered.epoch, {}, recovered.watermark, recovered.now};
+  for (const StoredPosition& stored : recovered.positions) frontier.positions.push_back(stored.position);
+  for (const StoppedPart& stopped : recovered.stopped) parts.stop(stopped.part, stopped.reason);
+  parts.restored();
+  durable_told = recovered.epoch;
+  durability->advance(recovered.epoch);
+  co_return Result<void>();
+}
+
+JobStatus Job::State::status() const {
+  JobStatus status;
+  status.frontier = frontier;
+  status.durable_epoch = log.durable_epoch();
+  status.records = records;
+  status.late_rows = parts.late_rows();
+  for (const SourceRows& source : rows) {
+    const SourceCounts& counts = source.counts();
+    status.tombstones += counts.tombstones;
+    status.bad_records += counts.bad_records;
+    if (!counts.last_bad_record.empty()) status.last_bad_record = counts.last_bad_record;
+  }
+  status.behind_records = feed.behind();
+  status.state_bytes = parts.bytes();
+  for (size_t part = 0; part < parts.size(); ++part) {
+    if (parts.stopped(part)) status.stopped.push_back({parts[part].name(), *parts.stopped(part)});
+  }
+  status.failure = failure ? failure : disk_trouble ? disk_trouble : feed.trouble();
+  if (failure) status.over_limit = parts.over_limit();
+  if (failure && !status.over_limit) status.failed_topic = feed.failed_topic();
+  status.is_catching_up = is_stale({});
+  return status;
+}
+
+// The feed finds out at the end of an epoch only, and an idle job has one a second.
+bool Job::State::is_stale(SourceFeed::Sources of) const {
+  return feed.is_catching_up(of) && (gathered > 0 || feed.behind(of) != 0);
+}
+
+std::optional<size_t> Job::State::find_part(std::string_view name) const {
+  for (size_t part = 0; part < parts.size(); ++part) {
+    if (parts[part].name() == name) return part;
+  }
+  return std::nullopt;
+}
+
+PartStatus Job::State::part_status(size_t part) const {
+  const std::span<const size_t> below = parts.progress().sources_below(part);
+  PartStatus status{.behind_records = feed.behind(below), .is_catching_up = is_stale(below)};
+  if (const std::optional<std::string>& reason = parts.stopped(part))
+    status.failure = Error(ErrorCode::kUnavailable, *reason);
+  else
+    status.failure = failure ? failure : disk_trouble ? disk_trouble : feed.trouble(below);
+  return parts.progress().status(part, std::move(status));
+}
+
+Job::Job(runtime::Environment& env, client::Cluster& cluster, std::vector<SourceDefinition> sources,
+         std::vector<std::unique_ptr<Part>> parts, JobOptions options)
+    : state_(std::make_unique<State>(env, cluster, std::move(sources), std::move(parts), std::move(options))) {}
+Job::~Job() { state_->durability->close(); }
+
+Task<Result<void>> Job::open() { return state_->open(); }
+Task<Result<void>> Job::run(runtime::StopToken stop) { return state_->run(std::move(stop)); }
+const std::shared_ptr<Durability>& Job::durability() const { return state_->durability; }
+JobStatus Job::status() const { return state_->status(); }
+
+JobStatus Job::status(std::string_view part) const {
+  JobStatus status = state_->status();
+  const std::optional<size_t> number = state_->find_part(part);
+  if (!number) return status;
+  PartStatus own = state_->part_status(*number);
+  status.frontier.watermark = own.watermark.for_alerts();
+  status.behind_records = own.behind_records;
+  status.is_catching_up = own.is_catching_up;
+  status.failure = std::move(own.failure);
+  status.issues = std::move(own.issues);
+  status.late_rows = status.bad_records = 0;
+  status.last_bad_record.clear();
+  for (const RowIssue& issue : status.issues) {
+    if (issue.kind == RowIssue::Kind::kLate) status.late_rows += static_cast<uint64_t>(issue.count);
+    if (issue.kind == RowIssue::Kind::kSkipped) status.bad_records += static_cast<uint64_t>(issue.count);
+  }
+  return status;
+}
+
+PartStatus Job::part_status(std::string_view part) const {
+  const std::optional<size_t> number = state_->find_part(part);
+  return number ? state_->part_status(*number) : PartStatus();
+}
+
+uint64_t Job::read_ahead_bytes() const {
+  const client::ConsumerOptions consumer;
+  const uint64_t chunks = std::max<size_t>(state_->feed.positions().size(), 1) * client::Consumer::kChunksMax;
+  return std::min<uint64_t>(chunks * static_cast<uint64_t>(consumer.partition_bytes_max), consumer.prefetch_bytes);
+}
+
+Task<Result<void>> Job::store_initial_state() {
+  WEIR_ASSERT(state_->frontier.epoch == 0 && !state_->options.dir.empty(), state_->frontier.epoch);
+  state_->log.prepare({.epoch = 1, .now = state_->wall_us(), .positions = {}, .stopped = {}});
+  WEIR_CO_CHECK(co_await state_->log.write());
+  co_return co_await state_->log.sync();
+}
+
+bool Job::has_abandoned_epoch() const { return state_->parts.is_abandoned(); }
+
+void Job::release_state() {
+  state_->release_state();
+  state_->parts.set_idle();
+}
+
+Task<Result<void>> Job::published(uint64_t epoch, Deadline deadline, runtime::StopToken stop) {
+  while (state_->frontier.epoch <= epoch) {
+    const Result<void> woken = co_await state_->publications.wait(state_->env.executor, deadline, stop);
+    if (!woken && state_->frontier.epoch <= epoch) co_return woken;
+  }
+  co_return Result<void>();
+}
+
+void Job::wake() {
+  state_->is_woken = true;
+  state_->interrupt();
+}
+
+}  // namespace weir::streams

@@ -1,0 +1,153 @@
+// A job that counts records, on a machine that may crash, beside a server with topics. For *_test.cc files only.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include "weir/base/endian.h"
+#include "weir/streams/job/job.h"
+#include "weir/streams/source/source_server_test.h"
+
+namespace weir::streams {
+
+inline SourceDefinition counted_source(std::string name, std::string topic) {
+  using columnar::TypeKind;
+  columnar::Schema schema;
+  schema.fields = {{"user", {TypeKind::kBigint}},    {"note", {TypeKind::kText}},
+                   {"_key", {TypeKind::kText}},      {"_partition", {TypeKind::kInteger}},
+                   {"_offset", {TypeKind::kBigint}}, {"_timestamp", {TypeKind::kTimestamptz}},
+                   {"_headers", {TypeKind::kJsonb}}};
+  return {.name = std::move(name),
+          .topic = std::move(topic),
+          .schema = std::make_shared<const columnar::Schema>(std::move(schema)),
+          .declared = 2};
+}
+
+// Counts how often it saw each record of its sources. A record's key in the table: "source partition:offset".
+class CountingPart final : public Part {
+ public:
+  CountingPart(std::string name, std::vector<std::string> inputs, std::string plan = "count")
+      : name_(std::move(name)), inputs_(std::move(inputs)), plan_(std::move(plan)) {}
+
+  const std::string& name() const override { return name_; }
+  std::string plan_text() const override { return plan_; }
+  const std::vector<std::string>& inputs() const override { return inputs_; }
+  bool reads_column(size_t input, size_t column) const override { return column != 1; }
+
+  Step change(size_t input, const Batch& delta) override {
+    for (uint32_t row = 0; row < delta.rows; ++row) {
+      const std::string key =
+          fmt::format("{} {}:{}", inputs_[input], delta.columns[3]->get<int32_t>(row), delta.columns[4]->get<int64_t>(row));
+      ++table.edit(key, 1).row[0];
+      saw_note = saw_note || !delta.columns[1]->is_null(row);
+    }
+    return Step::kDone;
+  }
+  Step settle(const Frontier& at) override { return Step::kDone; }
+  const std::vector<Batch>& changes() const override { return changes_; }
+  void publish(const Frontier& at) override { published = at; }
+  std::vector<Table*> tables() override { return {&table}; }
+  bool has_outbox() const override { return has_mail; }
+  void durable(uint64_t epoch) override { durable_epoch = epoch; }
+
+  std::map<std::string, int> counts() const {
+    std::map<std::string, int> counts;
+    table.scan_all([&](std::string_view key, std::string_view row) { return counts.emplace(key, row[0]).second; });
+    return counts;
+  }
+
+  Table table{"seen", Table::Order::kHashed};
+  Frontier published;
+  uint64_t durable_epoch = 0;
+  bool has_mail = false;
+  bool saw_note = false;
+
+ private:
+  std::string name_;
+  std::vector<std::string> inputs_;
+  std::string plan_;
+  std::vector<Batch> changes_;
+};
+
+// One life of a job: from its start to its stop, or to the crash of its machine.
+struct JobLife {
+  JobLife(runtime::Environment environment, std::vector<SourceDefinition> sources, std::vector<std::unique_ptr<Part>> parts,
+          JobOptions options)
+      : env(environment),
+        cluster(env, {.bootstrap = {{"broker", SourceServer::kPort}}}),
+        job(env, cluster, std::move(sources), std::move(parts), std::move(options)) {}
+
+  runtime::Environment env;
+  client::Cluster cluster;
+  Job job;
+  runtime::StopSource stop;
+  bool is_open = false;
+  std::optional<Result<void>> outcome;
+};
+
+class JobWorld {
+ public:
+  explicit JobWorld(uint64_t seed = 1)
+      : world(seed, quiet()), broker(world.add_node("broker")), machine(world.add_node("job")), server(broker) {}
+  ~JobWorld() { stop(); }
+
+  static runtime::SimOptions quiet() {
+    runtime::SimOptions options;
+    options.log_level = LogLevel::kError;
+    return options;
+  }
+
+  // Opens a job that counts the records of "events", whose topic is "shop", and runs it until stop() or a crash.
+  CountingPart* start(JobOptions options = {.dir = "/job"}) {
+    auto part = std::make_unique<CountingPart>("counts", std::vector<std::string>{"events"});
+    CountingPart* const counting = part.get();
+    std::vector<std::unique_ptr<Part>> parts;
+    parts.push_back(std::move(part));
+    start({counted_source("events", "shop")}, std::move(parts), std::move(options));
+    return counting;
+  }
+  void start(std::vector<SourceDefinition> sources, std::vector<std::unique_ptr<Part>> parts,
+             JobOptions options = {.dir = "/job"}) {
+    life = std::make_unique<JobLife>(machine.environment(), std::move(sources), std::move(parts), std::move(options));
+    machine.spawn(&run, life.get());
+    world.run_until_true([&] { return life->is_open || life->outcome; }, 60s);
+  }
+  // How the run ended.
+  Result<void> stop() {
+    if (!life) return {};
+    life->stop.request_stop();
+    if (machine.is_up()) world.run_until_true([&] { return life->outcome.has_value(); }, 60s);
+    const Result<void> outcome = life->outcome.value_or(fail(ErrorCode::kDeadlineExceeded, "it does not end"));
+    life.reset();
+    return outcome;
+  }
+  // What was running is gone; the disk loses some of what was not synced.
+  void crash() {
+    world.crash(machine);
+    life.reset();
+    world.restart(machine);
+  }
+  bool wait(auto condition, Duration within = 60s) { return world.run_until_true(condition, within); }
+  JobStatus status() const { return life->job.status(); }
+
+  runtime::SimWorld world;
+  runtime::SimNode& broker;
+  runtime::SimNode& machine;
+  SourceServer server;
+  std::unique_ptr<JobLife> life;
+
+ private:
+  static runtime::Task<void> run(JobLife* life) {
+    Result<void> outcome = co_await life->job.open();
+    life->is_open = outcome.has_value();
+    if (outcome) outcome = co_await life->job.run(life->stop.token());
+    co_await life->cluster.shut_down();
+    life->outcome = std::move(outcome);
+  }
+};
+
+}  // namespace weir::streams

@@ -1,0 +1,165 @@
+#include "weir/streams/job/job_inputs.h"
+
+#include <algorithm>
+
+#include "weir/streams/batch_bytes.h"
+#include "weir/streams/job/job.h"
+#include "weir/streams/view/row_copy.h"
+#include "weir/streams/view/view.h"
+
+namespace weir::streams {
+
+using runtime::Task;
+
+class JobInputs::Input final : public Part, private ViewObserver {
+ public:
+  Input(JobInputs& inputs, ViewLayout layout) : inputs_(inputs), copy_(std::move(layout)) {}
+  ~Input() override { follow({}); }
+
+  View* view() const { return upstream_.view; }
+  const Job* job() const { return upstream_.job; }
+  RowCopy& copy() { return copy_; }
+
+  void follow(UpstreamView upstream) {
+    if (upstream.view != view()) {
+      if (view() != nullptr) view()->remove_observer(*this);
+      if (upstream.view != nullptr) upstream.view->add_observer(*this);
+      copy_.note_all();
+    }
+    upstream_ = std::move(upstream);
+  }
+
+  // Ends the comparison of this epoch. True if the copy changed.
+  bool take() {
+    if (view() != nullptr) copy_.compare_noted(view()->row_table());
+    changes_ = copy_.take_changes();
+    for (const Batch& batch : changes_) change_bytes_ += memory_bytes(batch);
+    take_status();
+    return !changes_.empty();
+  }
+
+  const std::string& name() const override { return copy_.layout().name; }
+  // Empty: the stored rows are valid whether a copy or the view itself wrote them.
+  std::string plan_text() const override { return ""; }
+  const std::vector<std::string>& inputs() const override { return no_inputs_; }
+  Step change(size_t input, const Batch& delta) override { return Step::kDone; }
+  Step settle(const Frontier& at) override { return inputs_.take(); }
+  const std::vector<Batch>& changes() const override { return changes_; }
+  void publish(const Frontier& at) override {
+    changes_.clear();
+    change_bytes_ = 0;
+    inputs_.stage_ = Stage::kIdle;
+  }
+  std::vector<Table*> tables() override { return {&copy_.table()}; }
+  size_t pending_bytes() const override { return copy_.pending_bytes() + change_bytes_; }
+  bool wants_epoch(TimestampUs now) const override { return view() != nullptr && !copy_.is_current(); }
+  const PartStatus* mirrored() const override { return &status_; }
+
+ private:
+  void take_status() {
+    if (view() == nullptr) {
+      status_.behind_records = -1;
+      status_.is_catching_up = true;
+      status_.failure.reset();
+      return;
+    }
+    status_ = job()->part_status(name());
+    if (!upstream_.stopped) return;
+    // The copy has all that there is.
+    status_.behind_records = 0;
+    status_.is_catching_up = false;
+    status_.failure = upstream_.stopped;
+  }
+
+  void view_changed(const std::vector<Batch>& changes) override {
+    copy_.note(changes);
+    inputs_.wake_();
+  }
+
+  JobInputs& inputs_;
+  RowCopy copy_;
+  UpstreamView upstream_;
+  PartStatus status_;  // of the view, when it was last taken
+  std::vector<Batch> changes_;
+  size_t change_bytes_ = 0;
+  const std::vector<std::string> no_inputs_;
+};
+
+std::unique_ptr<Part> JobInputs::add(ViewLayout layout) {
+  auto input = std::make_unique<Input>(*this, std::move(layout));
+  inputs_.push_back(input.get());
+  return input;
+}
+
+void JobInputs::attach(size_t input, UpstreamView upstream) {
+  Input& one = *inputs_.at(input);
+  const ViewLayout& layout = one.copy().layout();
+  const View* const view = upstream.view;
+  if (view == nullptr || view->schema() != *layout.schema || view->definition().key != layout.key) upstream = {};
+  const bool is_new = upstream.view != one.view();
+  if (is_new) finish_comparison();
+  one.follow(std::move(upstream));
+  if (is_new) wake_();
+}
+
+void JobInputs::detach(const Job& job) {
+  for (size_t input = 0; input < inputs_.size(); ++input) {
+    if (inputs_[input]->job() == &job) attach(input, {});
+  }
+}
+
+void JobInputs::close() {
+  stage_ = Stage::kIdle;
+  for (Input* const input : inputs_) input->follow({});
+}
+
+bool JobInputs::can_start() const {
+  return std::ranges::all_of(inputs_, [](Input* input) { return input->view() != nullptr || input->copy().table().size() > 0; });
+}
+
+Step JobInputs::take() {
+  if (stage_ == Stage::kTaken) return Step::kDone;
+  stage_ = Stage::kComparing;
+  for (Input* const input : inputs_) {
+    if (input->view() == nullptr || !input->copy().needs_comparison()) continue;
+    input->copy().compare_range(input->view()->row_table());
+    return Step::kFull;
+  }
+  for (Input* const input : inputs_) {
+    if (!input->take()) continue;
+    const std::shared_ptr<Durability>& upstream = input->job()->durability();
+    uint64_t& epoch = needed_[upstream];
+    epoch = std::max(epoch, input->view()->changed_epoch());
+  }
+  stage_ = Stage::kTaken;
+  return Step::kDone;
+}
+
+void JobInputs::finish_comparison() {
+  while (stage_ == Stage::kComparing) take();
+}
+
+Task<Result<void>> JobInputs::wait_until_durable(runtime::Environment* env, runtime::StopToken stop) {
+  for (const auto& [upstream, epoch] : needed_) upstream->request(epoch);
+  const MonoTime began = env->executor.now();
+  while (!needed_.empty()) {
+    const std::shared_ptr<Durability> upstream = needed_.begin()->first;
+    const uint64_t epoch = needed_.begin()->second;
+    if (upstream->durable() >= epoch) {
+      needed_.erase(upstream);
+      continue;
+    }
+    const bool is_stopping = stop.stop_requested();
+    const MonoTime until = began + (is_stopping ? kSyncWaitAtStop : kSyncWaitMax);
+    if (upstream->is_lost(epoch) || env->executor.now() >= until) {
+      needs_reopen_ = true;
+      co_return fail(ErrorCode::kUnavailable,
+                     "restarting from its last stored epoch: a view that it reads did not store its changes");
+    }
+    const runtime::StopToken interrupt = is_stopping ? runtime::StopToken() : stop;
+    (void)co_await upstream->changes().wait(env->executor, Deadline::at(until), interrupt);
+  }
+  co_return Result<void>();
+}
+
+}  // namespace weir::streams

@@ -1,0 +1,180 @@
+#include <gtest/gtest.h>
+
+#include "weir/streams/job/job_fixture_test.h"
+#include "weir/streams/plan_fixture_test.h"
+#include "weir/streams/sink/topic_sink.h"
+#include "weir/streams/view/view.h"
+
+namespace weir::streams {
+namespace {
+
+constexpr uint64_t kPartLimit = 4 << 20;
+constexpr size_t kWideNoteBytes = 1000;
+
+PlanPtr event_rows() {
+  return std::make_shared<const PlanNode>(
+      PlanNode{.kind = PlanNode::Kind::kSource, .schema = counted_source("events", "shop").schema, .name = "events"});
+}
+
+PlanPtr event_columns(const std::vector<std::string_view>& names) {
+  const PlanPtr events = event_rows();
+  std::vector<ExpressionPtr> columns;
+  columns.reserve(names.size());
+  for (const std::string_view name : names) columns.push_back(fixture::column(events, name));
+  return fixture::map(events, nullptr, std::move(columns));
+}
+
+PlanPtr pairs_by_first_column(const PlanPtr& side) {
+  return fixture::join(side, side, {{fixture::column(side, 0), fixture::column(side, 0)}}, false, false);
+}
+
+void append_notes(JobWorld& at, size_t count, size_t note_bytes) {
+  const std::string record = fmt::format(R"({{"user": 7, "note": "{}"}})", std::string(note_bytes, 'x'));
+  for (size_t done = 0; done < count; done += 100) at.server.append("shop", 0, std::vector<std::string>(100, record));
+}
+
+// Starts a job with this part and, if asked for, a small one beside it.
+template <typename Kind, typename Definition>
+Kind* start_with(JobWorld& at, Definition definition, JobOptions options, bool has_neighbour = false) {
+  std::vector<std::unique_ptr<Part>> parts;
+  if (has_neighbour) {
+    const PlanPtr total = fixture::group(event_rows(), {}, {fixture::aggregate("count", nullptr)});
+    parts.push_back(std::make_unique<View>(ViewDefinition{.name = "total", .plan = total, .key = {}}));
+  }
+  auto part = std::make_unique<Kind>(std::move(definition));
+  Kind* const made = part.get();
+  parts.push_back(std::move(part));
+  at.start({counted_source("events", "shop")}, std::move(parts), std::move(options));
+  return made;
+}
+
+// Property: a view whose rows multiply stops within a few steps of its limit, shows its last whole epoch, and continues from the
+// stored one under a higher limit. Fails when memory is checked only after the epoch, or when part of that epoch is kept.
+TEST(JobMemory, stops_a_join_inside_the_epoch_and_continues_later) {
+  JobWorld at;
+  at.server.create("shop");
+  const ViewDefinition pairs{.name = "pairs", .plan = pairs_by_first_column(event_columns({"user", "_offset"})), .key = {}};
+  append_notes(at, 100, 1);
+  const View* view = start_with<View>(at, pairs, {.dir = "/job", .memory_max = kPartLimit}, true);
+  ASSERT_TRUE(at.wait([&] { return view->rows() == 10'000; }));
+  at.server.append("shop", 0, std::vector<std::string>(300, R"({"user": 7})"));
+  ASSERT_TRUE(at.wait([&] { return at.life->outcome.has_value(); }));
+  const std::optional<OverLimit> over = at.status().over_limit;
+  ASSERT_TRUE(over);
+  EXPECT_EQ(over->part, "pairs");
+  EXPECT_GT(over->bytes, kPartLimit);
+  EXPECT_TRUE(over->reason.contains("weir.sql.memory.max")) << over->reason;
+  EXPECT_LT(at.status().state_bytes, kPartLimit);
+  EXPECT_EQ(view->read({.limit = SIZE_MAX}).size(), 10'000U);
+  EXPECT_EQ(at.stop().error().code(), ErrorCode::kOutputTooLarge);
+
+  view = start_with<View>(at, pairs, {.dir = "/job"}, true);
+  ASSERT_TRUE(at.wait([&] { return at.status().records == 300; }));
+  EXPECT_EQ(view->rows(), 160'000U);
+}
+
+// Property: no step multiplies wide rows, or expands equal ones, to far beyond the limit. Fails when steps are bounded in rows
+// only.
+TEST(JobMemory, bounds_wide_and_repeated_rows) {
+  const PlanPtr repeated = pairs_by_first_column(pairs_by_first_column(event_columns({"user"})));
+  const PlanPtr numbered =
+      fixture::with_fields({.kind = PlanNode::Kind::kRank, .inputs = {repeated}}, fixture::types_of(repeated));
+  for (const PlanPtr& plan : {pairs_by_first_column(event_columns({"user", "_offset", "note"})), numbered}) {
+    JobWorld at;
+    at.server.create("shop");
+    append_notes(at, 200, 5000);
+    start_with<View>(at, ViewDefinition{.name = "many", .plan = plan, .key = {}}, {.dir = "/job", .memory_max = kPartLimit});
+    ASSERT_TRUE(at.wait([&] { return at.life->outcome.has_value(); }));
+    ASSERT_TRUE(at.status().over_limit);
+    // Of the 100 million equal rows, the view only asks for the memory.
+    if (plan != numbered) EXPECT_LT(at.status().over_limit->bytes, kPartLimit + 3 * kStepBytesMax);
+  }
+}
+
+// Property: when another account fills the budget, an idle job that is the largest consumer ends and gives its memory back.
+TEST(JobMemory, stops_the_largest_part_of_the_budget) {
+  constexpr size_t kRows = 20'000;
+  MemoryBudget budget(14 << 20);
+  JobWorld at;
+  at.server.create("shop");
+  append_notes(at, kRows, 100);
+  const PlanPtr count =
+      fixture::group(pairs_by_first_column(event_columns({"_offset", "note"})), {}, {fixture::aggregate("count", nullptr)});
+  start_with<View>(at, ViewDefinition{.name = "notes", .plan = count, .key = {}}, {.dir = "/job", .budget = &budget}, true);
+  ASSERT_TRUE(at.wait([&] { return at.status().records == kRows; }));
+  at.world.run_for(100ms);
+  MemoryAccount other({0, &budget}, {Activity::Kind::kObject, "other"});
+  EXPECT_TRUE(other.update(budget.available() + 1));
+  ASSERT_TRUE(at.wait([&] { return at.life->outcome.has_value(); }, 100ms));
+  ASSERT_TRUE(at.status().over_limit);
+  EXPECT_EQ(at.status().over_limit->part, "notes");
+  EXPECT_TRUE(at.status().over_limit->is_of_budget);
+  EXPECT_LT(budget.usage().object_bytes, other.bytes() + (1 << 20));
+}
+
+// Acknowledges what a sink may send, as a slow broker would, until all `count` records have gone or the job has ended.
+void drain_sink(JobWorld& at, TopicSink& sink, size_t count) {
+  if (SinkOutbox* const batches = sink.batches())
+    batches->open({.identity = {}, .topic = {1, 1}, .ends = {Offset(0)}, .batch_bytes = 100'000});
+  else
+    sink.loads()->open({.id = {1, 1}, .topic = {1, 1}});
+  size_t sent = 0;
+  for (int round = 0; round < 10'000 && sent < count && !at.life->outcome; ++round) {
+    if (SinkOutbox* const batches = sink.batches()) {
+      for (const SinkOutbox::Parcel& parcel : batches->next()) {
+        sent += static_cast<size_t>(record::BatchHeader::unchecked(parcel.bytes).record_count());
+        batches->settled(parcel, Offset(static_cast<int64_t>(sent)));
+      }
+    } else if (sink.loads()->ready()) {
+      size_t loaded = 0;
+      while (const size_t some = sink.loads()->records(loaded).size()) loaded += some;
+      sent += loaded;
+      sink.loads()->settled();
+    }
+    at.life->job.wake();
+    at.world.run_for(100ms);
+  }
+  EXPECT_EQ(sent, count);
+  EXPECT_FALSE(at.status().failure) << at.status().failure->describe();
+}
+
+SinkDefinition copying_sink(bool is_transactional) {
+  return {.name = "copy", .plan = event_columns({"note"}), .key = {}, .topic = "copy", .is_transactional = is_transactional};
+}
+
+constexpr uint64_t kSinkLimit = 16 << 20;
+constexpr size_t kSinkRecords = 2 * kSinkLimit / kWideNoteBytes / 100 * 100;
+
+// Property: a sink copies a topic that is larger than its limit through a slow broker. Fails when the job reads on regardless, or
+// when reading and sending wait for each other.
+TEST(JobMemory, a_sink_slows_its_source) {
+  for (const bool is_transactional : {false, true}) {
+    JobWorld at;
+    at.server.create("shop");
+    append_notes(at, kSinkRecords, kWideNoteBytes);
+    auto* const sink = start_with<TopicSink>(at, copying_sink(is_transactional), {.dir = "/job", .memory_max = kSinkLimit}, true);
+    drain_sink(at, *sink, kSinkRecords);
+  }
+}
+
+// Property: a sink that cannot send does not hold up other parts, and in a job of its own it waits and later sends everything.
+// Fails when it leaves the shared job too full to continue under the same limit.
+TEST(JobMemory, a_stalled_sink_continues_alone) {
+  JobWorld at;
+  at.server.create("shop");
+  append_notes(at, kSinkRecords, kWideNoteBytes);
+  const JobOptions options{.dir = "/job", .memory_max = kSinkLimit};
+  start_with<TopicSink>(at, copying_sink(false), options, true);
+  ASSERT_TRUE(at.wait([&] { return at.life->outcome.has_value(); }));
+  ASSERT_TRUE(at.status().over_limit);
+  EXPECT_LT(at.status().over_limit->bytes, kSinkLimit);
+  EXPECT_FALSE(at.stop());
+
+  auto* const sink = start_with<TopicSink>(at, copying_sink(false), options);
+  at.world.run_for(30s);
+  EXPECT_LT(sink->outbox().unsent(), kSinkRecords / 2);
+  drain_sink(at, *sink, kSinkRecords);
+}
+
+}  // namespace
+}  // namespace weir::streams

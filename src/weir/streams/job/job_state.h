@@ -1,0 +1,95 @@
+// The inside of a job: what an epoch passes through. job.cc opens and answers, job_run.cc runs.
+#pragma once
+
+#include <deque>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "weir/runtime/task_group.h"
+#include "weir/streams/job/durability.h"
+#include "weir/streams/job/job.h"
+#include "weir/streams/job/job_parts.h"
+#include "weir/streams/source/source_feed.h"
+#include "weir/streams/source/source_rows.h"
+#include "weir/streams/state/epoch_log.h"
+
+namespace weir::streams {
+
+struct Job::State {
+  State(runtime::Environment& environment, client::Cluster& cluster, std::vector<SourceDefinition> definitions,
+        std::vector<std::unique_ptr<Part>> given, JobOptions chosen);
+
+  Task<Result<void>> open();
+  Task<Result<void>> run(runtime::StopToken stop);
+  JobStatus status() const;
+  std::optional<size_t> find_part(std::string_view name) const;
+  PartStatus part_status(size_t part) const;
+  bool is_stale(SourceFeed::Sources of) const;
+
+  // One epoch: records in, parts settled and published, the record written. Errors are final.
+  Task<Result<void>> run_epoch(runtime::StopToken stop);
+  Task<Result<void>> gather(runtime::StopToken stop);
+  Task<void> take(const SourceFeed::Piece* piece);
+  Task<void> flush(size_t source);
+  Task<void> flush_all();
+  Task<Result<void>> end_epoch(runtime::StopToken stop);
+  Task<Result<void>> store(std::vector<StoredPosition> positions, runtime::StopToken stop);
+  // Moves the watermark of each source, and returns the job's.
+  TimestampUs advance_watermarks();
+  // Whether this epoch's changes may be stored together with those of later epochs.
+  bool can_defer_store(const runtime::StopToken& stop) const;
+  bool is_catching_up() const;
+  bool has_changes() const;
+  void tell_of_bad_records();
+  // Parts hear between two epochs what is on disk, never inside of one.
+  void tell_durable();
+  // A follower waits for an epoch to be durable.
+  void note_sync_request();
+  static Task<void> keep_synced(State* self);
+  Task<void> end();
+  // Ends a wait for records, or for a sink.
+  void interrupt();
+  void release_state();
+
+  TimestampUs wall_us() const { return env.clock.wall_ms() * 1000; }
+  MonoTime now() const { return env.executor.now(); }
+
+  runtime::Environment& env;
+  const std::vector<SourceDefinition> sources;
+  const JobOptions options;
+  std::vector<PartitionClocks> clocks;  // by source
+  JobParts parts;
+  SourceFeed feed;
+  std::deque<SourceRows> rows;  // by source
+  std::vector<Table*> tables;   // of all parts, in order
+
+  Frontier frontier;
+  std::vector<StoredPosition> stored_positions;
+  uint64_t records = 0;               // of published epochs
+  uint64_t gathered = 0;              // of this one
+  std::optional<Error> failure;       // final
+  std::optional<Error> disk_trouble;  // that passes
+  runtime::WaitQueue publications;
+  runtime::WaitQueue interruptions;
+
+  MonoTime settled_at;
+  MonoTime stored_at;
+  bool is_last_epoch = false;
+  bool is_woken = false;
+  bool is_released = false;
+  uint64_t bad_records_told = 0;
+  MonoTime bad_records_told_at;
+
+  EpochLog log;
+  const std::shared_ptr<Durability> durability = std::make_shared<Durability>([this] { note_sync_request(); });
+  uint64_t durable_told = 0;
+  bool sync_is_urgent = false;
+  bool is_ending = false;
+  std::optional<Error> sync_failure;
+  runtime::WaitQueue sync_news;
+  runtime::TaskGroup tasks;
+};
+
+}  // namespace weir::streams

@@ -1,0 +1,65 @@
+#include "weir/streams/sink/sink_keys.h"
+
+#include <string>
+
+namespace weir::streams {
+namespace {
+
+constexpr std::string_view kTrackedNote = "tracked";
+constexpr std::string_view kStaleKey = "stale";
+
+}  // namespace
+
+void SinkKeys::restored() {
+  is_tracked_ = notes_.find(kTrackedNote).has_value();
+  stale_ = 0;
+  keys_.scan_all([&](std::string_view, std::string_view row) {
+    if (row == kStaleKey) ++stale_;
+    return true;
+  });
+}
+
+void SinkKeys::start_tracking() {
+  is_tracked_ = true;
+  notes_.put(kTrackedNote, "");
+}
+
+void SinkKeys::note_record(std::string_view key, bool is_tombstone) {
+  if (!is_tracked_ && stale_ == 0) return;
+  const std::optional<std::string_view> known = keys_.find(key);
+  const bool was_stale = known == kStaleKey;
+  if (was_stale) --stale_;
+  if (is_tombstone || !is_tracked_)
+    keys_.erase(key);
+  else if (!known || was_stale)
+    keys_.put(key, "");
+}
+
+void SinkKeys::each_key(VisitKey visit) const {
+  keys_.scan_all([&](std::string_view key, std::string_view) {
+    visit(key);
+    return true;
+  });
+}
+
+void SinkKeys::add_stale(std::string_view key) {
+  if (keys_.find(key)) return;
+  keys_.put(key, kStaleKey);
+  ++stale_;
+}
+
+void SinkKeys::take_stale(VisitKey visit) {
+  std::vector<std::string> taken;
+  keys_.scan_range(next_range_, [&](std::string_view key, std::string_view row) {
+    if (row == kStaleKey) taken.emplace_back(key);
+    return true;
+  });
+  next_range_ = (next_range_ + 1) % kRanges;
+  stale_ -= taken.size();
+  for (const std::string& key : taken) {
+    keys_.erase(key);
+    visit(key);
+  }
+}
+
+}  // namespace weir::streams

@@ -1,0 +1,209 @@
+#include "weir/streams/sink/topic_sink.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/core.h>
+
+#include "weir/base/memory_charge.h"
+#include "weir/streams/batch_bytes.h"
+#include "weir/streams/row_record.h"
+#include "weir/streams/source/source_columns.h"
+
+namespace weir::streams {
+namespace {
+
+constexpr size_t kSinkKeysPerStep = 4096;
+
+// What a key or a value takes among the changes of an epoch.
+size_t sink_change_bytes(const std::string& text) { return kMapEntryBytes + sizeof(std::string) + text.size(); }
+
+// The state of a window is dropped some time after its end, but its keys stay: a list of them would grow without bound.
+bool sweeps_windows(const PlanNode& plan) {
+  if (plan.kind == PlanNode::Kind::kGroup && window_of(plan)) return true;
+  return std::ranges::any_of(plan.inputs, [](const PlanPtr& input) { return sweeps_windows(*input); });
+}
+
+}  // namespace
+
+TopicSink::TopicSink(SinkDefinition definition) : definition_(std::move(definition)), graph_(*definition_.plan) {
+  const bool has_keys = definition_.key.has_value();
+  if (definition_.is_transactional) {
+    auto loads = std::make_unique<SinkLoads>(has_keys);
+    loads_ = loads.get();
+    outbox_ = std::move(loads);
+  } else {
+    auto batches = std::make_unique<SinkOutbox>(has_keys);
+    batches_ = batches.get();
+    outbox_ = std::move(batches);
+  }
+}
+
+std::string TopicSink::plan_text() const {
+  std::string text = fmt::format("sink 1 to {}", definition_.topic);
+  if (definition_.key) text += " by";
+  for (const size_t column : definition_.key.value_or(std::vector<size_t>())) text += fmt::format(" {}", column);
+  if (definition_.text) text += fmt::format(" text {}", *definition_.text);
+  if (definition_.is_transactional) text += " in transactions";
+  return text + "\n" + state_text_of(*definition_.plan);
+}
+
+bool TopicSink::reads_column(size_t input, size_t column) const {
+  return std::ranges::binary_search(columns_read(*definition_.plan, inputs()[input]), column);
+}
+
+std::vector<Table*> TopicSink::tables() {
+  std::vector<Table*> all = graph_.tables();
+  std::ranges::copy(outbox_->tables(), std::back_inserter(all));
+  if (definition_.key) std::ranges::copy(keys_.tables(), std::back_inserter(all));
+  return all;
+}
+
+void TopicSink::restored() {
+  outbox_->restored();
+  keys_.restored();
+}
+
+bool TopicSink::has_begun() const {
+  return std::ranges::any_of(outbox_->tables(), [](const Table* table) { return table->size() > 0; });
+}
+
+void TopicSink::initialize() {
+  if (!std::exchange(is_initialized_, true) && definition_.key && !has_begun() && !sweeps_windows(*definition_.plan))
+    keys_.start_tracking();
+}
+
+bool TopicSink::can_inherit(const TopicSink& replaced) const {
+  if (!replaced.definition_.key || replaced.definition_.topic != definition_.topic || !replaced.has_begun()) return true;
+  return definition_.key && replaced.keys_.is_tracked();
+}
+
+bool TopicSink::inherit(const TopicSink& replaced) {
+  initialize();
+  if (definition_.key && replaced.definition_.key && replaced.definition_.topic == definition_.topic) {
+    const auto add = [&](std::string_view key) { keys_.add_stale(key); };
+    replaced.keys_.each_key(add);
+    // A key whose tombstone was not sent still has a value in the topic.
+    replaced.outbox_->each_unsent_key(add);
+    // In an abandoned epoch such tombstones may be in neither place.
+    if (replaced.stage_ > Stage::kGraph) return false;
+  }
+  return can_inherit(replaced);
+}
+
+size_t TopicSink::pending_bytes() const {
+  return graph_.pending_bytes() + result_bytes_ + changed_bytes_ + outbox_->pending_bytes();
+}
+
+// With a key, a later record replaces one that waits: the longer the backlog may be, the fewer records are sent.
+void TopicSink::limit_buffers(size_t bytes) {
+  outbox_->limit_in_flight(bytes);
+  backlog_max_bytes_ = definition_.key ? bytes : std::min(bytes, SinkOutbox::kUnderWayMax);
+}
+
+void TopicSink::release_state() {
+  graph_.release_state();
+  results_.clear();
+  changed_.clear();
+  result_bytes_ = changed_bytes_ = 0;
+}
+
+std::optional<uint64_t> TopicSink::backlog_progress() const {
+  if (outbox_->backlog_bytes() <= backlog_max_bytes_) return std::nullopt;
+  return outbox_->acknowledgements();
+}
+
+void TopicSink::take(const Batch& delta) {
+  std::vector<columnar::Value> row(delta.columns.size());
+  for (uint32_t i = 0; i < delta.rows; ++i) {
+    for (size_t column = 0; column < row.size(); ++column) row[column] = delta.columns[column]->value(i);
+    std::string value = definition_.text ? text_of(row[*definition_.text]) : record_value(*definition_.plan->schema, row);
+    const int64_t weight = delta.weight(i);
+    if (!definition_.key) {
+      if (weight <= 0) continue;  // a replaced view that it reads retracts rows, but records cannot be taken back
+      if (!charge_memory(sink_change_bytes(value), static_cast<uint64_t>(weight))) return;
+      for (int64_t copy = 0; copy < weight; ++copy) outbox_->add("", value);
+      continue;
+    }
+    if (!charge_memory(sink_change_bytes(value))) return;
+    const auto [change, is_new] = changed_.try_emplace(record_key(*definition_.plan->schema, row, *definition_.key));
+    if (is_new) changed_bytes_ += sink_change_bytes(change->first);
+    auto& values = change->second;
+    const auto known = std::ranges::find(values, value, &std::pair<std::string, int64_t>::first);
+    if (known != values.end()) {
+      known->second += weight;
+      continue;
+    }
+    changed_bytes_ += sink_change_bytes(value);
+    values.emplace_back(std::move(value), weight);
+  }
+}
+
+Step TopicSink::settle_graph(const Frontier& at) {
+  if (results_.empty() && !is_graph_settled_) {
+    Output out;
+    is_graph_settled_ = graph_.settle(at, out) == Step::kDone;
+    for (Batch& delta : out.batches) {
+      result_bytes_ += memory_bytes(delta);
+      results_.push_back(std::move(delta));
+    }
+  }
+  for (size_t rows = 0; !results_.empty() && rows < columnar::kBatchRowsMax; results_.pop_front()) {
+    rows += results_.front().rows;
+    result_bytes_ -= memory_bytes(results_.front());
+    take(results_.front());
+  }
+  return results_.empty() && std::exchange(is_graph_settled_, false) ? Step::kDone : Step::kFull;
+}
+
+Step TopicSink::hand_over() {
+  for (size_t keys = 0; !changed_.empty(); ++keys) {
+    if (keys == kSinkKeysPerStep) return Step::kFull;
+    auto change = changed_.extract(changed_.begin());
+    auto& values = change.mapped();
+    changed_bytes_ -= sink_change_bytes(change.key());
+    for (const auto& one : values) changed_bytes_ -= sink_change_bytes(one.first);
+    std::erase_if(values, [](const auto& one) { return one.second == 0; });
+    if (values.empty()) continue;
+    const auto now = std::ranges::find_if(values, [](const auto& one) { return one.second > 0; });
+    keys_.note_record(change.key(), now == values.end());
+    outbox_->add(std::move(change.key()), now == values.end() ? std::nullopt : std::optional(std::move(now->first)));
+  }
+  return Step::kDone;
+}
+
+// An epoch takes as many as fit into the backlog.
+Step TopicSink::delete_stale_keys() {
+  if (!deletes_stale_keys() || outbox_->pending_bytes() > backlog_max_bytes_) return Step::kDone;
+  keys_.take_stale([&](std::string_view key) { outbox_->add(std::string(key), std::nullopt); });
+  return Step::kFull;
+}
+
+Step TopicSink::settle(const Frontier& at) {
+  constexpr int64_t kUsPerMs = 1000;
+  switch (stage_) {
+    case Stage::kBegin:
+      initialize();
+      outbox_->begin(at.epoch);
+      stage_ = Stage::kGraph;
+      [[fallthrough]];
+    case Stage::kGraph:
+      if (settle_graph(at) == Step::kFull || is_memory_denied()) return Step::kFull;
+      stage_ = Stage::kKeys;
+      [[fallthrough]];
+    case Stage::kKeys:
+      if (hand_over() == Step::kFull) return Step::kFull;
+      stage_ = Stage::kStaleKeys;
+      [[fallthrough]];
+    case Stage::kStaleKeys:
+      if (delete_stale_keys() == Step::kFull) return Step::kFull;
+      stage_ = Stage::kRecords;
+      [[fallthrough]];
+    case Stage::kRecords:
+      if (outbox_->work(at.now / kUsPerMs)) return Step::kFull;
+      stage_ = Stage::kBegin;
+  }
+  return Step::kDone;
+}
+
+}  // namespace weir::streams

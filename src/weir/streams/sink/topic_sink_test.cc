@@ -1,0 +1,153 @@
+#include "weir/streams/sink/topic_sink.h"
+
+#include <gtest/gtest.h>
+
+#include "weir/record/record.h"
+#include "weir/streams/plan_fixture_test.h"
+
+namespace weir::streams {
+namespace {
+
+using TopicKeys = std::map<std::string, std::string>;  // what compaction leaves
+using NumberWeights = std::vector<std::pair<int64_t, int64_t>>;
+
+// A sink of the numbers above `least`, each as its own key.
+class NumberSink {
+ public:
+  NumberSink(int64_t least, bool is_transactional, std::string topic = "numbers") {
+    const PlanPtr input = fixture::leaf(PlanNode::Kind::kView, schema_);
+    const ExpressionPtr number = fixture::column(input, 0);
+    sink_ = std::make_unique<TopicSink>(
+        SinkDefinition{.name = "numbers",
+                       .plan = fixture::map(input, fixture::call(">", {number, fixture::whole(least)}), {number}),
+                       .key = std::vector<size_t>{0},
+                       .topic = std::move(topic),
+                       .is_transactional = is_transactional});
+    open();
+  }
+  TopicSink& sink() { return *sink_; }
+
+  void run_epoch(const NumberWeights& rows = {}) {
+    columnar::BatchBuilder batch(schema_);
+    for (const auto& [number, weight] : rows) {
+      batch.column(0).add(number);
+      batch.end_row(weight);
+    }
+    const Batch delta = batch.finish();
+    while (sink_->change(0, delta) == Step::kFull) {
+    }
+    const Frontier at{.epoch = ++epoch_, .positions = {}, .watermark = kNoTime, .now = 0};
+    while (sink_->settle(at) == Step::kFull) {
+    }
+    sink_->durable(epoch_);
+  }
+
+  void send_all(TopicKeys& topic) {
+    const auto apply = [&](std::string_view key, std::optional<std::string_view> value) {
+      if (value)
+        topic[std::string(key)] = *value;
+      else
+        topic.erase(std::string(key));
+    };
+    for (int round = 0; round < 10 && sink_->outbox().unsent() > 0; ++round, run_epoch()) {
+      if (SinkLoads* const loads = sink_->loads()) {
+        if (!loads->ready()) continue;
+        for (const SinkLoads::Record& record : loads->records(0)) apply(record.key, record.value);
+        loads->settled();
+        continue;
+      }
+      for (const SinkOutbox::Parcel& parcel : sink_->batches()->next()) {
+        record::Records records = *record::Records::in_place(*record::BatchView::parse(parcel.bytes));
+        while (const std::optional<record::Record> record = *records.next())
+          apply(as_text(*record->key), record->value.transform([](ByteView value) { return as_text(value); }));
+        sink_->batches()->settled(parcel, Offset(0));
+      }
+    }
+  }
+
+  // `has_keys`: false for a log that was written before sinks tracked their keys.
+  void restart(bool has_keys = true) {
+    auto next = std::make_unique<TopicSink>(sink_->definition());
+    const std::vector<Table*> from = sink_->tables();
+    const std::vector<Table*> to = next->tables();
+    for (size_t i = 0; i < from.size(); ++i) {
+      if (!has_keys && from[i]->name().starts_with("key")) continue;
+      from[i]->scan_all([&](std::string_view key, std::string_view row) {
+        to[i]->put(key, row);
+        return true;
+      });
+    }
+    sink_ = std::move(next);
+    sink_->restored();
+    open();
+  }
+
+ private:
+  void open() {
+    if (SinkOutbox* const batches = sink_->batches())
+      batches->open({.identity = {}, .topic = {1, 1}, .ends = {Offset(0)}, .batch_bytes = 1000});
+    else
+      sink_->loads()->open({.id = {1, 1}, .topic = {1, 1}});
+  }
+
+  SchemaPtr schema_ = std::make_shared<const columnar::Schema>(columnar::Schema{{{"n", {columnar::TypeKind::kBigint}}}});
+  std::unique_ptr<TopicSink> sink_;
+  uint64_t epoch_ = 0;
+};
+
+std::string keys_text(const TopicKeys& topic) {
+  std::string text;
+  for (const auto& [key, value] : topic) text += key;
+  return text;
+}
+
+// Property: after a replacement has caught up, the topic holds the new query's keys and those of other writers, and no key is
+// deleted earlier. Fails when unsent tombstones of the old sink are lost, or inherited keys do not survive a restart or a second
+// replacement.
+TEST(TopicSink, deletes_the_keys_of_a_replaced_sink) {
+  for (const bool is_transactional : {false, true}) {
+    TopicKeys topic = {{"x", "of another producer"}};
+    NumberSink first(0, is_transactional);
+    first.run_epoch({{1, 1}, {2, 1}, {3, 1}, {7, 1}, {8, 1}, {9, 1}});
+    first.send_all(topic);
+    first.run_epoch({{8, -1}});
+    first.run_epoch({{9, -1}});
+
+    NumberSink second(1, is_transactional);
+    EXPECT_TRUE(second.sink().inherit(first.sink()));
+    second.run_epoch({{1, 1}, {2, 1}});
+    second.send_all(topic);
+    NumberSink third(2, is_transactional);
+    EXPECT_TRUE(third.sink().inherit(second.sink()));
+    third.run_epoch({{1, 1}, {2, 1}, {3, 1}});
+    third.send_all(topic);
+    EXPECT_EQ(keys_text(topic), "123789x");
+
+    third.restart();
+    third.run_epoch({{7, 1}});
+    third.sink().caught_up();
+    EXPECT_TRUE(third.sink().wants_epoch(0));
+    third.run_epoch();
+    third.send_all(topic);
+    EXPECT_EQ(keys_text(topic), "37x");
+    EXPECT_FALSE(third.sink().wants_epoch(0));
+  }
+}
+
+// Property: a replacement says so when the old sink does not know its keys, and leaves another topic alone.
+TEST(TopicSink, reports_keys_that_it_cannot_delete) {
+  NumberSink old(0, false);
+  old.run_epoch({{1, 1}});
+  NumberSink elsewhere(0, false, "other");
+  EXPECT_TRUE(elsewhere.sink().inherit(old.sink()));
+  elsewhere.sink().caught_up();
+  elsewhere.run_epoch();
+  EXPECT_EQ(elsewhere.sink().outbox().unsent(), 0U);
+
+  old.restart(false);
+  old.run_epoch({{2, 1}});
+  EXPECT_FALSE(NumberSink(0, false).sink().inherit(old.sink()));
+}
+
+}  // namespace
+}  // namespace weir::streams

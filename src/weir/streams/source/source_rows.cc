@@ -1,0 +1,209 @@
+#include "weir/streams/source/source_rows.h"
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+#include <fmt/core.h>
+
+#include "weir/base/assert.h"
+#include "weir/base/utf8.h"
+#include "weir/columnar/json_text.h"
+#include "weir/columnar/time_text.h"
+#include "weir/streams/row_record.h"
+
+namespace weir::streams {
+
+namespace {
+
+constexpr size_t kReasonBytesMax = 300;
+
+// The columns of the record's value that must be read: the event time moves clocks though nobody may ask for it.
+std::vector<size_t> value_columns(const SourceDefinition& definition, std::vector<size_t> wanted) {
+  if (definition.time_column) wanted.push_back(*definition.time_column);
+  std::erase_if(wanted, [&](size_t column) { return column >= definition.declared; });
+  std::ranges::sort(wanted);
+  const auto twice = std::ranges::unique(wanted);
+  wanted.erase(twice.begin(), twice.end());
+  return wanted;
+}
+
+// One object: {"trace": "a1b2"}. Of two headers with one name the last one counts; bytes that are no text are written as \x0aff.
+std::string json_of(const record::Headers& headers) {
+  std::string json = "{";
+  for (const record::Header& header : headers.list()) {
+    if (json.size() > 1) json += ',';
+    columnar::append_json_string(json, is_utf8(header.key) ? header.key : "?");
+    json += ':';
+    if (!header.value) {
+      json += "null";
+    } else if (is_utf8(as_text(*header.value))) {
+      columnar::append_json_string(json, as_text(*header.value));
+    } else {
+      std::string hex = "\\x";
+      for (const std::byte byte : *header.value) hex += fmt::format("{:02x}", static_cast<int>(byte));
+      columnar::append_json_string(json, hex);
+    }
+  }
+  return json + "}";
+}
+
+}  // namespace
+
+SourceRows::SourceRows(SourceDefinition definition, std::vector<size_t> wanted)
+    : definition_(std::move(definition)),
+      wanted_(std::move(wanted)),
+      wants_key_(std::ranges::binary_search(wanted_, hidden(HiddenColumn::kKey))),
+      wants_headers_(std::ranges::binary_search(wanted_, hidden(HiddenColumn::kHeaders))),
+      reader_(definition_.schema, definition_.declared, definition_.time_unit, value_columns(definition_, wanted_)),
+      rows_(definition_.schema),
+      nulls_(definition_.schema->fields.size()) {
+  WEIR_ASSERT(definition_.schema->fields.size() == definition_.declared + kHiddenColumns, definition_.declared);
+}
+
+void SourceRows::begin(PartitionIndex partition, size_t clock) {
+  if (!runs_.empty() && runs_.back().first_row == rows_.rows()) runs_.pop_back();
+  runs_.push_back({partition, clock, rows_.rows()});
+}
+
+void SourceRows::add(const record::Record& record) {
+  WEIR_ASSERT(!runs_.empty() && !is_full());
+  if (!record.value) ++counts_.tombstones;
+  if (!record.value && (definition_.key.empty() || definition_.skips_tombstones)) return;
+  field_errors_.clear();
+  const Result<void> read = read_value(record);
+  if (!read) {
+    next_.unreadable = {next_.unreadable.count + 1, read.error().message(), RecordPlace{runs_.back().partition, record.offset}};
+    next_.unreadable_at = rows_.rows();
+    return;
+  }
+  for (columnar::FieldError& error : field_errors_)
+    next_.bad_fields.push_back({rows_.rows(), error.column, std::move(error.reason)});
+  add_hidden(record);
+  rows_.end_row(record.value ? 1 : -1);
+}
+
+Result<void> SourceRows::read_value(const record::Record& record) {
+  const std::optional<std::string_view> text = record.value ? std::optional(as_text(*record.value)) : std::nullopt;
+  if (!definition_.key.empty()) {
+    if (!record.key) return fail(ErrorCode::kInvalidArgument, "it has no key");
+    WEIR_TRY(const std::string fields, record_fields(*definition_.schema, definition_.key, as_text(*record.key), text));
+    return reader_.read(fields, rows_, &field_errors_);
+  }
+  const std::string_view value = *text;
+  if (!definition_.is_plain) return reader_.read(value, rows_, &field_errors_);
+  if (!is_utf8(value)) return fail(ErrorCode::kInvalidArgument, "the value is no text");
+  rows_.column(0).add_text(value);
+  return {};
+}
+
+void SourceRows::add_hidden(const record::Record& record) {
+  columnar::ColumnBuilder& key = rows_.column(hidden(HiddenColumn::kKey));
+  if (wants_key_ && record.key)
+    key.add_text(as_text(*record.key));
+  else
+    key.add_null();
+  rows_.column(hidden(HiddenColumn::kPartition)).add(runs_.back().partition.value());
+  rows_.column(hidden(HiddenColumn::kOffset)).add(record.offset.value());
+  constexpr TimestampMs kMsMax = (std::numeric_limits<int64_t>::max() - kAheadMaxUs) / 1000;
+  columnar::ColumnBuilder& stamp = rows_.column(hidden(HiddenColumn::kTimestamp));
+  if (record.timestamp >= 0 && record.timestamp <= kMsMax)
+    stamp.add(record.timestamp * 1000);
+  else
+    stamp.add_null();
+  columnar::ColumnBuilder& headers = rows_.column(hidden(HiddenColumn::kHeaders));
+  const std::optional<std::string> json = wants_headers_ ? columnar::jsonb_text(json_of(record.headers)) : std::nullopt;
+  json ? headers.add_text(*json) : headers.add_null();
+}
+
+SourceBatch SourceRows::take(PartitionClocks& clocks) {
+  SourceBatch batch = std::exchange(next_, {});
+  batch.rows = rows_.finish();
+  for (size_t i = 0; i < runs_.size(); ++i) {
+    const uint32_t end = i + 1 < runs_.size() ? runs_[i + 1].first_row : batch.rows.rows;
+    tell_time(batch, runs_[i].first_row, end, clocks[runs_[i].clock]);
+  }
+  // The partition that was read last may go on.
+  if (!runs_.empty()) runs_ = {{runs_.back().partition, runs_.back().clock, 0}};
+  std::ranges::sort(batch.bad_fields, {}, [](const SourceBatch::BadField& field) { return std::pair(field.row, field.column); });
+  std::vector<uint32_t> rows;
+  const LostRows skipped = skipped_for(batch, wanted_, rows);
+  counts_.bad_records += static_cast<uint64_t>(skipped.count);
+  if (skipped.record) {
+    counts_.last_bad_record = fmt::format("{} {}:{}: {}", definition_.topic, skipped.record->partition, skipped.record->offset,
+                                          skipped.reason.substr(0, kReasonBytesMax));
+  }
+  return batch;
+}
+
+void SourceRows::tell_time(SourceBatch& batch, uint32_t begin, uint32_t end, PartitionClock& clock) const {
+  const size_t stamp_column = hidden(HiddenColumn::kTimestamp);
+  const size_t time_column = definition_.time_column.value_or(stamp_column);
+  const columnar::Column& stamps = *batch.rows.columns[stamp_column];
+  const columnar::Column& times = *batch.rows.columns[time_column];
+  for (uint32_t row = begin; row < end; ++row) {
+    if (times.is_null(row)) continue;
+    const auto time = times.get<TimestampUs>(row);
+    const auto stamp = stamps.get<TimestampUs>(row);
+    if (stamps.is_null(row)) {
+      clock.row(time);
+    } else if (time <= stamp + kAheadMaxUs) {
+      clock.stamped_row(time, stamp);
+    } else {
+      batch.bad_fields.push_back(
+          {row, time_column,
+           fmt::format("field {}: {} is over an hour after the record's own time, {}",
+                       definition_.schema->fields[time_column].name, columnar::iso_text(time), columnar::iso_text(stamp))});
+    }
+  }
+}
+
+LostRows SourceRows::skipped_for(const SourceBatch& batch, std::span<const size_t> columns, std::vector<uint32_t>& rows) const {
+  const SourceBatch::BadField* last = nullptr;
+  for (const SourceBatch::BadField& field : batch.bad_fields) {
+    if (last != nullptr && last->row == field.row) continue;
+    if (field.column != definition_.time_column && !std::ranges::binary_search(columns, field.column)) continue;
+    rows.push_back(field.row);
+    last = &field;
+  }
+  LostRows skipped = batch.unreadable;
+  if (last != nullptr && last->row >= batch.unreadable_at) {
+    skipped.reason = last->reason;
+    skipped.record = {PartitionIndex(batch.rows.columns[hidden(HiddenColumn::kPartition)]->get<int32_t>(last->row)),
+                      Offset(batch.rows.columns[hidden(HiddenColumn::kOffset)]->get<int64_t>(last->row))};
+  }
+  skipped.count += static_cast<int64_t>(rows.size());
+  return skipped;
+}
+
+columnar::ColumnPtr SourceRows::nulls(size_t column, uint32_t rows) {
+  if (nulls_[column] == nullptr || nulls_[column]->rows != rows) {
+    columnar::ColumnBuilder builder(definition_.schema->fields[column].type);
+    builder.reserve(rows);
+    for (uint32_t row = 0; row < rows; ++row) builder.add_null();
+    nulls_[column] = builder.finish();
+  }
+  return nulls_[column];
+}
+
+Batch SourceRows::rows_for(const SourceBatch& batch, std::span<const size_t> columns, RowIssue& skipped) {
+  Batch rows = batch.rows;
+  // Operators store whole rows and break ties by them, so the columns of other parts must not show.
+  for (const size_t column : wanted_) {
+    const bool is_always_read =
+        column == definition_.time_column || (column > hidden(HiddenColumn::kKey) && column < hidden(HiddenColumn::kHeaders));
+    if (!is_always_read && !std::ranges::binary_search(columns, column)) rows.columns[column] = nulls(column, rows.rows);
+  }
+  std::vector<uint32_t> bad;
+  LostRows lost = skipped_for(batch, columns, bad);
+  skipped = {.kind = RowIssue::Kind::kSkipped, .count = lost.count, .reason = std::move(lost.reason)};
+  if (lost.record) skipped.location = location_of(definition_.topic, *lost.record);
+  if (bad.empty()) return rows;
+  std::vector<uint32_t> good;
+  for (uint32_t row = 0; row < rows.rows; ++row) {
+    if (!std::ranges::binary_search(bad, row)) good.push_back(row);
+  }
+  return pick(rows, good);
+}
+
+}  // namespace weir::streams

@@ -1,0 +1,49 @@
+// The entries of a sorted table in the order of their keys. Private to table.cc.
+#pragma once
+
+#include <set>
+#include <string_view>
+
+#include "weir/base/assert.h"
+#include "weir/streams/state/table_entry.h"
+
+namespace weir::streams {
+
+class KeyOrder {
+ public:
+  void insert(Entry* entry) { entries_.insert(Place{entry}); }
+  void erase(Entry* entry) { entries_.erase(Place{entry}); }
+  // `now` has the key of `old`.
+  void replace(Entry* old, Entry* now) {
+    const auto at = entries_.find(Place{old});
+    WEIR_ASSERT(at != entries_.end());
+    at->entry = now;
+  }
+  size_t bytes() const { return entries_.size() * kNodeBytes; }
+
+  template <typename Visit>
+  void scan(std::string_view from, Visit visit) const {
+    for (auto at = entries_.lower_bound(from); at != entries_.end() && visit(at->entry); ++at) {
+    }
+  }
+  template <typename Visit>
+  void scan_back(std::string_view before, Visit visit) const {
+    for (auto at = entries_.lower_bound(before); at != entries_.begin() && visit((--at)->entry);) {
+    }
+  }
+
+ private:
+  static constexpr size_t kNodeBytes = 48;
+  struct Place {
+    mutable Entry* entry;  // may be exchanged for one with the same key
+  };
+  struct ByKey {
+    using is_transparent = void;
+    bool operator()(const Place& a, const Place& b) const { return a.entry->key() < b.entry->key(); }
+    bool operator()(const Place& a, std::string_view b) const { return a.entry->key() < b; }
+    bool operator()(std::string_view a, const Place& b) const { return a < b.entry->key(); }
+  };
+  std::set<Place, ByKey> entries_;
+};
+
+}  // namespace weir::streams

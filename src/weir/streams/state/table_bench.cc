@@ -1,0 +1,65 @@
+#include "weir/streams/state/table.h"
+
+#include <benchmark/benchmark.h>
+
+#include <cstring>
+
+#include "weir/base/prng.h"
+
+namespace weir::streams {
+namespace {
+
+constexpr size_t kGroups = 1'000'000;
+constexpr size_t kUpdatesPerEpoch = 65'536;
+
+std::string_view key_of(uint64_t group, char (&bytes)[9]) {
+  bytes[0] = 1;
+  for (int i = 0; i < 8; ++i) bytes[8 - i] = static_cast<char>(group >> (8 * i));
+  return {bytes, sizeof bytes};
+}
+
+// Counts of random groups, their changes taken epoch by epoch.
+void count_groups(benchmark::State& state, Table::Order order) {
+  Table table("t", order);
+  char key[9];
+  for (uint64_t i = 0; i < kGroups; ++i) table.edit(key_of(i, key), 8);
+  uint64_t bytes = 0;
+  const auto take = [&](std::string_view changed, std::optional<std::string_view> row) { bytes += changed.size() + row->size(); };
+  table.take_changes(take);
+  Prng random(1);
+  size_t updates = 0;
+  for (auto _ : state) {
+    const Table::Place place = table.edit(key_of(random.below(kGroups), key), 8);
+    int64_t count;
+    std::memcpy(&count, place.row.data(), 8);
+    ++count;
+    std::memcpy(place.row.data(), &count, 8);
+    if (++updates % kUpdatesPerEpoch == 0) table.take_changes(take);
+  }
+  state.SetItemsProcessed(static_cast<int64_t>(updates));
+  state.counters["bytes_per_row"] = static_cast<double>(table.bytes()) / kGroups;
+}
+BENCHMARK_CAPTURE(count_groups, hashed, Table::Order::kHashed);
+BENCHMARK_CAPTURE(count_groups, sorted, Table::Order::kSorted);
+
+// Rows that come and go, as the values of MIN do.
+void insert_and_erase(benchmark::State& state, Table::Order order) {
+  Table table("t", order);
+  char key[9];
+  for (uint64_t i = 0; i < kGroups; ++i) table.put(key_of(i * 7919 % kGroups, key), {});
+  const auto take = [](std::string_view, std::optional<std::string_view>) {};
+  table.take_changes(take);
+  Prng random(1);
+  size_t updates = 0;
+  for (auto _ : state) {
+    const uint64_t group = random.below(kGroups);
+    if (!table.erase(key_of(group, key))) table.put(key_of(group, key), {});
+    if (++updates % kUpdatesPerEpoch == 0) table.take_changes(take);
+  }
+  state.SetItemsProcessed(static_cast<int64_t>(updates));
+}
+BENCHMARK_CAPTURE(insert_and_erase, hashed, Table::Order::kHashed);
+BENCHMARK_CAPTURE(insert_and_erase, sorted, Table::Order::kSorted);
+
+}  // namespace
+}  // namespace weir::streams

@@ -1,0 +1,166 @@
+#include "weir/streams/state/table.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <map>
+#include <set>
+#include <vector>
+
+#include "weir/base/prng.h"
+
+namespace weir::streams {
+namespace {
+
+using testing::ElementsAre;
+
+using Model = std::map<std::string, std::string>;
+
+Model contents(const Table& table) {
+  Model rows;
+  table.scan_all([&](std::string_view key, std::string_view row) {
+    EXPECT_TRUE(rows.emplace(key, row).second) << "twice: " << key;
+    return true;
+  });
+  return rows;
+}
+
+Model contents_by_range(const Table& table) {
+  Model rows;
+  for (size_t range = 0; range < kRanges; ++range) {
+    table.scan_range(range, [&](std::string_view key, std::string_view row) {
+      EXPECT_EQ(Table::range_of(key), range);
+      EXPECT_TRUE(rows.emplace(key, row).second) << "twice: " << key;
+      return true;
+    });
+  }
+  return rows;
+}
+
+std::string random_text(Prng& random, size_t size_max) {
+  std::string text(random.below(size_max + 1), ' ');
+  for (char& c : text) c = static_cast<char>(random.next());
+  return text;
+}
+
+// Property: a table is a map that also tells what changed since it was last asked, each key once, with its row as it is then.
+// Fails when a row that grows loses its place, when an erased key comes back wrongly, or when the log would miss a change.
+TEST(Table, is_a_map_that_knows_its_changes) {
+  for (const Table::Order order : {Table::Order::kHashed, Table::Order::kSorted}) {
+    for (uint64_t seed = 1; seed <= 12; ++seed) {
+      Prng random(seed);
+      Table table("t", order);
+      Model model;
+      Model stored;  // what a log would know
+      std::set<std::string> changed;
+      std::vector<std::string> keys;
+      for (size_t i = 0; i < 400; ++i) keys.push_back(random_text(random, seed % 2 == 0 ? 3 : 40));
+      for (size_t step = 0; step < 6000; ++step) {
+        const std::string& key = keys[random.below(keys.size())];
+        const uint64_t what = random.below(step / 1000 % 2 == 0 ? 8 : 20);  // grows, then shrinks
+        if (what < 3) {
+          const std::string row = random_text(random, 50);
+          table.put(key, row);
+          model[key] = row;
+          changed.insert(key);
+        } else if (what < 6) {
+          const Table::Place place = table.edit(key, 8);
+          ASSERT_EQ(place.is_new, !model.contains(key));
+          ASSERT_EQ(place.key, key);
+          std::string& row = model.try_emplace(key, 8, '\0').first->second;
+          ASSERT_EQ(std::string_view(place.row.data(), place.row.size()), row);
+          if (!row.empty()) row[0] = place.row[0] = static_cast<char>(random.next());
+          changed.insert(key);
+        } else {
+          const bool was_there = model.erase(key) > 0;
+          ASSERT_EQ(table.erase(key), was_there);
+          if (was_there) changed.insert(key);
+        }
+        const auto found = table.find(key);
+        ASSERT_EQ(found.has_value(), model.contains(key));
+        if (found) ASSERT_EQ(*found, model[key]);
+        ASSERT_EQ(table.size(), model.size());
+        if (random.below(200) != 0) continue;
+        ASSERT_EQ(table.changes(), changed.size());
+        table.take_changes([&](std::string_view changed_key, std::optional<std::string_view> row) {
+          EXPECT_EQ(changed.erase(std::string(changed_key)), 1u);
+          if (row) {
+            stored[std::string(changed_key)] = *row;
+          } else {
+            stored.erase(std::string(changed_key));
+          }
+        });
+        ASSERT_TRUE(changed.empty());
+        ASSERT_EQ(stored, model);
+        ASSERT_EQ(contents(table), model);
+        ASSERT_EQ(contents_by_range(table), model);
+      }
+    }
+  }
+}
+
+// Property: sorted tables are read in the order of their keys' bytes from any place on, and the reader may stop. Fails when bytes
+// above 127 sort as negative numbers or a prefix comes after what it begins.
+TEST(Table, sorted_rows_come_in_order) {
+  Table table("t", Table::Order::kSorted);
+  for (const char* key : {"b", "\xff", "a", "", "ab", "\x7f"}) table.put(key, key);
+  std::vector<std::string> seen;
+  const auto note = [&](std::string_view key, std::string_view) {
+    seen.emplace_back(key);
+    return seen.size() < 4;
+  };
+  table.scan("aa", note);
+  EXPECT_THAT(seen, ElementsAre("ab", "b", "\x7f", "\xff"));
+  seen.clear();
+  table.scan({}, note);
+  EXPECT_THAT(seen, ElementsAre("", "a", "ab", "b"));
+  seen.clear();
+  table.scan_back("b", note);
+  EXPECT_THAT(seen, ElementsAre("ab", "a", ""));
+}
+
+// Property: memory is counted, and comes back when rows go. Fails when erased rows stay for ever, which would stop a view at its
+// budget though it holds little.
+TEST(Table, counts_its_memory) {
+  for (const Table::Order order : {Table::Order::kHashed, Table::Order::kSorted}) {
+    Table table("t", order);
+    const size_t empty = table.bytes();
+    for (int i = 0; i < 20'000; ++i) table.put(std::to_string(i), std::string(100, 'x'));
+    EXPECT_GT(table.bytes(), empty + 20'000 * 100);
+    EXPECT_LT(table.bytes(), empty + 20'000 * 250);
+    table.take_changes([](std::string_view, std::optional<std::string_view>) {});
+    table.clear();
+    EXPECT_EQ(table.size(), 0u);
+    EXPECT_EQ(table.changes(), 20'000u);
+    table.take_changes([](std::string_view, std::optional<std::string_view> row) { EXPECT_FALSE(row); });
+    EXPECT_LT(table.bytes(), empty + (size_t{1} << 20));
+  }
+}
+
+// Property: a place taken by edit() stays good while other rows come, grow and go. Group relies on it for a whole epoch.
+TEST(Table, places_stay_while_others_change) {
+  Table table("t", Table::Order::kHashed);
+  const Table::Place place = table.edit("mine", 4);
+  for (int i = 0; i < 10'000; ++i) table.put(std::to_string(i), "row");
+  for (int i = 0; i < 10'000; ++i) table.erase(std::to_string(i));
+  place.row[0] = 'x';
+  EXPECT_EQ(table.find("mine"), std::string_view("x\0\0\0", 4));
+}
+
+// Property: keys spread over the ranges. Fails when the hash is weak in its first bits: images of the log would be of one size
+// only.
+TEST(Table, ranges_are_even) {
+  std::vector<size_t> counts(kRanges);
+  for (uint64_t i = 0; i < 256'000; ++i) {
+    std::string key(9, '\x01');
+    for (int byte = 0; byte < 8; ++byte) key[8 - byte] = static_cast<char>(i >> (8 * byte));
+    ++counts[Table::range_of(key)];
+  }
+  for (const size_t count : counts) {
+    EXPECT_GT(count, 800u);
+    EXPECT_LT(count, 1200u);
+  }
+}
+
+}  // namespace
+}  // namespace weir::streams

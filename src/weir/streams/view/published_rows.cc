@@ -1,0 +1,305 @@
+#include "weir/streams/view/published_rows.h"
+
+#include <algorithm>
+#include <cstring>
+#include <numeric>
+#include <optional>
+#include <string_view>
+#include <unordered_map>
+#include <utility>
+
+#include "weir/base/assert.h"
+#include "weir/base/memory_charge.h"
+#include "weir/columnar/row.h"
+#include "weir/streams/batch_bytes.h"
+
+namespace weir::streams {
+
+using columnar::BatchBuilder;
+using columnar::Value;
+
+namespace {
+
+// More rows than that are looked for anew each time.
+constexpr size_t kKeptRowsMax = 10'000;
+constexpr size_t kKeptOrdersMax = 16;
+// Orders that nobody has read for so many epochs go.
+constexpr size_t kUnreadEpochsMax = 1000;
+// Rows go from a list too: it is a little longer than what is read, so that it seldom runs short.
+constexpr size_t kSpareRows = 100;
+
+int64_t copies_of(std::string_view row) {
+  int64_t copies = 0;
+  std::memcpy(&copies, row.data(), sizeof copies);
+  return copies;
+}
+
+// Whether equal values of the field may print differently.
+bool has_several_forms(const columnar::Field& field) {
+  using enum columnar::TypeKind;
+  const columnar::TypeKind kind = field.type.kind == kArray ? field.type.element : field.type.kind;
+  return (kind == kNumeric && field.type.precision == 0) || kind == kFloat8 || kind == kInterval || kind == kJsonb;
+}
+
+// Each row once, with the sum of its weights in `gone` and of its positive weights in `changes`; none whose sum is 0.
+std::vector<Batch> net_changes(const SchemaPtr& schema, const std::vector<Batch>& gone, const std::vector<Batch>& changes) {
+  std::unordered_map<std::string, int64_t> sums;
+  std::string bytes;
+  for (const std::vector<Batch>* const batches : {&gone, &changes}) {
+    for (const Batch& batch : *batches) {
+      for (uint32_t row = 0; row < batch.rows; ++row) {
+        if (batches == &changes && batch.weight(row) < 0) continue;
+        bytes.clear();
+        append_row(bytes, batch, row);
+        sums[bytes] += batch.weight(row);
+      }
+    }
+  }
+  std::vector<Batch> net;
+  BatchBuilder builder(schema);
+  for (const auto& [row, weight] : sums) {
+    if (weight == 0) continue;
+    const auto is_read = read_row(row, builder, weight);
+    WEIR_ASSERT(is_read.has_value(), row.size());
+    if (builder.is_full()) net.push_back(builder.finish());
+  }
+  if (builder.rows() > 0) net.push_back(builder.finish());
+  return net;
+}
+
+}  // namespace
+
+PublishedRows::PublishedRows(SchemaPtr schema, std::vector<size_t> key)
+    : schema_(std::move(schema)), key_(std::move(key)), is_counted_(key_.empty()), table_("rows", Table::Order::kHashed) {
+  if (!is_counted_) return;
+  has_variants_ = std::ranges::any_of(schema_->fields, has_several_forms);
+  key_.resize(schema_->fields.size());
+  std::iota(key_.begin(), key_.end(), 0);
+}
+
+void PublishedRows::restored() {
+  kept_.clear();
+  size_ = static_cast<int64_t>(table_.size());
+  if (!is_counted_) return;
+  size_ = 0;
+  table_.scan_all([&](std::string_view, std::string_view row) {
+    size_ += copies_of(row);
+    return true;
+  });
+}
+
+// Rows that go are applied before those that come: a changed row is one of each. Nearly always each row that goes is stored.
+// One that is not has come in this same epoch, as joins produce them, and the rest of the changes is summed up first.
+void PublishedRows::apply(const std::vector<Batch>& changes) {
+  std::erase_if(kept_, [](Kept& kept) { return ++kept.unread > kUnreadEpochsMax; });
+  std::vector<Batch> unmatched;
+  for (const Batch& batch : changes) apply(batch, false, &unmatched);
+  if (unmatched.empty()) {
+    for (const Batch& batch : changes) apply(batch, true);
+    return;
+  }
+  const std::vector<Batch> rest = net_changes(schema_, unmatched, changes);
+  for (const bool is_coming : {false, true}) {
+    for (const Batch& batch : rest) apply(batch, is_coming);
+  }
+}
+
+void PublishedRows::apply(const Batch& batch, bool is_coming, std::vector<Batch>* unmatched) {
+  if (!is_coming && batch.weights.empty()) return;
+  keys_.clear();
+  rows_.clear();
+  for (uint32_t row = 0; row < batch.rows; ++row) {
+    if ((batch.weight(row) > 0) != is_coming) continue;
+    append_key(keys_.next(), batch, row, key_);
+    keys_.keep();
+    rows_.push_back(row);
+  }
+  const auto keys = keys_.views();
+  table_.prefetch(keys);
+  std::vector<uint32_t> left;
+  for (size_t i = 0; i < keys.size(); ++i) {
+    const int64_t weight = batch.weight(rows_[i]);
+    bytes_.clear();
+    append_row(bytes_, batch, rows_[i]);
+    const std::string_view key = has_variants_ ? place_of(keys[i], is_coming) : keys[i];
+    if (unmatched != nullptr && !is_stored(key, -weight)) {
+      left.push_back(rows_[i]);
+      continue;
+    }
+    if (is_counted_) {
+      count(key, weight);
+    } else if (is_coming) {
+      table_.put(key, bytes_);
+    } else {
+      table_.erase(key);
+    }
+    if (!kept_.empty()) keep_up(key, batch, rows_[i], is_counted_ ? has_copies(key) : is_coming);
+  }
+  if (!is_counted_) size_ = static_cast<int64_t>(table_.size());
+  if (!left.empty()) unmatched->push_back(pick(batch, left));
+}
+
+// Rows that an earlier version stored are all counted under the plain key, however they print: they go from there.
+std::string_view PublishedRows::place_of(std::string_view key, bool is_coming) {
+  const auto plain = table_.find(key);
+  if (plain && plain->substr(sizeof(int64_t)) == bytes_) return key;
+  variant_.assign(key).append(bytes_);
+  return (plain && is_coming) || table_.find(variant_) ? std::string_view(variant_) : key;
+}
+
+bool PublishedRows::is_stored(std::string_view key, int64_t copies) const {
+  const auto row = table_.find(key);
+  if (!row) return false;
+  return is_counted_ ? copies_of(*row) >= copies && row->substr(sizeof copies) == bytes_ : copies == 1 && *row == bytes_;
+}
+
+void PublishedRows::count(std::string_view key, int64_t weight) {
+  size_ += weight;
+  const Table::Place place = table_.edit(key, sizeof weight + bytes_.size());
+  if (place.is_new) std::ranges::copy(bytes_, place.row.begin() + sizeof weight);
+  const int64_t copies = copies_of({place.row.data(), place.row.size()}) + weight;
+  std::memcpy(place.row.data(), &copies, sizeof copies);
+  if (copies == 0) table_.erase(key);
+}
+
+bool PublishedRows::has_copies(std::string_view key) const {
+  const auto row = table_.find(key);
+  return row && copies_of(*row) > 0;
+}
+
+void PublishedRows::keep_up(std::string_view key, const Batch& batch, uint32_t row, bool is_there) {
+  for (Kept& kept : kept_) {
+    scratch_.clear();
+    if (!kept.order.append(scratch_, batch, row)) continue;
+    const size_t key_begin = scratch_.size();
+    scratch_ += key;
+    if (is_there) {
+      kept.rows.add(scratch_, key_begin);
+    } else {
+      kept.rows.remove(scratch_);
+    }
+  }
+}
+
+std::optional<std::string> PublishedRows::whole_key(const RowOrder& order) const {
+  return has_variants_ ? std::nullopt : order.whole_key(key_);
+}
+
+void PublishedRows::rank_all(const RowOrder& order, RankedRows& into, size_t charged) const {
+  BatchBuilder builder(schema_);
+  std::vector<std::string_view> keys;  // of the rows in the builder
+  std::string place;
+  bool is_denied = false;
+  const auto rank = [&] {
+    const Batch batch = builder.finish();
+    for (uint32_t row = 0; row < batch.rows; ++row) {
+      place.clear();
+      if (!order.append(place, batch, row)) continue;
+      const size_t key_begin = place.size();
+      place += keys[row];
+      if (charged > 0) {
+        --charged;
+        is_denied = !charge_memory(kMapEntryBytes + sizeof(std::string) + place.size());
+      }
+      into.add(place, key_begin);
+    }
+    keys.clear();
+  };
+  const auto visit = [&](std::string_view key, std::string_view row) {
+    const auto is_read = read_row(row.substr(is_counted_ ? sizeof(int64_t) : 0), builder);
+    WEIR_ASSERT(is_read.has_value(), table_.name());
+    keys.push_back(key);
+    if (builder.is_full()) rank();
+    return !is_denied;
+  };
+  const std::optional<std::string> key = whole_key(order);  // `keys` refers to it until the last rank()
+  if (key) {
+    if (const auto row = table_.find(*key)) visit(*key, *row);
+  } else {
+    table_.scan_all(visit);
+  }
+  rank();
+}
+
+RankedRows& PublishedRows::ranked(const RowOrder& order, size_t limit) {
+  auto found = std::ranges::find(kept_, order, &Kept::order);
+  if (found != kept_.end() && found->rows.has_first(limit)) {
+    found->unread = 0;
+    return found->rows;
+  }
+  if (found == kept_.end() && kept_.size() == kKeptOrdersMax) found = std::ranges::max_element(kept_, {}, &Kept::unread);
+  if (found != kept_.end()) kept_.erase(found);
+  Kept& made = kept_.emplace_back(order, RankedRows(limit + limit / 2 + kSpareRows));
+  rank_all(order, made.rows);
+  return made.rows;
+}
+
+void PublishedRows::each_row(const ReadRequest& request, FunctionRef<bool(std::string_view row, int64_t copies)> visit) {
+  size_t left = request.limit;
+  const auto give = [&](std::string_view row) {
+    int64_t copies = 1;
+    if (is_counted_) {
+      copies = copies_of(row);
+      row.remove_prefix(sizeof copies);
+    }
+    if (copies <= 0) return true;
+    const size_t given = std::min(static_cast<size_t>(copies), left);
+    left -= given;
+    return visit(row, static_cast<int64_t>(given)) && left > 0;
+  };
+  const auto give_key = [&](std::string_view key) { return give(*table_.find(key)); };
+  const size_t limit = std::min(request.limit, table_.size());
+  if (limit == 0) return;
+  const RowOrder order(request);
+  if (limit <= kKeptRowsMax && !whole_key(order)) {
+    ranked(order, limit).each_key(give_key);
+  } else if (request.equals.empty() && request.order.empty()) {
+    // In the order of the keys, which need not be copied for that.
+    if (!charge_memory(sizeof(std::string_view), table_.size())) return;
+    std::vector<std::string_view> keys;
+    keys.reserve(table_.size());
+    table_.scan_all([&](std::string_view key, std::string_view) {
+      keys.push_back(key);
+      return true;
+    });
+    std::ranges::sort(keys);
+    for (const std::string_view key : keys) {
+      if (!give_key(key)) return;
+    }
+  } else {
+    RankedRows once(limit);
+    rank_all(order, once, limit);
+    once.each_key(give_key);
+  }
+}
+
+std::vector<std::vector<Value>> PublishedRows::read(const ReadRequest& request) {
+  std::vector<std::vector<Value>> values;
+  each_row(request, [&](std::string_view row, int64_t copies) {
+    if (!charge_memory(row.size() + schema_->fields.size() * sizeof(Value), static_cast<uint64_t>(copies))) return false;
+    for (; copies > 0; --copies) values.push_back(*read_row(row, *schema_));
+    return true;
+  });
+  return values;
+}
+
+std::vector<Batch> PublishedRows::snapshot(const ReadRequest& request) {
+  std::vector<Batch> batches;
+  BatchBuilder builder(schema_);
+  size_t bytes = 0;  // in the builder
+  each_row(request, [&](std::string_view row, int64_t copies) {
+    if (!charge_memory(row.size())) return false;
+    const auto is_read = read_row(row, builder, copies);
+    WEIR_ASSERT(is_read.has_value(), table_.name());
+    bytes += row.size();
+    if (builder.is_full() || bytes >= kStepBytesMax) {
+      batches.push_back(builder.finish());
+      bytes = 0;
+    }
+    return true;
+  });
+  if (builder.rows() > 0) batches.push_back(builder.finish());
+  return batches;
+}
+
+}  // namespace weir::streams

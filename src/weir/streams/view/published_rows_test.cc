@@ -1,0 +1,90 @@
+#include "weir/streams/view/published_rows.h"
+
+#include <algorithm>
+#include <map>
+#include <random>
+#include <string>
+#include <vector>
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+namespace weir::streams {
+namespace {
+
+using columnar::TypeKind;
+
+struct PriceChange {
+  int32_t id;
+  std::string price;
+  int64_t weight;
+};
+
+SchemaPtr price_schema() {
+  return std::make_shared<const columnar::Schema>(
+      columnar::Schema{{{"id", {TypeKind::kInteger}}, {"price", {TypeKind::kNumeric}}}});
+}
+
+// Three changes a batch.
+std::vector<Batch> price_batches(const std::vector<PriceChange>& changes) {
+  std::vector<Batch> batches;
+  columnar::BatchBuilder builder(price_schema());
+  for (const PriceChange& change : changes) {
+    builder.column(0).add(change.id);
+    builder.column(1).add(columnar::parse_numeric(change.price).value_or(columnar::Numeric{}));
+    builder.end_row(change.weight);
+    if (builder.rows() == 3) batches.push_back(builder.finish());
+  }
+  batches.push_back(builder.finish());
+  return batches;
+}
+
+std::vector<std::string> prices_of(PublishedRows& rows, const ReadRequest& request) {
+  std::vector<std::string> texts;
+  for (const auto& row : rows.read(request)) texts.push_back(text_of(row[0]) + " " + text_of(row[1]));
+  return texts;
+}
+
+// Property: the rows depend on the sum of an epoch's changes alone, with a key and without, also in an order that is kept up to
+// date. Fails when a row that comes and goes within one epoch stays or takes the stored row of its key with it, or when 1.0 is
+// shown for 1.00.
+TEST(PublishedRows, changes_apply_in_any_order) {
+  const std::vector<std::string> prices = {"1.0", "1.00", "2", "3"};
+  for (uint32_t seed = 0; seed < 100; ++seed) {
+    std::mt19937 random(seed);
+    const bool is_keyed = seed % 2 == 0;
+    PublishedRows rows(price_schema(), is_keyed ? std::vector<size_t>{0} : std::vector<size_t>{});
+    std::map<int32_t, std::string> stored;  // by slot; without a key, two slots have one id
+    const auto id_of = [&](int32_t slot) { return is_keyed ? slot : slot / 2; };
+    for (int epoch = 0; epoch < 10; ++epoch) {
+      std::vector<PriceChange> changes;
+      for (int step = 0; step < 6; ++step) {
+        const auto slot = static_cast<int32_t>(random() % 4);
+        if (const auto old = stored.extract(slot)) changes.push_back({id_of(slot), old.mapped(), -1});
+        if (random() % 3 == 0) continue;
+        stored[slot] = prices[random() % prices.size()];
+        changes.push_back({id_of(slot), stored[slot], 1});
+      }
+      std::ranges::shuffle(changes, random);
+      rows.apply(price_batches(changes));
+      std::vector<std::string> expected;
+      expected.reserve(stored.size());
+      for (const auto& [slot, price] : stored) expected.push_back(std::to_string(id_of(slot)) + " " + price);
+      ASSERT_THAT(prices_of(rows, {.equals = {}, .order = {{1, true}}}), testing::UnorderedElementsAreArray(expected)) << seed;
+      ASSERT_EQ(rows.size(), expected.size()) << seed;
+      ASSERT_LE(rows.table().size(), expected.size()) << seed;
+    }
+  }
+}
+
+// Property: a lookup by all columns finds every equal row, however it prints.
+TEST(PublishedRows, a_lookup_finds_equal_rows) {
+  PublishedRows rows(price_schema(), {});
+  rows.apply(price_batches({{1, "1.0", 1}, {1, "1.00", 1}, {1, "2", 1}}));
+  const ReadRequest request{
+      .equals = {{0, {{TypeKind::kInteger}, int64_t{1}}}, {1, {{TypeKind::kNumeric}, columnar::Numeric::of(1)}}}, .order = {}};
+  EXPECT_THAT(prices_of(rows, request), testing::ElementsAre("1 1.0", "1 1.00"));
+}
+
+}  // namespace
+}  // namespace weir::streams

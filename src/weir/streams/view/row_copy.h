@@ -1,0 +1,58 @@
+// A copy of the rows of a view, and the difference that brings it up to date. Pure.
+//
+// Format      that of PublishedRows, so that a view's stored rows can become a copy when a job is split
+// Invariants  - the batches that take_changes() has returned add up to the rows of the copy
+//             - every key whose row differs from the view's is in a noted batch, or in a range that is still to be compared
+#pragma once
+
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "weir/streams/operator.h"
+#include "weir/streams/view/view_layout.h"
+
+namespace weir::streams {
+
+class RowCopy {
+ public:
+  // Beyond this, noted changes are dropped in favour of a full comparison.
+  static constexpr size_t kNotedBytesMax = size_t{16} << 20;
+
+  explicit RowCopy(ViewLayout layout);
+
+  const ViewLayout& layout() const { return layout_; }
+  Table& table() { return rows_; }
+  const Table& table() const { return rows_; }
+
+  // Any row may differ.
+  void note_all();
+  // The view has applied these changes.
+  void note(const std::vector<Batch>& changes);
+  bool needs_comparison() const { return next_range_ < kRanges; }
+  bool is_current() const { return !needs_comparison() && noted_.empty(); }
+
+  // One step of the full comparison with the view's table.
+  void compare_range(const Table& view);
+  // Updates the rows of the noted changes. Without a comparison pending, the copy then equals the view.
+  void compare_noted(const Table& view);
+  std::vector<Batch> take_changes();
+  size_t pending_bytes() const { return noted_bytes_ + change_bytes_; }
+
+ private:
+  void update(std::string_view key, std::optional<std::string_view> row);
+  void emit(std::string_view row, int64_t weight);
+  void finish_batch();
+
+  ViewLayout layout_;
+  std::vector<size_t> key_columns_;
+  Table rows_;
+  size_t next_range_ = 0;
+  std::vector<Batch> noted_;
+  size_t noted_bytes_ = 0;
+  columnar::BatchBuilder builder_;
+  std::vector<Batch> changes_;
+  size_t change_bytes_ = 0;
+};
+
+}  // namespace weir::streams

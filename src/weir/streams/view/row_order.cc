@@ -1,0 +1,41 @@
+#include "weir/streams/view/row_order.h"
+
+#include <algorithm>
+
+#include "weir/columnar/row.h"
+
+namespace weir::streams {
+
+RowOrder::RowOrder(const ReadRequest& request) : order_(request.order) {
+  for (const auto& [column, value] : request.equals) {
+    std::string key;
+    append_key(key, value);
+    wanted_.emplace_back(column, std::move(key));
+  }
+}
+
+bool RowOrder::append(std::string& place, const Batch& batch, uint32_t row) const {
+  const size_t begin = place.size();
+  for (const auto& [column, key] : wanted_) {
+    append_key(place, *batch.columns[column], row);
+    const bool is_wanted = std::string_view(place).substr(begin) == key;
+    place.resize(begin);
+    if (!is_wanted) return false;
+  }
+  for (const ReadRequest::Order& by : order_) {
+    append_ordered_key(place, *batch.columns[by.column], row, {.is_descending = by.descending, .has_nulls_first = by.descending});
+  }
+  return true;
+}
+
+std::optional<std::string> RowOrder::whole_key(std::span<const size_t> columns) const {
+  std::string key;
+  for (const size_t column : columns) {
+    const auto value = std::ranges::find(wanted_, column, &std::pair<size_t, std::string>::first);
+    if (value == wanted_.end()) return std::nullopt;
+    key += value->second;
+  }
+  return key;
+}
+
+}  // namespace weir::streams

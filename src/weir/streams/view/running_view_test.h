@@ -1,0 +1,94 @@
+// A view as a job runs it, epoch by epoch, with what an epoch log would know of its tables.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <numeric>
+#include <span>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <gtest/gtest.h>
+
+#include "weir/streams/view/view.h"
+
+namespace weir::streams::fixture {
+
+class RunningView {
+ public:
+  explicit RunningView(ViewDefinition definition) : view_(std::make_unique<View>(std::move(definition))) {}
+  // Keyed by the keys of the last GROUP BY, where that is the last step.
+  explicit RunningView(const PlanPtr& plan) : RunningView(ViewDefinition{.name = "v", .plan = plan, .key = key_of(*plan)}) {}
+
+  View& view() { return *view_; }
+
+  void change(const Batch& delta) {
+    while (view_->change(0, delta) == Step::kFull) {
+    }
+  }
+  // Gives what readers of this view get.
+  std::vector<Batch> settle(const Frontier& at) {
+    while (view_->settle(at) == Step::kFull) {
+    }
+    return view_->changes();
+  }
+  // `is_stored`: a job that catches up stores the changes of many epochs at once.
+  void publish(const Frontier& at, bool is_stored = true) {
+    view_->publish(at);
+    if (is_stored) store();
+  }
+  void store() {
+    for (Table* table : view_->tables()) {
+      Rows& rows = stored_[table->name()];
+      table->take_changes([&](std::string_view key, std::optional<std::string_view> row) {
+        if (row) {
+          rows[std::string(key)] = *row;
+        } else {
+          rows.erase(std::string(key));
+        }
+      });
+    }
+  }
+  void run(std::span<const Batch> deltas, const Frontier& at) {
+    for (const Batch& delta : deltas) change(delta);
+    settle(at);
+    publish(at);
+  }
+
+  // Another one takes over from what was stored, as after a stop.
+  void restart() {
+    store();
+    auto next = std::make_unique<View>(view_->definition());
+    EXPECT_EQ(next->plan_text(), view_->plan_text());
+    for (Table* table : next->tables()) {
+      for (const auto& [key, row] : stored_[table->name()]) table->put(key, row);
+      table->take_changes([](std::string_view, std::optional<std::string_view>) {});
+    }
+    next->restored();
+    view_ = std::move(next);
+  }
+
+  // How many rows each table has.
+  std::map<std::string, size_t> state() {
+    std::map<std::string, size_t> sizes;
+    for (const Table* table : view_->tables()) {
+      EXPECT_TRUE(sizes.emplace(table->name(), table->size()).second) << "two tables are called " << table->name();
+    }
+    return sizes;
+  }
+
+ private:
+  using Rows = std::map<std::string, std::string>;
+
+  static std::vector<size_t> key_of(const PlanNode& plan) {
+    std::vector<size_t> key(plan.kind == PlanNode::Kind::kGroup ? plan.columns.size() : 0);
+    std::iota(key.begin(), key.end(), 0);
+    return key;
+  }
+
+  std::unique_ptr<View> view_;
+  std::map<std::string, Rows> stored_;
+};
+
+}  // namespace weir::streams::fixture

@@ -1,0 +1,81 @@
+// A materialized view: a plan's result as a table that readers see epoch by epoch.
+//
+// Owner    the job. Shard    the job's: readers of other shards call over.
+#pragma once
+
+#include <optional>
+
+#include "weir/streams/graph.h"
+#include "weir/streams/job/part.h"
+
+namespace weir::streams {
+
+// What of a view somebody wants to see.
+struct ReadRequest {
+  std::vector<std::pair<size_t, columnar::Value>> equals;  // column = value of its type; all of the key: one lookup
+  struct Order {
+    size_t column;
+    bool descending = false;
+    friend bool operator==(const Order&, const Order&) = default;
+  };
+  std::vector<Order> order;  // ties by key; empty: by key
+  size_t limit = 1000;
+};
+
+// Rows that are missing from a view because they, or the group that they belong to, cannot be computed.
+struct MissingRows {
+  int64_t count = 0;
+  std::string reason;  // of the last one: "division by zero in view \"shares\""
+};
+
+// Is told of a view's changes, after they have been applied to its rows.
+class ViewObserver {
+ public:
+  virtual void view_changed(const std::vector<Batch>& changes) = 0;
+
+ protected:
+  ~ViewObserver() = default;
+};
+
+class View final : public Part {
+ public:
+  explicit View(ViewDefinition definition);
+  ~View() override;
+
+  const ViewDefinition& definition() const;
+  const columnar::Schema& schema() const;
+  // Rows of the last published epoch, each as values by column.
+  std::vector<std::vector<columnar::Value>> read(const ReadRequest& request) const;
+  // The same rows as batches, equal ones as one row with a weight. Asks charge_memory(): after a denial, rows are missing.
+  std::vector<Batch> snapshot(const ReadRequest& request) const;
+  size_t rows() const;
+  // The epoch that last changed a row.
+  uint64_t changed_epoch() const;
+  MissingRows missing() const;
+
+  // The published rows, in the format of published_rows.h.
+  const Table& row_table() const;
+  // An observer is removed before either is destroyed.
+  void add_observer(ViewObserver& observer);
+  void remove_observer(ViewObserver& observer);
+
+  const std::string& name() const override;
+  std::string plan_text() const override;
+  const std::vector<std::string>& inputs() const override;
+  Step change(size_t input, const Batch& delta) override;
+  Step settle(const Frontier& at) override;
+  const std::vector<Batch>& changes() const override;
+  void publish(const Frontier& at) override;
+  std::vector<Table*> tables() override;
+  void restored() override;
+  size_t pending_bytes() const override;
+  void release_state() override;
+  size_t releasable_bytes() const override;
+  RowLosses losses() const override;
+
+ private:
+  struct State;
+  std::unique_ptr<State> state_;
+};
+
+}  // namespace weir::streams
