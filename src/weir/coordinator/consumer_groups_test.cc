@@ -1,5 +1,5 @@
 #include "weir/coordinator/coordinator_fixture_test.h"
-#include "weir/coordinator/rebalances_page.h"
+#include "weir/coordinator/rebalances_json.h"
 #include "weir/protocol/internal/consumer_protocol_subscription.h"
 
 namespace weir::coordinator {

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "weir/coordinator/group_coordinator.h"
-#include "weir/coordinator/share/shared_partitions.h"
+#include "weir/coordinator/share/share_partition_manager.h"
 
 namespace weir::coordinator {
 

@@ -6,7 +6,7 @@
 #include <span>
 #include <variant>
 
-#include "weir/coordinator/group/modern/kept_group.h"
+#include "weir/coordinator/group/modern/modern_group.h"
 #include "weir/coordinator/offsets.h"
 #include "weir/protocol/internal/group_metadata.h"
 #include "weir/record/builder.h"

@@ -6,7 +6,7 @@
 #include <memory>
 
 #include "weir/coordinator/group_coordinator.h"
-#include "weir/coordinator/share/shared_partitions.h"
+#include "weir/coordinator/share/share_partition_manager.h"
 #include "weir/coordinator/txn/coordinator.h"
 #include "weir/metadata/membership.h"
 #include "weir/node/cleaning.h"

@@ -5,7 +5,7 @@
 #include "weir/base/metric_text.h"
 #include "weir/codec/json.h"
 #include "weir/coordinator/lag_metrics.h"
-#include "weir/coordinator/rebalances_page.h"
+#include "weir/coordinator/rebalances_json.h"
 #include "weir/http/text.h"
 #include "weir/metadata/metrics.h"
 #include "weir/node/http/process_metrics.h"

@@ -6,7 +6,7 @@
 
 #include "weir/base/metrics.h"
 #include "weir/coordinator/group_coordinator.h"
-#include "weir/coordinator/share/shared_partitions.h"
+#include "weir/coordinator/share/share_partition_manager.h"
 #include "weir/http/server.h"
 #include "weir/node/options.h"
 #include "weir/replication/partition_manager.h"

@@ -5,7 +5,7 @@
 
 #include <string>
 
-#include "weir/coordinator/group/topic_sight.h"
+#include "weir/coordinator/group/topic_visibility.h"
 #include "weir/server/context.h"
 
 namespace weir::server {

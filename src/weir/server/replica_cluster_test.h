@@ -16,7 +16,7 @@
 #include <gtest/gtest.h>
 
 #include "weir/coordinator/group_coordinator.h"
-#include "weir/coordinator/share/shared_partitions.h"
+#include "weir/coordinator/share/share_partition_manager.h"
 #include "weir/coordinator/txn/coordinator.h"
 #include "weir/metadata/format.h"
 #include "weir/runtime/sim/world.h"

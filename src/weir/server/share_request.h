@@ -4,7 +4,7 @@
 #include <map>
 #include <vector>
 
-#include "weir/coordinator/share/shared_partitions.h"
+#include "weir/coordinator/share/share_partition_manager.h"
 #include "weir/server/context.h"
 
 namespace weir::server {

@@ -4,7 +4,7 @@
 
 #include <vector>
 
-#include "weir/coordinator/share/share_states.h"
+#include "weir/coordinator/share/share_coordinator.h"
 #include "weir/server/context.h"
 
 namespace weir::server {

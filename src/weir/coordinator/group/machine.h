@@ -15,7 +15,7 @@
 #include <variant>
 
 #include "weir/coordinator/group/state.h"
-#include "weir/coordinator/group/topic_sight.h"
+#include "weir/coordinator/group/topic_visibility.h"
 #include "weir/protocol/internal/group_metadata.h"
 
 namespace weir::coordinator::group {

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "weir/coordinator/share/assignor.h"
-#include "weir/coordinator/share/reset.h"
+#include "weir/coordinator/share/offset_reset.h"
 
 namespace weir::coordinator::share {
 namespace {

@@ -7,7 +7,7 @@
 #pragma once
 
 #include "weir/coordinator/peers.h"
-#include "weir/coordinator/share/share_states.h"
+#include "weir/coordinator/share/share_coordinator.h"
 
 namespace weir::coordinator::share {
 

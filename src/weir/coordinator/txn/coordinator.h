@@ -10,14 +10,14 @@
 //          kCoordinatorNotAvailable (not committed in time, or no producer id could be had); besides those of machine.h.
 #pragma once
 
-#include "weir/coordinator/keeper.h"
 #include "weir/coordinator/peers.h"
 #include "weir/coordinator/producer_ids.h"
-#include "weir/coordinator/txn/book.h"
+#include "weir/coordinator/runtime/coordinator_runtime.h"
 #include "weir/coordinator/txn/machine.h"
 #include "weir/coordinator/txn/marker_queue.h"
 #include "weir/coordinator/txn/options.h"
-#include "weir/coordinator/txn/overdue.h"
+#include "weir/coordinator/txn/timeout_tracker.h"
+#include "weir/coordinator/txn/txn_partition.h"
 
 namespace weir::coordinator::txn {
 

@@ -1,7 +1,7 @@
 // The tables of transactions, row by row, as Kafka 4.3.1 answers. A row that answers otherwise makes a producer retry for ever,
 // give up, or commit what is not there.
 #include "weir/coordinator/txn/machine.h"
-#include "weir/coordinator/txn/overdue.h"
+#include "weir/coordinator/txn/timeout_tracker.h"
 
 #include <gtest/gtest.h>
 

@@ -2,7 +2,7 @@
 // partition of __consumer_offsets, __transaction_state or __share_group_state, which is made when it is missing.
 //   Another key type, or a share partition below 6: INVALID_REQUEST. Below 4 one key; from 4 on several.
 #include "weir/coordinator/group_coordinator.h"
-#include "weir/coordinator/share/share_states.h"
+#include "weir/coordinator/share/share_coordinator.h"
 #include "weir/coordinator/txn/coordinator.h"
 #include "weir/protocol/find_coordinator.h"
 #include "weir/server/handlers/handlers.h"

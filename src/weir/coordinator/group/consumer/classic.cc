@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "weir/coordinator/group/consumer/turn.h"
+#include "weir/coordinator/group/consumer/member_update.h"
 #include "weir/coordinator/group/stepper.h"
 #include "weir/protocol/internal/consumer_protocol_assignment.h"
 #include "weir/protocol/internal/consumer_protocol_subscription.h"

@@ -6,7 +6,7 @@
 // A classic group becomes one of the new protocol when the first new member comes, and classic again when the last one leaves.
 #pragma once
 
-#include "weir/coordinator/group/consumer/rules.h"
+#include "weir/coordinator/group/consumer/heartbeat_context.h"
 #include "weir/coordinator/group/consumer/state.h"
 
 namespace weir::coordinator::consumer {

@@ -1,7 +1,7 @@
 #include <fmt/format.h>
 
 #include "weir/coordinator/group/consumer/machine.h"
-#include "weir/coordinator/group/consumer/turn.h"
+#include "weir/coordinator/group/consumer/member_update.h"
 #include "weir/coordinator/group/modern/metadata_hash.h"
 #include "weir/coordinator/group/stepper.h"
 

@@ -8,7 +8,7 @@
 // is kFencedMemberEpoch: it gives up everything and joins again with epoch 0, which keeps its place.
 #pragma once
 
-#include "weir/coordinator/group/consumer/rules.h"
+#include "weir/coordinator/group/consumer/heartbeat_context.h"
 #include "weir/coordinator/group/consumer/state.h"
 
 namespace weir::coordinator::consumer {

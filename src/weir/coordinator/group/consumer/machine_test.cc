@@ -1,6 +1,6 @@
 #include "weir/coordinator/group/consumer/machine.h"
 
-#include "weir/coordinator/group/consumer/lab_test.h"
+#include "weir/coordinator/group/consumer/group_fixture_test.h"
 #include "weir/protocol/internal/consumer_protocol_subscription.h"
 
 namespace weir::coordinator::consumer {

@@ -1,7 +1,7 @@
 // Members that come, go, fall silent and are fenced, whose heartbeats are lost or doubled, and a coordinator that starts again
 // and loads a compacted log: nothing is ever in two hands.
 #include "weir/base/prng.h"
-#include "weir/coordinator/group/consumer/lab_test.h"
+#include "weir/coordinator/group/consumer/group_fixture_test.h"
 
 namespace weir::coordinator::consumer {
 namespace {

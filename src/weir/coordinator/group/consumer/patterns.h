@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "weir/base/error.h"
-#include "weir/coordinator/group/topic_sight.h"
+#include "weir/coordinator/group/topic_visibility.h"
 #include "weir/metadata/image.h"
 
 namespace weir::coordinator::consumer {

@@ -1,7 +1,7 @@
 #include <gtest/gtest.h>
 
 #include "weir/coordinator/group/modern/deadlines.h"
-#include "weir/coordinator/group/modern/kept_group.h"
+#include "weir/coordinator/group/modern/modern_group.h"
 #include "weir/coordinator/group/modern/reconcile.h"
 #include "weir/coordinator/group/modern/target.h"
 

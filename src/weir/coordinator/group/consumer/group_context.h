@@ -4,7 +4,7 @@
 #pragma once
 
 #include "weir/coordinator/group/consumer/assignors.h"
-#include "weir/coordinator/group/consumer/rules.h"
+#include "weir/coordinator/group/consumer/heartbeat_context.h"
 #include "weir/metadata/delta.h"
 #include "weir/metadata/static_config.h"
 #include "weir/metadata/topic_config.h"

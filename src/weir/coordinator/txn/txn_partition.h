@@ -10,9 +10,9 @@
 #include <memory>
 #include <string>
 
-#include "weir/coordinator/book.h"
-#include "weir/coordinator/keeper.h"
-#include "weir/coordinator/ledger.h"
+#include "weir/coordinator/runtime/coordinator_partition.h"
+#include "weir/coordinator/runtime/coordinator_runtime.h"
+#include "weir/coordinator/runtime/record_writer.h"
 #include "weir/coordinator/txn/marker_queue.h"
 #include "weir/coordinator/txn/record.h"
 #include "weir/metadata/service.h"

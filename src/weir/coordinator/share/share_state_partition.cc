@@ -1,4 +1,4 @@
-#include "weir/coordinator/share/state_book.h"
+#include "weir/coordinator/share/share_state_partition.h"
 
 #include <algorithm>
 

@@ -1,8 +1,8 @@
 // A share group in its partition of __consumer_offsets.
 #pragma once
 
-#include "weir/coordinator/group/consumer/site.h"
-#include "weir/coordinator/group/modern/kept_group.h"
+#include "weir/coordinator/group/consumer/group_context.h"
+#include "weir/coordinator/group/modern/modern_group.h"
 #include "weir/coordinator/share/membership.h"
 #include "weir/runtime/event.h"
 

@@ -1,9 +1,9 @@
 // A consumer group of the new protocol in its partition of __consumer_offsets.
 #pragma once
 
+#include "weir/coordinator/group/consumer/group_context.h"
 #include "weir/coordinator/group/consumer/machine.h"
-#include "weir/coordinator/group/consumer/site.h"
-#include "weir/coordinator/group/modern/kept_group.h"
+#include "weir/coordinator/group/modern/modern_group.h"
 
 namespace weir::coordinator::consumer {
 

@@ -1,4 +1,4 @@
-#include "weir/coordinator/group/consumer/site.h"
+#include "weir/coordinator/group/consumer/group_context.h"
 
 #include "weir/coordinator/group/group_values.h"
 

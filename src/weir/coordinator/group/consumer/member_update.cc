@@ -1,4 +1,4 @@
-#include "weir/coordinator/group/consumer/turn.h"
+#include "weir/coordinator/group/consumer/member_update.h"
 
 #include "weir/coordinator/group/consumer/patterns.h"
 #include "weir/coordinator/group/modern/metadata_hash.h"

@@ -5,7 +5,7 @@
 // one member as it will be.
 #pragma once
 
-#include "weir/coordinator/group/consumer/rules.h"
+#include "weir/coordinator/group/consumer/heartbeat_context.h"
 #include "weir/coordinator/group/consumer/state.h"
 
 namespace weir::coordinator::consumer {

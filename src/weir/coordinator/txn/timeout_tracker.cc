@@ -1,4 +1,4 @@
-#include "weir/coordinator/txn/overdue.h"
+#include "weir/coordinator/txn/timeout_tracker.h"
 
 #include "weir/coordinator/txn/machine.h"
 

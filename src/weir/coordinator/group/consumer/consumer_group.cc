@@ -1,4 +1,4 @@
-#include "weir/coordinator/group/consumer/kept.h"
+#include "weir/coordinator/group/consumer/consumer_group.h"
 
 #include "weir/coordinator/group/stepper.h"
 

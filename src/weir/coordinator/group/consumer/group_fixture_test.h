@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "weir/coordinator/group/consumer/classic.h"
-#include "weir/coordinator/group/consumer/kept.h"
+#include "weir/coordinator/group/consumer/consumer_group.h"
 
 namespace weir::coordinator::consumer {
 

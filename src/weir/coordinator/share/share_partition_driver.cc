@@ -1,7 +1,7 @@
-#include "weir/coordinator/share/shared_partition.h"
+#include "weir/coordinator/share/share_partition_driver.h"
 
 #include "weir/coordinator/share/fetched_batches.h"
-#include "weir/coordinator/share/reset.h"
+#include "weir/coordinator/share/offset_reset.h"
 
 namespace weir::coordinator::share {
 namespace {

@@ -1,4 +1,4 @@
-#include "weir/coordinator/group/streams/kept.h"
+#include "weir/coordinator/group/streams/streams_group.h"
 
 #include "weir/coordinator/group/stepper.h"
 #include "weir/coordinator/group/streams/options.h"

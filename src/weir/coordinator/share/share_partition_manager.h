@@ -6,7 +6,7 @@
 #pragma once
 
 #include "weir/coordinator/share/sessions.h"
-#include "weir/coordinator/share/shared_partition.h"
+#include "weir/coordinator/share/share_partition_driver.h"
 
 namespace weir::coordinator::share {
 

@@ -1,4 +1,4 @@
-#include "weir/coordinator/share/reset.h"
+#include "weir/coordinator/share/offset_reset.h"
 
 #include "weir/base/iso_duration.h"
 

@@ -1,4 +1,4 @@
-#include "weir/coordinator/share/shared_partitions.h"
+#include "weir/coordinator/share/share_partition_manager.h"
 
 namespace weir::coordinator::share {
 namespace {

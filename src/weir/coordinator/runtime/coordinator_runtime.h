@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "weir/codec/compression.h"
-#include "weir/coordinator/book.h"
 #include "weir/coordinator/partition_writer.h"
+#include "weir/coordinator/runtime/coordinator_partition.h"
 #include "weir/metadata/service.h"
 #include "weir/runtime/semaphore.h"
 

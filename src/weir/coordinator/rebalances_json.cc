@@ -1,4 +1,4 @@
-#include "weir/coordinator/rebalances_page.h"
+#include "weir/coordinator/rebalances_json.h"
 
 #include <ranges>
 

@@ -10,9 +10,9 @@
 #include <map>
 #include <optional>
 
-#include "weir/coordinator/book.h"
-#include "weir/coordinator/keeper.h"
-#include "weir/coordinator/ledger.h"
+#include "weir/coordinator/runtime/coordinator_partition.h"
+#include "weir/coordinator/runtime/coordinator_runtime.h"
+#include "weir/coordinator/runtime/record_writer.h"
 #include "weir/coordinator/share/saved_state.h"
 
 namespace weir::coordinator::share {

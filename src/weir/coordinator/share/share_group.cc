@@ -1,4 +1,4 @@
-#include "weir/coordinator/share/kept_group.h"
+#include "weir/coordinator/share/share_group.h"
 
 #include "weir/coordinator/group/stepper.h"
 

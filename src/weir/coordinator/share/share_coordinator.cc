@@ -1,4 +1,4 @@
-#include "weir/coordinator/share/share_states.h"
+#include "weir/coordinator/share/share_coordinator.h"
 
 #include "weir/base/internal_topics.h"
 

@@ -1,4 +1,4 @@
-#include "weir/coordinator/ledger.h"
+#include "weir/coordinator/runtime/record_writer.h"
 
 namespace weir::coordinator {
 namespace {

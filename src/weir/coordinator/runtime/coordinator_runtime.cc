@@ -1,4 +1,4 @@
-#include "weir/coordinator/keeper.h"
+#include "weir/coordinator/runtime/coordinator_runtime.h"
 
 #include <algorithm>
 

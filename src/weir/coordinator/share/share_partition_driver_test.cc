@@ -1,5 +1,5 @@
 // A share partition over a real log on the simulator, with a keeper of states that does not always answer.
-#include "weir/coordinator/share/shared_partitions.h"
+#include "weir/coordinator/share/share_partition_manager.h"
 
 #include "weir/coordinator/coordinator_fixture_test.h"
 #include "weir/protocol/initialize_share_group_state.h"

@@ -13,12 +13,12 @@
 #include <vector>
 
 #include "weir/base/metrics.h"
-#include "weir/coordinator/book.h"
 #include "weir/coordinator/group/machine.h"
-#include "weir/coordinator/group/modern/kept_group.h"
+#include "weir/coordinator/group/modern/modern_group.h"
 #include "weir/coordinator/offsets.h"
 #include "weir/coordinator/offsets_log.h"
 #include "weir/coordinator/partition_writer.h"
+#include "weir/coordinator/runtime/coordinator_partition.h"
 #include "weir/record/control.h"
 #include "weir/runtime/event.h"
 

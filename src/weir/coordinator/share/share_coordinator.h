@@ -5,9 +5,9 @@
 // Errors   of book_of() and coordinator_of(): those of Keeper.
 #pragma once
 
-#include "weir/coordinator/keeper.h"
+#include "weir/coordinator/runtime/coordinator_runtime.h"
 #include "weir/coordinator/share/options.h"
-#include "weir/coordinator/share/state_book.h"
+#include "weir/coordinator/share/share_state_partition.h"
 #include "weir/storage/log_manager.h"
 
 namespace weir::coordinator::share {

@@ -1,4 +1,4 @@
-#include "weir/coordinator/txn/book.h"
+#include "weir/coordinator/txn/txn_partition.h"
 
 #include "weir/coordinator/txn/machine.h"
 #include "weir/coordinator/txn/markers.h"
