@@ -12,7 +12,7 @@
 #include <fmt/core.h>
 
 #include "weir/codec/json.h"
-#include "weir/columnar/expression.h"
+#include "weir/columnar/expression/expression.h"
 
 namespace weir::columnar {
 namespace {

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "weir/alert/alert_part.h"
-#include "weir/columnar/expression.h"
+#include "weir/columnar/expression/expression.h"
 
 namespace weir::alert {
 

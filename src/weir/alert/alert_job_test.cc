@@ -6,7 +6,7 @@
 
 #include "weir/alert/alert_fixture_test.h"
 #include "weir/alert/courier.h"
-#include "weir/columnar/time_text.h"
+#include "weir/columnar/time/time_text.h"
 #include "weir/streams/job/job_fixture_test.h"
 
 namespace weir::alert {

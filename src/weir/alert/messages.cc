@@ -10,7 +10,7 @@
 #include "weir/alert/webhook.h"
 #include "weir/base/sql_state.h"
 #include "weir/codec/json.h"
-#include "weir/columnar/time_text.h"
+#include "weir/columnar/time/time_text.h"
 #include "weir/http/text.h"
 
 namespace weir::alert {

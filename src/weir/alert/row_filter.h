@@ -1,7 +1,7 @@
 // Which rows of its source a plan looks at. The others need not wait for their turn, and are no evidence.
 #pragma once
 
-#include "weir/columnar/expression.h"
+#include "weir/columnar/expression/expression.h"
 #include "weir/streams/plan.h"
 
 namespace weir::alert {

@@ -22,7 +22,7 @@
 #include "weir/base/endian.h"
 #include "weir/columnar/array.h"
 #include "weir/columnar/fixed_type.h"
-#include "weir/columnar/json_parts.h"
+#include "weir/columnar/json/json_parts.h"
 #include "weir/columnar/power_of_ten.h"
 #include "weir/columnar/row.h"
 

@@ -7,7 +7,7 @@
 
 #include "weir/codec/json.h"
 #include "weir/columnar/array.h"
-#include "weir/columnar/time_text.h"
+#include "weir/columnar/time/time_text.h"
 
 namespace weir::columnar {
 

@@ -9,7 +9,7 @@
 #include <cstddef>
 #include <optional>
 
-#include "weir/columnar/expression.h"
+#include "weir/columnar/expression/expression.h"
 
 namespace weir::columnar {
 

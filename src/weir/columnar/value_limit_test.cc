@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "weir/base/memory_charge.h"
-#include "weir/columnar/expression_fixture_test.h"
+#include "weir/columnar/expression/expression_fixture_test.h"
 
 namespace weir::columnar {
 namespace {

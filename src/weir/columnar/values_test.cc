@@ -4,11 +4,11 @@
 #include <gtest/gtest.h>
 
 #include "weir/base/prng.h"
-#include "weir/columnar/calendar.h"
-#include "weir/columnar/expression_fixture_test.h"
+#include "weir/columnar/expression/expression_fixture_test.h"
 #include "weir/columnar/functions/comparison.h"
-#include "weir/columnar/json_text.h"
+#include "weir/columnar/json/json_text.h"
 #include "weir/columnar/row.h"
+#include "weir/columnar/time/calendar.h"
 
 namespace weir::columnar::testing {
 namespace {

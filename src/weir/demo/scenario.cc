@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include "weir/base/assert.h"
-#include "weir/columnar/time_text.h"
+#include "weir/columnar/time/time_text.h"
 
 namespace weir::demo {
 namespace {

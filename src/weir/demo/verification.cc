@@ -6,7 +6,7 @@
 
 #include "weir/codec/json.h"
 #include "weir/columnar/numeric.h"
-#include "weir/columnar/time_text.h"
+#include "weir/columnar/time/time_text.h"
 
 namespace weir::demo {
 namespace {

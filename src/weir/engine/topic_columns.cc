@@ -6,7 +6,7 @@
 
 #include "weir/client/admin.h"
 #include "weir/client/consumer.h"
-#include "weir/columnar/json_shape.h"
+#include "weir/columnar/json/json_shape.h"
 #include "weir/sql/parser/nearest.h"
 #include "weir/sql/parser/print.h"
 #include "weir/sql/parser/syntax.h"

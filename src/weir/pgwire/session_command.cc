@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "weir/columnar/field_name.h"
+#include "weir/columnar/json/field_name.h"
 #include "weir/pgwire/token_reader.h"
 
 namespace weir::pgwire {

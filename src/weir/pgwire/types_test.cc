@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 #include <gtest/gtest.h>
-#include "weir/columnar/expression.h"
+#include "weir/columnar/expression/expression.h"
 
 namespace weir::pgwire {
 namespace {

@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "weir/columnar/time_text.h"
+#include "weir/columnar/time/time_text.h"
 #include "weir/columnar/value_limit.h"
 #include "weir/sql/binder/statements.h"
 #include "weir/sql/optimizer/steps.h"

@@ -5,7 +5,7 @@
 #include <fmt/core.h>
 
 #include "weir/base/assert.h"
-#include "weir/columnar/time_text.h"
+#include "weir/columnar/time/time_text.h"
 #include "weir/streams/step_text.h"
 
 namespace weir::streams {

@@ -9,9 +9,9 @@
 #include <string>
 #include <vector>
 
-#include "weir/columnar/collection.h"
-#include "weir/columnar/expression.h"
-#include "weir/columnar/json_reader.h"
+#include "weir/columnar/expression/collection.h"
+#include "weir/columnar/expression/expression.h"
+#include "weir/columnar/json/json_reader.h"
 #include "weir/streams/frontier.h"
 
 namespace weir::streams {

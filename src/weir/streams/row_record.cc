@@ -6,7 +6,7 @@
 
 #include "weir/base/utf8.h"
 #include "weir/codec/json.h"
-#include "weir/columnar/json_reader.h"
+#include "weir/columnar/json/json_reader.h"
 
 namespace weir::streams {
 namespace {

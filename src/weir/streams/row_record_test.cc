@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "weir/base/prng.h"
-#include "weir/columnar/expression.h"
+#include "weir/columnar/expression/expression.h"
 #include "weir/columnar/row.h"
 #include "weir/streams/source/source_rows.h"
 

@@ -7,7 +7,7 @@
 #include <cstring>
 
 #include "weir/columnar/functions/families.h"
-#include "weir/columnar/json_parts.h"
+#include "weir/columnar/json/json_parts.h"
 #include "weir/columnar/row.h"
 
 namespace weir::columnar {

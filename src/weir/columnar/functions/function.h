@@ -12,7 +12,7 @@
 #include <type_traits>
 #include <vector>
 
-#include "weir/columnar/expression.h"
+#include "weir/columnar/expression/expression.h"
 
 namespace weir::columnar {
 

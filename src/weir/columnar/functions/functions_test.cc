@@ -1,6 +1,6 @@
 #include <gtest/gtest.h>
 
-#include "weir/columnar/expression_fixture_test.h"
+#include "weir/columnar/expression/expression_fixture_test.h"
 
 // What PostgreSQL 15 answers; tests/sql compares far more of it with a real one.
 namespace weir::columnar::testing {

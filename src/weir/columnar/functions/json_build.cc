@@ -1,9 +1,9 @@
 // jsonb made of values.
 #include <fmt/core.h>
 
-#include "weir/columnar/array_call.h"
-#include "weir/columnar/json_parts.h"
-#include "weir/columnar/json_text.h"
+#include "weir/columnar/expression/array_call.h"
+#include "weir/columnar/json/json_parts.h"
+#include "weir/columnar/json/json_text.h"
 
 namespace weir::columnar {
 namespace {

@@ -8,8 +8,8 @@
 #include "weir/columnar/functions/each.h"
 #include "weir/columnar/functions/families.h"
 #include "weir/columnar/functions/json_path.h"
-#include "weir/columnar/json_parts.h"
-#include "weir/columnar/json_text.h"
+#include "weir/columnar/json/json_parts.h"
+#include "weir/columnar/json/json_text.h"
 
 namespace weir::columnar {
 namespace {

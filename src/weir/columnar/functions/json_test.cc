@@ -2,7 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "weir/columnar/expression_fixture_test.h"
+#include "weir/columnar/expression/expression_fixture_test.h"
 #include "weir/columnar/row.h"
 
 namespace weir::columnar::testing {

@@ -1,10 +1,10 @@
 // What looks at NULL instead of passing it on, for values of every type; and NOT with the tests of a truth value.
 #include <array>
 
+#include "weir/columnar/expression/mix.h"
 #include "weir/columnar/functions/comparison.h"
 #include "weir/columnar/functions/each.h"
 #include "weir/columnar/functions/families.h"
-#include "weir/columnar/mix.h"
 
 namespace weir::columnar {
 namespace {

@@ -6,7 +6,7 @@
 #include <fmt/core.h>
 
 #include "weir/columnar/array.h"
-#include "weir/columnar/array_call.h"
+#include "weir/columnar/expression/array_call.h"
 #include "weir/columnar/functions/each.h"
 #include "weir/columnar/functions/families.h"
 #include "weir/columnar/functions/letters.h"

@@ -6,8 +6,8 @@
 #include <fmt/core.h>
 
 #include "weir/columnar/array.h"
-#include "weir/columnar/array_call.h"
-#include "weir/columnar/json_parts.h"
+#include "weir/columnar/expression/array_call.h"
+#include "weir/columnar/json/json_parts.h"
 #include "weir/columnar/row.h"
 
 namespace weir::columnar {

@@ -2,7 +2,7 @@
 #include <cmath>
 
 #include "weir/columnar/array.h"
-#include "weir/columnar/array_call.h"
+#include "weir/columnar/expression/array_call.h"
 
 namespace weir::columnar {
 namespace {

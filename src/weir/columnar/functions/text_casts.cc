@@ -7,7 +7,7 @@
 
 #include "weir/columnar/functions/each.h"
 #include "weir/columnar/functions/families.h"
-#include "weir/columnar/time_text.h"
+#include "weir/columnar/time/time_text.h"
 
 namespace weir::columnar {
 namespace {

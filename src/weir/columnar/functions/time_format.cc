@@ -4,10 +4,10 @@
 
 #include <fmt/core.h>
 
-#include "weir/columnar/calendar.h"
 #include "weir/columnar/functions/each.h"
 #include "weir/columnar/functions/families.h"
 #include "weir/columnar/functions/time_pattern.h"
+#include "weir/columnar/time/calendar.h"
 
 namespace weir::columnar {
 namespace {

@@ -2,10 +2,10 @@
 // looked up once.
 #include <fmt/core.h>
 
-#include "weir/columnar/calendar.h"
 #include "weir/columnar/functions/each.h"
 #include "weir/columnar/functions/families.h"
-#include "weir/columnar/time_unit.h"
+#include "weir/columnar/time/calendar.h"
+#include "weir/columnar/time/time_unit.h"
 
 namespace weir::columnar {
 namespace {

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "weir/columnar/calendar.h"
+#include "weir/columnar/time/calendar.h"
 
 namespace weir::columnar {
 

@@ -6,9 +6,9 @@
 
 #include <fmt/core.h>
 
-#include "weir/columnar/calendar.h"
 #include "weir/columnar/functions/each.h"
 #include "weir/columnar/functions/families.h"
+#include "weir/columnar/time/calendar.h"
 
 namespace weir::columnar {
 namespace {

@@ -3,7 +3,7 @@
 
 #include <fmt/format.h>
 
-#include "weir/columnar/time_text.h"
+#include "weir/columnar/time/time_text.h"
 #include "weir/sql/binder/statements.h"
 #include "weir/sql/planner/query_planner.h"
 

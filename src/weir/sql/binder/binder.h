@@ -9,8 +9,8 @@
 #include <string_view>
 #include <vector>
 
-#include "weir/columnar/collection.h"
-#include "weir/columnar/expression.h"
+#include "weir/columnar/expression/collection.h"
+#include "weir/columnar/expression/expression.h"
 #include "weir/sql/binder/scope.h"
 #include "weir/sql/parser/source_text.h"
 #include "weir/sql/parser/syntax.h"

@@ -2,7 +2,7 @@
 #include <algorithm>
 
 #include "weir/columnar/array.h"
-#include "weir/columnar/lookup.h"
+#include "weir/columnar/expression/lookup.h"
 #include "weir/sql/optimizer/steps.h"
 #include "weir/sql/pg_catalog/catalog_functions.h"
 #include "weir/sql/pg_catalog/object_names.h"

@@ -5,8 +5,8 @@
 #include <fmt/format.h>
 
 #include "weir/columnar/array.h"
-#include "weir/columnar/field_name.h"
-#include "weir/columnar/lookup.h"
+#include "weir/columnar/expression/lookup.h"
+#include "weir/columnar/json/field_name.h"
 #include "weir/sql/parser/print.h"
 #include "weir/sql/pg_catalog/object_names.h"
 #include "weir/sql/pg_catalog/session_functions.h"

@@ -5,7 +5,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "weir/columnar/lookup.h"
+#include "weir/columnar/expression/lookup.h"
 #include "weir/sql/pg_catalog/oid_map.h"
 #include "weir/sql/pg_catalog/system_tables.h"
 #include "weir/sql/prepare.h"

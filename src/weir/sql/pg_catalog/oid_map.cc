@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <set>
 
-#include "weir/columnar/field_name.h"
+#include "weir/columnar/json/field_name.h"
 #include "weir/sql/parser/syntax.h"
 #include "weir/sql/pg_catalog/session_context.h"
 #include "weir/sql/pg_catalog/system_settings.h"

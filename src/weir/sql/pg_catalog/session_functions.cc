@@ -4,9 +4,9 @@
 
 #include <fmt/format.h>
 
-#include "weir/columnar/compound.h"
-#include "weir/columnar/expression_text.h"
-#include "weir/columnar/field_name.h"
+#include "weir/columnar/expression/compound.h"
+#include "weir/columnar/expression/expression_text.h"
+#include "weir/columnar/json/field_name.h"
 #include "weir/sql/parser/source_text.h"
 #include "weir/sql/pg_catalog/session_context.h"
 #include "weir/sql/pg_catalog/setting_rules.h"

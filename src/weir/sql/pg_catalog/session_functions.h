@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "weir/columnar/expression.h"
+#include "weir/columnar/expression/expression.h"
 #include "weir/sql/catalog.h"
 
 namespace weir::sql {

@@ -9,7 +9,7 @@
 
 #include "weir/base/is_among.h"
 #include "weir/base/sql_state.h"
-#include "weir/columnar/field_name.h"
+#include "weir/columnar/json/field_name.h"
 #include "weir/sql/pg_catalog/system_settings.h"
 
 namespace weir::sql {

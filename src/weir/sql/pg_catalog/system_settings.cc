@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 
 #include "weir/base/version.h"
-#include "weir/columnar/field_name.h"
+#include "weir/columnar/json/field_name.h"
 
 namespace weir::sql {
 namespace {

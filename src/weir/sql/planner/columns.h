@@ -3,7 +3,7 @@
 
 #include <optional>
 
-#include "weir/columnar/expression.h"
+#include "weir/columnar/expression/expression.h"
 
 namespace weir::sql {
 

@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 
 #include "weir/base/sql_state.h"
-#include "weir/columnar/json_text.h"
+#include "weir/columnar/json/json_text.h"
 #include "weir/sql/prepare.h"
 
 namespace weir::sql {

@@ -1,7 +1,7 @@
 // array_agg: a sorted table (group, place of the value) -> how often it is there, and the value.
 #include "weir/base/assert.h"
 #include "weir/base/memory_charge.h"
-#include "weir/columnar/collection.h"
+#include "weir/columnar/expression/collection.h"
 #include "weir/streams/ops/accumulator.h"
 
 namespace weir::streams {

@@ -14,7 +14,7 @@
 #include <string_view>
 #include <vector>
 
-#include "weir/columnar/expression.h"
+#include "weir/columnar/expression/expression.h"
 #include "weir/streams/state/table.h"
 
 namespace weir::streams {

@@ -3,7 +3,7 @@
 
 #include <vector>
 
-#include "weir/columnar/expression.h"
+#include "weir/columnar/expression/expression.h"
 #include "weir/streams/ops/accumulator.h"
 
 namespace weir::streams {

@@ -8,8 +8,8 @@
 
 #include "weir/base/assert.h"
 #include "weir/base/utf8.h"
-#include "weir/columnar/json_text.h"
-#include "weir/columnar/time_text.h"
+#include "weir/columnar/json/json_text.h"
+#include "weir/columnar/time/time_text.h"
 #include "weir/streams/row_record.h"
 
 namespace weir::streams {

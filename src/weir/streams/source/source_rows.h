@@ -14,7 +14,7 @@
 #include <string>
 #include <vector>
 
-#include "weir/columnar/json_reader.h"
+#include "weir/columnar/json/json_reader.h"
 #include "weir/record/record.h"
 #include "weir/streams/job/part_status.h"
 #include "weir/streams/lost_rows.h"

@@ -1,0 +1,179 @@
+#include "weir/columnar/expression/expression.h"
+
+#include <algorithm>
+
+#include <fmt/core.h>
+
+#include "weir/base/assert.h"
+#include "weir/columnar/expression/expression_text.h"
+#include "weir/columnar/value_limit.h"
+
+namespace weir::columnar {
+namespace {
+
+class ColumnReference final : public Expression {
+ public:
+  ColumnReference(size_t index, Type type, std::string name) : Expression(type), index_(index), name_(std::move(name)) {}
+
+  ColumnPtr evaluate(const Batch& batch, Selection, RowErrors&) const override {
+    WEIR_ASSERT(index_ < batch.columns.size(), index_, batch.columns.size());
+    const ColumnPtr& column = batch.columns[index_];
+    WEIR_ASSERT(column->type.kind == type().kind, name_, static_cast<int>(column->type.kind), static_cast<int>(type().kind));
+    return column;
+  }
+  std::string text() const override { return name_; }
+  void collect_columns(std::vector<size_t>& columns) const override {
+    if (std::find(columns.begin(), columns.end(), index_) == columns.end()) columns.push_back(index_);
+  }
+  ExpressionPtr substitute(const std::vector<ExpressionPtr>& by) const override {
+    WEIR_ASSERT(index_ < by.size(), index_, by.size());
+    return by[index_];
+  }
+  bool can_fail() const override { return false; }
+
+ private:
+  size_t index_;
+  std::string name_;
+};
+
+// The one row of `from`, `rows` times.
+ColumnPtr repeated(const Column& from, uint32_t rows) {
+  auto column = std::make_shared<Column>();
+  column->type = from.type;
+  column->rows = rows;
+  if (!from.valid.empty()) column->valid.assign((rows + 63) / 64, from.is_null(0) ? 0 : ~uint64_t{0});
+  column->fixed.reserve(rows * from.fixed.size());
+  column->heap.reserve(rows * from.heap.size());
+  for (uint32_t row = 0; row < rows; ++row) {
+    column->fixed.insert(column->fixed.end(), from.fixed.begin(), from.fixed.end());
+    column->heap += from.heap;
+    if (!from.ends.empty()) column->ends.push_back(static_cast<uint32_t>(column->heap.size()));
+  }
+  return column;
+}
+
+constexpr size_t kLiteralBytesPerNode = 64;
+
+class Literal final : public Expression, public std::enable_shared_from_this<Literal> {
+ public:
+  explicit Literal(Value value)
+      : Expression(value.type), value_(std::move(value)), long_row_(literal_size(value_) > 1 ? one_row(value_) : nullptr) {}
+
+  ColumnPtr row() const { return long_row_ != nullptr ? long_row_ : one_row(value_); }
+  ColumnPtr evaluate(const Batch& batch, Selection selected, RowErrors& errors) const override {
+    ColumnPtr one = row();
+    if (batch.rows == 1) return one;
+    if (long_row_ != nullptr && batch.rows > 0) {
+      if (auto error = value_limit().check(0, one->heap.size() * batch.rows, 0)) {
+        return failed(*error, batch.rows, selected, errors);
+      }
+    }
+    return repeated(*one, batch.rows);
+  }
+  std::string text() const override { return literal_text(value_); }
+  void collect_columns(std::vector<size_t>&) const override {}
+  ExpressionPtr substitute(const std::vector<ExpressionPtr>&) const override { return shared_from_this(); }
+  const Value* literal() const override { return &value_; }
+  bool can_fail() const override { return false; }
+  uint64_t size() const override { return literal_size(value_); }
+
+ private:
+  ColumnPtr failed(const RowError& error, uint32_t rows, Selection selected, RowErrors& errors) const {
+    for (size_t i = 0; i < (selected == nullptr ? rows : selected->size()); ++i) {
+      errors.push_back({selected == nullptr ? static_cast<uint32_t>(i) : (*selected)[i], error.state, error.reason});
+    }
+    return repeated(*one_row({type(), {}}), rows);
+  }
+
+  Value value_;
+  ColumnPtr long_row_;
+};
+
+class Parameter final : public Expression {
+ public:
+  explicit Parameter(Type* type) : Expression(*type), decided_(type), null_{*type, {}} {}
+
+  ColumnPtr evaluate(const Batch& batch, Selection, RowErrors&) const override { return repeated(*one_row(null_), batch.rows); }
+  std::string text() const override { return "$"; }
+  void collect_columns(std::vector<size_t>&) const override {}
+  ExpressionPtr substitute(const std::vector<ExpressionPtr>&) const override { return std::make_shared<Parameter>(decided_); }
+  const Value* literal() const override { return &null_; }
+  Type* parameter() const override { return decided_; }
+  bool can_fail() const override { return false; }
+
+ private:
+  Type* decided_;
+  Value null_;
+};
+
+class Later final : public Expression {
+ public:
+  Later(Type type, std::string text, std::shared_ptr<ExpressionPtr> value)
+      : Expression(type), text_(std::move(text)), value_(std::move(value)) {}
+
+  ColumnPtr evaluate(const Batch&, Selection, RowErrors&) const override { WEIR_UNREACHABLE(text_); }
+  std::string text() const override { return text_; }
+  void collect_columns(std::vector<size_t>& columns) const override { columns.push_back(kLaterColumn); }
+  ExpressionPtr substitute(const std::vector<ExpressionPtr>&) const override {
+    WEIR_ASSERT(*value_ != nullptr, text_);
+    return *value_;
+  }
+
+ private:
+  std::string text_;
+  std::shared_ptr<ExpressionPtr> value_;
+};
+
+}  // namespace
+
+ExpressionPtr make_later(Type type, std::string text, std::shared_ptr<ExpressionPtr> value) {
+  return std::make_shared<Later>(type, std::move(text), std::move(value));
+}
+
+ExpressionPtr make_parameter(Type* type) { return std::make_shared<Parameter>(type); }
+
+ColumnPtr one_row(const Value& value) {
+  // A literal of unknown type that nobody converted is text.
+  ColumnBuilder builder(value.type.kind == TypeKind::kUnknown ? Type{TypeKind::kText} : value.type);
+  if (value.is_null()) {
+    builder.add_null();
+  } else if (is_text_like(builder.type().kind)) {
+    builder.add_text(std::get<std::string>(value.is));
+  } else {
+    builder.add_value(value);
+  }
+  return builder.finish();
+}
+
+ColumnPtr literal_row(const Expression& literal) {
+  const auto* const known = dynamic_cast<const Literal*>(&literal);
+  return known != nullptr ? known->row() : one_row(*literal.literal());
+}
+
+uint64_t literal_size(const Value& value) {
+  const auto* const text = std::get_if<std::string>(&value.is);
+  return 1 + (text == nullptr ? 0 : text->size() / kLiteralBytesPerNode);
+}
+
+ExpressionPtr make_column(size_t index, Type type, std::string name) {
+  return std::make_shared<ColumnReference>(index, type, std::move(name));
+}
+
+ExpressionPtr make_literal(Value value) { return std::make_shared<Literal>(std::move(value)); }
+
+Result<Value> constant(const Expression& expression) {
+  if (const Value* value = expression.literal()) return *value;
+  std::vector<size_t> columns;
+  expression.collect_columns(columns);
+  if (!columns.empty()) return fail(SqlState::kInvalidColumnReference, fmt::format("{} is not a constant", expression.text()));
+  Batch batch;
+  batch.rows = 1;
+  RowErrors errors;
+  const ColumnPtr column = expression.evaluate(batch, nullptr, errors);
+  if (!errors.empty()) return fail(errors.front().state, errors.front().reason);
+  Value value = column->value(0);
+  value.type = expression.type();
+  return value;
+}
+
+}  // namespace weir::columnar

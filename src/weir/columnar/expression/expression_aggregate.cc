@@ -1,0 +1,103 @@
+#include <algorithm>
+
+#include <fmt/core.h>
+
+#include "weir/columnar/expression/special.h"
+#include "weir/columnar/functions/function.h"
+#include "weir/columnar/hinted_error.h"
+
+namespace weir::columnar {
+namespace {
+
+using enum TypeKind;
+
+struct AggregateRow {
+  std::string_view name;
+  AggregateKind kind;
+  TypeKind argument;
+  TypeKind result;
+};
+constexpr AggregateRow kAggregates[] = {
+    {"sum", AggregateKind::kSum, kSmallint, kBigint},
+    {"sum", AggregateKind::kSum, kInteger, kBigint},
+    {"sum", AggregateKind::kSum, kBigint, kNumeric},
+    {"sum", AggregateKind::kSum, kNumeric, kNumeric},
+    {"sum", AggregateKind::kSum, kFloat8, kFloat8},
+    {"sum", AggregateKind::kSum, kInterval, kInterval},
+    {"avg", AggregateKind::kAverage, kInterval, kInterval},
+    {"avg", AggregateKind::kAverage, kSmallint, kNumeric},
+    {"avg", AggregateKind::kAverage, kInteger, kNumeric},
+    {"avg", AggregateKind::kAverage, kBigint, kNumeric},
+    {"avg", AggregateKind::kAverage, kNumeric, kNumeric},
+    {"avg", AggregateKind::kAverage, kFloat8, kFloat8},
+    {"bool_and", AggregateKind::kBoolAnd, kBoolean, kBoolean},
+    {"every", AggregateKind::kBoolAnd, kBoolean, kBoolean},
+    {"bool_or", AggregateKind::kBoolOr, kBoolean, kBoolean},
+};
+
+std::string_view sql_name(AggregateKind kind) {
+  switch (kind) {
+    case AggregateKind::kCountRows:
+    case AggregateKind::kCount: return "count";
+    case AggregateKind::kSum: return "sum";
+    case AggregateKind::kAverage: return "avg";
+    case AggregateKind::kMin: return "min";
+    case AggregateKind::kMax: return "max";
+    case AggregateKind::kBoolAnd: return "bool_and";
+    case AggregateKind::kBoolOr: return "bool_or";
+    case AggregateKind::kCollect: return "array_agg";
+  }
+  return "";
+}
+
+bool is_aggregate(std::string_view name) {
+  return name == "count" || name == "min" || name == "max" ||
+         std::any_of(std::begin(kAggregates), std::end(kAggregates), [&](const AggregateRow& row) { return row.name == name; });
+}
+
+bool has_order(TypeKind kind) { return kind != kBoolean && kind != kJsonb; }
+
+std::unexpected<Error> no_such_aggregate(std::string_view name, const Type& type) {
+  return fail(SqlState::kUndefinedFunction, fmt::format("function {}({}) does not exist", name, name_of({type.kind})));
+}
+
+}  // namespace
+
+std::string Aggregate::text() const {
+  const std::string of = argument == nullptr ? "*" : argument->text();
+  std::string text = fmt::format("{}({}{})", sql_name(kind), is_distinct ? "DISTINCT " : "", of);
+  if (filter != nullptr) text += fmt::format(" FILTER (WHERE {})", filter->text());
+  return text;
+}
+
+Result<Aggregate> make_aggregate(std::string_view name, ExpressionPtr argument, bool is_distinct, ExpressionPtr filter) {
+  if (!is_aggregate(name)) {
+    return fail(Error(ErrorCode::kNotFound, fmt::format("there is no aggregate {}", name)).with(SqlState::kUndefinedFunction));
+  }
+  if (filter != nullptr) {
+    WEIR_TRY(filter, as_condition("FILTER", std::move(filter)));
+  }
+  if (argument == nullptr) {
+    if (name != "count")
+      return fail_with_hint(SqlState::kUndefinedFunction, fmt::format("{}(*) does not exist", name), "count(*) does");
+    return Aggregate{AggregateKind::kCountRows, nullptr, is_distinct, std::move(filter), {kBigint}};
+  }
+  if (argument->type().kind == kUnknown) {
+    WEIR_TRY(argument, make_cast(std::move(argument), {kText}));
+  }
+  const Type type = argument->type();
+  if (name == "count") return Aggregate{AggregateKind::kCount, std::move(argument), is_distinct, std::move(filter), {kBigint}};
+  if (name == "min" || name == "max") {
+    if (!has_order(type.kind)) return no_such_aggregate(name, type);
+    const AggregateKind kind = name == "min" ? AggregateKind::kMin : AggregateKind::kMax;
+    return Aggregate{kind, std::move(argument), is_distinct, std::move(filter), plain(type)};
+  }
+  for (const AggregateRow& row : kAggregates) {
+    if (row.name == name && row.argument == type.kind) {
+      return Aggregate{row.kind, std::move(argument), is_distinct, std::move(filter), {row.result}};
+    }
+  }
+  return no_such_aggregate(name, type);
+}
+
+}  // namespace weir::columnar

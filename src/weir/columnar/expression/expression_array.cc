@@ -1,0 +1,351 @@
+// Calls with arrays, casts from and to them, and x = ANY (array).
+#include <algorithm>
+#include <array>
+
+#include <fmt/core.h>
+
+#include "weir/base/assert.h"
+#include "weir/columnar/array.h"
+#include "weir/columnar/expression/array_call.h"
+#include "weir/columnar/expression/compound.h"
+#include "weir/columnar/expression/expression_text.h"
+#include "weir/columnar/expression/special.h"
+#include "weir/columnar/functions/each.h"
+#include "weir/columnar/row.h"
+
+namespace weir::columnar {
+namespace {
+
+// The arguments of a call, evaluated; literals once for all rows.
+class Evaluated {
+ public:
+  Evaluated(std::span<const ExpressionPtr> arguments, const Batch& batch, Selection selected, RowErrors& errors) {
+    for (const ExpressionPtr& argument : arguments) {
+      const Value* const known = argument->literal();
+      columns_.push_back(known != nullptr ? literal_row(*argument) : held_.hold(argument->evaluate(batch, selected, errors)));
+      operands_.emplace_back(columns_.back().get(), known != nullptr);
+    }
+  }
+  std::span<const Operand> operands() const { return operands_; }
+
+  size_t text_bytes(uint32_t row) const {
+    size_t bytes = 0;
+    for (const Operand& operand : operands_)
+      bytes += operand.column().heap.empty() ? 0 : operand.get<std::string_view>(row).size();
+    return bytes;
+  }
+
+ private:
+  HeldValues held_;
+  std::vector<ColumnPtr> columns_;
+  std::vector<Operand> operands_;
+};
+
+template <typename Visit>
+void each_selected(uint32_t rows, Selection selected, ColumnBuilder& into, Visit visit) {
+  size_t next = 0;
+  for (uint32_t row = 0; row < rows; ++row) {
+    if (selected != nullptr && (next == selected->size() || (*selected)[next] != row)) {
+      into.add_null();
+      continue;
+    }
+    ++next;
+    visit(row);
+  }
+}
+
+class ArrayCall final : public Compound {
+ public:
+  ArrayCall(const ArrayFunction& function, std::vector<ExpressionPtr> arguments, Type result)
+      : Compound(result, std::move(arguments), true), function_(function) {}
+
+  ColumnPtr evaluate(const Batch& batch, Selection selected, RowErrors& errors) const override {
+    const Evaluated evaluated(arguments(), batch, selected, errors);
+    const ValueLimit limit = value_limit();
+    ColumnBuilder result(type());
+    each_selected(batch.rows, selected, result, [&](uint32_t row) {
+      const std::span<const Operand> operands = evaluated.operands();
+      const auto is_null = [row](const Operand& operand) { return operand.is_null(row); };
+      if (function_.is_strict && std::ranges::any_of(operands, is_null)) return result.add_null();
+      const ArrayRow call{operands, row, type(), result, errors, limit};
+      // Functions of any number of arguments put them together, and one long column may be all of them.
+      if (operands.size() > kParametersMax && !call.has_room(evaluated.text_bytes(row))) return;
+      const size_t before = result.heap_bytes();
+      function_.run(call);
+      WEIR_ASSERT(result.rows() == row + 1, function_.name);
+      if (std::optional<RowError> error = limit.check(row, before, result.heap_bytes() - before)) {
+        result.cut(row);
+        call.fail(error->state, std::move(error->reason));
+      }
+    });
+    return result.finish();
+  }
+  std::string text() const override {
+    const std::vector<std::string> texts = argument_texts(arguments());
+    if (function_.name == "array") return fmt::format("ARRAY[{}]", joined(texts, ", "));
+    if (function_.name == "[]") return fmt::format("{}[{}]", texts[0], texts[1]);
+    return call_text(function_.name, arguments());
+  }
+  std::string_view function() const override { return function_.name; }
+  ExpressionPtr substitute(const std::vector<ExpressionPtr>& by) const override {
+    return std::make_shared<ArrayCall>(function_, substituted(by), type());
+  }
+
+ private:
+  const ArrayFunction& function_;
+};
+
+// Each element through a cast, or a whole array from or to its text.
+class ArrayCast final : public Compound {
+ public:
+  // `element`: the cast of column 0; null: from or to text.
+  ArrayCast(ExpressionPtr value, Type type, ExpressionPtr element)
+      : Compound(type, {std::move(value)}, true), element_(std::move(element)) {}
+
+  ColumnPtr evaluate(const Batch& batch, Selection selected, RowErrors& errors) const override {
+    const ColumnPtr values = arguments()[0]->evaluate(batch, selected, errors);
+    const ValueLimit limit = value_limit();
+    ColumnBuilder result(type());
+    each_selected(batch.rows, selected, result, [&](uint32_t row) {
+      if (values->is_null(row)) return result.add_null();
+      Result<std::string> made = cast(*values, row);
+      std::optional<RowError> error = made ? limit.check(row, result.heap_bytes(), made->size())
+                                           : RowError{row, sql_state_of(made.error()), made.error().message()};
+      if (!error) return result.add_text(*made);
+      result.add_null();
+      errors.push_back(std::move(*error));
+    });
+    return result.finish();
+  }
+  std::string text() const override { return fmt::format("{}::{}", arguments()[0]->text(), name_of(type())); }
+  ExpressionPtr substitute(const std::vector<ExpressionPtr>& by) const override {
+    return std::make_shared<ArrayCast>(substituted(by)[0], type(), element_);
+  }
+
+ private:
+  Result<std::string> cast(const Column& values, uint32_t row) const {
+    const std::string_view value = values.text(row);
+    if (type().kind == TypeKind::kText) return array_text(value, values.type.element);
+    if (type().kind == TypeKind::kJsonb) return array_json(value, values.type.element);
+    ColumnPtr elements;
+    if (values.type.kind == TypeKind::kArray) {
+      elements = elements_of(value, values.type.element);
+    } else {
+      const auto parts = parse_array(value);
+      if (!parts) return fail(SqlState::kInvalidTextRepresentation, fmt::format("malformed array literal: \"{}\"", value));
+      ColumnBuilder texts({TypeKind::kText});
+      for (const auto& part : *parts) part ? texts.add_text(*part) : texts.add_null();
+      elements = texts.finish();
+    }
+    const Batch all{.schema = nullptr, .columns = {elements}, .weights = {}, .rows = elements->rows};
+    RowErrors errors;
+    const ColumnPtr made = element_->evaluate(all, nullptr, errors);
+    if (!errors.empty()) return fail(errors.front().state, errors.front().reason);
+    return array_from(*made);
+  }
+
+  ExpressionPtr element_;
+};
+
+// x = ANY (array), x < ALL (array): the test of each element.
+class Quantified final : public Compound {
+ public:
+  // `test` is of column 0, the value, and column 1, an element.
+  Quantified(ExpressionPtr value, ExpressionPtr array, ExpressionPtr test, bool is_all)
+      : Compound({TypeKind::kBoolean}, {std::move(value), std::move(array)}, true), test_(std::move(test)), is_all_(is_all) {}
+
+  ColumnPtr evaluate(const Batch& batch, Selection selected, RowErrors& errors) const override {
+    const ColumnPtr values = arguments()[0]->evaluate(batch, selected, errors);
+    const Value* const known = arguments()[1]->literal();
+    const ColumnPtr arrays = known != nullptr ? literal_row(*arguments()[1]) : arguments()[1]->evaluate(batch, selected, errors);
+    const Operand operand(arrays.get(), known != nullptr);
+    ColumnBuilder result(type());
+    each_selected(batch.rows, selected, result, [&](uint32_t row) {
+      if (operand.is_null(row)) return result.add_null();
+      add(*values, row, elements_of(operand.get<std::string_view>(row), arrays->type.element), result, errors);
+    });
+    return result.finish();
+  }
+  std::string text() const override {
+    const std::string test = test_->text();
+    return fmt::format("({} {} {}: {})", arguments()[0]->text(), is_all_ ? "ALL" : "ANY", arguments()[1]->text(), test);
+  }
+  ExpressionPtr substitute(const std::vector<ExpressionPtr>& by) const override {
+    std::vector<ExpressionPtr> sides = substituted(by);
+    return std::make_shared<Quantified>(std::move(sides[0]), std::move(sides[1]), test_, is_all_);
+  }
+
+ private:
+  void add(const Column& values, uint32_t row, const ColumnPtr& elements, ColumnBuilder& into, RowErrors& errors) const {
+    // The value is copied for each element, so a long one is compared with a few elements at a time.
+    constexpr size_t kCopiedBytesMax = size_t{1} << 20;
+    const size_t value_bytes = values.heap.empty() ? 0 : values.text(row).size();
+    const auto step = static_cast<uint32_t>(value_bytes == 0 ? elements->rows : kCopiedBytesMax / value_bytes + 1);
+    bool has_null = false;
+    for (uint32_t first = 0; first < elements->rows; first += step) {
+      const uint32_t count = std::min(step, elements->rows - first);
+      ColumnBuilder value(values.type);
+      for (uint32_t i = 0; i < count; ++i) value.add_from(values, row);
+      ColumnBuilder some(elements->type);
+      for (uint32_t i = 0; count < elements->rows && i < count; ++i) some.add_from(*elements, first + i);
+      const Batch pairs{.columns = {value.finish(), count < elements->rows ? some.finish() : elements}, .rows = count};
+      RowErrors failed;
+      const ColumnPtr found = test_->evaluate(pairs, nullptr, failed);
+      if (!failed.empty()) errors.push_back({row, failed.front().state, failed.front().reason});
+      for (uint32_t i = 0; i < count; ++i) {
+        if (found->is_null(i))
+          has_null = true;
+        else if (found->get<bool>(i) != is_all_)
+          return into.add(!is_all_);
+      }
+    }
+    if (has_null) return into.add_null();
+    into.add(is_all_);
+  }
+
+  ExpressionPtr test_;
+  bool is_all_;
+};
+
+Result<ExpressionPtr> folded_call(ExpressionPtr made) {
+  if (!std::ranges::all_of(made->operands(), [](const ExpressionPtr& one) { return one->literal() != nullptr; })) return made;
+  WEIR_TRY(std::optional<Value> value, folded_value(*made));
+  return value ? make_literal(std::move(*value)) : made;
+}
+
+}  // namespace
+
+ColumnPtr ArrayRow::elements(size_t argument) const {
+  return elements_of(get<std::string_view>(argument), arguments[argument].column().type.element);
+}
+
+ColumnPtr ArrayRow::value(size_t argument) const {
+  const Column& from = arguments[argument].column();
+  ColumnBuilder one(from.type);
+  one.add_from(from, arguments[argument].is_constant() ? 0 : row);
+  return one.finish();
+}
+
+std::unexpected<Error> no_such_call(std::string_view name, const std::vector<ExpressionPtr>& arguments) {
+  const std::string_view between = is_operator(name) ? name : ",";
+  std::string types;
+  for (const ExpressionPtr& argument : arguments) {
+    if (!types.empty()) types += fmt::format("{}{} ", is_operator(name) ? " " : "", between);
+    types += name_of(argument->type());
+  }
+  return fail(SqlState::kUndefinedFunction, is_operator(name) ? "operator does not exist: " + types
+                                                              : fmt::format("function {}({}) does not exist", name, types));
+}
+
+Result<void> convert(std::vector<ExpressionPtr>& arguments, size_t index, Type type) {
+  const Type from = arguments[index]->type();
+  Result<ExpressionPtr> converted = make_cast(arguments[index], type, true);
+  if (!converted && sql_state_of(converted.error()) == SqlState::kCannotCoerce) {
+    return fail(SqlState::kUndefinedFunction,
+                fmt::format("argument {} must be type {}, not type {}", index + 1, name_of(type), name_of(from)));
+  }
+  WEIR_TRY(arguments[index], std::move(converted));
+  return {};
+}
+
+Result<Type> convert_to_array(std::string_view name, std::vector<ExpressionPtr>& arguments, size_t index, TypeKind element) {
+  ExpressionPtr& array = arguments[index];
+  if (element == TypeKind::kArray) return no_such_call(name, arguments);  // no element is an array
+  if (array->type().kind == TypeKind::kUnknown) {
+    WEIR_TRY(array, make_cast(array, array_of(element == TypeKind::kUnknown ? TypeKind::kText : element)));
+  }
+  if (array->type().kind != TypeKind::kArray) return no_such_call(name, arguments);
+  return plain(array->type());
+}
+
+const ArrayFunction* find_array_function(std::string_view name, std::span<const ExpressionPtr> arguments) {
+  // Operators have other meanings without an array; functions of these names have none.
+  const auto is_array = [](const ExpressionPtr& argument) { return argument->type().kind == TypeKind::kArray; };
+  const bool has_array = std::ranges::any_of(arguments, is_array);
+  for (const ArrayFunction& function : array_functions()) {
+    if (function.name == name && (has_array || !is_operator(name) || name == "[]")) return &function;
+  }
+  for (const auto family : {series_functions(), pattern_array_functions(), quoting_array_functions(), json_builders(),
+                            times_of_numbers(), statistics_functions()}) {
+    const auto found = std::ranges::find(family, name, &ArrayFunction::name);
+    if (found != family.end()) return &*found;
+  }
+  return nullptr;
+}
+
+Result<ExpressionPtr> make_array_call(const ArrayFunction& function, std::vector<ExpressionPtr> arguments) {
+  if (arguments.size() < function.arguments_min || arguments.size() > function.arguments_max) {
+    return no_such_call(function.name, arguments);
+  }
+  const std::vector<ExpressionPtr> given = arguments;
+  const Result<Type> result = function.resolve(function.name, arguments);
+  if (result) return folded_call(std::make_shared<ArrayCall>(function, std::move(arguments), *result));
+  // ARRAY[...] and subscripts are syntax with errors of their own. For a function, arguments that do not fit mean that there is
+  // none.
+  const SqlState state = result.error().sql_state();
+  if (function.name == "[]" && state == SqlState::kUndefinedFunction)
+    return fail(result.error().with(SqlState::kDatatypeMismatch));
+  const bool is_mismatch = state == SqlState::kCannotCoerce || state == SqlState::kDatatypeMismatch;
+  if (is_mismatch && function.name != "array" && function.name != "[]") return no_such_call(function.name, given);
+  return fail(result.error());
+}
+
+Result<ExpressionPtr> make_array_cast(ExpressionPtr value, Type type) {
+  const Type from = value->type();
+  const auto cannot = [&] {
+    return fail(SqlState::kCannotCoerce, fmt::format("cannot cast type {} to {}", name_of(from), name_of(type)));
+  };
+  ExpressionPtr element;
+  if (type.kind == TypeKind::kArray) {
+    const bool is_text = from.kind == TypeKind::kText || from.kind == TypeKind::kUnknown;
+    if (!is_text && from.kind != TypeKind::kArray) return cannot();
+    if (from.kind == TypeKind::kUnknown) value = make_literal({{TypeKind::kText}, value->literal()->is});
+    const Type part = is_text ? Type{TypeKind::kText} : element_of(from);
+    if (part.kind == type.element) {
+      if (!is_text) return value;
+      element = make_column(0, part, "element");
+    } else {
+      WEIR_TRY(element, make_cast(make_column(0, part, "element"), element_of(type)));
+    }
+  } else if (type.kind != TypeKind::kText && type.kind != TypeKind::kJsonb) {
+    return cannot();
+  }
+  return folded_call(std::make_shared<ArrayCast>(std::move(value), type, std::move(element)));
+}
+
+Result<ExpressionPtr> make_quantified(std::string_view comparison, ExpressionPtr value, ExpressionPtr array, bool is_all) {
+  const TypeKind wanted = value->type().kind == TypeKind::kUnknown ? TypeKind::kText : value->type().kind;
+  if (wanted == TypeKind::kArray) {  // no element is an array
+    if (array->type().kind != TypeKind::kUnknown) return no_such_call(comparison, {value, array});
+    return fail(SqlState::kUndefinedObject, fmt::format("could not find array type for data type {}", name_of(value->type())));
+  }
+  if (array->type().kind == TypeKind::kUnknown) {
+    WEIR_TRY(array, make_cast(std::move(array), array_of(wanted)));
+  }
+  if (array->type().kind != TypeKind::kArray) {
+    return fail(SqlState::kWrongObjectType, "op ANY/ALL (array) requires an array on the right side");
+  }
+  const Type element = element_of(array->type());
+  if (value->type().kind == TypeKind::kUnknown) {
+    WEIR_TRY(value, make_cast(std::move(value), element));
+  }
+  // A list that is known is looked through by halves.
+  const Value* const known = array->literal();
+  const bool is_list = (comparison == "=" && !is_all) || (comparison == "<>" && is_all);
+  if (known != nullptr && !known->is_null() && is_list && array->parameter() == nullptr) {
+    const ColumnPtr elements = elements_of(std::get<std::string>(known->is), element.kind);
+    if (elements->rows == 0) return make_literal({{TypeKind::kBoolean}, is_all});
+    std::vector<ExpressionPtr> list = {std::move(value)};
+    for (uint32_t i = 0; i < elements->rows; ++i) list.push_back(make_literal(elements->value(i)));
+    WEIR_TRY(ExpressionPtr found, make_in("in", std::move(list)));
+    if (!is_all) return found;
+    return make_call("not", {std::move(found)});
+  }
+  WEIR_TRY(ExpressionPtr test, make_call(comparison, {make_column(0, value->type(), "value"),
+                                                      make_column(1, element, fmt::format("{} element", comparison))}));
+  if (test->type().kind != TypeKind::kBoolean)
+    return fail(SqlState::kWrongObjectType, "op ANY/ALL (array) requires operator to yield boolean");
+  return folded_call(std::make_shared<Quantified>(std::move(value), std::move(array), std::move(test), is_all));
+}
+
+}  // namespace weir::columnar

@@ -1,0 +1,117 @@
+#include <algorithm>
+#include <cstring>
+
+#include <fmt/core.h>
+
+#include "weir/base/assert.h"
+#include "weir/columnar/expression/compound.h"
+#include "weir/columnar/expression/expression_text.h"
+#include "weir/columnar/functions/function.h"
+#include "weir/columnar/value_limit.h"
+
+namespace weir::columnar {
+namespace {
+
+// A row is valid where it is so in both; an empty mask means all.
+void intersect(std::vector<uint64_t>& valid, const std::vector<uint64_t>& other) {
+  if (other.empty()) return;
+  if (valid.empty()) {
+    valid = other;
+    return;
+  }
+  WEIR_ASSERT(valid.size() == other.size(), valid.size(), other.size());
+  for (size_t i = 0; i < valid.size(); ++i) valid[i] &= other[i];
+}
+
+// What lies in the place of a NULL is zero.
+void clear_nulls(Column& column) {
+  const size_t width = fixed_width(column.type.kind);
+  if (width == 0) return;
+  for (size_t word = 0; word < column.valid.size(); ++word) {
+    if (column.valid[word] == ~uint64_t{0}) continue;
+    const uint32_t end = std::min<uint32_t>(column.rows, static_cast<uint32_t>(word + 1) * 64);
+    for (uint32_t row = static_cast<uint32_t>(word) * 64; row < end; ++row) {
+      if (column.is_null(row)) std::memset(column.fixed.data() + row * width, 0, width);
+    }
+  }
+}
+
+class Call final : public Compound {
+ public:
+  Call(const Function& function, std::vector<ExpressionPtr> arguments, Type result)
+      : Compound(result, std::move(arguments), function.can_fail), function_(function) {
+    WEIR_ASSERT(this->arguments().size() == function.arity(), function.name, this->arguments().size());
+    const bool varies =
+        std::any_of(this->arguments().begin(), this->arguments().end(), [](const auto& a) { return a->literal() == nullptr; });
+    for (size_t i = 0; i < this->arguments().size(); ++i) {
+      const Expression& argument = *this->arguments()[i];
+      WEIR_ASSERT(argument.type().kind == function.parameters[i], function.name, i);
+      if (varies && argument.literal() != nullptr) constants_[i] = literal_row(argument);
+    }
+  }
+
+  ColumnPtr evaluate(const Batch& batch, Selection selected, RowErrors& errors) const override {
+    auto result = std::make_shared<Column>();
+    result->type = type();
+    result->rows = batch.rows;
+    HeldValues held;
+    std::array<ColumnPtr, kParametersMax> columns;
+    std::array<Operand, kParametersMax> operands;
+    for (size_t i = 0; i < arguments().size(); ++i) {
+      columns[i] = constants_[i] != nullptr ? constants_[i] : held.hold(arguments()[i]->evaluate(batch, selected, errors));
+      operands[i] = Operand(columns[i].get(), constants_[i] != nullptr);
+      if (!function_.is_strict) continue;
+      if (constants_[i] == nullptr) {
+        intersect(result->valid, columns[i]->valid);
+      } else if (constants_[i]->is_null(0)) {
+        result->valid.assign((batch.rows + 63) / 64, 0);
+      }
+    }
+    Frame frame{std::span(operands.data(), arguments().size()), *result, selected, errors};
+    function_.kernel(frame);
+    clear_nulls(*result);
+    return result;
+  }
+  std::string text() const override {
+    if (function_.name != kCast) return call_text(function_.name, arguments());
+    return fmt::format("{}::{}", arguments()[0]->text(), name_of(type()));
+  }
+  std::string_view function() const override { return function_.name; }
+  ExpressionPtr substitute(const std::vector<ExpressionPtr>& by) const override {
+    return apply(function_, substituted(by), type());
+  }
+
+ private:
+  const Function& function_;
+  std::array<ColumnPtr, kParametersMax> constants_;  // of one row, where the argument is a literal
+};
+
+}  // namespace
+
+void Frame::set_null(uint32_t row) {
+  if (result.valid.empty()) result.valid.assign((result.rows + 63) / 64, ~uint64_t{0});
+  result.valid[row / 64] &= ~(uint64_t{1} << (row % 64));
+}
+
+void Frame::fail(uint32_t row, SqlState state, std::string reason) {
+  set_null(row);
+  errors.push_back({row, state, std::move(reason)});
+}
+
+size_t Function::arity() const {
+  return static_cast<size_t>(std::find(parameters.begin(), parameters.end(), TypeKind::kUnknown) - parameters.begin());
+}
+
+ExpressionPtr apply(const Function& function, std::vector<ExpressionPtr> arguments, Type result) {
+  if (result.kind == TypeKind::kUnknown) result.kind = function.result;
+  const auto is_null = [](const ExpressionPtr& a) { return a->literal() != nullptr && a->literal()->is_null(); };
+  if (function.is_strict && std::any_of(arguments.begin(), arguments.end(), is_null)) return make_literal({result, {}});
+  const bool is_known = std::all_of(arguments.begin(), arguments.end(), [](const auto& a) { return a->literal() != nullptr; });
+  auto call = std::make_shared<Call>(function, std::move(arguments), result);
+  if (is_known) {
+    if (auto value = folded_value(*call); value && *value) return make_literal(std::move(**value));
+  }
+  return call;
+}
+
+}  // namespace weir::columnar

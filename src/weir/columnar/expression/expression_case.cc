@@ -1,0 +1,118 @@
+// CASE and COALESCE: each row takes the first branch that holds for it, and no other is evaluated for it.
+#include <fmt/core.h>
+
+#include "weir/base/assert.h"
+#include "weir/columnar/expression/compound.h"
+#include "weir/columnar/expression/expression_text.h"
+#include "weir/columnar/expression/mix.h"
+#include "weir/columnar/expression/special.h"
+
+namespace weir::columnar {
+namespace {
+
+// Arguments: condition, result, condition, result, ..., otherwise.
+class Case final : public Compound {
+ public:
+  Case(Type type, std::vector<ExpressionPtr> arguments) : Compound(type, std::move(arguments), false) {}
+
+  ColumnPtr evaluate(const Batch& batch, Selection selected, RowErrors& errors) const override {
+    Mix mix(type(), batch.rows);
+    std::vector<uint32_t> open;
+    Selection asked = selected;
+    for (size_t i = 0; i + 1 < arguments().size() && (asked == nullptr || !asked->empty()); i += 2) {
+      const ColumnPtr condition = arguments()[i]->evaluate(batch, asked, errors);
+      const std::vector<uint32_t> taken = rows_where_true(*condition, asked);
+      mix.take(*arguments()[i + 1], batch, &taken, errors);
+      open = rows_where_not_true(*condition, asked);
+      asked = &open;
+    }
+    mix.take(*arguments().back(), batch, asked, errors);
+    return std::make_shared<Column>(mix.finish(errors));
+  }
+  std::string text() const override {
+    std::string text = "CASE";
+    for (size_t i = 0; i + 1 < arguments().size(); i += 2) {
+      text += fmt::format(" WHEN {} THEN {}", arguments()[i]->text(), arguments()[i + 1]->text());
+    }
+    return text + fmt::format(" ELSE {} END", arguments().back()->text());
+  }
+  ExpressionPtr substitute(const std::vector<ExpressionPtr>& by) const override {
+    std::vector<ExpressionPtr> parts = substituted(by);
+    std::vector<CaseBranch> branches;
+    for (size_t i = 0; i + 1 < parts.size(); i += 2) branches.push_back({parts[i], parts[i + 1]});
+    auto made = make_case(std::move(branches), parts.back());
+    WEIR_ASSERT(made.has_value(), made.error().message());
+    return *made;
+  }
+};
+
+class Coalesce final : public Compound {
+ public:
+  Coalesce(Type type, std::vector<ExpressionPtr> arguments) : Compound(type, std::move(arguments), false) {}
+
+  ColumnPtr evaluate(const Batch& batch, Selection selected, RowErrors& errors) const override {
+    Mix mix(type(), batch.rows);
+    std::vector<uint32_t> open;
+    Selection asked = selected;
+    for (const ExpressionPtr& argument : arguments()) {
+      mix.take(*argument, batch, asked, errors);
+      // A literal is the last argument, and not NULL.
+      if (argument->literal() == nullptr) open = mix.null_rows(asked);
+      asked = &open;
+    }
+    return std::make_shared<Column>(mix.finish(errors));
+  }
+  std::string text() const override { return call_text("coalesce", arguments()); }
+  ExpressionPtr substitute(const std::vector<ExpressionPtr>& by) const override {
+    auto made = make_coalesce("coalesce", substituted(by));
+    WEIR_ASSERT(made.has_value(), made.error().message());
+    return *made;
+  }
+};
+
+bool is_null_literal(const ExpressionPtr& value) { return value->literal() != nullptr && value->literal()->is_null(); }
+
+}  // namespace
+
+Result<ExpressionPtr> make_case(std::vector<CaseBranch> branches, ExpressionPtr otherwise) {
+  if (otherwise == nullptr) otherwise = make_literal({});
+  std::vector<ExpressionPtr> results{otherwise};  // PostgreSQL asks ELSE first
+  for (const CaseBranch& branch : branches) results.push_back(branch.result);
+  WEIR_TRY(const Type type, common_type("CASE", results));
+  WEIR_TRY(otherwise, make_cast(std::move(otherwise), type, true));
+  for (CaseBranch& branch : branches) {  // also those that no row can get to
+    WEIR_TRY(branch.condition, as_condition("CASE/WHEN", std::move(branch.condition)));
+    WEIR_TRY(branch.result, make_cast(std::move(branch.result), type, true));
+  }
+  std::vector<ExpressionPtr> arguments;
+  for (CaseBranch& branch : branches) {
+    if (const Value* known = branch.condition->literal()) {
+      if (known->is_null() || !std::get<bool>(known->is)) continue;
+      otherwise = std::move(branch.result);
+      break;
+    }
+    arguments.push_back(std::move(branch.condition));
+    arguments.push_back(std::move(branch.result));
+  }
+  if (arguments.empty()) return make_cast(std::move(otherwise), type);
+  arguments.push_back(std::move(otherwise));
+  const auto made = std::make_shared<Case>(type, std::move(arguments));
+  if (made->depth() > kExpressionDepthMax) return fail(SqlState::kStatementTooComplex, "CASE is nested too deeply");
+  return made;
+}
+
+Result<ExpressionPtr> make_coalesce(std::string_view, std::vector<ExpressionPtr> arguments) {
+  WEIR_TRY(const Type type, common_type("COALESCE", arguments));
+  std::vector<ExpressionPtr> kept;
+  for (ExpressionPtr& argument : arguments) {
+    WEIR_TRY(ExpressionPtr value, make_cast(std::move(argument), type, true));
+    if (is_null_literal(value)) continue;
+    kept.push_back(std::move(value));
+    if (kept.back()->literal() != nullptr) break;  // nothing behind it is ever asked
+  }
+  if (kept.empty()) return make_literal({type, {}});
+  if (kept.size() == 1) return make_cast(std::move(kept.front()), type);
+  return std::make_shared<Coalesce>(type, std::move(kept));
+}
+
+}  // namespace weir::columnar

@@ -1,0 +1,87 @@
+#include <cstring>
+
+#include <fmt/core.h>
+
+#include "weir/base/assert.h"
+#include "weir/columnar/expression/collection.h"
+#include "weir/columnar/expression/compound.h"
+#include "weir/columnar/expression/special.h"
+#include "weir/columnar/value_limit.h"
+
+namespace weir::columnar {
+namespace {
+
+// Arguments: the value, then what it is ordered by.
+class Placed final : public Compound {
+ public:
+  Placed(std::vector<ExpressionPtr> arguments, std::vector<SortOrder> orders)
+      : Compound({TypeKind::kText}, std::move(arguments), false), orders_(std::move(orders)) {}
+
+  ColumnPtr evaluate(const Batch& batch, Selection selected, RowErrors& errors) const override {
+    HeldValues held;
+    std::vector<ColumnPtr> columns;
+    for (const ExpressionPtr& argument : arguments()) columns.push_back(held.hold(argument->evaluate(batch, selected, errors)));
+    ColumnBuilder result(type());
+    std::string bytes;
+    for (uint32_t row = 0; row < batch.rows; ++row) {
+      bytes.assign(sizeof(uint32_t), '\0');
+      for (size_t i = 1; i < columns.size(); ++i) append_ordered_key(bytes, *columns[i], row, orders_[i - 1]);
+      append_key(bytes, *columns[0], row);
+      const auto size = static_cast<uint32_t>(bytes.size() - sizeof(uint32_t));
+      std::memcpy(bytes.data(), &size, sizeof size);
+      append_cell(bytes, *columns[0], row);
+      result.add_text(bytes);
+    }
+    return result.finish();
+  }
+  std::string text() const override {
+    std::string text = arguments()[0]->text();
+    for (size_t i = 1; i < arguments().size(); ++i) {
+      const SortOrder order = orders_[i - 1];
+      text += fmt::format("{}{}{}{}", i == 1 ? " ORDER BY " : ", ", arguments()[i]->text(), order.is_descending ? " DESC" : "",
+                          order.is_descending == order.has_nulls_first ? ""
+                          : order.has_nulls_first                      ? " NULLS FIRST"
+                                                                       : " NULLS LAST");
+    }
+    return text;
+  }
+  ExpressionPtr substitute(const std::vector<ExpressionPtr>& by) const override {
+    return std::make_shared<Placed>(substituted(by), orders_);
+  }
+
+ private:
+  std::vector<SortOrder> orders_;
+};
+
+}  // namespace
+
+Result<Aggregate> make_collection(ExpressionPtr value, std::vector<SortKey> order, bool is_distinct, ExpressionPtr filter) {
+  if (value->type().kind == TypeKind::kUnknown) {
+    WEIR_TRY(value, make_cast(std::move(value), {TypeKind::kText}));
+  }
+  if (value->type().kind == TypeKind::kArray) {
+    return fail(SqlState::kFeatureNotSupported, "arrays have one dimension: take jsonb for lists of lists");
+  }
+  if (filter != nullptr) {
+    WEIR_TRY(filter, as_condition("FILTER", std::move(filter)));
+  }
+  const Type type = array_of(value->type().kind);
+  std::vector<ExpressionPtr> arguments = {std::move(value)};
+  std::vector<SortOrder> orders;
+  for (SortKey& key : order) {
+    arguments.push_back(std::move(key.value));
+    orders.push_back(key.order);
+  }
+  auto placed = std::make_shared<Placed>(std::move(arguments), std::move(orders));
+  return Aggregate{AggregateKind::kCollect, std::move(placed), is_distinct, std::move(filter), type};
+}
+
+Collected collected_from(std::string_view argument) {
+  uint32_t size = 0;
+  WEIR_ASSERT(argument.size() >= sizeof size, argument.size());
+  std::memcpy(&size, argument.data(), sizeof size);
+  WEIR_ASSERT(argument.size() >= sizeof size + size, argument.size(), size);
+  return {argument.substr(sizeof size, size), argument.substr(sizeof size + size)};
+}
+
+}  // namespace weir::columnar

@@ -1,0 +1,82 @@
+// concat and concat_ws: they pass over NULLs, and write a boolean as t or f where || writes true or false.
+#include <fmt/core.h>
+
+#include "weir/base/assert.h"
+#include "weir/columnar/expression/compound.h"
+#include "weir/columnar/expression/expression_text.h"
+#include "weir/columnar/expression/special.h"
+#include "weir/columnar/functions/each.h"
+
+namespace weir::columnar {
+namespace {
+
+// Arguments: the separator, then the texts. Without a separator there is no text.
+class Concat final : public Compound {
+ public:
+  explicit Concat(std::vector<ExpressionPtr> arguments) : Compound({TypeKind::kText}, std::move(arguments), true) {}
+
+  ColumnPtr evaluate(const Batch& batch, Selection selected, RowErrors& errors) const override {
+    HeldValues held;
+    std::vector<ColumnPtr> columns;
+    std::vector<Operand> texts;
+    for (const ExpressionPtr& argument : arguments()) {
+      const bool is_constant = argument->literal() != nullptr;
+      columns.push_back(is_constant ? literal_row(*argument) : held.hold(argument->evaluate(batch, selected, errors)));
+      texts.emplace_back(columns.back().get(), is_constant);
+    }
+    auto result = std::make_shared<Column>();
+    result->type = type();
+    result->rows = batch.rows;
+    Frame frame{{}, *result, selected, errors};
+    for (uint32_t row = 0; row < batch.rows; ++row) {
+      if (texts.front().is_null(row)) frame.set_null(row);
+    }
+    write_texts(frame, [&](uint32_t row, std::string& out) {
+      const auto separator = texts.front().get<std::string_view>(row);
+      size_t bytes = 0;
+      for (size_t i = 1; i < texts.size(); ++i) {
+        if (!texts[i].is_null(row)) bytes += separator.size() + texts[i].get<std::string_view>(row).size();
+      }
+      if (bytes == 0 || !Row(frame, row).has_room(bytes - separator.size())) return;
+      bool is_first = true;
+      for (size_t i = 1; i < texts.size(); ++i) {
+        if (texts[i].is_null(row)) continue;
+        if (!is_first) out += separator;
+        out += texts[i].get<std::string_view>(row);
+        is_first = false;
+      }
+    });
+    return result;
+  }
+  std::string text() const override { return call_text("concat_ws", arguments()); }
+  ExpressionPtr substitute(const std::vector<ExpressionPtr>& by) const override {
+    return std::make_shared<Concat>(substituted(by));
+  }
+};
+
+// As text_of says it, not as CAST does.
+Result<ExpressionPtr> as_output(ExpressionPtr value) {
+  if (value->type().kind != TypeKind::kBoolean) return make_cast(std::move(value), {TypeKind::kText});
+  const auto letter = [](const char* text) { return make_literal({{TypeKind::kText}, std::string(text)}); };
+  WEIR_TRY(ExpressionPtr is_false, make_call("not", {value}));
+  return make_case({{value, letter("t")}, {std::move(is_false), letter("f")}}, nullptr);
+}
+
+}  // namespace
+
+Result<ExpressionPtr> make_concat(std::string_view name, std::vector<ExpressionPtr> arguments) {
+  std::vector<ExpressionPtr> texts;
+  if (name == "concat") {
+    texts.push_back(make_literal({{TypeKind::kText}, std::string()}));
+  } else if (arguments.front()->type().kind != TypeKind::kText && arguments.front()->type().kind != TypeKind::kUnknown) {
+    return fail(SqlState::kUndefinedFunction,
+                fmt::format("the separator of concat_ws must be text, not {}", name_of(arguments.front()->type())));
+  }
+  for (ExpressionPtr& argument : arguments) {
+    WEIR_TRY(ExpressionPtr text, as_output(std::move(argument)));
+    texts.push_back(std::move(text));
+  }
+  return std::make_shared<Concat>(std::move(texts));
+}
+
+}  // namespace weir::columnar

@@ -1,0 +1,200 @@
+// IN, and what is made of simpler expressions: NULLIF, GREATEST, LEAST, CONCAT.
+#include <algorithm>
+#include <array>
+
+#include <fmt/core.h>
+
+#include "weir/base/assert.h"
+#include "weir/columnar/expression/compound.h"
+#include "weir/columnar/expression/expression_text.h"
+#include "weir/columnar/expression/mix.h"
+#include "weir/columnar/expression/special.h"
+#include "weir/columnar/functions/comparison.h"
+
+namespace weir::columnar {
+namespace {
+
+// Up to here a loop for each value beats a search for each row.
+constexpr size_t kLoopsMax = 8;
+
+int compare_constants(TypeKind kind, const ColumnPtr& a, const ColumnPtr& b) {
+  return compare_at(kind, Operand(a.get(), true), 0, Operand(b.get(), true), 0);
+}
+
+// Each value becomes a column once, not for every comparison: a list can have 100,000 values.
+void sort_distinct(TypeKind kind, std::vector<Value>& list) {
+  std::vector<std::pair<ColumnPtr, Value>> items;
+  items.reserve(list.size());
+  for (Value& value : list) {
+    ColumnPtr column = one_row(value);
+    items.emplace_back(std::move(column), std::move(value));
+  }
+  std::sort(items.begin(), items.end(),
+            [&](const auto& a, const auto& b) { return compare_constants(kind, a.first, b.first) < 0; });
+  list.clear();
+  for (size_t i = 0; i < items.size(); ++i) {
+    if (i == 0 || compare_constants(kind, items[i - 1].first, items[i].first) != 0) list.push_back(std::move(items[i].second));
+  }
+}
+
+// A value in a list of literals, all of its type.
+class InList final : public Compound {
+ public:
+  // `list` is sorted, without doubles and without NULLs.
+  InList(ExpressionPtr value, std::vector<Value> list, bool has_null)
+      : Compound({TypeKind::kBoolean}, {std::move(value)}, false), list_(std::move(list)), has_null_(has_null) {
+    for (const Value& one : list_) {
+      columns_.push_back(one_row(one));
+      list_size_ += literal_size(one);
+    }
+    const TypeKind kind = this->value().type().kind;
+    const std::array kinds{kind, kind};
+    const auto found = find_function("=", kinds);
+    WEIR_ASSERT(found.has_value(), name_of(this->value().type()));
+    equal_ = *found;
+  }
+
+  ColumnPtr evaluate(const Batch& batch, Selection selected, RowErrors& errors) const override {
+    const ColumnPtr column = value().evaluate(batch, selected, errors);
+    auto result = std::make_shared<Column>();
+    result->type = type();
+    result->rows = batch.rows;
+    result->fixed.resize(batch.rows);
+    const Operand operand(column.get(), false);
+    if (list_.size() <= kLoopsMax) {
+      compare_with_each(operand, *result);
+    } else {
+      search_each(operand, selected, *result);
+    }
+    settle_nulls(*column, *result);
+    return result;
+  }
+  uint64_t size() const override { return Compound::size() + list_size_; }
+  std::string text() const override {
+    std::vector<std::string> texts;
+    for (const Value& one : list_) texts.push_back(bare_text(one));
+    if (has_null_) texts.emplace_back("NULL");
+    return fmt::format("({} IN ({}))", value().text(), joined(texts, ", "));
+  }
+  ExpressionPtr substitute(const std::vector<ExpressionPtr>& by) const override {
+    std::vector<ExpressionPtr> arguments = substituted(by);
+    for (const Value& one : list_) arguments.push_back(make_literal(one));
+    if (has_null_) arguments.push_back(make_literal({arguments.front()->type(), {}}));
+    auto made = make_in("in", std::move(arguments));
+    WEIR_ASSERT(made.has_value(), made.error().message());
+    return *made;
+  }
+
+ private:
+  const Expression& value() const { return *arguments().front(); }
+
+  void compare_with_each(const Operand& operand, Column& result) const {
+    Column one;
+    one.type = result.type;
+    one.rows = result.rows;
+    RowErrors none;
+    std::byte* const out = result.fixed.data();
+    const uint32_t rows = result.rows;
+    for (const ColumnPtr& column : columns_) {
+      const std::array operands{operand, Operand(column.get(), true)};
+      Frame frame{operands, one, nullptr, none};
+      equal_->kernel(frame);
+      const std::byte* const in = one.fixed.data();
+      for (uint32_t row = 0; row < rows; ++row) out[row] |= in[row];
+    }
+  }
+  void search_each(const Operand& operand, Selection selected, Column& result) const {
+    const TypeKind kind = value().type().kind;
+    RowErrors none;
+    Frame frame{{}, result, selected, none};
+    frame.each_row([&](uint32_t row) {
+      const auto found = std::partition_point(columns_.begin(), columns_.end(), [&](const ColumnPtr& column) {
+        return compare_at(kind, Operand(column.get(), true), 0, operand, row) < 0;
+      });
+      const bool is_there = found != columns_.end() && compare_at(kind, Operand(found->get(), true), 0, operand, row) == 0;
+      result.fixed[row] = std::byte{is_there};
+    });
+  }
+  // NULL IN (...) is NULL, and with a NULL in the list what was not found might be it.
+  void settle_nulls(const Column& column, Column& result) const {
+    if (column.valid.empty() && !has_null_) return;
+    result.valid = column.valid;
+    RowErrors none;
+    Frame frame{{}, result, nullptr, none};
+    for (uint32_t row = 0; row < result.rows; ++row) {
+      if (column.is_null(row)) result.fixed[row] = std::byte{0};
+      if (has_null_ && result.fixed[row] == std::byte{0}) frame.set_null(row);
+    }
+  }
+
+  std::vector<Value> list_;
+  uint64_t list_size_ = 0;
+  bool has_null_;
+  std::vector<ColumnPtr> columns_;
+  const Function* equal_;
+};
+
+Result<ExpressionPtr> make_any_equal(const std::vector<ExpressionPtr>& arguments) {
+  std::vector<ExpressionPtr> tests;
+  for (size_t i = 1; i < arguments.size(); ++i) {
+    WEIR_TRY(ExpressionPtr test, make_call("=", {arguments.front(), arguments[i]}));
+    tests.push_back(std::move(test));
+  }
+  return make_junction("or", std::move(tests));
+}
+
+}  // namespace
+
+Result<ExpressionPtr> make_in(std::string_view, std::vector<ExpressionPtr> arguments) {
+  const bool has_list =
+      std::all_of(arguments.begin() + 1, arguments.end(), [](const auto& a) { return a->literal() != nullptr; });
+  const auto type = common_type("IN", arguments);
+  const bool is_searchable = type && type->kind != TypeKind::kJsonb && type->kind != TypeKind::kArray;
+  if (!has_list || !is_searchable || arguments.front()->literal() != nullptr) return make_any_equal(arguments);
+  std::vector<Value> list;
+  bool has_null = false;
+  for (ExpressionPtr& argument : arguments) {
+    WEIR_TRY(argument, make_cast(std::move(argument), {type->kind}, true));
+    if (&argument == &arguments.front()) continue;
+    WEIR_TRY(Value value, constant(*argument));  // the cast may fail
+    if (value.is_null()) {
+      has_null = true;
+    } else {
+      list.push_back(std::move(value));
+    }
+  }
+  if (list.empty()) return make_literal({{TypeKind::kBoolean}, {}});
+  sort_distinct(type->kind, list);
+  return std::make_shared<InList>(arguments.front(), std::move(list), has_null);
+}
+
+// NULLIF(a, b) is CASE WHEN a = b THEN NULL ELSE a END.
+Result<ExpressionPtr> make_nullif(std::string_view, std::vector<ExpressionPtr> arguments) {
+  const Result<Type> common = common_type("NULLIF", arguments);
+  if (!common) return fail(common.error().with(SqlState::kUndefinedFunction));  // there is no = for the two types
+  const Type type = *common;
+  const Type first = arguments[0]->type();
+  if (!(is_integer(first.kind) && is_integer(type.kind)) && first.kind != type.kind) {
+    WEIR_TRY(arguments[0], make_cast(std::move(arguments[0]), plain(type), true));
+  }
+  WEIR_TRY(ExpressionPtr equal, make_call("=", arguments));
+  return make_case({{std::move(equal), make_literal({arguments[0]->type(), {}})}}, arguments[0]);
+}
+
+Result<ExpressionPtr> make_extreme(std::string_view name, std::vector<ExpressionPtr> arguments) {
+  WEIR_TRY(const Type type, common_type(name == "greatest" ? "GREATEST" : "LEAST", arguments));
+  ExpressionPtr best;
+  for (ExpressionPtr& argument : arguments) {
+    WEIR_TRY(argument, make_cast(std::move(argument), type, true));
+    if (best == nullptr) {
+      best = std::move(argument);
+      continue;
+    }
+    const std::array kinds{type.kind, type.kind};
+    WEIR_TRY(const Function* const function, find_function(name, kinds));
+    best = apply(*function, {std::move(best), std::move(argument)}, type);
+  }
+  return best;
+}
+
+}  // namespace weir::columnar

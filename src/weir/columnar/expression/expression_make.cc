@@ -1,0 +1,169 @@
+#include <algorithm>
+
+#include <fmt/core.h>
+
+#include "weir/columnar/expression/array_call.h"
+#include "weir/columnar/expression/special.h"
+#include "weir/columnar/functions/function.h"
+
+namespace weir::columnar {
+namespace {
+
+constexpr size_t kArgumentsMax = 10000;      // of AND, OR and variadic functions
+constexpr size_t kInArgumentsMax = 100'001;  // the value and its list, which a driver can fill with 65,535 parameters
+
+Result<ExpressionPtr> make_extract_path(std::string_view name, std::vector<ExpressionPtr> arguments);
+Result<ExpressionPtr> make_in_zone(std::string_view name, std::vector<ExpressionPtr> arguments);
+
+constexpr Special kSpecials[] = {
+    {"and", 1, kArgumentsMax, make_junction},
+    {"or", 1, kArgumentsMax, make_junction},
+    {"in", 2, kInArgumentsMax, make_in},
+    {"coalesce", 1, kArgumentsMax, make_coalesce},
+    {"nullif", 2, 2, make_nullif},
+    {"greatest", 1, kArgumentsMax, make_extreme},
+    {"least", 1, kArgumentsMax, make_extreme},
+    {"concat", 1, kArgumentsMax, make_concat},
+    {"concat_ws", 2, kArgumentsMax, make_concat},
+    {"timezone", 2, 2, make_in_zone},
+    {"jsonb_extract_path", 2, kArgumentsMax, make_extract_path},
+    {"json_extract_path", 2, kArgumentsMax, make_extract_path},
+    {"jsonb_extract_path_text", 2, kArgumentsMax, make_extract_path},
+    {"json_extract_path_text", 2, kArgumentsMax, make_extract_path},
+};
+
+// What gives another value each time it is asked.
+constexpr std::string_view kVolatile[] = {
+    "now",       "current_timestamp",     "current_date",        "current_time",
+    "localtime", "localtimestamp",        "clock_timestamp",     "timeofday",
+    "random",    "transaction_timestamp", "statement_timestamp", "gen_random_uuid",
+};
+
+bool is_text(const ExpressionPtr& value) {
+  return value->type().kind == TypeKind::kText || value->type().kind == TypeKind::kUnknown;
+}
+
+// text || anything is text.
+Result<void> make_texts(std::vector<ExpressionPtr>& sides) {
+  if (sides.size() != 2 || is_text(sides[0]) == is_text(sides[1])) return {};
+  ExpressionPtr& other = is_text(sides[0]) ? sides[1] : sides[0];
+  const ExpressionPtr& text = is_text(sides[0]) ? sides[0] : sides[1];
+  if (other->type().kind == TypeKind::kJsonb && text->type().kind == TypeKind::kUnknown) return {};
+  WEIR_TRY(other, make_cast(other, {TypeKind::kText}));
+  return {};
+}
+
+// Ways into jsonb are texts, '{a,0}', which arrays of texts become. What is a name alone says so by its name.
+Result<void> make_path(std::string_view& name, std::vector<ExpressionPtr>& arguments) {
+  const auto kind_of = [&](size_t i) { return arguments[i]->type().kind; };
+  if (arguments.size() < 2 || kind_of(1) != TypeKind::kArray) return {};
+  if (kind_of(0) != TypeKind::kJsonb && kind_of(0) != TypeKind::kUnknown) return {};
+  WEIR_TRY(arguments[1], make_cast(arguments[1], {TypeKind::kText}));
+  if (name == "-") name = "- names";
+  return {};
+}
+
+// A quoted literal beside an array is an array of the same type.
+Result<void> make_array_literal(std::vector<ExpressionPtr>& sides) {
+  for (size_t i = 0; sides.size() == 2 && i < 2; ++i) {
+    const Type other = sides[1 - i]->type();
+    if (other.kind != TypeKind::kArray || sides[i]->type().kind != TypeKind::kUnknown || sides[i]->literal()->is_null()) continue;
+    WEIR_TRY(sides[i], make_cast(sides[i], plain(other)));
+  }
+  return {};
+}
+
+// jsonb_extract_path(json, 'a', 'b') is json #> '{a,b}'.
+Result<ExpressionPtr> make_extract_path(std::string_view name, std::vector<ExpressionPtr> arguments) {
+  ExpressionPtr json = std::move(arguments.front());
+  arguments.erase(arguments.begin());
+  WEIR_TRY(ExpressionPtr path, make_call("array", std::move(arguments)));
+  return make_call(name.ends_with("text") ? "#>>" : "#>", {std::move(json), std::move(path)});
+}
+
+// timezone(zone, time) is time AT TIME ZONE zone.
+Result<ExpressionPtr> make_in_zone(std::string_view, std::vector<ExpressionPtr> arguments) {
+  std::swap(arguments[0], arguments[1]);
+  return make_call("at time zone", std::move(arguments));
+}
+
+Result<ExpressionPtr> check_depth(ExpressionPtr made) {
+  if (made->depth() <= kExpressionDepthMax) return made;
+  return fail(SqlState::kStatementTooComplex, fmt::format("the expression is nested more than {} deep", kExpressionDepthMax));
+}
+
+}  // namespace
+
+std::span<const Special> special_functions() { return kSpecials; }
+
+const Special* find_special(std::string_view name) {
+  const auto* found = std::find_if(std::begin(kSpecials), std::end(kSpecials), [&](const Special& s) { return s.name == name; });
+  return found == std::end(kSpecials) ? nullptr : found;
+}
+
+Result<ExpressionPtr> make_call(std::string_view name, std::vector<ExpressionPtr> arguments) {
+  if (const Special* special = find_special(name)) {
+    if (arguments.size() < special->arguments_min || arguments.size() > special->arguments_max) {
+      return fail(arguments.size() > special->arguments_max && special->arguments_max >= kArgumentsMax
+                      ? SqlState::kTooManyArguments
+                      : SqlState::kUndefinedFunction,
+                  fmt::format("{} cannot take {} arguments", name, arguments.size()));
+    }
+    WEIR_TRY(ExpressionPtr made, special->make(name, std::move(arguments)));
+    return check_depth(std::move(made));
+  }
+  const bool is_age_now = name == "age" && arguments.size() == 1;
+  if (is_age_now || std::find(std::begin(kVolatile), std::end(kVolatile), name) != std::end(kVolatile)) {
+    return fail(SqlState::kFeatureNotSupported,
+                fmt::format("{} gives another value each time, so views cannot use it; use a column of the event", name));
+  }
+  if (const ArrayFunction* const function = find_array_function(name, arguments)) {
+    WEIR_TRY(ExpressionPtr made, make_array_call(*function, std::move(arguments)));
+    return check_depth(std::move(made));
+  }
+  if (name == "||") WEIR_CHECK(make_texts(arguments));
+  if (arguments.size() == 1 && name.starts_with("is ") && !name.ends_with(" null")) {
+    WEIR_TRY(arguments[0], as_condition("IS TRUE, IS FALSE or IS UNKNOWN", std::move(arguments[0])));
+  }
+  if (name == "not" && arguments.size() == 1) {
+    WEIR_TRY(arguments[0], as_condition("NOT", std::move(arguments[0])));
+  }
+  WEIR_CHECK(make_path(name, arguments));
+  if (name.ends_with("distinct from")) WEIR_CHECK(make_array_literal(arguments));
+  std::vector<TypeKind> kinds;
+  for (const ExpressionPtr& argument : arguments) kinds.push_back(argument->type().kind);
+  WEIR_TRY(const Function* const function, find_function(name, kinds));
+  for (size_t i = 0; i < arguments.size(); ++i) {
+    WEIR_TRY(arguments[i], make_cast(std::move(arguments[i]), {function->parameters[i]}, true));
+  }
+  if (function->is_tried) WEIR_CHECK(try_literals(*function, arguments));
+  return check_depth(apply(*function, std::move(arguments)));
+}
+
+Result<ExpressionPtr> make_cast(ExpressionPtr value, Type type, bool implicit) {
+  const Type from = value->type();
+  const Value* known = value->literal();
+  if (Type* const decided = value->parameter(); decided != nullptr && decided->kind == TypeKind::kUnknown) *decided = type;
+  if (known != nullptr && known->is_null()) return make_literal({type, {}});
+  const bool has_other_elements = type.element != TypeKind::kUnknown && type.element != from.element;
+  if (type == from || (implicit && from.kind == type.kind && type.precision == 0 && !has_other_elements)) return value;
+  const bool can_be_numbered = type.kind == TypeKind::kBigint || type.kind == TypeKind::kArray;
+  if (can_be_numbered && plain(from) == plain(type)) return make_numbered(std::move(value), type);
+  if (type.kind == TypeKind::kArray || from.kind == TypeKind::kArray) return make_array_cast(std::move(value), type);
+  if (from.kind == TypeKind::kUnknown) {
+    // Read now: an error in a literal is one of the query, not of its rows.
+    const ExpressionPtr text = make_literal({{TypeKind::kText}, known->is});
+    if (type.kind == TypeKind::kText) return text;
+    const Function* const read = find_cast(TypeKind::kText, type.kind);
+    if (read == nullptr) return fail(SqlState::kUndefinedObject, fmt::format("there are no values of type {}", name_of(type)));
+    WEIR_TRY(Value made, constant(*apply(*read, {text}, type)));
+    return make_literal(std::move(made));
+  }
+  const Function* const cast = find_cast(from.kind, type.kind);
+  if (cast == nullptr || (implicit && from.kind != type.kind && !converts_by_itself(from.kind, type.kind))) {
+    return fail(SqlState::kCannotCoerce, fmt::format("cannot cast type {} to {}", name_of(from), name_of(type)));
+  }
+  return check_depth(apply(*cast, {std::move(value)}, type));
+}
+
+}  // namespace weir::columnar

@@ -1,0 +1,286 @@
+// PostgreSQL's rules for types: what converts by itself, which function is meant, what several values have in common.
+#include <algorithm>
+
+#include <fmt/core.h>
+
+#include "weir/columnar/expression/special.h"
+#include "weir/columnar/functions/function.h"
+#include "weir/columnar/hinted_error.h"
+
+namespace weir::columnar {
+namespace {
+
+using enum TypeKind;
+
+struct Pair {
+  TypeKind from;
+  TypeKind to;
+};
+constexpr Pair kByItself[] = {
+    {kSmallint, kInteger}, {kSmallint, kBigint},  {kSmallint, kNumeric},      {kSmallint, kFloat8}, {kInteger, kBigint},
+    {kInteger, kNumeric},  {kInteger, kFloat8},   {kBigint, kNumeric},        {kBigint, kFloat8},   {kNumeric, kFloat8},
+    {kDate, kTimestamp},   {kDate, kTimestamptz}, {kTimestamp, kTimestamptz},
+};
+
+// Types of one category can stand for one another; each has one that PostgreSQL prefers.
+enum class Category : uint8_t { kNone, kBooleans, kNumbers, kTexts, kTimes, kSpans, kOthers };
+
+Category category_of(TypeKind kind) {
+  switch (kind) {
+    case kUnknown: return Category::kNone;
+    case kBoolean: return Category::kBooleans;
+    case kText: return Category::kTexts;
+    case kDate:
+    case kTimestamp:
+    case kTimestamptz: return Category::kTimes;
+    case kInterval: return Category::kSpans;
+    case kJsonb:
+    case kArray: return Category::kOthers;
+    default: return Category::kNumbers;
+  }
+}
+
+bool is_preferred(TypeKind kind) {
+  return kind == kFloat8 || kind == kText || kind == kTimestamptz || kind == kInterval || kind == kBoolean;
+}
+
+using Candidates = std::vector<const Function*>;
+using Kinds = std::span<const TypeKind>;
+
+bool accepts(const Function& function, Kinds arguments) {
+  for (size_t i = 0; i < arguments.size(); ++i) {
+    const TypeKind from = arguments[i], to = function.parameters[i];
+    if (from != to && from != kUnknown && !converts_by_itself(from, to)) return false;
+  }
+  return true;
+}
+
+const Function* exact(const Candidates& candidates, Kinds arguments) {
+  const auto found = std::find_if(candidates.begin(), candidates.end(), [&](const Function* function) {
+    return std::equal(arguments.begin(), arguments.end(), function->parameters.begin());
+  });
+  return found == candidates.end() ? nullptr : *found;
+}
+
+// Keeps the candidates with the highest score.
+template <typename Score>
+void keep_best(Candidates& candidates, Score score) {
+  int best = 0;
+  for (const Function* function : candidates) best = std::max(best, score(*function));
+  std::erase_if(candidates, [&](const Function* function) { return score(*function) < best; });
+}
+
+// For each argument of unknown type: a text if any candidate takes one there, else the category that all agree on.
+void settle_unknowns(Candidates& candidates, Kinds arguments) {
+  for (size_t i = 0; i < arguments.size(); ++i) {
+    if (arguments[i] != kUnknown) continue;
+    const auto category = [i](const Function* function) { return category_of(function->parameters[i]); };
+    const bool takes_text =
+        std::any_of(candidates.begin(), candidates.end(), [&](const Function* f) { return category(f) == Category::kTexts; });
+    const Category wanted = takes_text ? Category::kTexts : category(candidates.front());
+    if (!takes_text &&
+        std::any_of(candidates.begin(), candidates.end(), [&](const Function* f) { return category(f) != wanted; }))
+      return;
+    std::erase_if(candidates, [&](const Function* function) { return category(function) != wanted; });
+    if (std::any_of(candidates.begin(), candidates.end(), [i](const Function* f) { return is_preferred(f->parameters[i]); })) {
+      std::erase_if(candidates, [i](const Function* function) { return !is_preferred(function->parameters[i]); });
+    }
+  }
+}
+
+// PostgreSQL's order of tests: "10.2 Operators" and "10.3 Functions" in its manual.
+const Function* choose(Candidates candidates, Kinds arguments, bool is_operator) {
+  if (const Function* function = exact(candidates, arguments)) return function;
+  std::vector<TypeKind> alike(arguments.begin(), arguments.end());
+  const auto known = std::find_if(alike.begin(), alike.end(), [](TypeKind kind) { return kind != kUnknown; });
+  const bool has_unknown = std::find(alike.begin(), alike.end(), kUnknown) != alike.end();
+  if (known != alike.end()) std::replace(alike.begin(), alike.end(), kUnknown, TypeKind{*known});
+  if (is_operator && has_unknown && known != alike.end()) {
+    if (const Function* function = exact(candidates, alike)) return function;
+  }
+  std::erase_if(candidates, [&](const Function* function) { return !accepts(*function, arguments); });
+  if (candidates.size() > 1) {
+    keep_best(candidates, [&](const Function& function) {
+      int same = 0;
+      for (size_t i = 0; i < arguments.size(); ++i) same += arguments[i] == function.parameters[i] ? 1 : 0;
+      return same;
+    });
+  }
+  if (candidates.size() > 1) {
+    keep_best(candidates, [&](const Function& function) {
+      int good = 0;
+      for (size_t i = 0; i < arguments.size(); ++i) {
+        const TypeKind to = function.parameters[i];
+        if (arguments[i] != kUnknown &&
+            (arguments[i] == to || (category_of(arguments[i]) == category_of(to) && is_preferred(to))))
+          ++good;
+      }
+      return good;
+    });
+  }
+  if (candidates.size() > 1 && has_unknown) settle_unknowns(candidates, arguments);
+  if (candidates.size() > 1 && has_unknown) {
+    const bool all_alike =
+        std::all_of(arguments.begin(), arguments.end(), [&](TypeKind k) { return k == kUnknown || k == *known; });
+    if (known != alike.end() && all_alike) std::erase_if(candidates, [&](const Function* f) { return !accepts(*f, alike); });
+  }
+  return candidates.size() == 1 ? candidates.front() : nullptr;
+}
+
+// How many letters to change, add, leave out or swap; few enough for a typing error, else `limit`.
+size_t distance(std::string_view a, std::string_view b, size_t limit) {
+  if (a.size() > b.size() + limit || b.size() > a.size() + limit) return limit;
+  std::vector<size_t> before(b.size() + 1), row(b.size() + 1), next(b.size() + 1);
+  for (size_t j = 0; j <= b.size(); ++j) row[j] = j;
+  for (size_t i = 1; i <= a.size(); ++i) {
+    next[0] = i;
+    for (size_t j = 1; j <= b.size(); ++j) {
+      next[j] = std::min({row[j] + 1, next[j - 1] + 1, row[j - 1] + (a[i - 1] == b[j - 1] ? 0 : 1)});
+      if (i > 1 && j > 1 && a[i - 1] == b[j - 2] && a[i - 2] == b[j - 1]) next[j] = std::min(next[j], before[j - 2] + 1);
+    }
+    before = row;
+    row = next;
+  }
+  return std::min(row.back(), limit);
+}
+
+// What other databases call them.
+constexpr std::pair<std::string_view, std::string_view> kOthersFunctions[] = {
+    {"ifnull", "coalesce"}, {"nvl", "coalesce"}, {"isnull", "coalesce"},        {"len", "length"},    {"ucase", "upper"},
+    {"lcase", "lower"},     {"instr", "strpos"}, {"charindex", "strpos"},       {"locate", "strpos"}, {"truncate", "trunc"},
+    {"timediff", "age"},    {"datediff", "age"}, {"startswith", "starts_with"},
+};
+
+// What PostgreSQL has, but not this.
+constexpr std::pair<std::string_view, std::string_view> kAbsentFunctions[] = {
+    {"encode", "there is no type bytea"},
+    {"decode", "there is no type bytea"},
+    {"sha256", "there is no type bytea; md5(text) is a checksum too"},
+    {"digest", "there is no type bytea; md5(text) is a checksum too"},
+    {"to_number", "write replace(text, ',', '')::numeric"},
+    {"row_to_json", "write jsonb_build_object('name', column, ...)"},
+    {"jsonb_path_query", "write json #> '{path}', and jsonb_array_elements for its parts"},
+    {"jsonb_path_exists", "write json #> '{path}' IS NOT NULL"},
+    {"jsonb_to_recordset", "write jsonb_array_elements(json) AS row, and row->>'name'"},
+    {"jsonb_to_record", "write json->>'name'"},
+    {"array_fill", "write ARRAY(SELECT 0 FROM generate_series(1, 10))"},
+    {"to_tsvector", "write text ILIKE '%word%'"},
+    {"to_tsquery", "write text ILIKE '%word%'"},
+};
+
+// "nearest: length(text)", or nothing.
+std::string nearest(std::string_view name, Kinds arguments) {
+  const size_t limit = name.size() / 3 + 1;
+  size_t best = limit * 4;  // a letter counts more than what the arguments are
+  std::string found;
+  const auto look_at = [&](std::string_view other, size_t apart, auto signature) {
+    if (is_operator(other) || distance(name, other, limit) * 4 + apart >= best) return;
+    best = distance(name, other, limit) * 4 + apart;
+    found = signature();
+  };
+  for (const std::span<const Function> family : function_families()) {
+    for (const Function& function : family) {
+      const Kinds parameters(function.parameters.data(), function.arity());
+      const bool has_as_many = parameters.size() == arguments.size();
+      look_at(function.name, has_as_many ? (accepts(function, arguments) ? 0 : 2) : 3,
+              [&] { return signature_of(function.name, parameters); });
+    }
+  }
+  for (const Special& special : special_functions()) {
+    look_at(special.name, 0, [&] { return fmt::format("{}(...)", special.name); });
+  }
+  return found.empty() ? found : "nearest: " + found;
+}
+
+}  // namespace
+
+bool converts_by_itself(TypeKind from, TypeKind to) {
+  return std::any_of(std::begin(kByItself), std::end(kByItself), [&](Pair pair) { return pair.from == from && pair.to == to; });
+}
+
+bool is_operator(std::string_view name) {
+  return name == "and" || name == "or" || name.find(' ') != std::string_view::npos ||
+         name.find_first_of("abcdefghijklmnopqrstuvwxyz") != 0;
+}
+
+std::string signature_of(std::string_view name, Kinds arguments) {
+  std::string text;
+  for (const TypeKind kind : arguments) {
+    if (!text.empty()) text += is_operator(name) ? fmt::format(" {} ", name) : ", ";
+    text += name_of(Type{kind});
+  }
+  if (!is_operator(name)) return fmt::format("{}({})", name, text);
+  return arguments.size() == 1 ? fmt::format("{} {}", name, text) : text;
+}
+
+Result<const Function*> find_function(std::string_view name, Kinds arguments) {
+  Candidates candidates;
+  for (const std::span<const Function> family : function_families()) {
+    for (const Function& function : family) {
+      if (function.name == name && function.arity() == arguments.size()) candidates.push_back(&function);
+    }
+  }
+  const bool is_known = !candidates.empty();
+  if (is_known) {
+    if (const Function* function = choose(candidates, arguments, is_operator(name))) return function;
+    std::erase_if(candidates, [&](const Function* function) { return !accepts(*function, arguments); });
+  }
+  const std::string signature = signature_of(name, arguments);
+  if (!candidates.empty()) {
+    return fail_with_hint(
+        SqlState::kAmbiguousFunction,
+        is_operator(name) ? "operator is not unique: " + signature : fmt::format("function {} is not unique", signature),
+        "add casts");
+  }
+  if (is_operator(name)) return fail(SqlState::kUndefinedFunction, "operator does not exist: " + signature);
+  const auto* other =
+      std::find_if(std::begin(kOthersFunctions), std::end(kOthersFunctions), [&](auto& o) { return o.first == name; });
+  const auto* absent =
+      std::find_if(std::begin(kAbsentFunctions), std::end(kAbsentFunctions), [&](auto& a) { return a.first == name; });
+  std::string hint = absent != std::end(kAbsentFunctions)  ? std::string(absent->second)
+                     : other != std::end(kOthersFunctions) ? fmt::format("write {}", other->second)
+                                                           : nearest(name, arguments);
+  return fail_with_hint(SqlState::kUndefinedFunction, fmt::format("function {} does not exist", signature), std::move(hint));
+}
+
+const Function* find_cast(TypeKind from, TypeKind to) {
+  for (const std::span<const Function> family : function_families()) {
+    for (const Function& function : family) {
+      if (function.name == kCast && function.parameters[0] == from && function.result == to) return &function;
+    }
+  }
+  return nullptr;
+}
+
+Result<Type> common_type(std::string_view what, std::span<const ExpressionPtr> values) {
+  Type common;
+  for (const ExpressionPtr& value : values) {
+    const Type type = value->type();
+    if (type == common || type.kind == kUnknown) continue;
+    if (common.kind == kUnknown) {
+      common = type;
+    } else if (common.kind == kArray) {
+      if (type.kind == kArray && converts_by_itself(type.element, common.element)) continue;
+      if (type.kind == kArray && converts_by_itself(common.element, type.element)) {
+        common = plain(type);
+        continue;
+      }
+      return fail(SqlState::kDatatypeMismatch,
+                  fmt::format("{} types {} and {} cannot be matched", what, name_of(common), name_of(type)));
+    } else if (common.kind == type.kind) {
+      common = {type.kind};  // of several precisions: any
+    } else if (category_of(common.kind) != category_of(type.kind)) {
+      return fail(SqlState::kDatatypeMismatch,
+                  fmt::format("{} types {} and {} cannot be matched", what, name_of({common.kind}), name_of({type.kind})));
+    } else if (!is_preferred(common.kind) && converts_by_itself(common.kind, type.kind)) {
+      common = {type.kind};
+    } else {
+      common = {common.kind};
+    }
+  }
+  if (common.kind == kUnknown) return Type{kText};
+  const bool has_unknown = std::any_of(values.begin(), values.end(), [](const auto& v) { return v->type().kind == kUnknown; });
+  return has_unknown ? plain(common) : common;  // a literal brings no precision
+}
+
+}  // namespace weir::columnar

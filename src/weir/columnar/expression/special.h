@@ -1,0 +1,39 @@
+// What is no function in PostgreSQL either: it takes any number of arguments, or does not evaluate them all.
+#pragma once
+
+#include <span>
+#include <string_view>
+#include <vector>
+
+#include "weir/columnar/expression/expression.h"
+
+namespace weir::columnar {
+
+using SpecialMaker = Result<ExpressionPtr> (*)(std::string_view name, std::vector<ExpressionPtr> arguments);
+struct Special {
+  std::string_view name;
+  size_t arguments_min;
+  size_t arguments_max;
+  SpecialMaker make;
+};
+std::span<const Special> special_functions();
+// Null when `name` is an ordinary function or operator.
+const Special* find_special(std::string_view name);
+
+Result<ExpressionPtr> make_junction(std::string_view name, std::vector<ExpressionPtr> arguments);  // and, or
+Result<ExpressionPtr> make_in(std::string_view name, std::vector<ExpressionPtr> arguments);
+Result<ExpressionPtr> make_coalesce(std::string_view name, std::vector<ExpressionPtr> arguments);
+Result<ExpressionPtr> make_nullif(std::string_view name, std::vector<ExpressionPtr> arguments);
+Result<ExpressionPtr> make_extreme(std::string_view name, std::vector<ExpressionPtr> arguments);  // greatest, least
+Result<ExpressionPtr> make_concat(std::string_view name, std::vector<ExpressionPtr> arguments);   // concat, concat_ws
+
+// CAST from, to and between arrays.
+Result<ExpressionPtr> make_array_cast(ExpressionPtr value, Type type);
+
+// CAST where only Type::numbered is another one.
+ExpressionPtr make_numbered(ExpressionPtr value, Type type);
+
+// `value` as a boolean; the error is "argument of WHERE must be type boolean, not type integer".
+Result<ExpressionPtr> as_condition(std::string_view place, ExpressionPtr value);
+
+}  // namespace weir::columnar

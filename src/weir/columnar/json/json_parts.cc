@@ -1,0 +1,159 @@
+#include "weir/columnar/json/json_parts.h"
+
+#include <algorithm>
+
+#include "weir/columnar/json/json_text.h"
+
+namespace weir::columnar {
+
+namespace {
+
+// Behind the closing quote of the string that begins at `at`.
+size_t end_of_string(std::string_view json, size_t at) {
+  for (++at; at < json.size() && json[at] != '"'; ++at) {
+    if (json[at] == '\\') ++at;
+  }
+  return at + 1;
+}
+
+// Behind the value that begins the text; other values may follow.
+size_t end_of_value(std::string_view json) {
+  size_t depth = 0;
+  for (size_t at = 0; at < json.size();) {
+    switch (json[at]) {
+      case '"':
+        at = end_of_string(json, at);
+        if (depth == 0) return at;
+        continue;
+      case '{':
+      case '[': ++depth; break;
+      case '}':
+      case ']':
+        if (depth == 0) return at;  // it closes what is around the value
+        if (--depth == 0) return at + 1;
+        break;
+      case ',':
+        if (depth == 0) return at;
+        break;
+      default: break;
+    }
+    ++at;
+  }
+  return json.size();
+}
+
+bool contains_element(std::string_view array, std::string_view part) {
+  for (JsonItems items(array); items.next();) {
+    const std::string_view item = items.value();
+    const bool is_found =
+        is_json_scalar(part) ? same_json(item, part) : item.front() == part.front() && json_contains(item, part);
+    if (is_found) return true;
+  }
+  return false;
+}
+
+}  // namespace
+
+std::string_view json_type(std::string_view json) {
+  switch (json.front()) {
+    case '{': return "object";
+    case '[': return "array";
+    case '"': return "string";
+    case 't':
+    case 'f': return "boolean";
+    case 'n': return "null";
+    default: return "number";
+  }
+}
+
+std::string_view JsonItems::take_value() {
+  const size_t end = end_of_value(rest_);
+  const std::string_view value = rest_.substr(0, end);
+  rest_.remove_prefix(end);
+  return value;
+}
+
+bool JsonItems::next() {
+  constexpr std::string_view kBetween = ", ", kBehindName = ": ";
+  if (rest_.starts_with(kBetween)) rest_.remove_prefix(kBetween.size());
+  if (rest_.size() <= 1) return false;  // the closing bracket
+  if (is_object_) {
+    name_ = take_value();
+    rest_.remove_prefix(kBehindName.size());
+  }
+  value_ = take_value();
+  return true;
+}
+
+std::optional<std::string_view> json_field(std::string_view json, std::string_view name) {
+  if (json.front() != '{') return std::nullopt;
+  for (JsonItems fields(json); fields.next();) {
+    if (fields.name() == name) return fields.value();
+  }
+  return std::nullopt;
+}
+
+std::optional<std::string_view> json_element(std::string_view json, int64_t index) {
+  if (json.front() == '{') return std::nullopt;
+  if (is_json_scalar(json)) return index == 0 || index == -1 ? std::optional(json) : std::nullopt;
+  if (index < 0) {
+    for (JsonItems items(json); items.next();) ++index;
+    if (index < 0) return std::nullopt;
+  }
+  for (JsonItems items(json); items.next(); --index) {
+    if (index == 0) return items.value();
+  }
+  return std::nullopt;
+}
+
+void append_json_characters(std::string& out, std::string_view json) {
+  if (json.front() != '"')
+    out += json;
+  else
+    append_unescaped(out, json.substr(1, json.size() - 2));
+}
+
+bool same_json(std::string_view a, std::string_view b) {
+  if (a == b) return true;
+  const bool has_fraction = a.find('.') != std::string_view::npos || b.find('.') != std::string_view::npos;
+  return has_fraction && json_key(a) == json_key(b);
+}
+
+std::string json_key(std::string_view json) {
+  std::string key;
+  key.reserve(json.size());
+  for (size_t at = 0; at < json.size();) {
+    if (json[at] == '"') {
+      const size_t end = end_of_string(json, at);
+      key += json.substr(at, end - at);
+      at = end;
+    } else if (json[at] == '.') {
+      const size_t end = std::min(json.find_first_not_of("0123456789", at + 1), json.size());
+      const std::string_view digits = json.substr(at, end - at);
+      const size_t last = digits.find_last_not_of('0');
+      if (last != 0) key += digits.substr(0, last + 1);
+      at = end;
+    } else {
+      key += json[at++];
+    }
+  }
+  return key;
+}
+
+// As deep as `part` is.
+bool json_contains(std::string_view whole, std::string_view part) {
+  if (is_json_scalar(part)) return whole.front() == '[' ? contains_element(whole, part) : same_json(whole, part);
+  if (whole.front() != part.front()) return false;
+  for (JsonItems wanted(part); wanted.next();) {
+    if (part.front() == '[') {
+      if (!contains_element(whole, wanted.value())) return false;
+      continue;
+    }
+    const auto field = json_field(whole, wanted.name());
+    if (!field || is_json_scalar(*field) != is_json_scalar(wanted.value()) || !json_contains(*field, wanted.value()))
+      return false;
+  }
+  return true;
+}
+
+}  // namespace weir::columnar

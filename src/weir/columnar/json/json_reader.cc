@@ -1,0 +1,306 @@
+#include "weir/columnar/json/json_reader.h"
+
+#include <simdjson.h>
+
+#include <algorithm>
+#include <cstring>
+#include <map>
+#include <span>
+
+#include <fmt/core.h>
+
+#include "weir/base/sql_state.h"
+#include "weir/columnar/json/field_name.h"
+#include "weir/columnar/json/json_parts.h"
+#include "weir/columnar/json/json_text.h"
+#include "weir/columnar/json/json_value.h"
+
+namespace weir::columnar {
+
+namespace {
+
+// A program writes its fields in one order. For so many of them the reader remembers which came where.
+constexpr size_t kPlacesMax = 256;
+// Memory for longer records is given back after them.
+constexpr size_t kKeptBytesMax = size_t{1} << 20;
+constexpr size_t kShownBytesMax = 60;
+
+// The field that came in this place last: its name as it was written, with the closing quote, and what it is for.
+class Place {
+ public:
+  std::optional<size_t> column;
+  bool is_exact = false;       // the name is the column's in its capitals too
+  bool is_json_nulls = false;  // kJsonNullsField
+
+  void remember(std::string_view name) {
+    name_ = name;
+    head_ = 0;
+    std::memcpy(&head_, name.data(), std::min(name.size(), kWord));
+    head_mask_ = name.size() < kWord ? (uint64_t{1} << (8 * name.size())) - 1 : ~uint64_t{0};
+  }
+  // Reads eight bytes wherever a name begins: there is room behind the record. Most names take two comparisons.
+  bool matches(const char* begin) const {
+    uint64_t head;
+    std::memcpy(&head, begin, kWord);
+    if (((head ^ head_) & head_mask_) != 0 || name_.empty()) return false;
+    if (name_.size() <= kWord) return true;
+    const size_t last = name_.size() - kWord;
+    if (std::memcmp(begin + last, name_.data() + last, kWord) != 0) return false;
+    return last <= kWord || std::memcmp(begin + kWord, name_.data() + kWord, last - kWord) == 0;
+  }
+
+ private:
+  static constexpr size_t kWord = sizeof(uint64_t);
+
+  std::string name_;
+  uint64_t head_ = 0;  // its first eight bytes
+  uint64_t head_mask_ = 0;
+};
+
+// A value as it stands in the record; a long one is cut, but not inside a character.
+std::string shortened(std::string_view value) {
+  if (value.size() <= kShownBytesMax) return std::string(value);
+  size_t size = kShownBytesMax;
+  while (size > 0 && (static_cast<unsigned char>(value[size]) & 0xC0) == 0x80) --size;
+  return std::string(value.substr(0, size)) + "...";
+}
+
+bool is_json_space(char c) { return c == ' ' || c == '\n' || c == '\r' || c == '\t'; }
+
+std::unexpected<Error> no_record(std::string_view reason) {
+  return fail(SqlState::kInvalidTextRepresentation, fmt::format("the record is no JSON: {}", reason));
+}
+
+std::unexpected<Error> expected(std::string_view what, uint32_t at) {
+  return no_record(fmt::format("{} is expected at byte {}", what, at));
+}
+
+// Finds where the brackets, colons, commas, strings and other values of a record begin.
+class StructureFinder {
+ public:
+  // The places in `text`, which has simdjson's padding behind it, and its size after the last of them; they stay until the next
+  // record.
+  Result<std::span<const uint32_t>> find(std::string_view text) {
+    if (finder_ == nullptr || finder_->capacity() < text.size()) {
+      const size_t capacity = std::max(text.size(), kFirstCapacityBytes);
+      if (simdjson::get_active_implementation()->create_dom_parser_implementation(capacity, 1, finder_) != simdjson::SUCCESS)
+        return no_record("it is too long");
+    }
+    const auto* const bytes = reinterpret_cast<const uint8_t*>(text.data());
+    if (const auto error = finder_->stage1(bytes, text.size(), simdjson::stage1_mode::regular))
+      return no_record(simdjson::error_message(error));
+    uint32_t* const places = finder_->structural_indexes.get();  // has room for more places than the text has bytes
+    places[finder_->n_structural_indexes] = static_cast<uint32_t>(text.size());
+    return std::span<const uint32_t>(places, finder_->n_structural_indexes + 1);
+  }
+  void forget() { finder_.reset(); }
+
+ private:
+  static constexpr size_t kFirstCapacityBytes = 4096;
+
+  std::unique_ptr<simdjson::internal::dom_parser_implementation> finder_;
+};
+
+// The place behind the value that begins at `at`; null: there is none. Of brackets only the number is checked.
+const uint32_t* behind_value(const char* record, const uint32_t* at) {
+  switch (record[*at]) {
+    case '\0':
+    case ',':
+    case ':':
+    case ']':
+    case '}': return nullptr;
+    case '[':
+    case '{': break;
+    default: return at + 1;
+  }
+  for (size_t depth = 0;; ++at) {
+    const char c = record[*at];
+    if (c == '\0') return nullptr;
+    if (c == '{' || c == '[') ++depth;
+    if ((c == '}' || c == ']') && --depth == 0) return at + 1;
+  }
+}
+
+}  // namespace
+
+struct JsonReader::State {
+  SchemaPtr schema;
+  size_t columns;
+  EpochUnit unit;
+  std::vector<size_t> wanted;    // ascending
+  std::vector<size_t> unwanted;  // they are NULL
+  std::map<std::string, size_t, std::less<>> by_name;
+  std::map<std::string, size_t, std::less<>> by_small_name;
+  std::vector<Place> places = std::vector<Place>(kPlacesMax + 1);  // the last one is for all fields beyond
+  StructureFinder finder;
+  std::string record;                              // with room behind it, as simdjson needs it
+  std::string unescaped;                           // of the last string that had escapes
+  std::vector<const ColumnBuilder*> null_columns;  // of type jsonb, in the record at hand
+  std::vector<FieldError>* unreadable = nullptr;   // of the current call
+
+  Result<void> read_fields(std::string_view text, BatchBuilder& into);
+  Result<void> read_field(const Place& place, std::string_view value, BatchBuilder& into, size_t& missing);
+  bool add_value(std::string_view value, ColumnBuilder& column);
+  void set_json_nulls(std::string_view names, BatchBuilder& into) const;
+  const Place& place_of(size_t index, const char* name);
+  std::unexpected<Error> refuse(std::string_view value, size_t column) const;
+};
+
+// `name` is followed by a quote that ends it.
+const Place& JsonReader::State::place_of(size_t index, const char* name) {
+  Place& place = places[std::min(index, kPlacesMax)];
+  if (place.matches(name)) return place;
+  const char* quote = name;
+  for (; *quote != '"'; ++quote) quote += *quote == '\\' ? 1 : 0;
+  place.remember(std::string_view(name, quote + 1));
+  place.column.reset();
+  place.is_exact = false;
+  place.is_json_nulls = std::string_view(name, quote) == kJsonNullsField;
+  std::string plain;
+  if (!append_unescaped(plain, std::string_view(name, quote))) return place;
+  const auto exact = by_name.find(plain);
+  place.is_exact = exact != by_name.end();
+  if (place.is_exact) {
+    place.column = exact->second;
+  } else if (const auto close = by_small_name.find(in_small_letters(plain)); close != by_small_name.end()) {
+    place.column = close->second;
+  }
+  // Fields are matched against all columns: which column a field belongs to must not depend on which ones are wanted.
+  if (place.column && !std::ranges::binary_search(wanted, *place.column)) place.column.reset();
+  return place;
+}
+
+std::unexpected<Error> JsonReader::State::refuse(std::string_view value, size_t column) const {
+  const Field& field = schema->fields[column];
+  const bool wants_unit = (field.type.kind == TypeKind::kTimestamp || field.type.kind == TypeKind::kTimestamptz) &&
+                          unit == EpochUnit::kNone && value.find_first_not_of("-0123456789.") == std::string_view::npos;
+  return fail(SqlState::kInvalidTextRepresentation,
+              fmt::format("field {}: {} is no {}{}", field.name, shortened(value), name_of(field.type),
+                          wants_unit ? " (a number is one where the source declares its unit)" : ""));
+}
+
+bool JsonReader::State::add_value(std::string_view value, ColumnBuilder& column) {
+  if (value == "null") {
+    column.add_null();
+    if (column.type().kind == TypeKind::kJsonb) null_columns.push_back(&column);
+    return true;
+  }
+  const bool is_nested = value.front() == '{' || value.front() == '[';
+  if (is_nested && column.type().kind == TypeKind::kArray) return detail::add_json_array(column, value, unit);
+  if (is_nested || column.type().kind == TypeKind::kJsonb) return detail::add_json_text(column, value);
+  if (value.front() != '"') return detail::add_json_token(column, value, unit);
+  std::string_view characters = value.substr(1, value.size() - 2);
+  if (characters.find('\\') != std::string_view::npos) {
+    unescaped.clear();
+    if (!append_unescaped(unescaped, characters)) return false;
+    characters = unescaped;
+  }
+  return detail::add_json_string(column, characters);
+}
+
+Result<void> JsonReader::State::read_field(const Place& place, std::string_view value, BatchBuilder& into, size_t& missing) {
+  ColumnBuilder& column = into.column(*place.column);
+  if (column.rows() == into.rows()) {
+    --missing;
+  } else {
+    if (!place.is_exact) return {};
+    column.cut(into.rows());
+  }
+  if (add_value(value, column)) return {};
+  if (unreadable == nullptr) return refuse(value, *place.column);
+  unreadable->push_back({*place.column, refuse(value, *place.column).error().message()});
+  column.cut(into.rows());
+  column.add_null();
+  return {};
+}
+
+Result<void> JsonReader::State::read_fields(std::string_view text, BatchBuilder& into) {
+  if (record.size() < text.size() + simdjson::SIMDJSON_PADDING) record.resize(text.size() + simdjson::SIMDJSON_PADDING);
+  char* const bytes = record.data();
+  std::memcpy(bytes, text.data(), text.size());
+  bytes[text.size()] = '\0';  // fits nowhere, so no step leads past the end
+  WEIR_TRY(const std::span<const uint32_t> found, finder.find(std::string_view(bytes, text.size())));
+  const uint32_t* at = found.data();
+  if (bytes[*at++] != '{') return fail(SqlState::kInvalidTextRepresentation, "the record is no JSON object");
+  size_t missing = wanted.size();
+  std::string_view json_nulls;
+  null_columns.clear();
+  for (size_t index = 0; bytes[*at] != '}'; ++index) {
+    if (index != 0 && bytes[*at++] != ',') return expected("a comma or the end of the object", at[-1]);
+    const char* const name = bytes + *at;
+    if (*name != '"') return expected("the name of a field", *at);
+    if (bytes[*++at] != ':') return expected("a colon", *at);
+    const uint32_t begin = *++at;
+    const uint32_t* const behind = behind_value(bytes, at);
+    if (behind == nullptr) return expected("a value", begin);
+    at = behind;
+    const Place& place = place_of(index, name + 1);
+    if (!place.column) {
+      if (place.is_json_nulls) json_nulls = std::string_view(bytes + begin, *at - begin);
+      continue;
+    }
+    uint32_t end = *at;
+    while (is_json_space(bytes[end - 1])) --end;
+    WEIR_CHECK(read_field(place, std::string_view(bytes + begin, end - begin), into, missing));
+  }
+  if (at + 2 != found.data() + found.size()) return no_record("something follows the object");
+  if (missing != 0) {
+    for (const size_t column : wanted) {
+      if (into.column(column).rows() == into.rows()) into.column(column).add_null();
+    }
+  }
+  for (const size_t column : unwanted) into.column(column).add_null();
+  if (!json_nulls.empty()) set_json_nulls(json_nulls, into);
+  return {};
+}
+
+void JsonReader::State::set_json_nulls(std::string_view names, BatchBuilder& into) const {
+  const auto list = names.front() == '[' ? jsonb_text(names) : std::nullopt;
+  if (!list) return;
+  for (JsonItems items(*list); items.next();) {
+    std::string name;
+    append_json_characters(name, items.value());
+    const auto found = by_name.find(name);
+    if (found == by_name.end() || into.column(found->second).type().kind != TypeKind::kJsonb) continue;
+    ColumnBuilder& column = into.column(found->second);
+    // Another program may have changed the value and kept the list.
+    if (std::ranges::find(null_columns, &column) == null_columns.end()) continue;
+    column.cut(into.rows());
+    column.add_text("null");
+  }
+}
+
+JsonReader::JsonReader(SchemaPtr schema, size_t columns, EpochUnit unit, std::optional<std::vector<size_t>> wanted)
+    : state_(std::make_unique<State>()) {
+  WEIR_ASSERT(columns <= schema->fields.size(), columns, schema->fields.size());
+  state_->columns = columns;
+  state_->unit = unit;
+  for (size_t i = 0; i < columns; ++i) {
+    const bool is_wanted = !wanted || std::ranges::find(*wanted, i) != wanted->end();
+    (is_wanted ? state_->wanted : state_->unwanted).push_back(i);
+    const std::string& name = schema->fields[i].name;
+    state_->by_name.emplace(name, i);
+    state_->by_small_name.emplace(in_small_letters(name), i);
+  }
+  state_->schema = std::move(schema);
+}
+
+JsonReader::~JsonReader() = default;
+
+Result<void> JsonReader::read(std::string_view record, BatchBuilder& into, std::vector<FieldError>* unreadable) {
+  constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
+  if (record.starts_with(kByteOrderMark)) record.remove_prefix(kByteOrderMark.size());
+  const uint32_t row = into.rows();
+  state_->unreadable = unreadable;
+  auto read = state_->read_fields(record, into);
+  if (!read) {
+    for (size_t i = 0; i < state_->columns; ++i) into.column(i).cut(row);
+  }
+  if (record.size() > kKeptBytesMax) {
+    state_->finder.forget();
+    state_->record = std::string();
+  }
+  return read;
+}
+
+}  // namespace weir::columnar

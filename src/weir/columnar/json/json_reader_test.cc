@@ -1,0 +1,238 @@
+#include "weir/columnar/json/json_reader.h"
+
+#include <gtest/gtest.h>
+
+namespace weir::columnar {
+namespace {
+
+SchemaPtr schema_of(std::vector<Field> fields) { return std::make_shared<const Schema>(Schema{std::move(fields)}); }
+
+SchemaPtr shop_events() {
+  return schema_of({{"event", {TypeKind::kText}},
+                    {"user_id", {TypeKind::kBigint}},
+                    {"product_id", {TypeKind::kBigint}},
+                    {"product", {TypeKind::kText}},
+                    {"price", {TypeKind::kNumeric, 10, 2}},
+                    {"quantity", {TypeKind::kInteger}},
+                    {"at", {TypeKind::kTimestamptz}}});
+}
+
+std::string row_text(const Batch& batch, uint32_t row) {
+  std::string text;
+  for (const ColumnPtr& column : batch.columns) text += (column->is_null(row) ? "NULL" : text_of(column->value(row))) + "|";
+  return text;
+}
+
+// What one record becomes; of a refused one the reason. The columns must be as long as before then.
+std::string read_one(JsonReader& reader, SchemaPtr schema, std::string_view record) {
+  BatchBuilder builder(std::move(schema));
+  if (const auto read = reader.read(record, builder); !read) {
+    EXPECT_EQ(read.error().code(), ErrorCode::kInvalidArgument);
+    EXPECT_EQ(builder.finish().rows, 0u);
+    return read.error().message();
+  }
+  builder.end_row();
+  return row_text(builder.finish(), 0);
+}
+std::string read_one(Type type, std::string_view value, EpochUnit unit = EpochUnit::kNone) {
+  const SchemaPtr schema = schema_of({{"x", type}});
+  JsonReader reader(schema, 1, unit);
+  return read_one(reader, schema, "{\"x\":" + std::string(value) + "}");
+}
+
+// Property: a record's fields come into their columns, in whatever order they stand, and what is missing is NULL. Fails when the
+// reader trusts the order of the record before.
+TEST(JsonReader, reads_shop_events) {
+  const SchemaPtr schema = shop_events();
+  JsonReader reader(schema, schema->fields.size());
+  const std::string expected = "view|412|31|Heron rain jacket|129.90|1|2026-12-18 06:08:59.123+00|";
+  EXPECT_EQ(read_one(reader, schema,
+                     R"({"event":"view","user_id":412,"product_id":31,"product":"Heron rain jacket","price":129.90,)"
+                     R"("quantity":1,"at":"2026-12-18T06:08:59.123Z"})"),
+            expected);
+  EXPECT_EQ(
+      read_one(reader, schema,
+               "\xEF\xBB\xBF \r\n{ \"at\" : \"2026-12-18T06:08:59.123Z\" , \"user_id\" : 412 , \"seen\" : [1, {\"at\": 2}],\n"
+               " \"quantity\":1 , \"product_id\":31, \"price\":129.9 , \"product\" : \"Heron rain jacket\" , \"event\":\"view\" "
+               "} \r\n"),
+      expected);
+  EXPECT_EQ(read_one(reader, schema, R"({"event":"click","price":null})"), "click|NULL|NULL|NULL|NULL|NULL|NULL|");
+  EXPECT_EQ(read_one(reader, schema, "{}"), "NULL|NULL|NULL|NULL|NULL|NULL|NULL|");
+}
+
+// Property: of a field that comes twice the last counts; names match whatever their capitals, but the exact one wins wherever it
+// stands; an escaped name is the name. Fails when a column gets two values for one row.
+TEST(JsonReader, names_of_fields) {
+  const SchemaPtr schema = schema_of({{"userid", {TypeKind::kBigint}}, {"name", {TypeKind::kText}}});
+  JsonReader reader(schema, 2);
+  EXPECT_EQ(read_one(reader, schema, R"({"userid":1,"name":"a","userid":2,"name":"b"})"), "2|b|");
+  EXPECT_EQ(read_one(reader, schema, R"({"userId":1})"), "1|NULL|");
+  EXPECT_EQ(read_one(reader, schema, R"({"userid":1,"userId":2})"), "1|NULL|");
+  EXPECT_EQ(read_one(reader, schema, R"({"userId":2,"userid":1})"), "1|NULL|");
+  EXPECT_EQ(read_one(reader, schema, R"({"n\u0061me":"x","na\"me":"y","userid\\":3,"useri":4,"userid2":5})"), "NULL|x|");
+}
+
+// Property: every type takes what fits and refuses the rest. Fails when 2.0 is an integer, when a number is cut to 16 bits, or
+// when the unit of a time is guessed.
+TEST(JsonReader, types) {
+  const std::pair<Type, std::vector<std::pair<const char*, const char*>>> rows[] = {
+      {{TypeKind::kBoolean}, {{"true", "t"}, {"false", "f"}, {"1", ""}, {"\"true\"", ""}, {"truer", ""}}},
+      {{TypeKind::kSmallint}, {{"-32768", "-32768"}, {"32768", ""}, {"40000", ""}}},
+      {{TypeKind::kInteger},
+       {{"0", "0"},
+        {"-0", "0"},
+        {"2147483647", "2147483647"},
+        {"2147483648", ""},
+        {"2.0", ""},
+        {"1e3", ""},
+        {"01", ""},
+        {"-", ""},
+        {"\"12\"", ""},
+        {"[]", ""}}},
+      {{TypeKind::kBigint},
+       {{"-9223372036854775808", "-9223372036854775808"}, {"9223372036854775808", ""}, {"+1", ""}, {"1_0", ""}}},
+      {{TypeKind::kNumeric},
+       {{"129.90", "129.90"},
+        {"-1e2", "-100"},
+        {"12345678901234567890.123456789", "12345678901234567890.123456789"},
+        {"\"12\"", ""},
+        {".5", ""},
+        {"5.", ""},
+        {"007", ""}}},
+      {{TypeKind::kNumeric, 5, 2}, {{"129.9", "129.90"}, {"0.30000000000000004", "0.30"}, {"999.995", ""}, {"1000", ""}}},
+      {{TypeKind::kFloat8}, {{"0.1", "0.1"}, {"1E400", ""}, {"\"NaN\"", "NaN"}, {"\"-Infinity\"", "-Infinity"}, {"\"1\"", ""}}},
+      {{TypeKind::kText},
+       {{"\"\"", ""},
+        {"\"a\\n\\u00e9\\ud83d\\ude00\\\\\"", "a\n\u00e9\U0001F600\\"},
+        {"12.0", "12.0"},
+        {"{\"a\": 1}", "{\"a\": 1}"},
+        {"true", "true"}}},
+      {{TypeKind::kDate}, {{"\"2026-03-29\"", "2026-03-29"}, {"\"2026-02-29\"", ""}, {"20541", ""}}},
+      {{TypeKind::kTimestamptz},
+       {{"\"2026-03-29T01:30:00+02:00\"", "2026-03-28 23:30:00+00"}, {"1765985339", ""}, {"\"soon\"", ""}}},
+      {{TypeKind::kInterval}, {{"\"P1DT2H\"", "1 day 02:00:00"}, {"20", ""}}},
+      {{TypeKind::kJsonb},
+       {{"{\"bb\": 1e2, \"a\": [1.50, null], \"bb\": \"\\u0041\"}", "{\"a\": [1.50, null], \"bb\": \"A\"}"},
+        {"\"x\"", "\"x\""},
+        {"7", "7"},
+        {"nul", ""},
+        {"[1,]", ""}}},
+  };
+  for (const auto& [type, values] : rows) {
+    for (const auto& [value, expected] : values) {
+      const std::string got = read_one(type, value);
+      if (*expected != '\0' || std::string_view(value) == "\"\"")
+        EXPECT_EQ(got, std::string(expected) + "|") << name_of(type);
+      else
+        EXPECT_NE(got.find("x: "), std::string::npos) << name_of(type) << " takes " << value << ": " << got;
+    }
+  }
+}
+
+// Property: a declared unit makes numbers times, with their fractions; strings stay allowed.
+TEST(JsonReader, epoch_units) {
+  const Type type{TypeKind::kTimestamptz};
+  EXPECT_EQ(read_one(type, "1765985339", EpochUnit::kSeconds), "2025-12-17 15:28:59+00|");
+  EXPECT_EQ(read_one(type, "1765985339.5", EpochUnit::kSeconds), "2025-12-17 15:28:59.5+00|");
+  EXPECT_EQ(read_one(type, "-1", EpochUnit::kMilliseconds), "1969-12-31 23:59:59.999+00|");
+  EXPECT_EQ(read_one(type, "1765985339000001", EpochUnit::kMicroseconds), "2025-12-17 15:28:59.000001+00|");
+  EXPECT_EQ(read_one(type, "\"2026-03-29\"", EpochUnit::kSeconds), "2026-03-29 00:00:00+00|");
+  EXPECT_EQ(read_one(type, "1765985339000000", EpochUnit::kSeconds), "field x: 1765985339000000 is no timestamp with time zone");
+}
+
+// Property: who made the record can mend it from the sentence, and a refused record leaves nothing in the columns, wherever the
+// mistake stands.
+TEST(JsonReader, refuses_with_a_sentence) {
+  const SchemaPtr schema = shop_events();
+  JsonReader reader(schema, schema->fields.size());
+  EXPECT_EQ(read_one(reader, schema, R"({"event":"view","quantity":"two"})"), "field quantity: \"two\" is no integer");
+  EXPECT_EQ(read_one(reader, schema, R"({"at":1765985339})"),
+            "field at: 1765985339 is no timestamp with time zone (a number is one where the source declares its unit)");
+  const std::string long_value = read_one(reader, schema, "{\"price\":\"" + std::string(1000, 'x') + "\"}");
+  EXPECT_LT(long_value.size(), 120u) << long_value;
+  for (const char* record : {"",
+                             " ",
+                             "null",
+                             "[]",
+                             "12",
+                             "\"a\"",
+                             "{",
+                             "{\"event\":\"view\"",
+                             "{\"event\":\"view\"}}",
+                             "{\"event\":\"view\"} {}",
+                             "{\"event\":\"view\",}",
+                             "{\"event\" \"view\"}",
+                             "{\"event\":\"view\" \"user_id\":1}",
+                             "{\"event\":\"\xFF\"}",
+                             "{\"event\":\"\\ud83d\"}",
+                             "{\"event\":\"a\nb\"}",
+                             "{\"event\":\"\\x\"}",
+                             "{event:1}",
+                             "{\"event\":}",
+                             "{\"event\":\"view\"",
+                             "{\"event\":\"vie",
+                             "{\"user_id\":12\"a\"}",
+                             "{\"user_id\":1 2}"}) {
+    EXPECT_NE(read_one(reader, schema, record).find(' '), std::string::npos) << record;
+    EXPECT_EQ(read_one(reader, schema, record).find('|'), std::string::npos) << record;
+  }
+  EXPECT_EQ(read_one(reader, schema, R"({"event":"view"})").substr(0, 10), "view|NULL|");
+}
+
+// Property: columns that are not wanted are NULL whatever stands in their fields, the others as ever; columns past the reader's
+// own are left to the caller.
+TEST(JsonReader, reads_only_what_is_wanted) {
+  const SchemaPtr schema = schema_of(
+      {{"a", {TypeKind::kBigint}}, {"b", {TypeKind::kBigint}}, {"c", {TypeKind::kBigint}}, {"_offset", {TypeKind::kBigint}}});
+  JsonReader reader(schema, 3, EpochUnit::kNone, std::vector<size_t>{2, 0, 2, 3});
+  BatchBuilder builder(schema);
+  ASSERT_TRUE(reader.read(R"({"a":1,"b":"no number","c":3,"_offset":4})", builder).has_value());
+  builder.column(3).add(int64_t{77});
+  builder.end_row();
+  EXPECT_EQ(row_text(builder.finish(), 0), "1|NULL|3|77|");
+}
+
+// Property: a JSON array is read element by element, by the rules of the element type; any other value is no array. Fails when
+// the array's JSON text is taken for its stored form.
+TEST(JsonReader, reads_arrays) {
+  EXPECT_EQ(read_one(array_of(TypeKind::kText), R"(["red", "new, \"boxed\"", null, 5, {"a":1}])"),
+            R"({red,"new, \"boxed\"",NULL,5,"{\"a\": 1}"}|)");
+  EXPECT_EQ(read_one(array_of(TypeKind::kInteger), "[ 1, null,-3 ]"), "{1,NULL,-3}|");
+  EXPECT_EQ(read_one(array_of(TypeKind::kInteger), "[]"), "{}|");
+  EXPECT_EQ(read_one(array_of(TypeKind::kJsonb), R"(["a", [1]])"), R"({"\"a\"",[1]}|)");
+  EXPECT_EQ(read_one(array_of(TypeKind::kTimestamptz), "[0]", EpochUnit::kSeconds), R"({"1970-01-01 00:00:00+00"}|)");
+  for (const std::string_view wrong : {"[1, \"2\"]", "[[1]]", "[3000000000]", "[1,]", "{\"a\":1}", "\"{1}\"", "1"}) {
+    EXPECT_TRUE(read_one(array_of(TypeKind::kInteger), wrong).starts_with("field x: ")) << wrong;
+  }
+}
+
+// Property: null is NULL, unless the record lists the jsonb column as a JSON null. The list changes no other value.
+TEST(JsonReader, tells_json_null_from_null) {
+  const SchemaPtr schema = schema_of({{"a", {TypeKind::kJsonb}}, {"b", {TypeKind::kJsonb}}, {"t", {TypeKind::kText}}});
+  JsonReader reader(schema, schema->fields.size());
+  EXPECT_EQ(read_one(reader, schema, R"({"a":null,"b":null,"t":null,"_json_nulls":["b","t","z",1]})"), "NULL|null|NULL|");
+  EXPECT_EQ(read_one(reader, schema, R"({"_json_nulls":["a","b"] ,"a":5})"), "5|NULL|NULL|");
+  EXPECT_EQ(read_one(reader, schema, R"({"a":null,"_json_nulls":"a"})"), "NULL|NULL|NULL|");
+}
+
+// Property: on request, a field that does not fit is reported and NULL while the others are read, and a field belongs to the same
+// column whichever columns are wanted. Fails when one bad field costs the record, or "userId" counts for userid only sometimes.
+TEST(JsonReader, columns_do_not_depend_on_each_other) {
+  const SchemaPtr schema =
+      schema_of({{"a", {TypeKind::kBigint}}, {"userid", {TypeKind::kBigint}}, {"userId", {TypeKind::kBigint}}});
+  JsonReader reader(schema, 3, EpochUnit::kNone, std::vector<size_t>{0, 1});
+  BatchBuilder builder(schema);
+  std::vector<FieldError> unreadable;
+  for (const std::string_view record : {R"({"a":1,"userId":7})", R"({"a":"many","userid":2})"}) {
+    ASSERT_TRUE(reader.read(record, builder, &unreadable).has_value());
+    builder.end_row();
+  }
+  const Batch batch = builder.finish();
+  EXPECT_EQ(row_text(batch, 0), "1|NULL|NULL|");
+  EXPECT_EQ(row_text(batch, 1), "NULL|2|NULL|");
+  ASSERT_EQ(unreadable.size(), 1U);
+  EXPECT_EQ(unreadable[0].column, 0U);
+}
+
+}  // namespace
+}  // namespace weir::columnar

@@ -1,0 +1,72 @@
+#include "weir/columnar/json/json_shape.h"
+
+#include <algorithm>
+#include <charconv>
+#include <set>
+
+#include "weir/base/assert.h"
+#include "weir/codec/json.h"
+#include "weir/columnar/json/field_name.h"
+#include "weir/columnar/numeric.h"
+
+namespace weir::columnar {
+namespace {
+
+TypeKind type_of_number(std::string_view number) {
+  if (number.find_first_of("eE") != std::string_view::npos) return TypeKind::kFloat8;
+  int64_t whole = 0;
+  const auto [end, error] = std::from_chars(number.data(), number.data() + number.size(), whole);
+  if (error == std::errc() && end == number.data() + number.size()) return TypeKind::kBigint;
+  const auto digits = std::ranges::count_if(number, [](char c) { return c >= '0' && c <= '9'; });
+  return digits <= kNumericDigitsMax ? TypeKind::kNumeric : TypeKind::kFloat8;
+}
+
+TypeKind type_of(const codec::JsonValue& value) {
+  using Kind = codec::JsonValue::Kind;
+  switch (value.kind) {
+    case Kind::kNull: return TypeKind::kUnknown;
+    case Kind::kBool: return TypeKind::kBoolean;
+    case Kind::kNumber: return type_of_number(value.text);
+    case Kind::kText: return TypeKind::kText;
+    case Kind::kArray:
+    case Kind::kObject: return TypeKind::kJsonb;
+  }
+  WEIR_UNREACHABLE(static_cast<int>(value.kind));
+}
+
+TypeKind wider(TypeKind a, TypeKind b) {
+  if (a == b || b == TypeKind::kUnknown) return a;
+  if (a == TypeKind::kUnknown) return b;
+  return is_number(a) && is_number(b) ? std::max(a, b) : TypeKind::kText;
+}
+static_assert(TypeKind::kBigint < TypeKind::kNumeric && TypeKind::kNumeric < TypeKind::kFloat8);
+
+}  // namespace
+
+bool JsonShape::add(std::string_view record) {
+  const Result<codec::JsonValue> read = codec::parse_json(record);
+  if (!read || read->kind != codec::JsonValue::Kind::kObject) return false;
+  for (const codec::JsonField& field : read->fields) {
+    const TypeKind type = type_of(field.value);
+    const auto known = std::ranges::find(seen_, field.name, &Seen::name);
+    if (known != seen_.end())
+      known->type = wider(known->type, type);
+    else if (seen_.size() < kFieldsMax)
+      seen_.push_back({field.name, type});
+  }
+  return true;
+}
+
+std::vector<Field> JsonShape::fields() const {
+  std::set<std::string, std::less<>> taken;
+  for (const Seen& field : seen_) taken.insert(field.name);
+  std::vector<Field> fields;
+  for (const Seen& field : seen_) {
+    const std::string small = in_small_letters(field.name);
+    const TypeKind type = field.type == TypeKind::kUnknown ? TypeKind::kText : field.type;
+    fields.push_back({taken.insert(small).second ? small : field.name, {.kind = type}});
+  }
+  return fields;
+}
+
+}  // namespace weir::columnar

@@ -1,0 +1,42 @@
+#include "weir/columnar/json/json_shape.h"
+
+#include <gtest/gtest.h>
+
+namespace weir::columnar {
+namespace {
+
+std::string columns_of(std::initializer_list<std::string_view> records) {
+  JsonShape shape;
+  for (const std::string_view record : records) EXPECT_TRUE(shape.add(record)) << record;
+  std::string text;
+  for (const Field& field : shape.fields()) text += (text.empty() ? "" : ", ") + field.name + " " + name_of(field.type);
+  return text;
+}
+
+// Property: a value that was looked at is never refused by the column that it gave rise to.
+TEST(JsonShape, columns_have_the_narrowest_type_that_takes_all_values) {
+  EXPECT_EQ(columns_of({R"({"id": 7, "price": 2, "ok": true, "name": "a", "tags": [1, 2], "at": {"x": 1}})",
+                        R"({"id": -1, "price": 2.50, "ok": null, "name": "b\n", "extra": null})"}),
+            "id bigint, price numeric, ok boolean, name text, tags jsonb, at jsonb, extra text");
+  EXPECT_EQ(columns_of({R"({"n": 12345678901234567890, "d": 1.5, "mixed": 1})", R"({"n": 1, "d": 1e300, "mixed": "one"})"}),
+            "n numeric, d double precision, mixed text");
+}
+
+// Property: each field has a column, though its name may differ in capitals only.
+TEST(JsonShape, names_are_as_sql_reads_them_unless_two_would_be_one) {
+  EXPECT_EQ(columns_of({R"({"userId": 1, "ID": 2, "id": 3, "userid ": 4})"}),
+            "userid bigint, ID bigint, id bigint, userid  bigint");
+}
+
+// Property: records of other formats give no columns.
+TEST(JsonShape, what_is_no_object_changes_nothing) {
+  JsonShape shape;
+  for (const std::string_view record : {"", "plain text", "[1]", "7", R"({"a": 1)", R"({"a": 1} x)", R"({"a"})", "\xff\xfe"}) {
+    EXPECT_FALSE(shape.add(record)) << record;
+  }
+  EXPECT_TRUE(shape.fields().empty());
+  EXPECT_TRUE(shape.add("{}"));
+}
+
+}  // namespace
+}  // namespace weir::columnar

@@ -1,0 +1,335 @@
+// Dates and times from text. Intervals are in interval_parse.cc.
+#include <algorithm>
+#include <cstring>
+#include <iterator>
+#include <string>
+
+#include "weir/columnar/time/calendar.h"
+#include "weir/columnar/time/time_text.h"
+
+namespace weir::columnar {
+
+namespace {
+
+using detail::CivilDate;
+using detail::days_of;
+using detail::days_of_month;
+using detail::kDayUs;
+using detail::kHourUs;
+using detail::kMinuteUs;
+using detail::kSecondUs;
+
+using detail::kDateDaysMax;
+using detail::kDaysMax;
+using detail::kDaysMin;
+
+struct Moment {
+  int64_t days = 0;
+  int64_t time_us = 0;    // since midnight
+  int64_t offset_us = 0;  // east of Greenwich
+};
+
+// Reads from the front of a text; `failed` stays.
+class TimeScanner {
+ public:
+  explicit TimeScanner(std::string_view text) : at_(text.data()), end_(text.data() + text.size()) {
+    while (at_ != end_ && is_space(*at_)) ++at_;
+    while (at_ != end_ && is_space(end_[-1])) --end_;
+  }
+
+  bool is_done() const { return at_ == end_; }
+  bool failed() const { return failed_; }
+  char next() const { return at_ == end_ ? '\0' : *at_; }
+  bool take(char c) {
+    if (next() != c || is_done()) return false;
+    ++at_;
+    return true;
+  }
+  bool take(std::string_view word) {
+    if (!std::string_view(at_, end_).starts_with(word)) return false;
+    at_ += word.size();
+    return true;
+  }
+  void must(bool holds) { failed_ = failed_ || !holds; }
+  // Of a number that stands where it belongs, but cannot be one of a date or a clock.
+  void must_be_in_range(bool holds) { is_out_of_range_ = is_out_of_range_ || !holds; }
+  bool is_out_of_range() const { return is_out_of_range_; }
+  size_t left() const { return static_cast<size_t>(end_ - at_); }
+  void go_back_to(size_t left) { at_ = end_ - left; }
+  // Letters, made small.
+  std::string word() {
+    std::string word;
+    for (; is_letter(next()); ++at_) word += static_cast<char>(*at_ | 0x20);
+    return word;
+  }
+  bool is_at_letter() const { return is_letter(next()); }
+  void skip_spaces() {
+    while (take(' ')) {
+    }
+  }
+  size_t count_digits() const {
+    return static_cast<size_t>(std::find_if_not(at_, end_, [](char c) { return is_digit(c); }) - at_);
+  }
+  // Of `least` to `most` digits.
+  int64_t number(size_t least, size_t most) {
+    int64_t value = 0;
+    size_t count = 0;
+    for (; count < most && is_digit(next()); ++count) value = value * 10 + (*at_++ - '0');
+    must(count >= least);
+    return value;
+  }
+  // What follows a point, in microseconds; PostgreSQL rounds halves to even.
+  int64_t fraction_us() {
+    int64_t value = 0;
+    int64_t unit = kSecondUs;
+    must(is_digit(next()));
+    for (; unit > 1 && is_digit(next()); unit /= 10) value = value * 10 + (*at_++ - '0');
+    value *= unit;
+    if (!is_digit(next())) return value;
+    const int first = *at_++ - '0';
+    bool is_half = first == 5;
+    for (; is_digit(next()); ++at_) is_half = is_half && *at_ == '0';
+    return value + (is_half ? value % 2 : first >= 5 ? 1 : 0);
+  }
+
+ private:
+  static bool is_space(char c) { return c == ' ' || (c >= '\t' && c <= '\r'); }
+  static bool is_digit(char c) { return c >= '0' && c <= '9'; }
+  static bool is_letter(char c) { return (c | 0x20) >= 'a' && (c | 0x20) <= 'z'; }
+
+  const char* at_;
+  const char* end_;
+  bool failed_ = false;
+  bool is_out_of_range_ = false;
+};
+
+// "jan", "january", "sept": 1 to 12; 0 for none.
+int month_named(std::string_view word) {
+  constexpr std::string_view kNames[] = {"january", "february", "march",     "april",   "may",      "june",
+                                         "july",    "august",   "september", "october", "november", "december"};
+  constexpr size_t kShort = 3;
+  const auto* const name = std::ranges::find_if(kNames, [&](std::string_view one) {
+    return one == word || (word.size() == kShort && one.starts_with(word)) || (word == "sept" && one.starts_with(word));
+  });
+  return name == std::end(kNames) ? 0 : static_cast<int>(name - kNames) + 1;
+}
+bool is_weekday(std::string_view word) {
+  constexpr std::string_view kNames[] = {"monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday"};
+  return word.size() >= 3 && std::ranges::any_of(kNames, [&](std::string_view one) { return one.starts_with(word); });
+}
+
+constexpr size_t kYearDigitsMax = 7;
+
+void take_separator(TimeScanner& from) {
+  from.must(from.take('-') || from.take('/') || from.take('.') || from.take(',') || from.next() == ' ');
+  from.skip_spaces();
+}
+
+// 26 is 2026, 70 is 1970.
+int64_t read_year(TimeScanner& from) {
+  const size_t digits = from.count_digits();
+  const int64_t year = from.number(1, kYearDigitsMax);
+  return digits > 2 ? year : year < 70 ? year + 2000 : year + 1900;
+}
+
+int read_month_word(TimeScanner& from) {
+  const int month = month_named(from.word());
+  from.must(month != 0);
+  return month;
+}
+
+// "Jan 5, 2026", "5 Jan 2026", "1/5/2026": the month first, where both are numbers.
+CivilDate read_spoken_date(TimeScanner& from) {
+  CivilDate date;
+  if (from.is_at_letter()) {
+    date.month = read_month_word(from);
+    take_separator(from);
+    date.day = static_cast<int>(from.number(1, 2));
+  } else {
+    const int first = static_cast<int>(from.number(1, 2));
+    take_separator(from);
+    const bool has_name = from.is_at_letter();
+    const int second = has_name ? read_month_word(from) : static_cast<int>(from.number(1, 2));
+    date.month = has_name ? second : first;
+    date.day = has_name ? first : second;
+  }
+  take_separator(from);
+  date.year = read_year(from);
+  return date;
+}
+
+// "2026-03-29", "20260329", "2026/3/29", "2026-Mar-29"
+CivilDate read_date(TimeScanner& from) {
+  CivilDate date;
+  const size_t digits = from.count_digits();
+  if (digits <= 2) return read_spoken_date(from);
+  const bool is_compact = digits == 8;
+  date.year = from.number(is_compact ? 4 : 3, is_compact ? 4 : kYearDigitsMax);
+  const char separator = from.next();
+  from.must(is_compact || from.take('-') || from.take('/') || from.take('.'));
+  if (!is_compact && from.is_at_letter())
+    date.month = read_month_word(from);
+  else
+    date.month = static_cast<int>(from.number(is_compact ? 2 : 1, 2));
+  from.must(is_compact || from.take(separator));
+  date.day = static_cast<int>(from.number(is_compact ? 2 : 1, 2));
+  return date;
+}
+
+// "01:30", "01:30:00.5", "013000"
+int64_t read_clock(TimeScanner& from) {
+  const bool is_compact = from.count_digits() >= 4;
+  const int64_t hour = from.number(is_compact ? 2 : 1, 2);
+  from.must(is_compact || from.take(':'));
+  const int64_t minute = from.number(2, 2);
+  const bool has_seconds = is_compact ? from.count_digits() != 0 : from.take(':');
+  const int64_t second = has_seconds ? from.number(2, 2) : 0;
+  const int64_t fraction = has_seconds && from.take('.') ? from.fraction_us() : 0;
+  const int64_t time = hour * kHourUs + minute * kMinuteUs + second * kSecondUs + fraction;
+  from.must_be_in_range(minute < 60 && second <= 60 && time <= kDayUs);  // 24:00 and leap seconds are the moment after
+  const size_t before = from.left();
+  from.skip_spaces();
+  const bool is_afternoon = from.take("PM") || from.take("pm");
+  if (!is_afternoon && !from.take("AM") && !from.take("am")) {
+    from.go_back_to(before);
+    return time;
+  }
+  from.must_be_in_range(hour >= 1 && hour <= 12);
+  return time + ((is_afternoon ? 12 : 0) - (hour == 12 ? 12 : 0)) * kHourUs;
+}
+
+// "Z", "+02", "+02:00", "-0930", "UTC"; nothing is UTC.
+int64_t read_offset(TimeScanner& from) {
+  constexpr int64_t kOffsetMaxUs = 16 * kHourUs;
+  if (from.take('Z') || from.take('z') || from.take("UTC") || from.take("GMT")) return 0;
+  const bool is_west = from.next() == '-';
+  if (!from.take('+') && !from.take('-')) return 0;
+  const bool is_compact = from.count_digits() == 4;
+  int64_t offset = from.number(is_compact ? 2 : 1, 2) * kHourUs;
+  for (int64_t unit = kMinuteUs; unit >= kSecondUs && (is_compact ? from.count_digits() != 0 : from.take(':')); unit /= 60) {
+    const int64_t part = from.number(2, 2);
+    from.must(part < 60);
+    offset += part * unit;
+  }
+  from.must(offset < kOffsetMaxUs);
+  return is_west ? -offset : offset;
+}
+
+// `is_out_of_range` becomes true for what looks like a time, but is none: 30 February.
+std::optional<Moment> parse_moment(std::string_view text, bool* is_out_of_range = nullptr) {
+  TimeScanner from(text);
+  if (from.is_at_letter()) {
+    const size_t before = from.left();
+    if (!is_weekday(from.word())) from.go_back_to(before);
+    if (from.take(',') || from.next() == ' ') from.skip_spaces();
+  }
+  CivilDate date = read_date(from);
+  Moment moment;
+  const bool has_time = from.take('T') || from.take('t') || from.next() == ' ';
+  from.skip_spaces();
+  if (has_time && from.next() != 'B') {
+    moment.time_us = read_clock(from);
+    from.skip_spaces();
+    moment.offset_us = read_offset(from);
+    from.skip_spaces();
+  }
+  const bool is_before_christ = from.take("BC");
+  from.must_be_in_range(date.year > 0);
+  if (is_before_christ) date.year = 1 - date.year;
+  if (from.failed() || !from.is_done()) return std::nullopt;
+  from.must_be_in_range(date.month >= 1 && date.month <= 12 && date.day >= 1);
+  if (!from.is_out_of_range()) from.must_be_in_range(date.day <= days_of_month(date.year, date.month));
+  if (is_out_of_range != nullptr) *is_out_of_range = from.is_out_of_range();
+  if (from.is_out_of_range()) return std::nullopt;
+  moment.days = days_of(date);
+  return moment;
+}
+
+// How eight characters look: "0000-00-" has digits where a 0 stands.
+struct Shape {
+  uint64_t characters = 0;
+  uint64_t room = 0;  // what each byte lacks to its highest bit once it is above what it may be
+
+  consteval explicit Shape(const char (&text)[9]) {
+    for (int i = 0; i < 8; ++i) {
+      characters |= uint64_t{static_cast<unsigned char>(text[i])} << (8 * i);
+      room |= uint64_t{text[i] == '0' ? 0x76u : 0x7Fu} << (8 * i);
+    }
+  }
+};
+
+// The numbers of two digits in eight characters, all at once.
+class Pairs {
+ public:
+  Pairs(const char* at, Shape shape) {
+    constexpr uint64_t kHighest = 0x8080808080808080;
+    uint64_t digits;
+    std::memcpy(&digits, at, sizeof digits);
+    digits ^= shape.characters;  // a digit is its value, a separator 0
+    fits_ = ((digits | (digits + shape.room)) & kHighest) == 0;
+    pairs_ = digits * 10 + (digits >> 8);
+  }
+  bool fits() const { return fits_; }
+  // The one that begins with character `at`.
+  int operator[](int at) const { return static_cast<int>(pairs_ >> (8 * at) & 0xFF); }
+
+ private:
+  uint64_t pairs_;
+  bool fits_;
+};
+
+// What nearly every event has: "2026-12-18T06:08:59.123Z". Anything else, wrong ones too, is for parse_moment.
+std::optional<TimestampUs> parse_usual(std::string_view text) {
+  constexpr std::string_view kShape = "0000-00-00T00:00:00";
+  if (text.size() <= kShape.size() || text.back() != 'Z') return std::nullopt;
+  const char* const at = text.data();
+  const Pairs month(at, Shape("0000-00-")), day(at + 7, Shape("-00T00:0")), clock(at + 11, Shape("00:00:00"));
+  if (!month.fits() || !day.fits() || !clock.fits()) return std::nullopt;
+  const CivilDate date{.year = month[0] * 100 + month[2], .month = month[5], .day = day[1]};
+  const int hour = clock[0], minute = clock[3], second = clock[6];
+  if (date.year == 0 || date.month < 1 || date.month > 12 || date.day < 1) return std::nullopt;
+  if (hour > 23 || minute > 59 || second > 59 || date.day > days_of_month(date.year, date.month)) return std::nullopt;
+  int64_t fraction = 0;
+  const size_t digits = text.size() - kShape.size() - 1;
+  if (digits != 0) {
+    constexpr int64_t kUnits[] = {0, 0, 100'000, 10'000, 1'000, 100, 10, 1};  // by the number of digits and the point
+    if (at[kShape.size()] != '.' || digits < 2 || digits > 7) return std::nullopt;
+    for (size_t i = kShape.size() + 1; i + 1 < text.size(); ++i) {
+      const unsigned digit = static_cast<unsigned char>(at[i]) - unsigned{'0'};
+      if (digit > 9) return std::nullopt;
+      fraction = fraction * 10 + digit;
+    }
+    fraction *= kUnits[digits];
+  }
+  return days_of(date) * kDayUs + hour * kHourUs + minute * kMinuteUs + second * kSecondUs + fraction;
+}
+
+}  // namespace
+
+bool is_time_out_of_range(std::string_view text) {
+  bool is_out_of_range = false;
+  parse_moment(text, &is_out_of_range);
+  return is_out_of_range;
+}
+
+std::optional<int32_t> parse_date(std::string_view text) {
+  const auto moment = parse_moment(text);
+  if (!moment || moment->days < kDaysMin || moment->days > kDateDaysMax) return std::nullopt;
+  return static_cast<int32_t>(moment->days);
+}
+
+std::optional<int64_t> parse_timestamp(std::string_view text) {
+  if (const auto usual = parse_usual(text)) return usual;
+  const auto moment = parse_moment(text);
+  if (!moment || moment->days < kDaysMin || moment->days > kDaysMax) return std::nullopt;
+  return moment->days * kDayUs + moment->time_us;
+}
+
+std::optional<TimestampUs> parse_timestamptz(std::string_view text) {
+  if (const auto usual = parse_usual(text)) return usual;
+  const auto moment = parse_moment(text);
+  if (!moment || moment->days < kDaysMin || moment->days > kDaysMax) return std::nullopt;
+  return moment->days * kDayUs + moment->time_us - moment->offset_us;
+}
+
+}  // namespace weir::columnar

@@ -1,0 +1,81 @@
+// Times out of columns as text. The way back is time_parse.cc.
+#include "weir/columnar/time/time_text.h"
+
+#include <cstdlib>
+#include <utility>
+
+#include <fmt/core.h>
+
+#include "weir/columnar/time/calendar.h"
+
+namespace weir::columnar {
+
+namespace {
+
+using detail::CivilDate;
+using detail::kDayUs;
+using detail::kHourUs;
+using detail::kMinuteUs;
+using detail::kSecondUs;
+
+// "2026-03-29", and whether it was before Christ.
+std::pair<std::string, bool> civil_text(int64_t days) {
+  const CivilDate date = detail::civil_of(days);
+  const bool is_before_christ = date.year <= 0;
+  return {fmt::format("{:04}-{:02}-{:02}", is_before_christ ? 1 - date.year : date.year, date.month, date.day), is_before_christ};
+}
+
+// ".5", or nothing.
+std::string fraction_text(int64_t microseconds) {
+  if (microseconds == 0) return {};
+  std::string text = fmt::format(".{:06}", microseconds);
+  text.resize(text.find_last_not_of('0') + 1);
+  return text;
+}
+
+std::string clock_text(int64_t microseconds) {
+  return fmt::format("{:02}:{:02}:{:02}{}", microseconds / kHourUs, microseconds % kHourUs / kMinuteUs,
+                     microseconds % kMinuteUs / kSecondUs, fraction_text(microseconds % kSecondUs));
+}
+
+std::string moment_text(int64_t microseconds, char between, std::string_view zone) {
+  const int64_t days = detail::floor_days(microseconds);
+  const auto [date, is_before_christ] = civil_text(days);
+  return fmt::format("{}{}{}{}{}", date, between, clock_text(microseconds - days * kDayUs), zone, is_before_christ ? " BC" : "");
+}
+
+}  // namespace
+
+std::string date_text(int32_t days) {
+  const auto [date, is_before_christ] = civil_text(days);
+  return is_before_christ ? date + " BC" : date;
+}
+
+std::string timestamp_text(int64_t microseconds) { return moment_text(microseconds, ' ', ""); }
+std::string timestamptz_text(TimestampUs microseconds) { return moment_text(microseconds, ' ', "+00"); }
+std::string iso_text(TimestampUs microseconds) { return moment_text(microseconds, 'T', "Z"); }
+
+std::string interval_text(const Interval& interval) {
+  std::string text;
+  bool is_after_negative = false;  // a positive part shows its sign after a negative one
+  const auto add = [&](int32_t count, std::string_view unit) {
+    if (count == 0) return;
+    text += fmt::format("{}{}{} {}{}", text.empty() ? "" : " ", is_after_negative && count > 0 ? "+" : "", count, unit,
+                        count == 1 ? "" : "s");
+    is_after_negative = count < 0;
+  };
+  add(interval.months / 12, "year");
+  add(interval.months % 12, "mon");
+  add(interval.days, "day");
+  const int64_t time = interval.microseconds;
+  if (time == 0 && !text.empty()) return text;
+  if (!text.empty()) text += ' ';
+  if (time < 0)
+    text += '-';
+  else if (is_after_negative)
+    text += '+';
+  return text + fmt::format("{:02}:{:02}:{:02}{}", std::abs(time / kHourUs), std::abs(time % kHourUs / kMinuteUs),
+                            std::abs(time % kMinuteUs / kSecondUs), fraction_text(std::abs(time % kSecondUs)));
+}
+
+}  // namespace weir::columnar
