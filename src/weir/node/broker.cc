@@ -111,8 +111,8 @@ Task<Result<void>> Broker::open() {
                                                             around_.metrics, self, group_options);
   const coordinator::KeeperPlace place{coordinator_environment_, metadata, partitions, around_.codecs, self};
   transactions_ = std::make_unique<coordinator::txn::Coordinator>(place, *peers_, *producer_ids_, transaction_options);
-  admission_ = std::make_unique<server::Admission>(server_environment_, metadata);
-  admission_->ask_through(*peers_);
+  txn_verifier_ = std::make_unique<server::TxnVerifier>(server_environment_, metadata);
+  txn_verifier_->set_peers(*peers_);
   open_shares();
   authorizer_ = std::make_unique<security::Authorizer>(security::authorizer_options_of(options.static_config));
   const metadata::ConfigContext configured{*metadata.image(), options.static_config, self};
@@ -133,7 +133,7 @@ Task<Result<void>> Broker::open() {
       .fetch_sessions = *fetch_sessions_,
       .producer_ids = *producer_ids_,
       .groups = *groups_,
-      .admission = *admission_,
+      .txn_verifier = *txn_verifier_,
       .codecs = around_.codecs,
       .scratch = scratch_,
       .metrics = around_.metrics,

@@ -67,7 +67,7 @@ class Broker final : public Component, public metadata::ExpulsionObserver {
   std::unique_ptr<coordinator::ProducerIds> producer_ids_;
   std::unique_ptr<coordinator::GroupCoordinator> groups_;
   std::unique_ptr<coordinator::txn::Coordinator> transactions_;
-  std::unique_ptr<server::Admission> admission_;
+  std::unique_ptr<server::TxnVerifier> txn_verifier_;
   std::unique_ptr<coordinator::share::ShareStates> share_states_;
   std::unique_ptr<coordinator::share::Persister> persister_;
   std::unique_ptr<coordinator::share::SharedPartitions> shares_;

@@ -96,7 +96,7 @@ runtime::Endpoint Node::listener(size_t index) const {
 std::optional<runtime::Endpoint> Node::http() const { return web_->endpoint(); }
 metadata::MetadataService& Node::metadata() { return controller_->metadata(); }
 std::vector<std::string> Node::http_routes() const { return web_->routes(); }
-server::Admission& Node::admission() { return broker_->services().admission; }
+server::TxnVerifier& Node::txn_verifier() { return broker_->services().txn_verifier; }
 replication::PartitionManager& Node::partitions() { return directories_->partitions(); }
 storage::LogManager& Node::logs() { return directories_->logs(); }
 

@@ -23,7 +23,7 @@ namespace weir::replication {
 class PartitionManager;
 }
 namespace weir::server {
-class Admission;
+class TxnVerifier;
 }
 namespace weir::storage {
 class LogManager;
@@ -64,7 +64,7 @@ class Node {
   metadata::MetadataService& metadata();
   replication::PartitionManager& partitions();
   storage::LogManager& logs();
-  server::Admission& admission();
+  server::TxnVerifier& txn_verifier();
   MetricRegistry& metrics() { return around_.metrics; }
   std::vector<std::string> http_routes() const;
 

@@ -19,10 +19,10 @@
 namespace weir::security {
 
 // Bits are 1 << operation.
-struct Rights {
+struct Permissions {
   uint32_t allowed = 0;
   uint32_t denied = 0;
-  bool has_rule = false;  // of anybody's, for the resource
+  bool has_acl = false;  // of anybody's, for the resource
 
   bool may(Operation operation) const;
 };
@@ -34,9 +34,9 @@ class AclIndex {
   void clear();
 
   // `principal` is "User:alice"; `host` an address as the peer's.
-  Rights rights(std::string_view principal, std::string_view host, const Resource& resource) const;
+  Permissions permissions(std::string_view principal, std::string_view host, const Resource& resource) const;
   // Whether any rule at all, of whomever, is about the resource.
-  bool has_rule_for(const Resource& resource) const;
+  bool has_acl_for(const Resource& resource) const;
   // Whether `principal` has `operation` on any resource of the type: one rule that allows it, and none that denies all of what
   // that one names.
   bool may_on_any(std::string_view principal, std::string_view host, Operation operation, ResourceType type) const;
@@ -51,35 +51,35 @@ class AclIndex {
   using ByText = std::unordered_map<std::string, Value, Hasher, std::equal_to<>>;
 
   // What is said of one name.
-  struct Sayings {
+  struct Grants {
     uint32_t allowed = 0;
     uint32_t denied = 0;
-    std::vector<int8_t> given;  // one for each rule: the operation, negative when denied
+    std::vector<int8_t> entries;  // one for each rule: the operation, negative when denied
 
-    void add(int8_t saying);
-    void remove(int8_t saying);
+    void add(int8_t grant);
+    void remove(int8_t grant);
   };
   struct Names {
-    ByText<Sayings> literal;
-    ByText<Sayings> prefixed;
+    ByText<Grants> literal;
+    ByText<Grants> prefixed;
     std::vector<std::pair<size_t, size_t>> prefix_lengths;  // ascending, and how many prefixes have each
-    size_t everythings = 0;                                 // rules for "*": mostly there are none to look for
+    size_t wildcards = 0;                                   // rules for "*": mostly there are none to look for
 
-    void collect(std::string_view name, Rights& into) const;
+    void collect(std::string_view name, Permissions& into) const;
   };
   static constexpr size_t kTypes = kResourceTypeMax + 1;
-  struct Rules {
+  struct Acls {
     Names types[kTypes];
   };
 
-  Rules& rules_of(const metadata::Acl& acl);
-  static void change(Names& names, const metadata::Acl& acl, int8_t saying, bool adds);
+  Acls& acls_of(const metadata::Acl& acl);
+  static void change(Names& names, const metadata::Acl& acl, int8_t grant, bool adds);
   template <typename Visit>
   void visit(std::string_view principal, std::string_view host, const Visit& each) const;
 
-  ByText<Rules> for_any_host_;          // by principal
-  ByText<ByText<Rules>> for_one_host_;  // by host, then principal: few
-  Rules for_whomever_;                  // every rule again, without whom it is for
+  ByText<Acls> for_any_host_;          // by principal
+  ByText<ByText<Acls>> for_one_host_;  // by host, then principal: few
+  Acls for_any_principal_;             // every rule again, without whom it is for
   size_t size_ = 0;
 };
 

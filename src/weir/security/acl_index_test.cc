@@ -10,7 +10,7 @@ namespace {
 using metadata::Acl;
 
 // The rules as Kafka's documentation has them, one by one: what the index must agree with.
-struct Rulebook {
+struct ReferenceAuthorizer {
   std::vector<Acl> acls;
 
   static bool is_about(const Acl& acl, const Resource& resource) {
@@ -21,8 +21,8 @@ struct Rulebook {
   static bool is_for(const Acl& acl, std::string_view principal, std::string_view host) {
     return (acl.principal == principal || acl.principal == "User:*") && (acl.host == host || acl.host == "*");
   }
-  static bool gives(int8_t given, Operation operation) {
-    const auto has = static_cast<Operation>(given);
+  static bool gives(int8_t entries, Operation operation) {
+    const auto has = static_cast<Operation>(entries);
     if (has == operation || has == Operation::kAll) return true;
     if (operation == Operation::kDescribe) {
       return has == Operation::kRead || has == Operation::kWrite || has == Operation::kDelete || has == Operation::kAlter;
@@ -51,7 +51,7 @@ T one_of(Prng& draw, const T (&from)[kSize]) {
   return from[draw.below(kSize)];
 }
 
-Acl some_rule(Prng& draw) {
+Acl random_acl(Prng& draw) {
   Acl acl;
   acl.resource_type = static_cast<int8_t>(draw.between(2, 3));
   acl.resource_name = one_of(draw, kNames);
@@ -69,14 +69,14 @@ TEST(AclIndex, answers_as_the_rules_read) {
   for (uint64_t seed = 1; seed <= 40; ++seed) {
     Prng draw(seed);
     AclIndex index;
-    Rulebook book;
+    ReferenceAuthorizer book;
     for (int step = 0; step < 60; ++step) {
       if (!book.acls.empty() && draw.chance(35)) {
         const size_t at = draw.below(book.acls.size());
         index.remove(book.acls[at]);
         book.acls.erase(book.acls.begin() + static_cast<ptrdiff_t>(at));
       } else {
-        book.acls.push_back(some_rule(draw));
+        book.acls.push_back(random_acl(draw));
         index.add(book.acls.back());
       }
       ASSERT_EQ(index.size(), book.acls.size());
@@ -85,10 +85,11 @@ TEST(AclIndex, answers_as_the_rules_read) {
         const auto operation = static_cast<Operation>(draw.between(3, kOperationMax));
         const char* const principal = kPrincipals[draw.below(2)];
         const char* const host = kHosts[draw.below(2)];
-        ASSERT_EQ(index.rights(principal, host, resource).may(operation), book.may(principal, host, operation, resource))
+        ASSERT_EQ(index.permissions(principal, host, resource).may(operation), book.may(principal, host, operation, resource))
             << "seed " << seed << ": " << principal << " from " << host << " " << name_of(operation) << " " << resource.name;
-        const bool is_known = std::ranges::any_of(book.acls, [&](const Acl& acl) { return Rulebook::is_about(acl, resource); });
-        ASSERT_EQ(index.has_rule_for(resource), is_known) << "seed " << seed << ": " << resource.name;
+        const bool is_known =
+            std::ranges::any_of(book.acls, [&](const Acl& acl) { return ReferenceAuthorizer::is_about(acl, resource); });
+        ASSERT_EQ(index.has_acl_for(resource), is_known) << "seed " << seed << ": " << resource.name;
       }
     }
   }

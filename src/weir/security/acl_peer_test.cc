@@ -11,12 +11,12 @@
 namespace weir::security {
 namespace {
 
-struct PeerQuestion {
+struct PeerDecision {
   std::string principal, host, name;
   int type = 0, operation = 0, answer = 0;
 };
 
-metadata::Acl read_rule(std::istream& line) {
+metadata::Acl read_acl(std::istream& line) {
   metadata::Acl acl;
   int type = 0, pattern = 0, operation = 0, permission = 0;
   line >> type >> acl.resource_name >> pattern >> acl.principal >> acl.host >> operation >> permission;
@@ -34,7 +34,7 @@ TEST(AclPeer, answers_as_apache_kafka) {
   if (file == nullptr) GTEST_SKIP() << "NOT COMPARED with Kafka: tests/peers/authorizer_check does";
   std::ifstream answers(file);
   AclIndex index;
-  bool allows_without_rule = false;
+  bool allows_without_acl = false;
   size_t asked = 0;
   for (std::string text; std::getline(answers, text);) {
     std::istringstream line(text);
@@ -42,16 +42,16 @@ TEST(AclPeer, answers_as_apache_kafka) {
     line >> word;
     if (word == "world") {
       index.clear();
-      line >> allows_without_rule;
+      line >> allows_without_acl;
     } else if (word == "rule") {
-      index.add(read_rule(line));
+      index.add(read_acl(line));
     } else {
       ASSERT_EQ(word, "ask");
-      PeerQuestion one;
+      PeerDecision one;
       line >> one.principal >> one.host >> one.type >> one.name >> one.operation >> one.answer;
       const Resource resource{static_cast<ResourceType>(one.type), one.name};
-      const bool may = index.rights(one.principal, one.host, resource).may(static_cast<Operation>(one.operation)) ||
-                       (allows_without_rule && !index.has_rule_for(resource));
+      const bool may = index.permissions(one.principal, one.host, resource).may(static_cast<Operation>(one.operation)) ||
+                       (allows_without_acl && !index.has_acl_for(resource));
       ASSERT_EQ(may, one.answer == 1) << "question " << asked << ": " << text;
       ++asked;
     }

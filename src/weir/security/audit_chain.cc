@@ -78,7 +78,7 @@ Result<AuditRecord> parse_audit_record(std::string_view value) {
   return record;
 }
 
-Result<void> AuditCheck::take(std::string_view value) {
+Result<void> AuditChainVerifier::take(std::string_view value) {
   WEIR_TRY(const AuditRecord record, parse_audit_record(value));
   std::string hash = audit_hash(value);
   std::deque<std::string>& recent = recent_[record.node];

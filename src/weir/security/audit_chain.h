@@ -50,7 +50,7 @@ struct AuditRecord {
 Result<AuditRecord> parse_audit_record(std::string_view value);
 
 // Reads the topic from some record on, in order.
-class AuditCheck {
+class AuditChainVerifier {
  public:
   static constexpr size_t kRepeatedMax = 50'000;  // so far behind its first place a record may stand again
 

@@ -24,13 +24,13 @@ std::vector<std::string> three_records() {
   return {chain.add(entry("CreateTopics")), chain.add(entry("DeleteTopics")), chain.add(entry("CreateAcls"))};
 }
 
-std::vector<std::string> complaints_about(const std::vector<std::string>& records) {
-  AuditCheck check;
-  std::vector<std::string> complaints;
+std::vector<std::string> errors_in(const std::vector<std::string>& records) {
+  AuditChainVerifier check;
+  std::vector<std::string> errors;
   for (const std::string& record : records) {
-    if (const Result<void> taken = check.take(record); !taken) complaints.push_back(taken.error().message());
+    if (const Result<void> taken = check.take(record); !taken) errors.push_back(taken.error().message());
   }
-  return complaints;
+  return errors;
 }
 
 // Property: a record says who did what, in words that come back as they were. Fails when a text is lost, or breaks the JSON.
@@ -50,15 +50,15 @@ TEST(AuditChain, a_record_comes_back) {
 // Property: every change of one byte, and every record that is missing or was put in, is found. Fails when one goes unseen.
 TEST(AuditChain, one_changed_byte_is_found) {
   const std::vector<std::string> records = three_records();
-  EXPECT_THAT(complaints_about(records), IsEmpty());
+  EXPECT_THAT(errors_in(records), IsEmpty());
   for (size_t at = 0; at < records[1].size(); ++at) {
     std::vector<std::string> changed = records;
     changed[1][at] = static_cast<char>(changed[1][at] ^ 1);
-    EXPECT_THAT(complaints_about(changed), Not(IsEmpty())) << changed[1];
+    EXPECT_THAT(errors_in(changed), Not(IsEmpty())) << changed[1];
   }
-  EXPECT_THAT(complaints_about({records[0], records[2]}), SizeIs(1));
+  EXPECT_THAT(errors_in({records[0], records[2]}), SizeIs(1));
   AuditChain other(BrokerId(1), {.number = 1, .hash = "00"});
-  EXPECT_THAT(complaints_about({records[0], other.add(entry("login")), records[1], records[2]}), Not(IsEmpty()));
+  EXPECT_THAT(errors_in({records[0], other.add(entry("login")), records[1], records[2]}), Not(IsEmpty()));
 }
 
 // Property: a record that was stored twice is no fault, nodes have chains of their own, and a chain may be read from its middle.
@@ -68,8 +68,8 @@ TEST(AuditChain, what_is_no_fault) {
   AuditChain second(BrokerId(2), {});
   records.insert(records.begin() + 2, {second.add(entry("login")), records[0], records[1]});
   records.push_back(second.add(entry("login")));
-  EXPECT_THAT(complaints_about(records), IsEmpty());
-  EXPECT_THAT(complaints_about({records.begin() + 1, records.end()}), IsEmpty());
+  EXPECT_THAT(errors_in(records), IsEmpty());
+  EXPECT_THAT(errors_in({records.begin() + 1, records.end()}), IsEmpty());
 }
 
 // Property: what comes often becomes one record a minute with its number; a change is a record of its own at once. Fails when a

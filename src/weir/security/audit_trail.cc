@@ -26,7 +26,7 @@ void AuditTrail::note(AuditEntry entry) {
   for (std::string* const text : {&entry.who, &entry.from, &entry.did, &entry.to, &entry.how}) shorten(*text);
   waiting_.push_back(std::move(entry));
   ++noted_;
-  news_.notify_all();
+  available_.notify_all();
 }
 
 void AuditTrail::count(AuditEntry entry) {
@@ -43,7 +43,7 @@ void AuditTrail::count(AuditEntry entry) {
     return;
   }
   counted_.emplace(std::move(kind), std::move(entry));
-  news_.notify_all();
+  available_.notify_all();
 }
 
 std::vector<AuditEntry> AuditTrail::take(TimestampMs now, bool is_last) {

@@ -37,7 +37,7 @@ class AuditTrail {
   static constexpr size_t kTextMax = 1'000;  // bytes of each text: names are shorter, and a request may be full of others
 
   static constexpr Duration kStoredWithin = std::chrono::seconds(10);  // else changes are refused; a new leader takes less
-  static constexpr const char* kAsked = "asked";                       // the outcome of what is noted before it is done
+  static constexpr const char* kIntentOutcome = "asked";               // the outcome of what is noted before it is done
 
   explicit AuditTrail(bool is_on, bool is_required = false) : is_on_(is_on), is_required_(is_on && is_required) {}
 
@@ -52,7 +52,7 @@ class AuditTrail {
   // What waits, and what was counted long enough, or all of it. At most kWaitingMax + kCountedMax.
   std::vector<AuditEntry> take(TimestampMs now, bool is_last = false);
   // Woken when there is something to take, or when counting begins.
-  runtime::WaitQueue& news() { return news_; }
+  runtime::WaitQueue& entries_available() { return available_; }
   bool is_empty() const { return waiting_.empty() && counted_.empty(); }
   uint64_t lost() const { return lost_; }
 
@@ -81,7 +81,7 @@ class AuditTrail {
   std::vector<AuditEntry> waiting_;
   std::map<Kind, AuditEntry> counted_;
   uint64_t lost_ = 0;
-  runtime::WaitQueue news_;
+  runtime::WaitQueue available_;
   runtime::WaitQueue storing_;  // who waits for stored()
 };
 

@@ -5,7 +5,7 @@
 namespace weir::security {
 namespace {
 
-using Rules = metadata::PersistentMap<Uuid, metadata::Acl>;
+using Acls = metadata::PersistentMap<Uuid, metadata::Acl>;
 
 // Addresses as sockets tell them: Java writes ::1 as 0:0:0:0:0:0:0:1.
 metadata::Acl with_plain_host(metadata::Acl acl) {
@@ -22,7 +22,7 @@ AuthorizerOptions authorizer_options_of(const metadata::StaticConfig& config) {
   };
   AuthorizerOptions options;
   options.is_on = !value("authorizer.class.name").empty();
-  options.allows_without_rule = value("allow.everyone.if.no.acl.found") == "true";
+  options.allows_without_acl = value("allow.everyone.if.no.acl.found") == "true";
   for (std::string_view rest = value("super.users"); !rest.empty();) {
     const size_t end = std::min(rest.find(';'), rest.size());
     std::string_view one = rest.substr(0, end);
@@ -36,13 +36,13 @@ AuthorizerOptions authorizer_options_of(const metadata::StaticConfig& config) {
 
 bool Authorizer::may(std::string_view principal, std::string_view host, Operation operation, const Resource& resource) const {
   if (!options_.is_on || options_.super_users.contains(principal)) return true;
-  const Rights rights = index_.rights(principal, host, resource);
-  if (rights.may(operation)) return true;
-  return allows_without_rule() && !index_.has_rule_for(resource);
+  const Permissions permissions = index_.permissions(principal, host, resource);
+  if (permissions.may(operation)) return true;
+  return allows_without_acl() && !index_.has_acl_for(resource);
 }
 
 bool Authorizer::may_on_any(std::string_view principal, std::string_view host, Operation operation, ResourceType type) const {
-  if (!options_.is_on || allows_without_rule() || options_.super_users.contains(principal)) return true;
+  if (!options_.is_on || allows_without_acl() || options_.super_users.contains(principal)) return true;
   return index_.may_on_any(principal, host, operation, type);
 }
 
@@ -59,8 +59,8 @@ int32_t Authorizer::operations(std::string_view principal, std::string_view host
 // Both sorted by id: one walk finds what came and what went.
 runtime::Task<void> Authorizer::on_metadata(const metadata::MetadataDelta& delta, metadata::ImageRef image) {
   if (!options_.is_on || (known_ != nullptr && !delta.acls_changed())) co_return;
-  static const Rules kNone;
-  const Rules& before = known_ == nullptr ? kNone : known_->acls;
+  static const Acls kNone;
+  const Acls& before = known_ == nullptr ? kNone : known_->acls;
   auto old = before.begin();
   auto fresh = image->acls.begin();
   while (old != before.end() || fresh != image->acls.end()) {

@@ -18,7 +18,7 @@ namespace weir::security {
 struct AuthorizerOptions {
   bool is_on = false;                              // authorizer.class.name; off: everybody may everything
   std::set<std::string, std::less<>> super_users;  // "User:admin"
-  bool allows_without_rule = false;                // allow.everyone.if.no.acl.found
+  bool allows_without_acl = false;                 // allow.everyone.if.no.acl.found
 };
 
 // As server.properties says it.
@@ -40,7 +40,7 @@ class Authorizer final : public metadata::MetadataSubscriber {
 
  private:
   // Nobody has a rule before the rules are known.
-  bool allows_without_rule() const { return options_.allows_without_rule && known_ != nullptr; }
+  bool allows_without_acl() const { return options_.allows_without_acl && known_ != nullptr; }
 
   AuthorizerOptions options_;
   AclIndex index_;

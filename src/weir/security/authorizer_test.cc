@@ -17,7 +17,7 @@ runtime::Task<void> tell(Authorizer* authorizer, metadata::ImageRef image) {
 TEST(Authorizer, allows_nothing_before_it_knows_the_rules) {
   runtime::SimWorld world(1);
   runtime::SimNode& node = world.add_node("node");
-  Authorizer authorizer({.is_on = true, .super_users = {"User:admin"}, .allows_without_rule = true});
+  Authorizer authorizer({.is_on = true, .super_users = {"User:admin"}, .allows_without_acl = true});
   const auto may = [&](const char* who) {
     return std::pair(authorizer.may(who, "10.0.0.1", Operation::kAlter, kCluster),
                      authorizer.may_on_any(who, "10.0.0.1", Operation::kWrite, ResourceType::kTopic));

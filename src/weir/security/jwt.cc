@@ -12,7 +12,7 @@ namespace {
 
 using codec::JsonValue;
 
-std::unexpected<Error> no_use(std::string why) {
+std::unexpected<Error> invalid_token(std::string why) {
   return fail(ErrorCode::kSaslAuthenticationFailed, "the token " + std::move(why));
 }
 
@@ -43,22 +43,23 @@ struct TokenParts {
 
 Result<JsonValue> object_in(std::string_view part) {
   const std::optional<Bytes> text = auth::from_base64url(part);
-  if (!text) return no_use("is malformed");
+  if (!text) return invalid_token("is malformed");
   Result<JsonValue> value = codec::parse_json(as_text(*text));
-  if (!value || value->kind != JsonValue::Kind::kObject) return no_use("is malformed");
+  if (!value || value->kind != JsonValue::Kind::kObject) return invalid_token("is malformed");
   return value;
 }
 
 Result<TokenParts> parts_of_token(std::string_view token) {
   const size_t first = token.find('.');
   const size_t second = first == std::string_view::npos ? first : token.find('.', first + 1);
-  if (second == std::string_view::npos || token.find('.', second + 1) != std::string_view::npos) return no_use("is malformed");
+  if (second == std::string_view::npos || token.find('.', second + 1) != std::string_view::npos)
+    return invalid_token("is malformed");
   TokenParts parts;
   WEIR_TRY(parts.header, object_in(token.substr(0, first)));
   WEIR_TRY(parts.claims, object_in(token.substr(first + 1, second - first - 1)));
   parts.signed_text = token.substr(0, second);
   const std::optional<Bytes> signature = auth::from_base64url(token.substr(second + 1));
-  if (!signature) return no_use("is malformed");
+  if (!signature) return invalid_token("is malformed");
   parts.signature = *signature;
   return parts;
 }
@@ -68,10 +69,10 @@ Result<void> check_signature(const TokenParts& parts, const std::vector<SigningK
   const std::string_view algorithm = text_in(parts.header, "alg");
   if (takes_unsecured) {
     if (algorithm == "none" && parts.signature.empty()) return {};
-    return no_use("is signed, and this listener has no keys to check that");
+    return invalid_token("is signed, and this listener has no keys to check that");
   }
-  if (algorithm != "RS256" && algorithm != "ES256") return no_use("is not signed with RS256 or ES256");
-  if (parts.header.field("crit") != nullptr) return no_use("demands what is not served");
+  if (algorithm != "RS256" && algorithm != "ES256") return invalid_token("is not signed with RS256 or ES256");
+  if (parts.header.field("crit") != nullptr) return invalid_token("demands what is not served");
   const std::string_view id = text_in(parts.header, "kid");
   bool is_known = false;
   for (const SigningKey& one : keys) {
@@ -79,7 +80,7 @@ Result<void> check_signature(const TokenParts& parts, const std::vector<SigningK
     is_known = true;
     if (one.key.verifies(as_bytes(parts.signed_text), parts.signature)) return {};
   }
-  if (is_known) return no_use("has a wrong signature");
+  if (is_known) return invalid_token("has a wrong signature");
   return fail(ErrorCode::kNotFound, "the token is signed with a key that the identity provider does not name");
 }
 
@@ -94,15 +95,15 @@ std::optional<TimestampMs> time_in(const JsonValue& claims, std::string_view nam
 }
 
 Result<TimestampMs> check_times(const JsonValue& claims, Duration skew, TimestampMs now) {
-  const int64_t forgiven = skew / 1ms;
+  const int64_t skew_ms = skew / 1ms;
   const std::optional<TimestampMs> end = time_in(claims, "exp");
-  if (!end) return no_use("has no end (exp)");
-  if (*end + forgiven <= now) return no_use("has ended");
-  if (const auto begin = time_in(claims, "nbf"); begin && *begin - forgiven > now) return no_use("is not valid yet (nbf)");
+  if (!end) return invalid_token("has no end (exp)");
+  if (*end + skew_ms <= now) return invalid_token("has ended");
+  if (const auto begin = time_in(claims, "nbf"); begin && *begin - skew_ms > now) return invalid_token("is not valid yet (nbf)");
   const std::optional<TimestampMs> made = time_in(claims, "iat");
-  if (!made) return no_use("does not say when it was made (iat)");
-  if (*made > *end) return no_use("ends before it was made");
-  return *end > now ? *end : *end + forgiven;
+  if (!made) return invalid_token("does not say when it was made (iat)");
+  if (*made > *end) return invalid_token("ends before it was made");
+  return *end > now ? *end : *end + skew_ms;
 }
 
 bool names_one_of(const JsonValue* claim, const std::vector<std::string>& wanted) {
@@ -138,17 +139,17 @@ Result<std::vector<SigningKey>> signing_keys_in(std::string_view text) {
   return keys;
 }
 
-Result<auth::Bearer> check_web_token(std::string_view token, const std::vector<SigningKey>& keys, const auth::BearerRules& rules,
-                                     TimestampMs now) {
+Result<auth::Bearer> check_jwt(std::string_view token, const std::vector<SigningKey>& keys, const auth::BearerRules& rules,
+                               TimestampMs now) {
   WEIR_TRY(const TokenParts parts, parts_of_token(token));
   WEIR_CHECK(check_signature(parts, keys, rules.takes_unsecured));
   WEIR_TRY(const TimestampMs end, check_times(parts.claims, rules.clock_skew, now));
-  if (!rules.issuer.empty() && text_in(parts.claims, "iss") != rules.issuer) return no_use("is of another issuer (iss)");
+  if (!rules.issuer.empty() && text_in(parts.claims, "iss") != rules.issuer) return invalid_token("is of another issuer (iss)");
   if (!rules.audiences.empty() && !names_one_of(parts.claims.field("aud"), rules.audiences))
-    return no_use("is for another audience (aud)");
-  if (!is_scope(parts.claims.field(rules.scope_claim))) return no_use("has a scope that is no text");
+    return invalid_token("is for another audience (aud)");
+  if (!is_scope(parts.claims.field(rules.scope_claim))) return invalid_token("has a scope that is no text");
   const std::string_view user = text_in(parts.claims, rules.user_claim);
-  if (user.empty() || user == "*") return no_use(fmt::format("names no user ({})", rules.user_claim));
+  if (user.empty() || user == "*") return invalid_token(fmt::format("names no user ({})", rules.user_claim));
   return auth::Bearer{.user = std::string(user), .until = end};
 }
 

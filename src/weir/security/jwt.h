@@ -20,7 +20,7 @@ Result<std::vector<SigningKey>> signing_keys_in(std::string_view text);
 
 // Errors: kSaslAuthenticationFailed with a sentence for the log, which holds nothing of the token; kNotFound: signed with a key
 // that is not among `keys`.
-Result<auth::Bearer> check_web_token(std::string_view token, const std::vector<SigningKey>& keys, const auth::BearerRules& rules,
-                                     TimestampMs now);
+Result<auth::Bearer> check_jwt(std::string_view token, const std::vector<SigningKey>& keys, const auth::BearerRules& rules,
+                               TimestampMs now);
 
 }  // namespace weir::security

@@ -55,7 +55,7 @@ std::string unsecured(std::string_view header, std::string_view claims) {
 TEST(WebToken, signed_tokens_name_their_user) {
   EXPECT_EQ(keys().size(), 2U) << "the symmetric key is none of a provider";
   for (const std::string_view token : {kByRsa, kByCurve}) {
-    const Result<auth::Bearer> bearer = check_web_token(token, keys(), rules(), kWithin);
+    const Result<auth::Bearer> bearer = check_jwt(token, keys(), rules(), kWithin);
     ASSERT_TRUE(bearer.has_value()) << bearer.error().describe();
     EXPECT_EQ(bearer->user, "alice");
     EXPECT_EQ(bearer->until, 2'000'000);
@@ -70,7 +70,7 @@ TEST(WebToken, changed_tokens_are_refused) {
       changed[at] = changed[at] == 'A' ? 'B' : 'A';
       // The last letter of a part has bits that say nothing.
       const bool says_something = at + 1 < token.size() && token[at + 1] != '.' && token[at] != '.';
-      if (says_something) EXPECT_FALSE(check_web_token(changed, keys(), rules(), kWithin).has_value()) << at;
+      if (says_something) EXPECT_FALSE(check_jwt(changed, keys(), rules(), kWithin).has_value()) << at;
     }
   }
 }
@@ -79,7 +79,7 @@ TEST(WebToken, changed_tokens_are_refused) {
 // token for somebody else's service opens this one.
 TEST(WebToken, rules_are_kept) {
   const auto code = [](const auth::BearerRules& by, TimestampMs now) {
-    const auto checked = check_web_token(kByCurve, keys(), by, now);
+    const auto checked = check_jwt(kByCurve, keys(), by, now);
     return checked ? ErrorCode::kNone : checked.error().code();
   };
   constexpr ErrorCode kRefused = ErrorCode::kSaslAuthenticationFailed;
@@ -95,25 +95,25 @@ TEST(WebToken, rules_are_kept) {
   other = rules();
   other.user_claim = "email";
   EXPECT_EQ(code(other, kWithin), kRefused);
-  EXPECT_EQ(check_web_token(kByCurve, {}, rules(), kWithin).error().code(), ErrorCode::kNotFound);
+  EXPECT_EQ(check_jwt(kByCurve, {}, rules(), kWithin).error().code(), ErrorCode::kNotFound);
 }
 
 // Property: tokens that nobody signed open only where somebody has said that they do. Fails when "none" counts as a signature.
 TEST(WebToken, unsecured_tokens_are_a_choice) {
   const std::string token = unsecured(R"({"alg":"none"})", R"({"sub":"alice","iat":1000,"exp":2000})");
   auth::BearerRules by;
-  EXPECT_FALSE(check_web_token(token, keys(), by, kWithin).has_value());
-  EXPECT_FALSE(check_web_token(token, {}, by, kWithin).has_value());
+  EXPECT_FALSE(check_jwt(token, keys(), by, kWithin).has_value());
+  EXPECT_FALSE(check_jwt(token, {}, by, kWithin).has_value());
   by.takes_unsecured = true;
-  EXPECT_TRUE(check_web_token(token, {}, by, kWithin).has_value());
-  EXPECT_FALSE(check_web_token(kByRsa, {}, by, kWithin).has_value());
+  EXPECT_TRUE(check_jwt(token, {}, by, kWithin).has_value());
+  EXPECT_FALSE(check_jwt(kByRsa, {}, by, kWithin).has_value());
   for (const char* claims :
        {"{}", "[]", R"({"sub":"alice","iat":1000})", R"({"sub":"alice","exp":2000})", R"({"sub":"*","iat":1,"exp":2000})",
         R"({"sub":"alice","iat":3000,"exp":2000})", R"({"sub":"alice","iat":1000,"exp":2000,"nbf":1900})"}) {
-    EXPECT_FALSE(check_web_token(unsecured(R"({"alg":"none"})", claims), {}, by, kWithin).has_value()) << claims;
+    EXPECT_FALSE(check_jwt(unsecured(R"({"alg":"none"})", claims), {}, by, kWithin).has_value()) << claims;
   }
   for (const char* broken : {"", ".", "..", "a.b.c", "e30.e30", "e30.e30.e30.e30"}) {
-    EXPECT_FALSE(check_web_token(broken, {}, by, kWithin).has_value()) << broken;
+    EXPECT_FALSE(check_jwt(broken, {}, by, kWithin).has_value()) << broken;
   }
 }
 

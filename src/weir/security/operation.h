@@ -44,8 +44,8 @@ enum class PatternType : int8_t { kAny = 1, kMatch = 2, kLiteral = 3, kPrefixed 
 enum class Permission : int8_t { kAny = 1, kDeny = 2, kAllow = 3 };
 
 inline constexpr std::string_view kClusterName = "kafka-cluster";
-inline constexpr std::string_view kEverything = "*";  // as a literal name, and as a host
-inline constexpr std::string_view kEverybody = "User:*";
+inline constexpr std::string_view kWildcard = "*";  // as a literal name, and as a host
+inline constexpr std::string_view kWildcardPrincipal = "User:*";
 
 struct Resource {
   ResourceType type;

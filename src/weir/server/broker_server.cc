@@ -8,7 +8,7 @@ namespace weir::server {
 namespace {
 constexpr Duration kPauseWithoutDescriptors = 100ms;
 constexpr Duration kLookAround = 5s;   // for idle connections with large buffers
-constexpr size_t kNewcomersShare = 4;  // one of so many connections may be a newcomer's
+constexpr size_t kUnauthenticatedShare = 4;  // one of so many connections may be a newcomer's
 }
 
 BrokerServer::BrokerServer(Services& services)
@@ -120,7 +120,7 @@ Task<void> BrokerServer::serve_connection(BrokerServer* self, size_t index, std:
   {
     Connection connection(self->services_, options.listeners[index], std::move(stream), self->refusals_, self->logins_);
     self->open_.push_back(connection);
-    if (Newcomer* const one = connection.newcomer()) self->receive(*one, most);
+    if (UnauthenticatedConnection* const one = connection.unauthenticated_entry()) self->receive(*one, most);
     co_await connection.serve();
   }
   const auto counted = self->by_address_.find(address);
@@ -128,13 +128,13 @@ Task<void> BrokerServer::serve_connection(BrokerServer* self, size_t index, std:
   if (--counted->second == 0) self->by_address_.erase(counted);
 }
 
-void BrokerServer::receive(Newcomer& one, size_t connections_max) {
-  newcomers_.enter(one);
-  if (newcomers_.size() <= std::max<size_t>(1, connections_max / kNewcomersShare)) return;
-  Connection& oldest = newcomers_.dismiss_oldest();
+void BrokerServer::receive(UnauthenticatedConnection& one, size_t connections_max) {
+  unauthenticated_.enter(one);
+  if (unauthenticated_.size() <= std::max<size_t>(1, connections_max / kUnauthenticatedShare)) return;
+  Connection& oldest = unauthenticated_.evict_oldest();
   refusals_.say(services_.environment.executor.now(),
                 fmt::format("closing {}: it has not said who it is, and {} more wait that have not either", oldest.peer().text(),
-                            newcomers_.size()));
+                            unauthenticated_.size()));
   oldest.close();
 }
 

@@ -41,7 +41,7 @@ class BrokerServer final : public metadata::MetadataSubscriber {
   Task<void> wait_for_turn(const runtime::Stream& stream);
   size_t limit(std::string_view option, size_t without) const;
   Duration too_soon(size_t index, const std::string& address);
-  void receive(Newcomer& one, size_t connections_max);
+  void receive(UnauthenticatedConnection& one, size_t connections_max);
   static Task<void> serve_connection(BrokerServer* self, size_t index, std::unique_ptr<runtime::Stream> stream);
 
   Services& services_;
@@ -53,7 +53,7 @@ class BrokerServer final : public metadata::MetadataSubscriber {
   runtime::TaskGroup acceptors_;
   runtime::TaskGroup connections_;
   IntrusiveList<Connection> open_;
-  Newcomers newcomers_;
+  UnauthenticatedConnections unauthenticated_;
   std::unordered_map<std::string, size_t> by_address_;
   bool stopping_ = false;
 };

@@ -48,7 +48,7 @@ void Connection::drain() {
 }
 
 void Connection::look_again(const auth::Credentials& credentials) {
-  if (session_.login == nullptr || !session_.login->is_over() || session_.login->still_holds(credentials)) return;
+  if (session_.login == nullptr || !session_.login->is_authenticated() || session_.login->is_still_valid(credentials)) return;
   const MonoTime now = services_.environment.executor.now();
   refusals_.say(now, fmt::format("closing {}: {} is gone, or has another password", peer().text(), session_.principal));
   must_go_ = now + kFarewellMax;
@@ -160,7 +160,7 @@ Task<Result<void>> Connection::take_frame(SharedBytes frame) {
   WEIR_CO_TRY(Request request, read_request(std::move(frame), session_, heard_));
   request.info.stop = stop_.token();
   co_await dispatch(std::move(request), frame_bytes);
-  if (!is_outside()) newcomer_.leave();
+  if (!is_outside()) unauthenticated_.leave();
   co_return Result<void>();
 }
 
@@ -174,14 +174,14 @@ Task<void> Connection::hear_out() {
   while (!closing_) (void)co_await room_.wait(services_.environment.executor);
 }
 
-// As old clients do it: the message alone in a frame, and so the answer. Errors: those of Login::take; nothing is answered.
+// As old clients do it: the message alone in a frame, and so the answer. Errors: those of Login::authenticate; nothing is answered.
 Task<Result<void>> Connection::take_login_message(const SharedBytes& frame) {
   Outbox::Place& place = outbox_.take_place(protocol::kFrameSizeBytes + frame.size());
-  Result<Login::Reply> reply = co_await session_.login->take(Bytes(frame.view().begin(), frame.view().end()), services_.environment,
+  Result<Login::Reply> reply = co_await session_.login->authenticate(Bytes(frame.view().begin(), frame.view().end()), services_.environment,
                                                              login_pause(services_), stop_.token());
   if (!reply) co_return fail(reply.error());
   if (reply->who) log_in(session_, *reply->who);
-  if (!is_outside()) newcomer_.leave();
+  if (!is_outside()) unauthenticated_.leave();
   SharedBytes framed = SharedBytes::allocate(protocol::kFrameSizeBytes + reply->message.size());
   store_be(framed.mutable_view().data(), static_cast<int32_t>(reply->message.size()));
   std::ranges::copy(reply->message, framed.mutable_view().begin() + protocol::kFrameSizeBytes);

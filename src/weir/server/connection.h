@@ -50,7 +50,7 @@ class Connection final : public ListHook, private runtime::Timer {
   // Ends soon when what its client logged in with is not among `credentials` any more.
   void look_again(const auth::Credentials& credentials);
   // To be entered where newcomers are counted; null once its client is in, and where nobody is asked who he is.
-  Newcomer* newcomer() { return is_outside() ? &newcomer_ : nullptr; }
+  UnauthenticatedConnection* unauthenticated_entry() { return is_outside() ? &unauthenticated_ : nullptr; }
 
   // Gives back the buffers of a busy time once nothing came for kKeepBuffers; the owner calls it now and then.
   void shrink_if_idle();
@@ -68,7 +68,7 @@ class Connection final : public ListHook, private runtime::Timer {
   Result<void> check_size(size_t frame_bytes) const;
   Task<void> hear_out();
   Result<void> name_by_certificate();
-  bool is_outside() const { return session_.login != nullptr && !session_.login->is_over(); }
+  bool is_outside() const { return session_.login != nullptr && !session_.login->is_authenticated(); }
   MonoTime patient_until() const;
   Task<void> dispatch(Request request, size_t request_bytes);
   static Task<void> process(Connection* self, Request request, Outbox::Place* place);
@@ -100,7 +100,7 @@ class Connection final : public ListHook, private runtime::Timer {
   bool draining_ = false;
   bool has_last_answer_ = false;         // the connection ends with an answer that is on its way
   MonoTime must_go_ = kFarFuture;
-  Newcomer newcomer_{*this};
+  UnauthenticatedConnection unauthenticated_{*this};
   runtime::WaitQueue room_;              // a place was freed
 };
 

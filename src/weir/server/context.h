@@ -64,7 +64,7 @@ struct Services {
   FetchSessionCache& fetch_sessions;
   coordinator::ProducerIds& producer_ids;
   coordinator::GroupCoordinator& groups;
-  Admission& admission;
+  TxnVerifier& txn_verifier;
   codec::Codecs& codecs;
   Bytes& scratch;                    // for decompressed records; used between two awaits only
   MetricRegistry& metrics;

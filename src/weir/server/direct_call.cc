@@ -23,8 +23,8 @@ Task<Result<void>> read_into_memory(protocol::Records& records) {
   co_return Result<void>();
 }
 
-Task<Result<void>> read_fetched(protocol::FetchResponse& answer) {
-  for (auto& topic : answer.responses) {
+Task<Result<void>> read_fetched(protocol::FetchResponse& response) {
+  for (auto& topic : response.responses) {
     for (auto& partition : topic.partitions) WEIR_CO_CHECK(co_await read_into_memory(partition.records));
   }
   co_return Result<void>();
@@ -32,15 +32,15 @@ Task<Result<void>> read_fetched(protocol::FetchResponse& answer) {
 
 }  // namespace
 
-Task<Result<void>> call_directly(Services& services, const RequestInfo& info, const void* request, void* answer) {
+Task<Result<void>> call_directly(Services& services, const RequestInfo& info, const void* request, void* response) {
   const HandlerRow* const handler = find_handler(info.api_key, info.session->listener->serves_controller);
   WEIR_ASSERT(handler != nullptr, info.api_key);
   HandlerContext context(services, info);
   const MonoTime started = services.environment.executor.now();
-  co_await handler->call(context, request, answer);
+  co_await handler->call(context, request, response);
   services.request_metrics.count(info.api_key, services.environment.executor.now() - started);
   if (info.api_key == static_cast<int16_t>(protocol::ApiKey::kFetch)) {
-    co_return co_await read_fetched(*static_cast<protocol::FetchResponse*>(answer));
+    co_return co_await read_fetched(*static_cast<protocol::FetchResponse*>(response));
   }
   co_return Result<void>();
 }

@@ -9,7 +9,7 @@
 namespace weir::server {
 
 // Null where the code says it all, as with Kafka: Java's clients show an empty sentence in the place of their own.
-inline std::optional<std::string> sentence_of(const Error& error) {
+inline std::optional<std::string> error_message_of(const Error& error) {
   return error.message().empty() ? std::nullopt : std::optional(error.message());
 }
 

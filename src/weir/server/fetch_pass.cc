@@ -126,7 +126,7 @@ bool FetchPass::may_read(const FetchKey& key) const {
   const metadata::Topic* const topic = is_by_name ? nullptr : context_.image().topic(key.topic_id);
   if (!is_by_name && topic == nullptr) return true;
   if (context_.may(security::Operation::kRead, security::topic(is_by_name ? key.topic : topic->name))) return true;
-  audit::count_refusal(context_);
+  audit::count_denial(context_);
   return false;
 }
 
@@ -145,7 +145,7 @@ Result<replication::PartitionRef> FetchPass::resolve(const FetchKey& key) const 
 
 Result<std::optional<storage::EpochEnd>> FetchPass::divergence(replication::Partition& partition, const FetchWish& wish) const {
   // A request that waits says nothing new: by now its sender may have asked again.
-  return replica_ && looks_ == 1 ? note_copy(context_, *replica_, partition, wish) : parting(partition, wish);
+  return replica_ && looks_ == 1 ? record_follower_fetch(context_, *replica_, partition, wish) : parting(partition, wish);
 }
 
 // A follower serves what it knows to be committed. While its log is being cut it is no better than a broker without a copy.
@@ -161,7 +161,7 @@ BrokerId FetchPass::nearer_copy(const replication::Partition& partition, Offset 
   if (rack_.empty() || !partition.is_leader()) return kNoBroker;
   if (wanted < partition.log_start_offset() || wanted > partition.high_watermark()) return kNoBroker;
   const metadata::Partition* const state = context_.image().partition(partition.topic_id(), partition.name().partition);
-  return state == nullptr ? kNoBroker : nearest_copy(context_.image(), *state, rack_, context_.request().session->listener->name);
+  return state == nullptr ? kNoBroker : preferred_read_replica(context_.image(), *state, rack_, context_.request().session->listener->name);
 }
 
 Offset FetchPass::end_for_reader(const replication::Partition& partition) const {

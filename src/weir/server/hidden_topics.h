@@ -10,25 +10,26 @@
 
 namespace weir::server {
 
-inline bool sees_topic(const HandlerContext& context, const std::string& name) {
+inline bool can_describe_topic(const HandlerContext& context, const std::string& name) {
   return context.may(security::Operation::kDescribe, security::topic(name));
 }
 
 // Puts an error in the place of all that was described.
 template <typename Group>
-void hide_group(Group& group, std::string why) {
+void hide_group(Group& group, std::string error_text) {
   Group hidden;
   hidden.group_id = std::move(group.group_id);
   hidden.error_code = ErrorCode::kTopicAuthorizationFailed;
-  hidden.error_message = std::move(why);
+  hidden.error_message = std::move(error_text);
   group = std::move(hidden);
 }
 
 // By what the members have and are to have.
 template <typename Group>
-void hide_unseen_topics(const HandlerContext& context, Group& group) {
+void hide_unauthorized_topics(const HandlerContext& context, Group& group) {
   const auto sees_all = [&](const auto& assignment) {
-    return std::ranges::all_of(assignment.topic_partitions, [&](const auto& row) { return sees_topic(context, row.topic_name); });
+    return std::ranges::all_of(assignment.topic_partitions,
+                               [&](const auto& row) { return can_describe_topic(context, row.topic_name); });
   };
   const bool is_seen = std::ranges::all_of(group.members, [&](const auto& member) {
     if constexpr (requires { member.target_assignment; }) {

@@ -9,7 +9,7 @@ namespace weir::server {
 using runtime::Task;
 
 IdentityProvider::IdentityProvider(const runtime::Environment& environment, std::shared_ptr<const auth::BearerRules> rules)
-    : environment_(environment), refusals_(environment_.log), rules_(std::move(rules)), provider_(environment_) {}
+    : environment_(environment), rejections_(environment_.log), rules_(std::move(rules)), provider_(environment_) {}
 
 Task<Result<void>> IdentityProvider::open() {
   if (rules_->takes_unsecured) {
@@ -26,31 +26,31 @@ Task<Result<void>> IdentityProvider::open() {
 }
 
 // What is there stays while nothing better comes.
-Task<void> IdentityProvider::take_keys() {
-  is_asking_ = true;
-  asked_ = environment_.executor.now();
-  const Result<std::string> text = co_await provider_.read(Deadline::at(*asked_ + kAnswerTimeMax));
+Task<void> IdentityProvider::fetch_keys() {
+  is_fetching_ = true;
+  last_fetch_ = environment_.executor.now();
+  const Result<std::string> text = co_await provider_.read(Deadline::at(*last_fetch_ + kFetchTimeout));
   Result<std::vector<security::SigningKey>> keys = text ? security::signing_keys_in(*text) : fail(text.error());
-  std::string trouble;
-  if (!keys) trouble = keys.error().message().empty() ? keys.error().describe() : keys.error().message();
+  std::string error_text;
+  if (!keys) error_text = keys.error().message().empty() ? keys.error().describe() : keys.error().message();
   if (keys) {
     keys_ = std::move(*keys);
-    if (!trouble_.empty()) environment_.log.info("{} says its keys again", rules_->keys_url);
-  } else if (trouble != trouble_) {
-    environment_.log.warning("no keys from {}: {}; {}", rules_->keys_url, trouble,
+    if (!last_error_.empty()) environment_.log.info("{} says its keys again", rules_->keys_url);
+  } else if (error_text != last_error_) {
+    environment_.log.warning("no keys from {}: {}; {}", rules_->keys_url, error_text,
                              keys_.empty() ? "nobody can log in with its tokens" : "those that it had go on to count");
   }
-  trouble_ = std::move(trouble);
-  is_asking_ = false;
-  answered_.notify_all();
+  last_error_ = std::move(error_text);
+  is_fetching_ = false;
+  fetched_.notify_all();
 }
 
 Task<void> IdentityProvider::look_for_keys() {
   runtime::Executor& executor = environment_.executor;
-  if (is_asking_) {
-    (void)co_await answered_.wait(executor, Deadline::at(executor.now() + kAnswerTimeMax));
-  } else if (may_ask(executor.now())) {
-    co_await take_keys();
+  if (is_fetching_) {
+    (void)co_await fetched_.wait(executor, Deadline::at(executor.now() + kFetchTimeout));
+  } else if (may_fetch(executor.now())) {
+    co_await fetch_keys();
   }
 }
 
@@ -58,15 +58,15 @@ Task<void> IdentityProvider::watch(runtime::StopToken stop) {
   runtime::Executor& executor = environment_.executor;
   if (rules_->takes_unsecured) co_return;
   do {
-    if (!is_asking_) co_await take_keys();
+    if (!is_fetching_) co_await fetch_keys();
   } while (co_await runtime::sleep_until(executor, executor.now() + (keys_.empty() ? pause() : rules_->keys_refresh), stop));
 }
 
 Result<auth::Bearer> IdentityProvider::check(std::string_view token) const {
-  Result<auth::Bearer> checked = security::check_web_token(token, keys_, *rules_, environment_.clock.wall_ms());
+  Result<auth::Bearer> checked = security::check_jwt(token, keys_, *rules_, environment_.clock.wall_ms());
   const MonoTime now = environment_.executor.now();
-  const bool may_be_found = !checked && checked.error().code() == ErrorCode::kNotFound && (is_asking_ || may_ask(now));
-  if (!checked && !may_be_found) refusals_.say(now, "refused a login: " + std::string(checked.error().message()));
+  const bool may_be_found = !checked && checked.error().code() == ErrorCode::kNotFound && (is_fetching_ || may_fetch(now));
+  if (!checked && !may_be_found) rejections_.say(now, "refused a login: " + std::string(checked.error().message()));
   return checked;
 }
 

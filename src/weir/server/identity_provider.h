@@ -22,9 +22,9 @@ namespace weir::server {
 
 class IdentityProvider final : public auth::BearerTokens {
  public:
-  static constexpr Duration kAnswerTimeMax = 5s;
-  static constexpr Duration kAskAgainMin = 10s;
-  static constexpr Duration kAskFirstAgain = 2s;  // while it has said none
+  static constexpr Duration kFetchTimeout = 5s;
+  static constexpr Duration kRefetchIntervalMin = 10s;
+  static constexpr Duration kInitialRetryInterval = 2s;  // while it has said none
 
   IdentityProvider(const runtime::Environment& environment, std::shared_ptr<const auth::BearerRules> rules);
 
@@ -37,19 +37,19 @@ class IdentityProvider final : public auth::BearerTokens {
   runtime::Task<void> look_for_keys() override;
 
  private:
-  Duration pause() const { return keys_.empty() ? kAskFirstAgain : kAskAgainMin; }
-  bool may_ask(MonoTime now) const { return !asked_ || now - *asked_ >= pause(); }
-  runtime::Task<void> take_keys();
+  Duration pause() const { return keys_.empty() ? kInitialRetryInterval : kRefetchIntervalMin; }
+  bool may_fetch(MonoTime now) const { return !last_fetch_ || now - *last_fetch_ >= pause(); }
+  runtime::Task<void> fetch_keys();
 
   runtime::Environment environment_;
-  mutable RefusalLog refusals_;
+  mutable RefusalLog rejections_;
   std::shared_ptr<const auth::BearerRules> rules_;
   oauth::Provider provider_;
   std::vector<security::SigningKey> keys_;
-  std::string trouble_;  // why there are no new ones, told once
-  std::optional<MonoTime> asked_;
-  bool is_asking_ = false;
-  runtime::WaitQueue answered_;
+  std::string last_error_;  // why there are no new ones, told once
+  std::optional<MonoTime> last_fetch_;
+  bool is_fetching_ = false;
+  runtime::WaitQueue fetched_;
 };
 
 }  // namespace weir::server

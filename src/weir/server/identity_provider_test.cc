@@ -34,29 +34,29 @@ std::string token_by(std::string_view name) {
 struct Script {
   std::string body;
   bool is_silent = false;
-  int asked = 0;
+  int requests = 0;
 };
 
-Task<void> answer_one(std::shared_ptr<runtime::Stream> stream, Script* script) {
+Task<void> serve_one(std::shared_ptr<runtime::Stream> stream, Script* script) {
   std::byte buffer[4096];
   (void)co_await stream->read_some(buffer);
-  ++script->asked;
+  ++script->requests;
   if (script->is_silent) {
     (void)co_await stream->read_some(buffer);  // until it gives up
     co_return;
   }
-  const std::string answer = fmt::format("HTTP/1.1 200 OK\r\nContent-Length: {}\r\n\r\n{}", script->body.size(), script->body);
-  const ByteView parts[] = {as_bytes(answer)};
+  const std::string response = fmt::format("HTTP/1.1 200 OK\r\nContent-Length: {}\r\n\r\n{}", script->body.size(), script->body);
+  const ByteView parts[] = {as_bytes(response)};
   (void)co_await stream->write_all(parts);
 }
 
 Task<void> run_provider(runtime::Environment environment, Script* script) {
   const auto listener = co_await environment.network.listen({"", 80});
-  runtime::TaskGroup answers(environment.executor);
+  runtime::TaskGroup connections(environment.executor);
   for (;;) {
     auto stream = co_await (*listener)->accept();
     if (!stream) co_return;
-    answers.spawn(&answer_one, std::shared_ptr<runtime::Stream>(std::move(*stream)), script);
+    connections.spawn(&serve_one, std::shared_ptr<runtime::Stream>(std::move(*stream)), script);
   }
 }
 
@@ -67,21 +67,21 @@ runtime::SimOptions quiet() {
 }
 
 struct ProviderWorld {
-  ProviderWorld() : world(1, quiet()), peer(world.add_node("id")), us(world.add_node("us")) {
+  ProviderWorld() : world(1, quiet()), peer(world.add_node("id")), broker(world.add_node("us")) {
     const auto rules = std::make_shared<auth::BearerRules>();
     rules->keys_url = "http://id/keys";
-    provider = std::make_unique<IdentityProvider>(us.environment(), rules);
+    provider = std::make_unique<IdentityProvider>(broker.environment(), rules);
     peer.spawn(&run_provider, peer.environment(), &script);
-    EXPECT_TRUE(world.run(us, provider->open()).has_value());
+    EXPECT_TRUE(world.run(broker, provider->open()).has_value());
   }
-  void look() { world.run(us, provider->look_for_keys()); }
+  void refresh() { world.run(broker, provider->look_for_keys()); }
   // Every such token is refused; kNotFound says that its key is not known.
-  ErrorCode refusal(std::string_view key) const { return provider->check(token_by(key)).error().code(); }
+  ErrorCode rejection(std::string_view key) const { return provider->check(token_by(key)).error().code(); }
 
   Script script;
   runtime::SimWorld world;
   runtime::SimNode& peer;
-  runtime::SimNode& us;
+  runtime::SimNode& broker;
   std::unique_ptr<IdentityProvider> provider;
 };
 
@@ -90,16 +90,16 @@ struct ProviderWorld {
 TEST(IdentityProvider, looks_again_for_unknown_keys) {
   ProviderWorld w;
   w.script.body = key_set("first");
-  w.look();
-  EXPECT_EQ(w.refusal("first"), ErrorCode::kSaslAuthenticationFailed);
-  EXPECT_EQ(w.refusal("second"), ErrorCode::kNotFound);
+  w.refresh();
+  EXPECT_EQ(w.rejection("first"), ErrorCode::kSaslAuthenticationFailed);
+  EXPECT_EQ(w.rejection("second"), ErrorCode::kNotFound);
   w.script.body = key_set("second");
-  for (int i = 0; i < 100; ++i) w.look();
-  EXPECT_EQ(w.script.asked, 1);
-  w.world.run_for(IdentityProvider::kAskAgainMin);
-  w.look();
-  EXPECT_EQ(w.script.asked, 2);
-  EXPECT_EQ(w.refusal("second"), ErrorCode::kSaslAuthenticationFailed);
+  for (int i = 0; i < 100; ++i) w.refresh();
+  EXPECT_EQ(w.script.requests, 1);
+  w.world.run_for(IdentityProvider::kRefetchIntervalMin);
+  w.refresh();
+  EXPECT_EQ(w.script.requests, 2);
+  EXPECT_EQ(w.rejection("second"), ErrorCode::kSaslAuthenticationFailed);
 }
 
 // Property: what is no key set, too much or nothing at all leaves the keys that are there, within seconds. Fails when a provider
@@ -107,21 +107,21 @@ TEST(IdentityProvider, looks_again_for_unknown_keys) {
 TEST(IdentityProvider, keeps_its_keys_when_no_better_come) {
   ProviderWorld w;
   w.script.body = key_set("first");
-  w.look();
+  w.refresh();
   for (const std::string& body :
        {std::string("<html>"), std::string(R"({"keys":[]})"), std::string(3 << 20, ' ') + key_set("other")}) {
-    w.world.run_for(IdentityProvider::kAskAgainMin);
+    w.world.run_for(IdentityProvider::kRefetchIntervalMin);
     w.script.body = body;
-    w.look();
-    EXPECT_EQ(w.refusal("first"), ErrorCode::kSaslAuthenticationFailed);
-    EXPECT_EQ(w.refusal("other"), ErrorCode::kNotFound);
+    w.refresh();
+    EXPECT_EQ(w.rejection("first"), ErrorCode::kSaslAuthenticationFailed);
+    EXPECT_EQ(w.rejection("other"), ErrorCode::kNotFound);
   }
-  w.world.run_for(IdentityProvider::kAskAgainMin);
+  w.world.run_for(IdentityProvider::kRefetchIntervalMin);
   w.script.is_silent = true;
-  const MonoTime before = w.us.executor().now();
-  w.look();
-  EXPECT_LE(w.us.executor().now() - before, 2 * IdentityProvider::kAnswerTimeMax);
-  EXPECT_EQ(w.refusal("first"), ErrorCode::kSaslAuthenticationFailed);
+  const MonoTime before = w.broker.executor().now();
+  w.refresh();
+  EXPECT_LE(w.broker.executor().now() - before, 2 * IdentityProvider::kFetchTimeout);
+  EXPECT_EQ(w.rejection("first"), ErrorCode::kSaslAuthenticationFailed);
 }
 
 // Property: a provider that is down when the node starts lets people in soon after it is there. Fails when the first of them
@@ -129,12 +129,12 @@ TEST(IdentityProvider, keeps_its_keys_when_no_better_come) {
 TEST(IdentityProvider, is_found_soon_after_its_start) {
   ProviderWorld w;
   w.script.body = "<html>";
-  w.look();
-  EXPECT_EQ(w.refusal("first"), ErrorCode::kNotFound);
+  w.refresh();
+  EXPECT_EQ(w.rejection("first"), ErrorCode::kNotFound);
   w.script.body = key_set("first");
-  w.world.run_for(IdentityProvider::kAskFirstAgain);
-  w.look();
-  EXPECT_EQ(w.refusal("first"), ErrorCode::kSaslAuthenticationFailed);
+  w.world.run_for(IdentityProvider::kInitialRetryInterval);
+  w.refresh();
+  EXPECT_EQ(w.rejection("first"), ErrorCode::kSaslAuthenticationFailed);
 }
 
 }  // namespace

@@ -15,16 +15,17 @@ namespace weir::server {
 
 using runtime::Task;
 
-bool Login::admits(const RequestInfo& request, MonoTime now) {
+bool Login::allows(const RequestInfo& request, MonoTime now) {
   const auto key = static_cast<protocol::ApiKey>(request.api_key);
-  if (phase_ == Phase::kIn) return !has_ended(now) || (key == protocol::ApiKey::kSaslHandshake && may_begin_again(now));
+  if (phase_ == Phase::kAuthenticated)
+    return !has_expired(now) || (key == protocol::ApiKey::kSaslHandshake && may_reauthenticate(now));
   switch (key) {
     case protocol::ApiKey::kApiVersions:
       if (phase_ != Phase::kStart) return false;
       // One that we could not read is asked again in a version that we have.
-      if (!request.is_version_unknown) phase_ = Phase::kVersionsTold;
+      if (!request.is_version_unknown) phase_ = Phase::kVersionsSent;
       return true;
-    case protocol::ApiKey::kSaslHandshake: return phase_ != Phase::kExchange && phase_ != Phase::kRefused;
+    case protocol::ApiKey::kSaslHandshake: return phase_ != Phase::kExchange && phase_ != Phase::kFailed;
     case protocol::ApiKey::kSaslAuthenticate: return phase_ == Phase::kExchange;
     default: return false;
   }
@@ -34,22 +35,22 @@ size_t Login::frame_bytes_max() const {
   return phase_ == Phase::kExchange && mechanism_ == auth::kOauthBearer ? kTokenBytesMax : kFrameBytesMax;
 }
 
-Result<void> Login::choose(std::string_view mechanism, bool is_bare, runtime::Environment environment) {
+Result<void> Login::select_mechanism(std::string_view mechanism, bool is_bare, runtime::Environment environment) {
   const MonoTime now = environment.executor.now();
-  const bool is_again = phase_ == Phase::kIn;
-  if (is_again && !may_begin_again(now)) return fail(ErrorCode::kIllegalSaslState);
-  if (is_again) began_again_ = now;
+  const bool is_reauth = phase_ == Phase::kAuthenticated;
+  if (is_reauth && !may_reauthenticate(now)) return fail(ErrorCode::kIllegalSaslState);
+  if (is_reauth) last_reauth_ = now;
   const bool is_enabled = std::ranges::find(listener_.mechanisms, mechanism) != listener_.mechanisms.end();
   Bytes nonce(auth::kNonceBytes);
   environment.random.fill(nonce);
   if (is_enabled) exchange_ = auth::begin_exchange(mechanism, credentials_, listener_.bearer, auth::base64_of(nonce));
   if (mechanism == auth::kJoinMechanism && listener_.invitations != nullptr) exchange_ = listener_.invitations->begin();
   if (exchange_ == nullptr) {
-    phase_ = Phase::kRefused;
+    phase_ = Phase::kFailed;
     return fail(ErrorCode::kUnsupportedSaslMechanism);
   }
   // Another one than before is chosen in vain, as in Kafka: what follows ends the connection.
-  phase_ = is_again && mechanism != mechanism_ ? Phase::kRefused : Phase::kExchange;
+  phase_ = is_reauth && mechanism != mechanism_ ? Phase::kFailed : Phase::kExchange;
   mechanism_ = mechanism;
   is_bare_ = is_bare;
   return {};
@@ -77,37 +78,40 @@ Task<Result<auth::ExchangeStep>> Login::step(const Bytes& message, runtime::Envi
 }
 
 // Errors: kSaslAuthenticationFailed.
-Result<Login::Reply> Login::let_in(auth::ExchangeStep step, const runtime::Environment& environment) {
-  const auto refuse = [](std::string why) { return fail(ErrorCode::kSaslAuthenticationFailed, std::move(why)); };
+Result<Login::Reply> Login::complete(auth::ExchangeStep step, const runtime::Environment& environment) {
+  const auto reject = [](std::string why) { return fail(ErrorCode::kSaslAuthenticationFailed, std::move(why)); };
   const TimestampMs wall = environment.clock.wall_ms();
-  if (step.until && *step.until <= wall) return refuse("Authentication failed: the token has ended");
-  if (!limits_.still_holds(step.proof)) return refuse("Authentication failed: Invalid username or password");
-  if (who_ && *who_ != *step.who) {
-    return refuse(fmt::format("Cannot change principals during re-authentication from {} to {}", who_->text(), step.who->text()));
+  if (step.until && *step.until <= wall) return reject("Authentication failed: the token has ended");
+  if (!limits_.is_still_valid(step.proof)) return reject("Authentication failed: Invalid username or password");
+  if (principal_ && *principal_ != *step.who) {
+    return reject(
+        fmt::format("Cannot change principals during re-authentication from {} to {}", principal_->text(), step.who->text()));
   }
   Reply reply{.message = std::move(step.reply), .who = std::move(step.who)};
-  if (const auto most = listener_.session_max.find(mechanism_); most != listener_.session_max.end()) reply.lasts = most->second;
+  if (const auto most = listener_.session_max.find(mechanism_); most != listener_.session_max.end())
+    reply.lifetime = most->second;
   if (step.until) {
     const Duration left = std::chrono::milliseconds(*step.until - wall);
-    reply.lasts = reply.lasts == 0ms ? left : std::min(reply.lasts, left);
+    reply.lifetime = reply.lifetime == 0ms ? left : std::min(reply.lifetime, left);
   }
-  ends_.reset();
-  if (reply.lasts > 0ms) ends_ = environment.executor.now() + reply.lasts;
-  who_ = reply.who;
+  expires_.reset();
+  if (reply.lifetime > 0ms) expires_ = environment.executor.now() + reply.lifetime;
+  principal_ = reply.who;
   proof_ = std::move(step.proof);
-  phase_ = Phase::kIn;
+  phase_ = Phase::kAuthenticated;
   exchange_.reset();
   return reply;
 }
 
-Task<Result<Login::Reply>> Login::take(Bytes message, runtime::Environment environment, Duration pause, runtime::StopToken stop) {
+Task<Result<Login::Reply>> Login::authenticate(Bytes message, runtime::Environment environment, Duration pause,
+                                               runtime::StopToken stop) {
   if (phase_ != Phase::kExchange)
     co_return fail(ErrorCode::kIllegalSaslState, "SaslAuthenticate request received after successful authentication");
   Result<auth::ExchangeStep> next = co_await step(message, environment, stop);
   if (next && !next->who) co_return Reply{.message = std::move(next->reply)};
-  Result<Reply> reply = next ? let_in(std::move(*next), environment) : Result<Reply>(fail(next.error()));
+  Result<Reply> reply = next ? complete(std::move(*next), environment) : Result<Reply>(fail(next.error()));
   if (reply) co_return reply;
-  phase_ = Phase::kRefused;
+  phase_ = Phase::kFailed;
   const MonoTime now = environment.executor.now();
   const Duration wait = limits_.failures.count(address_, exchange_->claimed(), pause, now);
   (void)co_await runtime::sleep_until(environment.executor, now + wait, stop);

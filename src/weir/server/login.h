@@ -57,44 +57,45 @@ class Login {
   static constexpr Duration kLoginMax = 30s;           // from the connection to the end of the exchange
   static constexpr size_t kFrameBytesMax = 16 * 1024;  // before it: names and passwords are short
   static constexpr size_t kTokenBytesMax = 64 * 1024;  // of OAUTHBEARER, whose tokens are not
-  static constexpr Duration kAgainMin = 1s;            // between two logins of who is in
+  static constexpr Duration kReauthIntervalMin = 1s;   // between two logins of who is in
 
   // What is given outlives the login. `address` is the client's.
   Login(const ListenerOptions& listener, const auth::Credentials& credentials, LoginLimits& limits, std::string_view address)
       : listener_(listener), credentials_(credentials, listener.plain_users), limits_(limits), address_(address) {}
 
   // False for a request that may not come now: it ends the connection, without an answer, as in Kafka.
-  bool admits(const RequestInfo& request, MonoTime now);
+  bool allows(const RequestInfo& request, MonoTime now);
   // Somebody is in; he may be about to log in again.
-  bool is_over() const { return who_.has_value(); }
-  bool has_refused() const { return phase_ == Phase::kRefused; }
-  bool is_under_way() const { return phase_ == Phase::kExchange; }
+  bool is_authenticated() const { return principal_.has_value(); }
+  bool has_failed() const { return phase_ == Phase::kFailed; }
+  bool is_in_progress() const { return phase_ == Phase::kExchange; }
   // The next frame is a message of the exchange and nothing else.
   bool awaits_bare_message() const { return phase_ == Phase::kExchange && is_bare_; }
   size_t frame_bytes_max() const;
   // False when what he logged in with is not among them.
-  bool still_holds(const auth::Credentials& credentials) const { return proof_.still_holds(credentials); }
+  bool is_still_valid(const auth::Credentials& credentials) const { return proof_.still_holds(credentials); }
 
   // Errors: kUnsupportedSaslMechanism; kIllegalSaslState, when the exchange is under way, or over and it is not time to begin
   // again.
-  Result<void> choose(std::string_view mechanism, bool is_bare, runtime::Environment environment);
+  Result<void> select_mechanism(std::string_view mechanism, bool is_bare, runtime::Environment environment);
 
   struct Reply {
     Bytes message;
     std::optional<auth::Principal> who = {};  // the login is over
-    Duration lasts{0};                        // until he must have logged in again; 0: for ever
+    Duration lifetime{0};                     // until he must have logged in again; 0: for ever
   };
   // Errors: kSaslAuthenticationFailed, after a while that makes guessing slow; kIllegalSaslState. Either ends the connection.
   // `pause` is that of the first failure.
-  runtime::Task<Result<Reply>> take(Bytes message, runtime::Environment environment, Duration pause, runtime::StopToken stop);
+  runtime::Task<Result<Reply>> authenticate(Bytes message, runtime::Environment environment, Duration pause,
+                                            runtime::StopToken stop);
 
  private:
-  enum class Phase : uint8_t { kStart, kVersionsTold, kExchange, kIn, kRefused };
+  enum class Phase : uint8_t { kStart, kVersionsSent, kExchange, kAuthenticated, kFailed };
 
-  bool has_ended(MonoTime now) const { return ends_ && now >= *ends_; }
-  bool may_begin_again(MonoTime now) const { return ends_ && (!began_again_ || now - *began_again_ >= kAgainMin); }
+  bool has_expired(MonoTime now) const { return expires_ && now >= *expires_; }
+  bool may_reauthenticate(MonoTime now) const { return expires_ && (!last_reauth_ || now - *last_reauth_ >= kReauthIntervalMin); }
   runtime::Task<Result<auth::ExchangeStep>> step(const Bytes& message, runtime::Environment environment, runtime::StopToken stop);
-  Result<Reply> let_in(auth::ExchangeStep step, const runtime::Environment& environment);
+  Result<Reply> complete(auth::ExchangeStep step, const runtime::Environment& environment);
 
   const ListenerOptions& listener_;
   const ListenerCredentials credentials_;
@@ -105,10 +106,10 @@ class Login {
   std::string mechanism_;
   std::unique_ptr<auth::Exchange> exchange_;
   // Of who is in:
-  std::optional<auth::Principal> who_;
+  std::optional<auth::Principal> principal_;
   auth::Proof proof_;
-  std::optional<MonoTime> ends_;
-  std::optional<MonoTime> began_again_;
+  std::optional<MonoTime> expires_;
+  std::optional<MonoTime> last_reauth_;
 };
 
 // For which the first login that fails is kept waiting.

@@ -22,8 +22,8 @@ FailedLogins::Failure& FailedLogins::failure(uint64_t key) {
 }
 
 Duration FailedLogins::count(std::string_view address, std::string_view user, Duration first, MonoTime now) {
-  if (now - since_ >= kKept || recent_.size() >= kNamesMax) {
-    before_ = now - since_ < 2 * kKept ? std::move(recent_) : Failures();
+  if (now - since_ >= kRetention || recent_.size() >= kNamesMax) {
+    before_ = now - since_ < 2 * kRetention ? std::move(recent_) : Failures();
     recent_ = Failures();
     since_ = now;
   }
@@ -44,7 +44,7 @@ MonoTime FailedLogins::next_attempt(std::string_view address, std::string_view u
   return {};
 }
 
-bool LoginLimits::still_holds(const auth::Proof& proof) const {
+bool LoginLimits::is_still_valid(const auth::Proof& proof) const {
   return newest == nullptr || proof.still_holds(security::ImageCredentials(*newest, token_key));
 }
 

@@ -22,8 +22,8 @@ namespace weir::server {
 class FailedLogins {
  public:
   static constexpr Duration kWaitMax = 5s;
-  static constexpr Duration kKept = 1min;      // failures count for so long, at most twice that
-  static constexpr size_t kNamesMax = 10'000;  // above it the older half is forgotten
+  static constexpr Duration kRetention = 1min;  // failures count for so long, at most twice that
+  static constexpr size_t kNamesMax = 10'000;   // above it the older half is forgotten
 
   // Counts a failure. Returns how long it is to wait: `first` for the first one.
   Duration count(std::string_view address, std::string_view user, Duration first, MonoTime now);
@@ -54,7 +54,7 @@ struct LoginLimits {
   std::string token_key;
 
   // Whether what somebody logs in with was taken away while he did.
-  bool still_holds(const auth::Proof& proof) const;
+  bool is_still_valid(const auth::Proof& proof) const;
 };
 
 }  // namespace weir::server

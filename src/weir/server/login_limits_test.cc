@@ -19,7 +19,7 @@ TEST(FailedLogins, each_guess_waits_longer) {
   EXPECT_EQ(failures.count("10.0.0.1", "bob", kFirst, start), 5s);
   EXPECT_EQ(failures.count("10.0.0.2", "alice", kFirst, start), 5s);
   EXPECT_EQ(failures.count("10.0.0.3", "carol", kFirst, start), 100ms);
-  EXPECT_EQ(failures.count("10.0.0.1", "alice", kFirst, start + 3 * FailedLogins::kKept), 100ms);
+  EXPECT_EQ(failures.count("10.0.0.1", "alice", kFirst, start + 3 * FailedLogins::kRetention), 100ms);
 }
 
 // Property: who hangs up in the place of waiting gains nothing, and nobody else waits for him. Fails when a guesser goes on at

@@ -10,9 +10,9 @@
 
 namespace weir::server {
 
-class MemberSight final : public coordinator::group::TopicSight {
+class MemberTopicVisibility final : public coordinator::group::TopicSight {
  public:
-  explicit MemberSight(const HandlerContext& context) : context_(context) {}
+  explicit MemberTopicVisibility(const HandlerContext& context) : context_(context) {}
   bool sees(std::string_view topic) const override {
     return context_.may(security::Operation::kDescribe, security::topic(std::string(topic)));
   }

@@ -39,11 +39,11 @@ Result<Request> parse_request(const SharedBytes& frame, Session& session) {
 
 Result<Request> read_request(SharedBytes frame, Session& session, MonoTime now) {
   WEIR_TRY(Request request, parse_request(frame, session));
-  if (session.login != nullptr && !session.login->admits(request.info, now)) {
+  if (session.login != nullptr && !session.login->allows(request.info, now)) {
     // Such a client hears why, as from Kafka.
-    request.is_out_of_turn = session.login->is_under_way();
+    request.is_out_of_turn = session.login->is_in_progress();
     if (request.is_out_of_turn) return request;
-    const std::string_view why = session.login->is_over()               ? "and should have logged in again"
+    const std::string_view why = session.login->is_authenticated()               ? "and should have logged in again"
                                  : session.listener->mechanisms.empty() ? "and shows no certificate of a node of this cluster"
                                                                         : "before it has said who it is";
     return fail(ErrorCode::kIllegalSaslState, fmt::format("it asks for API {} {}", request.info.api_key, why));

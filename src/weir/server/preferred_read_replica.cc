@@ -4,8 +4,8 @@
 
 namespace weir::server {
 
-BrokerId nearest_copy(const metadata::MetadataImage& image, const metadata::Partition& partition, std::string_view rack,
-                      std::string_view listener) {
+BrokerId preferred_read_replica(const metadata::MetadataImage& image, const metadata::Partition& partition, std::string_view rack,
+                                std::string_view listener) {
   const auto is_near = [&](BrokerId id) {
     const metadata::Broker* const broker = image.broker(id);
     return broker != nullptr && !broker->fenced && broker->rack == rack && broker->endpoint(listener) != nullptr;

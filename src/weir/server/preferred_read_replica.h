@@ -8,7 +8,7 @@
 namespace weir::server {
 
 // As Kafka's RackAwareReplicaSelector: in sync, alive, reached by `listener`. kNoBroker: the leader.
-BrokerId nearest_copy(const metadata::MetadataImage& image, const metadata::Partition& partition, std::string_view rack,
-                      std::string_view listener);
+BrokerId preferred_read_replica(const metadata::MetadataImage& image, const metadata::Partition& partition, std::string_view rack,
+                                std::string_view listener);
 
 }  // namespace weir::server

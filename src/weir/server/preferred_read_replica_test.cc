@@ -22,11 +22,11 @@ TEST(NearestCopy, by_rack) {
   partition.leader = BrokerId(1);
   partition.replicas = {BrokerId(1), BrokerId(2), BrokerId(3), BrokerId(4)};
   partition.isr = {BrokerId(1), BrokerId(3), BrokerId(2)};
-  EXPECT_EQ(nearest_copy(image, partition, "b", "PLAINTEXT"), BrokerId(2));
-  EXPECT_EQ(nearest_copy(image, partition, "b", "OTHER"), kNoBroker);
-  EXPECT_EQ(nearest_copy(image, partition, "a", "PLAINTEXT"), kNoBroker);
-  EXPECT_EQ(nearest_copy(image, partition, "c", "PLAINTEXT"), kNoBroker);  // not in sync
-  EXPECT_EQ(nearest_copy(image, partition, "", "PLAINTEXT"), kNoBroker);
+  EXPECT_EQ(preferred_read_replica(image, partition, "b", "PLAINTEXT"), BrokerId(2));
+  EXPECT_EQ(preferred_read_replica(image, partition, "b", "OTHER"), kNoBroker);
+  EXPECT_EQ(preferred_read_replica(image, partition, "a", "PLAINTEXT"), kNoBroker);
+  EXPECT_EQ(preferred_read_replica(image, partition, "c", "PLAINTEXT"), kNoBroker);  // not in sync
+  EXPECT_EQ(preferred_read_replica(image, partition, "", "PLAINTEXT"), kNoBroker);
 }
 
 }  // namespace

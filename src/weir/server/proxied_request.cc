@@ -24,46 +24,46 @@ using security::Operation;
 
 // What is left out of an answer, as the handlers do it for who asks them himself. Guards have seen to the rest.
 template <typename Response>
-void hide(const HandlerContext& /*context*/, Response& /*answer*/) {}
+void filter_response(const HandlerContext& /*context*/, Response& /*answer*/) {}
 
 // A session outlives a right, so each answer is looked at. A topic that this node does not know yet, or no more, is nobody's to
 // read; where the other one does not know it either, that is what a client must hear, to look for it anew.
-void hide(const HandlerContext& context, protocol::FetchResponse& answer) {
-  for (auto& topic : answer.responses) {
+void filter_response(const HandlerContext& context, protocol::FetchResponse& response) {
+  for (auto& topic : response.responses) {
     const metadata::Topic* const known = topic.topic_id.is_zero() ? nullptr : context.image().topic(topic.topic_id);
     const std::string_view name = known == nullptr ? std::string_view(topic.topic) : std::string_view(known->name);
     if (!name.empty() && context.may(Operation::kRead, security::topic(name))) continue;
-    audit::count_refusal(context);
+    audit::count_denial(context);
     const ErrorCode why = name.empty() ? ErrorCode::kUnknownTopicId : ErrorCode::kTopicAuthorizationFailed;
     for (auto& partition : topic.partitions) partition = refused_fetch(partition.partition_index, why);
   }
 }
 
-void hide(const HandlerContext& context, protocol::ListGroupsResponse& answer) {
+void filter_response(const HandlerContext& context, protocol::ListGroupsResponse& response) {
   if (context.may(Operation::kDescribe, security::kCluster)) return;
-  std::erase_if(answer.groups,
+  std::erase_if(response.groups,
                 [&](const auto& group) { return !context.may(Operation::kDescribe, security::group(group.group_id)); });
 }
 
-void hide(const HandlerContext& context, protocol::OffsetFetchResponse& answer) {
+void filter_response(const HandlerContext& context, protocol::OffsetFetchResponse& response) {
   const auto is_hidden = [&](const auto& topic) {
     if constexpr (requires { topic.topic_id; }) {
       const metadata::Topic* const known = topic.topic_id.is_zero() ? nullptr : context.image().topic(topic.topic_id);
-      if (known != nullptr) return !sees_topic(context, known->name);
+      if (known != nullptr) return !can_describe_topic(context, known->name);
     }
-    return topic.name.empty() || !sees_topic(context, topic.name);
+    return topic.name.empty() || !can_describe_topic(context, topic.name);
   };
-  std::erase_if(answer.topics, is_hidden);
-  for (auto& group : answer.groups) std::erase_if(group.topics, is_hidden);
+  std::erase_if(response.topics, is_hidden);
+  for (auto& group : response.groups) std::erase_if(group.topics, is_hidden);
 }
 
-void hide(const HandlerContext& context, protocol::ConsumerGroupDescribeResponse& answer) {
-  for (auto& group : answer.groups) hide_unseen_topics(context, group);
+void filter_response(const HandlerContext& context, protocol::ConsumerGroupDescribeResponse& response) {
+  for (auto& group : response.groups) hide_unauthorized_topics(context, group);
 }
 
 // After a guard has taken something out.
 template <typename Request>
-bool asks_for_nothing(const Request& request) {
+bool is_empty_request(const Request& request) {
   if constexpr (requires { request.topic_data.empty(); }) return request.topic_data.empty();
   if constexpr (requires { request.groups.empty(); }) return request.groups.empty();
   if constexpr (requires { request.group_ids.empty(); }) return request.group_ids.empty();
@@ -72,57 +72,57 @@ bool asks_for_nothing(const Request& request) {
 }
 
 template <protocol::WireMessage Request>
-Task<Result<void>> vouch(HandlerContext& context, const rpc::Call* call, const Elsewhere* there) {
+Task<Result<void>> proxy(HandlerContext& context, const rpc::Call* call, const RemoteBroker* remote) {
   using Response = Request::Response;
-  Request admitted = *static_cast<const Request*>(call->request);
-  auto& answer = *static_cast<Response*>(call->answer);
-  Response refused;
-  const bool may_go_on = access::guard(context, admitted, refused);
-  const bool has_refusals = !may_go_on || access::has_refusals(refused);
-  if (has_refusals) audit::count_refusal(context);
-  if (!may_go_on || (has_refusals && asks_for_nothing(admitted))) {
-    answer = std::move(refused);
+  Request allowed = *static_cast<const Request*>(call->request);
+  auto& response = *static_cast<Response*>(call->answer);
+  Response denied;
+  const bool is_allowed = access::guard(context, allowed, denied);
+  const bool has_denials = !is_allowed || access::has_denials(denied);
+  if (has_denials) audit::count_denial(context);
+  if (!is_allowed || (has_denials && is_empty_request(allowed))) {
+    response = std::move(denied);
     co_return Result<void>();
   }
-  WEIR_CO_TRY(Response made, co_await there->broker.call(std::move(admitted), there->patience, there->version_max));
-  hide(context, made);
-  access::join(made, refused);
-  answer = std::move(made);
+  WEIR_CO_TRY(Response remote_response, co_await remote->broker.call(std::move(allowed), remote->patience, remote->version_max));
+  filter_response(context, remote_response);
+  access::merge_denials(remote_response, denied);
+  response = std::move(remote_response);
   co_return Result<void>();
 }
 
-struct VouchedApi {
+struct ProxiedApi {
   protocol::ApiKey key;
-  Task<Result<void>> (*vouch)(HandlerContext& context, const rpc::Call* call, const Elsewhere* there);
+  Task<Result<void>> (*proxy)(HandlerContext& context, const rpc::Call* call, const RemoteBroker* remote);
 };
 
-#define WEIR_VOUCHED(Name) \
-  VouchedApi { protocol::ApiKey::k##Name, &vouch<protocol::Name##Request> }
-constexpr std::array kVouchedApis{WEIR_VOUCHED(Produce),
-                                  WEIR_VOUCHED(Fetch),
-                                  WEIR_VOUCHED(ListOffsets),
-                                  WEIR_VOUCHED(OffsetFetch),
-                                  WEIR_VOUCHED(DescribeGroups),
-                                  WEIR_VOUCHED(ListGroups),
-                                  WEIR_VOUCHED(DescribeLogDirs),
-                                  WEIR_VOUCHED(ConsumerGroupDescribe),
-                                  WEIR_VOUCHED(OffsetForLeaderEpoch)};
-#undef WEIR_VOUCHED
+#define WEIR_PROXIED(Name) \
+  ProxiedApi { protocol::ApiKey::k##Name, &proxy<protocol::Name##Request> }
+constexpr std::array kProxiedApis{WEIR_PROXIED(Produce),
+                                  WEIR_PROXIED(Fetch),
+                                  WEIR_PROXIED(ListOffsets),
+                                  WEIR_PROXIED(OffsetFetch),
+                                  WEIR_PROXIED(DescribeGroups),
+                                  WEIR_PROXIED(ListGroups),
+                                  WEIR_PROXIED(DescribeLogDirs),
+                                  WEIR_PROXIED(ConsumerGroupDescribe),
+                                  WEIR_PROXIED(OffsetForLeaderEpoch)};
+#undef WEIR_PROXIED
 
 }  // namespace
 
-bool depends_on_node(protocol::ApiKey api) {
-  return std::ranges::find(kVouchedApis, api, &VouchedApi::key) != kVouchedApis.end();
+bool is_node_specific(protocol::ApiKey api) {
+  return std::ranges::find(kProxiedApis, api, &ProxiedApi::key) != kProxiedApis.end();
 }
 
-Task<Result<void>> vouched_call(Services& services, Session& session, rpc::Call call, Elsewhere there) {
+Task<Result<void>> proxied_request(Services& services, Session& session, rpc::Call call, RemoteBroker remote) {
   const auto key = static_cast<protocol::ApiKey>(call.request_type.key);
-  const auto* const api = std::ranges::find(kVouchedApis, key, &VouchedApi::key);
-  WEIR_ASSERT(api != kVouchedApis.end(), call.request_type.key);
-  WEIR_CO_TRY(const int16_t version, there.broker.version_of(key, there.version_max));
+  const auto* const api = std::ranges::find(kProxiedApis, key, &ProxiedApi::key);
+  WEIR_ASSERT(api != kProxiedApis.end(), call.request_type.key);
+  WEIR_CO_TRY(const int16_t version, remote.broker.version_of(key, remote.version_max));
   const RequestInfo info{.api_key = call.request_type.key, .version = version, .client_id = {}, .session = &session, .stop = {}};
   HandlerContext context(services, info);
-  co_return co_await api->vouch(context, &call, &there);
+  co_return co_await api->proxy(context, &call, &remote);
 }
 
 }  // namespace weir::server

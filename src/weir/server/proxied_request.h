@@ -13,7 +13,7 @@ namespace weir::server {
 struct Services;
 
 // The other node, reached as this one itself.
-struct Elsewhere {
+struct RemoteBroker {
   rpc::Connection& broker;
   rpc::Patience patience;
   int16_t version_max = INT16_MAX;
@@ -21,9 +21,9 @@ struct Elsewhere {
 
 // Whether it depends on the node who can answer it: the leader of a partition, the coordinator of a group. All the rest this
 // node answers itself.
-bool depends_on_node(protocol::ApiKey api);
+bool is_node_specific(protocol::ApiKey api);
 
 // `call` is of an API that depends on the node; `session` is that of who asks. Errors: those of rpc::Connection::call.
-runtime::Task<Result<void>> vouched_call(Services& services, Session& session, rpc::Call call, Elsewhere there);
+runtime::Task<Result<void>> proxied_request(Services& services, Session& session, rpc::Call call, RemoteBroker remote);
 
 }  // namespace weir::server

@@ -75,9 +75,9 @@ class NoPeers final : public coordinator::Peers {
 };
 
 // One life of a broker: all of it lies in the frame of run(), which a crash destroys.
-class CopyingBroker {
+class ReplicatingBroker {
  public:
-  CopyingBroker(ClusterScript& script, runtime::Environment environment, BrokerId self)
+  ReplicatingBroker(ClusterScript& script, runtime::Environment environment, BrokerId self)
       : script_(script), environment_(environment), self_(self), link_(script, environment_.executor, self) {}
 
   replication::PartitionManager& partitions() { return *partitions_; }
@@ -87,8 +87,8 @@ class CopyingBroker {
   runtime::TaskGroup& tasks() { return tasks_; }
 
   // `slot` says where it is while it lives.
-  static Task<void> run(ClusterScript* script, runtime::Environment environment, BrokerId self, CopyingBroker** slot) {
-    CopyingBroker broker(*script, environment, self);
+  static Task<void> run(ClusterScript* script, runtime::Environment environment, BrokerId self, ReplicatingBroker** slot) {
+    ReplicatingBroker broker(*script, environment, self);
     *slot = &broker;
     const Result<void> done = co_await broker.live();
     EXPECT_TRUE(done) << "broker " << self.value() << ": " << done.error().describe();
@@ -124,7 +124,7 @@ class CopyingBroker {
                                                     .fetch_sessions = fetch_sessions_,
                                                     .producer_ids = producer_ids_,
                                                     .groups = *groups_,
-                                                    .admission = admission_,
+                                                    .txn_verifier = txn_verifier_,
                                                     .codecs = codecs_,
                                                     .scratch = scratch_,
                                                     .metrics = metrics_,
@@ -194,14 +194,14 @@ class CopyingBroker {
   codec::Codecs codecs_;
   Bytes scratch_;
   MetricRegistry metrics_;
-  ToldMetadata metadata_;
+  ScriptedMetadata metadata_;
   size_t told_ = 0;
   ByteBudgets bytes_{.requests = ByteBudget(1 << 30), .answers = ByteBudget(1 << 30)};
   FetchSessionCache fetch_sessions_{100, 1};
   NoPeers peers_;
   coordinator::ProducerIds producer_ids_{environment_, metadata_, self_};
   RequestMetrics request_metrics_{metrics_};
-  Admission admission_{environment_, metadata_};
+  TxnVerifier txn_verifier_{environment_, metadata_};
   ClientQuotas quotas_{{}, metrics_};
   ClientTelemetry telemetry_{1 << 20, codecs_, metrics_};
   security::StoredCredentials credentials_{metadata_, {}};
@@ -241,7 +241,7 @@ class ReplicaCluster {
 
   void start(BrokerId id) {
     Life& life = lives_.at(id);
-    life.node->spawn(&CopyingBroker::run, &script, life.node->environment(), id, &life.broker);
+    life.node->spawn(&ReplicatingBroker::run, &script, life.node->environment(), id, &life.broker);
   }
   void start_all() {
     for (const BrokerId id : brokers()) start(id);
@@ -251,7 +251,7 @@ class ReplicaCluster {
     world.crash(node(id), mode);
   }
   void stop(BrokerId id) {
-    CopyingBroker* const& broker = lives_.at(id).broker;
+    ReplicatingBroker* const& broker = lives_.at(id).broker;
     broker->ask_to_stop();
     EXPECT_TRUE(world.run_until_true([&] { return broker == nullptr; }, 10s)) << "a stop takes too long";
   }
@@ -264,7 +264,7 @@ class ReplicaCluster {
   // The partition as broker `id` has it; empty when it has none.
   replication::PartitionRef partition(BrokerId id, size_t index) {
     if (!is_serving(id)) return {};
-    return lives_.at(id).broker->partitions().find(kCopiedTopicId, PartitionIndex(static_cast<int32_t>(index)));
+    return lives_.at(id).broker->partitions().find(kReplicatedTopicId, PartitionIndex(static_cast<int32_t>(index)));
   }
   // One batch to whoever takes itself for the leader of each partition.
   void produce() {
@@ -307,7 +307,7 @@ class ReplicaCluster {
  private:
   struct Life {
     runtime::SimNode* node = nullptr;
-    CopyingBroker* broker = nullptr;
+    ReplicatingBroker* broker = nullptr;
   };
 
   static runtime::SimOptions quiet() {

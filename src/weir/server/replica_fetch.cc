@@ -14,8 +14,8 @@ std::optional<FetchingReplica> fetching_replica(const protocol::FetchRequest& re
   return replica;
 }
 
-Result<std::optional<storage::EpochEnd>> note_copy(const HandlerContext& context, const FetchingReplica& replica,
-                                                   replication::Partition& partition, const FetchWish& wish) {
+Result<std::optional<storage::EpochEnd>> record_follower_fetch(const HandlerContext& context, const FetchingReplica& replica,
+                                                               replication::Partition& partition, const FetchWish& wish) {
   const metadata::Broker* broker = context.image().broker(replica.id);
   if (broker != nullptr && replica.epoch != kNoBrokerEpoch && replica.epoch < broker->epoch) {
     return fail(ErrorCode::kNotLeaderOrFollower, "the broker has registered again since");

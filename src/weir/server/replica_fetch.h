@@ -24,7 +24,7 @@ std::optional<FetchingReplica> fetching_replica(const protocol::FetchRequest& re
 // Notes what the replica says of its copy of `partition`: once for each request, not again while that waits.
 // Returns where the logs part; nullopt: they agree. Errors: those of Partition::follower_fetched(), and kNotLeaderOrFollower (it
 // was sent before that broker's last start).
-Result<std::optional<storage::EpochEnd>> note_copy(const HandlerContext& context, const FetchingReplica& replica,
-                                                   replication::Partition& partition, const FetchWish& wish);
+Result<std::optional<storage::EpochEnd>> record_follower_fetch(const HandlerContext& context, const FetchingReplica& replica,
+                                                               replication::Partition& partition, const FetchWish& wish);
 
 }  // namespace weir::server

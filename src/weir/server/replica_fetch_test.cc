@@ -49,9 +49,9 @@ TEST(ReplicaCluster, follows_reassignments) {
 
 // What goes wrong for some time, one broker at a time: a power cut, a cut from the controller or from another broker, another
 // leader.
-class Trouble {
+class FaultInjector {
  public:
-  explicit Trouble(ReplicaCluster& cluster) : cluster_(cluster), prng_(cluster.world.stream("cluster", "trouble")) {}
+  explicit FaultInjector(ReplicaCluster& cluster) : cluster_(cluster), prng_(cluster.world.stream("cluster", "trouble")) {}
 
   void happen() {
     const BrokerId one = cluster_.any();
@@ -116,7 +116,7 @@ TEST(ReplicaCluster, loses_nothing_that_was_acknowledged) {
     cluster.world.run_for(3s);
     bool is_over = false;
     keep_producing(&cluster, &is_over);
-    Trouble trouble(cluster);
+    FaultInjector trouble(cluster);
     for (int i = 0; i < 10; ++i) {
       trouble.happen();
       cluster.world.run_for(500ms);

@@ -16,8 +16,8 @@
 
 namespace weir::server::testing {
 
-inline constexpr Uuid kCopiedTopicId{5, 6};
-inline constexpr std::string_view kCopiedTopic = "copied";
+inline constexpr Uuid kReplicatedTopicId{5, 6};
+inline constexpr std::string_view kReplicatedTopic = "copied";
 inline constexpr uint16_t kBrokerPort = 9092;
 
 // Grants AlterPartition by Kafka's rules, fences who is silent, elects from the in-sync set.
@@ -27,12 +27,12 @@ class ScriptedController {
 
   ScriptedController(int partitions, const std::vector<BrokerId>& brokers, int min_insync_replicas) {
     protocol::TopicRecord topic;
-    topic.name = std::string(kCopiedTopic);
-    topic.topic_id = kCopiedTopicId;
+    topic.name = std::string(kReplicatedTopic);
+    topic.topic_id = kReplicatedTopicId;
     changes_.emplace_back();
     changes_.back().emplace_back(topic);
     changes_.back().emplace_back(protocol::ConfigRecord{static_cast<int8_t>(metadata::ConfigResourceType::kTopic),
-                                                        std::string(kCopiedTopic), "min.insync.replicas",
+                                                        std::string(kReplicatedTopic), "min.insync.replicas",
                                                         std::to_string(min_insync_replicas)});
     for (int i = 0; i < partitions; ++i) {
       metadata::Partition& state = partitions_.emplace_back();
@@ -98,9 +98,9 @@ class ScriptedController {
       auto& answered = response.topics.emplace_back();
       answered.topic_id = topic.topic_id;
       for (const auto& row : topic.partitions) {
-        auto& answer = answered.partitions.emplace_back();
-        answer.partition_index = row.partition_index;
-        answer.error_code = alter(request.broker_id, row);
+        auto& result = answered.partitions.emplace_back();
+        result.partition_index = row.partition_index;
+        result.error_code = alter(request.broker_id, row);
       }
     }
     commit();
@@ -175,7 +175,7 @@ class ScriptedController {
     const metadata::Partition& state = partitions_[index];
     protocol::PartitionRecord record;
     record.partition_id = PartitionIndex(static_cast<int32_t>(index));
-    record.topic_id = kCopiedTopicId;
+    record.topic_id = kReplicatedTopicId;
     record.replicas = state.replicas;
     record.isr = state.isr;
     record.leader = state.leader;
@@ -197,7 +197,7 @@ class ScriptedController {
 };
 
 // The image that the script has told a broker of; nothing can be changed through it.
-class ToldMetadata final : public metadata::MetadataService {
+class ScriptedMetadata final : public metadata::MetadataService {
  public:
   const metadata::ImageRef& image() const override { return image_; }
   void set(metadata::ImageRef image) { image_ = std::move(image); }
@@ -223,7 +223,7 @@ class ToldMetadata final : public metadata::MetadataService {
     void seek_vote() override {}
     bool leads() const override { return false; }
     std::optional<runtime::Endpoint> leader_endpoint() const override { return std::nullopt; }
-    Task<Result<void>> answer(rpc::Call, runtime::StopToken) override { return no<void>(); }
+    Task<Result<void>> result(rpc::Call, runtime::StopToken) override { return no<void>(); }
     Offset next_offset() const override { return Offset(0); }
     LeaderEpoch epoch() const override { return LeaderEpoch(0); }
     Task<Result<Offset>> append_all(std::vector<std::vector<Bytes>>) override { return no<Offset>(); }

@@ -12,7 +12,7 @@ using coordinator::share::SharedPartition;
 using coordinator::share::Verdict;
 
 constexpr size_t kMemberIdMax = 36;
-constexpr Duration kShareStatePatience = 10s;
+constexpr Duration kShareStateTimeout = 10s;
 
 // What the keeper of the state says to its leader means something else to a member.
 ErrorCode error_for_member(ErrorCode code) {
@@ -38,7 +38,7 @@ Result<coordinator::share::MemberKey> member_of(const std::optional<std::string>
   return coordinator::share::MemberKey{*group, *member};
 }
 
-bool serves_shares(const HandlerContext& context) { return context.image().feature_level("share.version") > 0; }
+bool share_groups_enabled(const HandlerContext& context) { return context.image().feature_level("share.version") > 0; }
 
 bool may_read_shared(const HandlerContext& context, Uuid topic) {
   const metadata::Topic* const found = context.image().topic(topic);
@@ -46,7 +46,7 @@ bool may_read_shared(const HandlerContext& context, Uuid topic) {
 }
 
 Result<void> may_change_shares(const HandlerContext& context, const std::string& group) {
-  if (!serves_shares(context)) return fail(ErrorCode::kUnsupportedVersion, std::string(kNoShares));
+  if (!share_groups_enabled(context)) return fail(ErrorCode::kUnsupportedVersion, std::string(kShareGroupsDisabled));
   WEIR_TRY(const coordinator::share::KeptShareGroup* const kept, context.services().groups.find_share_group(group));
   if (kept->member_count() > 0) return fail(ErrorCode::kNonEmptyGroup, fmt::format("Group {} is not empty.", group));
   return {};
@@ -59,7 +59,7 @@ int32_t lock_ms_of(HandlerContext& context, std::string_view group) {
 
 Task<std::vector<Error>> acknowledge_all(HandlerContext& context, const coordinator::share::Session& session,
                                          const std::vector<PartitionAcks>& acks, bool is_renewal) {
-  const rpc::Patience patience{Deadline::at(context.now() + kShareStatePatience), context.request().stop};
+  const rpc::Patience patience{Deadline::at(context.now() + kShareStateTimeout), context.request().stop};
   std::vector<Error> ends(acks.size(), Error(ErrorCode::kNone));
   std::vector<std::shared_ptr<SharedPartition::Save>> saves(acks.size());
   for (size_t i = 0; i < acks.size(); ++i) {

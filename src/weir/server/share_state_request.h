@@ -25,20 +25,20 @@ Task<Response> change_states(HandlerContext& context, const Request& request, Ch
   Response response;
   std::vector<Written> written;
   for (const auto& topic : request.topics) {
-    auto& answers = response.results.emplace_back();
-    answers.topic_id = topic.topic_id;
-    for (const auto& asked : topic.partitions) {
-      auto& answer = answers.partitions.emplace_back();
-      answer.partition = asked.partition;
-      const ShareKey key{request.group_id, topic.topic_id, asked.partition};
+    auto& results = response.results.emplace_back();
+    results.topic_id = topic.topic_id;
+    for (const auto& requested : topic.partitions) {
+      auto& result = results.partitions.emplace_back();
+      result.partition = requested.partition;
+      const ShareKey key{request.group_id, topic.topic_id, requested.partition};
       Result<std::shared_ptr<StateBook>> book = context.services().share_states.book_of(key);
-      const Result<Offset> offset = book ? change(**book, key, asked, answer) : Result<Offset>(fail(book.error()));
+      const Result<Offset> offset = book ? change(**book, key, requested, result) : Result<Offset>(fail(book.error()));
       if (offset) {
-        written.push_back({response.results.size() - 1, answers.partitions.size() - 1, std::move(*book), *offset});
+        written.push_back({response.results.size() - 1, results.partitions.size() - 1, std::move(*book), *offset});
         continue;
       }
-      answer.error_code = offset.error().code();
-      answer.error_message = offset.error().describe();
+      result.error_code = offset.error().code();
+      result.error_message = offset.error().describe();
     }
   }
   for (const Written& one : written) {

@@ -16,15 +16,15 @@ using storage::TopicPartition;
 // The last marker may be written by another broker, of which nobody tells us.
 constexpr Duration kFirstPause = std::chrono::milliseconds(1);
 
-AddPartitionsToTxnRequest question_of(const TransactionClient& client, const std::vector<Admitted*>& partitions) {
+AddPartitionsToTxnRequest make_request(const TransactionClient& client, const std::vector<VerifiedPartition*>& partitions) {
   AddPartitionsToTxnRequest request;
   auto& transaction = request.transactions.emplace_back();
   transaction.transactional_id = client.transactional_id;
   transaction.producer_id = client.producer_id;
   transaction.producer_epoch = client.producer_epoch;
   transaction.verify_only = !client.adds_partitions;
-  for (const Admitted* asked : partitions) {
-    const TopicPartition& partition = asked->partition->name();
+  for (const VerifiedPartition* pending : partitions) {
+    const TopicPartition& partition = pending->partition->name();
     const auto named =
         std::ranges::find(transaction.topics, partition.topic, &AddPartitionsToTxnRequest::AddPartitionsToTxnTopic::name);
     auto& topic = named == transaction.topics.end() ? transaction.topics.emplace_back() : *named;
@@ -34,38 +34,38 @@ AddPartitionsToTxnRequest question_of(const TransactionClient& client, const std
   return request;
 }
 
-ErrorCode as_told(const TransactionClient& client, ErrorCode code) {
+ErrorCode to_client_error(const TransactionClient& client, ErrorCode code) {
   switch (code) {
     case ErrorCode::kProducerFenced: return ErrorCode::kInvalidProducerEpoch;
     case ErrorCode::kClusterAuthorizationFailed: return ErrorCode::kInvalidTxnState;  // ours, not the client's
-    case ErrorCode::kTransactionAbortable: return client.knows_abortable ? code : ErrorCode::kInvalidTxnState;
+    case ErrorCode::kTransactionAbortable: return client.supports_abortable ? code : ErrorCode::kInvalidTxnState;
     default: return code;
   }
 }
 
-void take_codes(const AddPartitionsToTxnResponse& answer, const TransactionClient& client,
-                const std::vector<Admitted*>& partitions) {
-  std::map<TopicPartition, ErrorCode> said;
-  for (const auto& transaction : answer.results_by_transaction) {
+void apply_errors(const AddPartitionsToTxnResponse& response, const TransactionClient& client,
+                  const std::vector<VerifiedPartition*>& partitions) {
+  std::map<TopicPartition, ErrorCode> errors;
+  for (const auto& transaction : response.results_by_transaction) {
     for (const auto& topic : transaction.topic_results) {
       for (const auto& partition : topic.results_by_partition) {
-        said.emplace(TopicPartition{topic.name, partition.partition_index}, partition.partition_error_code);
+        errors.emplace(TopicPartition{topic.name, partition.partition_index}, partition.partition_error_code);
       }
     }
   }
-  for (Admitted* asked : partitions) {
-    const auto found = said.find(asked->partition->name());
-    asked->error = found == said.end() ? ErrorCode::kNetworkException : as_told(client, found->second);
+  for (VerifiedPartition* pending : partitions) {
+    const auto found = errors.find(pending->partition->name());
+    pending->error = found == errors.end() ? ErrorCode::kNetworkException : to_client_error(client, found->second);
   }
 }
 
-bool awaits_markers(const std::vector<Admitted*>& partitions) {
-  return std::ranges::find(partitions, ErrorCode::kConcurrentTransactions, &Admitted::error) != partitions.end();
+bool awaits_markers(const std::vector<VerifiedPartition*>& partitions) {
+  return std::ranges::find(partitions, ErrorCode::kConcurrentTransactions, &VerifiedPartition::error) != partitions.end();
 }
 
 }  // namespace
 
-Result<BrokerId> Admission::coordinator_of(const std::string& transactional_id) const {
+Result<BrokerId> TxnVerifier::coordinator_of(const std::string& transactional_id) const {
   const metadata::MetadataImage& image = *metadata_.image();
   const metadata::Topic* topic = image.topic(kTransactionsTopic);
   if (topic == nullptr || topic->partition_count() == 0) return fail(ErrorCode::kCoordinatorNotAvailable);
@@ -75,9 +75,10 @@ Result<BrokerId> Admission::coordinator_of(const std::string& transactional_id) 
 }
 
 // Those that the coordinator must know of.
-std::vector<Admitted*> Admission::take_guards(const TransactionClient& client, std::vector<Admitted>& partitions) const {
-  std::vector<Admitted*> asked;
-  for (Admitted& one : partitions) {
+std::vector<VerifiedPartition*> TxnVerifier::acquire_guards(const TransactionClient& client,
+                                                            std::vector<VerifiedPartition>& partitions) const {
+  std::vector<VerifiedPartition*> pending;
+  for (VerifiedPartition& one : partitions) {
     const storage::TransactionOpening opening{.producer_id = client.producer_id,
                                               .producer_epoch = client.producer_epoch,
                                               .base_sequence = one.base_sequence,
@@ -85,50 +86,50 @@ std::vector<Admitted*> Admission::take_guards(const TransactionClient& client, s
     const auto guard = one.partition->log().guard_transaction(opening, environment_.clock.wall_ms());
     one.guard = guard.value_or(storage::TransactionGuard::kNone);
     one.error = ErrorCode::kNone;
-    if (guard) asked.push_back(&one);
+    if (guard) pending.push_back(&one);
   }
-  return asked;
+  return pending;
 }
 
-Task<Result<void>> Admission::ask(const TransactionClient& client, const std::vector<Admitted*>& partitions,
-                                  const rpc::Patience& patience) {
+Task<Result<void>> TxnVerifier::send_request(const TransactionClient& client, const std::vector<VerifiedPartition*>& partitions,
+                                             const rpc::Patience& patience) {
   if (peers_ == nullptr) co_return fail(ErrorCode::kInvalidTxnState);
   WEIR_CO_TRY(const BrokerId broker, coordinator_of(client.transactional_id));
-  const auto answer = co_await peers_->ask(broker, question_of(client, partitions), patience);
-  if (!answer) co_return fail(ErrorCode::kNetworkException, answer.error().describe());
-  if (answer->error_code != ErrorCode::kNone) co_return fail(as_told(client, answer->error_code));
-  take_codes(*answer, client, partitions);
+  const auto response = co_await peers_->ask(broker, make_request(client, partitions), patience);
+  if (!response) co_return fail(ErrorCode::kNetworkException, response.error().describe());
+  if (response->error_code != ErrorCode::kNone) co_return fail(to_client_error(client, response->error_code));
+  apply_errors(*response, client, partitions);
   co_return Result<void>();
 }
 
-Task<void> Admission::admit(TransactionClient client, std::vector<Admitted>* partitions, rpc::Patience patience) {
+Task<void> TxnVerifier::verify(TransactionClient client, std::vector<VerifiedPartition>* partitions, rpc::Patience patience) {
   runtime::Executor& executor = environment_.executor;
   const MonoTime latest = executor.now() + kMarkersWaitMax;
   Duration pause = kFirstPause;
   for (;;) {
     // Each time anew: a marker that came meanwhile has spent the guards.
-    const std::vector<Admitted*> asked = take_guards(client, *partitions);
-    if (asked.empty()) co_return;
-    const Result<void> answered = co_await ask(client, asked, patience);
-    for (Admitted* one : asked) {
-      if (!answered) one->error = answered.error().code();
+    const std::vector<VerifiedPartition*> pending = acquire_guards(client, *partitions);
+    if (pending.empty()) co_return;
+    const Result<void> sent = co_await send_request(client, pending, patience);
+    for (VerifiedPartition* one : pending) {
+      if (!sent) one->error = sent.error().code();
     }
-    if (!awaits_markers(asked) || executor.now() >= latest || patience.stop.stop_requested()) co_return;
+    if (!awaits_markers(pending) || executor.now() >= latest || patience.stop.stop_requested()) co_return;
     const Deadline next = Deadline::at(std::min(latest, executor.now() + pause));
-    const bool is_told = co_await await_markers(client.producer_id, next, patience.stop);
+    const bool is_notified = co_await await_markers(client.producer_id, next, patience.stop);
     // The coordinator is told at the same time: it may be an instant behind.
-    pause = is_told ? kFirstPause : pause * 2;
+    pause = is_notified ? kFirstPause : pause * 2;
   }
 }
 
-Task<bool> Admission::await_markers(ProducerId producer, Deadline deadline, runtime::StopToken stop) {
-  const Result<void> told = co_await awaited_[producer].wait(environment_.executor, deadline, stop);
+Task<bool> TxnVerifier::await_markers(ProducerId producer, Deadline deadline, runtime::StopToken stop) {
+  const Result<void> notified = co_await awaited_[producer].wait(environment_.executor, deadline, stop);
   const auto mine = awaited_.find(producer);
   if (mine != awaited_.end() && mine->second.empty()) awaited_.erase(mine);
-  co_return told.has_value();
+  co_return notified.has_value();
 }
 
-void Admission::markers_written(ProducerId producer) {
+void TxnVerifier::markers_written(ProducerId producer) {
   const auto awaited = awaited_.find(producer);
   if (awaited != awaited_.end()) awaited->second.notify_all();
 }

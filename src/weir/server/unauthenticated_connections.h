@@ -9,48 +9,48 @@
 namespace weir::server {
 
 class Connection;
-class Newcomers;
+class UnauthenticatedConnections;
 
-class Newcomer final : public ListHook {
+class UnauthenticatedConnection final : public ListHook {
  public:
-  explicit Newcomer(Connection& connection) : connection_(connection) {}
-  ~Newcomer() { leave(); }
+  explicit UnauthenticatedConnection(Connection& connection) : connection_(connection) {}
+  ~UnauthenticatedConnection() { leave(); }
   // Somebody is in, or gone. May be called twice.
   void leave();
 
  private:
-  friend class Newcomers;
+  friend class UnauthenticatedConnections;
   Connection& connection_;
-  Newcomers* among_ = nullptr;
+  UnauthenticatedConnections* list_ = nullptr;
 };
 
-class Newcomers {
+class UnauthenticatedConnections {
  public:
-  void enter(Newcomer& one) {
-    WEIR_ASSERT(one.among_ == nullptr);
-    one.among_ = this;
+  void enter(UnauthenticatedConnection& one) {
+    WEIR_ASSERT(one.list_ == nullptr);
+    one.list_ = this;
     waiting_.push_back(one);
     ++count_;
   }
   size_t size() const { return count_; }
   // There is one. It counts no more: closing takes a moment, in which many others may come.
-  Connection& dismiss_oldest();
+  Connection& evict_oldest();
 
  private:
-  friend class Newcomer;
-  IntrusiveList<Newcomer> waiting_;
+  friend class UnauthenticatedConnection;
+  IntrusiveList<UnauthenticatedConnection> waiting_;
   size_t count_ = 0;
 };
 
-inline void Newcomer::leave() {
-  if (among_ == nullptr) return;
+inline void UnauthenticatedConnection::leave() {
+  if (list_ == nullptr) return;
   unlink();
-  --among_->count_;
-  among_ = nullptr;
+  --list_->count_;
+  list_ = nullptr;
 }
 
-inline Connection& Newcomers::dismiss_oldest() {
-  Newcomer& oldest = waiting_.front();
+inline Connection& UnauthenticatedConnections::evict_oldest() {
+  UnauthenticatedConnection& oldest = waiting_.front();
   oldest.leave();
   return oldest.connection_;
 }

@@ -29,7 +29,7 @@ void set_name(AclBinding& rule, std::string_view name) {
 AclBinding rule_for(const std::string& user, ResourceType type, std::string_view name, Operation operation) {
   AclBinding rule{.resource_type = static_cast<int8_t>(type),
                   .principal = principal_named(user),
-                  .host = std::string(security::kEverything),
+                  .host = std::string(security::kWildcard),
                   .operation = static_cast<int8_t>(operation),
                   .permission = static_cast<int8_t>(Permission::kAllow)};
   set_name(rule, name);
@@ -118,7 +118,7 @@ RuleFields fields_of(const AclBinding& rule) {
           .user = command::printable(user_of(rule.principal)),
           .operation = std::string(security::name_of(static_cast<Operation>(rule.operation))),
           .resource = std::move(resource),
-          .host = rule.host == security::kEverything ? "" : command::printable(rule.host)};
+          .host = rule.host == security::kWildcard ? "" : command::printable(rule.host)};
 }
 
 std::string text_of(const AclBinding& rule) {

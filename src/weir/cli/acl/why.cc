@@ -49,13 +49,13 @@ struct Verdict {
 };
 
 bool applies_to(const AclBinding& rule, const AclBinding& request) {
-  const bool is_for = rule.principal == request.principal || rule.principal == security::kEverybody;
-  return is_for && (rule.host == security::kEverything || rule.host == request.host);
+  const bool is_for = rule.principal == request.principal || rule.principal == security::kWildcardPrincipal;
+  return is_for && (rule.host == security::kWildcard || rule.host == request.host);
 }
 
 // Whether `rule` alone says something about the operation that is asked about.
 bool decides(const AclBinding& rule, const AclBinding& request) {
-  security::Rights rights;
+  security::Permissions rights;
   const uint32_t bit = 1U << static_cast<unsigned>(rule.operation);
   const auto operation = static_cast<Operation>(request.operation);
   if (rule.permission == static_cast<int8_t>(Permission::kAllow)) {

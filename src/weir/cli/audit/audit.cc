@@ -124,7 +124,7 @@ struct AuditVerifyArgs {
 };
 
 Task<Result<void>> verify_audit(ClientContext& context, AuditVerifyArgs args) {
-  security::AuditCheck check;
+  security::AuditChainVerifier check;
   uint64_t faults = 0;
   const auto take = [&](Offset offset, std::string_view value) {
     const Result<void> taken = check.take(value);

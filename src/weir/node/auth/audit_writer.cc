@@ -91,7 +91,7 @@ Task<void> AuditWriter::run(AuditWriter* self) {
   runtime::Executor& executor = self->environment_.executor;
   // A node that nobody asks for anything has no such topic.
   while (trail.is_empty() && !self->stop_.stop_requested()) {
-    (void)co_await trail.news().wait(executor, Deadline::never(), self->stop_.token());
+    (void)co_await trail.entries_available().wait(executor, Deadline::never(), self->stop_.token());
   }
   if (!trail.is_empty()) co_await self->write_what_comes();
 }
@@ -116,7 +116,8 @@ Task<void> AuditWriter::write_what_comes() {
       co_await remember();
     }
     if (is_last) break;
-    if (values.empty()) (void)co_await trail.news().wait(executor, Deadline::at(executor.now() + kLook), stop_.token());
+    if (values.empty())
+      (void)co_await trail.entries_available().wait(executor, Deadline::at(executor.now() + kLook), stop_.token());
   }
 }
 

@@ -111,7 +111,7 @@ runtime::Task<Result<void>> Gatekeeper::begin_change(auth::Caller caller, std::s
   if (is_stuck) {
     trail.count(entry_of(caller, did, "", refused));
   } else {
-    trail.note(entry_of(caller, did, what, security::AuditTrail::kAsked));
+    trail.note(entry_of(caller, did, what, security::AuditTrail::kIntentOutcome));
   }
   const Result<void> stored = co_await trail.stored(around_.environment.executor, around_.give_up.token());
   if (stored) co_return stored;

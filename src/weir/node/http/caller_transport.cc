@@ -19,7 +19,7 @@ class VouchedConnection final : public rpc::Connection {
         there_(std::move(there)),
         session_(own.begin_session()) {
     for (const protocol::ApiInfo& api : protocol::kApis) {
-      const rpc::Connection& answering = server::depends_on_node(api.key) ? *there_ : *here_;
+      const rpc::Connection& answering = server::is_node_specific(api.key) ? *there_ : *here_;
       set_served(static_cast<int16_t>(api.key), answering.served(api.key));
     }
   }
@@ -29,11 +29,11 @@ class VouchedConnection final : public rpc::Connection {
 
   Task<Result<void>> call(rpc::Call call, rpc::Patience patience, int16_t version_max = INT16_MAX) override {
     const auto api = static_cast<protocol::ApiKey>(call.request_type.key);
-    if (!server::depends_on_node(api)) co_return co_await here_->call(call, patience, version_max);
+    if (!server::is_node_specific(api)) co_return co_await here_->call(call, patience, version_max);
     // The connection may be given up while it is used.
     const rpc::ConnectionPtr there = there_;
     const std::shared_ptr<server::Session> session = session_;
-    co_return co_await server::vouched_call(services_, *session, call, {*there, patience, version_max});
+    co_return co_await server::proxied_request(services_, *session, call, {*there, patience, version_max});
   }
   // What is not answered has no place for a refusal.
   Task<Result<void>> post(rpc::Call /*call*/, rpc::Patience /*patience*/, int16_t /*version_max*/) override {

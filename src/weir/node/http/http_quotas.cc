@@ -9,7 +9,7 @@
 namespace weir::node {
 
 using metadata::Quota;
-using server::Use;
+using server::Usage;
 
 namespace {
 
@@ -44,9 +44,10 @@ class HttpQuotas::Visit {
   // For what was used before it came.
   Duration owed(Quota bytes) {
     if (is_live_) return 0ms;
-    return std::max(quotas().owed(table(), info_, bytes, now()), quotas().owed(table(), info_, Quota::kRequest, now()));
+    return std::max(quotas().pending_throttle_time(table(), info_, bytes, now()),
+                    quotas().pending_throttle_time(table(), info_, Quota::kRequest, now()));
   }
-  void charge(const Use& use) {
+  void charge(const Usage& use) {
     Duration rest = quotas().charge(table(), info_, use, now());
     if (is_live_) {
       const Duration own = quotas().time_for(table(), info_, Quota::kFetch, static_cast<double>(use.fetched_bytes), now());
@@ -103,7 +104,7 @@ class HttpQuotas::MeteredAnswer final : public http::BodySource {
   Task<std::string> next(runtime::StopToken gone) override {
     // An event is made when it is sent; the end of a table need not wait.
     if (visit_->is_live()) co_await visit_->rest(gone);
-    Use use;
+    Usage use;
     std::string piece = co_await server::timed_start(source_->next(gone), visit_->quotas(), &use.busy);
     if (!piece.empty() && !visit_->is_live()) co_await visit_->rest(std::move(gone));
     use.fetched_bytes = piece.size();
@@ -131,7 +132,7 @@ Task<http::Response> HttpQuotas::answer(auth::Caller caller, http::Request reque
 
   std::optional<MeteredBody> body;
   if (stores && request.reader != nullptr) request.reader = &body.emplace(*visit, *request.reader, stop_.token());
-  Use use;
+  Usage use;
   http::Response response =
       co_await server::timed_start(inside_.answer(std::move(caller), std::move(request)), visit->quotas(), &use.busy);
   if (!stores) use.fetched_bytes = response.body.size();

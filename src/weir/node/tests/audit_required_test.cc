@@ -44,7 +44,7 @@ class AuditRequired : public DataPath {
   std::vector<std::string> audit_log() {
     Wire wire = broker().connect();
     std::vector<std::string> told;
-    security::AuditCheck check;
+    security::AuditChainVerifier check;
     codec::Codecs codecs;
     Bytes scratch;
     for (Offset at{0};;) {
@@ -64,7 +64,7 @@ class AuditRequired : public DataPath {
       }
     }
   }
-  static std::string tell(security::AuditCheck& check, std::string_view value) {
+  static std::string tell(security::AuditChainVerifier& check, std::string_view value) {
     if (const Result<void> taken = check.take(value); !taken) return "BROKEN: " + taken.error().message();
     const auto record = security::parse_audit_record(value);
     return fmt::format("{}: {}", record->entry.to, record->entry.outcome.empty() ? "done" : record->entry.outcome);

@@ -67,7 +67,7 @@ class TransactionPartition : public DataPath {
   // After each start.
   void attach_coordinator() {
     coordinator_.executor = &broker().machine.executor();
-    broker().node().admission().ask_through(coordinator_);
+    broker().node().txn_verifier().set_peers(coordinator_);
   }
   ProduceRequest batch_of(const std::string& value, int32_t sequence, int16_t epoch = 0) {
     record::BatchBuilder builder(

@@ -57,9 +57,9 @@ struct ConfigOwner {
 };
 ConfigOwner owner_of(int8_t type, std::string_view name) {
   switch (static_cast<metadata::ConfigResourceType>(type)) {
-    case metadata::ConfigResourceType::kTopic: return {security::topic(name), kNoTopic};
-    case metadata::ConfigResourceType::kGroup: return {security::group(name), kNoGroup};
-    default: return {security::kCluster, kNoCluster};
+    case metadata::ConfigResourceType::kTopic: return {security::topic(name), kTopicDenied};
+    case metadata::ConfigResourceType::kGroup: return {security::group(name), kGroupDenied};
+    default: return {security::kCluster, kClusterDenied};
   }
 }
 
@@ -70,199 +70,199 @@ bool is_config_type(int8_t type) {
   return std::ranges::find(types, static_cast<metadata::ConfigResourceType>(type)) != types.end();
 }
 
-template <typename Resources, typename Answers>
-void take_out_configs(const HandlerContext& context, Operation operation, Resources& resources, Answers& answers) {
-  take_out(
+template <typename Resources, typename Results>
+void remove_denied_configs(const HandlerContext& context, Operation operation, Resources& resources, Results& results) {
+  remove_denied(
       resources,
       [&](const auto& wanted) {
         return !is_config_type(wanted.resource_type) ||
                context.may(operation, owner_of(wanted.resource_type, wanted.resource_name).resource);
       },
       [&](const auto& wanted) {
-        auto& answer = answers.emplace_back();
-        answer.resource_type = wanted.resource_type;
-        answer.resource_name = wanted.resource_name;
-        refuse(answer, owner_of(wanted.resource_type, wanted.resource_name).missing);
+        auto& result = results.emplace_back();
+        result.resource_type = wanted.resource_type;
+        result.resource_name = wanted.resource_name;
+        deny(result, owner_of(wanted.resource_type, wanted.resource_name).missing);
       });
 }
 
 }  // namespace
 
-#define WEIR_NEEDS(Operation_, Name)                                                                 \
-  bool guard(HandlerContext& context, protocol::Name##Request&, protocol::Name##Response& refused) { \
-    return need_cluster(context, Operation::Operation_, refused);                                    \
+#define WEIR_REQUIRES(Operation_, Name)                                                             \
+  bool guard(HandlerContext& context, protocol::Name##Request&, protocol::Name##Response& denied) { \
+    return require_cluster(context, Operation::Operation_, denied);                                 \
   }
-WEIR_NEEDS(kDescribe, DescribeAcls)
-WEIR_NEEDS(kDescribeConfigs, ListConfigResources)
-WEIR_NEEDS(kDescribe, DescribeLogDirs)
-WEIR_NEEDS(kDescribe, DescribeQuorum)
-WEIR_NEEDS(kAlter, UpdateFeatures)
-WEIR_NEEDS(kAlter, UnregisterBroker)
-WEIR_NEEDS(kAlter, AddRaftVoter)
-WEIR_NEEDS(kAlter, RemoveRaftVoter)
-WEIR_NEEDS(kClusterAction, Envelope)
-WEIR_NEEDS(kClusterAction, Vote)
-WEIR_NEEDS(kClusterAction, BeginQuorumEpoch)
-WEIR_NEEDS(kClusterAction, EndQuorumEpoch)
-WEIR_NEEDS(kClusterAction, AlterPartition)
-WEIR_NEEDS(kClusterAction, FetchSnapshot)
-WEIR_NEEDS(kClusterAction, BrokerRegistration)
-WEIR_NEEDS(kClusterAction, BrokerHeartbeat)
-WEIR_NEEDS(kClusterAction, AllocateProducerIds)
-WEIR_NEEDS(kClusterAction, ControllerRegistration)
-WEIR_NEEDS(kClusterAction, AssignReplicasToDirs)
-WEIR_NEEDS(kClusterAction, UpdateRaftVoter)
-#undef WEIR_NEEDS
+WEIR_REQUIRES(kDescribe, DescribeAcls)
+WEIR_REQUIRES(kDescribeConfigs, ListConfigResources)
+WEIR_REQUIRES(kDescribe, DescribeLogDirs)
+WEIR_REQUIRES(kDescribe, DescribeQuorum)
+WEIR_REQUIRES(kAlter, UpdateFeatures)
+WEIR_REQUIRES(kAlter, UnregisterBroker)
+WEIR_REQUIRES(kAlter, AddRaftVoter)
+WEIR_REQUIRES(kAlter, RemoveRaftVoter)
+WEIR_REQUIRES(kClusterAction, Envelope)
+WEIR_REQUIRES(kClusterAction, Vote)
+WEIR_REQUIRES(kClusterAction, BeginQuorumEpoch)
+WEIR_REQUIRES(kClusterAction, EndQuorumEpoch)
+WEIR_REQUIRES(kClusterAction, AlterPartition)
+WEIR_REQUIRES(kClusterAction, FetchSnapshot)
+WEIR_REQUIRES(kClusterAction, BrokerRegistration)
+WEIR_REQUIRES(kClusterAction, BrokerHeartbeat)
+WEIR_REQUIRES(kClusterAction, AllocateProducerIds)
+WEIR_REQUIRES(kClusterAction, ControllerRegistration)
+WEIR_REQUIRES(kClusterAction, AssignReplicasToDirs)
+WEIR_REQUIRES(kClusterAction, UpdateRaftVoter)
+#undef WEIR_REQUIRES
 
 // Their answers have no place for an error but beside each partition.
-#define WEIR_NEEDS_SHARE_STATE(Name)                                                                         \
-  bool guard(HandlerContext& context, protocol::Name##Request& request, protocol::Name##Response& refused) { \
-    if (context.may(Operation::kClusterAction, security::kCluster)) return true;                             \
-    for (const auto& topic : request.topics) {                                                               \
-      auto& answer = refused.results.emplace_back();                                                         \
-      answer.topic_id = topic.topic_id;                                                                      \
-      for (const auto& partition : topic.partitions) {                                                       \
-        auto& row = answer.partitions.emplace_back();                                                        \
-        row.partition = partition.partition;                                                                 \
-        refuse(row, kNoCluster);                                                                             \
-      }                                                                                                      \
-    }                                                                                                        \
-    return false;                                                                                            \
+#define WEIR_REQUIRES_CLUSTER_ACTION(Name)                                                                  \
+  bool guard(HandlerContext& context, protocol::Name##Request& request, protocol::Name##Response& denied) { \
+    if (context.may(Operation::kClusterAction, security::kCluster)) return true;                            \
+    for (const auto& topic : request.topics) {                                                              \
+      auto& result = denied.results.emplace_back();                                                         \
+      result.topic_id = topic.topic_id;                                                                     \
+      for (const auto& partition : topic.partitions) {                                                      \
+        auto& row = result.partitions.emplace_back();                                                       \
+        row.partition = partition.partition;                                                                \
+        deny(row, kClusterDenied);                                                                          \
+      }                                                                                                     \
+    }                                                                                                       \
+    return false;                                                                                           \
   }
-WEIR_NEEDS_SHARE_STATE(InitializeShareGroupState)
-WEIR_NEEDS_SHARE_STATE(ReadShareGroupState)
-WEIR_NEEDS_SHARE_STATE(WriteShareGroupState)
-WEIR_NEEDS_SHARE_STATE(DeleteShareGroupState)
-WEIR_NEEDS_SHARE_STATE(ReadShareGroupStateSummary)
-#undef WEIR_NEEDS_SHARE_STATE
+WEIR_REQUIRES_CLUSTER_ACTION(InitializeShareGroupState)
+WEIR_REQUIRES_CLUSTER_ACTION(ReadShareGroupState)
+WEIR_REQUIRES_CLUSTER_ACTION(WriteShareGroupState)
+WEIR_REQUIRES_CLUSTER_ACTION(DeleteShareGroupState)
+WEIR_REQUIRES_CLUSTER_ACTION(ReadShareGroupStateSummary)
+#undef WEIR_REQUIRES_CLUSTER_ACTION
 
-bool guard(HandlerContext& context, protocol::CreateAclsRequest& request, protocol::CreateAclsResponse& refused) {
+bool guard(HandlerContext& context, protocol::CreateAclsRequest& request, protocol::CreateAclsResponse& denied) {
   if (context.may(Operation::kAlter, security::kCluster)) return true;
-  for (size_t i = 0; i < request.creations.size(); ++i) refuse(refused.results.emplace_back(), kNoCluster);
+  for (size_t i = 0; i < request.creations.size(); ++i) deny(denied.results.emplace_back(), kClusterDenied);
   return false;
 }
 
-bool guard(HandlerContext& context, protocol::DeleteAclsRequest& request, protocol::DeleteAclsResponse& refused) {
+bool guard(HandlerContext& context, protocol::DeleteAclsRequest& request, protocol::DeleteAclsResponse& denied) {
   if (context.may(Operation::kAlter, security::kCluster)) return true;
-  for (size_t i = 0; i < request.filters.size(); ++i) refuse(refused.filter_results.emplace_back(), kNoCluster);
+  for (size_t i = 0; i < request.filters.size(); ++i) deny(denied.filter_results.emplace_back(), kClusterDenied);
   return false;
 }
 
-bool guard(HandlerContext& context, protocol::DescribeConfigsRequest& request, protocol::DescribeConfigsResponse& refused) {
-  take_out_configs(context, Operation::kDescribeConfigs, request.resources, refused.results);
+bool guard(HandlerContext& context, protocol::DescribeConfigsRequest& request, protocol::DescribeConfigsResponse& denied) {
+  remove_denied_configs(context, Operation::kDescribeConfigs, request.resources, denied.results);
   return true;
 }
-bool guard(HandlerContext& context, protocol::AlterConfigsRequest& request, protocol::AlterConfigsResponse& refused) {
-  take_out_configs(context, Operation::kAlterConfigs, request.resources, refused.responses);
+bool guard(HandlerContext& context, protocol::AlterConfigsRequest& request, protocol::AlterConfigsResponse& denied) {
+  remove_denied_configs(context, Operation::kAlterConfigs, request.resources, denied.responses);
   return true;
 }
 bool guard(HandlerContext& context, protocol::IncrementalAlterConfigsRequest& request,
-           protocol::IncrementalAlterConfigsResponse& refused) {
-  take_out_configs(context, Operation::kAlterConfigs, request.resources, refused.responses);
+           protocol::IncrementalAlterConfigsResponse& denied) {
+  remove_denied_configs(context, Operation::kAlterConfigs, request.resources, denied.responses);
   return true;
 }
 
 bool guard(HandlerContext& context, protocol::AlterReplicaLogDirsRequest& request,
-           protocol::AlterReplicaLogDirsResponse& refused) {
+           protocol::AlterReplicaLogDirsResponse& denied) {
   if (context.may(Operation::kAlter, security::kCluster)) return true;
   for (const auto& directory : request.dirs) {
     for (const auto& topic : directory.topics) {
-      auto& answer = refused.results.emplace_back();
-      answer.topic_name = topic.name;
+      auto& result = denied.results.emplace_back();
+      result.topic_name = topic.name;
       for (const PartitionIndex index : topic.partitions)
-        answer.partitions.push_back({.partition_index = index, .error_code = kNoCluster});
+        result.partitions.push_back({.partition_index = index, .error_code = kClusterDenied});
     }
   }
   return false;
 }
 
-bool guard(HandlerContext& context, protocol::AlterClientQuotasRequest& request, protocol::AlterClientQuotasResponse& refused) {
+bool guard(HandlerContext& context, protocol::AlterClientQuotasRequest& request, protocol::AlterClientQuotasResponse& denied) {
   if (context.may(Operation::kAlterConfigs, security::kCluster)) return true;
   for (const auto& entry : request.entries) {
-    auto& answer = refused.entries.emplace_back();
-    refuse(answer, kNoCluster);
-    for (const auto& part : entry.entity) answer.entity.push_back({part.entity_type, part.entity_name});
+    auto& result = denied.entries.emplace_back();
+    deny(result, kClusterDenied);
+    for (const auto& part : entry.entity) result.entity.push_back({part.entity_type, part.entity_name});
   }
   return false;
 }
 
 bool guard(HandlerContext& context, protocol::AlterUserScramCredentialsRequest& request,
-           protocol::AlterUserScramCredentialsResponse& refused) {
+           protocol::AlterUserScramCredentialsResponse& denied) {
   if (context.may(Operation::kAlter, security::kCluster)) return true;
   std::set<std::string> users;  // each is answered once
   for (const auto& removal : request.deletions) users.insert(removal.name);
-  for (const auto& wish : request.upsertions) users.insert(wish.name);
+  for (const auto& upsertion : request.upsertions) users.insert(upsertion.name);
   for (const std::string& user : users) {
-    auto& answer = refused.results.emplace_back();
-    answer.user = user;
-    refuse(answer, kNoCluster);
+    auto& result = denied.results.emplace_back();
+    result.user = user;
+    deny(result, kClusterDenied);
   }
   return false;
 }
 
 // Kafka names no user here.
 bool guard(HandlerContext& context, protocol::DescribeUserScramCredentialsRequest& request,
-           protocol::DescribeUserScramCredentialsResponse& refused) {
+           protocol::DescribeUserScramCredentialsResponse& denied) {
   if (context.may(Operation::kDescribe, security::kCluster)) return true;
-  refused.error_code = kNoCluster;
-  refused.error_message.reset();
+  denied.error_code = kClusterDenied;
+  denied.error_message.reset();
   if (!request.users) return false;
   for (size_t i = 0; i < request.users->size(); ++i) {
-    auto& answer = refused.results.emplace_back();
-    answer.error_code = kNoCluster;
-    answer.error_message.reset();
+    auto& result = denied.results.emplace_back();
+    result.error_code = kClusterDenied;
+    result.error_message.reset();
   }
   return false;
 }
 
-bool guard(HandlerContext& context, protocol::DescribeClientQuotasRequest&, protocol::DescribeClientQuotasResponse& refused) {
+bool guard(HandlerContext& context, protocol::DescribeClientQuotasRequest&, protocol::DescribeClientQuotasResponse& denied) {
   if (context.may(Operation::kDescribeConfigs, security::kCluster)) return true;
-  refused.error_code = kNoCluster;
-  refused.error_message.reset();
-  refused.entries.reset();
+  denied.error_code = kClusterDenied;
+  denied.error_message.reset();
+  denied.entries.reset();
   return false;
 }
 
 // Version 0 has a place for errors beside the partitions alone.
-bool guard(HandlerContext& context, protocol::ElectLeadersRequest& request, protocol::ElectLeadersResponse& refused) {
+bool guard(HandlerContext& context, protocol::ElectLeadersRequest& request, protocol::ElectLeadersResponse& denied) {
   if (context.may(Operation::kAlter, security::kCluster)) return true;
-  if (context.version() >= kFirstElectionWithError) refused.error_code = kNoCluster;
+  if (context.version() >= kFirstElectionWithError) denied.error_code = kClusterDenied;
   if (!request.topic_partitions) return false;
   for (const auto& topic : *request.topic_partitions) {
-    auto& answer = refused.replica_election_results.emplace_back();
-    answer.topic = topic.topic;
+    auto& result = denied.replica_election_results.emplace_back();
+    result.topic = topic.topic;
     for (const PartitionIndex index : topic.partitions) {
-      auto& row = answer.partition_result.emplace_back();
+      auto& row = result.partition_result.emplace_back();
       row.partition_id = index;
-      refuse(row, kNoCluster);
+      deny(row, kClusterDenied);
     }
   }
   return false;
 }
 
 bool guard(HandlerContext& context, protocol::AlterPartitionReassignmentsRequest& request,
-           protocol::AlterPartitionReassignmentsResponse& refused) {
-  if (need_cluster(context, Operation::kAlter, refused)) return true;
+           protocol::AlterPartitionReassignmentsResponse& denied) {
+  if (require_cluster(context, Operation::kAlter, denied)) return true;
   for (const auto& topic : request.topics) {
-    auto& answer = refused.responses.emplace_back();
-    answer.name = topic.name;
+    auto& result = denied.responses.emplace_back();
+    result.name = topic.name;
     for (const auto& partition : topic.partitions) {
-      auto& row = answer.partitions.emplace_back();
+      auto& row = result.partitions.emplace_back();
       row.partition_index = partition.partition_index;
-      refuse(row, kNoCluster);
+      deny(row, kClusterDenied);
     }
   }
   return false;
 }
 
 bool guard(HandlerContext& context, protocol::ListPartitionReassignmentsRequest& request,
-           protocol::ListPartitionReassignmentsResponse& refused) {
-  if (need_cluster(context, Operation::kDescribe, refused)) return true;
+           protocol::ListPartitionReassignmentsResponse& denied) {
+  if (require_cluster(context, Operation::kDescribe, denied)) return true;
   if (!request.topics) return false;
   for (const auto& topic : *request.topics) {
-    auto& answer = refused.topics.emplace_back();
-    answer.name = topic.name;
-    for (const PartitionIndex index : topic.partition_indexes) answer.partitions.emplace_back().partition_index = index;
+    auto& result = denied.topics.emplace_back();
+    result.name = topic.name;
+    for (const PartitionIndex index : topic.partition_indexes) result.partitions.emplace_back().partition_index = index;
   }
   return false;
 }

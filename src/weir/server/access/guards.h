@@ -12,9 +12,9 @@
 
 namespace weir::server::access {
 
-// False: `refused` is the whole answer. Else the handler's answer is joined with it.
+// False: `denied` is the whole answer. Else the handler's answer is joined with it.
 #define WEIR_GUARDED(Name) \
-  bool guard(HandlerContext& context, protocol::Name##Request& request, protocol::Name##Response& refused);
+  bool guard(HandlerContext& context, protocol::Name##Request& request, protocol::Name##Response& denied);
 
 // topics.cc: what reads and writes them
 WEIR_GUARDED(Produce)
@@ -119,30 +119,30 @@ WEIR_UNGUARDED(DescribeDelegationToken)
 
 // Whether a guard took something out.
 template <typename Response>
-bool has_refusals(const Response& refused) {
+bool has_denials(const Response& denied) {
   bool has = false;
-  if constexpr (requires { refused.responses; }) has = has || !refused.responses.empty();
-  if constexpr (requires { refused.results; }) has = has || !refused.results.empty();
-  if constexpr (requires { refused.topics; }) has = has || !refused.topics.empty();
-  if constexpr (requires { refused.groups; }) has = has || !refused.groups.empty();
-  if constexpr (requires { refused.coordinators; }) has = has || !refused.coordinators.empty();
-  if constexpr (requires { refused.transaction_states; }) has = has || !refused.transaction_states.empty();
+  if constexpr (requires { denied.responses; }) has = has || !denied.responses.empty();
+  if constexpr (requires { denied.results; }) has = has || !denied.results.empty();
+  if constexpr (requires { denied.topics; }) has = has || !denied.topics.empty();
+  if constexpr (requires { denied.groups; }) has = has || !denied.groups.empty();
+  if constexpr (requires { denied.coordinators; }) has = has || !denied.coordinators.empty();
+  if constexpr (requires { denied.transaction_states; }) has = has || !denied.transaction_states.empty();
   return has;
 }
 
 // Puts what was refused behind what was done. An error of the whole request stands alone.
 template <typename Response>
-void join(Response& answer, Response& refused) {
-  if constexpr (requires { answer.error_code; }) {
-    if (answer.error_code != ErrorCode::kNone) return;
+void merge_denials(Response& response, Response& denied) {
+  if constexpr (requires { response.error_code; }) {
+    if (response.error_code != ErrorCode::kNone) return;
   }
   const auto move_over = [](auto& from, auto& to) { std::move(from.begin(), from.end(), std::back_inserter(to)); };
-  if constexpr (requires { answer.responses; }) move_over(refused.responses, answer.responses);
-  if constexpr (requires { answer.results; }) move_over(refused.results, answer.results);
-  if constexpr (requires { answer.topics; }) move_over(refused.topics, answer.topics);
-  if constexpr (requires { answer.groups; }) move_over(refused.groups, answer.groups);
-  if constexpr (requires { answer.coordinators; }) move_over(refused.coordinators, answer.coordinators);
-  if constexpr (requires { answer.transaction_states; }) move_over(refused.transaction_states, answer.transaction_states);
+  if constexpr (requires { response.responses; }) move_over(denied.responses, response.responses);
+  if constexpr (requires { response.results; }) move_over(denied.results, response.results);
+  if constexpr (requires { response.topics; }) move_over(denied.topics, response.topics);
+  if constexpr (requires { response.groups; }) move_over(denied.groups, response.groups);
+  if constexpr (requires { response.coordinators; }) move_over(denied.coordinators, response.coordinators);
+  if constexpr (requires { response.transaction_states; }) move_over(denied.transaction_states, response.transaction_states);
 }
 
 }  // namespace weir::server::access

@@ -21,16 +21,16 @@ std::string_view name_of_api() {
 }
 
 template <typename Request>
-void note_change(const HandlerContext& context, const Request& request, const typename Request::Response& response,
-                 std::string_view outcome = {}) {
-  Notes notes(context, name_of_api<Request>(), outcome);
-  note(notes, request, response);
+void record_change(const HandlerContext& context, const Request& request, const typename Request::Response& response,
+                   std::string_view outcome = {}) {
+  AuditEntries entries(context, name_of_api<Request>(), outcome);
+  add_entries(entries, request, response);
 }
 
 // Notes that a change is asked for. False: the log does not take that, so the change must not be made, and `refused` is the
 // answer.
 template <typename Request>
-Task<bool> note_before(HandlerContext& context, const Request& request, typename Request::Response* refused) {
+Task<bool> record_intent(HandlerContext& context, const Request& request, typename Request::Response* rejected) {
   security::AuditTrail& trail = context.services().audit;
   const bool is_owner = context.request().session->listener->is_of_owner;
   const bool is_stuck = trail.is_stuck();  // then what is refused is only counted
@@ -39,13 +39,13 @@ Task<bool> note_before(HandlerContext& context, const Request& request, typename
     count_failure(context, name_of_api<Request>(), "", ErrorCode::kPolicyViolation);
   } else {
     typename Request::Response named;
-    refuse_all(request, named, Error(ErrorCode::kPolicyViolation));
-    note_change(context, request, named, security::AuditTrail::kAsked);
+    reject_all(request, named, Error(ErrorCode::kPolicyViolation));
+    record_change(context, request, named, security::AuditTrail::kIntentOutcome);
   }
   const Result<void> stored = co_await trail.stored(context.executor(), context.request().stop);
   if (stored || is_owner) co_return true;
-  refuse_all(request, *refused, stored.error());
-  if (!is_stuck) note_change(context, request, *refused);
+  reject_all(request, *rejected, stored.error());
+  if (!is_stuck) record_change(context, request, *rejected);
   co_return false;
 }
 
@@ -55,12 +55,12 @@ Task<typename Request::Response> audited(HandlerContext& context, const Request&
                                          Task<typename Request::Response> (*make)(HandlerContext&, const Request&)) {
   security::AuditTrail& trail = context.services().audit;
   if (!trail.is_on() || context.on_controller()) co_return co_await make(context, request);
-  const bool is_kept_first = trail.is_required() && is_change(request);
+  const bool is_recorded_first = trail.is_required() && is_change(request);
   typename Request::Response response;
-  if (is_kept_first && !co_await note_before(context, request, &response)) co_return response;
+  if (is_recorded_first && !co_await record_intent(context, request, &response)) co_return response;
   response = co_await make(context, request);
-  note_change(context, request, response);
-  if (is_kept_first) (void)co_await trail.stored(context.executor(), context.request().stop);
+  record_change(context, request, response);
+  if (is_recorded_first) (void)co_await trail.stored(context.executor(), context.request().stop);
   co_return response;
 }
 

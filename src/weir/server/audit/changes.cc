@@ -72,24 +72,24 @@ std::string resource_text(int8_t type, std::string_view name) {
 }
 
 template <typename Request, typename Response>
-void note_configs(Notes& notes, const Request& request, const Response& response) {
+void describe_configs_change(AuditEntries& entries, const Request& request, const Response& response) {
   for (const auto& resource : request.resources) {
-    const auto answer = std::ranges::find_if(response.responses, [&](const auto& one) {
+    const auto item = std::ranges::find_if(response.responses, [&](const auto& one) {
       return one.resource_type == resource.resource_type && one.resource_name == resource.resource_name;
     });
-    const ErrorCode outcome = answer == response.responses.end() ? ErrorCode::kNone : answer->error_code;
-    notes.add(resource_text(resource.resource_type, resource.resource_name), options_text(resource.configs), outcome);
+    const ErrorCode outcome = item == response.responses.end() ? ErrorCode::kNone : item->error_code;
+    entries.add(resource_text(resource.resource_type, resource.resource_name), options_text(resource.configs), outcome);
   }
 }
 
-template <typename Rule>
-std::string rule_text(const Rule& rule, int8_t pattern_type) {
+template <typename Acl>
+std::string acl_text(const Acl& acl, int8_t pattern_type) {
   const bool is_prefix = pattern_type == static_cast<int8_t>(security::PatternType::kPrefixed);
-  const bool is_denial = rule.permission_type == static_cast<int8_t>(security::Permission::kDeny);
-  return fmt::format("{} {} {} {} {}{}{}", is_denial ? "deny" : "allow", rule.principal,
-                     security::name_of(static_cast<security::Operation>(rule.operation)),
-                     security::name_of(static_cast<security::ResourceType>(rule.resource_type)), rule.resource_name,
-                     is_prefix ? "*" : "", rule.host == "*" ? "" : fmt::format(" from {}", rule.host));
+  const bool is_denial = acl.permission_type == static_cast<int8_t>(security::Permission::kDeny);
+  return fmt::format("{} {} {} {} {}{}{}", is_denial ? "deny" : "allow", acl.principal,
+                     security::name_of(static_cast<security::Operation>(acl.operation)),
+                     security::name_of(static_cast<security::ResourceType>(acl.resource_type)), acl.resource_name,
+                     is_prefix ? "*" : "", acl.host == "*" ? "" : fmt::format(" from {}", acl.host));
 }
 
 template <typename Entity>
@@ -106,29 +106,29 @@ ErrorCode first_error(const Partitions& partitions) {
   return failed == partitions.end() ? ErrorCode::kNone : failed->error_code;
 }
 
-security::AuditEntry entry_of(const HandlerContext& context, std::string_view did) {
+security::AuditEntry entry_of(const HandlerContext& context, std::string_view action) {
   const Session& session = *context.request().session;
   const char* const own = session.listener->is_of_owner ? "owner" : "node";
   return {.at = context.wall_ms(),
           .who = session.is_this_node ? own : session.principal,
           .from = session.is_this_node ? "" : session.peer->host,
-          .did = std::string(did)};
+          .did = std::string(action)};
 }
 
 }  // namespace
 
-Notes::~Notes() {
-  if (things_ > kThingsMax) write(fmt::format("{} more", things_ - kThingsMax), "", ErrorCode::kNone);
+AuditEntries::~AuditEntries() {
+  if (resources_ > kResourcesMax) write(fmt::format("{} more", resources_ - kResourcesMax), "", ErrorCode::kNone);
 }
 
-void Notes::add(std::string to, std::string how, ErrorCode outcome) {
-  if (++things_ <= kThingsMax) write(std::move(to), std::move(how), outcome);
+void AuditEntries::add(std::string target, std::string details, ErrorCode outcome) {
+  if (++resources_ <= kResourcesMax) write(std::move(target), std::move(details), outcome);
 }
 
-void Notes::write(std::string to, std::string how, ErrorCode outcome) const {
-  security::AuditEntry entry = entry_of(context_, did_);
-  entry.to = std::move(to);
-  entry.how = std::move(how);
+void AuditEntries::write(std::string target, std::string details, ErrorCode outcome) const {
+  security::AuditEntry entry = entry_of(context_, action_);
+  entry.to = std::move(target);
+  entry.how = std::move(details);
   entry.outcome = outcome_;
   if (outcome_.empty() && outcome != ErrorCode::kNone) entry.outcome = name_of(outcome);
   context_.services().audit.note(std::move(entry));
@@ -139,169 +139,184 @@ bool is_change(const protocol::CreateTopicsRequest& request) {
          std::ranges::any_of(request.topics, [](const auto& topic) { return topic.name != kAuditTopic; });
 }
 
-void count_failure(const HandlerContext& context, std::string_view did, std::string to, ErrorCode why) {
-  security::AuditEntry entry = entry_of(context, did);
-  entry.to = std::move(to);
-  entry.outcome = name_of(why);
+void count_failure(const HandlerContext& context, std::string_view action, std::string target, ErrorCode error) {
+  security::AuditEntry entry = entry_of(context, action);
+  entry.to = std::move(target);
+  entry.outcome = name_of(error);
   context.services().audit.count(std::move(entry));
 }
 
-void note(Notes& notes, const protocol::CreateTopicsRequest& request, const protocol::CreateTopicsResponse& response) {
+void add_entries(AuditEntries& entries, const protocol::CreateTopicsRequest& request,
+                 const protocol::CreateTopicsResponse& response) {
   if (request.validate_only) return;
-  for (const auto& topic : response.topics) notes.add(topic_text(topic.name), "", topic.error_code);
+  for (const auto& topic : response.topics) entries.add(topic_text(topic.name), "", topic.error_code);
 }
 
-void note(Notes& notes, const protocol::DeleteTopicsRequest& /*request*/, const protocol::DeleteTopicsResponse& response) {
+void add_entries(AuditEntries& entries, const protocol::DeleteTopicsRequest& /*request*/,
+                 const protocol::DeleteTopicsResponse& response) {
   for (const auto& topic : response.responses) {
-    notes.add(topic_text(topic.name.value_or(fmt::format("with id {}", topic.topic_id))), "", topic.error_code);
+    entries.add(topic_text(topic.name.value_or(fmt::format("with id {}", topic.topic_id))), "", topic.error_code);
   }
 }
 
-void note(Notes& notes, const protocol::DeleteRecordsRequest& /*request*/, const protocol::DeleteRecordsResponse& response) {
+void add_entries(AuditEntries& entries, const protocol::DeleteRecordsRequest& /*request*/,
+                 const protocol::DeleteRecordsResponse& response) {
   for (const auto& topic : response.topics) {
     for (const auto& partition : topic.partitions) {
-      notes.add(fmt::format("topic {}, partition {}", topic.name, partition.partition_index),
-                fmt::format("before offset {}", partition.low_watermark), partition.error_code);
+      entries.add(fmt::format("topic {}, partition {}", topic.name, partition.partition_index),
+                  fmt::format("before offset {}", partition.low_watermark), partition.error_code);
     }
   }
 }
 
-void note(Notes& notes, const protocol::CreatePartitionsRequest& request, const protocol::CreatePartitionsResponse& response) {
+void add_entries(AuditEntries& entries, const protocol::CreatePartitionsRequest& request,
+                 const protocol::CreatePartitionsResponse& response) {
   if (request.validate_only) return;
-  for (const auto& topic : response.results) notes.add(topic_text(topic.name), "", topic.error_code);
+  for (const auto& topic : response.results) entries.add(topic_text(topic.name), "", topic.error_code);
 }
 
-void note(Notes& notes, const protocol::CreateAclsRequest& request, const protocol::CreateAclsResponse& response) {
+void add_entries(AuditEntries& entries, const protocol::CreateAclsRequest& request,
+                 const protocol::CreateAclsResponse& response) {
   for (size_t i = 0; i < request.creations.size(); ++i) {
-    const auto& rule = request.creations[i];
-    notes.add(rule_text(rule, rule.resource_pattern_type), "",
-              i < response.results.size() ? response.results[i].error_code : ErrorCode::kNone);
+    const auto& acl = request.creations[i];
+    entries.add(acl_text(acl, acl.resource_pattern_type), "",
+                i < response.results.size() ? response.results[i].error_code : ErrorCode::kNone);
   }
 }
 
-void note(Notes& notes, const protocol::DeleteAclsRequest& /*request*/, const protocol::DeleteAclsResponse& response) {
+void add_entries(AuditEntries& entries, const protocol::DeleteAclsRequest& /*request*/,
+                 const protocol::DeleteAclsResponse& response) {
   for (const auto& filter : response.filter_results) {
-    if (filter.error_code != ErrorCode::kNone) notes.add("access rules", "", filter.error_code);
-    for (const auto& rule : filter.matching_acls) notes.add(rule_text(rule, rule.pattern_type), "", rule.error_code);
+    if (filter.error_code != ErrorCode::kNone) entries.add("access rules", "", filter.error_code);
+    for (const auto& acl : filter.matching_acls) entries.add(acl_text(acl, acl.pattern_type), "", acl.error_code);
   }
 }
 
-void note(Notes& notes, const protocol::AlterConfigsRequest& request, const protocol::AlterConfigsResponse& response) {
-  if (!request.validate_only) note_configs(notes, request, response);
+void add_entries(AuditEntries& entries, const protocol::AlterConfigsRequest& request,
+                 const protocol::AlterConfigsResponse& response) {
+  if (!request.validate_only) describe_configs_change(entries, request, response);
 }
 
-void note(Notes& notes, const protocol::IncrementalAlterConfigsRequest& request,
-          const protocol::IncrementalAlterConfigsResponse& response) {
-  if (!request.validate_only) note_configs(notes, request, response);
+void add_entries(AuditEntries& entries, const protocol::IncrementalAlterConfigsRequest& request,
+                 const protocol::IncrementalAlterConfigsResponse& response) {
+  if (!request.validate_only) describe_configs_change(entries, request, response);
 }
 
-void note(Notes& notes, const protocol::AlterClientQuotasRequest& request, const protocol::AlterClientQuotasResponse& response) {
+void add_entries(AuditEntries& entries, const protocol::AlterClientQuotasRequest& request,
+                 const protocol::AlterClientQuotasResponse& response) {
   if (request.validate_only) return;
   for (size_t i = 0; i < request.entries.size(); ++i) {
     std::vector<std::string> changes;
     for (const auto& change : request.entries[i].ops) {
       changes.push_back(change.remove ? fmt::format("{} removed", change.key) : fmt::format("{}={}", change.key, change.value));
     }
-    notes.add(entity_text(request.entries[i].entity), fmt::format("{}", fmt::join(changes, ", ")),
-              i < response.entries.size() ? response.entries[i].error_code : ErrorCode::kNone);
+    entries.add(entity_text(request.entries[i].entity), fmt::format("{}", fmt::join(changes, ", ")),
+                i < response.entries.size() ? response.entries[i].error_code : ErrorCode::kNone);
   }
 }
 
-void note(Notes& notes, const protocol::AlterUserScramCredentialsRequest& request,
-          const protocol::AlterUserScramCredentialsResponse& response) {
+void add_entries(AuditEntries& entries, const protocol::AlterUserScramCredentialsRequest& request,
+                 const protocol::AlterUserScramCredentialsResponse& response) {
   for (const auto& result : response.results) {
     const bool is_new = std::ranges::find(request.upsertions, result.user,
                                           &protocol::AlterUserScramCredentialsRequest::ScramCredentialUpsertion::name) !=
                         request.upsertions.end();
-    notes.add(fmt::format("user {}", result.user), is_new ? "password set" : "password removed", result.error_code);
+    entries.add(fmt::format("user {}", result.user), is_new ? "password set" : "password removed", result.error_code);
   }
 }
 
-void note(Notes& notes, const protocol::CreateDelegationTokenRequest& /*request*/,
-          const protocol::CreateDelegationTokenResponse& response) {
-  if (response.token_id.empty()) return notes.add("token", "", response.error_code);
+void add_entries(AuditEntries& entries, const protocol::CreateDelegationTokenRequest& /*request*/,
+                 const protocol::CreateDelegationTokenResponse& response) {
+  if (response.token_id.empty()) return entries.add("token", "", response.error_code);
   const std::string owner = fmt::format("{}:{}", response.principal_type, response.principal_name);
-  notes.add(fmt::format("token {}", response.token_id), fmt::format("of {}", owner), response.error_code);
+  entries.add(fmt::format("token {}", response.token_id), fmt::format("of {}", owner), response.error_code);
 }
 
 // The request has only what proves the token.
-void note(Notes& notes, const protocol::RenewDelegationTokenRequest& /*request*/,
-          const protocol::RenewDelegationTokenResponse& response) {
-  notes.add("token", "", response.error_code);
+void add_entries(AuditEntries& entries, const protocol::RenewDelegationTokenRequest& /*request*/,
+                 const protocol::RenewDelegationTokenResponse& response) {
+  entries.add("token", "", response.error_code);
 }
 
-void note(Notes& notes, const protocol::ExpireDelegationTokenRequest& /*request*/,
-          const protocol::ExpireDelegationTokenResponse& response) {
-  notes.add("token", "", response.error_code);
+void add_entries(AuditEntries& entries, const protocol::ExpireDelegationTokenRequest& /*request*/,
+                 const protocol::ExpireDelegationTokenResponse& response) {
+  entries.add("token", "", response.error_code);
 }
 
-void note(Notes& notes, const protocol::DeleteGroupsRequest& /*request*/, const protocol::DeleteGroupsResponse& response) {
-  for (const auto& group : response.results) notes.add(group_text(group.group_id), "", group.error_code);
+void add_entries(AuditEntries& entries, const protocol::DeleteGroupsRequest& /*request*/,
+                 const protocol::DeleteGroupsResponse& response) {
+  for (const auto& group : response.results) entries.add(group_text(group.group_id), "", group.error_code);
 }
 
-void note(Notes& notes, const protocol::OffsetDeleteRequest& request, const protocol::OffsetDeleteResponse& response) {
-  if (response.error_code != ErrorCode::kNone) notes.add(group_text(request.group_id), "", response.error_code);
+void add_entries(AuditEntries& entries, const protocol::OffsetDeleteRequest& request,
+                 const protocol::OffsetDeleteResponse& response) {
+  if (response.error_code != ErrorCode::kNone) entries.add(group_text(request.group_id), "", response.error_code);
   for (const auto& topic : response.topics) {
-    notes.add(group_text(request.group_id), fmt::format("positions in {}", topic.name), first_error(topic.partitions));
+    entries.add(group_text(request.group_id), fmt::format("positions in {}", topic.name), first_error(topic.partitions));
   }
 }
 
-void note(Notes& notes, const protocol::AlterShareGroupOffsetsRequest& request,
-          const protocol::AlterShareGroupOffsetsResponse& response) {
-  if (response.error_code != ErrorCode::kNone) notes.add(group_text(request.group_id), "", response.error_code);
+void add_entries(AuditEntries& entries, const protocol::AlterShareGroupOffsetsRequest& request,
+                 const protocol::AlterShareGroupOffsetsResponse& response) {
+  if (response.error_code != ErrorCode::kNone) entries.add(group_text(request.group_id), "", response.error_code);
   for (const auto& topic : response.responses) {
-    notes.add(group_text(request.group_id), fmt::format("positions in {}", topic.topic_name), first_error(topic.partitions));
+    entries.add(group_text(request.group_id), fmt::format("positions in {}", topic.topic_name), first_error(topic.partitions));
   }
 }
 
-void note(Notes& notes, const protocol::DeleteShareGroupOffsetsRequest& request,
-          const protocol::DeleteShareGroupOffsetsResponse& response) {
-  if (response.error_code != ErrorCode::kNone) notes.add(group_text(request.group_id), "", response.error_code);
+void add_entries(AuditEntries& entries, const protocol::DeleteShareGroupOffsetsRequest& request,
+                 const protocol::DeleteShareGroupOffsetsResponse& response) {
+  if (response.error_code != ErrorCode::kNone) entries.add(group_text(request.group_id), "", response.error_code);
   for (const auto& topic : response.responses) {
-    notes.add(group_text(request.group_id), fmt::format("positions in {}", topic.topic_name), topic.error_code);
+    entries.add(group_text(request.group_id), fmt::format("positions in {}", topic.topic_name), topic.error_code);
   }
 }
 
-void note(Notes& notes, const protocol::AlterPartitionReassignmentsRequest& /*request*/,
-          const protocol::AlterPartitionReassignmentsResponse& response) {
-  if (response.error_code != ErrorCode::kNone) notes.add("partitions", "", response.error_code);
-  for (const auto& topic : response.responses) notes.add(topic_text(topic.name), "", first_error(topic.partitions));
+void add_entries(AuditEntries& entries, const protocol::AlterPartitionReassignmentsRequest& /*request*/,
+                 const protocol::AlterPartitionReassignmentsResponse& response) {
+  if (response.error_code != ErrorCode::kNone) entries.add("partitions", "", response.error_code);
+  for (const auto& topic : response.responses) entries.add(topic_text(topic.name), "", first_error(topic.partitions));
 }
 
-void note(Notes& notes, const protocol::AlterReplicaLogDirsRequest& /*request*/,
-          const protocol::AlterReplicaLogDirsResponse& response) {
-  for (const auto& topic : response.results) notes.add(topic_text(topic.topic_name), "", first_error(topic.partitions));
+void add_entries(AuditEntries& entries, const protocol::AlterReplicaLogDirsRequest& /*request*/,
+                 const protocol::AlterReplicaLogDirsResponse& response) {
+  for (const auto& topic : response.results) entries.add(topic_text(topic.topic_name), "", first_error(topic.partitions));
 }
 
-void note(Notes& notes, const protocol::ElectLeadersRequest& request, const protocol::ElectLeadersResponse& response) {
-  const std::string how = request.election_type == 0 ? "preferred leaders" : "unclean";
-  if (response.error_code != ErrorCode::kNone) notes.add("partitions", how, response.error_code);
+void add_entries(AuditEntries& entries, const protocol::ElectLeadersRequest& request,
+                 const protocol::ElectLeadersResponse& response) {
+  const std::string details = request.election_type == 0 ? "preferred leaders" : "unclean";
+  if (response.error_code != ErrorCode::kNone) entries.add("partitions", details, response.error_code);
   for (const auto& topic : response.replica_election_results) {
-    notes.add(topic_text(topic.topic), how, first_error(topic.partition_result));
+    entries.add(topic_text(topic.topic), details, first_error(topic.partition_result));
   }
 }
 
-void note(Notes& notes, const protocol::UpdateFeaturesRequest& request, const protocol::UpdateFeaturesResponse& response) {
+void add_entries(AuditEntries& entries, const protocol::UpdateFeaturesRequest& request,
+                 const protocol::UpdateFeaturesResponse& response) {
   if (request.validate_only) return;
   for (const auto& update : request.feature_updates) {
-    notes.add(fmt::format("feature {}", update.feature), fmt::format("version {}", update.max_version_level),
-              response.error_code);
+    entries.add(fmt::format("feature {}", update.feature), fmt::format("version {}", update.max_version_level),
+                response.error_code);
   }
 }
 
-void note(Notes& notes, const protocol::UnregisterBrokerRequest& request, const protocol::UnregisterBrokerResponse& response) {
-  notes.add(fmt::format("node {}", request.broker_id), "", response.error_code);
+void add_entries(AuditEntries& entries, const protocol::UnregisterBrokerRequest& request,
+                 const protocol::UnregisterBrokerResponse& response) {
+  entries.add(fmt::format("node {}", request.broker_id), "", response.error_code);
 }
 
-void note(Notes& notes, const protocol::AddRaftVoterRequest& request, const protocol::AddRaftVoterResponse& response) {
-  notes.add(fmt::format("controller {}", request.voter_id), "", response.error_code);
+void add_entries(AuditEntries& entries, const protocol::AddRaftVoterRequest& request,
+                 const protocol::AddRaftVoterResponse& response) {
+  entries.add(fmt::format("controller {}", request.voter_id), "", response.error_code);
 }
 
-void note(Notes& notes, const protocol::RemoveRaftVoterRequest& request, const protocol::RemoveRaftVoterResponse& response) {
-  notes.add(fmt::format("controller {}", request.voter_id), "", response.error_code);
+void add_entries(AuditEntries& entries, const protocol::RemoveRaftVoterRequest& request,
+                 const protocol::RemoveRaftVoterResponse& response) {
+  entries.add(fmt::format("controller {}", request.voter_id), "", response.error_code);
 }
 
-void count_refusal(const HandlerContext& context) {
+void count_denial(const HandlerContext& context) {
   const std::optional<Refusal>& refusal = context.refusal();
   if (!refusal) return;
   const Session& session = *context.request().session;

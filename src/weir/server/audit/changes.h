@@ -13,30 +13,30 @@
 namespace weir::server::audit {
 
 // Where the entries of one request go.
-class Notes {
+class AuditEntries {
  public:
-  static constexpr size_t kThingsMax = 1'000;  // of one request; how many more there are is one entry
+  static constexpr size_t kResourcesMax = 1'000;  // of one request; how many more there are is one entry
 
   // `outcome`: what each entry has instead of its own.
-  Notes(const HandlerContext& context, std::string_view did, std::string_view outcome = {})
-      : context_(context), did_(did), outcome_(outcome) {}
-  ~Notes();
-  Notes(const Notes&) = delete;
-  Notes& operator=(const Notes&) = delete;
-  // `how` never holds a secret.
-  void add(std::string to, std::string how, ErrorCode outcome);
+  AuditEntries(const HandlerContext& context, std::string_view action, std::string_view outcome = {})
+      : context_(context), action_(action), outcome_(outcome) {}
+  ~AuditEntries();
+  AuditEntries(const AuditEntries&) = delete;
+  AuditEntries& operator=(const AuditEntries&) = delete;
+  // `details` never holds a secret.
+  void add(std::string resource, std::string details, ErrorCode outcome);
 
  private:
-  void write(std::string to, std::string how, ErrorCode outcome) const;
+  void write(std::string resource, std::string details, ErrorCode outcome) const;
 
   const HandlerContext& context_;
-  std::string_view did_;
+  std::string_view action_;
   std::string_view outcome_;
-  size_t things_ = 0;
+  size_t resources_ = 0;
 };
 
 #define WEIR_AUDITED(Name) \
-  void note(Notes& notes, const protocol::Name##Request& request, const protocol::Name##Response& response);
+  void add_entries(AuditEntries& entries, const protocol::Name##Request& request, const protocol::Name##Response& response);
 
 WEIR_AUDITED(CreateTopics)
 WEIR_AUDITED(DeleteTopics)
@@ -65,8 +65,8 @@ WEIR_AUDITED(RemoveRaftVoter)
 #undef WEIR_AUDITED
 
 template <typename Request>
-concept Audited = requires(Notes& notes, const Request& request, const typename Request::Response& response) {
-  note(notes, request, response);
+concept Audited = requires(AuditEntries& entries, const Request& request, const typename Request::Response& response) {
+  add_entries(entries, request, response);
 };
 
 // Whether it asks for more than a check. The audit log's own topic is made before there is a log.
@@ -77,9 +77,9 @@ bool is_change(const Request& request) {
   return true;
 }
 
-// That something was not changed, counted by the minute: for what clients ask again and again. `to` may be empty.
-void count_failure(const HandlerContext& context, std::string_view did, std::string to, ErrorCode why);
+// That something was not changed, counted by the minute: for what clients ask again and again. `resource` may be empty.
+void count_failure(const HandlerContext& context, std::string_view action, std::string resource, ErrorCode error);
 // That somebody may not do what he asked for, counted by the minute.
-void count_refusal(const HandlerContext& context);
+void count_denial(const HandlerContext& context);
 
 }  // namespace weir::server::audit

@@ -7,32 +7,32 @@
 
 namespace weir::server::audit {
 
-#define WEIR_REFUSED(Name) \
-  void refuse_all(const protocol::Name##Request& request, protocol::Name##Response& refused, const Error& why);
-WEIR_REFUSED(CreateTopics)
-WEIR_REFUSED(DeleteTopics)
-WEIR_REFUSED(DeleteRecords)
-WEIR_REFUSED(CreatePartitions)
-WEIR_REFUSED(CreateAcls)
-WEIR_REFUSED(DeleteAcls)
-WEIR_REFUSED(AlterConfigs)
-WEIR_REFUSED(IncrementalAlterConfigs)
-WEIR_REFUSED(AlterClientQuotas)
-WEIR_REFUSED(AlterUserScramCredentials)
-WEIR_REFUSED(DeleteGroups)
-WEIR_REFUSED(AlterReplicaLogDirs)
-WEIR_REFUSED(ElectLeaders)
-#undef WEIR_REFUSED
+#define WEIR_REJECTED(Name) \
+  void reject_all(const protocol::Name##Request& request, protocol::Name##Response& rejected, const Error& error);
+WEIR_REJECTED(CreateTopics)
+WEIR_REJECTED(DeleteTopics)
+WEIR_REJECTED(DeleteRecords)
+WEIR_REJECTED(CreatePartitions)
+WEIR_REJECTED(CreateAcls)
+WEIR_REJECTED(DeleteAcls)
+WEIR_REJECTED(AlterConfigs)
+WEIR_REJECTED(IncrementalAlterConfigs)
+WEIR_REJECTED(AlterClientQuotas)
+WEIR_REJECTED(AlterUserScramCredentials)
+WEIR_REJECTED(DeleteGroups)
+WEIR_REJECTED(AlterReplicaLogDirs)
+WEIR_REJECTED(ElectLeaders)
+#undef WEIR_REJECTED
 
-template <typename Answer>
-void refuse_one(Answer& answer, const Error& why) {
-  answer.error_code = why.code();
-  if constexpr (requires { answer.error_message; }) answer.error_message = why.message();
+template <typename Item>
+void reject_one(Item& result, const Error& error) {
+  result.error_code = error.code();
+  if constexpr (requires { result.error_message; }) result.error_message = error.message();
 }
 
 template <typename Request>
-void refuse_all(const Request& /*request*/, typename Request::Response& refused, const Error& why) {
-  refuse_one(refused, why);
+void reject_all(const Request& /*request*/, typename Request::Response& rejected, const Error& error) {
+  reject_one(rejected, error);
 }
 
 }  // namespace weir::server::audit

@@ -34,7 +34,7 @@ namespace weir::server::audit {
 namespace {
 
 template <typename Request>
-class RefuseAll : public testing::Test {};
+class RejectAll : public testing::Test {};
 
 using Changes =
     testing::Types<protocol::CreateTopicsRequest, protocol::DeleteTopicsRequest, protocol::DeleteRecordsRequest,
@@ -46,23 +46,23 @@ using Changes =
                    protocol::DeleteShareGroupOffsetsRequest, protocol::AlterPartitionReassignmentsRequest,
                    protocol::AlterReplicaLogDirsRequest, protocol::ElectLeadersRequest, protocol::UpdateFeaturesRequest,
                    protocol::UnregisterBrokerRequest, protocol::AddRaftVoterRequest, protocol::RemoveRaftVoterRequest>;
-TYPED_TEST_SUITE(RefuseAll, Changes);
+TYPED_TEST_SUITE(RejectAll, Changes);
 
 // Property: whatever a request for a change names, its refusal can be sent in the version that was asked in, and says why. Fails
 // when a client hears nothing, or takes a change for done that was not made.
-TYPED_TEST(RefuseAll, says_why_in_each_version) {
+TYPED_TEST(RejectAll, says_why_in_each_version) {
   const protocol::ApiInfo& api = protocol::api_info(TypeParam::kApiKey);
   Prng prng(1);
   for (int16_t version = api.served.first; version <= api.served.last; ++version) {
     int told = 0;
     for (int i = 0; i < 100; ++i) {
       const auto request = protocol::random<TypeParam>(prng, version);
-      typename TypeParam::Response refused;
-      refuse_all(request, refused, Error(ErrorCode::kPolicyViolation, "why"));
+      typename TypeParam::Response rejected;
+      reject_all(request, rejected, Error(ErrorCode::kPolicyViolation, "why"));
       const bool is_old_election = TypeParam::kApiKey == protocol::ApiKey::kElectLeaders && version == 0;  // of every partition
-      const auto sent = protocol::write_response(TypeParam::Response::kMessage, &refused, version, 1);
+      const auto sent = protocol::write_response(TypeParam::Response::kMessage, &rejected, version, 1);
       EXPECT_TRUE(sent || is_old_election) << api.name << " " << version << ": " << sent.error().describe();
-      told += protocol::describe(refused).contains("POLICY_VIOLATION") ? 1 : 0;
+      told += protocol::describe(rejected).contains("POLICY_VIOLATION") ? 1 : 0;
     }
     EXPECT_GT(told, 10) << api.name << " " << version;
   }

@@ -140,7 +140,7 @@ Result<void> check(const ProduceRequest& request) {
   return {};
 }
 
-void refuse_all(ProduceResponse& response, const Error& error) {
+void reject_all(ProduceResponse& response, const Error& error) {
   for (auto& topic : response.responses) {
     for (PartitionResponse& partition : topic.partition_responses) refuse(partition, error);
   }
@@ -164,7 +164,7 @@ ProduceResponse outline(const ProduceRequest& request) {
 // What a request writes in a transaction.
 struct InTransaction {
   std::optional<TransactionClient> client;
-  std::vector<Admitted> partitions;
+  std::vector<VerifiedPartition> partitions;
   std::vector<size_t> places;     // of those in the request
   std::vector<size_t> elsewhere;  // places of those that others lead
 };
@@ -184,7 +184,7 @@ Result<InTransaction> batches_in_transaction(const HandlerContext& context, cons
                                          .producer_id = batch->producer_id(),
                                          .producer_epoch = batch->producer_epoch(),
                                          .adds_partitions = context.version() >= kFirstVersionThatAdds,
-                                         .knows_abortable = context.version() >= kFirstVersionWithAbortable};
+                                         .supports_abortable = context.version() >= kFirstVersionWithAbortable};
       }
       if (found.client->producer_id != batch->producer_id()) return fail(ErrorCode::kInvalidProducerIdMapping);
       const Result<replication::PartitionRef> partition = resolve(context, topic, wanted.index);
@@ -230,9 +230,9 @@ Task<Result<Leaves>> take_leaves(HandlerContext& context, const ProduceRequest& 
     co_return leaves;
   }
   const rpc::Patience patience{context.deadline_in(request.timeout_ms), context.request().stop};
-  co_await context.services().admission.admit(std::move(*written.client), &written.partitions, patience);
+  co_await context.services().txn_verifier.verify(std::move(*written.client), &written.partitions, patience);
   for (size_t i = 0; i < written.places.size(); ++i) {
-    const Admitted& admitted = written.partitions[i];
+    const VerifiedPartition& admitted = written.partitions[i];
     leaves.emplace(written.places[i], Leave{admitted.guard, as_produce_says(admitted.error, context.version())});
   }
   co_return leaves;
@@ -270,13 +270,13 @@ Task<std::vector<Pending>> append_in_turn(HandlerContext& context, const Produce
   runtime::Semaphore& to_logs = context.request().session->to_logs;
   const Result<void> my_turn = co_await to_logs.acquire(context.executor(), 1, Deadline::never(), context.request().stop);
   if (!my_turn) {
-    refuse_all(response, Error(ErrorCode::kRequestTimedOut));
+    reject_all(response, Error(ErrorCode::kRequestTimedOut));
     co_return std::vector<Pending>();
   }
   const runtime::HeldPermit held(to_logs);
   const Result<Leaves> leaves = co_await take_leaves(context, request);
   if (leaves) co_return append_all(context, request, *leaves, response);
-  refuse_all(response, leaves.error());
+  reject_all(response, leaves.error());
   co_return std::vector<Pending>();
 }
 
@@ -295,7 +295,7 @@ Task<ProduceResponse> produce(HandlerContext& context, const ProduceRequest& req
   ProduceResponse response = outline(request);
   std::vector<Pending> pending;
   if (const Result<void> sound = check(request); !sound) {
-    refuse_all(response, sound.error());
+    reject_all(response, sound.error());
   } else if (!request.transactional_id && context.request().session->to_logs.available() > 0) {
     pending = append_all(context, request, {}, response);
   } else {

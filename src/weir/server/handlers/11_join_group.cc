@@ -28,7 +28,7 @@ Task<protocol::JoinGroupResponse> join_group(HandlerContext& context, const prot
   for (const auto& protocol : request.protocols) event.protocols.push_back({protocol.name, SharedBytes::copy_of(protocol.metadata)});
   event.requires_known_id = context.version() >= kFirstVersionWithKnownIds;
   event.can_skip_assignment = context.version() >= kFirstVersionWithSkip;
-  const MemberSight sight(context);
+  const MemberTopicVisibility sight(context);
   event.sight = &sight;
   coordinator::group::JoinReply reply =
       co_await context.services().groups.join(request.group_id, std::move(event), context.request().stop);

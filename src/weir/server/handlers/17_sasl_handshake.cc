@@ -16,7 +16,8 @@ Task<protocol::SaslHandshakeResponse> sasl_handshake(HandlerContext& context, co
     co_return response;
   }
   response.mechanisms = session.listener->mechanisms;
-  const Result<void> chosen = session.login->choose(request.mechanism, context.version() == 0, context.services().environment);
+  const Result<void> chosen =
+      session.login->select_mechanism(request.mechanism, context.version() == 0, context.services().environment);
   if (chosen) co_return response;
   response.error_code = chosen.error().code();
   if (response.error_code == ErrorCode::kUnsupportedSaslMechanism) context.close_connection();

@@ -44,13 +44,13 @@ void hide_configs(const HandlerContext& context, CreateTopicsResponse& response)
 }  // namespace
 
 Task<CreateTopicsResponse> create_topics(HandlerContext& context, const CreateTopicsRequest& request) {
-  ChangeQuota quota(context, kFirstCreateWithQuotaError);
+  MutationQuota quota(context, kFirstCreateWithQuotaError);
   CreateTopicsRequest admitted = request;
   CreateTopicsResponse refused;
   if (quota.applies()) {
     std::erase_if(admitted.topics, [&](const auto& topic) {
       if (quota.admits(topic.name, partitions_wanted(context, topic))) return false;
-      refuse_topic(refused, topic.name, ChangeQuota::refusal());
+      refuse_topic(refused, topic.name, MutationQuota::exceeded_error());
       return true;
     });
   }

@@ -24,13 +24,13 @@ void refuse_deletion(DeleteTopicsResponse& response, const DeleteTopicsRequest::
 }
 
 // Takes out what the quota on changes does not allow.
-DeleteTopicsResponse refuse_by_quota(const HandlerContext& context, ChangeQuota& quota, DeleteTopicsRequest& request) {
+DeleteTopicsResponse refuse_by_quota(const HandlerContext& context, MutationQuota& quota, DeleteTopicsRequest& request) {
   DeleteTopicsResponse refused;
   if (!quota.applies()) return refused;
   std::erase_if(request.topics, [&](const auto& topic) {
     const metadata::Topic* const known = topic.name ? context.image().topic(std::string_view(*topic.name)) : context.image().topic(topic.topic_id);
     if (known == nullptr || quota.admits(known->name, known->partition_count())) return false;
-    refuse_deletion(refused, topic, ChangeQuota::refusal());
+    refuse_deletion(refused, topic, MutationQuota::exceeded_error());
     return true;
   });
   return refused;
@@ -44,7 +44,7 @@ Task<DeleteTopicsResponse> delete_topics(HandlerContext& context, const DeleteTo
     for (const std::string& name : request.topic_names) by_state.topics.push_back({.name = name});
     by_state.topic_names.clear();
   }
-  ChangeQuota quota(context, kFirstDeletionWithQuotaError);
+  MutationQuota quota(context, kFirstDeletionWithQuotaError);
   DeleteTopicsResponse refused = refuse_by_quota(context, quota, by_state);
   Result<DeleteTopicsResponse> decided = co_await context.controller().ask(by_state, context.for_controller());
   if (!decided) {

@@ -20,10 +20,10 @@ using Topics = std::vector<AddPartitionsToTxnRequest::AddPartitionsToTxnTopic>;
 using Results = std::vector<AddPartitionsToTxnResponse::AddPartitionsToTxnTopicResult>;
 
 constexpr int16_t kFirstAddByBrokers = 4;
-constexpr int16_t kFirstAddThatKnowsFenced = 2;
+constexpr int16_t kFirstAddWithFenced = 2;
 
 template <typename CodeOf>
-Results answer_each(const Topics& topics, CodeOf code_of) {
+Results results_for(const Topics& topics, CodeOf code_of) {
   Results results;
   for (const auto& topic : topics) {
     auto& result = results.emplace_back();
@@ -34,16 +34,16 @@ Results answer_each(const Topics& topics, CodeOf code_of) {
   return results;
 }
 
-bool is_there(const metadata::MetadataImage& image, const std::string& topic, PartitionIndex index) {
+bool partition_exists(const metadata::MetadataImage& image, const std::string& topic, PartitionIndex index) {
   const metadata::Topic* const known = image.topic(topic);
   return known != nullptr && known->partition(index) != nullptr;
 }
 
 // The answer when some partition does not exist.
-std::optional<Results> refuse_unknown(const metadata::MetadataImage& image, const Topics& topics) {
+std::optional<Results> reject_unknown_partitions(const metadata::MetadataImage& image, const Topics& topics) {
   bool has_unknown = false;
-  Results results = answer_each(topics, [&](const std::string& topic, PartitionIndex index) {
-    const bool known = is_there(image, topic, index);
+  Results results = results_for(topics, [&](const std::string& topic, PartitionIndex index) {
+    const bool known = partition_exists(image, topic, index);
     has_unknown |= !known;
     return known ? ErrorCode::kOperationNotAttempted : ErrorCode::kUnknownTopicOrPartition;
   });
@@ -58,34 +58,36 @@ std::set<txn::TopicPartition> partitions_of(const Topics& topics) {
   return partitions;
 }
 
-Task<Results> verify_partitions(HandlerContext& context, const AddPartitionsToTxnRequest::AddPartitionsToTxnTransaction& asked) {
-  const std::set<txn::TopicPartition> partitions = partitions_of(asked.topics);
+Task<Results> verify_partitions(HandlerContext& context,
+                                const AddPartitionsToTxnRequest::AddPartitionsToTxnTransaction& requested) {
+  const std::set<txn::TopicPartition> partitions = partitions_of(requested.topics);
   const auto verified = co_await context.services().transactions.verify(
-      asked.transactional_id, {asked.producer_id, asked.producer_epoch}, {partitions.begin(), partitions.end()});
-  co_return answer_each(asked.topics, [&](const std::string& topic, PartitionIndex index) {
+      requested.transactional_id, {requested.producer_id, requested.producer_epoch}, {partitions.begin(), partitions.end()});
+  co_return results_for(requested.topics, [&](const std::string& topic, PartitionIndex index) {
     if (!verified) return verified.error().code();
     const auto at = std::distance(partitions.begin(), partitions.find({topic, index}));
     return verified->at(static_cast<size_t>(at));
   });
 }
 
-Task<Results> add_partitions(HandlerContext& context, const AddPartitionsToTxnRequest::AddPartitionsToTxnTransaction& asked) {
-  txn::Add request{.who = {asked.producer_id, asked.producer_epoch},
-                   .partitions = partitions_of(asked.topics),
+Task<Results> add_partitions(HandlerContext& context, const AddPartitionsToTxnRequest::AddPartitionsToTxnTransaction& requested) {
+  txn::Add request{.who = {requested.producer_id, requested.producer_epoch},
+                   .partitions = partitions_of(requested.topics),
                    .rules = context.version() < kFirstAddByBrokers ? txn::Rules::kVersion1 : txn::Rules::kVersion2};
-  const Result<void> added = co_await context.services().transactions.add(asked.transactional_id, std::move(request));
-  const ErrorCode code = added ? ErrorCode::kNone : fenced_for(context.version(), kFirstAddThatKnowsFenced, added.error().code());
-  co_return answer_each(asked.topics, [code](const std::string&, PartitionIndex) { return code; });
+  const Result<void> added = co_await context.services().transactions.add(requested.transactional_id, std::move(request));
+  const ErrorCode code = added ? ErrorCode::kNone : fenced_for(context.version(), kFirstAddWithFenced, added.error().code());
+  co_return results_for(requested.topics, [code](const std::string&, PartitionIndex) { return code; });
 }
 
-Task<Results> answer_one(HandlerContext& context, const AddPartitionsToTxnRequest::AddPartitionsToTxnTransaction& asked) {
-  std::optional<Results> refused = refuse_unknown(context.image(), asked.topics);
-  if (refused) co_return std::move(*refused);
-  if (asked.transactional_id.empty()) {
-    co_return answer_each(asked.topics, [](const std::string&, PartitionIndex) { return ErrorCode::kInvalidRequest; });
+Task<Results> handle_transaction(HandlerContext& context,
+                                 const AddPartitionsToTxnRequest::AddPartitionsToTxnTransaction& requested) {
+  std::optional<Results> rejected = reject_unknown_partitions(context.image(), requested.topics);
+  if (rejected) co_return std::move(*rejected);
+  if (requested.transactional_id.empty()) {
+    co_return results_for(requested.topics, [](const std::string&, PartitionIndex) { return ErrorCode::kInvalidRequest; });
   }
-  if (asked.verify_only) co_return co_await verify_partitions(context, asked);
-  co_return co_await add_partitions(context, asked);
+  if (requested.verify_only) co_return co_await verify_partitions(context, requested);
+  co_return co_await add_partitions(context, requested);
 }
 
 }  // namespace
@@ -93,18 +95,19 @@ Task<Results> answer_one(HandlerContext& context, const AddPartitionsToTxnReques
 Task<AddPartitionsToTxnResponse> add_partitions_to_txn(HandlerContext& context, const AddPartitionsToTxnRequest& request) {
   AddPartitionsToTxnResponse response;
   if (context.version() < kFirstAddByBrokers) {
-    const AddPartitionsToTxnRequest::AddPartitionsToTxnTransaction asked{
+    const AddPartitionsToTxnRequest::AddPartitionsToTxnTransaction requested{
         .transactional_id = request.v3_and_below_transactional_id,
         .producer_id = request.v3_and_below_producer_id,
         .producer_epoch = ProducerEpoch(request.v3_and_below_producer_epoch),
         .topics = request.v3_and_below_topics};
-    response.results_by_topic_v3_and_below = co_await answer_one(context, asked);
+    response.results_by_topic_v3_and_below = co_await handle_transaction(context, requested);
     co_return response;
   }
   context.exempt_from_quotas();
-  for (const auto& asked : request.transactions) {
-    Results results = co_await answer_one(context, asked);
-    response.results_by_transaction.push_back({.transactional_id = asked.transactional_id, .topic_results = std::move(results)});
+  for (const auto& requested : request.transactions) {
+    Results results = co_await handle_transaction(context, requested);
+    response.results_by_transaction.push_back(
+        {.transactional_id = requested.transactional_id, .topic_results = std::move(results)});
   }
   co_return response;
 }

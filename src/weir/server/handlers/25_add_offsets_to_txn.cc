@@ -14,7 +14,7 @@ namespace {
 
 namespace txn = coordinator::txn;
 
-constexpr int16_t kFirstAddOffsetsThatKnowsFenced = 2;
+constexpr int16_t kFirstAddOffsetsWithFenced = 2;
 
 Task<Result<void>> add_offsets(HandlerContext& context, const protocol::AddOffsetsToTxnRequest& request) {
   if (request.transactional_id.empty()) co_return fail(ErrorCode::kInvalidRequest);
@@ -32,7 +32,7 @@ Task<protocol::AddOffsetsToTxnResponse> add_offsets_to_txn(HandlerContext& conte
                                                            const protocol::AddOffsetsToTxnRequest& request) {
   protocol::AddOffsetsToTxnResponse response;
   const Result<void> added = co_await add_offsets(context, request);
-  if (!added) response.error_code = fenced_for(context.version(), kFirstAddOffsetsThatKnowsFenced, added.error().code());
+  if (!added) response.error_code = fenced_for(context.version(), kFirstAddOffsetsWithFenced, added.error().code());
   co_return response;
 }
 

@@ -14,7 +14,7 @@ namespace {
 namespace txn = coordinator::txn;
 
 constexpr int16_t kFirstEndWithNewEpoch = 5;
-constexpr int16_t kFirstEndThatKnowsFenced = 2;
+constexpr int16_t kFirstEndWithFenced = 2;
 
 }  // namespace
 
@@ -29,7 +29,7 @@ Task<protocol::EndTxnResponse> end_txn(HandlerContext& context, const protocol::
   const txn::End end{.who = {request.producer_id, request.producer_epoch}, .commit = request.committed, .rules = rules};
   const Result<txn::Producer> ended = co_await context.services().transactions.end(request.transactional_id, end);
   if (!ended) {
-    response.error_code = fenced_for(context.version(), kFirstEndThatKnowsFenced, ended.error().code());
+    response.error_code = fenced_for(context.version(), kFirstEndWithFenced, ended.error().code());
   } else if (rules == txn::Rules::kVersion2) {
     response.producer_id = ended->id;
     response.producer_epoch = ended->epoch;

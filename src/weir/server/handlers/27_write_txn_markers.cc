@@ -18,20 +18,20 @@ namespace {
 using protocol::WriteTxnMarkersRequest;
 using protocol::WriteTxnMarkersResponse;
 
-constexpr int64_t kMarkersPatienceMs = 30'000;
+constexpr int64_t kMarkersTimeoutMs = 30'000;
 
 // A marker that is not committed yet, and where its answer goes.
 struct WrittenMarker {
   ProducerId producer_id;
   ErrorCode* code;
   replication::PartitionRef partition;  // or its positions are to be read:
-  std::shared_ptr<coordinator::WriteOutcome> positions;
+  std::shared_ptr<coordinator::WriteOutcome> offsets;
   Offset at = kNoOffset;
   LeaderEpoch epoch = kNoLeaderEpoch;
 };
 
 // Transaction coordinators know brokers that lead a partition and such that do not.
-ErrorCode as_leader_says(ErrorCode code) {
+ErrorCode to_leader_error(ErrorCode code) {
   switch (code) {
     case ErrorCode::kNotCoordinator:
     case ErrorCode::kCoordinatorLoadInProgress:
@@ -52,10 +52,10 @@ record::MarkerBatch batch_of(const WriteTxnMarkersRequest::WritableTxnMarker& ma
 Result<WrittenMarker> write_marker(HandlerContext& context, const WriteTxnMarkersRequest::WritableTxnMarker& marker,
                                    const std::string& topic, PartitionIndex index) {
   const record::MarkerBatch batch = batch_of(marker, context.wall_ms());
-  WrittenMarker written{.producer_id = marker.producer_id, .code = nullptr, .partition = {}, .positions = nullptr};
+  WrittenMarker written{.producer_id = marker.producer_id, .code = nullptr, .partition = {}, .offsets = nullptr};
   WEIR_TRY(written.partition, context.partition(topic, index));
   if (topic == kOffsetsTopic) {
-    WEIR_TRY(written.positions, context.services().groups.end_transaction(index, batch, marker.transaction_version));
+    WEIR_TRY(written.offsets, context.services().groups.end_transaction(index, batch, marker.transaction_version));
     return written;
   }
   WEIR_TRY(const Bytes bytes, record::build_marker_batch(batch, context.services().codecs));
@@ -71,10 +71,10 @@ Result<WrittenMarker> write_marker(HandlerContext& context, const WriteTxnMarker
 WriteTxnMarkersResponse outline_markers(const WriteTxnMarkersRequest& request) {
   WriteTxnMarkersResponse response;
   for (const auto& marker : request.markers) {
-    auto& answered = response.markers.emplace_back();
-    answered.producer_id = marker.producer_id;
+    auto& marker_result = response.markers.emplace_back();
+    marker_result.producer_id = marker.producer_id;
     for (const auto& topic : marker.topics) {
-      auto& of_topic = answered.topics.emplace_back();
+      auto& of_topic = marker_result.topics.emplace_back();
       of_topic.name = topic.name;
       for (const PartitionIndex index : topic.partition_indexes) of_topic.partitions.push_back({.partition_index = index});
     }
@@ -93,7 +93,7 @@ std::vector<WrittenMarker> write_markers(HandlerContext& context, const WriteTxn
           written->code = &partition.error_code;
           all.push_back(std::move(*written));
         } else {
-          partition.error_code = as_leader_says(written.error().code());
+          partition.error_code = to_leader_error(written.error().code());
         }
       }
     }
@@ -107,16 +107,16 @@ Task<WriteTxnMarkersResponse> write_txn_markers(HandlerContext& context, const W
   context.exempt_from_quotas();
   WriteTxnMarkersResponse response = outline_markers(request);
   const std::vector<WrittenMarker> all = write_markers(context, request, response);
-  const Deadline deadline = context.deadline_in(kMarkersPatienceMs);
+  const Deadline deadline = context.deadline_in(kMarkersTimeoutMs);
   for (const WrittenMarker& marker : all) {
     Result<void> done;
-    if (marker.positions != nullptr)
-      done = co_await context.services().groups.visible(marker.positions);
+    if (marker.offsets != nullptr)
+      done = co_await context.services().groups.visible(marker.offsets);
     else
       done = co_await marker.partition->committed(marker.at, marker.epoch, deadline);
-    if (!done) *marker.code = as_leader_says(done.error().code());
+    if (!done) *marker.code = to_leader_error(done.error().code());
   }
-  for (const auto& marker : request.markers) context.services().admission.markers_written(marker.producer_id);
+  for (const auto& marker : request.markers) context.services().txn_verifier.markers_written(marker.producer_id);
   co_return response;
 }
 

@@ -16,14 +16,14 @@ namespace {
 using protocol::TxnOffsetCommitRequest;
 using protocol::TxnOffsetCommitResponse;
 
-constexpr int16_t kFirstPositionsWithLoading = 2;  // before, COORDINATOR_LOAD_IN_PROGRESS ended the producer
-constexpr int16_t kFirstPositionsWithAbortable = 4;
-constexpr int16_t kFirstPositionsThatAdd = 5;
+constexpr int16_t kFirstOffsetsWithLoading = 2;  // before, COORDINATOR_LOAD_IN_PROGRESS ended the producer
+constexpr int16_t kFirstOffsetsWithAbortable = 4;
+constexpr int16_t kFirstOffsetsThatAdd = 5;
 
 // Puts what can be committed into `commit`, and an answer for each partition into `response`. Returns the answers that the group
 // has a say about.
-std::vector<ErrorCode*> gather_positions(const HandlerContext& context, const TxnOffsetCommitRequest& request,
-                                         coordinator::Commit& commit, TxnOffsetCommitResponse& response) {
+std::vector<ErrorCode*> gather_offsets(const HandlerContext& context, const TxnOffsetCommitRequest& request,
+                                       coordinator::Commit& commit, TxnOffsetCommitResponse& response) {
   const int32_t metadata_units_max = context.services().groups.options().metadata_bytes_max;
   const TimestampMs now = context.wall_ms();
   std::vector<ErrorCode*> codes;
@@ -35,18 +35,18 @@ std::vector<ErrorCode*> gather_positions(const HandlerContext& context, const Tx
     response.topics[t].partitions.resize(topic.partitions.size());
     for (size_t p = 0; p < topic.partitions.size(); ++p) {
       const auto& partition = topic.partitions[p];
-      auto& answer = response.topics[t].partitions[p];
-      answer.partition_index = partition.partition_index;
+      auto& result = response.topics[t].partitions[p];
+      result.partition_index = partition.partition_index;
       if (known == nullptr || known->partition(partition.partition_index) == nullptr) {
-        answer.error_code = ErrorCode::kUnknownTopicOrPartition;
+        result.error_code = ErrorCode::kUnknownTopicOrPartition;
         continue;
       }
       std::string metadata = partition.committed_metadata.value_or("");
       if (is_longer_than(metadata, metadata_units_max)) {
-        answer.error_code = ErrorCode::kOffsetMetadataTooLarge;
+        result.error_code = ErrorCode::kOffsetMetadataTooLarge;
         continue;
       }
-      codes.push_back(&answer.error_code);
+      codes.push_back(&result.error_code);
       commit.changes.push_back({{topic.name, partition.partition_index},
                                 coordinator::CommittedOffset{.offset = partition.committed_offset,
                                                              .leader_epoch = partition.committed_leader_epoch,
@@ -67,16 +67,17 @@ Task<Result<storage::TransactionGuard>> join_transaction(HandlerContext& context
   const TransactionClient client{.transactional_id = request.transactional_id,
                                  .producer_id = request.producer_id,
                                  .producer_epoch = request.producer_epoch,
-                                 .adds_partitions = context.version() >= kFirstPositionsThatAdd,
-                                 .knows_abortable = context.version() >= kFirstPositionsWithAbortable};
-  std::vector<Admitted> admitted(1);
+                                 .adds_partitions = context.version() >= kFirstOffsetsThatAdd,
+                                 .supports_abortable = context.version() >= kFirstOffsetsWithAbortable};
+  std::vector<VerifiedPartition> admitted(1);
   admitted.front().partition = *partition;
-  co_await context.services().admission.admit(client, &admitted, context.for_controller());
+  co_await context.services().txn_verifier.verify(client, &admitted, context.for_controller());
   if (admitted.front().error != ErrorCode::kNone) co_return fail(admitted.front().error);
   co_return admitted.front().guard;
 }
 
-Task<Result<void>> commit_positions(HandlerContext& context, const TxnOffsetCommitRequest& request, coordinator::Commit commit) {
+Task<Result<void>> commit_txn_offsets(HandlerContext& context, const TxnOffsetCommitRequest& request,
+                                      coordinator::Commit commit) {
   // Who could not store them asks nobody.
   if (const auto group = context.services().groups.find(request.group_id); !group) co_return fail(group.error());
   WEIR_CO_TRY(const storage::TransactionGuard guard, co_await join_transaction(context, request));
@@ -85,12 +86,11 @@ Task<Result<void>> commit_positions(HandlerContext& context, const TxnOffsetComm
 }
 
 // What clients of that version go on after.
-ErrorCode as_positions_say(ErrorCode code, int16_t version) {
+ErrorCode to_txn_commit_error(ErrorCode code, int16_t version) {
   if (code == ErrorCode::kGroupIdNotFound || code == ErrorCode::kStaleMemberEpoch) return ErrorCode::kIllegalGeneration;
   if (code == ErrorCode::kNetworkException) code = ErrorCode::kCoordinatorLoadInProgress;
-  if (code == ErrorCode::kConcurrentTransactions && version < kFirstPositionsThatAdd)
-    code = ErrorCode::kCoordinatorLoadInProgress;
-  const bool is_unexpected = code == ErrorCode::kCoordinatorLoadInProgress && version < kFirstPositionsWithLoading;
+  if (code == ErrorCode::kConcurrentTransactions && version < kFirstOffsetsThatAdd) code = ErrorCode::kCoordinatorLoadInProgress;
+  const bool is_unexpected = code == ErrorCode::kCoordinatorLoadInProgress && version < kFirstOffsetsWithLoading;
   return is_unexpected ? ErrorCode::kCoordinatorNotAvailable : code;
 }
 
@@ -100,11 +100,11 @@ Task<TxnOffsetCommitResponse> txn_offset_commit(HandlerContext& context, const T
   TxnOffsetCommitResponse response;
   coordinator::Commit commit{
       .group = request.group_id, .who = {request.member_id, request.group_instance_id}, .generation = request.generation_id};
-  const std::vector<ErrorCode*> codes = gather_positions(context, request, commit, response);
+  const std::vector<ErrorCode*> codes = gather_offsets(context, request, commit, response);
   if (codes.empty()) co_return response;
-  const Result<void> stored = co_await commit_positions(context, request, std::move(commit));
+  const Result<void> stored = co_await commit_txn_offsets(context, request, std::move(commit));
   if (stored) co_return response;
-  for (ErrorCode* code : codes) *code = as_positions_say(stored.error().code(), context.version());
+  for (ErrorCode* code : codes) *code = to_txn_commit_error(stored.error().code(), context.version());
   co_return response;
 }
 

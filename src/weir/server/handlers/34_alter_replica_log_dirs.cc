@@ -13,14 +13,14 @@ namespace weir::server {
 
 Task<protocol::AlterReplicaLogDirsResponse> alter_replica_log_dirs(HandlerContext& context,
                                                                    const protocol::AlterReplicaLogDirsRequest& request) {
-  std::map<std::string, std::map<PartitionIndex, std::string_view>> wishes;
+  std::map<std::string, std::map<PartitionIndex, std::string_view>> targets;
   for (const auto& directory : request.dirs) {
     for (const auto& topic : directory.topics) {
-      for (const PartitionIndex partition : topic.partitions) wishes[topic.name][partition] = directory.path;
+      for (const PartitionIndex partition : topic.partitions) targets[topic.name][partition] = directory.path;
     }
   }
   protocol::AlterReplicaLogDirsResponse response;
-  for (const auto& [name, partitions] : wishes) {
+  for (const auto& [name, partitions] : targets) {
     auto& topic = response.results.emplace_back();
     topic.topic_name = name;
     const metadata::Topic* described = context.image().topic(std::string_view(name));

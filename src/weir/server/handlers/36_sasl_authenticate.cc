@@ -10,7 +10,7 @@ namespace weir::server {
 namespace {
 
 // Names that do not exist are not kept: people type passwords there.
-void note_login(const HandlerContext& context, bool is_in) {
+void record_login(const HandlerContext& context, bool is_in) {
   const Session& session = *context.request().session;
   context.services().audit.count({.at = context.wall_ms(),
                                   .who = is_in ? session.principal : "",
@@ -30,22 +30,22 @@ Task<protocol::SaslAuthenticateResponse> sasl_authenticate(HandlerContext& conte
     response.error_message = "this listener asks nobody who it is";
     co_return response;
   }
-  Result<Login::Reply> reply =
-      co_await session.login->take(Bytes(request.auth_bytes.view().begin(), request.auth_bytes.view().end()),
-                                   context.services().environment, login_pause(context.services()), context.request().stop);
+  Result<Login::Reply> reply = co_await session.login->authenticate(
+      Bytes(request.auth_bytes.view().begin(), request.auth_bytes.view().end()), context.services().environment,
+      login_pause(context.services()), context.request().stop);
   if (reply) {
     response.auth_bytes = SharedBytes::copy_of(reply->message);
-    response.session_lifetime_ms = reply->lasts / 1ms;
+    response.session_lifetime_ms = reply->lifetime / 1ms;
     if (reply->who) {
       log_in(session, *reply->who);
-      note_login(context, true);
+      record_login(context, true);
     }
     co_return response;
   }
-  note_login(context, false);
+  record_login(context, false);
   response.error_code = reply.error().code();
   response.error_message = reply.error().message();
-  if (session.login->has_refused()) context.close_connection();
+  if (session.login->has_failed()) context.close_connection();
   co_return response;
 }
 

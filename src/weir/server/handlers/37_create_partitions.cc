@@ -24,13 +24,13 @@ void refuse_growth(CreatePartitionsResponse& response, const std::string& name, 
 }  // namespace
 
 Task<CreatePartitionsResponse> create_partitions(HandlerContext& context, const CreatePartitionsRequest& request) {
-  ChangeQuota quota(context, kFirstGrowthWithQuotaError);
+  MutationQuota quota(context, kFirstGrowthWithQuotaError);
   CreatePartitionsRequest admitted = request;
   CreatePartitionsResponse refused;
   if (quota.applies()) {
     std::erase_if(admitted.topics, [&](const auto& topic) {
       if (quota.admits(topic.name, partitions_added(context, topic))) return false;
-      refuse_growth(refused, topic.name, ChangeQuota::refusal());
+      refuse_growth(refused, topic.name, MutationQuota::exceeded_error());
       return true;
     });
   }

@@ -13,33 +13,33 @@ namespace weir::server {
 
 Task<protocol::CreateDelegationTokenResponse> create_delegation_token(HandlerContext& context,
                                                                       const protocol::CreateDelegationTokenRequest& request) {
-  protocol::CreateDelegationTokenResponse refused;
+  protocol::CreateDelegationTokenResponse rejected;
   const auth::Principal caller = caller_of(context);
   auth::Principal owner = caller;
   if (request.owner_principal_name && !request.owner_principal_name->empty()) {
     owner = {.type = request.owner_principal_type.value_or(""), .name = *request.owner_principal_name};
   }
-  refused.principal_type = owner.type;
-  refused.principal_name = owner.name;
+  rejected.principal_type = owner.type;
+  rejected.principal_name = owner.name;
   if (context.version() >= kFirstWithRequester) {
-    refused.token_requester_principal_type = caller.type;
-    refused.token_requester_principal_name = caller.name;
+    rejected.token_requester_principal_type = caller.type;
+    rejected.token_requester_principal_name = caller.name;
   }
-  refused.issue_timestamp_ms = refused.expiry_timestamp_ms = refused.max_timestamp_ms = -1;
+  rejected.issue_timestamp_ms = rejected.expiry_timestamp_ms = rejected.max_timestamp_ms = -1;
   const std::string owner_text = owner.text();
   const security::Resource as_resource{security::ResourceType::kUser, owner_text};
   const auto is_user = [](const auto& renewer) { return renewer.principal_type == auth::kUser; };
   if (!may_use_tokens(caller)) {
-    refused.error_code = ErrorCode::kDelegationTokenRequestNotAllowed;
+    rejected.error_code = ErrorCode::kDelegationTokenRequestNotAllowed;
   } else if (owner != caller && !context.may(security::Operation::kCreateTokens, as_resource)) {
-    refused.error_code = ErrorCode::kDelegationTokenAuthorizationFailed;
+    rejected.error_code = ErrorCode::kDelegationTokenAuthorizationFailed;
   } else if (!std::ranges::all_of(request.renewers, is_user)) {
-    refused.error_code = ErrorCode::kInvalidPrincipalType;
+    rejected.error_code = ErrorCode::kInvalidPrincipalType;
   }
-  if (refused.error_code != ErrorCode::kNone) co_return refused;
-  protocol::CreateDelegationTokenResponse made = co_await ask_about_token(context, request);
-  made.token_requester_principal_type = refused.token_requester_principal_type;
-  made.token_requester_principal_name = refused.token_requester_principal_name;
+  if (rejected.error_code != ErrorCode::kNone) co_return rejected;
+  protocol::CreateDelegationTokenResponse made = co_await forward_token_request(context, request);
+  made.token_requester_principal_type = rejected.token_requester_principal_type;
+  made.token_requester_principal_name = rejected.token_requester_principal_name;
   co_return made;
 }
 

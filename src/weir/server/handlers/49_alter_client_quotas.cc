@@ -9,14 +9,14 @@ Task<protocol::AlterClientQuotasResponse> alter_client_quotas(HandlerContext& co
                                                               const protocol::AlterClientQuotasRequest& request) {
   Result<protocol::AlterClientQuotasResponse> decided = co_await context.controller().ask(request, context.for_controller());
   if (decided) co_return std::move(*decided);
-  protocol::AlterClientQuotasResponse refused;
+  protocol::AlterClientQuotasResponse rejected;
   for (const auto& entry : request.entries) {
-    auto& answer = refused.entries.emplace_back();
-    answer.error_code = decided.error().code();
-    answer.error_message = decided.error().message();
-    for (const auto& part : entry.entity) answer.entity.push_back({part.entity_type, part.entity_name});
+    auto& response = rejected.entries.emplace_back();
+    response.error_code = decided.error().code();
+    response.error_message = decided.error().message();
+    for (const auto& part : entry.entity) response.entity.push_back({part.entity_type, part.entity_name});
   }
-  co_return refused;
+  co_return rejected;
 }
 
 }  // namespace weir::server

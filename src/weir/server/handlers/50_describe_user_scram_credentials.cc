@@ -9,20 +9,20 @@ namespace weir::server {
 namespace {
 
 using protocol::DescribeUserScramCredentialsResponse;
-using UserAnswer = DescribeUserScramCredentialsResponse::DescribeUserScramCredentialsResult;
+using UserResult = DescribeUserScramCredentialsResponse::DescribeUserScramCredentialsResult;
 
-UserAnswer answer_about(const HandlerContext& context, const std::string& user) {
-  UserAnswer answer;
-  answer.user = user;
-  answer.error_message.reset();
+UserResult describe_scram_user(const HandlerContext& context, const std::string& user) {
+  UserResult result;
+  result.user = user;
+  result.error_message.reset();
   for (const auto& [key, credential] : context.image().scram) {
-    if (key.user == user) answer.credential_infos.push_back({.mechanism = key.mechanism, .iterations = credential.iterations});
+    if (key.user == user) result.credential_infos.push_back({.mechanism = key.mechanism, .iterations = credential.iterations});
   }
-  if (answer.credential_infos.empty()) {
-    answer.error_code = ErrorCode::kResourceNotFound;
-    answer.error_message = fmt::format("Attempt to describe a user credential that does not exist: {}", user);
+  if (result.credential_infos.empty()) {
+    result.error_code = ErrorCode::kResourceNotFound;
+    result.error_message = fmt::format("Attempt to describe a user credential that does not exist: {}", user);
   }
-  return answer;
+  return result;
 }
 
 }  // namespace
@@ -40,13 +40,13 @@ Task<DescribeUserScramCredentialsResponse> describe_user_scram_credentials(
   }
   for (const auto& [user, times] : wanted) {
     if (times == 1) {
-      response.results.push_back(answer_about(context, user));
+      response.results.push_back(describe_scram_user(context, user));
       continue;
     }
-    UserAnswer& answer = response.results.emplace_back();
-    answer.user = user;
-    answer.error_code = ErrorCode::kDuplicateResource;
-    answer.error_message = fmt::format("Cannot describe SCRAM credentials for the same user twice in a single request: {}", user);
+    UserResult& result = response.results.emplace_back();
+    result.user = user;
+    result.error_code = ErrorCode::kDuplicateResource;
+    result.error_message = fmt::format("Cannot describe SCRAM credentials for the same user twice in a single request: {}", user);
   }
   co_return response;
 }

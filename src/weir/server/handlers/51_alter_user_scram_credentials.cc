@@ -13,12 +13,12 @@ Task<protocol::AlterUserScramCredentialsResponse> alter_user_scram_credentials(
   if (decided) co_return std::move(*decided);
   std::set<std::string> users;
   for (const auto& removal : request.deletions) users.insert(removal.name);
-  for (const auto& wish : request.upsertions) users.insert(wish.name);
-  protocol::AlterUserScramCredentialsResponse refused;
+  for (const auto& upsertion : request.upsertions) users.insert(upsertion.name);
+  protocol::AlterUserScramCredentialsResponse rejected;
   for (const std::string& user : users) {
-    refused.results.push_back({.user = user, .error_code = decided.error().code(), .error_message = decided.error().message()});
+    rejected.results.push_back({.user = user, .error_code = decided.error().code(), .error_message = decided.error().message()});
   }
-  co_return refused;
+  co_return rejected;
 }
 
 }  // namespace weir::server

@@ -9,7 +9,7 @@ namespace weir::server {
 Task<protocol::BrokerHeartbeatResponse> broker_heartbeat(HandlerContext& context,
                                                          const protocol::BrokerHeartbeatRequest& request) {
   context.request().session->broker = request.broker_id;
-  co_return co_await ask_controller(context, request);
+  co_return co_await forward_to_controller(context, request);
 }
 
 }  // namespace weir::server

@@ -60,38 +60,38 @@ coordinator::consumer::Heartbeat event_of(const HandlerContext& context, const C
 Task<ConsumerGroupHeartbeatResponse> consumer_group_heartbeat(HandlerContext& context,
                                                               const ConsumerGroupHeartbeatRequest& request) {
   ConsumerGroupHeartbeatResponse response;
-  const auto refuse = [&](ErrorCode code, std::string why) {
+  const auto reject = [&](ErrorCode code, std::string error_text) {
     response.error_code = code;
-    if (!why.empty()) response.error_message = std::move(why);
+    if (!error_text.empty()) response.error_message = std::move(error_text);
   };
   coordinator::GroupCoordinator& groups = context.services().groups;
   if (!groups.site().is_enabled()) {
-    refuse(ErrorCode::kUnsupportedVersion,
+    reject(ErrorCode::kUnsupportedVersion,
            "The consumer group protocol is not enabled: the cluster needs the feature group.version 1.");
     co_return response;
   }
   if (const std::string_view fault = fault_of(request, context.version()); !fault.empty()) {
-    refuse(ErrorCode::kInvalidRequest, std::string(fault));
+    reject(ErrorCode::kInvalidRequest, std::string(fault));
     co_return response;
   }
   if (request.server_assignor && !groups.site().has_assignor(*request.server_assignor)) {
-    refuse(ErrorCode::kUnsupportedAssignor, fmt::format("ServerAssignor {} is not supported.", *request.server_assignor));
+    reject(ErrorCode::kUnsupportedAssignor, fmt::format("ServerAssignor {} is not supported.", *request.server_assignor));
     co_return response;
   }
-  const MemberSight sight(context);
+  const MemberTopicVisibility sight(context);
   coordinator::consumer::Heartbeat event = event_of(context, request);
   event.sight = &sight;
-  coordinator::consumer::HeartbeatAnswer answer = co_await groups.consumer_heartbeat(request.group_id, std::move(event));
-  if (answer.error != ErrorCode::kNone) {
-    refuse(answer.error, std::move(answer.why));
+  coordinator::consumer::HeartbeatAnswer result = co_await groups.consumer_heartbeat(request.group_id, std::move(event));
+  if (result.error != ErrorCode::kNone) {
+    reject(result.error, std::move(result.why));
     co_return response;
   }
-  response.member_id = std::move(answer.member_id);
-  response.member_epoch = answer.epoch;
-  response.heartbeat_interval_ms = answer.interval_ms;
-  if (answer.assignment) {
+  response.member_id = std::move(result.member_id);
+  response.member_epoch = result.epoch;
+  response.heartbeat_interval_ms = result.interval_ms;
+  if (result.assignment) {
     response.assignment.emplace().topic_partitions =
-        coordinator::modern::by_topic<ConsumerGroupHeartbeatResponse::TopicPartitions>(*answer.assignment);
+        coordinator::modern::by_topic<ConsumerGroupHeartbeatResponse::TopicPartitions>(*result.assignment);
   }
   co_return response;
 }

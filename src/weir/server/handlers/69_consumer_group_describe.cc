@@ -35,14 +35,14 @@ Partitions all_held(const coordinator::consumer::Holding& holding) {
   return partitions;
 }
 
-void describe(const HandlerContext& context, const Kept& kept, Response::DescribedGroup& answer) {
+void describe(const HandlerContext& context, const Kept& kept, Response::DescribedGroup& result) {
   const coordinator::consumer::State& group = kept.group();
-  answer.group_state = kept.state();
-  answer.group_epoch = group.epoch;
-  answer.assignment_epoch = group.target_epoch;
-  answer.assignor_name = kept.assignor();
+  result.group_state = kept.state();
+  result.group_epoch = group.epoch;
+  result.assignment_epoch = group.target_epoch;
+  result.assignor_name = kept.assignor();
   for (const auto& [id, member] : group.members) {
-    Response::Member& row = answer.members.emplace_back();
+    Response::Member& row = result.members.emplace_back();
     row.member_id = id;
     row.instance_id = member.instance_id;
     row.rack_id = member.rack_id;
@@ -63,22 +63,22 @@ Task<Response> consumer_group_describe(HandlerContext& context, const protocol::
   Response response;
   coordinator::GroupCoordinator& groups = context.services().groups;
   for (const std::string& id : request.group_ids) {
-    Response::DescribedGroup& answer = response.groups.emplace_back();
-    answer.group_id = id;
+    Response::DescribedGroup& result = response.groups.emplace_back();
+    result.group_id = id;
     if (id.empty() || !groups.site().is_enabled()) {
-      answer.error_code = id.empty() ? ErrorCode::kInvalidGroupId : ErrorCode::kUnsupportedVersion;
+      result.error_code = id.empty() ? ErrorCode::kInvalidGroupId : ErrorCode::kUnsupportedVersion;
       continue;
     }
     const Result<void> settled = co_await groups.settled(id);
     const Result<const Kept*> kept = settled ? groups.find_consumer_group(id) : fail(settled.error());
     if (!kept) {
-      answer.error_code = kept.error().code();
-      answer.error_message = sentence_of(kept.error());
+      result.error_code = kept.error().code();
+      result.error_message = error_message_of(kept.error());
       continue;
     }
-    if (request.include_authorized_operations) answer.authorized_operations = context.operations(security::group(id));
-    describe(context, **kept, answer);
-    hide_unseen_topics(context, answer);
+    if (request.include_authorized_operations) result.authorized_operations = context.operations(security::group(id));
+    describe(context, **kept, result);
+    hide_unauthorized_topics(context, result);
   }
   co_return response;
 }

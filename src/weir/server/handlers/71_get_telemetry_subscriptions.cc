@@ -26,23 +26,23 @@ Task<protocol::GetTelemetrySubscriptionsResponse> get_telemetry_subscriptions(
   const Uuid instance =
       request.client_instance_id.is_zero() ? context.services().environment.random.uuid() : request.client_instance_id;
   ClientTelemetry& telemetry = context.services().telemetry;
-  const Result<ClientTelemetry::Wanted> wanted =
-      telemetry.ask(context.image(), instance, metrics_client(context, instance), context.now());
+  const Result<ClientTelemetry::Subscription> subscribed =
+      telemetry.get_subscription(context.image(), instance, metrics_client(context, instance), context.now());
   protocol::GetTelemetrySubscriptionsResponse response;
-  if (!wanted) {
-    response.error_code = wanted.error().code();
+  if (!subscribed) {
+    response.error_code = subscribed.error().code();
     co_return response;
   }
   response.client_instance_id = instance;
-  response.subscription_id = wanted->subscription_id;
+  response.subscription_id = subscribed->subscription_id;
   for (const codec::Compression compression :
        {codec::Compression::kZstd, codec::Compression::kLz4, codec::Compression::kGzip, codec::Compression::kSnappy}) {
     response.accepted_compression_types.push_back(static_cast<int8_t>(compression));
   }
-  response.push_interval_ms = wanted->interval_ms;
+  response.push_interval_ms = subscribed->interval_ms;
   response.telemetry_max_bytes = static_cast<int32_t>(telemetry.push_bytes_max());
   response.delta_temporality = false;
-  response.requested_metrics = wanted->metrics;
+  response.requested_metrics = subscribed->metrics;
   co_return response;
 }
 

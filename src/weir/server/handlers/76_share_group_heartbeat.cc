@@ -14,13 +14,13 @@ using coordinator::modern::kLeaveEpoch;
 using protocol::ShareGroupHeartbeatRequest;
 using protocol::ShareGroupHeartbeatResponse;
 
-bool says_nothing(const std::string& text) { return text.find_first_not_of(" \t\r\n") == std::string::npos; }
+bool is_blank_id(const std::string& text) { return text.find_first_not_of(" \t\r\n") == std::string::npos; }
 
 // "" when nothing is wrong with the request by itself.
 std::string_view fault_of_share_member(const ShareGroupHeartbeatRequest& request) {
-  if (says_nothing(request.member_id)) return "MemberId can't be empty.";
-  if (says_nothing(request.group_id)) return "GroupId can't be empty.";
-  if (request.rack_id && says_nothing(*request.rack_id)) return "RackId can't be empty.";
+  if (is_blank_id(request.member_id)) return "MemberId can't be empty.";
+  if (is_blank_id(request.group_id)) return "GroupId can't be empty.";
+  if (request.rack_id && is_blank_id(*request.rack_id)) return "RackId can't be empty.";
   if (request.member_epoch < kLeaveEpoch) return "MemberEpoch is invalid.";
   const bool names_topics = request.subscribed_topic_names && !request.subscribed_topic_names->empty();
   if (request.member_epoch == kJoinEpoch && !names_topics) return "SubscribedTopicNames must be set in first request.";
@@ -31,16 +31,16 @@ std::string_view fault_of_share_member(const ShareGroupHeartbeatRequest& request
 
 Task<ShareGroupHeartbeatResponse> share_group_heartbeat(HandlerContext& context, const ShareGroupHeartbeatRequest& request) {
   ShareGroupHeartbeatResponse response;
-  const auto refuse = [&](ErrorCode code, std::string why) {
+  const auto reject = [&](ErrorCode code, std::string error_text) {
     response.error_code = code;
-    if (!why.empty()) response.error_message = std::move(why);
+    if (!error_text.empty()) response.error_message = std::move(error_text);
   };
-  if (!serves_shares(context)) {
-    refuse(ErrorCode::kUnsupportedVersion, std::string(kNoShares));
+  if (!share_groups_enabled(context)) {
+    reject(ErrorCode::kUnsupportedVersion, std::string(kShareGroupsDisabled));
     co_return response;
   }
   if (const std::string_view fault = fault_of_share_member(request); !fault.empty()) {
-    refuse(ErrorCode::kInvalidRequest, std::string(fault));
+    reject(ErrorCode::kInvalidRequest, std::string(fault));
     co_return response;
   }
   coordinator::share::Heartbeat event{.member_id = request.member_id,
@@ -49,17 +49,17 @@ Task<ShareGroupHeartbeatResponse> share_group_heartbeat(HandlerContext& context,
                                       .topics = request.subscribed_topic_names,
                                       .client_id = context.request().client_id.value_or(""),
                                       .client_host = "/" + context.request().session->peer->host};
-  auto answer = co_await context.services().groups.share_heartbeat(request.group_id, std::move(event));
-  if (answer.error != ErrorCode::kNone) {
-    refuse(answer.error, std::move(answer.why));
+  auto result = co_await context.services().groups.share_heartbeat(request.group_id, std::move(event));
+  if (result.error != ErrorCode::kNone) {
+    reject(result.error, std::move(result.why));
     co_return response;
   }
   response.member_id = request.member_id;
-  response.member_epoch = answer.epoch;
-  response.heartbeat_interval_ms = answer.interval_ms;
-  if (answer.assignment) {
+  response.member_epoch = result.epoch;
+  response.heartbeat_interval_ms = result.interval_ms;
+  if (result.assignment) {
     response.assignment.emplace().topic_partitions =
-        coordinator::modern::by_topic<ShareGroupHeartbeatResponse::TopicPartitions>(*answer.assignment);
+        coordinator::modern::by_topic<ShareGroupHeartbeatResponse::TopicPartitions>(*result.assignment);
   }
   co_return response;
 }

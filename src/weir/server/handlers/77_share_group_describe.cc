@@ -13,14 +13,14 @@ namespace {
 using ShareDescribed = protocol::ShareGroupDescribeResponse;
 
 void describe_share_group(const HandlerContext& context, const coordinator::share::KeptShareGroup& kept,
-                          ShareDescribed::DescribedGroup& answer) {
+                          ShareDescribed::DescribedGroup& result) {
   const coordinator::share::GroupState& group = kept.group();
-  answer.group_state = kept.state();
-  answer.group_epoch = group.epoch;
-  answer.assignment_epoch = group.target_epoch;
-  answer.assignor_name = "simple";
+  result.group_state = kept.state();
+  result.group_epoch = group.epoch;
+  result.assignment_epoch = group.target_epoch;
+  result.assignor_name = "simple";
   for (const auto& [id, member] : group.members) {
-    ShareDescribed::Member& row = answer.members.emplace_back();
+    ShareDescribed::Member& row = result.members.emplace_back();
     row.member_id = id;
     row.rack_id = member.rack_id;
     row.member_epoch = member.epoch;
@@ -42,22 +42,22 @@ Task<ShareDescribed> share_group_describe(HandlerContext& context, const protoco
   ShareDescribed response;
   coordinator::GroupCoordinator& groups = context.services().groups;
   for (const std::string& id : request.group_ids) {
-    ShareDescribed::DescribedGroup& answer = response.groups.emplace_back();
-    answer.group_id = id;
-    if (id.empty() || !serves_shares(context)) {
-      answer.error_code = id.empty() ? ErrorCode::kInvalidGroupId : ErrorCode::kUnsupportedVersion;
+    ShareDescribed::DescribedGroup& result = response.groups.emplace_back();
+    result.group_id = id;
+    if (id.empty() || !share_groups_enabled(context)) {
+      result.error_code = id.empty() ? ErrorCode::kInvalidGroupId : ErrorCode::kUnsupportedVersion;
       continue;
     }
     const Result<void> settled = co_await groups.settled(id);
     const auto kept = settled ? groups.find_share_group(id) : fail(settled.error());
     if (!kept) {
-      answer.error_code = kept.error().code();
-      answer.error_message = sentence_of(kept.error());
+      result.error_code = kept.error().code();
+      result.error_message = error_message_of(kept.error());
       continue;
     }
-    if (request.include_authorized_operations) answer.authorized_operations = context.operations(security::group(id));
-    describe_share_group(context, **kept, answer);
-    hide_unseen_topics(context, answer);
+    if (request.include_authorized_operations) result.authorized_operations = context.operations(security::group(id));
+    describe_share_group(context, **kept, result);
+    hide_unauthorized_topics(context, result);
   }
   co_return response;
 }

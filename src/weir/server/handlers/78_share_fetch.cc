@@ -19,9 +19,9 @@ using protocol::ShareFetchResponse;
 namespace share = coordinator::share;
 
 constexpr int8_t kExactRecords = 1;
-constexpr Duration kStateReadPatience = 10s;
+constexpr Duration kStateReadTimeout = 10s;
 
-ShareFetchResponse refused_share_fetch(const Error& error) {
+ShareFetchResponse share_fetch_error(const Error& error) {
   ShareFetchResponse response;
   response.error_code = error.code();
   if (!error.message().empty()) response.error_message = error.message();
@@ -54,12 +54,12 @@ class ShareFetchPass {
   }
 
   // Until something was acquired, or refused, or the wait is over.
-  Task<void> look_until_something() {
+  Task<void> acquire_or_wait() {
     const Deadline deadline = context_.deadline_in(request_.max_wait_ms);
     for (bool is_last = request_.max_wait_ms <= 0, is_watching = false;;) {
       waiter_.progress.reset();
       if (is_watching) watch();  // before it looks: what comes meanwhile is told
-      co_await look();
+      co_await acquire_once();
       if (is_last || records_ > 0 || has_error_ || rows_.empty() || session_.is_over()) co_return;
       if (!std::exchange(is_watching, true)) continue;
       const Result<void> woken = co_await waiter_.progress.wait(context_.executor(), deadline, context_.request().stop);
@@ -81,16 +81,16 @@ class ShareFetchPass {
     }
   }
 
-  Task<void> look() {
+  Task<void> acquire_once() {
     const Services& services = context_.services();
     const auto bytes_asked = static_cast<size_t>(std::max(0, std::min(request_.max_bytes, services.options.fetch_max_bytes)));
     const size_t bytes_max = std::min(bytes_asked, services.bytes.answers.room());
     for (FetchedShare& row : rows_) {
       if (session_.is_over() || records_ >= request_.max_records || (bytes_ > 0 && bytes_ >= bytes_max)) co_return;
       row.interest.was_woken = false;
-      const Result<void> looked = co_await take(row, bytes_max > bytes_ ? bytes_max - bytes_ : 0);
-      if (looked) continue;
-      row.error = looked.error();
+      const Result<void> acquired = co_await take(row, bytes_max > bytes_ ? bytes_max - bytes_ : 0);
+      if (acquired) continue;
+      row.error = acquired.error();
       has_error_ = true;
     }
   }
@@ -99,14 +99,14 @@ class ShareFetchPass {
     // Asked each time: a session outlives a right.
     if (!may_read_shared(context_, row.at.topic)) co_return fail(ErrorCode::kTopicAuthorizationFailed);
     WEIR_CO_TRY(row.shared, context_.services().shares.find({session_.key.group, row.at.topic, row.at.partition}));
-    const rpc::Patience patience{Deadline::at(context_.now() + kStateReadPatience), context_.request().stop};
+    const rpc::Patience patience{Deadline::at(context_.now() + kStateReadTimeout), context_.request().stop};
     WEIR_CO_CHECK(co_await row.shared->ready(patience));
-    const share::SharedPartition::Wish wish{.holder = session_.holder,
-                                            .records_max = request_.max_records - records_,
-                                            .is_exact = request_.share_acquire_mode == kExactRecords,
-                                            .bytes_max = room,
-                                            .at_least_one_batch = bytes_ == 0};
-    WEIR_CO_TRY(row.taken, co_await row.shared->take(wish));
+    const share::SharedPartition::Wish limits{.holder = session_.holder,
+                                              .records_max = request_.max_records - records_,
+                                              .is_exact = request_.share_acquire_mode == kExactRecords,
+                                              .bytes_max = room,
+                                              .at_least_one_batch = bytes_ == 0};
+    WEIR_CO_TRY(row.taken, co_await row.shared->take(limits));
     if (session_.is_over()) {
       context_.services().shares.let_go(session_);
       row.taken = {};
@@ -130,21 +130,21 @@ void put_share_row(const HandlerContext& context, FetchedShare& row, ShareFetchR
   if (response.responses.empty() || response.responses.back().topic_id != row.at.topic) {
     response.responses.emplace_back().topic_id = row.at.topic;
   }
-  auto& answer = response.responses.back().partitions.emplace_back();
-  answer.partition_index = row.at.partition;
-  answer.error_code = row.error.code();
-  if (!row.error.message().empty()) answer.error_message = row.error.message();
+  auto& result = response.responses.back().partitions.emplace_back();
+  result.partition_index = row.at.partition;
+  result.error_code = row.error.code();
+  if (!row.error.message().empty()) result.error_message = row.error.message();
   if (row.acknowledged) {
-    answer.acknowledge_error_code = row.acknowledged->code();
-    if (!row.acknowledged->message().empty()) answer.acknowledge_error_message = row.acknowledged->message();
+    result.acknowledge_error_code = row.acknowledged->code();
+    if (!row.acknowledged->message().empty()) result.acknowledge_error_message = row.acknowledged->message();
   }
-  answer.records = protocol::Records();
-  for (SharedBytes& slice : row.taken.records) answer.records.add(std::move(slice));
+  result.records = protocol::Records();
+  for (SharedBytes& slice : row.taken.records) result.records.add(std::move(slice));
   for (const share::Acquired& range : row.taken.acquired) {
-    answer.acquired_records.push_back(
+    result.acquired_records.push_back(
         {.first_offset = range.first, .last_offset = range.last, .delivery_count = range.deliveries});
   }
-  hint_share_leader(context, row.at, answer, response);
+  hint_share_leader(context, row.at, result, response);
 }
 
 // What the request adds to its session and takes from it; returns what is new there.
@@ -180,12 +180,13 @@ Result<share::MemberKey> check_share_fetch(const ShareFetchRequest& request) {
 }  // namespace
 
 Task<ShareFetchResponse> share_fetch(HandlerContext& context, const ShareFetchRequest& request) {
-  if (!serves_shares(context)) co_return refused_share_fetch(Error(ErrorCode::kUnsupportedVersion, std::string(kNoShares)));
+  if (!share_groups_enabled(context))
+    co_return share_fetch_error(Error(ErrorCode::kUnsupportedVersion, std::string(kShareGroupsDisabled)));
   const Result<share::MemberKey> member = check_share_fetch(request);
-  if (!member) co_return refused_share_fetch(member.error());
+  if (!member) co_return share_fetch_error(member.error());
   share::SharedPartitions& shares = context.services().shares;
   const Result<share::SessionRef> session = shares.begin(*member, request.share_session_epoch, context.request().stop);
-  if (!session) co_return refused_share_fetch(session.error());
+  if (!session) co_return share_fetch_error(session.error());
 
   const bool is_last = request.share_session_epoch == share::kClosesSession;
   const std::set<SharedTopicPartition> added = is_last ? std::set<SharedTopicPartition>() : change_session(request, **session);
@@ -195,16 +196,16 @@ Task<ShareFetchResponse> share_fetch(HandlerContext& context, const ShareFetchRe
   if (is_last)
     shares.close(*session);
   else if (!request.is_renew_ack)
-    co_await pass.look_until_something();
+    co_await pass.acquire_or_wait();
   (*session)->rotate();
 
   for (size_t i = 0; i < acks.size(); ++i) pass.row_of(acks[i].partition).acknowledged = ends[i];
   ShareFetchResponse response;
   response.acquisition_lock_timeout_ms = lock_ms_of(context, member->group);
   for (FetchedShare& row : pass.rows()) {
-    const bool has_news =
+    const bool is_reported =
         row.error.code() != ErrorCode::kNone || !row.taken.acquired.empty() || row.acknowledged || added.contains(row.at);
-    if (has_news) put_share_row(context, row, response);
+    if (is_reported) put_share_row(context, row, response);
   }
   co_return response;
 }

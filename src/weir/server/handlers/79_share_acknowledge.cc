@@ -13,7 +13,7 @@ using protocol::ShareAcknowledgeRequest;
 using protocol::ShareAcknowledgeResponse;
 namespace share = coordinator::share;
 
-ShareAcknowledgeResponse refused_acknowledge(const Error& error) {
+ShareAcknowledgeResponse share_acknowledge_error(const Error& error) {
   ShareAcknowledgeResponse response;
   response.error_code = error.code();
   if (!error.message().empty()) response.error_message = error.message();
@@ -23,14 +23,15 @@ ShareAcknowledgeResponse refused_acknowledge(const Error& error) {
 }  // namespace
 
 Task<ShareAcknowledgeResponse> share_acknowledge(HandlerContext& context, const ShareAcknowledgeRequest& request) {
-  if (!serves_shares(context)) co_return refused_acknowledge(Error(ErrorCode::kUnsupportedVersion, std::string(kNoShares)));
+  if (!share_groups_enabled(context))
+    co_return share_acknowledge_error(Error(ErrorCode::kUnsupportedVersion, std::string(kShareGroupsDisabled)));
   const Result<share::MemberKey> member = member_of(request.group_id, request.member_id);
-  if (!member) co_return refused_acknowledge(member.error());
+  if (!member) co_return share_acknowledge_error(member.error());
   if (request.share_session_epoch == share::kOpensSession)
-    co_return refused_acknowledge(Error(ErrorCode::kInvalidShareSessionEpoch));
+    co_return share_acknowledge_error(Error(ErrorCode::kInvalidShareSessionEpoch));
   share::SharedPartitions& shares = context.services().shares;
   const Result<share::SessionRef> session = shares.begin(*member, request.share_session_epoch, context.request().stop);
-  if (!session) co_return refused_acknowledge(session.error());
+  if (!session) co_return share_acknowledge_error(session.error());
 
   const std::vector<PartitionAcks> acks = acks_in(request.topics);
   const std::vector<Error> ends = co_await acknowledge_all(context, **session, acks, request.is_renew_ack);

@@ -10,18 +10,18 @@ namespace weir::server {
 Task<protocol::ReadShareGroupStateResponse> read_share_group_state(HandlerContext& context,
                                                                    const protocol::ReadShareGroupStateRequest& request) {
   return change_states<protocol::ReadShareGroupStateResponse>(
-      context, request, [](StateBook& book, const ShareKey& key, const auto& asked, auto& answer) {
-        const Result<Offset> written = book.begin_reading(key, asked.leader_epoch);
+      context, request, [](StateBook& book, const ShareKey& key, const auto& requested, auto& response) {
+        const Result<Offset> written = book.begin_reading(key, requested.leader_epoch);
         const coordinator::share::SavedState* const state = book.find(key);
-        answer.start_offset = kNoOffset;
+        response.start_offset = kNoOffset;
         if (!written || state == nullptr) return written;
-        answer.state_epoch = state->state_epoch;
-        answer.start_offset = state->start;
+        response.state_epoch = state->state_epoch;
+        response.start_offset = state->start;
         for (const coordinator::share::StateBatch& batch : state->batches) {
-          answer.state_batches.push_back({.first_offset = batch.first,
-                                          .last_offset = batch.last,
-                                          .delivery_state = static_cast<int8_t>(batch.state),
-                                          .delivery_count = batch.deliveries});
+          response.state_batches.push_back({.first_offset = batch.first,
+                                            .last_offset = batch.last,
+                                            .delivery_state = static_cast<int8_t>(batch.state),
+                                            .delivery_count = batch.deliveries});
         }
         return written;
       });

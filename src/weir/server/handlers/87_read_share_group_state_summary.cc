@@ -9,14 +9,14 @@ namespace weir::server {
 Task<protocol::ReadShareGroupStateSummaryResponse> read_share_group_state_summary(
     HandlerContext& context, const protocol::ReadShareGroupStateSummaryRequest& request) {
   return change_states<protocol::ReadShareGroupStateSummaryResponse>(
-      context, request, [](StateBook& book, const ShareKey& key, const auto&, auto& answer) -> Result<Offset> {
+      context, request, [](StateBook& book, const ShareKey& key, const auto&, auto& response) -> Result<Offset> {
         const coordinator::share::SavedState* const state = book.find(key);
-        answer.start_offset = kNoOffset;
+        response.start_offset = kNoOffset;
         if (state == nullptr) return kNoOffset;
-        answer.state_epoch = state->state_epoch;
-        answer.leader_epoch = state->leader_epoch;
-        answer.start_offset = state->start;
-        answer.delivery_complete_count = state->settled;
+        response.state_epoch = state->state_epoch;
+        response.leader_epoch = state->leader_epoch;
+        response.start_offset = state->start;
+        response.delivery_complete_count = state->settled;
         return kNoOffset;
       });
 }

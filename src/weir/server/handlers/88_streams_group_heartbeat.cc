@@ -16,25 +16,25 @@
 namespace weir::server {
 namespace {
 
-using StreamsAnswer = protocol::StreamsGroupHeartbeatResponse;
+using StreamsResponse = protocol::StreamsGroupHeartbeatResponse;
 using coordinator::streams::InternalTopic;
 using coordinator::streams::Status;
 
-constexpr Duration kTopicPatience = 5s;
+constexpr Duration kTopicCreationTimeout = 5s;
 constexpr size_t kErrorsShown = 3;
 
-Task<protocol::CreateTopicsResponse> ask_for_internal_topics(HandlerContext& context,
+Task<protocol::CreateTopicsResponse> forward_internal_topics(HandlerContext& context,
                                                              const protocol::CreateTopicsRequest& request) {
-  const rpc::Patience patience{Deadline::at(context.now() + kTopicPatience), {}};
+  const rpc::Patience patience{Deadline::at(context.now() + kTopicCreationTimeout), {}};
   auto made = co_await context.services().metadata.ask(request, patience);
   if (made) co_return std::move(*made);
   protocol::CreateTopicsResponse failed;
-  audit::refuse_all(request, failed, made.error());
+  audit::reject_all(request, failed, made.error());
   co_return failed;
 }
 
 // What went wrong, a topic each.
-Task<std::vector<std::string>> make_topics(HandlerContext& context, const std::vector<InternalTopic>& missing) {
+Task<std::vector<std::string>> create_internal_topics(HandlerContext& context, const std::vector<InternalTopic>& missing) {
   protocol::CreateTopicsRequest request;
   for (const InternalTopic& one : missing) {
     auto& topic = request.topics.emplace_back();
@@ -44,7 +44,7 @@ Task<std::vector<std::string>> make_topics(HandlerContext& context, const std::v
     for (const auto& [name, value] : one.configs) topic.configs.push_back({.name = name, .value = value});
   }
   std::vector<std::string> errors;
-  const protocol::CreateTopicsResponse made = co_await audit::audited(context, request, &ask_for_internal_topics);
+  const protocol::CreateTopicsResponse made = co_await audit::audited(context, request, &forward_internal_topics);
   for (const auto& topic : made.topics) {
     if (topic.error_code == ErrorCode::kNone || topic.error_code == ErrorCode::kTopicAlreadyExists) continue;
     errors.push_back(fmt::format("{} ({})", topic.name, Error(topic.error_code, topic.error_message.value_or("")).describe()));
@@ -53,7 +53,7 @@ Task<std::vector<std::string>> make_topics(HandlerContext& context, const std::v
 }
 
 // Those that the member has no right to create: if there is one, none is made.
-std::vector<std::string> forbidden_topics(const HandlerContext& context, const std::vector<InternalTopic>& missing) {
+std::vector<std::string> unauthorized_topics(const HandlerContext& context, const std::vector<InternalTopic>& missing) {
   std::vector<std::string> names;
   if (context.may(security::Operation::kCreate, security::kCluster)) return names;
   for (const InternalTopic& one : missing) {
@@ -62,24 +62,24 @@ std::vector<std::string> forbidden_topics(const HandlerContext& context, const s
   return names;
 }
 
-void tell_forbidden(StreamsAnswer& answer, const std::vector<std::string>& names) {
-  const std::string sentence = fmt::format("Unauthorized to CREATE on topics {}.", fmt::join(names, ", "));
-  std::vector<StreamsAnswer::Status>& all = answer.status ? *answer.status : answer.status.emplace();
+void report_unauthorized_topics(StreamsResponse& response, const std::vector<std::string>& names) {
+  const std::string message = fmt::format("Unauthorized to CREATE on topics {}.", fmt::join(names, ", "));
+  std::vector<StreamsResponse::Status>& all = response.status ? *response.status : response.status.emplace();
   const auto found =
-      std::ranges::find(all, static_cast<int8_t>(Status::kMissingInternalTopics), &StreamsAnswer::Status::status_code);
+      std::ranges::find(all, static_cast<int8_t>(Status::kMissingInternalTopics), &StreamsResponse::Status::status_code);
   if (found != all.end()) {
-    found->status_detail += "; " + sentence;
+    found->status_detail += "; " + message;
   } else {
-    all.push_back({.status_code = static_cast<int8_t>(Status::kMissingInternalTopics), .status_detail = sentence});
+    all.push_back({.status_code = static_cast<int8_t>(Status::kMissingInternalTopics), .status_detail = message});
   }
 }
 
-void tell(StreamsAnswer& answer, std::vector<std::string> errors) {
-  if (errors.empty() || !answer.status) return;
+void report_creation_errors(StreamsResponse& response, std::vector<std::string> errors) {
+  if (errors.empty() || !response.status) return;
   const size_t more = errors.size() > kErrorsShown ? errors.size() - kErrorsShown : 0;
   errors.resize(errors.size() - more);
   const std::string rest = more == 0 ? "" : fmt::format(" and {} more", more);
-  for (StreamsAnswer::Status& status : *answer.status) {
+  for (StreamsResponse::Status& status : *response.status) {
     if (status.status_code != static_cast<int8_t>(Status::kMissingInternalTopics)) continue;
     status.status_detail += fmt::format("; Creation failed: {}{}.", fmt::join(errors, ", "), rest);
   }
@@ -87,26 +87,26 @@ void tell(StreamsAnswer& answer, std::vector<std::string> errors) {
 
 }  // namespace
 
-Task<StreamsAnswer> streams_group_heartbeat(HandlerContext& context, const protocol::StreamsGroupHeartbeatRequest& request) {
-  StreamsAnswer refused;
+Task<StreamsResponse> streams_group_heartbeat(HandlerContext& context, const protocol::StreamsGroupHeartbeatRequest& request) {
+  StreamsResponse rejected;
   coordinator::GroupCoordinator& groups = context.services().groups;
   if (!groups.site().has_streams()) {
-    refused.error_code = ErrorCode::kUnsupportedVersion;
-    co_return refused;
+    rejected.error_code = ErrorCode::kUnsupportedVersion;
+    co_return rejected;
   }
   if (const Result<void> checked = coordinator::streams::check(request); !checked) {
-    refused.error_code = checked.error().code();
-    refused.error_message = checked.error().message();
-    co_return refused;
+    rejected.error_code = checked.error().code();
+    rejected.error_message = checked.error().message();
+    co_return rejected;
   }
   coordinator::streams::Decision decision =
       co_await groups.streams_heartbeat({.request = request,
                                          .client_id = context.request().client_id.value_or(""),
                                          .client_host = "/" + context.request().session->peer->host});
-  if (const std::vector<std::string> forbidden = forbidden_topics(context, decision.missing); !forbidden.empty()) {
-    tell_forbidden(decision.answer, forbidden);
+  if (const std::vector<std::string> forbidden = unauthorized_topics(context, decision.missing); !forbidden.empty()) {
+    report_unauthorized_topics(decision.answer, forbidden);
   } else if (!decision.missing.empty()) {
-    tell(decision.answer, co_await make_topics(context, decision.missing));
+    report_creation_errors(decision.answer, co_await create_internal_topics(context, decision.missing));
   }
   co_return std::move(decision.answer);
 }

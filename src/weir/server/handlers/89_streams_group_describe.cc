@@ -11,8 +11,8 @@ namespace {
 
 using StreamsTopology = protocol::StreamsGroupDescribeResponse::Topology;
 
-bool sees_topology(const HandlerContext& context, const StreamsTopology& topology) {
-  const auto sees = [&](const std::string& name) { return sees_topic(context, name); };
+bool can_describe_topology(const HandlerContext& context, const StreamsTopology& topology) {
+  const auto sees = [&](const std::string& name) { return can_describe_topic(context, name); };
   const auto name_of_made = [](const protocol::StreamsGroupDescribeResponse::TopicInfo& topic) -> const std::string& {
     return topic.name;
   };
@@ -30,7 +30,7 @@ Task<protocol::StreamsGroupDescribeResponse> streams_group_describe(HandlerConte
   protocol::StreamsGroupDescribeResponse response;
   coordinator::GroupCoordinator& groups = context.services().groups;
   for (const std::string& id : request.group_ids) {
-    protocol::StreamsGroupDescribeResponse::DescribedGroup answer;
+    protocol::StreamsGroupDescribeResponse::DescribedGroup result;
     Error why(ErrorCode::kNone);
     if (id.empty())
       why = Error(ErrorCode::kInvalidGroupId);
@@ -40,18 +40,18 @@ Task<protocol::StreamsGroupDescribeResponse> streams_group_describe(HandlerConte
       const Result<void> settled = co_await groups.settled(id);
       const Result<const coordinator::streams::Kept*> kept = settled ? groups.find_streams_group(id) : fail(settled.error());
       if (kept)
-        answer = coordinator::streams::describe((*kept)->group(), (*kept)->soft());
+        result = coordinator::streams::describe((*kept)->group(), (*kept)->soft());
       else
         why = kept.error();
     }
-    answer.group_id = id;
-    answer.error_code = why.code();
-    if (!why.message().empty()) answer.error_message = why.message();
+    result.group_id = id;
+    result.error_code = why.code();
+    if (!why.message().empty()) result.error_message = why.message();
     if (why.code() == ErrorCode::kNone && request.include_authorized_operations)
-      answer.authorized_operations = context.operations(security::group(id));
-    if (answer.topology && !sees_topology(context, *answer.topology))
-      hide_group(answer, "The described group uses topics that the client is not authorized to describe.");
-    response.groups.push_back(std::move(answer));
+      result.authorized_operations = context.operations(security::group(id));
+    if (result.topology && !can_describe_topology(context, *result.topology))
+      hide_group(result, "The described group uses topics that the client is not authorized to describe.");
+    response.groups.push_back(std::move(result));
   }
   co_return response;
 }

@@ -18,7 +18,7 @@ using protocol::DescribeShareGroupOffsetsRequest;
 using protocol::DescribeShareGroupOffsetsResponse;
 using ShareOffsetRow = DescribeShareGroupOffsetsResponse::DescribeShareGroupOffsetsResponsePartition;
 
-constexpr Duration kDescribePatience = 10s;
+constexpr Duration kDescribeOffsetsTimeout = 10s;
 constexpr int64_t kLatestOffset = -1;
 
 // The end of the partition, as its leader sees it.
@@ -32,21 +32,21 @@ Task<Result<Offset>> end_of(HandlerContext* context, std::string topic, Partitio
   auto& row = request.topics.emplace_back();
   row.name = std::move(topic);
   row.partitions.push_back({.partition_index = index, .timestamp = kLatestOffset});
-  const auto answer = co_await context->services().peers.ask(leader, std::move(request), patience);
-  if (!answer) co_return fail(answer.error());
-  if (answer->topics.empty() || answer->topics[0].partitions.empty()) co_return fail(ErrorCode::kUnknownServerError);
-  const auto& found = answer->topics[0].partitions[0];
+  const auto result = co_await context->services().peers.ask(leader, std::move(request), patience);
+  if (!result) co_return fail(result.error());
+  if (result->topics.empty() || result->topics[0].partitions.empty()) co_return fail(ErrorCode::kUnknownServerError);
+  const auto& found = result->topics[0].partitions[0];
   if (found.error_code != ErrorCode::kNone) co_return fail(found.error_code);
   co_return found.offset;
 }
 
 Task<void> describe_one(HandlerContext* context, coordinator::share::ShareKey key, std::string topic, ShareOffsetRow* row) {
-  const rpc::Patience patience{Deadline::at(context->now() + kDescribePatience), context->request().stop};
+  const rpc::Patience patience{Deadline::at(context->now() + kDescribeOffsetsTimeout), context->request().stop};
   const PartitionIndex index = key.partition;
   const auto state = co_await context->services().persister.summary(std::move(key), patience);
   if (!state) {
     row->error_code = state.error().code();
-    row->error_message = sentence_of(state.error());
+    row->error_message = error_message_of(state.error());
     co_return;
   }
   row->start_offset = state->start;
@@ -58,9 +58,9 @@ Task<void> describe_one(HandlerContext* context, coordinator::share::ShareKey ke
 
 // What is asked about, or all that the group reads.
 std::vector<DescribeShareGroupOffsetsRequest::DescribeShareGroupOffsetsRequestTopic> wanted_topics(
-    const DescribeShareGroupOffsetsRequest::DescribeShareGroupOffsetsRequestGroup& asked,
+    const DescribeShareGroupOffsetsRequest::DescribeShareGroupOffsetsRequestGroup& requested,
     const coordinator::share::GroupState& group) {
-  if (asked.topics) return *asked.topics;
+  if (requested.topics) return *requested.topics;
   std::vector<DescribeShareGroupOffsetsRequest::DescribeShareGroupOffsetsRequestTopic> all;
   for (const auto& [id, topic] : group.initialized) all.push_back({.topic_name = topic.name, .partitions = topic.partitions});
   return all;
@@ -73,21 +73,21 @@ Task<DescribeShareGroupOffsetsResponse> describe_share_group_offsets(HandlerCont
   DescribeShareGroupOffsetsResponse response;
   response.groups.reserve(request.groups.size());
   runtime::TaskGroup asking(context.executor());
-  for (const auto& asked : request.groups) {
-    auto& answer = response.groups.emplace_back();
-    answer.group_id = asked.group_id;
-    const auto group = context.services().groups.find_share_group(asked.group_id);
+  for (const auto& requested : request.groups) {
+    auto& result = response.groups.emplace_back();
+    result.group_id = requested.group_id;
+    const auto group = context.services().groups.find_share_group(requested.group_id);
     if (!group) {
-      answer.error_code = group.error().code();
-      answer.error_message = sentence_of(group.error());
+      result.error_code = group.error().code();
+      result.error_message = error_message_of(group.error());
       continue;
     }
-    const auto wanted = wanted_topics(asked, (*group)->group());
-    answer.topics.reserve(wanted.size());
+    const auto wanted = wanted_topics(requested, (*group)->group());
+    result.topics.reserve(wanted.size());
     for (const auto& topic : wanted) {
-      const bool is_hidden = !sees_topic(context, topic.topic_name);
-      if (is_hidden && !asked.topics) continue;
-      auto& row = answer.topics.emplace_back();
+      const bool is_hidden = !can_describe_topic(context, topic.topic_name);
+      if (is_hidden && !requested.topics) continue;
+      auto& row = result.topics.emplace_back();
       row.topic_name = topic.topic_name;
       const metadata::Topic* const known = context.image().topic(topic.topic_name);
       if (known != nullptr && !is_hidden) row.topic_id = known->id;
@@ -97,15 +97,15 @@ Task<DescribeShareGroupOffsetsResponse> describe_share_group_offsets(HandlerCont
         partition.partition_index = index;
         partition.start_offset = kNoOffset;
         if (is_hidden) {
-          access::refuse(partition, access::kNoTopic);
+          access::deny(partition, access::kTopicDenied);
           continue;
         }
         if (known == nullptr || known->partition(index) == nullptr) {
           partition.error_code = ErrorCode::kUnknownTopicOrPartition;
           continue;
         }
-        asking.spawn(&describe_one, &context, coordinator::share::ShareKey{asked.group_id, known->id, index}, topic.topic_name,
-                     &partition);
+        asking.spawn(&describe_one, &context, coordinator::share::ShareKey{requested.group_id, known->id, index},
+                     topic.topic_name, &partition);
       }
     }
   }

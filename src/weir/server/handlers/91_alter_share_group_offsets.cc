@@ -13,18 +13,18 @@ namespace {
 using protocol::AlterShareGroupOffsetsResponse;
 using ShareAlteredRow = AlterShareGroupOffsetsResponse::AlterShareGroupOffsetsResponsePartition;
 
-constexpr Duration kAlterPatience = 10s;
+constexpr Duration kAlterOffsetsTimeout = 10s;
 
 // A new epoch of the state: whoever still leads with the old one is refused from here on.
 Task<void> alter_one(HandlerContext* context, coordinator::share::ShareKey key, Offset start, ShareAlteredRow* row) {
-  const rpc::Patience patience{Deadline::at(context->now() + kAlterPatience), context->request().stop};
+  const rpc::Patience patience{Deadline::at(context->now() + kAlterOffsetsTimeout), context->request().stop};
   coordinator::share::Persister& persister = context->services().persister;
   const auto known = co_await persister.summary(key, patience);
   const Result<void> done =
       known ? co_await persister.initialize(key, known->state_epoch + 1, start, patience) : fail(known.error());
   if (done) co_return;
   row->error_code = done.error().code();
-  row->error_message = sentence_of(done.error());
+  row->error_message = error_message_of(done.error());
 }
 
 }  // namespace
@@ -35,29 +35,29 @@ Task<AlterShareGroupOffsetsResponse> alter_share_group_offsets(HandlerContext& c
   const Result<void> may = may_change_shares(context, request.group_id);
   if (!may) {
     response.error_code = may.error().code();
-    response.error_message = sentence_of(may.error());
+    response.error_message = error_message_of(may.error());
     co_return response;
   }
   coordinator::modern::Partitions altered;
   runtime::TaskGroup asking(context.executor());
   response.responses.reserve(request.topics.size());
   for (const auto& topic : request.topics) {
-    auto& answer = response.responses.emplace_back();
-    answer.topic_name = topic.topic_name;
+    auto& result = response.responses.emplace_back();
+    result.topic_name = topic.topic_name;
     const metadata::Topic* const known = context.image().topic(topic.topic_name);
-    if (known != nullptr) answer.topic_id = known->id;
-    answer.partitions.reserve(topic.partitions.size());
-    for (const auto& asked : topic.partitions) {
-      ShareAlteredRow& row = answer.partitions.emplace_back();
-      row.partition_index = asked.partition_index;
-      if (known == nullptr || known->partition(asked.partition_index) == nullptr) {
+    if (known != nullptr) result.topic_id = known->id;
+    result.partitions.reserve(topic.partitions.size());
+    for (const auto& requested : topic.partitions) {
+      ShareAlteredRow& row = result.partitions.emplace_back();
+      row.partition_index = requested.partition_index;
+      if (known == nullptr || known->partition(requested.partition_index) == nullptr) {
         row.error_code = ErrorCode::kUnknownTopicOrPartition;
         row.error_message = "This server does not host this topic-partition.";
         continue;
       }
-      altered.push_back({known->id, asked.partition_index});
-      const coordinator::share::ShareKey key{request.group_id, known->id, asked.partition_index};
-      asking.spawn(&alter_one, &context, key, asked.start_offset, &row);
+      altered.push_back({known->id, requested.partition_index});
+      const coordinator::share::ShareKey key{request.group_id, known->id, requested.partition_index};
+      asking.spawn(&alter_one, &context, key, requested.start_offset, &row);
     }
   }
   (void)co_await asking.join();

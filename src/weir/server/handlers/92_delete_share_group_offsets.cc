@@ -14,21 +14,21 @@ Task<protocol::DeleteShareGroupOffsetsResponse> delete_share_group_offsets(
   const Result<void> may = may_change_shares(context, request.group_id);
   if (!may) {
     response.error_code = may.error().code();
-    response.error_message = sentence_of(may.error());
+    response.error_message = error_message_of(may.error());
     co_return response;
   }
   for (const auto& topic : request.topics) {
-    auto& answer = response.responses.emplace_back();
-    answer.topic_name = topic.topic_name;
+    auto& result = response.responses.emplace_back();
+    result.topic_name = topic.topic_name;
     const metadata::Topic* const known = context.image().topic(topic.topic_name);
     if (known == nullptr) {
-      answer.error_code = ErrorCode::kUnknownTopicOrPartition;
-      answer.error_message = "This server does not host this topic-partition.";
+      result.error_code = ErrorCode::kUnknownTopicOrPartition;
+      result.error_message = "This server does not host this topic-partition.";
       continue;
     }
-    answer.topic_id = known->id;
+    result.topic_id = known->id;
     const Result<void> done = co_await context.services().groups.forget_share_states(request.group_id, known->id);
-    answer.error_code = done ? ErrorCode::kNone : done.error().code();
+    result.error_code = done ? ErrorCode::kNone : done.error().code();
   }
   co_return response;
 }

@@ -19,17 +19,17 @@ inline auth::Principal caller_of(const HandlerContext& context) {
 inline bool may_use_tokens(const auth::Principal& caller) { return !caller.is_anonymous() && !caller.by_token; }
 
 template <typename Request>
-Task<typename Request::Response> ask_about_token(HandlerContext& context, const Request& request) {
-  typename Request::Response refused;
-  refused.error_code = ErrorCode::kDelegationTokenRequestNotAllowed;
-  if constexpr (requires { refused.expiry_timestamp_ms; }) refused.expiry_timestamp_ms = -1;
+Task<typename Request::Response> forward_token_request(HandlerContext& context, const Request& request) {
+  typename Request::Response rejected;
+  rejected.error_code = ErrorCode::kDelegationTokenRequestNotAllowed;
+  if constexpr (requires { rejected.expiry_timestamp_ms; }) rejected.expiry_timestamp_ms = -1;
   const auth::Principal caller = caller_of(context);
-  if (!may_use_tokens(caller)) co_return refused;
-  auto answer = co_await metadata::ask_on_behalf(context.controller(), {caller, context.request().session->peer->host}, request,
-                                                 context.for_controller());
-  if (answer) co_return std::move(*answer);
-  refused.error_code = answer.error().code();
-  co_return refused;
+  if (!may_use_tokens(caller)) co_return rejected;
+  auto response = co_await metadata::ask_on_behalf(context.controller(), {caller, context.request().session->peer->host}, request,
+                                                   context.for_controller());
+  if (response) co_return std::move(*response);
+  rejected.error_code = response.error().code();
+  co_return rejected;
 }
 
 }  // namespace weir::server

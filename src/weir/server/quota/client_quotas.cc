@@ -15,21 +15,21 @@ std::string account_key(size_t quota, std::string_view sharer) { return static_c
 }  // namespace
 
 ClientQuotas::ClientQuotas(const Options& options, MetricRegistry& metrics) : options_(options) {
-  for (size_t i = 0; i < rests_.size(); ++i) {
+  for (size_t i = 0; i < throttled_.size(); ++i) {
     const std::string_view name = i == kConnections ? metadata::kConnectionRateQuota : metadata::name_of(static_cast<Quota>(i));
     const MetricLabels labels{{"quota", std::string(name)}};
-    rests_[i] = {.times = &metrics.counter("weir_quota_rests_total", "Requests and connections over a quota.", labels),
-                 .ms = &metrics.counter("weir_quota_rest_ms_total", "Milliseconds that clients had to rest for it.", labels)};
+    throttled_[i] = {.times = &metrics.counter("weir_quota_rests_total", "Requests and connections over a quota.", labels),
+                     .ms = &metrics.counter("weir_quota_rest_ms_total", "Milliseconds that clients had to rest for it.", labels)};
   }
 }
 
-void ClientQuotas::count(size_t quota, Duration rest) {
-  if (rest <= 0ms) return;
-  rests_[quota].times->add();
-  rests_[quota].ms->add(static_cast<uint64_t>(rest / 1ms));
+void ClientQuotas::count(size_t quota, Duration throttle_time) {
+  if (throttle_time <= 0ms) return;
+  throttled_[quota].times->add();
+  throttled_[quota].ms->add(static_cast<uint64_t>(throttle_time / 1ms));
 }
 
-void ClientQuotas::take_up(const QuotaTable& quotas) {
+void ClientQuotas::refresh(const QuotaTable& quotas) {
   if (known_.same_tree(quotas)) return;
   known_ = quotas;
   connection_limits_ = metadata::connection_limits(quotas);
@@ -54,7 +54,7 @@ ClientQuotas::AccountPtr ClientQuotas::open(std::string key, double limit, MonoT
 }
 
 const QuotaAccounts& ClientQuotas::accounts_of(const QuotaTable& quotas, const RequestInfo& request, MonoTime now) {
-  take_up(quotas);
+  refresh(quotas);
   Session& session = *request.session;
   const std::string_view client_id = request.client_id ? std::string_view(*request.client_id) : std::string_view();
   if (session.accounts == nullptr) session.accounts = std::make_shared<QuotaAccounts>();
@@ -74,33 +74,33 @@ Duration ClientQuotas::charge_one(const QuotaAccounts& accounts, Quota quota, do
   if (account == nullptr) return 0ms;
   account->last_used = now;
   account->window.record(amount, now, options_.clients);
-  Duration rest = account->window.rest(account->limit, now, options_.clients);
-  if (quota == Quota::kRequest) rest = std::min(rest, options_.clients.length);
-  count(static_cast<size_t>(quota), rest);
-  return rest;
+  Duration throttle_time = account->window.throttle_time(account->limit, now, options_.clients);
+  if (quota == Quota::kRequest) throttle_time = std::min(throttle_time, options_.clients.length);
+  count(static_cast<size_t>(quota), throttle_time);
+  return throttle_time;
 }
 
-Duration ClientQuotas::charge(const QuotaTable& quotas, const RequestInfo& request, const Use& use, MonoTime now) {
+Duration ClientQuotas::charge(const QuotaTable& quotas, const RequestInfo& request, const Usage& use, MonoTime now) {
   const QuotaAccounts& accounts = accounts_of(quotas, request, now);
-  Duration rest{0};
+  Duration throttle_time{0};
   if (use.produced_bytes > 0) {
-    rest = std::max(rest, charge_one(accounts, Quota::kProduce, static_cast<double>(use.produced_bytes), now));
+    throttle_time = std::max(throttle_time, charge_one(accounts, Quota::kProduce, static_cast<double>(use.produced_bytes), now));
   }
   if (use.fetched_bytes > 0) {
-    rest = std::max(rest, charge_one(accounts, Quota::kFetch, static_cast<double>(use.fetched_bytes), now));
+    throttle_time = std::max(throttle_time, charge_one(accounts, Quota::kFetch, static_cast<double>(use.fetched_bytes), now));
   }
   if (use.busy > 0ns) {
     const double percent = std::chrono::duration<double>(use.busy).count() * 100;
-    rest = std::max(rest, charge_one(accounts, Quota::kRequest, percent, now));
+    throttle_time = std::max(throttle_time, charge_one(accounts, Quota::kRequest, percent, now));
   }
-  return rest;
+  return throttle_time;
 }
 
-Duration ClientQuotas::owed(const QuotaTable& quotas, const RequestInfo& request, Quota quota, MonoTime now) {
+Duration ClientQuotas::pending_throttle_time(const QuotaTable& quotas, const RequestInfo& request, Quota quota, MonoTime now) {
   QuotaAccount* const account = accounts_of(quotas, request, now).by_quota[static_cast<size_t>(quota)].get();
   if (account == nullptr) return 0ms;
-  const Duration rest = account->window.rest(account->limit, now, options_.clients);
-  return quota == Quota::kRequest ? std::min(rest, options_.clients.length) : rest;
+  const Duration throttle_time = account->window.throttle_time(account->limit, now, options_.clients);
+  return quota == Quota::kRequest ? std::min(throttle_time, options_.clients.length) : throttle_time;
 }
 
 Duration ClientQuotas::time_for(const QuotaTable& quotas, const RequestInfo& request, Quota quota, double amount, MonoTime now) {
@@ -108,46 +108,47 @@ Duration ClientQuotas::time_for(const QuotaTable& quotas, const RequestInfo& req
   if (account == nullptr) return 0ms;
   const double seconds = amount / std::max(account->limit, 1.0);
   return std::min(std::chrono::duration_cast<Duration>(std::chrono::duration<double>(std::min(seconds, 1e6))),
-                  SampleWindow::kRestMax);
+                  SampleWindow::kThrottleMax);
 }
 
 size_t ClientQuotas::fetch_bytes_max(const QuotaTable& quotas, const RequestInfo& request, MonoTime now) {
   const QuotaAccount* const account = accounts_of(quotas, request, now).by_quota[static_cast<size_t>(Quota::kFetch)].get();
   if (account == nullptr) return SIZE_MAX;
   const Duration counted = options_.clients.length * (options_.clients.samples - 1);
-  const double most = account->limit * std::chrono::duration<double>(counted).count();
-  return most >= static_cast<double>(INT32_MAX) ? SIZE_MAX : static_cast<size_t>(most);
+  const double capacity = account->limit * std::chrono::duration<double>(counted).count();
+  return capacity >= static_cast<double>(INT32_MAX) ? SIZE_MAX : static_cast<size_t>(capacity);
 }
 
-Duration ClientQuotas::charge_changes(const QuotaTable& quotas, const RequestInfo& request, double partitions, bool may_overdraw,
-                                      MonoTime now) {
+Duration ClientQuotas::charge_mutations(const QuotaTable& quotas, const RequestInfo& request, double partitions,
+                                        bool may_overdraw, MonoTime now) {
   QuotaAccount* const account = accounts_of(quotas, request, now).by_quota[static_cast<size_t>(Quota::kMutation)].get();
   if (account == nullptr) return 0ms;
   account->last_used = now;
-  const Duration overdrawn = account->changes.rest(account->limit, now, options_.changes);
+  const Duration overdrawn = account->changes.throttle_time(account->limit, now, options_.changes);
   if (overdrawn > 0ms && !may_overdraw) {
     count(static_cast<size_t>(Quota::kMutation), overdrawn);
     return overdrawn;
   }
   account->changes.take(partitions, account->limit, now, options_.changes);
   if (!may_overdraw) return 0ms;
-  const Duration rest = account->changes.rest(account->limit, now, options_.changes);
-  if (partitions > 0) count(static_cast<size_t>(Quota::kMutation), rest);
-  return rest;
+  const Duration throttle_time = account->changes.throttle_time(account->limit, now, options_.changes);
+  if (partitions > 0) count(static_cast<size_t>(Quota::kMutation), throttle_time);
+  return throttle_time;
 }
 
 Duration ClientQuotas::admit_connection(const QuotaTable& quotas, const std::string& address, MonoTime now) {
-  take_up(quotas);
+  refresh(quotas);
   if (connection_limits_.empty()) return 0ms;
   auto limit = connection_limits_.find(address);
   if (limit == connection_limits_.end()) limit = connection_limits_.find("");
   if (limit == connection_limits_.end()) return 0ms;
   const AccountPtr account = open(account_key(kConnections, address), limit->second, now);
   account->window.record(1, now, options_.clients);
-  const Duration rest = std::min(account->window.rest(account->limit, now, options_.clients), options_.clients.length);
-  if (rest > 0ms) account->window.record(-1, now, options_.clients);
-  count(kConnections, rest);
-  return rest;
+  const Duration throttle_time =
+      std::min(account->window.throttle_time(account->limit, now, options_.clients), options_.clients.length);
+  if (throttle_time > 0ms) account->window.record(-1, now, options_.clients);
+  count(kConnections, throttle_time);
+  return throttle_time;
 }
 
 }  // namespace weir::server

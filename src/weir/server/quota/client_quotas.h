@@ -24,7 +24,7 @@
 namespace weir::server {
 
 // What one request used.
-struct Use {
+struct Usage {
   size_t produced_bytes = 0;  // of a Produce request
   size_t fetched_bytes = 0;   // of the answer to a consumer's Fetch
   Duration busy{0};           // of the broker's thread
@@ -57,9 +57,10 @@ class ClientQuotas {
   ClientQuotas(const Options& options, MetricRegistry& metrics);
 
   // Charges what a request used. Returns how long its client must rest.
-  Duration charge(const metadata::QuotaTable& quotas, const RequestInfo& request, const Use& use, MonoTime now);
+  Duration charge(const metadata::QuotaTable& quotas, const RequestInfo& request, const Usage& use, MonoTime now);
   // How long a client that comes only now must rest for what others used of the same quota.
-  Duration owed(const metadata::QuotaTable& quotas, const RequestInfo& request, metadata::Quota quota, MonoTime now);
+  Duration pending_throttle_time(const metadata::QuotaTable& quotas, const RequestInfo& request, metadata::Quota quota,
+                                 MonoTime now);
   // How long `amount` takes at the rate of the quota; zero where there is none.
   Duration time_for(const metadata::QuotaTable& quotas, const RequestInfo& request, metadata::Quota quota, double amount,
                     MonoTime now);
@@ -68,8 +69,8 @@ class ClientQuotas {
 
   // Partitions made or deleted, or (negative) not after all. Returns how long its client must rest already, and charges nothing
   // then unless it `may_overdraw`.
-  Duration charge_changes(const metadata::QuotaTable& quotas, const RequestInfo& request, double partitions, bool may_overdraw,
-                          MonoTime now);
+  Duration charge_mutations(const metadata::QuotaTable& quotas, const RequestInfo& request, double partitions, bool may_overdraw,
+                            MonoTime now);
 
   // Zero: the connection may be served. Else it comes too soon after others from there.
   Duration admit_connection(const metadata::QuotaTable& quotas, const std::string& address, MonoTime now);
@@ -78,17 +79,17 @@ class ClientQuotas {
   size_t accounts() const { return accounts_.size(); }
 
  private:
-  struct Rests {
+  struct ThrottleCounters {
     Counter* times = nullptr;
     Counter* ms = nullptr;
   };
   using AccountPtr = std::shared_ptr<QuotaAccount>;
 
-  void take_up(const metadata::QuotaTable& quotas);
+  void refresh(const metadata::QuotaTable& quotas);
   const QuotaAccounts& accounts_of(const metadata::QuotaTable& quotas, const RequestInfo& request, MonoTime now);
   AccountPtr open(std::string key, double limit, MonoTime now);
   Duration charge_one(const QuotaAccounts& accounts, metadata::Quota quota, double amount, MonoTime now);
-  void count(size_t quota, Duration rest);
+  void count(size_t quota, Duration throttle_time);
 
   Options options_;
   metadata::QuotaTable known_;  // keeps the tree, so that another one is another
@@ -97,7 +98,7 @@ class ClientQuotas {
   std::unordered_map<std::string, AccountPtr> accounts_;  // by quota and who shares it
   size_t sweep_at_ = 1024;
   MonoTime next_sweep_;
-  std::array<Rests, metadata::kQuotaCount + 1> rests_;  // by quota; last: connections
+  std::array<ThrottleCounters, metadata::kQuotaCount + 1> throttled_;  // by quota; last: connections
 };
 
 }  // namespace weir::server

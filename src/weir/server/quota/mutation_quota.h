@@ -12,9 +12,9 @@
 
 namespace weir::server {
 
-class ChangeQuota {
+class MutationQuota {
  public:
-  ChangeQuota(HandlerContext& context, int16_t strict_since);
+  MutationQuota(HandlerContext& context, int16_t strict_since);
 
   // False: nothing is counted.
   bool applies() const { return applies_; }
@@ -23,14 +23,14 @@ class ChangeQuota {
   // What came of it.
   void settle(const std::string& topic, ErrorCode outcome);
   // For the answer.
-  int32_t throttle_time_ms() const { return static_cast<int32_t>(rest_ / 1ms); }
-  static Error refusal() { return {ErrorCode::kThrottlingQuotaExceeded, "The quota on changes of metadata is used up."}; }
+  int32_t throttle_time_ms() const { return static_cast<int32_t>(throttle_time_ / 1ms); }
+  static Error exceeded_error() { return {ErrorCode::kThrottlingQuotaExceeded, "The quota on changes of metadata is used up."}; }
 
  private:
   HandlerContext& context_;
   bool applies_;
   bool is_strict_;
-  Duration rest_{0};
+  Duration throttle_time_{0};
   std::map<std::string, int32_t> taken_;
 };
 

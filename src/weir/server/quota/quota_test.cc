@@ -16,14 +16,14 @@ TEST(SampleWindow, rests_as_kafka_does) {
   const WindowShape shape;
   SampleWindow window;
   window.record(10'000, kQuotaStart, shape);
-  EXPECT_EQ(window.rest(1000, kQuotaStart, shape), 0ms);  // ten seconds' worth
+  EXPECT_EQ(window.throttle_time(1000, kQuotaStart, shape), 0ms);  // ten seconds' worth
   window.record(10'000, kQuotaStart, shape);
-  EXPECT_EQ(window.rest(1000, kQuotaStart, shape), 10s);
-  EXPECT_EQ(window.rest(1000, kQuotaStart + 500ms, shape), 9500ms);
-  EXPECT_EQ(window.rest(1000, kQuotaStart + 11s, shape), 0ms);
+  EXPECT_EQ(window.throttle_time(1000, kQuotaStart, shape), 10s);
+  EXPECT_EQ(window.throttle_time(1000, kQuotaStart + 500ms, shape), 9500ms);
+  EXPECT_EQ(window.throttle_time(1000, kQuotaStart + 11s, shape), 0ms);
   SampleWindow hopeless;
   hopeless.record(1e15, kQuotaStart, shape);
-  EXPECT_EQ(hopeless.rest(1, kQuotaStart, shape), SampleWindow::kRestMax);
+  EXPECT_EQ(hopeless.throttle_time(1, kQuotaStart, shape), SampleWindow::kThrottleMax);
 }
 
 // Property: a bucket begins full, lets through what overdraws it once, and is open again when the debt is paid. Fails when a
@@ -31,13 +31,13 @@ TEST(SampleWindow, rests_as_kafka_does) {
 TEST(TokenBucket, overdrawn_until_paid) {
   const WindowShape shape;
   TokenBucket bucket;
-  EXPECT_EQ(bucket.rest(5, kQuotaStart, shape), 0ms);
+  EXPECT_EQ(bucket.throttle_time(5, kQuotaStart, shape), 0ms);
   bucket.take(60, 5, kQuotaStart, shape);  // 55 were there
-  EXPECT_EQ(bucket.rest(5, kQuotaStart, shape), 1s);
-  EXPECT_EQ(bucket.rest(5, kQuotaStart + 1s, shape), 0ms);
+  EXPECT_EQ(bucket.throttle_time(5, kQuotaStart, shape), 1s);
+  EXPECT_EQ(bucket.throttle_time(5, kQuotaStart + 1s, shape), 0ms);
   bucket.take(-1000, 5, kQuotaStart + 1s, shape);
   bucket.take(56, 5, kQuotaStart + 1s, shape);
-  EXPECT_EQ(bucket.rest(5, kQuotaStart + 1s, shape), 200ms);  // nothing above the whole window is saved
+  EXPECT_EQ(bucket.throttle_time(5, kQuotaStart + 1s, shape), 200ms);  // nothing above the whole window is saved
 }
 
 class ClientQuotasTest : public testing::Test {
@@ -70,7 +70,7 @@ TEST_F(ClientQuotasTest, limits_hold_for_a_thousand_clients) {
     limit("client-id", std::nullopt, "producer_byte_rate", kRate);
     struct Client {
       std::unique_ptr<Session> session = std::make_unique<Session>();
-      MonoTime rests_until;
+      MonoTime throttled_until;
       double sent = 0;
       double largest = 0;
     };
@@ -81,12 +81,12 @@ TEST_F(ClientQuotasTest, limits_hold_for_a_thousand_clients) {
       if (prng.below(100) == 0) limit("client-id", "nobody", "producer_byte_rate", 1 + static_cast<double>(prng.below(100)));
       for (size_t i = 0; i < kClients; ++i) {
         Client& client = clients[i];
-        if (now < client.rests_until || prng.below(3) == 0) continue;
+        if (now < client.throttled_until || prng.below(3) == 0) continue;
         if (prng.below(50) == 0) client.session = std::make_unique<Session>();  // it connects anew
         const size_t bytes = 1 + prng.below(2000);
-        const Duration rest =
+        const Duration throttle_time =
             fresh.charge(table, request(*client.session, "c" + std::to_string(i)), {.produced_bytes = bytes}, now);
-        client.rests_until = now + rest;
+        client.throttled_until = now + throttle_time;
         client.sent += static_cast<double>(bytes);
         client.largest = std::max(client.largest, static_cast<double>(bytes));
       }

@@ -19,7 +19,7 @@ void SampleWindow::record(double amount, MonoTime now, const WindowShape& shape)
   samples_[current_].last = now;
 }
 
-Duration SampleWindow::rest(double limit, MonoTime now, const WindowShape& shape) {
+Duration SampleWindow::throttle_time(double limit, MonoTime now, const WindowShape& shape) {
   WEIR_ASSERT(limit > 0);
   double amount = 0;
   MonoTime oldest = now;
@@ -36,8 +36,9 @@ Duration SampleWindow::rest(double limit, MonoTime now, const WindowShape& shape
   const double elapsed_ms = std::max(1.0, static_cast<double>(elapsed / 1ms));
   const double rate = amount / elapsed_ms * 1000;
   if (rate <= limit) return 0ms;
-  const double rest_ms = std::round((rate - limit) / limit * elapsed_ms);
-  return rest_ms >= static_cast<double>(INT32_MAX) ? kRestMax : std::chrono::milliseconds(static_cast<int64_t>(rest_ms));
+  const double throttle_ms = std::round((rate - limit) / limit * elapsed_ms);
+  return throttle_ms >= static_cast<double>(INT32_MAX) ? kThrottleMax
+                                                       : std::chrono::milliseconds(static_cast<int64_t>(throttle_ms));
 }
 
 }  // namespace weir::server

@@ -22,12 +22,12 @@ struct WindowShape {
 
 class SampleWindow {
  public:
-  static constexpr Duration kRestMax = std::chrono::milliseconds(INT32_MAX);
+  static constexpr Duration kThrottleMax = std::chrono::milliseconds(INT32_MAX);
 
   // `amount` may be negative: what was counted and did not happen.
   void record(double amount, MonoTime now, const WindowShape& shape);
   // Zero while the rate is at most `limit` a second; whole milliseconds.
-  Duration rest(double limit, MonoTime now, const WindowShape& shape);
+  Duration throttle_time(double limit, MonoTime now, const WindowShape& shape);
 
  private:
   struct Sample {

@@ -16,25 +16,25 @@ class TokenBucket {
   // A new one is full: the whole window's worth at once.
   void take(double tokens, double rate, MonoTime now, const WindowShape& shape) {
     fill(rate, now, shape);
-    tokens_ = std::min(tokens_ - tokens, most(rate, shape));
+    tokens_ = std::min(tokens_ - tokens, capacity(rate, shape));
   }
   // Until nothing is overdrawn; zero when nothing is.
-  Duration rest(double rate, MonoTime now, const WindowShape& shape) {
+  Duration throttle_time(double rate, MonoTime now, const WindowShape& shape) {
     fill(rate, now, shape);
     if (tokens_ >= 0) return 0ms;
-    const double rest_ms = std::round(-tokens_ / rate * 1000);
-    return rest_ms >= static_cast<double>(INT32_MAX) ? SampleWindow::kRestMax
-                                                     : std::chrono::milliseconds(static_cast<int64_t>(rest_ms));
+    const double throttle_ms = std::round(-tokens_ / rate * 1000);
+    return throttle_ms >= static_cast<double>(INT32_MAX) ? SampleWindow::kThrottleMax
+                                                         : std::chrono::milliseconds(static_cast<int64_t>(throttle_ms));
   }
 
  private:
-  static double most(double rate, const WindowShape& shape) {
+  static double capacity(double rate, const WindowShape& shape) {
     return rate * std::chrono::duration<double>(shape.whole()).count();
   }
   void fill(double rate, MonoTime now, const WindowShape& shape) {
     const double since =
         is_new_ ? std::chrono::duration<double>(shape.whole()).count() : std::chrono::duration<double>(now - filled_).count();
-    tokens_ = std::min(most(rate, shape), tokens_ + rate * since);
+    tokens_ = std::min(capacity(rate, shape), tokens_ + rate * since);
     filled_ = now;
     is_new_ = false;
   }

@@ -64,7 +64,7 @@ ClientTelemetry::ClientTelemetry(size_t push_bytes_max, codec::Codecs& codecs, M
       pushes_(metrics.counter("weir_client_metrics_pushes_total", "Pushes of metrics that were taken from clients.")),
       dropped_(metrics.counter("weir_client_metrics_dropped_total", "Numbers of clients that found no room here.")) {}
 
-void ClientTelemetry::take_up(const metadata::MetadataImage& image) {
+void ClientTelemetry::refresh(const metadata::MetadataImage& image) {
   if (known_.same_tree(image.configs)) return;
   const metadata::ConfigResource first{metadata::ConfigResourceType::kClientMetrics, ""};
   const auto is_over = [](const auto& map, const auto& at) {
@@ -84,88 +84,88 @@ void ClientTelemetry::take_up(const metadata::MetadataImage& image) {
   ++version_;
 }
 
-ClientTelemetry::Wanted ClientTelemetry::wanted_by(const MetricsClient& who, Uuid instance) const {
-  Wanted wanted;
+ClientTelemetry::Subscription ClientTelemetry::subscription_for(const MetricsClient& identity, Uuid instance) const {
+  Subscription subscribed;
   std::set<std::string> metrics;
   for (const metadata::MetricsSubscription& subscription : subscriptions_) {
-    if (!subscription.match.matches(who)) continue;
+    if (!subscription.match.matches(identity)) continue;
     metrics.insert(subscription.metrics.begin(), subscription.metrics.end());
-    wanted.interval_ms = std::min(wanted.interval_ms, subscription.interval_ms);
+    subscribed.interval_ms = std::min(subscribed.interval_ms, subscription.interval_ms);
   }
   if (metrics.contains("*")) metrics = {"*"};
-  wanted.metrics.assign(metrics.begin(), metrics.end());
-  const std::string text = fmt::format("{}{}", fmt::join(wanted.metrics, ","), wanted.interval_ms);
-  wanted.subscription_id = static_cast<int32_t>(crc32c(as_bytes(text)) ^ static_cast<uint32_t>(std::hash<Uuid>()(instance)));
-  return wanted;
+  subscribed.metrics.assign(metrics.begin(), metrics.end());
+  const std::string text = fmt::format("{}{}", fmt::join(subscribed.metrics, ","), subscribed.interval_ms);
+  subscribed.subscription_id = static_cast<int32_t>(crc32c(as_bytes(text)) ^ static_cast<uint32_t>(std::hash<Uuid>()(instance)));
+  return subscribed;
 }
 
-ClientTelemetry::Client& ClientTelemetry::client_of(const metadata::MetadataImage& image, Uuid instance, const MetricsClient& who,
-                                                    MonoTime now) {
-  take_up(image);
-  forget_silent(now);
+ClientTelemetry::Client& ClientTelemetry::client_of(const metadata::MetadataImage& image, Uuid instance,
+                                                    const MetricsClient& identity, MonoTime now) {
+  refresh(image);
+  remove_expired(now);
   auto found = clients_.find(instance);
   if (found == clients_.end()) {
-    if (clients_.size() >= kClientsMax) forget(silent_first_.front());
+    if (clients_.size() >= kClientsMax) remove(by_last_request_.front());
     found = clients_.emplace(instance, Client()).first;
-    found->second.who = who;
+    found->second.identity = identity;
     found->second.labels =
-        fmt::format("client_id=\"{}\",client_instance_id=\"{}\"", label_text(who[1].substr(0, kPointTextMax)), instance);
-    found->second.recency = silent_first_.insert(silent_first_.end(), instance);
+        fmt::format("client_id=\"{}\",client_instance_id=\"{}\"", label_text(identity[1].substr(0, kPointTextMax)), instance);
+    found->second.recency = by_last_request_.insert(by_last_request_.end(), instance);
   }
   Client& client = found->second;
   if (client.version != version_) {
     // Asked for something else: it may ask and push at once.
     client.version = version_;
-    client.wanted = wanted_by(client.who, instance);
-    client.last_asked.reset();
+    client.subscribed = subscription_for(client.identity, instance);
+    client.last_subscription_request.reset();
     client.last_pushed.reset();
     client.last_error = ErrorCode::kNone;
-    client.has_ended = false;
+    client.is_terminated = false;
   }
-  client.expires = now + std::max<Duration>(kRememberedMin, 3 * std::chrono::milliseconds(client.wanted.interval_ms));
-  silent_first_.splice(silent_first_.end(), silent_first_, client.recency);
+  client.expires = now + std::max<Duration>(kRetentionMin, 3 * std::chrono::milliseconds(client.subscribed.interval_ms));
+  by_last_request_.splice(by_last_request_.end(), by_last_request_, client.recency);
   return client;
 }
 
-Result<ClientTelemetry::Wanted> ClientTelemetry::ask(const metadata::MetadataImage& image, Uuid instance,
-                                                     const MetricsClient& who, MonoTime now) {
-  Client& client = client_of(image, instance, who, now);
-  const std::optional<MonoTime> last = std::max(client.last_asked, client.last_pushed);
-  const bool is_in_time = !last || now - *last >= std::chrono::milliseconds(client.wanted.interval_ms);
+Result<ClientTelemetry::Subscription> ClientTelemetry::get_subscription(const metadata::MetadataImage& image, Uuid instance,
+                                                                        const MetricsClient& identity, MonoTime now) {
+  Client& client = client_of(image, instance, identity, now);
+  const std::optional<MonoTime> last = std::max(client.last_subscription_request, client.last_pushed);
+  const bool is_in_time = !last || now - *last >= std::chrono::milliseconds(client.subscribed.interval_ms);
   // What it has was refused: it must ask to go on.
-  const bool must_ask =
+  const bool must_resubscribe =
       client.last_error == ErrorCode::kUnknownSubscriptionId || client.last_error == ErrorCode::kUnsupportedCompressionType;
-  if (!is_in_time && !must_ask) return fail(ErrorCode::kThrottlingQuotaExceeded);
-  client.last_asked = now;
+  if (!is_in_time && !must_resubscribe) return fail(ErrorCode::kThrottlingQuotaExceeded);
+  client.last_subscription_request = now;
   client.last_error = ErrorCode::kNone;
-  return client.wanted;
+  return client.subscribed;
 }
 
 Result<void> ClientTelemetry::check(Client& client, const Push& push, MonoTime now) {
-  if (client.has_ended) return fail(ErrorCode::kInvalidRequest);
+  if (client.is_terminated) return fail(ErrorCode::kInvalidRequest);
   // The first one after the question comes within the interval: clients spread their pushes.
-  const bool is_first = client.last_asked > client.last_pushed;
+  const bool is_first = client.last_subscription_request > client.last_pushed;
   const bool is_in_time =
-      is_first || !client.last_pushed || now - *client.last_pushed >= std::chrono::milliseconds(client.wanted.interval_ms);
+      is_first || !client.last_pushed || now - *client.last_pushed >= std::chrono::milliseconds(client.subscribed.interval_ms);
   if (is_in_time) client.last_pushed = now;
   if (!is_in_time && !push.is_last) return fail(ErrorCode::kThrottlingQuotaExceeded);
-  if (push.subscription_id != client.wanted.subscription_id) return fail(ErrorCode::kUnknownSubscriptionId);
+  if (push.subscription_id != client.subscribed.subscription_id) return fail(ErrorCode::kUnknownSubscriptionId);
   if (push.compression < 0 || push.compression >= codec::kCompressionCount) return fail(ErrorCode::kUnsupportedCompressionType);
   if (push.metrics.size() > push_bytes_max_) return fail(ErrorCode::kTelemetryTooLarge);
   return {};
 }
 
-Result<void> ClientTelemetry::push(const metadata::MetadataImage& image, Uuid instance, const MetricsClient& who,
+Result<void> ClientTelemetry::push(const metadata::MetadataImage& image, Uuid instance, const MetricsClient& identity,
                                    const Push& push, MonoTime now) {
-  Client& client = client_of(image, instance, who, now);
+  Client& client = client_of(image, instance, identity, now);
   Result<void> taken = check(client, push, now);
-  client.has_ended = push.is_last;
-  if (taken && !push.metrics.empty()) taken = keep(client, push);
+  client.is_terminated = push.is_last;
+  if (taken && !push.metrics.empty()) taken = store(client, push);
   client.last_error = taken ? ErrorCode::kNone : taken.error().code();
   return taken;
 }
 
-Result<void> ClientTelemetry::keep(Client& client, const Push& push) {
+Result<void> ClientTelemetry::store(Client& client, const Push& push) {
   Bytes plain;
   ByteView data = push.metrics;
   if (push.compression != 0) {
@@ -194,22 +194,22 @@ Result<void> ClientTelemetry::keep(Client& client, const Push& push) {
   return {};
 }
 
-void ClientTelemetry::forget(Uuid instance) {
+void ClientTelemetry::remove(Uuid instance) {
   const auto found = clients_.find(instance);
   WEIR_ASSERT(found != clients_.end());
   series_ -= found->second.values.size();
-  silent_first_.erase(found->second.recency);
+  by_last_request_.erase(found->second.recency);
   clients_.erase(found);
 }
 
 // In the order of their last request, which is nearly that of their ends: who stands behind one with a longer interval waits for
 // it.
-void ClientTelemetry::forget_silent(MonoTime now) {
-  while (!silent_first_.empty() && clients_.at(silent_first_.front()).expires <= now) forget(silent_first_.front());
+void ClientTelemetry::remove_expired(MonoTime now) {
+  while (!by_last_request_.empty() && clients_.at(by_last_request_.front()).expires <= now) remove(by_last_request_.front());
 }
 
 void ClientTelemetry::add_metrics(std::string& text, MonoTime now) {
-  forget_silent(now);
+  remove_expired(now);
   // A family's rows must stand together.
   struct Row {
     const Client* client;

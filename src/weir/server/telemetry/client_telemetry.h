@@ -28,14 +28,14 @@ class ClientTelemetry {
  public:
   static constexpr size_t kClientsMax = 16'384;
   static constexpr size_t kSeriesMax = 20'000;
-  static constexpr Duration kRememberedMin = 60s;
+  static constexpr Duration kRetentionMin = 60s;
 
   // What a client is asked for.
-  struct Wanted {
+  struct Subscription {
     int32_t subscription_id = 0;
     std::vector<std::string> metrics;  // prefixes; "*" for all; none: nothing
     int32_t interval_ms = metadata::kMetricsIntervalDefaultMs;
-    friend bool operator==(const Wanted&, const Wanted&) = default;
+    friend bool operator==(const Subscription&, const Subscription&) = default;
   };
   struct Push {
     int32_t subscription_id = 0;
@@ -47,11 +47,12 @@ class ClientTelemetry {
   ClientTelemetry(size_t push_bytes_max, codec::Codecs& codecs, MetricRegistry& metrics);
 
   // Errors: kThrottlingQuotaExceeded, before the interval is over.
-  Result<Wanted> ask(const metadata::MetadataImage& image, Uuid instance, const metadata::MetricsClient& who, MonoTime now);
+  Result<Subscription> get_subscription(const metadata::MetadataImage& image, Uuid instance,
+                                        const metadata::MetricsClient& identity, MonoTime now);
   // Errors: kInvalidRequest (after its last push), kThrottlingQuotaExceeded, kUnknownSubscriptionId (it must ask again),
   // kUnsupportedCompressionType, kTelemetryTooLarge, kInvalidRecord.
-  Result<void> push(const metadata::MetadataImage& image, Uuid instance, const metadata::MetricsClient& who, const Push& push,
-                    MonoTime now);
+  Result<void> push(const metadata::MetadataImage& image, Uuid instance, const metadata::MetricsClient& identity,
+                    const Push& push, MonoTime now);
 
   size_t push_bytes_max() const { return push_bytes_max_; }
   size_t clients() const { return clients_.size(); }
@@ -68,25 +69,25 @@ class ClientTelemetry {
   using Values = std::map<std::pair<std::string, std::string>, Value>;
   struct Client {
     std::string labels;  // of every row
-    metadata::MetricsClient who;
-    Wanted wanted;
+    metadata::MetricsClient identity;
+    Subscription subscribed;
     uint64_t version = 0;  // of the subscriptions
-    std::optional<MonoTime> last_asked;
+    std::optional<MonoTime> last_subscription_request;
     std::optional<MonoTime> last_pushed;
     MonoTime expires;
     ErrorCode last_error = ErrorCode::kNone;
-    bool has_ended = false;
+    bool is_terminated = false;
     Values values;
     std::list<Uuid>::iterator recency;
   };
 
-  void take_up(const metadata::MetadataImage& image);
-  Wanted wanted_by(const metadata::MetricsClient& who, Uuid instance) const;
-  Client& client_of(const metadata::MetadataImage& image, Uuid instance, const metadata::MetricsClient& who, MonoTime now);
+  void refresh(const metadata::MetadataImage& image);
+  Subscription subscription_for(const metadata::MetricsClient& identity, Uuid instance) const;
+  Client& client_of(const metadata::MetadataImage& image, Uuid instance, const metadata::MetricsClient& identity, MonoTime now);
   Result<void> check(Client& client, const Push& push, MonoTime now);
-  Result<void> keep(Client& client, const Push& push);
-  void forget(Uuid instance);
-  void forget_silent(MonoTime now);
+  Result<void> store(Client& client, const Push& push);
+  void remove(Uuid instance);
+  void remove_expired(MonoTime now);
 
   size_t push_bytes_max_;
   codec::Codecs& codecs_;
@@ -96,7 +97,7 @@ class ClientTelemetry {
   std::vector<metadata::MetricsSubscription> subscriptions_;
   uint64_t version_ = 1;
   std::unordered_map<Uuid, Client> clients_;
-  std::list<Uuid> silent_first_;
+  std::list<Uuid> by_last_request_;
   size_t series_ = 0;
 };
 

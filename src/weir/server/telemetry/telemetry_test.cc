@@ -83,7 +83,7 @@ class ClientTelemetryTest : public ::testing::Test {
     return {"instance", id, "apache-kafka-java", "4.3.1", "10.0.0.1", "4000"};
   }
   Result<void> push(Uuid instance, const std::string& data, MonoTime now, int32_t id = 0, bool is_last = false) {
-    if (id == 0) id = telemetry.ask(image, instance, client("web"), now)->subscription_id;
+    if (id == 0) id = telemetry.get_subscription(image, instance, client("web"), now)->subscription_id;
     return telemetry.push(image, instance, client("web"), {.subscription_id = id, .is_last = is_last, .metrics = as_bytes(data)},
                           now);
   }
@@ -107,11 +107,11 @@ TEST_F(ClientTelemetryTest, subscriptions_add_up) {
                   {"match", "client_id=we.*"}});
   subscribe("b", {{"metrics", "org.apache.kafka.consumer."}, {"interval.ms", "7000"}});
   subscribe("c", {{"metrics", "*"}, {"interval.ms", "100"}, {"match", "client_id=w,client_software_name=apache.*"}});
-  const auto wanted = telemetry.ask(image, Uuid{1, 1}, client("web"), kTelemetryStart);
-  ASSERT_TRUE(wanted.has_value());
-  EXPECT_EQ(wanted->metrics, (std::vector<std::string>{"org.apache.kafka.consumer.", "org.apache.kafka.producer."}));
-  EXPECT_EQ(wanted->interval_ms, 5000);
-  EXPECT_EQ(telemetry.ask(image, Uuid{1, 2}, client("w"), kTelemetryStart)->metrics, std::vector<std::string>{"*"});
+  const auto subscribed = telemetry.get_subscription(image, Uuid{1, 1}, client("web"), kTelemetryStart);
+  ASSERT_TRUE(subscribed.has_value());
+  EXPECT_EQ(subscribed->metrics, (std::vector<std::string>{"org.apache.kafka.consumer.", "org.apache.kafka.producer."}));
+  EXPECT_EQ(subscribed->interval_ms, 5000);
+  EXPECT_EQ(telemetry.get_subscription(image, Uuid{1, 2}, client("w"), kTelemetryStart)->metrics, std::vector<std::string>{"*"});
 }
 
 // Property: pushes come in their time, with the subscription of now, and none after the last. Fails when a client that must ask
@@ -121,19 +121,21 @@ TEST_F(ClientTelemetryTest, when_a_client_may_push) {
   const Uuid me{5, 5};
   const std::string data = push_of(gauge("a", point(1)));
   EXPECT_TRUE(push(me, data, kTelemetryStart));
-  EXPECT_EQ(telemetry.ask(image, me, client("web"), kTelemetryStart + 10ms).error().code(), ErrorCode::kThrottlingQuotaExceeded);
+  EXPECT_EQ(telemetry.get_subscription(image, me, client("web"), kTelemetryStart + 10ms).error().code(),
+            ErrorCode::kThrottlingQuotaExceeded);
   EXPECT_EQ(push(me, data, kTelemetryStart + 10ms, 1).error().code(), ErrorCode::kThrottlingQuotaExceeded);
   EXPECT_EQ(push(me, data, kTelemetryStart + 1s, 1).error().code(), ErrorCode::kUnknownSubscriptionId);
-  const auto again = telemetry.ask(image, me, client("web"), kTelemetryStart + 1010ms);
+  const auto again = telemetry.get_subscription(image, me, client("web"), kTelemetryStart + 1010ms);
   ASSERT_TRUE(again.has_value());
   subscribe("all", {{"metrics", "b"}, {"interval.ms", "1000"}});
   EXPECT_EQ(push(me, data, kTelemetryStart + 1020ms, again->subscription_id).error().code(), ErrorCode::kUnknownSubscriptionId);
   EXPECT_TRUE(push(me, data, kTelemetryStart + 1030ms));
-  EXPECT_EQ(push(me, "\xff", kTelemetryStart + 3s, telemetry.ask(image, me, client("web"), kTelemetryStart + 3s)->subscription_id)
+  EXPECT_EQ(push(me, "\xff", kTelemetryStart + 3s,
+                 telemetry.get_subscription(image, me, client("web"), kTelemetryStart + 3s)->subscription_id)
                 .error()
                 .code(),
             ErrorCode::kInvalidRecord);
-  const int32_t id = telemetry.ask(image, me, client("web"), kTelemetryStart + 5s)->subscription_id;
+  const int32_t id = telemetry.get_subscription(image, me, client("web"), kTelemetryStart + 5s)->subscription_id;
   EXPECT_TRUE(push(me, data, kTelemetryStart + 5s, id, true));
   EXPECT_EQ(push(me, data, kTelemetryStart + 9s, id).error().code(), ErrorCode::kInvalidRequest);
 }
@@ -147,9 +149,10 @@ TEST_F(ClientTelemetryTest, shown) {
   ASSERT_TRUE(push(me, data, kTelemetryStart));
   ASSERT_TRUE(push(me, data, kTelemetryStart + 2s));
   const std::string text = page(kTelemetryStart + 2s);
-  const std::string who = fmt::format("client_id=\"web\",client_instance_id=\"{}\"", me);
-  EXPECT_NE(text.find("kafka_client_producer_x_y{" + who + ",node_id=\"7\\\"??\"} 1.5\n"), std::string::npos) << text;
-  EXPECT_NE(text.find("# TYPE kafka_client_records counter\nkafka_client_records{" + who + "} 6\n"), std::string::npos) << text;
+  const std::string identity = fmt::format("client_id=\"web\",client_instance_id=\"{}\"", me);
+  EXPECT_NE(text.find("kafka_client_producer_x_y{" + identity + ",node_id=\"7\\\"??\"} 1.5\n"), std::string::npos) << text;
+  EXPECT_NE(text.find("# TYPE kafka_client_records counter\nkafka_client_records{" + identity + "} 6\n"), std::string::npos)
+      << text;
   EXPECT_EQ(telemetry.series(), 2u);
   EXPECT_EQ(page(kTelemetryStart + 10min), "");
   EXPECT_EQ(telemetry.series(), 0u);
@@ -164,7 +167,8 @@ TEST_F(ClientTelemetryTest, bounded) {
   const std::string data = push_of(gauge("a", points));
   for (uint64_t i = 1; i <= 5; ++i) ASSERT_TRUE(push(Uuid{i, 1}, data, kTelemetryStart));
   EXPECT_EQ(telemetry.series(), ClientTelemetry::kSeriesMax);
-  for (uint64_t i = 0; i < 20'000; ++i) ASSERT_TRUE(telemetry.ask(image, Uuid{i, 2}, client("web"), kTelemetryStart).has_value());
+  for (uint64_t i = 0; i < 20'000; ++i)
+    ASSERT_TRUE(telemetry.get_subscription(image, Uuid{i, 2}, client("web"), kTelemetryStart).has_value());
   EXPECT_EQ(telemetry.clients(), ClientTelemetry::kClientsMax);
   EXPECT_EQ(telemetry.series(), 0u);
 }
