@@ -12,7 +12,7 @@
 #include "weir/node/node.h"
 #include "weir/protocol/metadata.h"
 #include "weir/runtime/stop.h"
-#include "weir/tls/authority.h"
+#include "weir/tls/certificate_authority.h"
 #include "weir/tls/seeded_random.h"
 #include "workload_inner.h"
 
@@ -63,10 +63,10 @@ class Member {
   void speak_tls_by(const auth::Secret& secret) { secret_ = secret; }
   // As `weir cluster invite` does it.
   static Task<auth::Secret> invite(Environment env) {
-    const auto authority = co_await tls::Authority::open(env, std::string(kStateDir), "n1");
+    const auto authority = co_await tls::CertificateAuthority::open(env, std::string(kStateDir), "n1");
     WEIR_ASSERT(authority.has_value());
     constexpr TimestampMs kLongMs = 30LL * 86'400'000;
-    const tls::Authority& own = **authority;
+    const tls::CertificateAuthority& own = **authority;
     co_return auth::invite(own.secret_for(auth::kJoinMechanism), own.digest(), env.clock.wall_ms() + kLongMs).text();
   }
   void lose(LoseUnsynced what, Duration down) {

@@ -29,7 +29,7 @@ struct BearerRules {
   std::string scope_claim = "scope";
   Duration clock_skew = 30s;
   // Tokens that nobody signed are taken: whoever reaches the listener is who he wants to be.
-  bool takes_unsecured = false;
+  bool accepts_unsecured = false;
   // Options of sasl.jaas.config that begin with "ssl.": who may have signed the provider's certificate; none: those whom this
   // machine trusts.
   std::map<std::string, std::string, std::less<>> trust = {};
@@ -38,13 +38,13 @@ struct BearerRules {
 // Whose tokens a listener takes.
 //
 // Owner    the node. Shard    the broker's.
-class BearerTokens {
+class BearerTokenValidator {
  public:
-  virtual ~BearerTokens() = default;
+  virtual ~BearerTokenValidator() = default;
   // Errors: kSaslAuthenticationFailed, with a sentence for the log; kNotFound: it is signed with a key that we have not seen.
   virtual Result<Bearer> check(std::string_view token) const = 0;
   // Asks for the provider's keys again, unless that was done a moment ago.
-  virtual runtime::Task<void> look_for_keys() = 0;
+  virtual runtime::Task<void> refresh_keys() = 0;
 };
 
 }  // namespace weir::auth

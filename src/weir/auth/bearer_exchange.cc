@@ -9,7 +9,7 @@ constexpr char kSeparator = '\x01';
 constexpr std::string_view kAcknowledged("\x01", 1);
 constexpr std::string_view kInvalidToken = R"({"status":"invalid_token"})";
 
-std::unexpected<Error> refuse_bearer(std::string why) { return fail(ErrorCode::kSaslAuthenticationFailed, std::move(why)); }
+std::unexpected<Error> bearer_rejected(std::string why) { return fail(ErrorCode::kSaslAuthenticationFailed, std::move(why)); }
 
 // What stands before `end`, which goes too. Nothing when it is not there.
 std::optional<std::string_view> take_until(std::string_view& text, char end) {
@@ -23,7 +23,7 @@ std::optional<std::string_view> take_until(std::string_view& text, char end) {
 }  // namespace
 
 Result<void> BearerExchange::read(std::string_view message) {
-  const std::unexpected<Error> malformed = refuse_bearer("Invalid OAUTHBEARER client first message");
+  const std::unexpected<Error> malformed = bearer_rejected("Invalid OAUTHBEARER client first message");
   const auto flag = take_until(message, ',');
   const auto identity = take_until(message, ',');
   if (flag != "n" || !identity || (!identity->empty() && !identity->starts_with("a="))) return malformed;
@@ -37,33 +37,33 @@ Result<void> BearerExchange::read(std::string_view message) {
     std::string_view value = pair->substr(5);
     std::string scheme(value.substr(0, kScheme.size()));
     for (char& c : scheme) c = static_cast<char>(c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c);
-    if (scheme != kScheme) return refuse_bearer("Invalid scheme in OAUTHBEARER client first message");
+    if (scheme != kScheme) return bearer_rejected("Invalid scheme in OAUTHBEARER client first message");
     value.remove_prefix(kScheme.size());
     while (value.starts_with(' ')) value.remove_prefix(1);
     token_ = Secret(std::string(value));
   }
-  if (token_.empty()) return refuse_bearer("Invalid OAUTHBEARER client first message: 'auth' not specified");
+  if (token_.empty()) return bearer_rejected("Invalid OAUTHBEARER client first message: 'auth' not specified");
   return {};
 }
 
 Result<ExchangeStep> BearerExchange::step(ByteView from_client) {
   const std::string_view message = as_text(from_client);
-  if (!error_.empty()) return refuse_bearer(message == kAcknowledged ? error_ : "Invalid OAUTHBEARER message after an error");
+  if (!error_.empty()) return bearer_rejected(message == kAcknowledged ? error_ : "Invalid OAUTHBEARER message after an error");
   WEIR_CHECK(read(message));
   const Result<Bearer> checked = tokens_.check(token_.reveal());
   if (!checked && checked.error().code() == ErrorCode::kNotFound) return ExchangeStep{.awaits = ExchangeStep::Awaits::kKeys};
-  return answer(checked);
+  return respond(checked);
 }
 
-Result<ExchangeStep> BearerExchange::go_on() { return answer(tokens_.check(token_.reveal())); }
+Result<ExchangeStep> BearerExchange::resume() { return respond(tokens_.check(token_.reveal())); }
 
-Result<ExchangeStep> BearerExchange::answer(const Result<Bearer>& checked) {
+Result<ExchangeStep> BearerExchange::respond(const Result<Bearer>& checked) {
   if (!checked) {
     error_ = kInvalidToken;
     return ExchangeStep{.reply = to_bytes(error_)};
   }
   if (!authorization_id_.empty() && authorization_id_ != checked->user) {
-    return refuse_bearer(
+    return bearer_rejected(
         "Authentication failed: Client requested an authorization id that is different from the token's principal name");
   }
   return ExchangeStep{.who = Principal{.name = checked->user}, .until = checked->until};

@@ -16,16 +16,16 @@ namespace weir::auth {
 
 class BearerExchange final : public Exchange {
  public:
-  explicit BearerExchange(const BearerTokens& tokens) : tokens_(tokens) {}
+  explicit BearerExchange(const BearerTokenValidator& tokens) : tokens_(tokens) {}
 
   Result<ExchangeStep> step(ByteView from_client) override;
-  Result<ExchangeStep> go_on() override;
+  Result<ExchangeStep> resume() override;
 
  private:
   Result<void> read(std::string_view message);
-  Result<ExchangeStep> answer(const Result<Bearer>& checked);
+  Result<ExchangeStep> respond(const Result<Bearer>& checked);
 
-  const BearerTokens& tokens_;
+  const BearerTokenValidator& tokens_;
   Secret token_;
   std::string authorization_id_;
   std::string error_;  // as the client was told it

@@ -4,7 +4,7 @@
 
 namespace weir::auth {
 
-std::shared_ptr<const Identity> asking_from(const runtime::Environment& environment, std::shared_ptr<const Identity> identity) {
+std::shared_ptr<const Identity> bind_identity(const runtime::Environment& environment, std::shared_ptr<const Identity> identity) {
   if (identity == nullptr || identity->tokens == nullptr) return identity;
   auto bound = std::make_shared<Identity>(*identity);
   bound->tokens = identity->tokens->on(environment);
@@ -17,7 +17,7 @@ ClientLogin::ClientLogin(const Identity& identity, std::string nonce) : identity
 }
 
 // Mechanisms of one message. The refusal of a token comes as text first, and as an error once that is acknowledged.
-Result<std::optional<Bytes>> ClientLogin::answer_plainly(int step, ByteView from_server) const {
+Result<std::optional<Bytes>> ClientLogin::respond_single_step(int step, ByteView from_server) const {
   constexpr char kSeparator = '\x01';
   const bool is_bearer = identity_.mechanism == kOauthBearer;
   if (step > 0) return is_bearer && !from_server.empty() ? std::optional(Bytes(1, std::byte{kSeparator})) : std::nullopt;
@@ -39,12 +39,12 @@ Result<std::optional<Bytes>> ClientLogin::answer_plainly(int step, ByteView from
   return to_bytes(message);
 }
 
-Result<std::optional<Bytes>> ClientLogin::answer(ByteView from_server) {
+Result<std::optional<Bytes>> ClientLogin::respond(ByteView from_server) {
   const int step = step_++;
-  if (!scram_) return answer_plainly(step, from_server);
+  if (!scram_) return respond_single_step(step, from_server);
   if (step == 0) return to_bytes(scram_->begin());
   if (step == 1) {
-    WEIR_TRY(const std::string proof, scram_->answer(as_text(from_server)));
+    WEIR_TRY(const std::string proof, scram_->respond(as_text(from_server)));
     return to_bytes(proof);
   }
   WEIR_CHECK(scram_->check(as_text(from_server)));

@@ -25,7 +25,7 @@ struct Identity {
 
 // The same with tokens that are asked for by way of `environment`, to be used by clients of its shard. What needs none stays as
 // it is; null too.
-std::shared_ptr<const Identity> asking_from(const runtime::Environment& environment, std::shared_ptr<const Identity> identity);
+std::shared_ptr<const Identity> bind_identity(const runtime::Environment& environment, std::shared_ptr<const Identity> identity);
 
 class ClientLogin {
  public:
@@ -34,10 +34,10 @@ class ClientLogin {
 
   // The next message; nothing when the server has said all that it must. The first call is given nothing. Takes milliseconds
   // once: for Offload. Errors: kSaslAuthenticationFailed.
-  Result<std::optional<Bytes>> answer(ByteView from_server);
+  Result<std::optional<Bytes>> respond(ByteView from_server);
 
  private:
-  Result<std::optional<Bytes>> answer_plainly(int step, ByteView from_server) const;
+  Result<std::optional<Bytes>> respond_single_step(int step, ByteView from_server) const;
 
   const Identity& identity_;
   std::optional<ScramClient> scram_;

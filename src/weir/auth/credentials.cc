@@ -9,14 +9,14 @@ std::optional<Uuid> Credentials::user_id(std::string_view user) const {
   return is_there ? std::optional(kZeroUuid) : std::nullopt;
 }
 
-ScramKeys keys_or_made_up(const Credentials& credentials, Hash hash, std::string_view user) {
+ScramKeys keys_or_mock(const Credentials& credentials, Hash hash, std::string_view user) {
   if (std::optional<ScramKeys> known = credentials.scram_keys(hash, user)) return std::move(*known);
   // Always the same of those that are stored, for this name.
   const Bytes secret = credentials.server_secret();
   const Bytes choice = hmac(hash, secret, as_bytes(fmt::format("look of {}", user)));
   std::string near;
   for (size_t i = 0; i < 4; ++i) near += static_cast<char>('a' + std::to_integer<int>(choice[i]) % 26);
-  return make_up_keys(hash, secret, user, credentials.look_near(hash, near));
+  return make_mock_keys(hash, secret, user, credentials.parameters_near(hash, near));
 }
 
 }  // namespace weir::auth

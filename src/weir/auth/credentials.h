@@ -29,7 +29,7 @@ class Credentials {
   // What no outsider knows, and stays: for the look of users that do not exist.
   virtual Bytes server_secret() const = 0;
   // Of a stored credential for this hash: the one whose user's name is `near`, or follows it.
-  virtual ScramLook look_near(Hash /*hash*/, std::string_view /*near*/) const { return {}; }
+  virtual ScramParameters parameters_near(Hash /*hash*/, std::string_view /*near*/) const { return {}; }
   // Which user of that name it is: another password changes nothing, one who is removed and made again is another. Zero: nobody
   // can tell, as of those in the configuration. Nothing: there is none.
   virtual std::optional<Uuid> user_id(std::string_view user) const;
@@ -38,6 +38,6 @@ class Credentials {
 };
 
 // For a user that does not exist, made-up ones: nobody can tell them from those of one that does.
-ScramKeys keys_or_made_up(const Credentials& credentials, Hash hash, std::string_view user);
+ScramKeys keys_or_mock(const Credentials& credentials, Hash hash, std::string_view user);
 
 }  // namespace weir::auth

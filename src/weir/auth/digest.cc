@@ -49,7 +49,9 @@ Bytes salted_password(Hash hash, std::string_view password, ByteView salt, int32
   return result;
 }
 
-bool same_bytes(ByteView a, ByteView b) { return a.size() == b.size() && CRYPTO_memcmp(a.data(), b.data(), a.size()) == 0; }
+bool constant_time_equal(ByteView a, ByteView b) {
+  return a.size() == b.size() && CRYPTO_memcmp(a.data(), b.data(), a.size()) == 0;
+}
 
 std::string base64_of(ByteView bytes) {
   std::string result((bytes.size() + 2) / 3 * 4 + 1, '\0');  // OpenSSL writes a zero behind it

@@ -19,7 +19,7 @@ Bytes hmac(Hash hash, ByteView key, ByteView message);
 Bytes salted_password(Hash hash, std::string_view password, ByteView salt, int32_t iterations);
 
 // Without telling by its duration how much is equal.
-bool same_bytes(ByteView a, ByteView b);
+bool constant_time_equal(ByteView a, ByteView b);
 
 std::string base64_of(ByteView bytes);
 // Nothing when `text` is no whole base64 with padding.

@@ -10,12 +10,14 @@ namespace {
 
 constexpr std::string_view kMechanisms[] = {"PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"};
 
-std::unexpected<Error> no_entry(std::string why) { return fail(ErrorCode::kSaslAuthenticationFailed, std::move(why)); }
-std::unexpected<Error> wrong_password() { return no_entry("Authentication failed: Invalid username or password"); }
+std::unexpected<Error> authentication_failed(std::string why) {
+  return fail(ErrorCode::kSaslAuthenticationFailed, std::move(why));
+}
+std::unexpected<Error> wrong_password() { return authentication_failed("Authentication failed: Invalid username or password"); }
 
 Result<void> check_authorization_id(std::string_view wanted, std::string_view user) {
   if (wanted.empty() || wanted == user) return {};
-  return no_entry("Authentication failed: Client requested an authorization id that is different from username");
+  return authentication_failed("Authentication failed: Client requested an authorization id that is different from username");
 }
 
 class ScramExchange final : public Exchange {
@@ -24,7 +26,7 @@ class ScramExchange final : public Exchange {
       : credentials_(credentials), server_(hash, {}, std::move(nonce)), proof_{.hash = hash} {}
 
   Result<ExchangeStep> step(ByteView from_client) override {
-    if (proof_.kind == Proof::Kind::kLasting) return begin(as_text(from_client));
+    if (proof_.kind == CredentialRef::Kind::kPermanent) return begin(as_text(from_client));
     const Result<std::string> signature = server_.finish(as_text(from_client));
     if (!signature) return wrong_password();
     return ExchangeStep{.reply = to_bytes(*signature), .who = who_, .until = until_, .proof = std::move(proof_)};
@@ -33,20 +35,20 @@ class ScramExchange final : public Exchange {
   // Of a token's password there are no keys yet.
   void work() override { keys_ = make_scram_keys(proof_.hash, password_, std::move(keys_.salt), kIterationsMin); }
 
-  Result<ExchangeStep> go_on() override { return challenge(); }
-  std::string_view claimed() const override { return proof_.name; }
+  Result<ExchangeStep> resume() override { return challenge(); }
+  std::string_view claimed_user() const override { return proof_.name; }
 
  private:
   Result<ExchangeStep> begin(std::string_view message) {
-    WEIR_TRY(ScramServer::Asking asking, server_.begin(message));
-    proof_.kind = asking.by_token ? Proof::Kind::kToken : Proof::Kind::kPassword;
-    proof_.name = asking.user;
+    WEIR_TRY(ScramServer::ClientFirst first, server_.begin(message));
+    proof_.kind = first.by_token ? CredentialRef::Kind::kToken : CredentialRef::Kind::kPassword;
+    proof_.name = first.user;
     // The name is a token's: what a user of that name has opens nothing.
-    keys_ = asking.by_token ? make_up_keys(proof_.hash, credentials_.server_secret(), asking.user)
-                            : keys_or_made_up(credentials_, proof_.hash, asking.user);
-    WEIR_CHECK(check_authorization_id(asking.authorization_id, asking.user));
-    if (asking.by_token) return begin_by_token(asking.user);
-    who_.name = std::move(asking.user);
+    keys_ = first.by_token ? make_mock_keys(proof_.hash, credentials_.server_secret(), first.user)
+                           : keys_or_mock(credentials_, proof_.hash, first.user);
+    WEIR_CHECK(check_authorization_id(first.authorization_id, first.user));
+    if (first.by_token) return begin_by_token(first.user);
+    who_.name = std::move(first.user);
     return challenge();
   }
 
@@ -67,7 +69,7 @@ class ScramExchange final : public Exchange {
 
   const Credentials& credentials_;
   ScramServer server_;
-  Proof proof_;  // of a kind that lasts: nothing was said yet
+  CredentialRef proof_;  // of a kind that lasts: nothing was said yet
   Principal who_;
   std::optional<TimestampMs> until_;
   ScramKeys keys_;
@@ -83,10 +85,11 @@ class PlainExchange final : public Exchange {
     const std::string_view message = as_text(from_client);
     const size_t first = message.find('\0');
     const size_t second = first == std::string_view::npos ? first : message.find('\0', first + 1);
-    if (second == std::string_view::npos) return no_entry("Invalid SASL/PLAIN response: expected 3 tokens");
+    if (second == std::string_view::npos) return authentication_failed("Invalid SASL/PLAIN response: expected 3 tokens");
     password_ = Secret(std::string(message.substr(second + 1)));
     user_ = message.substr(first + 1, second - first - 1);
-    if (user_.empty() || password_.empty()) return no_entry("Authentication failed: username or password not specified");
+    if (user_.empty() || password_.empty())
+      return authentication_failed("Authentication failed: username or password not specified");
     WEIR_CHECK(check_authorization_id(message.substr(0, first), user_));
     configured_ = credentials_.plain_password(user_);
     find_keys();
@@ -95,23 +98,23 @@ class PlainExchange final : public Exchange {
 
   // As much for every user, whether he is known or not, and by whom.
   void work() override {
-    holds_ = is_password_of(hash_, keys_, password_);
-    if (configured_) holds_ = same_bytes(as_bytes(configured_->reveal()), as_bytes(password_.reveal()));
+    is_password_valid_ = is_password_of(hash_, keys_, password_);
+    if (configured_) is_password_valid_ = constant_time_equal(as_bytes(configured_->reveal()), as_bytes(password_.reveal()));
   }
 
-  Result<ExchangeStep> go_on() override {
-    if (!holds_) return wrong_password();
+  Result<ExchangeStep> resume() override {
+    if (!is_password_valid_) return wrong_password();
     if (configured_) return ExchangeStep{.who = Principal{.name = user_}};
     return ExchangeStep{.who = Principal{.name = user_},
-                        .proof = {Proof::Kind::kPassword, hash_, user_, std::move(keys_.stored_key)}};
+                        .proof = {CredentialRef::Kind::kPassword, hash_, user_, std::move(keys_.stored_key)}};
   }
-  std::string_view claimed() const override { return user_; }
+  std::string_view claimed_user() const override { return user_; }
 
  private:
   void find_keys() {
     const bool has_one_hash = !credentials_.scram_keys(Hash::kSha512, user_) && credentials_.scram_keys(Hash::kSha256, user_);
     hash_ = has_one_hash && !configured_ ? Hash::kSha256 : Hash::kSha512;
-    keys_ = keys_or_made_up(credentials_, hash_, user_);
+    keys_ = keys_or_mock(credentials_, hash_, user_);
   }
 
   const Credentials& credentials_;
@@ -120,17 +123,17 @@ class PlainExchange final : public Exchange {
   Hash hash_ = Hash::kSha512;
   ScramKeys keys_;
   std::optional<Secret> configured_;  // his password, where the configuration has it
-  bool holds_ = false;
+  bool is_password_valid_ = false;
 };
 
 }  // namespace
 
 std::span<const std::string_view> mechanisms() { return kMechanisms; }
 
-Result<ExchangeStep> Exchange::go_on() { WEIR_ASSERT(false); }
+Result<ExchangeStep> Exchange::resume() { WEIR_ASSERT(false); }
 
-std::unique_ptr<Exchange> begin_exchange(std::string_view mechanism, const Credentials& credentials, const BearerTokens* bearer,
-                                         std::string nonce) {
+std::unique_ptr<Exchange> begin_exchange(std::string_view mechanism, const Credentials& credentials,
+                                         const BearerTokenValidator* bearer, std::string nonce) {
   if (mechanism == "PLAIN") return std::make_unique<PlainExchange>(credentials);
   if (mechanism == kOauthBearer) return bearer == nullptr ? nullptr : std::make_unique<BearerExchange>(*bearer);
   const std::optional<Hash> hash = scram_hash(mechanism);

@@ -14,13 +14,13 @@
 #include <string>
 #include <string_view>
 
+#include "weir/auth/credential_ref.h"
 #include "weir/auth/credentials.h"
 #include "weir/auth/principal.h"
-#include "weir/auth/proof.h"
 
 namespace weir::auth {
 
-class BearerTokens;
+class BearerTokenValidator;
 
 // Those of users with passwords: PLAIN, SCRAM-SHA-256, SCRAM-SHA-512.
 std::span<const std::string_view> mechanisms();
@@ -31,7 +31,7 @@ struct ExchangeStep {
   Bytes reply = {};
   std::optional<Principal> who = {};      // the login is over
   std::optional<TimestampMs> until = {};  // what he logged in with ends then
-  Proof proof = {};
+  CredentialRef proof = {};
   Awaits awaits = Awaits::kNothing;
 };
 
@@ -43,14 +43,14 @@ class Exchange {
   // Takes milliseconds: for Offload.
   virtual void work() {}
   // Once what the last step awaits is done. Errors: those of step.
-  virtual Result<ExchangeStep> go_on();
+  virtual Result<ExchangeStep> resume();
   // Who the client says that it is, as far as it has.
-  virtual std::string_view claimed() const { return {}; }
+  virtual std::string_view claimed_user() const { return {}; }
 };
 
 // `nonce` is random base64. `credentials` and `bearer`, which is null where no such tokens are taken, outlive the exchange. Null
 // for a mechanism that is none of ours.
-std::unique_ptr<Exchange> begin_exchange(std::string_view mechanism, const Credentials& credentials, const BearerTokens* bearer,
-                                         std::string nonce);
+std::unique_ptr<Exchange> begin_exchange(std::string_view mechanism, const Credentials& credentials,
+                                         const BearerTokenValidator* bearer, std::string nonce);
 
 }  // namespace weir::auth

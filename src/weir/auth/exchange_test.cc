@@ -37,7 +37,7 @@ Result<ExchangeStep> whole_step(Exchange& server, ByteView message) {
   Result<ExchangeStep> step = server.step(message);
   if (!step || step->awaits == ExchangeStep::Awaits::kNothing) return step;
   server.work();
-  return server.go_on();
+  return server.resume();
 }
 
 // Both sides by turns. Returns who is in, and how many messages the client sent.
@@ -47,7 +47,7 @@ std::pair<std::optional<std::string>, int> log_in(const Book& book, const Identi
   Bytes from_server;
   std::optional<std::string> who;
   for (int sent = 0;; ++sent) {
-    const auto message = client.answer(from_server);
+    const auto message = client.respond(from_server);
     if (!message) return {std::nullopt, sent};
     if (!*message) return {who, sent};
     const auto step = whole_step(*server, **message);
@@ -106,7 +106,7 @@ TEST(Exchange, tokens_open_for_their_owner) {
 
 // Property: what somebody logged in with holds as long as it is stored as it was. Fails when a new password leaves old logins
 // alone, or a user of the configuration is closed by one.
-TEST(Proof, ends_with_the_password) {
+TEST(CredentialRef, ends_with_the_password) {
   Book book;
   book.add(Hash::kSha512, "alice", "a secret");
   const auto prove = [&](std::string_view user, std::string_view password) {
@@ -115,26 +115,26 @@ TEST(Proof, ends_with_the_password) {
     message.append(user).append(1, '\0').append(password);
     return whole_step(*exchange, as_bytes(message))->proof;
   };
-  const Proof alice = prove("alice", "a secret");
-  const Proof configured = prove("config", "in clear");
-  EXPECT_TRUE(alice.still_holds(book));
+  const CredentialRef alice = prove("alice", "a secret");
+  const CredentialRef configured = prove("config", "in clear");
+  EXPECT_TRUE(alice.is_still_valid(book));
   book.add(Hash::kSha256, "alice", "for another hash");
-  EXPECT_TRUE(alice.still_holds(book));
+  EXPECT_TRUE(alice.is_still_valid(book));
   book.add(Hash::kSha512, "alice", "a new secret");
-  EXPECT_FALSE(alice.still_holds(book));
+  EXPECT_FALSE(alice.is_still_valid(book));
   book.keys.clear();
-  EXPECT_FALSE(alice.still_holds(book));
-  EXPECT_TRUE(configured.still_holds(book));
+  EXPECT_FALSE(alice.is_still_valid(book));
+  EXPECT_TRUE(configured.is_still_valid(book));
 }
 
 // Takes "good" until the end of second 9, and "signed" once it has looked for keys.
-struct ThreeTokens final : BearerTokens {
+struct ThreeTokens final : BearerTokenValidator {
   Result<Bearer> check(std::string_view token) const override {
     if (token == "good" || (token == "signed" && has_looked)) return Bearer{.user = "bob", .until = 9'000};
     if (token == "signed") return fail(ErrorCode::kNotFound, "an unknown key");
     return fail(ErrorCode::kSaslAuthenticationFailed, "no use");
   }
-  runtime::Task<void> look_for_keys() override {
+  runtime::Task<void> refresh_keys() override {
     has_looked = true;
     co_return;
   }
@@ -177,7 +177,7 @@ TEST(Exchange, bearer_tokens) {
                 ->awaits,
             ExchangeStep::Awaits::kKeys);
   tokens.has_looked = true;
-  EXPECT_TRUE(unknown->go_on()->who.has_value());
+  EXPECT_TRUE(unknown->resume()->who.has_value());
   for (const std::string_view message : {""sv, "n,,"sv, "n,,\x01\x01"sv,
                                          "n,,\x01"
                                          "auth=Basic good\x01\x01"sv,
@@ -198,10 +198,10 @@ TEST(Exchange, bearer_tokens_from_our_side) {
         .mechanism = "OAUTHBEARER", .user = "", .password = Secret(token), .extensions = "team=a\x01shift=night\x01"};
     ClientLogin client(identity, "");
     const auto server = begin_exchange(identity.mechanism, book, &tokens, "");
-    WEIR_TRY(const auto first, client.answer({}));
+    WEIR_TRY(const auto first, client.respond({}));
     WEIR_TRY(const ExchangeStep step, server->step(*first));
     if (step.who) return step.who->text();
-    WEIR_TRY(const auto acknowledged, client.answer(step.reply));
+    WEIR_TRY(const auto acknowledged, client.respond(step.reply));
     WEIR_CHECK(server->step(acknowledged.value_or(Bytes())));
     return std::string("neither in nor out");
   };

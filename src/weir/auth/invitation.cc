@@ -12,12 +12,12 @@ constexpr size_t kHashBytes = 16;  // of fingerprint and proof each: nobody find
 constexpr size_t kInvitationBytes = kUntilBytes + 2 * kHashBytes;
 constexpr int64_t kSecondMs = 1000;
 
-std::unexpected<Error> not_taken_in(std::string why) { return fail(ErrorCode::kSaslAuthenticationFailed, std::move(why)); }
+std::unexpected<Error> invitation_rejected(std::string why) { return fail(ErrorCode::kSaslAuthenticationFailed, std::move(why)); }
 
-Bytes what_is_proven(TimestampMs until, std::string_view authority) {
+Bytes signed_part(TimestampMs until, std::string_view ca_fingerprint) {
   Bytes bytes(kUntilBytes);
   store_be(bytes.data(), static_cast<uint32_t>(until / kSecondMs));
-  const Bytes name = to_bytes(authority);
+  const Bytes name = to_bytes(ca_fingerprint);
   bytes.insert(bytes.end(), name.begin(), name.end());
   return bytes;
 }
@@ -46,7 +46,7 @@ class JoinExchange final : public Exchange {
 }  // namespace
 
 Secret Invitation::text() const {
-  Bytes bytes = what_is_proven(until, authority);
+  Bytes bytes = signed_part(until, ca_fingerprint);
   bytes.insert(bytes.end(), proof.begin(), proof.end());
   return Secret(one_word(bytes));
 }
@@ -61,25 +61,25 @@ Result<Invitation> Invitation::parse(std::string_view text) {
   const ByteView all = *bytes;
   const ByteView proof = all.subspan(kUntilBytes + kHashBytes);
   return Invitation{.until = TimestampMs{load_be<uint32_t>(all.data())} * kSecondMs,
-                    .authority = std::string(as_text(all.subspan(kUntilBytes, kHashBytes))),
+                    .ca_fingerprint = std::string(as_text(all.subspan(kUntilBytes, kHashBytes))),
                     .proof = Bytes(proof.begin(), proof.end())};
 }
 
 Invitation invite(ByteView key, ByteView fingerprint, TimestampMs until) {
-  Invitation made{.until = until / kSecondMs * kSecondMs, .authority = std::string(as_text(fingerprint.first(kHashBytes)))};
-  made.proof = hmac(Hash::kSha256, key, what_is_proven(made.until, made.authority));
+  Invitation made{.until = until / kSecondMs * kSecondMs, .ca_fingerprint = std::string(as_text(fingerprint.first(kHashBytes)))};
+  made.proof = hmac(Hash::kSha256, key, signed_part(made.until, made.ca_fingerprint));
   made.proof.resize(kHashBytes);
   return made;
 }
 
 Result<Bytes> Invitations::accept(std::string_view text) const {
   const Result<Invitation> shown = Invitation::parse(text);
-  if (!shown) return not_taken_in("the secret is wrong: " + std::string(shown.error().message()));
-  if (!same_bytes(as_bytes(invite(key_, fingerprint_, shown->until).text().reveal()), as_bytes(text))) {
-    return not_taken_in("the secret is wrong: weir cluster invite, on a node of this cluster, prints one");
+  if (!shown) return invitation_rejected("the secret is wrong: " + std::string(shown.error().message()));
+  if (!constant_time_equal(as_bytes(invite(key_, fingerprint_, shown->until).text().reveal()), as_bytes(text))) {
+    return invitation_rejected("the secret is wrong: weir cluster invite, on a node of this cluster, prints one");
   }
   if (clock_.wall_ms() >= shown->until) {
-    return not_taken_in(
+    return invitation_rejected(
         "the secret has ended, by the clock of the node that was asked: weir cluster invite prints a new one there");
   }
   return shared_;

@@ -23,8 +23,8 @@ namespace weir::auth {
 inline constexpr std::string_view kJoinMechanism = "WEIR-JOIN";
 
 struct Invitation {
-  TimestampMs until = 0;  // whole seconds
-  std::string authority;  // the first bytes of its SHA-256
+  TimestampMs until = 0;       // whole seconds
+  std::string ca_fingerprint;  // the first bytes of its SHA-256
   Bytes proof;
 
   Secret text() const;

@@ -12,9 +12,9 @@ namespace {
 constexpr std::string_view kNoBinding = "n,,";
 constexpr std::string_view kEndPoint = "tls-server-end-point";
 constexpr std::string_view kSaltLetters = "0123456789abcdefghijklmnopqrstuvwxyz";
-constexpr int32_t kIterationsTaken = 10'000'000;  // a server that asks for more wants to keep the client busy
+constexpr int32_t kClientIterationsMax = 10'000'000;  // a server that asks for more wants to keep the client busy
 
-std::unexpected<Error> refused(std::string why) { return fail(ErrorCode::kSaslAuthenticationFailed, std::move(why)); }
+std::unexpected<Error> scram_failed(std::string why) { return fail(ErrorCode::kSaslAuthenticationFailed, std::move(why)); }
 
 std::string joined(std::string_view a, char between, std::string_view b) { return fmt::format("{}{}{}", a, between, b); }
 
@@ -106,25 +106,25 @@ ScramKeys make_scram_keys(Hash hash, const Secret& password, Bytes salt, int32_t
 
 bool is_password_of(Hash hash, const ScramKeys& keys, const Secret& password) {
   const Bytes salted = salted_password(hash, password.reveal(), keys.salt, keys.iterations);
-  return same_bytes(digest(hash, client_key_of(hash, salted)), keys.stored_key);
+  return constant_time_equal(digest(hash, client_key_of(hash, salted)), keys.stored_key);
 }
 
-ScramLook look_of(const ScramKeys& keys) {
+ScramParameters parameters_of(const ScramKeys& keys) {
   const std::string_view salt = as_text(keys.salt);
   return {salt.size(), salt.find_first_not_of(kSaltLetters) == std::string_view::npos, keys.iterations};
 }
 
-ScramKeys make_up_keys(Hash hash, ByteView server_secret, std::string_view user, const ScramLook& look) {
+ScramKeys make_mock_keys(Hash hash, ByteView server_secret, std::string_view user, const ScramParameters& parameters) {
   ScramKeys keys;
-  for (int part = 0; keys.salt.size() < look.salt_bytes; ++part) {
+  for (int part = 0; keys.salt.size() < parameters.salt_bytes; ++part) {
     const Bytes more = hmac(hash, server_secret, as_bytes(fmt::format("salt {} of {}", part, user)));
     keys.salt.insert(keys.salt.end(), more.begin(), more.end());
   }
-  keys.salt.resize(look.salt_bytes);
-  if (look.has_text_salt) {
+  keys.salt.resize(parameters.salt_bytes);
+  if (parameters.has_text_salt) {
     for (std::byte& b : keys.salt) b = static_cast<std::byte>(kSaltLetters[std::to_integer<size_t>(b) % kSaltLetters.size()]);
   }
-  keys.iterations = look.iterations;
+  keys.iterations = parameters.iterations;
   keys.stored_key = hmac(hash, server_secret, as_bytes(fmt::format("no key of {}", user)));
   keys.server_key = keys.stored_key;
   return keys;
@@ -133,20 +133,20 @@ ScramKeys make_up_keys(Hash hash, ByteView server_secret, std::string_view user,
 // "n": the client cannot be bound to a channel; "y": it could, and thinks that we cannot; "p=...": it is.
 Result<void> ScramServer::check_flag(std::string_view flag) const {
   if (flag == "n") {
-    if (binding_.is_demanded) return refused("the mechanism binds to the channel, and the message does not");
+    if (binding_.is_required) return scram_failed("the mechanism binds to the channel, and the message does not");
     return {};
   }
   if (flag == "y") {
     // Somebody between us took the PLUS form out of our list.
-    if (binding_.end_point || binding_.is_demanded)
-      return refused("the client was not told that the server binds to the channel");
+    if (binding_.end_point || binding_.is_required)
+      return scram_failed("the client was not told that the server binds to the channel");
     return {};
   }
-  if (!binding_.is_demanded || flag != joined("p", '=', kEndPoint)) return refused("the channel binding is not supported");
+  if (!binding_.is_required || flag != joined("p", '=', kEndPoint)) return scram_failed("the channel binding is not supported");
   return {};
 }
 
-Result<ScramServer::Asking> ScramServer::begin(std::string_view client_first) {
+Result<ScramServer::ClientFirst> ScramServer::begin(std::string_view client_first) {
   Parts parts(client_first);
   const std::string_view flag = parts.next();
   WEIR_CHECK(check_flag(flag));
@@ -158,13 +158,13 @@ Result<ScramServer::Asking> ScramServer::begin(std::string_view client_first) {
   const std::optional<std::string> user = name ? unescaped(*name) : std::nullopt;
   const std::optional<std::string> authorization_id = identity.starts_with("a=") ? unescaped(identity.substr(2)) : std::string();
   if (!user || !nonce || nonce->empty() || !authorization_id || (!identity.empty() && !identity.starts_with("a="))) {
-    return refused("the first message is not SCRAM's");
+    return scram_failed("the first message is not SCRAM's");
   }
-  Asking asking{.user = *user, .authorization_id = *authorization_id};
-  while (!parts.rest().empty()) asking.by_token |= parts.next() == "tokenauth=true";
+  ClientFirst first{.user = *user, .authorization_id = *authorization_id};
+  while (!parts.rest().empty()) first.by_token |= parts.next() == "tokenauth=true";
   nonce_ = std::string(*nonce) + nonce_;
   exchanged_ = bare;
-  return asking;
+  return first;
 }
 
 std::string ScramServer::challenge(const ScramKeys& keys) {
@@ -177,7 +177,7 @@ std::string ScramServer::challenge(const ScramKeys& keys) {
 bool ScramServer::is_bound(std::string_view channel) const {
   const std::optional<Bytes> sent = from_base64(channel);
   if (!sent) return false;
-  if (!binding_.is_demanded) return as_text(*sent) == header_ || as_text(*sent) == kNoBinding;
+  if (!binding_.is_required) return as_text(*sent) == header_ || as_text(*sent) == kNoBinding;
   std::string expected = header_;
   if (binding_.end_point) expected += as_text(*binding_.end_point);
   return as_text(*sent) == expected;
@@ -185,18 +185,18 @@ bool ScramServer::is_bound(std::string_view channel) const {
 
 Result<std::string> ScramServer::finish(std::string_view client_final) const {
   const size_t at = client_final.rfind(",p=");
-  if (at == std::string_view::npos) return refused("the last message has no proof");
+  if (at == std::string_view::npos) return scram_failed("the last message has no proof");
   const std::string_view without_proof = client_final.substr(0, at);
   const std::optional<Bytes> proof = from_base64(client_final.substr(at + 3));
   Parts parts(without_proof);
   const std::optional<std::string_view> channel = parts.value('c');
   const std::optional<std::string_view> nonce = parts.value('r');
-  if (!channel || !is_bound(*channel)) return refused("the channel is not the one that the login began on");
-  if (!nonce || *nonce != nonce_) return refused("the nonce is not that of this login");
-  if (!proof || proof->size() != digest_bytes(hash_)) return refused("the proof is malformed");
+  if (!channel || !is_bound(*channel)) return scram_failed("the channel is not the one that the login began on");
+  if (!nonce || *nonce != nonce_) return scram_failed("the nonce is not that of this login");
+  if (!proof || proof->size() != digest_bytes(hash_)) return scram_failed("the proof is malformed");
   const std::string message = joined(exchanged_, ',', without_proof);
   const Bytes client_key = exclusive_or(*proof, hmac(hash_, keys_.stored_key, as_bytes(message)));
-  if (!same_bytes(digest(hash_, client_key), keys_.stored_key)) return refused("wrong user or password");
+  if (!constant_time_equal(digest(hash_, client_key), keys_.stored_key)) return scram_failed("wrong user or password");
   return "v=" + base64_of(hmac(hash_, keys_.server_key, as_bytes(message)));
 }
 
@@ -205,7 +205,7 @@ std::string ScramClient::begin() {
   return std::string(kNoBinding) + first_bare_;
 }
 
-Result<std::string> ScramClient::answer(std::string_view server_first) {
+Result<std::string> ScramClient::respond(std::string_view server_first) {
   Parts parts(server_first);
   const std::optional<std::string_view> nonce = parts.value('r');
   const std::optional<std::string_view> salt_text = parts.value('s');
@@ -214,8 +214,8 @@ Result<std::string> ScramClient::answer(std::string_view server_first) {
   int32_t iterations = 0;
   if (count) std::from_chars(count->data(), count->data() + count->size(), iterations);
   if (!nonce || !nonce->starts_with(nonce_) || nonce->size() == nonce_.size() || !salt || iterations < 1 ||
-      iterations > kIterationsTaken) {
-    return refused("the server's challenge is not SCRAM's");
+      iterations > kClientIterationsMax) {
+    return scram_failed("the server's challenge is not SCRAM's");
   }
   const Bytes salted = salted_password(hash_, password_.reveal(), *salt, iterations);
   const Bytes client_key = client_key_of(hash_, salted);
@@ -230,8 +230,8 @@ Result<void> ScramClient::check(std::string_view server_final) const {
   Parts parts(server_final);
   const std::optional<std::string_view> verifier = parts.value('v');
   const std::optional<Bytes> signature = verifier ? from_base64(*verifier) : std::nullopt;
-  if (!signature || signature_.empty() || !same_bytes(*signature, signature_)) {
-    return refused("the server does not know the password: it may be another one than it says");
+  if (!signature || signature_.empty() || !constant_time_equal(*signature, signature_)) {
+    return scram_failed("the server does not know the password: it may be another one than it says");
   }
   return {};
 }

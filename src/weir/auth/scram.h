@@ -42,18 +42,18 @@ ScramKeys make_scram_keys(Hash hash, const Secret& password, Bytes salt, int32_t
 ScramKeys keys_of_salted(Hash hash, ByteView salted, Bytes salt, int32_t iterations);
 bool is_password_of(Hash hash, const ScramKeys& keys, const Secret& password);
 // What a client sees of stored keys before it has proved anything.
-struct ScramLook {
+struct ScramParameters {
   size_t salt_bytes = kSaltBytes;
   bool has_text_salt = false;  // of digits and small letters, as Kafka's tools make them
   int32_t iterations = kIterationsMin;
 };
-ScramLook look_of(const ScramKeys& keys);
+ScramParameters parameters_of(const ScramKeys& keys);
 // For a user that does not exist: as steady as those of one that does, and no password opens them.
-ScramKeys make_up_keys(Hash hash, ByteView server_secret, std::string_view user, const ScramLook& look = {});
+ScramKeys make_mock_keys(Hash hash, ByteView server_secret, std::string_view user, const ScramParameters& parameters = {});
 
 // Which channel the client may be bound to.
 struct ChannelBinding {
-  bool is_demanded = false;        // the client chose the PLUS form
+  bool is_required = false;        // the client chose the PLUS form
   std::optional<Bytes> end_point;  // tls-server-end-point of our certificate, where the PLUS form is offered
 };
 
@@ -63,13 +63,13 @@ class ScramServer {
   ScramServer(Hash hash, ChannelBinding binding, std::string nonce)
       : hash_(hash), binding_(std::move(binding)), nonce_(std::move(nonce)) {}
 
-  struct Asking {
+  struct ClientFirst {
     std::string user;  // as it is in the message; psql leaves it empty
     std::string authorization_id;
     bool by_token = false;  // tokenauth=true: `user` is the id of a delegation token
   };
   // Errors: kSaslAuthenticationFailed with a sentence, for this and finish.
-  Result<Asking> begin(std::string_view client_first);
+  Result<ClientFirst> begin(std::string_view client_first);
   std::string challenge(const ScramKeys& keys);
   // The last message, which proves that we know the user too.
   Result<std::string> finish(std::string_view client_final) const;
@@ -94,7 +94,7 @@ class ScramClient {
 
   std::string begin();
   // Milliseconds: for Offload. Errors: kSaslAuthenticationFailed, when the server's message is none, or asks for too much work.
-  Result<std::string> answer(std::string_view server_first);
+  Result<std::string> respond(std::string_view server_first);
   // Errors: kSaslAuthenticationFailed: the server does not know the password, so it is another one.
   Result<void> check(std::string_view server_final) const;
 

@@ -31,7 +31,7 @@ TEST(Scram, example_of_the_rfc) {
   EXPECT_FALSE(asking->by_token);
   const std::string challenge = server.challenge(keys_of("pencil"));
   EXPECT_EQ(challenge, "r=rOprNGfwEbeRWgbNEkqO%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0,s=W22ZaJ0SNY7soEsUEjb6gQ==,i=4096");
-  const auto final = client.answer(challenge);
+  const auto final = client.respond(challenge);
   ASSERT_TRUE(final.has_value());
   EXPECT_EQ(*final, kFinal);
   const auto signature = server.finish(*final);
@@ -65,7 +65,7 @@ TEST(Scram, right_passwords_open_and_others_do_not) {
     EXPECT_EQ(asking->user, user);
     const ScramKeys keys = make_scram_keys(hash, Secret(password), to_bytes("salt"), 10);
     EXPECT_EQ(is_password_of(hash, keys, Secret(typed)), is_right);
-    const auto final = client.answer(server.challenge(keys));
+    const auto final = client.respond(server.challenge(keys));
     ASSERT_TRUE(final.has_value());
     EXPECT_EQ(server.finish(*final).has_value(), is_right);
   }
@@ -89,8 +89,8 @@ TEST(Scram, proofs_of_other_logins_are_refused) {
 // Property: where we offer the bound form, a client that says it was not offered is refused, and one that is bound must name our
 // certificate. Fails when somebody in the middle can talk both down to the plain form.
 TEST(Scram, channel_binding_cannot_be_talked_away) {
-  const ChannelBinding offered{.is_demanded = false, .end_point = to_bytes("hash of the certificate")};
-  const ChannelBinding chosen{.is_demanded = true, .end_point = offered.end_point};
+  const ChannelBinding offered{.is_required = false, .end_point = to_bytes("hash of the certificate")};
+  const ChannelBinding chosen{.is_required = true, .end_point = offered.end_point};
   EXPECT_FALSE(ScramServer(Hash::kSha256, offered, "x").begin("y,,n=,r=abc").has_value());
   EXPECT_TRUE(ScramServer(Hash::kSha256, offered, "x").begin("n,,n=,r=abc").has_value());
   EXPECT_TRUE(ScramServer(Hash::kSha256, {}, "x").begin("y,,n=,r=abc").has_value());
@@ -123,7 +123,7 @@ TEST(Scram, malformed_messages_are_refused) {
                                 "r=xabc,s=c2FsdA==,i=1", "r=abc,s=c2FsdA==,i=1"}) {
     ScramClient client(Hash::kSha256, "u", Secret("p"), "abc");
     (void)client.begin();
-    EXPECT_FALSE(client.answer(challenge).has_value()) << challenge;
+    EXPECT_FALSE(client.respond(challenge).has_value()) << challenge;
   }
   ScramServer server(Hash::kSha256, {}, "x");
   ASSERT_TRUE(server.begin("n,,n=user,r=abc").has_value());
@@ -137,21 +137,21 @@ TEST(Scram, malformed_messages_are_refused) {
 // by the challenge who exists.
 TEST(Scram, unknown_users_look_like_others) {
   const Bytes secret = to_bytes("secret of the cluster");
-  const ScramKeys one = make_up_keys(Hash::kSha256, secret, "one");
-  EXPECT_TRUE(equal(one.salt, make_up_keys(Hash::kSha256, secret, "one").salt));
-  EXPECT_FALSE(equal(one.salt, make_up_keys(Hash::kSha256, secret, "two").salt));
+  const ScramKeys one = make_mock_keys(Hash::kSha256, secret, "one");
+  EXPECT_TRUE(equal(one.salt, make_mock_keys(Hash::kSha256, secret, "one").salt));
+  EXPECT_FALSE(equal(one.salt, make_mock_keys(Hash::kSha256, secret, "two").salt));
   EXPECT_EQ(one.salt.size(), kSaltBytes);
   EXPECT_FALSE(is_password_of(Hash::kSha256, one, Secret("")));
 
   ScramKeys of_kafka;
   of_kafka.salt = to_bytes("1k2xr0pj5h9c3m8vq7d6w4zabc");
   of_kafka.iterations = 8192;
-  const ScramKeys alike = make_up_keys(Hash::kSha256, secret, "one", look_of(of_kafka));
+  const ScramKeys alike = make_mock_keys(Hash::kSha256, secret, "one", parameters_of(of_kafka));
   EXPECT_EQ(alike.salt.size(), of_kafka.salt.size());
   EXPECT_EQ(alike.iterations, 8192);
-  EXPECT_TRUE(look_of(alike).has_text_salt);
-  EXPECT_FALSE(look_of(one).has_text_salt);
-  EXPECT_EQ(make_up_keys(Hash::kSha256, secret, "one", {.salt_bytes = 100}).salt.size(), 100U);
+  EXPECT_TRUE(parameters_of(alike).has_text_salt);
+  EXPECT_FALSE(parameters_of(one).has_text_salt);
+  EXPECT_EQ(make_mock_keys(Hash::kSha256, secret, "one", {.salt_bytes = 100}).salt.size(), 100U);
 }
 
 }  // namespace

@@ -2,17 +2,17 @@
 
 namespace weir::auth {
 
-bool comes_with_token(const Gate& gate, std::string_view user) {
-  if (user != kTokenUser || gate.provider() == nullptr) return false;
-  const Credentials& credentials = gate.credentials();
+bool is_token_login(const AccessControl& access_control, std::string_view user) {
+  if (user != kTokenUser || access_control.provider() == nullptr) return false;
+  const Credentials& credentials = access_control.credentials();
   return !credentials.scram_keys(Hash::kSha256, user) && !credentials.scram_keys(Hash::kSha512, user) &&
          !credentials.plain_password(user);
 }
 
-runtime::Task<Result<Bearer>> check_token(BearerTokens& provider, std::string_view token, TimestampMs now) {
+runtime::Task<Result<Bearer>> check_token(BearerTokenValidator& provider, std::string_view token, TimestampMs now) {
   Result<Bearer> found = provider.check(token);
   if (!found && found.error().code() == ErrorCode::kNotFound) {
-    co_await provider.look_for_keys();
+    co_await provider.refresh_keys();
     found = provider.check(token);
   }
   if (!found || found->until <= now)

@@ -3,8 +3,8 @@
 
 #include <string_view>
 
+#include "weir/auth/access_control.h"
 #include "weir/auth/bearer.h"
-#include "weir/auth/gate.h"
 
 namespace weir::auth {
 
@@ -12,9 +12,9 @@ namespace weir::auth {
 inline constexpr std::string_view kTokenUser = "token";
 
 // Decided by the name alone: so nobody learns who is a user here. A user of that very name goes on to have a password.
-bool comes_with_token(const Gate& gate, std::string_view user);
+bool is_token_login(const AccessControl& access_control, std::string_view user);
 
 // Errors: kSaslAuthenticationFailed: it is not taken here, or has ended.
-runtime::Task<Result<Bearer>> check_token(BearerTokens& provider, std::string_view token, TimestampMs now);
+runtime::Task<Result<Bearer>> check_token(BearerTokenValidator& provider, std::string_view token, TimestampMs now);
 
 }  // namespace weir::auth

@@ -12,7 +12,7 @@
 #include "weir/command/own_process.h"
 #include "weir/command/report.h"
 #include "weir/command/whole_file.h"
-#include "weir/node/sql/sql_process.h"
+#include "weir/node/sql/standalone_sql.h"
 
 namespace weir::cli {
 
@@ -59,9 +59,9 @@ std::string absolute(const std::string& path) {
   return fmt::format("{}/{}", getcwd(buffer, sizeof buffer) == nullptr ? "" : buffer, path);
 }
 
-runtime::Task<Result<void>> run_views(runtime::Environment* environment, const node::SqlProcessOptions* options,
+runtime::Task<Result<void>> run_views(runtime::Environment* environment, const node::StandaloneSqlOptions* options,
                                       runtime::StopToken stop) {
-  node::SqlProcess process(*environment, *options);
+  node::StandaloneSql process(*environment, *options);
   co_return co_await process.run(stop);
 }
 
@@ -92,14 +92,14 @@ int run_file(RunArgs args) {
   ::signal(SIGPIPE, SIG_IGN);
   runtime::RealProcess process({.shards = 2, .log_level = level_of(args.log_level), .holds_signals = true});
   const ServedProcess around(process, started_ns);
-  node::SqlProcessOptions options{.engine = configuration->options.engine,
-                                  .shards = {&process.shard(0), &process.shard(1), &process.environment(1)},
-                                  .bootstrap = std::move(*bootstrap),
-                                  .http = *configuration->options.http,
-                                  .postgres = configuration->options.postgres,
-                                  .sql = std::move(*sql),
-                                  .unit = unit,
-                                  .process = &around};
+  node::StandaloneSqlOptions options{.engine = configuration->options.engine,
+                                     .shards = {&process.shard(0), &process.shard(1), &process.environment(1)},
+                                     .bootstrap = std::move(*bootstrap),
+                                     .http = *configuration->options.http,
+                                     .postgres = configuration->options.postgres,
+                                     .sql = std::move(*sql),
+                                     .unit = unit,
+                                     .process = &around};
   options.engine.dir = state_dir;
   const Serve serve = [&](runtime::StopToken stop) { return run_views(&process.environment(), &options, stop); };
   return process.run(serve_until_signal, &process, &serve);

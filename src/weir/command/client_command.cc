@@ -110,7 +110,7 @@ int run_client(const ClusterArgs& where, const ClientCommand& command, OnInterru
             co_return kUsage;
           }
         }
-        options.identity = auth::asking_from(plain, std::move(options.identity));
+        options.identity = auth::bind_identity(plain, std::move(options.identity));
         if (const Result<void> told = co_await know_oneself(plain, options.identity.get()); !told) {
           report(told.error().within("--command-config"));
           co_return kFailed;

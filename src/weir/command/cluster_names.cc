@@ -54,7 +54,7 @@ runtime::Task<int> connect_and_list(runtime::Environment& plain, const Connectio
   runtime::Environment env = dialer.environment();
   client::Cluster cluster(env, {.bootstrap = connection->bootstrap,
                                 .client_id = "weir-cli",
-                                .identity = auth::asking_from(plain, connection->security.identity)});
+                                .identity = auth::bind_identity(plain, connection->security.identity)});
   const client::Patience patience{Deadline::at(env.executor.now() + kCompletionTimeout), {}};
   auto found = co_await list_names(cluster, kind, std::move(resource), patience);
   if (found) *names = std::move(*found);

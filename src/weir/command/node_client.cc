@@ -10,7 +10,7 @@
 #include "weir/command/report.h"
 #include "weir/command/saved_login.h"
 #include "weir/runtime/real/process.h"
-#include "weir/tls/keeper.h"
+#include "weir/tls/certificate_reloader.h"
 #include "weir/tls/network.h"
 
 namespace weir::command {
@@ -35,7 +35,7 @@ Task<Result<std::string>> authorization_of(const runtime::Environment& env, std:
   if (identity->tokens == nullptr) {
     co_return "Basic " + auth::base64_of(as_bytes(fmt::format("{}:{}", identity->user, identity->password.reveal())));
   }
-  identity = auth::asking_from(env, std::move(identity));
+  identity = auth::bind_identity(env, std::move(identity));
   WEIR_CO_TRY(const auth::Secret token, co_await identity->tokens->next(Deadline::at(env.executor.now() + kTokenTimeout), {}));
   co_return fmt::format("Bearer {}", token.reveal());
 }
@@ -109,7 +109,7 @@ class NodeNetwork {
 
   Task<Result<void>> open(const NodeConnection* connection) {
     if (!connection->tls) co_return Result<void>();
-    WEIR_CO_TRY(keeper_, co_await tls::Keeper::open(plain_, tls::Side::kClient, *connection->tls));
+    WEIR_CO_TRY(keeper_, co_await tls::CertificateReloader::open(plain_, tls::Side::kClient, *connection->tls));
     secure_.emplace(plain_, nullptr, keeper_.get());
     co_return Result<void>();
   }
@@ -120,7 +120,7 @@ class NodeNetwork {
 
  private:
   runtime::Environment& plain_;
-  std::unique_ptr<tls::Keeper> keeper_;
+  std::unique_ptr<tls::CertificateReloader> keeper_;
   std::optional<tls::Network> secure_;
 };
 

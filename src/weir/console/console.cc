@@ -1,6 +1,6 @@
 #include "weir/console/console.h"
 
-#include "weir/http/answer.h"
+#include "weir/http/json_response.h"
 
 namespace weir::console {
 
@@ -34,7 +34,7 @@ Task<void> Console::close() {
 
 Task<http::Response> Console::about(http::Request /*request*/) {
   co_await watch_.look();
-  co_return http::json_answer(watch_.history().about_json(visitor_.sees_node()));
+  co_return http::json_response(watch_.history().about_json(visitor_.sees_node()));
 }
 
 Task<void> Console::tell_of_node(Console* self) {

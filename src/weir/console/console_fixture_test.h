@@ -10,7 +10,7 @@
 #include "weir/console/fake_engine_test.h"
 #include "weir/console/fake_gate_test.h"
 #include "weir/console/local_sql_routes.h"
-#include "weir/console/login/entrance.h"
+#include "weir/console/login/auth_handler.h"
 #include "weir/http/fetch.h"
 #include "weir/http/server.h"
 #include "weir/runtime/sim/world.h"
@@ -36,14 +36,14 @@ inline constexpr Asset kTestAssets[] = {
 };
 
 // An identity provider that signed the tokens it knows, once its keys were asked for.
-struct FakeProvider final : auth::BearerTokens {
+struct FakeProvider final : auth::BearerTokenValidator {
   Result<auth::Bearer> check(std::string_view token) const override {
     if (!has_keys) return fail(ErrorCode::kNotFound);
     const auto found = tokens.find(token);
     return found == tokens.end() ? fail(ErrorCode::kSaslAuthenticationFailed, "a forged one")
                                  : Result<auth::Bearer>(found->second);
   }
-  Task<void> look_for_keys() override {
+  Task<void> refresh_keys() override {
     has_keys = true;
     co_return;
   }
@@ -63,9 +63,9 @@ struct FakeEndedLogins final : EndedLogins {
   bool is_there = true;
 };
 
-struct OneRoom final : Inside {
+struct OneRoom final : AuthenticatedHandler {
   explicit OneRoom(http::Router& router) : router(router) {}
-  Task<http::Response> answer(auth::Caller caller, http::Request request) override {
+  Task<http::Response> handle_as(auth::Caller caller, http::Request request) override {
     last = std::move(caller);
     return router.handle(std::move(request));
   }
@@ -135,11 +135,11 @@ struct ConsoleTest : testing::Test {
   NodeWatch watch{environment, facts};
   LocalSqlRoutes sql_routes{environment, engine};
   Console console{environment, cluster, engine, sql_routes, watch, {gate, {}}};
-  http::Router router{http::Guard({"server"}), &plain};
+  http::Router router{http::CsrfGuard({"server"}), &plain};
   OneRoom room{router};
   FakeProvider provider;
   FakeEndedLogins ended;
-  Entrance entrance{environment, gate, http::Guard({"server"}), room, plain, &provider, &ended, kTestAssets};
+  AuthHandler entrance{environment, gate, http::CsrfGuard({"server"}), room, plain, &provider, &ended, kTestAssets};
   Sealed sealed{entrance};
   http::Server server{environment, sealed};
 };

@@ -7,24 +7,24 @@
 #include <utility>
 #include <vector>
 
-#include "weir/auth/gate.h"
+#include "weir/auth/access_control.h"
 
 namespace weir::console {
 
-class FakeGate final : public auth::Gate, auth::Credentials {
+class FakeGate final : public auth::AccessControl, auth::Credentials {
  public:
-  bool asks() const override { return is_shut; }
+  bool requires_authentication() const override { return is_shut; }
   const auth::Credentials& credentials() const override { return *this; }
-  auth::BearerTokens* provider() const override { return identities; }
-  bool may(const auth::Caller& caller, auth::Right right, std::string_view topic) const override {
+  auth::BearerTokenValidator* provider() const override { return identities; }
+  bool may(const auth::Caller& caller, auth::Permission right, std::string_view topic) const override {
     return !is_shut || caller.is_owner || rights.contains({caller.who.name, right, std::string(topic)});
   }
-  bool may_on_cluster(const auth::Caller& caller, auth::Right right) const override { return may(caller, right, ""); }
-  void note_login(const auth::Caller& /*caller*/, std::string_view door, bool is_in) const override {
+  bool may_on_cluster(const auth::Caller& caller, auth::Permission right) const override { return may(caller, right, ""); }
+  void audit_login(const auth::Caller& /*caller*/, std::string_view door, bool is_in) const override {
     logins.emplace_back(door, is_in);
   }
-  void note_change(const auth::Caller& /*caller*/, std::string /*did*/, std::string /*what*/,
-                   std::string /*refused*/) const override {}
+  void audit_change(const auth::Caller& /*caller*/, std::string /*did*/, std::string /*what*/,
+                    std::string /*refused*/) const override {}
 
   std::optional<auth::ScramKeys> scram_keys(auth::Hash hash, std::string_view user) const override {
     const auto password = passwords.find(user);
@@ -41,9 +41,9 @@ class FakeGate final : public auth::Gate, auth::Credentials {
 
   bool is_shut = false;
   std::map<std::string, std::string, std::less<>> passwords;
-  std::set<std::tuple<std::string, auth::Right, std::string>> rights;  // on the cluster: of the topic ""
+  std::set<std::tuple<std::string, auth::Permission, std::string>> rights;  // on the cluster: of the topic ""
   std::map<std::string, auth::TokenLogin, std::less<>> tokens;
-  auth::BearerTokens* identities = nullptr;
+  auth::BearerTokenValidator* identities = nullptr;
   std::string secret = "of all nodes";
   mutable std::vector<std::pair<std::string, bool>> logins;  // noted: by which door, and whether somebody came in
 };

@@ -11,7 +11,7 @@
 #include "weir/console/json_list.h"
 #include "weir/console/record_reader.h"
 #include "weir/console/view_pages.h"
-#include "weir/http/answer.h"
+#include "weir/http/json_response.h"
 #include "weir/http/text.h"
 #include "weir/intake/json_scan.h"
 
@@ -44,7 +44,7 @@ class FiringList final : public JsonList {
 // What is JSON comes as it is, anything else as a text.
 std::string json_of_value(const std::optional<std::string>& value) {
   if (!value) return "null";
-  return intake::check_json(*value) ? *value : codec::json_string(http::as_utf8(*value));
+  return intake::check_json(*value) ? *value : codec::json_string(http::sanitize_utf8(*value));
 }
 
 std::string messages_of(const alert::Firing& firing) {
@@ -88,7 +88,7 @@ Task<http::Response> FiringPages::one(http::Request request) {
   std::string json;
   add_firing(json, *firing);
   json.pop_back();  // the bracket: one firing has more
-  co_return http::json_answer(fmt::format("{},\"records\":{},\"messages\":{}}}", json, records, messages_of(*firing)));
+  co_return http::json_response(fmt::format("{},\"records\":{},\"messages\":{}}}", json, records, messages_of(*firing)));
 }
 
 // Oldest first.

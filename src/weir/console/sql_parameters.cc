@@ -17,7 +17,8 @@ Result<bool> boolean_parameter(const http::Request& request, std::string_view na
   const std::string* const value = request.parameter(name);
   if (value == nullptr || *value == "false") return false;
   if (*value == "true") return true;
-  return fail(SqlState::kInvalidParameterValue, fmt::format("{} must be true or false, not \"{}\"", name, http::as_utf8(*value)));
+  return fail(SqlState::kInvalidParameterValue,
+              fmt::format("{} must be true or false, not \"{}\"", name, http::sanitize_utf8(*value)));
 }
 
 }  // namespace
@@ -26,7 +27,7 @@ Result<engine::ExecuteOptions> execute_options_of(const http::Request& request) 
   engine::ExecuteOptions options;
   WEIR_TRY(options.dry_run, boolean_parameter(request, "dry_run"));
   if (const std::string* const unit = request.parameter("unit")) options.unit = *unit;
-  if (const std::string* const file = request.parameter("file")) options.origin = http::as_utf8(*file);
+  if (const std::string* const file = request.parameter("file")) options.origin = http::sanitize_utf8(*file);
   if (options.origin.size() > kFilePathBytesMax)
     return fail(SqlState::kInvalidParameterValue, fmt::format("file must be a path of at most {} bytes", kFilePathBytesMax));
   return options;

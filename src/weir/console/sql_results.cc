@@ -9,7 +9,7 @@
 #include "weir/codec/json.h"
 #include "weir/console/json.h"
 #include "weir/console/sql_parameters.h"
-#include "weir/http/answer.h"
+#include "weir/http/json_response.h"
 
 namespace weir::console {
 namespace {
@@ -80,7 +80,7 @@ class ResultsBody final : public http::BodySource {
 
 http::Response results_response(std::vector<engine::StatementResult> results, bool is_dry_run) {
   auto body = std::make_unique<ResultsBody>(std::move(results), is_dry_run);
-  if (body->fill(kWholeResultBytesMax)) return http::json_answer(body->take());
+  if (body->fill(kWholeResultBytesMax)) return http::json_response(body->take());
   return {.content_type = "application/json", .fields = {}, .body = {}, .source = std::move(body)};
 }
 

@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "weir/http/answer.h"
+#include "weir/http/json_response.h"
 #include "weir/http/text.h"
 
 namespace weir::console {
@@ -54,7 +54,7 @@ void StaticPages::add_routes(http::Router& router) {
 
 Task<http::Response> StaticPages::front(http::Request request) {
   const std::string_view accept = wanted(request, "Accept");
-  const bool is_browser = http::preference(accept, "text/html") > http::preference(accept, "text/plain");
+  const bool is_browser = http::accept_quality(accept, "text/html") > http::accept_quality(accept, "text/plain");
   if (is_browser && !assets_.empty()) co_return answer(request, kPage);
   http::Response response = co_await plain_.handle(std::move(request));
   response.fields.push_back({"Vary", "Accept"});
@@ -84,10 +84,10 @@ http::Response StaticPages::answer(const http::Request& request, std::string_vie
   const std::string_view encodings = wanted(request, "Accept-Encoding");
   std::string_view bytes = asset.bytes;
   std::string_view encoding;
-  if (!asset.brotli.empty() && http::preference(encodings, "br") > 0) {
+  if (!asset.brotli.empty() && http::accept_quality(encodings, "br") > 0) {
     bytes = asset.brotli;
     encoding = "br";
-  } else if (!asset.gzip.empty() && http::preference(encodings, "gzip") > 0) {
+  } else if (!asset.gzip.empty() && http::accept_quality(encodings, "gzip") > 0) {
     bytes = asset.gzip;
     encoding = "gzip";
   }

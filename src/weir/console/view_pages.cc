@@ -11,7 +11,7 @@
 #include "weir/console/sql_parameters.h"
 #include "weir/console/sql_results.h"
 #include "weir/console/sql_text.h"
-#include "weir/http/answer.h"
+#include "weir/http/json_response.h"
 #include "weir/http/text.h"
 
 namespace weir::console {
@@ -98,7 +98,7 @@ Task<http::Response> ViewPages::list(http::Request request) {
         json.ends_with('[') ? "" : ",", codec::json_string(object.name), object.kind, codec::json_string(object.unit),
         codec::json_string(object.sql), warnings, object.rows, state_of(object), json_or_null(reason_of(object)));
   }
-  co_return http::json_answer(json + "]}");
+  co_return http::json_response(json + "]}");
 }
 
 Task<http::Response> ViewPages::rows(http::Request request) {

@@ -1,17 +1,17 @@
 // Whom a console serves.
 #pragma once
 
-#include "weir/auth/gate.h"
+#include "weir/auth/access_control.h"
 
 namespace weir::console {
 
 struct Visitor {
-  const auth::Gate& gate;
+  const auth::AccessControl& gate;
   auth::Caller who;
 
-  bool may_lose_rights() const { return gate.asks() && !who.is_owner; }
+  bool may_lose_rights() const { return gate.requires_authentication() && !who.is_owner; }
   // How busy the node is, and how much flows into it.
-  bool sees_node() const { return gate.may_on_cluster(who, auth::Right::kDescribe); }
+  bool sees_node() const { return gate.may_on_cluster(who, auth::Permission::kDescribe); }
 };
 
 }  // namespace weir::console

@@ -28,7 +28,7 @@ Task<ClusterNames::Directions> ClusterNames::directions_for(const auth::Caller* 
   Directions directions = neighbours_.directions();
   std::vector<std::string> names;
   for (const auto& [name, sentence] : directions) names.push_back(name);
-  const Names known = co_await privileges_.allowed(who, auth::Right::kDescribe, std::move(names));
+  const Names known = co_await privileges_.allowed(who, auth::Permission::kDescribe, std::move(names));
   std::erase_if(directions, [&](const auto& one) { return !known.contains(one.first); });
   co_return directions;
 }

@@ -105,7 +105,7 @@ Task<Result<std::vector<sql::Prepared>>> DdlExecutor::check_change(const std::st
   std::vector<Need> needs = needs_of(prepared, rest->catalog);
   for (const ObjectEntry& entry : rest->gone) {
     const sql::ObjectPtr again = known.find(entry.name);
-    if (again == nullptr || again->text != entry.sql) needs.push_back({auth::Right::kDelete, entry.name});
+    if (again == nullptr || again->text != entry.sql) needs.push_back({auth::Permission::kDelete, entry.name});
   }
   WEIR_CO_CHECK(co_await privileges_.require(who, std::move(needs)));
   WEIR_CO_CHECK(co_await privileges_.check_topics(&prepared, who));
@@ -198,7 +198,7 @@ Task<void> DdlExecutor::mark_lost_records(ChangePlan* plan) {
 Task<void> DdlExecutor::hide_changes(std::vector<ObjectChange>* changes, const auth::Caller* who) {
   std::vector<std::string> names;
   for (const ObjectChange& change : *changes) names.push_back(change.name);
-  const Names known = co_await privileges_.allowed(who, auth::Right::kDescribe, std::move(names));
+  const Names known = co_await privileges_.allowed(who, auth::Permission::kDescribe, std::move(names));
   std::erase_if(*changes, [&](const ObjectChange& change) { return !known.contains(change.name); });
 }
 

@@ -229,7 +229,7 @@ Task<std::vector<alert::Firing>> Engine::firings(std::string alert, size_t limit
     if (entry.kind == "alert" && (alert.empty() || entry.name == alert)) names.push_back(entry.name);
   }
   std::vector<alert::Firing> found;
-  for (const std::string& name : co_await state.privileges.allowed(&who, auth::Right::kRead, std::move(names))) {
+  for (const std::string& name : co_await state.privileges.allowed(&who, auth::Permission::kRead, std::move(names))) {
     const RunningJob* const job = state.jobs.serving(name);
     const alert::AlertPart* const part = job == nullptr ? nullptr : job->alert(name);
     if (part == nullptr) continue;
@@ -264,7 +264,7 @@ Task<Result<alert::Firing>> Engine::firing(uint64_t id, auth::Caller who) {
   if (!state.privileges.is_limited(who)) co_return std::move(*found);
   std::vector<std::string> names = found->topics;
   names.push_back(name);
-  const Names readable = co_await state.privileges.allowed(&who, auth::Right::kRead, std::move(names));
+  const Names readable = co_await state.privileges.allowed(&who, auth::Permission::kRead, std::move(names));
   if (!readable.contains(name)) co_return missing();
   for (std::string& topic : found->topics) {
     if (!readable.contains(topic)) topic.clear();

@@ -10,19 +10,19 @@
 namespace weir::engine {
 namespace {
 
-using auth::Right;
+using auth::Permission;
 using sql::ObjectKind;
 
-std::string_view verb_of(Right right) {
+std::string_view verb_of(Permission right) {
   switch (right) {
-    case Right::kDescribe: return "describe";
-    case Right::kRead: return "read";
-    case Right::kWrite: return "write";
-    case Right::kCreate: return "create";
-    case Right::kDelete: return "delete";
-    case Right::kAlter: return "alter";
-    case Right::kDescribeConfigs: return "describe_configs";
-    case Right::kAlterConfigs: return "alter_configs";
+    case Permission::kDescribe: return "describe";
+    case Permission::kRead: return "read";
+    case Permission::kWrite: return "write";
+    case Permission::kCreate: return "create";
+    case Permission::kDelete: return "delete";
+    case Permission::kAlter: return "alter";
+    case Permission::kDescribeConfigs: return "describe_configs";
+    case Permission::kAlterConfigs: return "alter_configs";
   }
   WEIR_UNREACHABLE(static_cast<int>(right));
 }
@@ -42,7 +42,7 @@ class NeedList {
  public:
   explicit NeedList(const sql::Catalog& catalog) : catalog_(catalog) {}
 
-  void add(Right right, const std::string& name, const std::string& through = {}) {
+  void add(Permission right, const std::string& name, const std::string& through = {}) {
     const Need need{right, name, through == name ? std::string() : through};
     if (std::ranges::find(needs_, need) == needs_.end()) needs_.push_back(need);
   }
@@ -52,12 +52,12 @@ class NeedList {
       const sql::ObjectPtr object = catalog_.find(name);
       if (object == nullptr || object->kind == ObjectKind::kSystemTable) continue;
       if (object->name.starts_with(sql::kTopicsSchema)) {
-        add(Right::kRead, object->topic);
+        add(Permission::kRead, object->topic);
         continue;
       }
       const std::string& from = through.empty() ? name : through;
-      add(Right::kRead, name, from);
-      if (is_topic_name(*object)) add(Right::kRead, object->topic, from);
+      add(Permission::kRead, name, from);
+      if (is_topic_name(*object)) add(Permission::kRead, object->topic, from);
       // Views that name views need not be followed twice.
       if (object->kind == ObjectKind::kView && followed_.insert(name).second) read(object->reads, from);
     }
@@ -66,13 +66,13 @@ class NeedList {
   // What its text names: whoever owns it knows the text.
   void behind(const sql::Object& object) {
     read(object.reads);
-    if (object.kind == ObjectKind::kSource) add(Right::kRead, object.topic);
-    if (object.kind == ObjectKind::kSink) add(Right::kWrite, object.topic);
+    if (object.kind == ObjectKind::kSource) add(Permission::kRead, object.topic);
+    if (object.kind == ObjectKind::kSink) add(Permission::kWrite, object.topic);
   }
 
   void write(const sql::Object& table) {
-    add(Right::kWrite, table.name);
-    add(Right::kWrite, table.topic, table.name);
+    add(Permission::kWrite, table.name);
+    add(Permission::kWrite, table.topic, table.name);
   }
 
   std::vector<Need> take() { return std::move(needs_); }
@@ -93,21 +93,22 @@ std::vector<Need> needs_of(const std::vector<sql::Prepared>& prepared, const sql
   NeedList needs(all);
   for (const sql::Prepared& one : prepared) {
     if (const sql::ObjectPtr made = sql::object_of(one)) {
-      needs.add(Right::kCreate, made->name);
-      if (!one.is_skipped && before.all().contains(made->name)) needs.add(Right::kDelete, made->name);
-      if (!one.is_skipped && made->kind == ObjectKind::kSource) needs.add(Right::kRead, made->topic);
-      if (!one.is_skipped && made->kind == ObjectKind::kSink) needs.add(Right::kWrite, made->topic);
+      needs.add(Permission::kCreate, made->name);
+      if (!one.is_skipped && before.all().contains(made->name)) needs.add(Permission::kDelete, made->name);
+      if (!one.is_skipped && made->kind == ObjectKind::kSource) needs.add(Permission::kRead, made->topic);
+      if (!one.is_skipped && made->kind == ObjectKind::kSink) needs.add(Permission::kWrite, made->topic);
     } else if (const auto* const drop = std::get_if<sql::DropObjects>(&one.what)) {
-      for (const std::string& name : drop->names) needs.add(Right::kDelete, name);
-      for (const std::string& name : drop->absent) needs.add(Right::kDelete, name);  // or IF EXISTS would tell what is hidden
+      for (const std::string& name : drop->names) needs.add(Permission::kDelete, name);
+      for (const std::string& name : drop->absent)
+        needs.add(Permission::kDelete, name);  // or IF EXISTS would tell what is hidden
     } else if (const auto* const change = std::get_if<sql::ChangeOwner>(&one.what)) {
-      for (const std::string& name : change->absent) needs.add(Right::kAlter, name);
+      for (const std::string& name : change->absent) needs.add(Permission::kAlter, name);
       for (const std::string& name : change->names) {
-        needs.add(Right::kAlter, name);
+        needs.add(Permission::kAlter, name);
         if (const sql::ObjectPtr given = all.find(name)) needs.behind(*given);
       }
     } else if (const auto* const pause = std::get_if<sql::SetPaused>(&one.what)) {
-      needs.add(Right::kAlter, pause->name);
+      needs.add(Permission::kAlter, pause->name);
     } else if (const auto* const rows = std::get_if<sql::InsertRows>(&one.what)) {
       // Not the one that the statement saw: its topic may be hidden. One that was dropped meanwhile is missed when it is written.
       const sql::ObjectPtr table = all.find(rows->table->name);

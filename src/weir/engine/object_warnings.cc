@@ -20,7 +20,7 @@ Task<std::vector<std::vector<std::string>>> ObjectWarnings::lines(std::vector<Wa
   if (!privileges_.is_limited(*who) || std::ranges::all_of(found, [](const auto& some) { return some.empty(); })) co_return found;
   // Owning an object is not enough: it may inherit warnings from a view whose source the owner may not read.
   Sight readable;
-  readable.known = co_await privileges_.allowed(who, auth::Right::kRead, names_in(store_.objects().catalog));
+  readable.known = co_await privileges_.allowed(who, auth::Permission::kRead, names_in(store_.objects().catalog));
   const sql::Catalog& catalog = store_.objects().catalog;
   for (size_t i = 0; i < subjects.size(); ++i) {
     if (found[i].empty()) continue;

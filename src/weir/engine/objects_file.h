@@ -55,7 +55,7 @@ struct ObjectEntry {
   int64_t since_us = 0;     // of an alert that replaced another: when; else 0
   std::string owner = {};   // "User:alice", who created or replaced it; empty: this process or its owner
   std::string host = {};    // the owner's address, for ACLs
-  Uuid user = {};           // the owner's user id (auth/gate.h)
+  Uuid user = {};           // the owner's user id (auth/access_control.h)
   std::string origin = {};  // the path of the unit's file on the client; empty: unknown
   int planner = 1;
   PlanRecipe recipe = {};

@@ -1,11 +1,11 @@
 #include "weir/engine/owners.h"
 
-#include "weir/auth/gate.h"
+#include "weir/auth/access_control.h"
 
 namespace weir::engine {
 
 bool is_same_user(Uuid then, std::optional<Uuid> now) {
-  return now && (now->is_zero() || then == *now || then == auth::kUserElsewhere);
+  return now && (now->is_zero() || then == *now || then == auth::kExternalUserId);
 }
 
 std::string as_identifier(std::string_view name) {

@@ -34,7 +34,7 @@ void add_duties(const Objects& objects, const ObjectEntry& entry, const std::str
     Duties& his = duties[{entry.owner, entry.host, entry.user}];
     if (his.first == nullptr) his.first = &entry;
     std::vector<Need> needs = lasting_needs(*object, objects.catalog);
-    if (needs.empty()) needs.push_back({auth::Right::kDescribe, {}});
+    if (needs.empty()) needs.push_back({auth::Permission::kDescribe, {}});
     his.objects.insert(his.objects.end(), needs.size(), id);
     std::ranges::move(needs, std::back_inserter(his.needs));
   }
@@ -45,7 +45,7 @@ void add_duties(const Objects& objects, const ObjectEntry& entry, const std::str
 
 }  // namespace
 
-Task<Names> Privileges::allowed(const auth::Caller* who, auth::Right right, std::vector<std::string> names) {
+Task<Names> Privileges::allowed(const auth::Caller* who, auth::Permission right, std::vector<std::string> names) {
   if (!is_limited(*who) || names.empty()) co_return Names(names.begin(), names.end());
   std::vector<Need> needs;
   for (const std::string& name : names) needs.push_back({right, name});
@@ -77,8 +77,8 @@ Task<Sight> Privileges::sight_of(const auth::Caller* who) {
     if (entry.owner == name && is_same_user(entry.user, id)) sight.own.insert(entry.name);
     if (entry.kind == "alert") alerts.push_back(entry.name);
   }
-  sight.trusted = co_await allowed(who, auth::Right::kAlter, std::move(alerts));
-  sight.known = co_await allowed(who, auth::Right::kDescribe, names_in(store_.objects().catalog));
+  sight.trusted = co_await allowed(who, auth::Permission::kAlter, std::move(alerts));
+  sight.known = co_await allowed(who, auth::Permission::kDescribe, names_in(store_.objects().catalog));
   co_return sight;
 }
 
@@ -148,8 +148,9 @@ Task<Result<void>> Privileges::check_topics(const std::vector<sql::Prepared>* pr
     if (!has_topic || one.is_skipped) continue;
     const client::Patience patience = context_.patience(kTopicLookMax);
     WEIR_CO_TRY(const std::vector<client::TopicPtr> there, co_await context_.cluster.refresh({object->topic}, patience));
-    const Names may = co_await allowed(who, there.empty() ? auth::Right::kCreate : auth::Right::kDescribe, {object->topic});
-    if (may.empty()) co_return fail(refusal(*who, {auth::Right::kCreate, object->topic}));
+    const Names may =
+        co_await allowed(who, there.empty() ? auth::Permission::kCreate : auth::Permission::kDescribe, {object->topic});
+    if (may.empty()) co_return fail(refusal(*who, {auth::Permission::kCreate, object->topic}));
   }
   co_return Result<void>();
 }

@@ -21,7 +21,7 @@ class Privileges {
 
   bool is_limited(const auth::Caller& who) const { return context_.options.rules != nullptr && !who.is_owner; }
   // The subset of `names` on which the caller has `right`.
-  Task<Names> allowed(const auth::Caller* who, auth::Right right, std::vector<std::string> names);
+  Task<Names> allowed(const auth::Caller* who, auth::Permission right, std::vector<std::string> names);
   // Errors: kTopicAuthorizationFailed, for the first permission that is missing.
   Task<Result<void>> require(const auth::Caller* who, std::vector<Need> needs);
   Task<Sight> sight_of(const auth::Caller* who);

@@ -123,9 +123,9 @@ Task<Result<std::vector<streams::SourceDefinition>>> QueryService::add_topics(st
 // Before anything of the topic is looked at. One that `who` may not see is answered as one that does not exist.
 Task<Result<void>> QueryService::check_topic(std::string topic, const auth::Caller* who) {
   if (!privileges_.is_limited(*who)) co_return Result<void>();
-  const Names known = co_await privileges_.allowed(who, auth::Right::kDescribe, {topic});
+  const Names known = co_await privileges_.allowed(who, auth::Permission::kDescribe, {topic});
   if (known.empty()) co_return fail(co_await no_such_topic(topic, who));
-  co_return co_await privileges_.require(who, {{auth::Right::kRead, topic}});
+  co_return co_await privileges_.require(who, {{auth::Permission::kRead, topic}});
 }
 
 Task<Error> QueryService::no_such_topic(std::string topic, const auth::Caller* who) {
@@ -134,7 +134,7 @@ Task<Error> QueryService::no_such_topic(std::string topic, const auth::Caller* w
   if (!topics) co_return topics.error();
   std::vector<std::string> names;
   for (const client::TopicPtr& one : *topics) names.push_back(one->name);
-  const Names known = co_await privileges_.allowed(who, auth::Right::kDescribe, std::move(names));
+  const Names known = co_await privileges_.allowed(who, auth::Permission::kDescribe, std::move(names));
   co_return TopicColumns::missing(topic, {known.begin(), known.end()});
 }
 

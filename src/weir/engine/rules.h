@@ -1,19 +1,19 @@
 // Who may do what with topics and SQL objects: an object is allowed as a topic of its name is.
 //
-// Implemented by node over the broker's rules (auth/gate.h), which live on another shard. Shard    the engine's.
+// Implemented by node over the broker's rules (auth/access_control.h), which live on another shard. Shard    the engine's.
 #pragma once
 
 #include <optional>
 #include <string>
 #include <vector>
 
-#include "weir/auth/gate.h"
+#include "weir/auth/access_control.h"
 #include "weir/runtime/task.h"
 
 namespace weir::engine {
 
 struct Need {
-  auth::Right right;
+  auth::Permission right;
   std::string name;  // of a topic or an object
   // What the person named, where that alone leads to `name`; empty: it is `name` itself.
   std::string through = {};

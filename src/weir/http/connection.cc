@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "weir/http/answer.h"
+#include "weir/http/json_response.h"
 
 namespace weir::http {
 
@@ -94,18 +94,19 @@ Task<void> Connection::read_ahead(Connection* self, runtime::StopToken handled) 
 }
 
 Task<void> Connection::serve_requests() {
-  for (bool goes_on = true; goes_on;) {
+  for (bool continues = true; continues;) {
     const bool received = co_await receive();
     if (!received) co_return;
     Exchange exchange;
-    Response response = co_await answer(exchange);
-    const bool is_unread = exchange.is_refused || (exchange.in_pieces && (parser_.error_status() != 0 || !parser_.is_complete()));
+    Response response = co_await respond(exchange);
+    const bool is_unread =
+        exchange.is_rejected || (exchange.in_pieces && (parser_.error_status() != 0 || !parser_.is_complete()));
     if (is_unread) exchange.keeps_alive = false;
     if (response.is_for_anybody) idle_since_ = executor_.now();
-    goes_on = co_await send(std::move(response), exchange);
+    continues = co_await send(std::move(response), exchange);
     if (is_unread) co_await drain();
     idle_since_.reset();
-    if (goes_on && exchange.in_pieces) parser_.end_body();
+    if (continues && exchange.in_pieces) parser_.end_body();
   }
 }
 
@@ -154,9 +155,9 @@ Task<Result<std::string>> Connection::next() {
   co_return parser_.take_piece();
 }
 
-Task<Response> Connection::answer(Exchange& exchange) {
-  exchange.is_refused = parser_.error_status() != 0;
-  if (exchange.is_refused) co_return json_error(parser_.error_status(), parser_.error_text());
+Task<Response> Connection::respond(Exchange& exchange) {
+  exchange.is_rejected = parser_.error_status() != 0;
+  if (exchange.is_rejected) co_return json_error(parser_.error_status(), parser_.error_text());
   exchange.keeps_alive = parser_.keep_alive();
   exchange.takes_chunks = parser_.takes_chunks();
   exchange.in_pieces = parser_.is_in_pieces();
@@ -199,14 +200,14 @@ Task<void> Connection::send_stream(BodySource& source, bool in_chunks) {
   runtime::StopSource gone;
   runtime::TaskGroup watching(executor_);
   watching.spawn(&Connection::watch, this, &gone);
-  for (bool goes_on = true; goes_on;) {
+  for (bool continues = true; continues;) {
     const std::string piece = co_await source.next(gone.token());
     if (gone.stop_requested()) break;
     // A chunk without bytes ends the body.
     const std::string size = in_chunks ? fmt::format("{:x}\r\n", piece.size()) : "";
     const ByteView parts[] = {as_bytes(size), as_bytes(piece), as_bytes(in_chunks ? "\r\n" : "")};
     const bool sent = co_await write(parts);
-    goes_on = sent && !piece.empty();
+    continues = sent && !piece.empty();
     co_await runtime::yield(executor_);  // a quick reader is not the only one here
   }
   close();

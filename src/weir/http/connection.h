@@ -30,7 +30,7 @@ class Connection final : public ListHook, runtime::Timer, BodyReader {
     bool keeps_alive = false;
     bool takes_chunks = true;
     bool wants_body = true;
-    bool is_refused = false;  // nobody was asked
+    bool is_rejected = false;  // nobody was asked
     bool in_pieces = false;
   };
   void on_fire() override { stream_->close(); }
@@ -41,7 +41,7 @@ class Connection final : public ListHook, runtime::Timer, BodyReader {
   static runtime::Task<void> read_ahead(Connection* self, runtime::StopToken handled);
   runtime::Task<bool> receive();
   runtime::Task<bool> read_more();
-  runtime::Task<Response> answer(Exchange& exchange);
+  runtime::Task<Response> respond(Exchange& exchange);
   runtime::Task<bool> send(Response response, const Exchange& exchange);
   runtime::Task<void> send_stream(BodySource& source, bool in_chunks);
   runtime::Task<bool> write(std::span<const ByteView> parts);

@@ -46,7 +46,7 @@ struct Alarm final : runtime::Timer {
 }  // namespace
 
 runtime::Task<Result<Response>> fetch(runtime::Environment& env, runtime::Endpoint to, Request request, Deadline deadline,
-                                      size_t answer_bytes_max) {
+                                      size_t response_bytes_max) {
   WEIR_CO_TRY(const std::unique_ptr<runtime::Stream> stream, co_await env.network.connect(to, deadline));
   Alarm alarm(*stream);
   if (deadline.when != kFarFuture) env.executor.arm(alarm, deadline.when);
@@ -61,7 +61,7 @@ runtime::Task<Result<Response>> fetch(runtime::Environment& env, runtime::Endpoi
 
   beast::http::response_parser<beast::http::string_body> parser;
   parser.eager(true);
-  parser.body_limit(answer_bytes_max);
+  parser.body_limit(response_bytes_max);
   std::string pending;
   Bytes buffer(kReadBytes);
   while (!parser.is_done()) {
@@ -78,7 +78,7 @@ runtime::Task<Result<Response>> fetch(runtime::Environment& env, runtime::Endpoi
     pending.erase(0, parser.put(boost::asio::buffer(pending), error));
     if (error == beast::http::error::body_limit) {
       co_return fail(ErrorCode::kOutputTooLarge,
-                     fmt::format("the answer of {} is larger than {} bytes", to.text(), answer_bytes_max));
+                     fmt::format("the answer of {} is larger than {} bytes", to.text(), response_bytes_max));
     }
     if (error && error != beast::http::error::need_more) {
       co_return fail(ErrorCode::kMalformedFrame, fmt::format("{} does not speak HTTP: {}", to.text(), error.message()));

@@ -10,12 +10,12 @@
 
 namespace weir::http {
 
-inline constexpr size_t kAnswerBytesMax = 256 << 20;
+inline constexpr size_t kResponseBytesMax = 256 << 20;
 
 // `request.target` is the path with its query. Content-Length and Connection are added, and Host where it is missing. Errors:
 // kConnectionRefused, kConnectionClosed (before the answer was whole), kDeadlineExceeded, kMalformedFrame (no HTTP),
 // kOutputTooLarge.
 runtime::Task<Result<Response>> fetch(runtime::Environment& env, runtime::Endpoint to, Request request, Deadline deadline,
-                                      size_t answer_bytes_max = kAnswerBytesMax);
+                                      size_t response_bytes_max = kResponseBytesMax);
 
 }  // namespace weir::http

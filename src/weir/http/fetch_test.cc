@@ -38,9 +38,9 @@ struct FetchTest : testing::Test {
     server.request_stop();
     world.run_for(1s);
   }
-  Result<Response> fetched(runtime::Endpoint to, Request request, size_t answer_bytes_max = kAnswerBytesMax) {
+  Result<Response> fetched(runtime::Endpoint to, Request request, size_t response_bytes_max = kResponseBytesMax) {
     return world.run(client, fetch(environment, std::move(to), std::move(request), Deadline::at(environment.executor.now() + 5s),
-                                   answer_bytes_max));
+                                   response_bytes_max));
   }
 
   runtime::SimWorld world{1};

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "weir/http/answer.h"
+#include "weir/http/json_response.h"
 #include "weir/http/text.h"
 
 namespace weir::http {
@@ -68,7 +68,7 @@ struct Router::Match {
   std::vector<std::string_view> allowed;  // methods under which the path is known, when not under this one
 };
 
-Router::Router(Guard guard, Handler* otherwise) : guard_(std::move(guard)), otherwise_(otherwise) {}
+Router::Router(CsrfGuard guard, Handler* otherwise) : guard_(std::move(guard)), otherwise_(otherwise) {}
 Router::~Router() = default;
 
 void Router::add_route(std::string_view method, std::string_view pattern, std::unique_ptr<Target> target, RouteOptions options) {
@@ -107,7 +107,7 @@ BodyRule Router::body_rule(const Request& head) const {
   const Match found = match(head);
   if (found.route == nullptr && otherwise_ != nullptr) return otherwise_->body_rule(head);
   const RouteOptions options = found.route == nullptr ? RouteOptions() : found.route->options;
-  return {.bytes_max = options.body_bytes_max, .in_pieces = options.body_in_pieces};
+  return {.bytes_max = options.body_bytes_max, .in_pieces = options.streams_body};
 }
 
 Task<Response> Router::handle(Request request) {

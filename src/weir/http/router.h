@@ -17,7 +17,7 @@
 #include <string_view>
 #include <vector>
 
-#include "weir/http/guard.h"
+#include "weir/http/csrf_guard.h"
 #include "weir/http/handler.h"
 
 namespace weir::http {
@@ -28,12 +28,12 @@ struct RouteOptions {
   // application/x-www-form-urlencoded (which is also what curl -d says) only where a body that is really a form means nothing.
   std::span<const std::string_view> content_types = {};
   uint64_t body_bytes_max = 64 << 10;
-  bool body_in_pieces = false;  // Request::reader
+  bool streams_body = false;  // Request::reader
 };
 
 class Router final : public Handler {
  public:
-  explicit Router(Guard guard, Handler* otherwise = nullptr);
+  explicit Router(CsrfGuard guard, Handler* otherwise = nullptr);
   ~Router() override;
 
   template <typename Owner>
@@ -67,7 +67,7 @@ class Router final : public Handler {
   void add_route(std::string_view method, std::string_view pattern, std::unique_ptr<Target> target, RouteOptions options);
   Match match(const Request& request) const;
 
-  Guard guard_;
+  CsrfGuard guard_;
   Handler* otherwise_;
   std::vector<std::unique_ptr<Route>> routes_;
 };

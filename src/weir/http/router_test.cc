@@ -51,7 +51,7 @@ struct RouterTest : testing::Test {
 
   runtime::ManualExecutor executor;
   Shop shop;
-  Router router{Guard({"weir.example"})};
+  Router router{CsrfGuard({"weir.example"})};
 };
 
 // Property: the route decides, the names in it stand for decoded parts of the path, and what is not there is told apart from what
@@ -71,7 +71,7 @@ TEST_F(RouterTest, routes) {
 // Property: what no route knows goes to the handler that was there before.
 TEST_F(RouterTest, otherwise) {
   Otherwise otherwise;
-  Router with{Guard(), &otherwise};
+  Router with{CsrfGuard(), &otherwise};
   with.add("GET", "/views", shop, &Shop::list);
   EXPECT_EQ(executor.run(with.handle(request("GET", "/metrics"))).body, "otherwise");
   EXPECT_EQ(executor.run(with.handle(request("GET", "/views"))).body, "list");

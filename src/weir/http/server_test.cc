@@ -4,7 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "weir/http/answer.h"
+#include "weir/http/json_response.h"
 #include "weir/runtime/sim/world.h"
 
 namespace weir::http {

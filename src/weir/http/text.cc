@@ -56,7 +56,7 @@ size_t utf8_bytes(std::string_view text) {
   return follows(1, first == 0xf0 ? 0x90 : 0x80, first == 0xf4 ? 0x8f : 0xbf) && follows(2) && follows(3) ? 4 : 0;
 }
 
-std::string as_utf8(std::string_view text) {
+std::string sanitize_utf8(std::string_view text) {
   std::string out;
   while (!text.empty()) {
     const size_t bytes = utf8_bytes(text);
@@ -110,7 +110,7 @@ std::string media_type(std::string_view content_type) {
   return type;
 }
 
-int preference(std::string_view accept, std::string_view media_type) {
+int accept_quality(std::string_view accept, std::string_view media_type) {
   int best = 0;
   int wanted = 0;
   while (!accept.empty()) {

@@ -15,7 +15,7 @@ bool same_word(std::string_view a, std::string_view b);
 // Bytes of the character that `text` begins with; 0 when it is no UTF-8, or the text ends within it.
 size_t utf8_bytes(std::string_view text);
 // With a question mark in a diamond where it is no UTF-8: for what is told to a person.
-std::string as_utf8(std::string_view text);
+std::string sanitize_utf8(std::string_view text);
 
 // Without spaces and tabs around it.
 std::string_view trimmed(std::string_view text);
@@ -30,6 +30,6 @@ std::string media_type(std::string_view content_type);
 
 // How much a client wants `media_type`, 0 to 1000, by its Accept field: "text/html,application/json;q=0.9,*/*;q=0.8". A type that
 // is named counts as it is named, before "text/*", before "*/*". Also for Accept-Encoding: names without "/".
-int preference(std::string_view accept, std::string_view media_type);
+int accept_quality(std::string_view accept, std::string_view media_type);
 
 }  // namespace weir::http

@@ -16,10 +16,10 @@ TEST(HttpText, percent_encoding) {
 // Property: what is no UTF-8 never gets into an answer, and what is stays. Fails when half a character passes: the reader's
 // parser then refuses the whole answer.
 TEST(HttpText, utf8) {
-  EXPECT_EQ(as_utf8("a\u00e9\u20ac\U0001f98a"), "a\u00e9\u20ac\U0001f98a");
+  EXPECT_EQ(sanitize_utf8("a\u00e9\u20ac\U0001f98a"), "a\u00e9\u20ac\U0001f98a");
   for (const char* wrong : {"\x80", "\xc0\xaf", "\xe0\x80\x80", "\xed\xa0\x80", "\xf5\x80\x80\x80", "\xe2\x82", "\xc3"}) {
     EXPECT_EQ(utf8_bytes(wrong), 0u) << wrong;
-    EXPECT_EQ(as_utf8(std::string(wrong) + "b").substr(0, 3), "\xef\xbf\xbd");
+    EXPECT_EQ(sanitize_utf8(std::string(wrong) + "b").substr(0, 3), "\xef\xbf\xbd");
   }
 }
 
@@ -37,12 +37,12 @@ TEST(HttpText, queries) {
 // curl, which takes anything, gets a page.
 TEST(HttpText, preferences) {
   constexpr std::string_view kBrowser = "text/html,application/xhtml+xml,application/xml;q=0.9,image/avif,*/*;q=0.8";
-  EXPECT_GT(preference(kBrowser, "text/html"), preference(kBrowser, "text/plain"));
-  EXPECT_EQ(preference("*/*", "text/html"), preference("*/*", "text/plain"));
-  EXPECT_EQ(preference("text/*;q=0.5, text/html;level=1;q=0.25", "text/html"), 250);
-  EXPECT_EQ(preference("gzip, deflate;q=0.5, br;q=0", "br"), 0);
-  EXPECT_EQ(preference("gzip, deflate;q=0.5, br;q=0", "gzip"), 1000);
-  EXPECT_EQ(preference("", "text/html"), 0);
+  EXPECT_GT(accept_quality(kBrowser, "text/html"), accept_quality(kBrowser, "text/plain"));
+  EXPECT_EQ(accept_quality("*/*", "text/html"), accept_quality("*/*", "text/plain"));
+  EXPECT_EQ(accept_quality("text/*;q=0.5, text/html;level=1;q=0.25", "text/html"), 250);
+  EXPECT_EQ(accept_quality("gzip, deflate;q=0.5, br;q=0", "br"), 0);
+  EXPECT_EQ(accept_quality("gzip, deflate;q=0.5, br;q=0", "gzip"), 1000);
+  EXPECT_EQ(accept_quality("", "text/html"), 0);
 }
 
 }  // namespace

@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "weir/http/answer.h"
+#include "weir/http/json_response.h"
 #include "weir/http/text.h"
 #include "weir/intake/record_splitter.h"
 #include "weir/intake/record_text.h"
@@ -115,7 +115,7 @@ Intake::Intake(client::Cluster& cluster)
 
 void Intake::add_routes(http::Router& router) {
   router.add("POST", "/topics/{name}", *this, &Intake::store,
-             {.content_types = kTypes, .body_bytes_max = kBodyBytesMax, .body_in_pieces = true});
+             {.content_types = kTypes, .body_bytes_max = kBodyBytesMax, .streams_body = true});
 }
 
 Task<void> Intake::close() {

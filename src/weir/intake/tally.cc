@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include "weir/codec/json.h"
-#include "weir/http/answer.h"
+#include "weir/http/json_response.h"
 #include "weir/http/text.h"
 
 namespace weir::intake {
@@ -58,8 +58,8 @@ std::string Tally::sentence() const {
 }
 
 http::Response Tally::answer() const {
-  std::string json = failure_ ? fmt::format("{{\"error\":{},", codec::json_string(http::as_utf8(sentence()))) : "{";
-  json += fmt::format("\"topic\":{},\"stored\":{},\"partitions\":[", codec::json_string(http::as_utf8(topic_)), stored_);
+  std::string json = failure_ ? fmt::format("{{\"error\":{},", codec::json_string(http::sanitize_utf8(sentence()))) : "{";
+  json += fmt::format("\"topic\":{},\"stored\":{},\"partitions\":[", codec::json_string(http::sanitize_utf8(topic_)), stored_);
   std::string_view between;
   for (const auto& [partition, span] : spans_) {
     json += fmt::format("{}{{\"partition\":{},\"records\":{},\"first\":{},\"last\":{}}}", between, partition, span.records,
@@ -76,7 +76,7 @@ http::Response Tally::answer() const {
     }
     json += "]";
   }
-  return http::json_answer(json + "}", failure_ ? http::status_of(failure_->code()) : 200);
+  return http::json_response(json + "}", failure_ ? http::status_of(failure_->code()) : 200);
 }
 
 }  // namespace weir::intake

@@ -34,8 +34,8 @@ Task<void> stop_clients(server::BrokerServer* server, Deadline deadline, runtime
   stopped->set();
 }
 
-server::ClientQuotas::Options quota_options(const Surroundings& around, const metadata::MetadataImage& image) {
-  const NodeOptions& options = around.options;
+server::ClientQuotas::Options quota_options(const NodeContext& context, const metadata::MetadataImage& image) {
+  const NodeOptions& options = context.options;
   const metadata::ConfigContext configured{image, options.static_config, options.server.node_id};
   const auto shape = [&](std::string_view samples, std::string_view seconds) {
     return server::WindowShape{.samples = static_cast<int32_t>(metadata::effective_broker_number(configured, samples)),
@@ -52,18 +52,18 @@ Task<void> watch_provider(server::IdentityProvider* provider, runtime::StopToken
 
 }  // namespace
 
-Broker::Broker(Surroundings& around, Directories& directories, const Controller& controller)
-    : around_(around),
+Broker::Broker(NodeContext& context, Directories& directories, const Controller& controller)
+    : context_(context),
       directories_(directories),
       controller_(controller),
-      coordinator_environment_(around.named("coordinator")),
-      server_environment_(around.named("server")),
-      cleaner_environment_(around.named("cleaner")),
-      bytes_{.requests = server::ByteBudget(around.options.server.request_bytes_max),
-             .answers = server::ByteBudget(around.options.server.answer_bytes_max)},
-      cleaning_(controller, around.options),
-      background_(around.environment.executor) {
-  WEIR_ASSERT(around.options.advertised.size() == around.options.server.listeners.size());
+      coordinator_environment_(context.named("coordinator")),
+      server_environment_(context.named("server")),
+      cleaner_environment_(context.named("cleaner")),
+      bytes_{.requests = server::ByteBudget(context.options.server.request_bytes_max),
+             .answers = server::ByteBudget(context.options.server.answer_bytes_max)},
+      cleaning_(controller, context.options),
+      background_(context.environment.executor) {
+  WEIR_ASSERT(context.options.advertised.size() == context.options.server.listeners.size());
 }
 
 // The replicas outlive the controller that they talk to.
@@ -72,14 +72,14 @@ Broker::~Broker() {
 }
 
 Task<Result<void>> Broker::check() {
-  NodeOptions& options = around_.options;
+  NodeOptions& options = context_.options;
   std::vector<uint16_t> taken;
   for (server::ListenerOptions& listener : options.server.listeners) {
-    WEIR_CO_TRY(runtime::Endpoint found, co_await around_.environment.network.probe(listener.bind));
+    WEIR_CO_TRY(runtime::Endpoint found, co_await context_.environment.network.probe(listener.bind));
     // A port that was only looked at is free for the next one that wants any.
     const bool takes_any = listener.bind.port == 0 && !listener.is_of_owner;
     for (int i = 0; takes_any && std::ranges::find(taken, found.port) != taken.end() && i < kFreePortTries; ++i) {
-      WEIR_CO_TRY(found, co_await around_.environment.network.probe(listener.bind));
+      WEIR_CO_TRY(found, co_await context_.environment.network.probe(listener.bind));
     }
     taken.push_back(found.port);
     listener.bind.port = found.port;
@@ -93,23 +93,23 @@ Task<Result<void>> Broker::check() {
 }
 
 Task<Result<void>> Broker::open() {
-  const NodeOptions& options = around_.options;
+  const NodeOptions& options = context_.options;
   const BrokerId self = options.server.node_id;
   metadata::MetadataService& metadata = controller_.metadata();
   storage::LogManager& logs = directories_.logs();
   replication::PartitionManager& partitions = directories_.partitions();
   WEIR_CO_CHECK(co_await open_logins());  // first: stop() wants all that follows, or nothing
   fetch_sessions_ =
-      std::make_unique<server::FetchSessionCache>(options.server.fetch_session_slots, around_.environment.random.word());
-  peers_ = std::make_unique<NodePeers>(around_, metadata);
-  producer_ids_ = std::make_unique<coordinator::ProducerIds>(around_.environment, metadata, self);
+      std::make_unique<server::FetchSessionCache>(options.server.fetch_session_slots, context_.environment.random.word());
+  peers_ = std::make_unique<NodePeers>(context_, metadata);
+  producer_ids_ = std::make_unique<coordinator::ProducerIds>(context_.environment, metadata, self);
   coordinator::Options group_options = coordinator::options_from(options.static_config);
   group_options.planted = options.planted_groups;
   coordinator::txn::Options transaction_options = coordinator::txn::options_from(options.static_config);
   transaction_options.planted = options.planted_transactions;
-  groups_ = std::make_unique<coordinator::GroupCoordinator>(coordinator_environment_, metadata, partitions, around_.codecs,
-                                                            around_.metrics, self, group_options);
-  const coordinator::KeeperPlace place{coordinator_environment_, metadata, partitions, around_.codecs, self};
+  groups_ = std::make_unique<coordinator::GroupCoordinator>(coordinator_environment_, metadata, partitions, context_.codecs,
+                                                            context_.metrics, self, group_options);
+  const coordinator::KeeperPlace place{coordinator_environment_, metadata, partitions, context_.codecs, self};
   transactions_ = std::make_unique<coordinator::txn::Coordinator>(place, *peers_, *producer_ids_, transaction_options);
   txn_verifier_ = std::make_unique<server::TxnVerifier>(server_environment_, metadata);
   txn_verifier_->set_peers(*peers_);
@@ -118,10 +118,10 @@ Task<Result<void>> Broker::open() {
   const metadata::ConfigContext configured{*metadata.image(), options.static_config, self};
   const bool is_audit_required = metadata::effective_broker_number(configured, "weir.audit.required") != 0;
   audit_ = std::make_unique<security::AuditTrail>(options.doors.asks, is_audit_required);
-  request_metrics_ = std::make_unique<server::RequestMetrics>(around_.metrics);
-  quotas_ = std::make_unique<server::ClientQuotas>(quota_options(around_, *metadata.image()), around_.metrics);
+  request_metrics_ = std::make_unique<server::RequestMetrics>(context_.metrics);
+  quotas_ = std::make_unique<server::ClientQuotas>(quota_options(context_, *metadata.image()), context_.metrics);
   const auto push_bytes = static_cast<size_t>(metadata::effective_broker_number(configured, "telemetry.max.bytes"));
-  telemetry_ = std::make_unique<server::ClientTelemetry>(push_bytes, around_.codecs, around_.metrics);
+  telemetry_ = std::make_unique<server::ClientTelemetry>(push_bytes, context_.codecs, context_.metrics);
   services_ = std::make_unique<server::Services>(server::Services{
       .environment = server_environment_,
       .options = options.server,
@@ -134,9 +134,9 @@ Task<Result<void>> Broker::open() {
       .producer_ids = *producer_ids_,
       .groups = *groups_,
       .txn_verifier = *txn_verifier_,
-      .codecs = around_.codecs,
+      .codecs = context_.codecs,
       .scratch = scratch_,
-      .metrics = around_.metrics,
+      .metrics = context_.metrics,
       .request_metrics = *request_metrics_,
       .peers = *peers_,
       .transactions = *transactions_,
@@ -157,8 +157,8 @@ Task<Result<void>> Broker::open() {
 }
 
 Task<Result<void>> Broker::open_logins() {
-  NodeOptions& options = around_.options;
-  credentials_ = std::make_unique<security::StoredCredentials>(controller_.metadata(), co_await login_secret(around_),
+  NodeOptions& options = context_.options;
+  credentials_ = std::make_unique<security::StoredCredentials>(controller_.metadata(), co_await login_secret(context_),
                                                                std::string(metadata::token_key(options.static_config)));
   for (server::ListenerOptions& listener : options.server.listeners) {
     if (listener.bearer_rules == nullptr) continue;
@@ -172,16 +172,16 @@ Task<Result<void>> Broker::open_logins() {
 }
 
 void Broker::open_shares() {
-  const NodeOptions& options = around_.options;
+  const NodeOptions& options = context_.options;
   const BrokerId self = options.server.node_id;
   metadata::MetadataService& metadata = controller_.metadata();
   replication::PartitionManager& partitions = directories_.partitions();
   const coordinator::share::Options share_options = coordinator::share::options_from(options.static_config);
-  const coordinator::KeeperPlace place{coordinator_environment_, metadata, partitions, around_.codecs, self};
+  const coordinator::KeeperPlace place{coordinator_environment_, metadata, partitions, context_.codecs, self};
   share_states_ = std::make_unique<coordinator::share::ShareStates>(place, directories_.logs(), share_options);
   persister_ = std::make_unique<coordinator::share::Persister>(coordinator_environment_, *share_states_, *peers_);
   shares_ = std::make_unique<coordinator::share::SharedPartitions>(
-      coordinator::share::SharePlace{coordinator_environment_, metadata, options.static_config, partitions, around_.codecs,
+      coordinator::share::SharePlace{coordinator_environment_, metadata, options.static_config, partitions, context_.codecs,
                                      *persister_, self},
       share_options);
   groups_->use(*persister_);
@@ -190,12 +190,12 @@ void Broker::open_shares() {
 }
 
 Task<Result<void>> Broker::serve() {
-  const NodeOptions& options = around_.options;
+  const NodeOptions& options = context_.options;
   metadata::MetadataService& metadata = controller_.metadata();
   // Other nodes of the quorum must reach this one before it can know who leads.
   server_->accept(true);
   background_.spawn(&Broker::watch_directories, this);
-  WEIR_CO_CHECK(co_await metadata.ready({Deadline::never(), around_.give_up.token()}));
+  WEIR_CO_CHECK(co_await metadata.ready({Deadline::never(), context_.give_up.token()}));
   // Brokers may be told while they run; what they were told counts from here on.
   const metadata::ConfigContext configured{*metadata.image(), options.static_config, options.server.node_id};
   WEIR_CO_CHECK(co_await directories_.load(broker_number_set(configured, "num.recovery.threads.per.data.dir")));
@@ -216,16 +216,16 @@ protocol::BrokerRegistrationRequest Broker::registration() const {
     if (!directory.failure) online.push_back(directory.id);
   }
   const bool is_whole = !directories_.partitions().may_lack_records(*controller_.metadata().image());
-  return node::registration(around_, std::move(online), is_whole ? opened.front().previous_broker_epoch : -1);
+  return node::registration(context_, std::move(online), is_whole ? opened.front().previous_broker_epoch : -1);
 }
 
 // Apache Kafka's controllers would give this broker partitions of any topic: who tries it decides which.
 void Broker::cordon() {
   is_cordoned_ = true;
-  around_.environment.log.info(
+  context_.environment.log.info(
       "Apache Kafka's controllers lead this cluster: broker {0} is cordoned, and gets only partitions that name it "
       "(kafka-topics.sh --create --topic NAME --replica-assignment {0})",
-      around_.options.server.node_id);
+      context_.options.server.node_id);
 }
 
 // Others lead what lies in a directory that has failed.
@@ -241,8 +241,8 @@ void Broker::report_directories() {
 
 Task<Result<void>> Broker::join_cluster() {
   metadata::MetadataService& metadata = controller_.metadata();
-  const rpc::Patience patience{Deadline::never(), around_.give_up.token()};
-  membership_ = std::make_unique<metadata::Membership>(around_.named("membership"), metadata, *this);
+  const rpc::Patience patience{Deadline::never(), context_.give_up.token()};
+  membership_ = std::make_unique<metadata::Membership>(context_.named("membership"), metadata, *this);
   if (metadata::is_led_by_weir(*metadata.image()) == false) cordon();
   report_directories();
   WEIR_CO_TRY(epoch_, co_await membership_->join(registration(), patience));
@@ -260,13 +260,13 @@ Task<Result<void>> Broker::join_cluster() {
   co_return co_await membership_->unfence(patience);
 }
 
-void Broker::on_expelled(Error why) { around_.fail(std::move(why)); }
+void Broker::on_expelled(Error why) { context_.fail(std::move(why)); }
 
 // Retention, log.initial.task.delay.ms after the start and then every log.retention.check.interval.ms.
 Task<void> Broker::expire_records(Broker* self) {
-  runtime::Executor& executor = self->around_.environment.executor;
+  runtime::Executor& executor = self->context_.environment.executor;
   const runtime::StopToken stop = self->background_stop_.token();
-  const NodeOptions& options = self->around_.options;
+  const NodeOptions& options = self->context_.options;
   Duration pause = options.first_retention_check;
   while (co_await runtime::sleep_until(executor, executor.now() + std::exchange(pause, options.retention_check), stop)) {
     co_await self->directories_.partitions().apply_retention(stop);
@@ -276,18 +276,18 @@ Task<void> Broker::expire_records(Broker* self) {
 // Without its metadata log, which lies in the first directory, a node can only say no, and one that starts would wait for ever:
 // better that somebody notices. While it can go on, what could not be made on a full disk is tried again.
 Task<void> Broker::watch_directories(Broker* self) {
-  runtime::Executor& executor = self->around_.environment.executor;
+  runtime::Executor& executor = self->context_.environment.executor;
   const runtime::StopToken stop = self->background_stop_.token();
   while (co_await runtime::sleep_until(executor, executor.now() + kDirectoryCheck, stop)) {
     const storage::DirectoryInfo first = self->directories_.logs().directories().front();
     if (!first.failure) {
-      if (!self->around_.ready.is_set()) continue;
+      if (!self->context_.ready.is_set()) continue;
       self->report_directories();
       co_await self->directories_.partitions().try_failed_again();
       continue;
     }
-    self->around_.fail({ErrorCode::kKafkaStorageError,
-                        fmt::format("the log directory {} has failed: {}", first.path, first.failure->describe())});
+    self->context_.fail({ErrorCode::kKafkaStorageError,
+                         fmt::format("the log directory {} has failed: {}", first.path, first.failure->describe())});
     co_return;
   }
 }
@@ -296,21 +296,21 @@ Task<void> Broker::watch_directories(Broker* self) {
 Task<void> Broker::hand_over() {
   const metadata::MetadataImage& image = *controller_.metadata().image();
   size_t others = 0;
-  for (const auto& [id, broker] : image.brokers) others += id != around_.options.server.node_id && !broker->fenced ? 1 : 0;
+  for (const auto& [id, broker] : image.brokers) others += id != context_.options.server.node_id && !broker->fenced ? 1 : 0;
   if (others == 0) co_return;
-  const Deadline deadline = Deadline::at(around_.environment.executor.now() + kHandOverMax);
+  const Deadline deadline = Deadline::at(context_.environment.executor.now() + kHandOverMax);
   const Result<void> left = co_await membership_->leave({deadline, {}});
   if (!left)
-    around_.environment.log.warning("stops before the controller has moved its leaderships: {}", left.error().describe());
+    context_.environment.log.warning("stops before the controller has moved its leaderships: {}", left.error().describe());
   co_await membership_->stop();
   // Before requests under way have ended: the others need a controller meanwhile.
   co_await controller_.metadata().quorum().hand_over();
 }
 
 Task<void> Broker::end_requests() {
-  runtime::Executor& executor = around_.environment.executor;
+  runtime::Executor& executor = context_.environment.executor;
   runtime::Event stopped;
-  const Duration drain = around_.options.drain;
+  const Duration drain = context_.options.drain;
   const MonoTime now = executor.now();
   background_.spawn(&stop_clients, server_.get(), Deadline::at(now + drain), &stopped);
   const Result<void> in_time = co_await stopped.wait(executor, Deadline::at(now + std::min(kLongPollGrace, drain)));

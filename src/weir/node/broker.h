@@ -9,10 +9,10 @@
 #include "weir/coordinator/share/share_partition_manager.h"
 #include "weir/coordinator/txn/coordinator.h"
 #include "weir/metadata/membership.h"
-#include "weir/node/cleaning.h"
 #include "weir/node/component.h"
 #include "weir/node/controller.h"
 #include "weir/node/directories.h"
+#include "weir/node/node_cleaner_config.h"
 #include "weir/node/peers.h"
 #include "weir/runtime/stop.h"
 #include "weir/runtime/task_group.h"
@@ -26,7 +26,7 @@ namespace weir::node {
 
 class Broker final : public Component, public metadata::ExpulsionObserver {
  public:
-  Broker(Surroundings& around, Directories& directories, const Controller& controller);
+  Broker(NodeContext& context, Directories& directories, const Controller& controller);
   ~Broker() override;
 
   Task<Result<void>> check() override;
@@ -51,7 +51,7 @@ class Broker final : public Component, public metadata::ExpulsionObserver {
   static Task<void> expire_records(Broker* self);
   static Task<void> watch_directories(Broker* self);
 
-  Surroundings& around_;
+  NodeContext& context_;
   Directories& directories_;
   const Controller& controller_;
   runtime::Environment coordinator_environment_;
@@ -80,7 +80,7 @@ class Broker final : public Component, public metadata::ExpulsionObserver {
   std::unique_ptr<security::AuditTrail> audit_;
   std::unique_ptr<server::Services> services_;
   std::unique_ptr<server::BrokerServer> server_;
-  Cleaning cleaning_;
+  NodeCleanerConfig cleaning_;
   std::unique_ptr<storage::Cleaner> cleaner_;
   runtime::StopSource background_stop_;
   runtime::TaskGroup background_;

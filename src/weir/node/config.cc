@@ -8,7 +8,7 @@
 
 #include "weir/client/bootstrap.h"
 #include "weir/node/sql/engine_config.h"
-#include "weir/node/doors.h"
+#include "weir/node/service_listeners.h"
 #include "weir/node/listeners.h"
 #include "weir/node/settings.h"
 #include "weir/storage/log_options.h"
@@ -235,7 +235,7 @@ std::expected<Configuration, Problems> configure(const ConfigInput& input) {
   auto listeners = choose_listeners(settings, input, options.state_dir);
   const std::string among_brokers = listeners ? listeners->among_brokers : "";
   if (listeners) {
-    ChosenDoors doors = choose_doors(settings, input, *listeners, problems);
+    ServiceListeners doors = choose_service_listeners(settings, input, *listeners, problems);
     options.http = std::move(doors.http);
     options.postgres = std::move(doors.postgres);
     options.doors = std::move(doors.security);

@@ -134,7 +134,7 @@ TEST(Config, logins_of_a_listener) {
   EXPECT_EQ(clients.session_max.at("SCRAM-SHA-256"), 9s);
   EXPECT_TRUE(clients.plain_users.contains("dora"));
   ASSERT_NE(clients.bearer_rules, nullptr);
-  EXPECT_FALSE(clients.bearer_rules->takes_unsecured);
+  EXPECT_FALSE(clients.bearer_rules->accepts_unsecured);
   EXPECT_THAT(clients.bearer_rules->audiences, ElementsAre("kafka", "other"));
 }
 

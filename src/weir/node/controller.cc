@@ -9,10 +9,10 @@ namespace weir::node {
 
 // A node that stopped before it had heard of the cluster that it was to join must not begin one of its own.
 Task<Result<void>> Controller::check_origin() const {
-  const NodeOptions& options = around_.options;
+  const NodeOptions& options = context_.options;
   if (!options.quorum.bootstrap.empty()) co_return Result<void>();
   const std::string& dir = options.logs.dirs.front();
-  WEIR_CO_TRY(const std::vector<runtime::DirEntry> entries, co_await around_.environment.disk.list(dir));
+  WEIR_CO_TRY(const std::vector<runtime::DirEntry> entries, co_await context_.environment.disk.list(dir));
   const auto is_origin = [](const runtime::DirEntry& entry) {
     return entry.name == raft::kBootstrapCheckpoint || entry.name == kMetadataLogName;
   };
@@ -23,7 +23,7 @@ Task<Result<void>> Controller::check_origin() const {
 }
 
 Task<Result<void>> Controller::open() {
-  const NodeOptions& options = around_.options;
+  const NodeOptions& options = context_.options;
   WEIR_CO_CHECK(co_await check_origin());
   metadata::ServiceOptions service;
   service.quorum = options.quorum;

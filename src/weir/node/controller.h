@@ -11,7 +11,7 @@ namespace weir::node {
 
 class Controller final : public Component {
  public:
-  Controller(Surroundings& around, const Directories& directories) : around_(around), directories_(directories) {}
+  Controller(NodeContext& context, const Directories& directories) : context_(context), directories_(directories) {}
 
   Task<Result<void>> open() override;
   Task<Result<void>> stop() override;
@@ -21,7 +21,7 @@ class Controller final : public Component {
  private:
   Task<Result<void>> check_origin() const;
 
-  Surroundings& around_;
+  NodeContext& context_;
   const Directories& directories_;
   std::unique_ptr<metadata::MetadataService> metadata_;
 };

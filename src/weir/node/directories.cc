@@ -10,31 +10,31 @@ namespace weir::node {
 namespace {
 
 // A node that returns to its cluster asks so long whether somebody knows newer controllers than its own log.
-constexpr Duration kAskAgainMax = 2s;
+constexpr Duration kRediscoveryTimeout = 2s;
 
 // The files of a log directory that a crash in the middle of formatting may leave.
-bool may_lie_in_fresh_directory(const std::string& name) {
+bool is_format_leftover(const std::string& name) {
   return name == storage::kLockFile || name == "lost+found" || name == raft::kBootstrapCheckpoint ||
          name == fmt::format("{}{}", raft::kBootstrapCheckpoint, raft::kPartSuffix) || name.ends_with(".tmp");
 }
 
-WaysIn ways_in(Surroundings& around) {
-  return {{around.to_brokers.environment(), around.options.to_brokers.identity},
-          {around.to_controllers.environment(), around.options.to_controllers.identity}};
+ClusterAccess cluster_access(NodeContext& context) {
+  return {{context.to_brokers.environment(), context.options.to_brokers.identity},
+          {context.to_controllers.environment(), context.options.to_controllers.identity}};
 }
 
 }  // namespace
 
-Directories::Directories(Surroundings& around)
-    : around_(around),
-      storage_environment_(around.named("storage", around.to_controllers)),
-      replication_environment_(around.named("replication", around.to_brokers)) {
-  WEIR_ASSERT(!around.options.logs.dirs.empty());
+Directories::Directories(NodeContext& context)
+    : context_(context),
+      storage_environment_(context.named("storage", context.to_controllers)),
+      replication_environment_(context.named("replication", context.to_brokers)) {
+  WEIR_ASSERT(!context.options.logs.dirs.empty());
 }
 
 Task<Result<void>> Directories::check() {
-  runtime::Disk& disk = around_.environment.disk;
-  for (const std::string& dir : around_.options.logs.dirs) {
+  runtime::Disk& disk = context_.environment.disk;
+  for (const std::string& dir : context_.options.logs.dirs) {
     WEIR_CO_TRY(const auto properties, co_await storage::read_meta_properties(disk, dir));
     if (!properties) continue;
     WEIR_CO_TRY(const auto lock, co_await disk.lock(fmt::format("{}/{}", dir, storage::kLockFile)));
@@ -44,57 +44,58 @@ Task<Result<void>> Directories::check() {
 
 Task<Result<bool>> Directories::is_formatted() {
   bool is_one_formatted = false;
-  std::optional<Error> strange;
-  for (const std::string& dir : around_.options.logs.dirs) {
-    WEIR_CO_TRY(const auto properties, co_await storage::read_meta_properties(around_.environment.disk, dir));
+  std::optional<Error> foreign_file;
+  for (const std::string& dir : context_.options.logs.dirs) {
+    WEIR_CO_TRY(const auto properties, co_await storage::read_meta_properties(context_.environment.disk, dir));
     is_one_formatted = is_one_formatted || properties.has_value();
     if (properties) continue;
-    const auto entries = co_await around_.environment.disk.list(dir);
+    const auto entries = co_await context_.environment.disk.list(dir);
     if (!entries && entries.error().code() != ErrorCode::kNotFound) co_return fail(entries.error());
     if (!entries) continue;
     for (const runtime::DirEntry& entry : *entries) {
-      if (may_lie_in_fresh_directory(entry.name)) continue;
-      strange.emplace(ErrorCode::kInvalidConfig,
-                      fmt::format("{} holds \"{}\" but no meta.properties: it is neither empty nor a log directory\n"
-                                  "choose an empty directory with --data-dir or log.dirs, or empty this one",
-                                  dir, entry.name));
+      if (is_format_leftover(entry.name)) continue;
+      foreign_file.emplace(ErrorCode::kInvalidConfig,
+                           fmt::format("{} holds \"{}\" but no meta.properties: it is neither empty nor a log directory\n"
+                                       "choose an empty directory with --data-dir or log.dirs, or empty this one",
+                                       dir, entry.name));
     }
   }
-  if (strange) co_return fail(*strange);
+  if (foreign_file) co_return fail(*foreign_file);
   co_return is_one_formatted;
 }
 
-Task<Result<void>> Directories::begin_cluster() {
-  const NodeOptions& options = around_.options;
+Task<Result<void>> Directories::format_new_cluster() {
+  const NodeOptions& options = context_.options;
   metadata::FormatOptions format{.cluster_id = options.logs.cluster_id, .node_id = options.server.node_id};
-  WEIR_CO_TRY(formatted_, co_await metadata::format(around_.environment, options.logs.dirs, std::move(format)));
-  around_.environment.log.info("formatted {} for the new cluster {}", fmt::join(options.logs.dirs, ", "),
-                               formatted_.front().cluster_id);
+  WEIR_CO_TRY(formatted_, co_await metadata::format(context_.environment, options.logs.dirs, std::move(format)));
+  context_.environment.log.info("formatted {} for the new cluster {}", fmt::join(options.logs.dirs, ", "),
+                                formatted_.front().cluster_id);
   co_return Result<void>();
 }
 
 Task<Result<void>> Directories::join_cluster() {
-  NodeOptions& options = around_.options;
-  WEIR_CO_TRY(ClusterFound cluster, co_await find_cluster(ways_in(around_), options.join, around_.stop));
+  NodeOptions& options = context_.options;
+  WEIR_CO_TRY(DiscoveredCluster cluster, co_await find_cluster(cluster_access(context_), options.join, context_.stop));
   metadata::FormatOptions format{.cluster_id = cluster.cluster_id, .begins_cluster = false};
-  for (size_t i = 0; i < options.logs.dirs.size(); ++i) format.directory_ids.push_back(around_.environment.random.uuid());
-  WEIR_CO_CHECK(co_await take_id(around_, cluster, format.directory_ids));
+  for (size_t i = 0; i < options.logs.dirs.size(); ++i) format.directory_ids.push_back(context_.environment.random.uuid());
+  WEIR_CO_CHECK(co_await register_new_node(context_, cluster, format.directory_ids));
   format.node_id = options.server.node_id;
-  WEIR_CO_TRY(formatted_, co_await metadata::format(around_.environment, options.logs.dirs, std::move(format)));
+  WEIR_CO_TRY(formatted_, co_await metadata::format(context_.environment, options.logs.dirs, std::move(format)));
   options.quorum.bootstrap = cluster.controllers;
-  around_.environment.log.info("joined the cluster {} as node {}", cluster.cluster_id, options.server.node_id);
+  context_.environment.log.info("joined the cluster {} as node {}", cluster.cluster_id, options.server.node_id);
   co_return Result<void>();
 }
 
 // The metadata log names the voters. Who was asked to join may know newer ones, or belong to another cluster.
-Task<Result<void>> Directories::return_to_cluster() {
-  NodeOptions& options = around_.options;
-  WEIR_CO_TRY(const auto properties, co_await storage::read_meta_properties(around_.environment.disk, options.logs.dirs.front()));
+Task<Result<void>> Directories::rejoin_cluster() {
+  NodeOptions& options = context_.options;
+  WEIR_CO_TRY(const auto properties,
+              co_await storage::read_meta_properties(context_.environment.disk, options.logs.dirs.front()));
   if (!properties) co_return Result<void>();
   if (!options.has_node_id && properties->node_id >= BrokerId(0)) use_id(options, properties->node_id);
   if (options.join.empty()) co_return Result<void>();
-  const Deadline soon = Deadline::at(around_.environment.executor.now() + kAskAgainMax);
-  const auto cluster = co_await ask_for_cluster(ways_in(around_), options.join, {soon, around_.stop});
+  const Deadline soon = Deadline::at(context_.environment.executor.now() + kRediscoveryTimeout);
+  const auto cluster = co_await try_find_cluster(cluster_access(context_), options.join, {soon, context_.stop});
   if (!cluster) co_return Result<void>();
   WEIR_CO_CHECK(check_same_cluster(*cluster, properties->cluster_id, options.logs.dirs.front()));
   options.quorum.bootstrap = cluster->controllers;
@@ -102,13 +103,13 @@ Task<Result<void>> Directories::return_to_cluster() {
 }
 
 Task<Result<void>> Directories::open() {
-  NodeOptions& options = around_.options;
+  NodeOptions& options = context_.options;
   const std::vector<std::string>& dirs = options.logs.dirs;
   WEIR_CO_TRY(const bool formatted, co_await is_formatted());
   if (formatted) {
-    WEIR_CO_CHECK(co_await return_to_cluster());
+    WEIR_CO_CHECK(co_await rejoin_cluster());
   } else if (options.join.empty()) {
-    WEIR_CO_CHECK(co_await begin_cluster());
+    WEIR_CO_CHECK(co_await format_new_cluster());
   } else {
     WEIR_CO_CHECK(co_await join_cluster());
   }
@@ -139,7 +140,7 @@ Task<Result<void>> Directories::stop() {
   // No log was opened: the directories are as clean as they were.
   for (const storage::DirectoryInfo& directory : logs_->directories()) {
     if (!directory.was_clean || directory.failure) continue;
-    (void)co_await storage::write_clean_shutdown(around_.environment.disk, directory.path, directory.previous_broker_epoch);
+    (void)co_await storage::write_clean_shutdown(context_.environment.disk, directory.path, directory.previous_broker_epoch);
   }
   co_return Result<void>();
 }

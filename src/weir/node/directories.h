@@ -6,7 +6,7 @@
 
 #include "weir/metadata/format.h"
 #include "weir/node/component.h"
-#include "weir/node/surroundings.h"
+#include "weir/node/node_context.h"
 #include "weir/replication/partition_manager.h"
 #include "weir/storage/log_manager.h"
 
@@ -14,7 +14,7 @@ namespace weir::node {
 
 class Directories final : public Component {
  public:
-  explicit Directories(Surroundings& around);
+  explicit Directories(NodeContext& context);
 
   Task<Result<void>> check() override;
   Task<Result<void>> open() override;
@@ -28,11 +28,11 @@ class Directories final : public Component {
 
  private:
   Task<Result<bool>> is_formatted();
-  Task<Result<void>> begin_cluster();
+  Task<Result<void>> format_new_cluster();
   Task<Result<void>> join_cluster();
-  Task<Result<void>> return_to_cluster();
+  Task<Result<void>> rejoin_cluster();
 
-  Surroundings& around_;
+  NodeContext& context_;
   runtime::Environment storage_environment_;
   runtime::Environment replication_environment_;
   std::vector<storage::MetaProperties> formatted_;  // of each directory

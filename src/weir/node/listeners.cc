@@ -9,7 +9,7 @@
 #include "weir/auth/bearer.h"
 #include "weir/auth/exchange.h"
 #include "weir/node/auth/logins.h"
-#include "weir/node/auth/own_identity.h"
+#include "weir/node/auth/node_identity.h"
 #include "weir/node/settings.h"
 #include "weir/tls/options.h"
 
@@ -352,7 +352,7 @@ class Chooser {
       if (auto tls = tls_of(name)) chosen.tls = std::move(tls->settings);
       const bool shows_certificate = chosen.tls && chosen.tls->certificate.empty() && chosen.tls->trusted.empty();
       if (!asks(name) || shows_certificate) return chosen;
-      auto identity = own_identity(settings_, name, mechanism);
+      auto identity = node_identity(settings_, name, mechanism);
       if (identity) chosen.identity = std::move(*identity);
       else chosen_.missing.push_back(problem_at(where_set(settings_, mechanism), identity.error().message()));
       return chosen;

@@ -5,9 +5,9 @@
 #include "weir/node/auth/audit_writer.h"
 #include "weir/node/broker.h"
 #include "weir/node/auth/encryption.h"
-#include "weir/node/auth/gatekeeper.h"
+#include "weir/node/auth/broker_access_control.h"
 #include "weir/node/sql/sql_service.h"
-#include "weir/node/sql/sql_door.h"
+#include "weir/node/sql/pg_service.h"
 #include "weir/node/version.h"
 #include "weir/node/http/web.h"
 
@@ -25,13 +25,13 @@ Node::Node(runtime::Environment environment, NodeOptions options)
   controller_ = &add<Controller>(around_, *directories_);
   const Broker& broker = add<Broker>(around_, *directories_, *controller_);
   broker_ = &broker;
-  const Gatekeeper& gatekeeper = add<Gatekeeper>(around_, broker);
-  entrance_ = std::make_unique<Entrance>(gatekeeper, encryption);
+  const BrokerAccessControl& gatekeeper = add<BrokerAccessControl>(around_, broker);
+  entrance_ = std::make_unique<ServiceSecurity>(gatekeeper, encryption);
   add<AuditWriter>(around_, broker);
   sql_ = &add<SqlService>(around_, broker, gatekeeper);
   const std::optional<HttpOptions> postgres = around_.options.sql_launcher == nullptr ? std::nullopt : around_.options.postgres;
-  sql_door_ = &add<SqlDoor>(around_.named("sql"), postgres, *sql_, entrance_.get(), around_.options.state_dir);
-  sql_->answers_at(*sql_door_);
+  sql_door_ = &add<PgService>(around_.named("sql"), postgres, *sql_, entrance_.get(), around_.options.state_dir);
+  sql_->advertise(*sql_door_);
   web_ = &add<Web>(around_, *directories_, *controller_, broker, *sql_, *entrance_);
 }
 

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "weir/node/component.h"
-#include "weir/node/surroundings.h"
+#include "weir/node/node_context.h"
 #include "weir/runtime/stop.h"
 #include "weir/runtime/task_group.h"
 
@@ -34,8 +34,8 @@ namespace weir::node {
 class Broker;
 class Controller;
 class Directories;
-struct Entrance;
-class SqlDoor;
+struct ServiceSecurity;
+class PgService;
 class SqlService;
 class Web;
 
@@ -81,15 +81,15 @@ class Node {
   Task<Result<void>> stop_parts();
   void announce() const;
 
-  Surroundings around_;
+  NodeContext around_;
   MonoTime constructed_;
   std::vector<std::unique_ptr<Component>> parts_;  // each needs only those before it
   Directories* directories_ = nullptr;
   Controller* controller_ = nullptr;
   const Broker* broker_ = nullptr;
-  std::unique_ptr<Entrance> entrance_;  // to the doors for HTTP and SQL
+  std::unique_ptr<ServiceSecurity> entrance_;  // to the doors for HTTP and SQL
   SqlService* sql_ = nullptr;
-  SqlDoor* sql_door_ = nullptr;
+  PgService* sql_door_ = nullptr;
   Web* web_ = nullptr;
   runtime::Event started_;  // or failed to
   runtime::TaskGroup tasks_;

@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "weir/node/among_brokers.h"
+#include "weir/node/inter_broker_listener.h"
 #include "weir/replication/broker_endpoint.h"
 #include "weir/server/context.h"
 #include "weir/server/direct_call.h"
@@ -27,11 +27,11 @@ rpc::Lane lane_of(const protocol::Message& request, uint32_t turn) {
 
 }  // namespace
 
-NodePeers::NodePeers(Surroundings& around, metadata::MetadataService& metadata)
-    : options_(around.options),
+NodePeers::NodePeers(NodeContext& context, metadata::MetadataService& metadata)
+    : options_(context.options),
       metadata_(metadata),
-      pool_(around.named("peers", around.to_brokers),
-            rpc::PoolOptions{.connection = {.client_id = "weir-coordinator", .identity = around.options.to_brokers.identity}}) {}
+      pool_(context.named("peers", context.to_brokers),
+            rpc::PoolOptions{.connection = {.client_id = "weir-coordinator", .identity = context.options.to_brokers.identity}}) {}
 
 Task<Result<void>> NodePeers::put(BrokerId broker, rpc::Call call, rpc::Patience patience) {
   if (patience.stop.stop_requested()) co_return fail(ErrorCode::kCancelled);
@@ -49,7 +49,7 @@ Task<Result<void>> NodePeers::call_here(rpc::Call call, runtime::StopToken stop)
   const protocol::VersionRange served = protocol::api_info(static_cast<protocol::ApiKey>(call.request_type.key)).served;
   if (served.last < served.first) co_return fail(ErrorCode::kUnsupportedVersion);
   server::Session session{
-      .listener = &options_.server.listeners.at(listener_among_brokers(options_.server.listeners, options_.static_config)),
+      .listener = &options_.server.listeners.at(inter_broker_listener(options_.server.listeners, options_.static_config)),
       .peer = &kHere};
   session.is_this_node = true;
   const server::RequestInfo info{.api_key = call.request_type.key,

@@ -8,7 +8,7 @@
 #include "weir/coordinator/peers.h"
 #include "weir/metadata/service.h"
 #include "weir/node/component.h"
-#include "weir/node/surroundings.h"
+#include "weir/node/node_context.h"
 #include "weir/rpc/pool.h"
 
 namespace weir::server {
@@ -19,7 +19,7 @@ namespace weir::node {
 
 class NodePeers final : public coordinator::Peers {
  public:
-  NodePeers(Surroundings& around, metadata::MetadataService& metadata);
+  NodePeers(NodeContext& context, metadata::MetadataService& metadata);
 
   void begin(server::Services& services) { services_ = &services; }
   Task<void> stop() { return pool_.shut_down(); }

@@ -28,7 +28,7 @@ Task<Result<auth::Secret>> secret_in_file(runtime::Disk& disk, std::string path)
 }
 
 // Whether the provider may answer in a moment what it did not answer now.
-bool may_pass(ErrorCode code) {
+bool is_transient(ErrorCode code) {
   return code == ErrorCode::kUnavailable || code == ErrorCode::kConnectionRefused || code == ErrorCode::kConnectionClosed ||
          code == ErrorCode::kDeadlineExceeded;
 }
@@ -36,11 +36,11 @@ bool may_pass(ErrorCode code) {
 }  // namespace
 
 // Says that the question is over however its coroutine ends.
-struct LoginTokens::Asking {
-  explicit Asking(LoginTokens& tokens) : tokens(tokens) { tokens.is_asking_ = true; }
-  ~Asking() {
-    tokens.is_asking_ = false;
-    tokens.answered_.notify_all();
+struct LoginTokens::RefreshGuard {
+  explicit RefreshGuard(LoginTokens& tokens) : tokens(tokens) { tokens.is_refreshing_ = true; }
+  ~RefreshGuard() {
+    tokens.is_refreshing_ = false;
+    tokens.refreshed_.notify_all();
   }
   LoginTokens& tokens;
 };
@@ -51,53 +51,54 @@ std::shared_ptr<auth::TokenSource> LoginTokens::on(const runtime::Environment& e
   return bound;
 }
 
-bool LoginTokens::is_fresh() const { return !token_.text.empty() && environment_->clock.wall_ms() < renew_; }
+bool LoginTokens::is_fresh() const { return !token_.text.empty() && environment_->clock.wall_ms() < renew_at_; }
 
-bool LoginTokens::still_counts() const {
+bool LoginTokens::is_unexpired() const {
   return !token_.text.empty() && token_.until && environment_->clock.wall_ms() < *token_.until;
 }
 
 Error LoginTokens::no_token(const Error& why) const {
   const bool is_final = why.code() == ErrorCode::kSaslAuthenticationFailed || why.code() == ErrorCode::kCancelled;
-  const std::string sentence = why.message().empty() ? why.describe() : why.message();
-  return {is_final ? why.code() : ErrorCode::kUnavailable, fmt::format("no token from {}: {}", settings_->url, sentence)};
+  const std::string message = why.message().empty() ? why.describe() : why.message();
+  return {is_final ? why.code() : ErrorCode::kUnavailable, fmt::format("no token from {}: {}", settings_->url, message)};
 }
 
 Task<Result<auth::Secret>> LoginTokens::next(Deadline deadline, runtime::StopToken stop) {
   WEIR_ASSERT(environment_);
   runtime::Executor& executor = environment_->executor;
-  while (is_asking_) {
-    if (still_counts()) co_return token_.text;
-    const Result<void> woken = co_await answered_.wait(executor, deadline, stop);
+  while (is_refreshing_) {
+    if (is_unexpired()) co_return token_.text;
+    const Result<void> woken = co_await refreshed_.wait(executor, deadline, stop);
     if (!woken) co_return fail(no_token(woken.error()));
-    if (!is_asking_ && failure_) co_return fail(*failure_);
+    if (!is_refreshing_ && failure_) co_return fail(*failure_);
   }
   if (is_fresh()) co_return token_.text;
-  const Asking asking(*this);
+  const RefreshGuard refresh(*this);
   failure_.reset();
   // However short this caller's patience is: where it ends first, the answer is there for the next attempt.
-  const Duration patience = still_counts() ? kRenewalMax : settings_->tries_max;
-  Result<Token> answer = co_await ask(Deadline::at(executor.now() + patience), stop);
-  if (answer) {
+  const Duration patience = is_unexpired() ? kRenewalMax : settings_->retry_timeout;
+  Result<Token> response = co_await request_with_retries(Deadline::at(executor.now() + patience), stop);
+  if (response) {
     const TimestampMs now = environment_->clock.wall_ms();
-    const bool is_kept = answer->until && !provider_is_file();  // others replace files before what is in them ends
-    token_ = std::move(*answer);
-    renew_ = is_kept ? now + (*token_.until - now) / 5 * 4 : 0;
+    const bool is_kept = response->until && !provider_is_file();  // others replace files before what is in them ends
+    token_ = std::move(*response);
+    renew_at_ = is_kept ? now + (*token_.until - now) / 5 * 4 : 0;
     co_return token_.text;
   }
-  if (still_counts()) co_return token_.text;
-  Error why = no_token(answer.error());
+  if (is_unexpired()) co_return token_.text;
+  Error why = no_token(response.error());
   // Who calls it off says nothing about the provider.
   if (why.code() != ErrorCode::kCancelled) failure_.emplace(why);
   co_return fail(std::move(why));
 }
 
-Task<Result<Token>> LoginTokens::ask(Deadline deadline, runtime::StopToken stop) {
+Task<Result<Token>> LoginTokens::request_with_retries(Deadline deadline, runtime::StopToken stop) {
   runtime::Executor& executor = environment_->executor;
   int closed = 0;  // by the provider, or because it is not the one that it should be
   for (Duration pause = settings_->pause;; pause *= 2) {
-    Result<Token> token = co_await ask_once(Deadline::at(std::min(deadline.when, executor.now() + settings_->answer_max)));
-    if (token || !may_pass(token.error().code())) co_return token;
+    Result<Token> token =
+        co_await request_once(Deadline::at(std::min(deadline.when, executor.now() + settings_->request_timeout)));
+    if (token || !is_transient(token.error().code())) co_return token;
     if (token.error().code() == ErrorCode::kConnectionClosed && ++closed == kClosedMax) co_return token;
     if (executor.now() + pause >= deadline.when) co_return token;
     WEIR_CO_CHECK(co_await runtime::sleep_until(executor, executor.now() + pause, stop));
@@ -105,11 +106,11 @@ Task<Result<Token>> LoginTokens::ask(Deadline deadline, runtime::StopToken stop)
 }
 
 // What is wrong with our side of it will be wrong the next time.
-Task<Result<Token>> LoginTokens::ask_once(Deadline deadline) {
+Task<Result<Token>> LoginTokens::request_once(Deadline deadline) {
   if (settings_->url.empty()) {
     const TimestampMs now = environment_->clock.wall_ms();
-    auth::Secret made = unsigned_token(settings_->claims, now, settings_->claims_last);
-    co_return Token{.text = std::move(made), .until = now + settings_->claims_last / 1ms};
+    auth::Secret made = unsigned_token(settings_->claims, now, settings_->claims_lifetime);
+    co_return Token{.text = std::move(made), .until = now + settings_->claims_lifetime / 1ms};
   }
   if (provider_ == nullptr) {
     auto provider = std::make_unique<Provider>(*environment_);
@@ -123,15 +124,15 @@ Task<Result<Token>> LoginTokens::ask_once(Deadline deadline) {
 Task<Result<Token>> LoginTokens::read_token(Deadline deadline) {
   if (provider_->is_file()) {
     WEIR_CO_TRY(auth::Secret token, co_await secret_in_file(environment_->disk, provider_->path()));
-    const std::optional<TimestampMs> until = end_of(token.reveal());
+    const std::optional<TimestampMs> until = expiry_of(token.reveal());
     co_return Token{.text = std::move(token), .until = until};
   }
   std::optional<auth::Secret> assertion;
   if (!settings_->assertion_file.empty()) {
     WEIR_CO_TRY(assertion, co_await secret_in_file(environment_->disk, settings_->assertion_file));
   }
-  WEIR_CO_TRY(const http::Response answer, co_await provider_->ask(token_request(settings_->applicant, assertion), deadline));
-  co_return token_in(answer, environment_->clock.wall_ms());
+  WEIR_CO_TRY(const http::Response response, co_await provider_->send(token_request(settings_->client, assertion), deadline));
+  co_return parse_token_response(response, environment_->clock.wall_ms());
 }
 
 }  // namespace weir::oauth

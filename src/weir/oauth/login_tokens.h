@@ -18,14 +18,14 @@ namespace weir::oauth {
 // By Kafka's options of clients (options.h reads them).
 struct TokenSettings {
   std::string url;  // of the token endpoint, or of a file with a token; empty: we make one that nobody signs, of `claims`
-  Applicant applicant;
+  ClientCredentials client;
   std::string assertion_file;  // in the place of the applicant's secret
   std::string claims;
-  Duration claims_last = std::chrono::hours(1);
-  tls::Settings trust;        // in the provider's certificate
-  Duration answer_max = 10s;  // of one question
-  Duration pause = 100ms;     // after one that failed; twice as long after each
-  Duration tries_max = 10s;   // from the first question to the last
+  Duration claims_lifetime = std::chrono::hours(1);
+  tls::Settings trust;             // in the provider's certificate
+  Duration request_timeout = 10s;  // of one question
+  Duration pause = 100ms;          // after one that failed; twice as long after each
+  Duration retry_timeout = 10s;    // from the first question to the last
 };
 
 class LoginTokens final : public auth::TokenSource {
@@ -39,24 +39,24 @@ class LoginTokens final : public auth::TokenSource {
   runtime::Task<Result<auth::Secret>> next(Deadline deadline, runtime::StopToken stop) override;
 
  private:
-  struct Asking;
+  struct RefreshGuard;
 
   bool is_fresh() const;
-  bool still_counts() const;
+  bool is_unexpired() const;
   bool provider_is_file() const { return provider_ != nullptr && provider_->is_file(); }
   Error no_token(const Error& why) const;
-  runtime::Task<Result<Token>> ask(Deadline deadline, runtime::StopToken stop);
-  runtime::Task<Result<Token>> ask_once(Deadline deadline);
+  runtime::Task<Result<Token>> request_with_retries(Deadline deadline, runtime::StopToken stop);
+  runtime::Task<Result<Token>> request_once(Deadline deadline);
   runtime::Task<Result<Token>> read_token(Deadline deadline);
 
   std::shared_ptr<const TokenSettings> settings_;
   std::optional<runtime::Environment> environment_;
   std::unique_ptr<Provider> provider_;  // once it was asked
   Token token_;                         // the last one
-  TimestampMs renew_ = 0;               // it
-  bool is_asking_ = false;
+  TimestampMs renew_at_ = 0;            // it
+  bool is_refreshing_ = false;
   std::optional<Error> failure_;  // of the last question
-  runtime::WaitQueue answered_;
+  runtime::WaitQueue refreshed_;
 };
 
 }  // namespace weir::oauth

@@ -56,7 +56,7 @@ class IdentityReader {
       return bad_login(fmt::format("{} = \"{}\" is no URL of https, http or file", kUrl, settings.url));
     }
     if (settings.url.starts_with("file:")) return {};
-    WEIR_CHECK(read_applicant(settings));
+    WEIR_CHECK(read_client_credentials(settings));
     WEIR_CHECK(read_times(settings));
     Options trust;
     for (const auto& [name, value] : jaas_.options) {
@@ -68,36 +68,36 @@ class IdentityReader {
     return {};
   }
 
-  Result<void> read_applicant(TokenSettings& settings) {
-    Applicant& applicant = settings.applicant;
-    applicant.id = option_or_jaas(kClientId, "clientId");
-    applicant.secret = auth::Secret(option_or_jaas(kClientSecret, "clientSecret"));
-    applicant.scope = option_or_jaas("sasl.oauthbearer.scope", "scope");
-    applicant.is_header_coded = option("sasl.oauthbearer.header.urlencode") == "true";
+  Result<void> read_client_credentials(TokenSettings& settings) {
+    ClientCredentials& client = settings.client;
+    client.id = option_or_jaas(kClientId, "clientId");
+    client.secret = auth::Secret(option_or_jaas(kClientSecret, "clientSecret"));
+    client.scope = option_or_jaas("sasl.oauthbearer.scope", "scope");
+    client.url_encodes_header = option("sasl.oauthbearer.header.urlencode") == "true";
     settings.assertion_file = option(kAssertionFile);
-    applicant.asserts_user = option(kRetriever).ends_with(".JwtBearerJwtRetriever");
+    client.asserts_user = option(kRetriever).ends_with(".JwtBearerJwtRetriever");
     const bool must_sign =
-        settings.assertion_file.empty() && (applicant.asserts_user || !option("sasl.oauthbearer.assertion.claim.iss").empty());
+        settings.assertion_file.empty() && (client.asserts_user || !option("sasl.oauthbearer.assertion.claim.iss").empty());
     if (must_sign) {
       return bad_login(fmt::format("assertions that the client signs itself are not served: set {} to one that is signed, or {}",
                                    kAssertionFile, kClientSecret));
     }
     if (!settings.assertion_file.empty()) return {};
-    if (applicant.id.empty())
+    if (client.id.empty())
       return bad_login(fmt::format("{} says nothing: the identity provider asks who wants a token", kClientId));
-    if (applicant.secret.empty())
+    if (client.secret.empty())
       return bad_login(fmt::format("{} says nothing, and neither does {}", kClientSecret, kAssertionFile));
     return {};
   }
 
   Result<void> read_times(TokenSettings& settings) {
-    Duration connect = settings.answer_max / 2;
-    Duration answer = settings.answer_max / 2;
+    Duration connect = settings.request_timeout / 2;
+    Duration answer = settings.request_timeout / 2;
     WEIR_CHECK(read_ms("sasl.login.connect.timeout.ms", connect));
     WEIR_CHECK(read_ms("sasl.login.read.timeout.ms", answer));
-    settings.answer_max = connect + answer;
+    settings.request_timeout = connect + answer;
     WEIR_CHECK(read_ms("sasl.login.retry.backoff.ms", settings.pause));
-    return read_ms("sasl.login.retry.backoff.max.ms", settings.tries_max);
+    return read_ms("sasl.login.retry.backoff.max.ms", settings.retry_timeout);
   }
 
   Result<void> read_ms(std::string_view name, Duration& into) const {

@@ -16,63 +16,64 @@ bool is_provider_url(std::string_view url) {
 }
 
 // Errors: kInvalidConfig.
-Result<Provider::Place> Provider::place_of(std::string_view url) {
-  Place place;
+Result<Provider::Location> Provider::parse_location(std::string_view url) {
+  Location location;
   if (url.starts_with("file:")) {
     url.remove_prefix(5);
     if (url.starts_with("//")) url.remove_prefix(2);
-    place.target = url;
-    return place;
+    location.target = url;
+    return location;
   }
-  place.is_secure = url.starts_with("https://");
-  const std::string_view rest = url.substr(place.is_secure ? 8 : 7);
+  location.is_secure = url.starts_with("https://");
+  const std::string_view rest = url.substr(location.is_secure ? 8 : 7);
   const size_t slash = std::min(rest.find_first_of("/?"), rest.size());
-  place.authority = rest.substr(0, slash);
-  std::string host = place.authority;
+  location.authority = rest.substr(0, slash);
+  std::string host = location.authority;
   const size_t bracket = host.rfind(']');
-  if (host.find(':', bracket == std::string::npos ? 0 : bracket) == std::string::npos) host += place.is_secure ? ":443" : ":80";
+  if (host.find(':', bracket == std::string::npos ? 0 : bracket) == std::string::npos)
+    host += location.is_secure ? ":443" : ":80";
   const std::optional<runtime::Endpoint> endpoint = runtime::Endpoint::parse(host);
   if (!endpoint || endpoint->host.empty() || host.find('@') != std::string::npos) {
     return fail(ErrorCode::kInvalidConfig, fmt::format("{} names no host", url));
   }
-  place.host = *endpoint;
-  place.target = rest.substr(slash);
-  if (!place.target.starts_with('/')) place.target.insert(0, "/");
-  return place;
+  location.host = *endpoint;
+  location.target = rest.substr(slash);
+  if (!location.target.starts_with('/')) location.target.insert(0, "/");
+  return location;
 }
 
 bool Provider::is_unprotected() const {
-  const std::string& host = place_.host.host;
-  return !place_.is_secure && !is_file() && host != "localhost" && host != "::1" && !host.starts_with("127.");
+  const std::string& host = location_.host.host;
+  return !location_.is_secure && !is_file() && host != "localhost" && host != "::1" && !host.starts_with("127.");
 }
 
 Task<Result<void>> Provider::open(std::string_view url, tls::Settings trust) {
-  WEIR_CO_TRY(place_, place_of(url));
-  if (!place_.is_secure) co_return Result<void>();
-  WEIR_CO_TRY(trust_, co_await tls::Keeper::open(environment_, tls::Side::kClient, std::move(trust)));
+  WEIR_CO_TRY(location_, parse_location(url));
+  if (!location_.is_secure) co_return Result<void>();
+  WEIR_CO_TRY(trust_, co_await tls::CertificateReloader::open(environment_, tls::Side::kClient, std::move(trust)));
   secure_ = std::make_unique<tls::Network>(environment_, nullptr, trust_.get());
   co_return Result<void>();
 }
 
-Task<Result<http::Response>> Provider::ask(http::Request request, Deadline deadline) {
+Task<Result<http::Response>> Provider::send(http::Request request, Deadline deadline) {
   runtime::Network& network = secure_ == nullptr ? environment_.network : *secure_;
   runtime::Environment outside{environment_.executor, environment_.clock,   environment_.random, network,
                                environment_.disk,     environment_.offload, environment_.log};
-  request.target = place_.target;
-  request.fields.push_back({"Host", place_.authority});
+  request.target = location_.target;
+  request.fields.push_back({"Host", location_.authority});
   request.fields.push_back({"Accept", "application/json"});
-  co_return co_await http::fetch(outside, place_.host, std::move(request), deadline, kAnswerBytesMax);
+  co_return co_await http::fetch(outside, location_.host, std::move(request), deadline, kResponseBytesMax);
 }
 
 Task<Result<std::string>> Provider::read(Deadline deadline) {
   if (is_file()) {
-    WEIR_CO_TRY(const Bytes text, co_await runtime::read_file(environment_.disk, place_.target, kAnswerBytesMax));
+    WEIR_CO_TRY(const Bytes text, co_await runtime::read_file(environment_.disk, location_.target, kResponseBytesMax));
     co_return std::string(as_text(text));
   }
   http::Request request{.method = "GET", .target = {}, .fields = {}, .body = {}};
-  WEIR_CO_TRY(http::Response answer, co_await ask(std::move(request), deadline));
-  if (answer.status != 200) co_return fail(ErrorCode::kUnavailable, fmt::format("it answers with status {}", answer.status));
-  co_return std::move(answer.body);
+  WEIR_CO_TRY(http::Response response, co_await send(std::move(request), deadline));
+  if (response.status != 200) co_return fail(ErrorCode::kUnavailable, fmt::format("it answers with status {}", response.status));
+  co_return std::move(response.body);
 }
 
 }  // namespace weir::oauth

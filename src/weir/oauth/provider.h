@@ -11,7 +11,7 @@
 
 #include "weir/http/message.h"
 #include "weir/runtime/environment.h"
-#include "weir/tls/keeper.h"
+#include "weir/tls/certificate_reloader.h"
 #include "weir/tls/network.h"
 
 namespace weir::oauth {
@@ -21,15 +21,15 @@ bool is_provider_url(std::string_view url);
 
 class Provider {
  public:
-  static constexpr size_t kAnswerBytesMax = 1 << 20;
+  static constexpr size_t kResponseBytesMax = 1 << 20;
 
   explicit Provider(const runtime::Environment& environment) : environment_(environment) {}
 
   // Once. `trust`: who may have signed its certificate; empty: those whom this machine trusts. Errors: kInvalidConfig: the URL
   // names no host; those of tls::Keeper::open, for https.
   runtime::Task<Result<void>> open(std::string_view url, tls::Settings trust);
-  bool is_file() const { return place_.host.host.empty(); }
-  const std::string& path() const { return place_.target; }  // of the file
+  bool is_file() const { return location_.host.host.empty(); }
+  const std::string& path() const { return location_.target; }  // of the file
   // Somebody on the way to it could change what it says.
   bool is_unprotected() const;
 
@@ -37,20 +37,20 @@ class Provider {
   // 200; those of http::fetch, or of the disk.
   runtime::Task<Result<std::string>> read(Deadline deadline);
   // Errors: those of http::fetch. Not for files.
-  runtime::Task<Result<http::Response>> ask(http::Request request, Deadline deadline);
+  runtime::Task<Result<http::Response>> send(http::Request request, Deadline deadline);
 
  private:
-  struct Place {
+  struct Location {
     bool is_secure = false;
     runtime::Endpoint host;
     std::string authority;  // as it stands in the URL
     std::string target;     // of the request; of a file its path
   };
-  static Result<Place> place_of(std::string_view url);
+  static Result<Location> parse_location(std::string_view url);
 
   runtime::Environment environment_;
-  Place place_;
-  std::unique_ptr<tls::Keeper> trust_;
+  Location location_;
+  std::unique_ptr<tls::CertificateReloader> trust_;
   std::unique_ptr<tls::Network> secure_;
 };
 

@@ -15,10 +15,10 @@ namespace {
 
 using codec::JsonValue;
 
-constexpr size_t kSaidBytesMax = 300;  // of what a provider says about a refusal
+constexpr size_t kProviderErrorBytesMax = 300;  // of what a provider says about a refusal
 
 // As forms have it.
-std::string form_coded(std::string_view text) {
+std::string form_encoded(std::string_view text) {
   std::string coded;
   for (const char c : text) {
     const bool is_plain = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
@@ -47,63 +47,66 @@ std::optional<double> member_number(const JsonValue& object, std::string_view na
 }
 
 // For a person: one line, and not too long.
-std::string what_it_says(const http::Response& answer) {
-  const Result<JsonValue> value = codec::parse_json(answer.body);
+std::string provider_error(const http::Response& response) {
+  const Result<JsonValue> value = codec::parse_json(response.body);
   std::string said;
   if (value && value->kind == JsonValue::Kind::kObject) {
     said = member_text(*value, "error");
     const std::string_view more = member_text(*value, "error_description");
     if (!more.empty()) said += fmt::format("{}{}", said.empty() ? "" : ": ", more);
   }
-  if (said.empty()) return fmt::format("it answers with status {}", answer.status);
-  said = http::as_utf8(said.substr(0, kSaidBytesMax));
+  if (said.empty()) return fmt::format("it answers with status {}", response.status);
+  said = http::sanitize_utf8(said.substr(0, kProviderErrorBytesMax));
   std::ranges::replace_if(said, [](unsigned char c) { return c < ' ' || c == 0x7F; }, ' ');
   return said;
 }
 
 // Whether the same question may be answered another time.
-bool is_passing(int status) { return status == 408 || status == 425 || status == 429 || (status >= 500 && status != 501); }
+bool is_retriable_status(int status) {
+  return status == 408 || status == 425 || status == 429 || (status >= 500 && status != 501);
+}
 
 }  // namespace
 
-http::Request token_request(const Applicant& applicant, const std::optional<auth::Secret>& assertion) {
+http::Request token_request(const ClientCredentials& client, const std::optional<auth::Secret>& assertion) {
   http::Request request{.method = "POST", .target = {}, .fields = {}, .body = "grant_type=client_credentials"};
   request.fields.push_back({"Content-Type", "application/x-www-form-urlencoded"});
-  if (assertion && applicant.asserts_user) {
+  if (assertion && client.asserts_user) {
     request.body = "grant_type=urn%3Aietf%3Aparams%3Aoauth%3Agrant-type%3Ajwt-bearer&assertion=";
-    request.body += form_coded(assertion->reveal());
+    request.body += form_encoded(assertion->reveal());
   } else if (assertion) {
     request.body += "&client_assertion_type=urn%3Aietf%3Aparams%3Aoauth%3Aclient-assertion-type%3Ajwt-bearer&client_assertion=";
-    request.body += form_coded(assertion->reveal());
-    if (!applicant.id.empty()) request.body += "&client_id=" + form_coded(applicant.id);
+    request.body += form_encoded(assertion->reveal());
+    if (!client.id.empty()) request.body += "&client_id=" + form_encoded(client.id);
   } else {
-    const auto coded = [&](std::string_view text) { return applicant.is_header_coded ? form_coded(text) : std::string(text); };
-    const std::string both = fmt::format("{}:{}", coded(applicant.id), coded(applicant.secret.reveal()));
+    const auto coded = [&](std::string_view text) { return client.url_encodes_header ? form_encoded(text) : std::string(text); };
+    const std::string both = fmt::format("{}:{}", coded(client.id), coded(client.secret.reveal()));
     request.fields.push_back({"Authorization", "Basic " + auth::base64_of(as_bytes(both))});
   }
-  if (!applicant.scope.empty()) request.body += "&scope=" + form_coded(applicant.scope);
+  if (!client.scope.empty()) request.body += "&scope=" + form_encoded(client.scope);
   return request;
 }
 
-Result<Token> token_in(const http::Response& answer, TimestampMs now) {
-  if (answer.status != 200 && answer.status != 201) {
-    return fail(is_passing(answer.status) ? ErrorCode::kUnavailable : ErrorCode::kSaslAuthenticationFailed, what_it_says(answer));
+Result<Token> parse_token_response(const http::Response& response, TimestampMs now) {
+  if (response.status != 200 && response.status != 201) {
+    return fail(is_retriable_status(response.status) ? ErrorCode::kUnavailable : ErrorCode::kSaslAuthenticationFailed,
+                provider_error(response));
   }
-  const Result<JsonValue> value = codec::parse_json(answer.body);
+  const Result<JsonValue> value = codec::parse_json(response.body);
   if (!value || value->kind != JsonValue::Kind::kObject) {
     return fail(ErrorCode::kSaslAuthenticationFailed, "its answer is not what a token endpoint says");
   }
   std::string_view text = member_text(*value, "access_token");
   if (text.empty()) text = member_text(*value, "id_token");
   if (text.empty()) return fail(ErrorCode::kSaslAuthenticationFailed, "there is no access_token in its answer");
-  Token token{.text = auth::Secret(std::string(text)), .until = end_of(text)};
+  Token token{.text = auth::Secret(std::string(text)), .until = expiry_of(text)};
   constexpr double kSecondsMax = 1e10;
   const std::optional<double> lasts = member_number(*value, "expires_in");
   if (!token.until && lasts) token.until = now + static_cast<int64_t>(std::clamp(*lasts, 0.0, kSecondsMax) * 1000);
   return token;
 }
 
-std::optional<TimestampMs> end_of(std::string_view token) {
+std::optional<TimestampMs> expiry_of(std::string_view token) {
   const size_t first = token.find('.');
   const size_t second = first == std::string_view::npos ? first : token.find('.', first + 1);
   if (second == std::string_view::npos) return std::nullopt;

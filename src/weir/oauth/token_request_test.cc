@@ -18,17 +18,17 @@ http::Response said(int status, std::string body) {
 // Property: a secret goes into the header and nowhere else, and what is in a scope or an assertion cannot add to the form. Fails
 // when a secret is written into logs of bodies, or "&" ends a value.
 TEST(TokenRequest, says_who_asks) {
-  const Applicant applicant{.id = "job", .secret = auth::Secret("a:b&c"), .scope = "read write&x=1"};
-  const http::Request request = token_request(applicant, std::nullopt);
+  const ClientCredentials client{.id = "job", .secret = auth::Secret("a:b&c"), .scope = "read write&x=1"};
+  const http::Request request = token_request(client, std::nullopt);
   EXPECT_EQ(*request.field("Authorization"), "Basic " + auth::base64_of(as_bytes("job:a:b&c")));
   EXPECT_EQ(request.body, "grant_type=client_credentials&scope=read+write%26x%3D1");
-  const Applicant coded{.id = "job", .secret = auth::Secret("a:b&c"), .scope = "", .is_header_coded = true};
+  const ClientCredentials coded{.id = "job", .secret = auth::Secret("a:b&c"), .scope = "", .url_encodes_header = true};
   EXPECT_EQ(*token_request(coded, std::nullopt).field("Authorization"), "Basic " + auth::base64_of(as_bytes("job:a%3Ab%26c")));
 
-  const http::Request asserted = token_request(applicant, auth::Secret("x.y.z+1"));
+  const http::Request asserted = token_request(client, auth::Secret("x.y.z+1"));
   EXPECT_EQ(asserted.field("Authorization"), nullptr);
   EXPECT_THAT(asserted.body, HasSubstr("&client_assertion=x.y.z%2B1&client_id=job&scope="));
-  const Applicant user{.id = "", .secret = {}, .scope = "read", .asserts_user = true};
+  const ClientCredentials user{.id = "", .secret = {}, .scope = "read", .asserts_user = true};
   EXPECT_EQ(token_request(user, auth::Secret("x.y.z")).body,
             "grant_type=urn%3Aietf%3Aparams%3Aoauth%3Agrant-type%3Ajwt-bearer&assertion=x.y.z&scope=read");
 }
@@ -37,7 +37,7 @@ TEST(TokenRequest, says_who_asks) {
 // when a wrong secret is sent again and again, or a provider that restarts ends a client.
 TEST(TokenRequest, reads_answers) {
   const auto refusal = [](int status, std::string body) {
-    const Result<Token> token = token_in(said(status, std::move(body)), 0);
+    const Result<Token> token = parse_token_response(said(status, std::move(body)), 0);
     return token ? Error(ErrorCode::kNone) : token.error();
   };
   const Error wrong = refusal(401, R"({"error":"invalid_client","error_description":"Bad\nsecret"})");
@@ -55,11 +55,11 @@ TEST(TokenRequest, reads_answers) {
 // token that has ended.
 TEST(TokenRequest, knows_when_a_token_ends) {
   const std::string web(unsigned_token(R"("sub":"a\"b")", 5'000, 60s).reveal());
-  EXPECT_EQ(end_of(web), 65'000);
-  EXPECT_EQ(token_in(said(200, fmt::format(R"({{"access_token":"{}","expires_in":9}})", web)), 1'000)->until, 65'000);
-  EXPECT_EQ(token_in(said(200, R"({"access_token":"opaque","expires_in":9})"), 1'000)->until, 10'000);
-  EXPECT_EQ(token_in(said(200, R"({"id_token":"opaque"})"), 1'000)->until, std::nullopt);
-  for (const char* no_token : {"", "a.b", "a.!.c", "..", "a.W10.c"}) EXPECT_EQ(end_of(no_token), std::nullopt) << no_token;
+  EXPECT_EQ(expiry_of(web), 65'000);
+  EXPECT_EQ(parse_token_response(said(200, fmt::format(R"({{"access_token":"{}","expires_in":9}})", web)), 1'000)->until, 65'000);
+  EXPECT_EQ(parse_token_response(said(200, R"({"access_token":"opaque","expires_in":9})"), 1'000)->until, 10'000);
+  EXPECT_EQ(parse_token_response(said(200, R"({"id_token":"opaque"})"), 1'000)->until, std::nullopt);
+  for (const char* no_token : {"", "a.b", "a.!.c", "..", "a.W10.c"}) EXPECT_EQ(expiry_of(no_token), std::nullopt) << no_token;
 }
 
 }  // namespace

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "weir/auth/gate.h"
+#include "weir/auth/access_control.h"
 #include "weir/engine/engine.h"
 #include "weir/engine/request.h"
 #include "weir/engine/session_registry.h"

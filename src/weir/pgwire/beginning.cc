@@ -116,19 +116,19 @@ Task<Result<void>> Startup::greet(const Message* startup) {
 }
 
 Task<Result<void>> Startup::let_in(std::string* user) {
-  const auth::Gate* const gate = server_.doorkeeper_.gate();
+  const auth::AccessControl* const access_control = server_.doorkeeper_.access_control();
   auth::Caller caller{.who = {}, .host = connection_.stream().peer().host, .is_owner = is_of_owner_};
-  if (gate != nullptr) {
+  if (access_control != nullptr) {
     if (user->empty()) {
       const Result<void> refused =
           co_await refuse_for_good(SqlState::kInvalidAuthorizationSpecification, ErrorCode::kInvalidRequest,
                                    "no PostgreSQL user name specified in startup packet");
       co_return refused;
     }
-    if (!is_of_owner_) WEIR_CO_CHECK(co_await log_in(gate, user));
+    if (!is_of_owner_) WEIR_CO_CHECK(co_await log_in(access_control, user));
     caller.who.name = *user;
     start_.is_authenticated = true;
-    start_.is_superuser = is_of_owner_ || gate->may_on_cluster(caller, auth::Right::kAlter);
+    start_.is_superuser = is_of_owner_ || access_control->may_on_cluster(caller, auth::Permission::kAlter);
   }
   start_.caller = std::move(caller);
   start_.user = *user;
@@ -136,7 +136,7 @@ Task<Result<void>> Startup::let_in(std::string* user) {
   co_return Result<void>();
 }
 
-Task<Result<void>> Startup::log_in(const auth::Gate* gate, std::string* user) {
+Task<Result<void>> Startup::log_in(const auth::AccessControl* access_control, std::string* user) {
   const std::string address = connection_.stream().peer().host;
   if (!connection_.stream().is_encrypted() && !is_this_machine(address)) {
     const Result<void> refused = co_await refuse_for_good(
@@ -150,15 +150,15 @@ Task<Result<void>> Startup::log_in(const auth::Gate* gate, std::string* user) {
   const MonoTime free_at = server_.guesses_.free_at(address, named);
   if (free_at > environment.executor.now())
     (void)co_await runtime::sleep_until(environment.executor, free_at, connection_.closing());
-  const bool has_token = auth::comes_with_token(*gate, named);
+  const bool has_token = auth::is_token_login(*access_control, named);
   Result<bool> is_in = false;
   if (has_token) {
-    is_in = co_await ask_token(gate->provider(), user);
+    is_in = co_await ask_token(access_control->provider(), user);
   } else {
-    is_in = co_await ask_password(gate, user);
+    is_in = co_await ask_password(access_control, user);
   }
   if (!is_in) co_return fail(is_in.error());
-  gate->note_login({.who = {.name = *is_in ? *user : ""}, .host = address}, "SQL", *is_in);
+  access_control->audit_login({.who = {.name = *is_in ? *user : ""}, .host = address}, "SQL", *is_in);
   if (*is_in) {
     server_.guesses_.succeeded(address, named);
     co_return Result<void>();
@@ -173,10 +173,10 @@ Task<Result<void>> Startup::log_in(const auth::Gate* gate, std::string* user) {
   co_return refused;
 }
 
-Task<Result<bool>> Startup::ask_password(const auth::Gate* gate, const std::string* user) {
+Task<Result<bool>> Startup::ask_password(const auth::AccessControl* access_control, const std::string* user) {
   Bytes nonce(auth::kNonceBytes);
   server_.environment_.random.fill(nonce);
-  Login login(gate->credentials(), *user, connection_.stream().channel_binding(), auth::base64_of(nonce));
+  Login login(access_control->credentials(), *user, connection_.stream().channel_binding(), auth::base64_of(nonce));
   out_.ask_login(login.mechanisms());
   for (;;) {
     WEIR_CO_CHECK(co_await connection_.send());
@@ -199,7 +199,7 @@ Task<Result<bool>> Startup::ask_password(const auth::Gate* gate, const std::stri
 
 // As databases of clouds do it: PostgreSQL's clients have no other place for a token that all of them know. What a token allows
 // is over when it ends, but not the session that it began.
-Task<Result<bool>> Startup::ask_token(auth::BearerTokens* provider, std::string* user) {
+Task<Result<bool>> Startup::ask_token(auth::BearerTokenValidator* provider, std::string* user) {
   out_.ask_clear_password();
   WEIR_CO_CHECK(co_await connection_.send());
   WEIR_CO_TRY(const Message message, co_await connection_.read(true, kTokenBytesMax));

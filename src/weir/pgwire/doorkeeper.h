@@ -3,7 +3,7 @@
 
 #include <memory>
 
-#include "weir/auth/gate.h"
+#include "weir/auth/access_control.h"
 #include "weir/pgwire/connection.h"
 #include "weir/pgwire/session_start.h"
 
@@ -23,7 +23,7 @@ class Doorkeeper {
  public:
   virtual ~Doorkeeper() = default;
   // Checks logins. Null: no authentication is required.
-  virtual const auth::Gate* gate() const = 0;
+  virtual const auth::AccessControl* access_control() const = 0;
   // False: there is no certificate.
   virtual bool can_encrypt() const = 0;
   // The rest of `plain` with TLS.

@@ -24,7 +24,8 @@ Result<Login::Step> Login::take(ByteView message) {
   if (!scram_) return begin(message);
   const Result<std::string> signature = scram_->finish(as_text(message));
   if (!signature) return fail(ErrorCode::kSaslAuthenticationFailed, signature.error().message());
-  if (!proof_.still_holds(credentials_)) return fail(ErrorCode::kSaslAuthenticationFailed, "the password was changed meanwhile");
+  if (!proof_.is_still_valid(credentials_))
+    return fail(ErrorCode::kSaslAuthenticationFailed, "the password was changed meanwhile");
   return Step{*signature, true};
 }
 
@@ -37,14 +38,17 @@ Result<Login::Step> Login::begin(ByteView message) {
   const bool is_bound = mechanism == kBound && !channel_.empty();
   if (!is_bound && mechanism != kPlain)
     return fail(ErrorCode::kInvalidRequest, "client selected an invalid SASL authentication mechanism");
-  auth::ChannelBinding binding{.is_demanded = is_bound, .end_point = std::nullopt};
+  auth::ChannelBinding binding{.is_required = is_bound, .end_point = std::nullopt};
   if (!channel_.empty()) binding.end_point = channel_;
   auth::ScramServer scram(kHash, std::move(binding), std::move(nonce_));
   const Result<auth::ScramServer::Asking> asking = scram.begin(as_text(message.last(static_cast<size_t>(length))));
   if (!asking) return fail(ErrorCode::kInvalidRequest, asking.error().message());
   const std::optional<auth::ScramKeys> keys = credentials_.scram_keys(kHash, user_);
-  proof_ = {.kind = auth::Proof::Kind::kPassword, .hash = kHash, .name = user_, .stored_key = keys ? keys->stored_key : Bytes()};
-  Step step{scram.challenge(auth::keys_or_made_up(credentials_, kHash, user_)), false};
+  proof_ = {.kind = auth::CredentialRef::Kind::kPassword,
+            .hash = kHash,
+            .name = user_,
+            .stored_key = keys ? keys->stored_key : Bytes()};
+  Step step{scram.challenge(auth::keys_or_mock(credentials_, kHash, user_)), false};
   scram_ = std::move(scram);
   return step;
 }

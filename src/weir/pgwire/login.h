@@ -16,8 +16,8 @@
 #include <string_view>
 #include <vector>
 
+#include "weir/auth/credential_ref.h"
 #include "weir/auth/credentials.h"
-#include "weir/auth/proof.h"
 #include "weir/auth/scram.h"
 
 namespace weir::pgwire {
@@ -36,7 +36,7 @@ class Login {
   // Errors: kSaslAuthenticationFailed: wrong user or password; kInvalidRequest: this is no login, with why.
   Result<Step> take(ByteView message);
   // With what he is in, once that is over.
-  const auth::Proof& proof() const { return proof_; }
+  const auth::CredentialRef& proof() const { return proof_; }
 
  private:
   Result<Step> begin(ByteView message);
@@ -46,7 +46,7 @@ class Login {
   const Bytes channel_;
   std::string nonce_;
   std::optional<auth::ScramServer> scram_;
-  auth::Proof proof_;
+  auth::CredentialRef proof_;
 };
 
 }  // namespace weir::pgwire

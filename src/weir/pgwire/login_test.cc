@@ -75,7 +75,7 @@ TEST(Login, ends_with_the_password) {
     if (is_changed_before_the_end) credentials.password = "pen";
     EXPECT_EQ(login.take(as_bytes(*proof)).has_value(), !is_changed_before_the_end);
     credentials.password = "pen";
-    EXPECT_FALSE(login.proof().still_holds(credentials));
+    EXPECT_FALSE(login.proof().is_still_valid(credentials));
   }
 }
 

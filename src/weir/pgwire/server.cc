@@ -38,7 +38,8 @@ const runtime::Endpoint& Server::local() const {
 Task<void> Server::serve() {
   WEIR_ASSERT(!openings_.empty());
   for (const auto& opening : openings_) serving_.spawn(&Server::accept, this, opening.get());
-  if (const auth::Gate* const gate = doorkeeper_.gate()) serving_.spawn(&Server::watch_users, this, gate);
+  if (const auth::AccessControl* const access_control = doorkeeper_.access_control())
+    serving_.spawn(&Server::watch_users, this, access_control);
   (void)co_await serving_.join();
 }
 
@@ -55,11 +56,11 @@ Task<void> Server::accept(Server* server, const Opening* opening) {
   }
 }
 
-Task<void> Server::watch_users(Server* server, const auth::Gate* gate) {
+Task<void> Server::watch_users(Server* server, const auth::AccessControl* access_control) {
   runtime::Executor& executor = server->environment_.executor;
   while (co_await runtime::sleep_until(executor, executor.now() + kUserCheck, server->stopping_.token())) {
     for (const auto& [number, session] : server->sessions_) {
-      if (!session->may_stay(gate->credentials())) session->close();
+      if (!session->may_stay(access_control->credentials())) session->close();
     }
   }
 }

@@ -51,7 +51,7 @@ class Server {
   static Task<void> serve_session(Server* server, std::unique_ptr<runtime::Stream> stream, bool is_of_owner);
   void make_room_for_strangers();
   // Closes the sessions of users who are gone, or have another password.
-  static Task<void> watch_users(Server* server, const auth::Gate* gate);
+  static Task<void> watch_users(Server* server, const auth::AccessControl* access_control);
 
   runtime::Environment& environment_;
   Doorkeeper& doorkeeper_;

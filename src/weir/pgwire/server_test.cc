@@ -16,9 +16,9 @@ constexpr uint16_t kDoorPort = 5433;
 constexpr int32_t kAskForTls = 80877103;
 
 // Asks everybody, and lets nobody in.
-class ShutDoor final : public Doorkeeper, public SessionBackend, public auth::Gate, public auth::Credentials {
+class ShutDoor final : public Doorkeeper, public SessionBackend, public auth::AccessControl, public auth::Credentials {
  public:
-  const auth::Gate* gate() const override { return this; }
+  const auth::AccessControl* access_control() const override { return this; }
   bool can_encrypt() const override { return false; }
   std::unique_ptr<runtime::Stream> encrypt(std::unique_ptr<runtime::Stream> plain) override { return plain; }
   SessionBackend& backend() override { return *this; }
@@ -28,12 +28,12 @@ class ShutDoor final : public Doorkeeper, public SessionBackend, public auth::Ga
   }
   Task<void> cancel(int32_t, int32_t) override { co_return; }
 
-  bool asks() const override { return true; }
+  bool requires_authentication() const override { return true; }
   const auth::Credentials& credentials() const override { return *this; }
-  bool may(const auth::Caller&, auth::Right, std::string_view) const override { return false; }
-  bool may_on_cluster(const auth::Caller&, auth::Right) const override { return false; }
-  void note_login(const auth::Caller&, std::string_view, bool) const override {}
-  void note_change(const auth::Caller&, std::string, std::string, std::string) const override {}
+  bool may(const auth::Caller&, auth::Permission, std::string_view) const override { return false; }
+  bool may_on_cluster(const auth::Caller&, auth::Permission) const override { return false; }
+  void audit_login(const auth::Caller&, std::string_view, bool) const override {}
+  void audit_change(const auth::Caller&, std::string, std::string, std::string) const override {}
 
   std::optional<auth::ScramKeys> scram_keys(auth::Hash, std::string_view) const override { return std::nullopt; }
   std::optional<auth::Secret> plain_password(std::string_view) const override { return std::nullopt; }

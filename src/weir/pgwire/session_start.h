@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "weir/auth/gate.h"
+#include "weir/auth/access_control.h"
 
 namespace weir::pgwire {
 

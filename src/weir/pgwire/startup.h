@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 
-#include "weir/auth/proof.h"
+#include "weir/auth/credential_ref.h"
 #include "weir/pgwire/connection.h"
 #include "weir/pgwire/server.h"
 #include "weir/pgwire/session_start.h"
@@ -27,7 +27,7 @@ class Startup {
   Task<std::optional<SessionStart>> run();
   void close() { connection_.close(); }
   // False: the user's password has changed since the login, or the user was deleted.
-  bool may_stay(const auth::Credentials& credentials) const { return !proof_ || proof_->still_holds(credentials); }
+  bool may_stay(const auth::Credentials& credentials) const { return !proof_ || proof_->is_still_valid(credentials); }
   // It has not logged in yet, and may be closed to make room for others.
   bool is_stranger() const { return is_stranger_ && !connection_.closing().stop_requested(); }
 
@@ -38,10 +38,10 @@ class Startup {
   Task<Result<void>> greet(const Message* startup);
   Task<Result<void>> let_in(std::string* user);
   // `user` becomes the subject of the token, where there is one.
-  Task<Result<void>> log_in(const auth::Gate* gate, std::string* user);
+  Task<Result<void>> log_in(const auth::AccessControl* access_control, std::string* user);
   // False: the credentials are wrong.
-  Task<Result<bool>> ask_password(const auth::Gate* gate, const std::string* user);
-  Task<Result<bool>> ask_token(auth::BearerTokens* provider, std::string* user);
+  Task<Result<bool>> ask_password(const auth::AccessControl* access_control, const std::string* user);
+  Task<Result<bool>> ask_token(auth::BearerTokenValidator* provider, std::string* user);
   // Sends a FATAL error and returns it.
   Task<Result<void>> refuse_for_good(SqlState state, ErrorCode reason, std::string sentence);
 
@@ -50,7 +50,7 @@ class Startup {
   Answers& out_;
   const bool is_of_owner_;
   bool is_stranger_ = true;
-  std::optional<auth::Proof> proof_;  // none: no password was required
+  std::optional<auth::CredentialRef> proof_;  // none: no password was required
   SessionStart start_;
 };
 

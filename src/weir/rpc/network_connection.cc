@@ -21,7 +21,7 @@ using protocol::ApiVersionsResponse;
 namespace {
 
 // What the network knows, as why there is no TLS; else only that it is so.
-Error why_broken(const Error& error, const runtime::Endpoint& to) {
+Error connection_error(const Error& error, const runtime::Endpoint& to) {
   return {error.code(), error.message().empty() ? fmt::format("the connection to {} broke", to.text()) : error.message()};
 }
 
@@ -34,7 +34,7 @@ Task<Result<ConnectionPtr>> NetworkConnection::open(runtime::Environment env, ru
   WEIR_CO_TRY(connection->stream_, co_await env.network.connect(to, patience.deadline));
   group.spawn(&write_loop, connection);
   group.spawn(&read_loop, connection);
-  Result<void> agreed = co_await connection->agree_on_versions(patience);
+  Result<void> agreed = co_await connection->negotiate_versions(patience);
   const std::shared_ptr<const auth::Identity> identity = connection->options_.identity;
   if (agreed && identity != nullptr) agreed = co_await connection->log_in(*identity, patience);
   if (!agreed) {
@@ -48,7 +48,7 @@ NetworkConnection::~NetworkConnection() { close(); }
 
 // A broker that does not know our version of ApiVersions answers in version 0 with error 35 and, since KIP-511, the range
 // it knows.
-Task<Result<void>> NetworkConnection::agree_on_versions(Patience patience) {
+Task<Result<void>> NetworkConnection::negotiate_versions(Patience patience) {
   int16_t version = ApiVersionsRequest::kVersions.last;
   for (int attempt = 0; attempt < 2; ++attempt) {
     ApiVersionsRequest request;
@@ -75,11 +75,11 @@ Task<Result<void>> NetworkConnection::agree_on_versions(Patience patience) {
                  fmt::format("{} and this client have no version of ApiVersions in common", to_.text()));
 }
 
-Task<Result<void>> NetworkConnection::log_in(const auth::Identity& asked_as, Patience patience) {
-  auth::Identity identity = asked_as;
-  if (asked_as.tokens != nullptr) {
+Task<Result<void>> NetworkConnection::log_in(const auth::Identity& configured, Patience patience) {
+  auth::Identity identity = configured;
+  if (configured.tokens != nullptr) {
     // Before the exchange: the peer gives that one little time.
-    WEIR_CO_TRY(identity.password, co_await asked_as.tokens->next(patience.deadline, patience.stop));
+    WEIR_CO_TRY(identity.password, co_await configured.tokens->next(patience.deadline, patience.stop));
   }
   protocol::SaslHandshakeRequest handshake;
   handshake.mechanism = identity.mechanism;
@@ -91,34 +91,34 @@ Task<Result<void>> NetworkConnection::log_in(const auth::Identity& asked_as, Pat
   Bytes nonce(auth::kNonceBytes);
   env_.random.fill(nonce);
   auth::ClientLogin login(identity, auth::base64_of(nonce));
-  SharedBytes told;
+  SharedBytes challenge;
   Duration lasts{0};
   for (;;) {
-    auto message = co_await env_.offload.run(env_.executor, [&login, &told] { return login.answer(told.view()); });
+    auto message = co_await env_.offload.run(env_.executor, [&login, &challenge] { return login.respond(challenge.view()); });
     if (!message) co_return fail(message.error().within(to_.text()));
     if (!*message) break;
     protocol::SaslAuthenticateRequest next;
     next.auth_bytes = SharedBytes::copy_of(**message);
     WEIR_CO_TRY(const protocol::SaslAuthenticateResponse answer, co_await Connection::call(std::move(next), patience));
     if (answer.error_code != ErrorCode::kNone) {
-      const std::string_view who = asked_as.tokens == nullptr ? "" : " takes no such token";
+      const std::string_view who = configured.tokens == nullptr ? "" : " takes no such token";
       co_return fail(answer.error_code,
                      fmt::format("{}{}: {}", to_.text(), who, answer.error_message.value_or("wrong user or password")));
     }
-    told = answer.auth_bytes;
+    challenge = answer.auth_bytes;
     lasts = std::chrono::milliseconds(answer.session_lifetime_ms);
   }
   // As Java's clients: not all at the same moment.
   const int64_t percent = 85 + static_cast<int64_t>(env_.random.word() % 10);
-  log_in_at_ = lasts > 0ms ? env_.executor.now() + lasts / 100 * percent : kFarFuture;
+  reauthenticate_at_ = lasts > 0ms ? env_.executor.now() + lasts / 100 * percent : kFarFuture;
   co_return Result<void>();
 }
 
-Task<void> NetworkConnection::log_in_again(Deadline deadline) {
-  logging_in_again_ = true;
+Task<void> NetworkConnection::reauthenticate(Deadline deadline) {
+  is_reauthenticating_ = true;
   const std::shared_ptr<const auth::Identity> identity = options_.identity;
   const Result<void> done = co_await log_in(*identity, {deadline, {}});
-  logging_in_again_ = false;
+  is_reauthenticating_ = false;
   if (done)
     writer_.notify_all();
   else
@@ -151,22 +151,22 @@ Task<Result<void>> NetworkConnection::post(Call call, Patience patience, int16_t
   co_return Result<void>();
 }
 
-Task<Result<SharedBytes>> NetworkConnection::exchange(Asked asked, std::vector<SharedBytes> frame, Patience patience) {
+Task<Result<SharedBytes>> NetworkConnection::exchange(RequestKey id, std::vector<SharedBytes> frame, Patience patience) {
   if (!open_) co_return fail(ErrorCode::kConnectionClosed, fmt::format("the connection to {} is closed", to_.text()));
-  const bool is_login = asked.key == ApiKey::kSaslHandshake || asked.key == ApiKey::kSaslAuthenticate;
+  const bool is_login = id.key == ApiKey::kSaslHandshake || id.key == ApiKey::kSaslAuthenticate;
   if (!is_login && unsent_.size() + waiting_.size() >= kInFlightMax) {
     co_return fail(ErrorCode::kUnavailable, "too many requests under way");
   }
-  const auto mine = std::make_shared<Exchange>(asked, std::move(frame));
+  const auto mine = std::make_shared<Exchange>(id, std::move(frame));
   (is_login ? unsent_login_ : unsent_).push_back(mine);
   writer_.notify_all();
   // Behind its place in the line: those that come meanwhile follow it.
-  if (!is_login && !logging_in_again_ && env_.executor.now() >= log_in_at_) co_await log_in_again(patience.deadline);
+  if (!is_login && !is_reauthenticating_ && env_.executor.now() >= reauthenticate_at_) co_await reauthenticate(patience.deadline);
   while (!mine->outcome) {
     const Result<void> woken = co_await mine->waiter.wait(env_.executor, patience.deadline, patience.stop);
     if (woken || mine->outcome) continue;
     if (woken.error().code() == ErrorCode::kCancelled) co_return fail(ErrorCode::kCancelled);
-    const std::string_view what = asked.key ? protocol::name_of(*asked.key) : "the request";
+    const std::string_view what = id.key ? protocol::name_of(*id.key) : "the request";
     Error late(ErrorCode::kDeadlineExceeded, fmt::format("{} did not answer {} in time", to_.text(), what));
     close_because(late);
     co_return fail(std::move(late));
@@ -176,7 +176,7 @@ Task<Result<SharedBytes>> NetworkConnection::exchange(Asked asked, std::vector<S
 
 Task<void> NetworkConnection::write_loop(std::shared_ptr<NetworkConnection> self) {
   while (self->open_) {
-    auto& due = self->unsent_login_.empty() && !self->logging_in_again_ ? self->unsent_ : self->unsent_login_;
+    auto& due = self->unsent_login_.empty() && !self->is_reauthenticating_ ? self->unsent_ : self->unsent_login_;
     if (due.empty()) {
       (void)co_await self->writer_.wait(self->env_.executor);
       continue;
@@ -187,15 +187,15 @@ Task<void> NetworkConnection::write_loop(std::shared_ptr<NetworkConnection> self
       const std::shared_ptr<Exchange> next = std::move(due.front());
       due.pop_front();
       for (const SharedBytes& slice : next->frame) parts.push_back(slice.view());
-      if (next->asked.key) self->waiting_.push_back(next);  // before the write: the answer may be faster than its return
+      if (next->id.key) self->waiting_.push_back(next);  // before the write: the answer may be faster than its return
       sending.push_back(next);
     }
     const Result<void> written = co_await self->stream_->write_all(parts);
     for (const auto& sent : sending) {
       sent->frame.clear();
-      if (!sent->asked.key && !sent->outcome) sent->finish(written ? Result<SharedBytes>() : fail(written.error()));
+      if (!sent->id.key && !sent->outcome) sent->finish(written ? Result<SharedBytes>() : fail(written.error()));
     }
-    if (!written) self->close_because(why_broken(written.error(), self->to_));
+    if (!written) self->close_because(connection_error(written.error(), self->to_));
   }
 }
 
@@ -206,7 +206,7 @@ Task<void> NetworkConnection::read_loop(std::shared_ptr<NetworkConnection> self)
       self->close_because(frame.error());
       co_return;
     }
-    const Result<void> taken = self->take_answer(*frame);
+    const Result<void> taken = self->dispatch_response(*frame);
     if (!taken) self->close_because(taken.error());
   }
 }
@@ -231,22 +231,22 @@ Task<Result<SharedBytes>> NetworkConnection::read_frame() {
 Task<Result<void>> NetworkConnection::read_exactly(MutableBytes into) {
   while (!into.empty()) {
     const Result<size_t> count = co_await stream_->read_some(into, into.size());
-    if (!count) co_return fail(why_broken(count.error(), to_));
+    if (!count) co_return fail(connection_error(count.error(), to_));
     if (*count == 0) co_return fail(ErrorCode::kConnectionClosed, fmt::format("{} closed the connection", to_.text()));
     into = into.subspan(*count);
   }
   co_return Result<void>();
 }
 
-Result<void> NetworkConnection::take_answer(const SharedBytes& frame) {
+Result<void> NetworkConnection::dispatch_response(const SharedBytes& frame) {
   if (waiting_.empty()) return fail(ErrorCode::kMalformedFrame, fmt::format("{} answered what was not asked", to_.text()));
   const std::shared_ptr<Exchange> due = std::move(waiting_.front());
   waiting_.pop_front();
   int32_t correlation = 0;
-  auto body_at = protocol::read_response_head(frame, protocol::api_info(*due->asked.key), due->asked.version, correlation);
-  if (body_at && correlation != due->asked.correlation) {
+  auto body_at = protocol::read_response_head(frame, protocol::api_info(*due->id.key), due->id.version, correlation);
+  if (body_at && correlation != due->id.correlation) {
     body_at = fail(ErrorCode::kMalformedFrame,
-                   fmt::format("{} answered request {} where {} is due", to_.text(), correlation, due->asked.correlation));
+                   fmt::format("{} answered request {} where {} is due", to_.text(), correlation, due->id.correlation));
   }
   if (!body_at) {
     due->finish(fail(body_at.error()));

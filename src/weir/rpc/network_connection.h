@@ -50,15 +50,15 @@ class NetworkConnection final : public Connection, public std::enable_shared_fro
 
  private:
   // What its answer is known by, and read with.
-  struct Asked {
+  struct RequestKey {
     std::optional<protocol::ApiKey> key;  // none: not answered
     int16_t version;
     int32_t correlation;
   };
   // One request under way: shared by the call that waits and the queue, as either may go first.
   struct Exchange {
-    Exchange(Asked asked, std::vector<SharedBytes> frame) : asked(asked), frame(std::move(frame)) {}
-    Asked asked;
+    Exchange(RequestKey id, std::vector<SharedBytes> frame) : id(id), frame(std::move(frame)) {}
+    RequestKey id;
     std::vector<SharedBytes> frame;
     std::optional<Result<SharedBytes>> outcome;
     runtime::WaitQueue waiter;
@@ -74,15 +74,15 @@ class NetworkConnection final : public Connection, public std::enable_shared_fro
 
   // Any number does that differs from those under way: it may wrap.
   int32_t next_correlation() { return static_cast<int32_t>(next_correlation_++); }
-  Task<Result<SharedBytes>> exchange(Asked asked, std::vector<SharedBytes> frame, Patience patience);
-  Task<Result<void>> agree_on_versions(Patience patience);
-  Task<Result<void>> log_in(const auth::Identity& asked_as, Patience patience);
-  Task<void> log_in_again(Deadline deadline);
+  Task<Result<SharedBytes>> exchange(RequestKey id, std::vector<SharedBytes> frame, Patience patience);
+  Task<Result<void>> negotiate_versions(Patience patience);
+  Task<Result<void>> log_in(const auth::Identity& configured, Patience patience);
+  Task<void> reauthenticate(Deadline deadline);
   static Task<void> write_loop(std::shared_ptr<NetworkConnection> self);
   static Task<void> read_loop(std::shared_ptr<NetworkConnection> self);
   Task<Result<SharedBytes>> read_frame();
   Task<Result<void>> read_exactly(MutableBytes into);
-  Result<void> take_answer(const SharedBytes& frame);
+  Result<void> dispatch_response(const SharedBytes& frame);
   void close_because(Error why);
 
   runtime::Environment env_;
@@ -92,8 +92,8 @@ class NetworkConnection final : public Connection, public std::enable_shared_fro
   uint32_t next_correlation_ = 0;
   std::deque<std::shared_ptr<Exchange>> unsent_;
   std::deque<std::shared_ptr<Exchange>> unsent_login_;  // steps of a login, which go first
-  MonoTime log_in_at_ = kFarFuture;                     // again
-  bool logging_in_again_ = false;                       // nothing else may be sent meanwhile
+  MonoTime reauthenticate_at_ = kFarFuture;             // again
+  bool is_reauthenticating_ = false;                    // nothing else may be sent meanwhile
   std::deque<std::shared_ptr<Exchange>> waiting_;
   runtime::WaitQueue writer_;
 };

@@ -65,9 +65,9 @@ Result<TokenParts> parts_of_token(std::string_view token) {
 }
 
 // Errors: those of check_web_token.
-Result<void> check_signature(const TokenParts& parts, const std::vector<SigningKey>& keys, bool takes_unsecured) {
+Result<void> check_signature(const TokenParts& parts, const std::vector<SigningKey>& keys, bool accepts_unsecured) {
   const std::string_view algorithm = text_in(parts.header, "alg");
-  if (takes_unsecured) {
+  if (accepts_unsecured) {
     if (algorithm == "none" && parts.signature.empty()) return {};
     return invalid_token("is signed, and this listener has no keys to check that");
   }
@@ -142,7 +142,7 @@ Result<std::vector<SigningKey>> signing_keys_in(std::string_view text) {
 Result<auth::Bearer> check_jwt(std::string_view token, const std::vector<SigningKey>& keys, const auth::BearerRules& rules,
                                TimestampMs now) {
   WEIR_TRY(const TokenParts parts, parts_of_token(token));
-  WEIR_CHECK(check_signature(parts, keys, rules.takes_unsecured));
+  WEIR_CHECK(check_signature(parts, keys, rules.accepts_unsecured));
   WEIR_TRY(const TimestampMs end, check_times(parts.claims, rules.clock_skew, now));
   if (!rules.issuer.empty() && text_in(parts.claims, "iss") != rules.issuer) return invalid_token("is of another issuer (iss)");
   if (!rules.audiences.empty() && !names_one_of(parts.claims.field("aud"), rules.audiences))

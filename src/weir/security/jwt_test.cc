@@ -104,7 +104,7 @@ TEST(WebToken, unsecured_tokens_are_a_choice) {
   auth::BearerRules by;
   EXPECT_FALSE(check_jwt(token, keys(), by, kWithin).has_value());
   EXPECT_FALSE(check_jwt(token, {}, by, kWithin).has_value());
-  by.takes_unsecured = true;
+  by.accepts_unsecured = true;
   EXPECT_TRUE(check_jwt(token, {}, by, kWithin).has_value());
   EXPECT_FALSE(check_jwt(kByRsa, {}, by, kWithin).has_value());
   for (const char* claims :

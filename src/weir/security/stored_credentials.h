@@ -16,7 +16,7 @@ class ImageCredentials final : public auth::Credentials {
   // Those lie in the configuration of each listener.
   std::optional<auth::Secret> plain_password(std::string_view /*user*/) const override { return std::nullopt; }
   Bytes server_secret() const override { return {}; }
-  auth::ScramLook look_near(auth::Hash hash, std::string_view near) const override;
+  auth::ScramParameters parameters_near(auth::Hash hash, std::string_view near) const override;
   std::optional<Uuid> user_id(std::string_view user) const override;
   std::optional<auth::TokenLogin> token(std::string_view id) const override;
 
@@ -37,7 +37,7 @@ class StoredCredentials final : public auth::Credentials {
   std::optional<auth::ScramKeys> scram_keys(auth::Hash hash, std::string_view user) const override;
   std::optional<auth::Secret> plain_password(std::string_view /*user*/) const override { return std::nullopt; }
   Bytes server_secret() const override { return secret_; }
-  auth::ScramLook look_near(auth::Hash hash, std::string_view near) const override;
+  auth::ScramParameters parameters_near(auth::Hash hash, std::string_view near) const override;
   std::optional<Uuid> user_id(std::string_view user) const override;
   std::optional<auth::TokenLogin> token(std::string_view id) const override;
 

@@ -2,7 +2,7 @@
 
 #include "weir/protocol/frame.h"
 #include "weir/tls/certificate.h"
-#include "weir/tls/name_rules.h"
+#include "weir/tls/principal_mapper.h"
 
 namespace weir::server {
 namespace {
@@ -125,8 +125,8 @@ Result<void> Connection::check_size(size_t frame_bytes) const {
 // Once; where clients log in, that counts instead, except for nodes. Errors: kSaslAuthenticationFailed: the certificate stands for
 // nobody.
 Result<void> Connection::name_by_certificate() {
-  const tls::NameRules* const names = std::exchange(names_, nullptr);
-  if (names != nullptr && session_.listener->invitations != nullptr && tls::is_of_node(stream_->peer_certificate())) {
+  const tls::PrincipalMapper* const names = std::exchange(names_, nullptr);
+  if (names != nullptr && session_.listener->invitations != nullptr && tls::is_node_certificate(stream_->peer_certificate())) {
     WEIR_TRY(std::string subject, tls::subject_of(stream_->peer_certificate()));
     session_.login.reset();
     session_.is_this_node = true;

@@ -83,7 +83,7 @@ class Connection final : public ListHook, private runtime::Timer {
   Services& services_;
   std::unique_ptr<runtime::Stream> stream_;
   Session session_;
-  const tls::NameRules* names_;  // until the certificate was looked at
+  const tls::PrincipalMapper* names_;  // until the certificate was looked at
   RefusalLog& refusals_;
   FrameReader reader_;
   runtime::StopSource stop_;             // ends long polls when the connection ends

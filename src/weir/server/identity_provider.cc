@@ -12,7 +12,7 @@ IdentityProvider::IdentityProvider(const runtime::Environment& environment, std:
     : environment_(environment), rejections_(environment_.log), rules_(std::move(rules)), provider_(environment_) {}
 
 Task<Result<void>> IdentityProvider::open() {
-  if (rules_->takes_unsecured) {
+  if (rules_->accepts_unsecured) {
     environment_.log.warning("tokens that nobody has signed are taken: whoever reaches the listener is who he wants to be");
     co_return Result<void>();
   }
@@ -45,7 +45,7 @@ Task<void> IdentityProvider::fetch_keys() {
   fetched_.notify_all();
 }
 
-Task<void> IdentityProvider::look_for_keys() {
+Task<void> IdentityProvider::refresh_keys() {
   runtime::Executor& executor = environment_.executor;
   if (is_fetching_) {
     (void)co_await fetched_.wait(executor, Deadline::at(executor.now() + kFetchTimeout));
@@ -56,7 +56,7 @@ Task<void> IdentityProvider::look_for_keys() {
 
 Task<void> IdentityProvider::watch(runtime::StopToken stop) {
   runtime::Executor& executor = environment_.executor;
-  if (rules_->takes_unsecured) co_return;
+  if (rules_->accepts_unsecured) co_return;
   do {
     if (!is_fetching_) co_await fetch_keys();
   } while (co_await runtime::sleep_until(executor, executor.now() + (keys_.empty() ? pause() : rules_->keys_refresh), stop));

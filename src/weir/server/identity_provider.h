@@ -20,7 +20,7 @@
 
 namespace weir::server {
 
-class IdentityProvider final : public auth::BearerTokens {
+class IdentityProvider final : public auth::BearerTokenValidator {
  public:
   static constexpr Duration kFetchTimeout = 5s;
   static constexpr Duration kRefetchIntervalMin = 10s;
@@ -34,7 +34,7 @@ class IdentityProvider final : public auth::BearerTokens {
   runtime::Task<void> watch(runtime::StopToken stop);
 
   Result<auth::Bearer> check(std::string_view token) const override;
-  runtime::Task<void> look_for_keys() override;
+  runtime::Task<void> refresh_keys() override;
 
  private:
   Duration pause() const { return keys_.empty() ? kInitialRetryInterval : kRefetchIntervalMin; }

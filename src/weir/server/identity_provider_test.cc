@@ -74,7 +74,7 @@ struct ProviderWorld {
     peer.spawn(&run_provider, peer.environment(), &script);
     EXPECT_TRUE(world.run(broker, provider->open()).has_value());
   }
-  void refresh() { world.run(broker, provider->look_for_keys()); }
+  void refresh() { world.run(broker, provider->refresh_keys()); }
   // Every such token is refused; kNotFound says that its key is not known.
   ErrorCode rejection(std::string_view key) const { return provider->check(token_by(key)).error().code(); }
 

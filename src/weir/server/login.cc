@@ -60,12 +60,12 @@ Task<Result<auth::ExchangeStep>> Login::step(const Bytes& message, runtime::Envi
   using Awaits = auth::ExchangeStep::Awaits;
   WEIR_CO_TRY(auth::ExchangeStep next, exchange_->step(message));
   // Who has hung up in the place of waiting waits here.
-  const MonoTime allowed = limits_.failures.next_attempt(address_, exchange_->claimed());
+  const MonoTime allowed = limits_.failures.next_attempt(address_, exchange_->claimed_user());
   if (allowed > environment.executor.now()) (void)co_await runtime::sleep_until(environment.executor, allowed, stop);
   if (next.awaits == Awaits::kNothing) co_return next;
   if (next.awaits == Awaits::kKeys) {
-    co_await listener_.bearer->look_for_keys();
-    co_return exchange_->go_on();
+    co_await listener_.bearer->refresh_keys();
+    co_return exchange_->resume();
   }
   WEIR_CO_CHECK(co_await limits_.hashing.acquire(environment.executor, 1, Deadline::never(), std::move(stop)));
   auth::Exchange& exchange = *exchange_;
@@ -74,7 +74,7 @@ Task<Result<auth::ExchangeStep>> Login::step(const Bytes& message, runtime::Envi
     return true;
   });
   limits_.hashing.release();
-  co_return exchange_->go_on();
+  co_return exchange_->resume();
 }
 
 // Errors: kSaslAuthenticationFailed.
@@ -113,7 +113,7 @@ Task<Result<Login::Reply>> Login::authenticate(Bytes message, runtime::Environme
   if (reply) co_return reply;
   phase_ = Phase::kFailed;
   const MonoTime now = environment.executor.now();
-  const Duration wait = limits_.failures.count(address_, exchange_->claimed(), pause, now);
+  const Duration wait = limits_.failures.count(address_, exchange_->claimed_user(), pause, now);
   (void)co_await runtime::sleep_until(environment.executor, now + wait, stop);
   co_return reply;
 }

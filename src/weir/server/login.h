@@ -44,7 +44,9 @@ class ListenerCredentials final : public auth::Credentials {
     return own_.contains(user) ? std::optional(kZeroUuid) : cluster_.user_id(user);
   }
   Bytes server_secret() const override { return cluster_.server_secret(); }
-  auth::ScramLook look_near(auth::Hash hash, std::string_view near) const override { return cluster_.look_near(hash, near); }
+  auth::ScramParameters parameters_near(auth::Hash hash, std::string_view near) const override {
+    return cluster_.parameters_near(hash, near);
+  }
   std::optional<auth::TokenLogin> token(std::string_view id) const override { return cluster_.token(id); }
 
  private:
@@ -73,7 +75,7 @@ class Login {
   bool awaits_bare_message() const { return phase_ == Phase::kExchange && is_bare_; }
   size_t frame_bytes_max() const;
   // False when what he logged in with is not among them.
-  bool is_still_valid(const auth::Credentials& credentials) const { return proof_.still_holds(credentials); }
+  bool is_still_valid(const auth::Credentials& credentials) const { return proof_.is_still_valid(credentials); }
 
   // Errors: kUnsupportedSaslMechanism; kIllegalSaslState, when the exchange is under way, or over and it is not time to begin
   // again.
@@ -107,7 +109,7 @@ class Login {
   std::unique_ptr<auth::Exchange> exchange_;
   // Of who is in:
   std::optional<auth::Principal> principal_;
-  auth::Proof proof_;
+  auth::CredentialRef proof_;
   std::optional<MonoTime> expires_;
   std::optional<MonoTime> last_reauth_;
 };

@@ -44,8 +44,8 @@ MonoTime FailedLogins::next_attempt(std::string_view address, std::string_view u
   return {};
 }
 
-bool LoginLimits::is_still_valid(const auth::Proof& proof) const {
-  return newest == nullptr || proof.still_holds(security::ImageCredentials(*newest, token_key));
+bool LoginLimits::is_still_valid(const auth::CredentialRef& proof) const {
+  return newest == nullptr || proof.is_still_valid(security::ImageCredentials(*newest, token_key));
 }
 
 }  // namespace weir::server

@@ -9,7 +9,7 @@
 #include <string_view>
 #include <unordered_map>
 
-#include "weir/auth/proof.h"
+#include "weir/auth/credential_ref.h"
 #include "weir/base/time.h"
 #include "weir/metadata/image.h"
 #include "weir/runtime/semaphore.h"
@@ -54,7 +54,7 @@ struct LoginLimits {
   std::string token_key;
 
   // Whether what somebody logs in with was taken away while he did.
-  bool is_still_valid(const auth::Proof& proof) const;
+  bool is_still_valid(const auth::CredentialRef& proof) const;
 };
 
 }  // namespace weir::server

@@ -17,7 +17,7 @@ namespace weir::auth {
 class Invitations;
 }
 namespace weir::tls {
-class NameRules;
+class PrincipalMapper;
 }
 
 namespace weir::server {
@@ -31,10 +31,10 @@ struct ListenerOptions {
   // connections.max.reauth.ms by mechanism: who is in must log in again before that is over. None: a login lasts.
   std::map<std::string, Duration, std::less<>> session_max = {};
   std::shared_ptr<const auth::BearerRules> bearer_rules = nullptr;  // OAUTHBEARER: whose tokens are taken
-  auth::BearerTokens* bearer = nullptr;                             // by those rules; outlives the listener
+  auth::BearerTokenValidator* bearer = nullptr;                             // by those rules; outlives the listener
   bool is_encrypted = false;                 // SSL and SASL_SSL
   runtime::Network* network = nullptr;       // on which it listens; none: the node's own
-  const tls::NameRules* names = nullptr;     // SSL: which user a client's certificate stands for
+  const tls::PrincipalMapper* names = nullptr;     // SSL: which user a client's certificate stands for
   // Our own authority made its certificate: nodes show theirs in the place of a login and may everything, and new ones are let in.
   const auth::Invitations* invitations = nullptr;
   bool is_of_owner = false;                  // only processes of the node's owner reach it, and they may everything

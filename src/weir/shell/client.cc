@@ -25,7 +25,7 @@ sigset_t set_of(std::initializer_list<int> signals) {
 Task<Result<void>> fetch_token(const runtime::Environment* environment, std::shared_ptr<const auth::Identity> identity,
                                ServerAddress* address) {
   if (identity == nullptr || identity->tokens == nullptr) co_return Result<void>();
-  identity = auth::asking_from(*environment, std::move(identity));
+  identity = auth::bind_identity(*environment, std::move(identity));
   const Deadline soon = Deadline::at(environment->executor.now() + command::kFirstContactTimeout);
   WEIR_CO_TRY(address->password, co_await identity->tokens->next(soon, {}));
   address->user = auth::kTokenUser;
@@ -84,7 +84,7 @@ Result<void> Client::use_tls(const tls::Settings& settings) {
   Result<void> done;
   process_.run(
       [](runtime::Environment& environment, const tls::Settings* settings, Client* self, Result<void>* done) -> Task<int> {
-        auto opened = co_await tls::Keeper::open(environment, tls::Side::kClient, *settings);
+        auto opened = co_await tls::CertificateReloader::open(environment, tls::Side::kClient, *settings);
         if (!opened) {
           *done = fail(opened.error());
           co_return 0;

@@ -10,7 +10,7 @@
 #include "weir/auth/client_login.h"
 #include "weir/runtime/real/process.h"
 #include "weir/shell/connection.h"
-#include "weir/tls/keeper.h"
+#include "weir/tls/certificate_reloader.h"
 #include "weir/tls/network.h"
 
 namespace weir::shell {
@@ -40,7 +40,7 @@ class Client {
   Result<void> execute_once(const std::string& sql, ResultHandler& handler, std::optional<Duration> timeout);
 
   runtime::RealProcess process_;
-  std::unique_ptr<tls::Keeper> keeper_;
+  std::unique_ptr<tls::CertificateReloader> keeper_;
   std::unique_ptr<tls::Network> secure_;
   std::shared_ptr<const auth::Identity> identity_;
   ServerAddress address_;

@@ -124,7 +124,7 @@ std::string name_text(const X509_NAME* name) {
   return text;
 }
 
-bool is_of_node(ByteView certificate) {
+bool is_node_certificate(ByteView certificate) {
   const CertificatePtr parsed = parse_der(certificate);
   ERR_clear_error();
   if (parsed == nullptr) return false;

@@ -18,7 +18,7 @@ Result<TimestampMs> end_of(ByteView certificate);
 
 // Whether an authority of ours made it for a node of a cluster. Means something only where such an authority is the only one that
 // is trusted: others write into subjects what they like.
-bool is_of_node(ByteView certificate);
+bool is_node_certificate(ByteView certificate);
 
 // What the subject of such a certificate has as its OU.
 inline constexpr std::string_view kNodeUnit = "Weir node";

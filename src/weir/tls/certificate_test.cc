@@ -2,7 +2,7 @@
 #include "weir/tls/certificate.h"
 
 #include "weir/tls/fixture_test.h"
-#include "weir/tls/name_rules.h"
+#include "weir/tls/principal_mapper.h"
 
 namespace weir::tls {
 namespace {

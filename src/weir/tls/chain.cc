@@ -15,7 +15,7 @@ using SslPtr = std::unique_ptr<SSL, FreedBy<SSL_free>>;
 using StorePtr = std::unique_ptr<X509_STORE, FreedBy<X509_STORE_free>>;
 using StoreContextPtr = std::unique_ptr<X509_STORE_CTX, FreedBy<X509_STORE_CTX_free>>;
 
-constexpr size_t kAnswerBytes = 16 << 10;
+constexpr size_t kChainReadBytes = 16 << 10;
 constexpr size_t kChainMax = 16;  // certificates; more prove nothing
 
 struct FreeStack {
@@ -24,8 +24,8 @@ struct FreeStack {
 using ChainStackPtr = std::unique_ptr<STACK_OF(X509), FreeStack>;
 
 // Ends what is pending on a stream when time is up.
-struct LookAlarm final : runtime::Timer {
-  explicit LookAlarm(runtime::Stream& stream) : stream(stream) {}
+struct ChainFetchTimeout final : runtime::Timer {
+  explicit ChainFetchTimeout(runtime::Stream& stream) : stream(stream) {}
   void on_fire() override {
     rang = true;
     stream.close();
@@ -35,9 +35,9 @@ struct LookAlarm final : runtime::Timer {
 };
 
 // One client that takes whatever it is shown. It has no way to send anything but the handshake.
-class Looker {
+class ChainCollector {
  public:
-  explicit Looker(const std::string& host) : context_(SSL_CTX_new(TLS_client_method())), ssl_(SSL_new(context_.get())) {
+  explicit ChainCollector(const std::string& host) : context_(SSL_CTX_new(TLS_client_method())), ssl_(SSL_new(context_.get())) {
     SSL_set_verify(ssl_.get(), SSL_VERIFY_NONE, nullptr);
     SSL_set_bio(ssl_.get(), BIO_new(BIO_s_mem()), BIO_new(BIO_s_mem()));
     const AddressOctets address(a2i_IPADDRESS(host.c_str()));
@@ -101,32 +101,32 @@ Result<Chain> verified(STACK_OF(X509) * all, X509_STORE* trusted, TimestampMs no
 
 }  // namespace
 
-Task<Result<Chain>> chain_of_server(runtime::Environment env, runtime::Endpoint server, Deadline deadline) {
+Task<Result<Chain>> fetch_server_chain(runtime::Environment env, runtime::Endpoint server, Deadline deadline) {
   WEIR_CO_TRY(const std::unique_ptr<runtime::Stream> stream, co_await env.network.connect(server, deadline));
-  LookAlarm alarm(*stream);
+  ChainFetchTimeout alarm(*stream);
   env.executor.arm(alarm, deadline.when);
-  Looker looker(server.host);
-  Bytes buffer(kAnswerBytes);
-  while (!looker.go_on()) {
-    const Bytes request = looker.to_send();
+  ChainCollector collector(server.host);
+  Bytes buffer(kChainReadBytes);
+  while (!collector.go_on()) {
+    const Bytes request = collector.to_send();
     const std::array<ByteView, 1> parts{request};
     if (!request.empty()) (void)co_await stream->write_all(parts);  // what the server says counts
     const Result<size_t> count = co_await stream->read_some(buffer);
     if (alarm.rang) co_return fail(ErrorCode::kDeadlineExceeded, fmt::format("{} did not answer in time", server.text()));
     if (!count || *count == 0) break;
-    looker.take(ByteView(buffer).first(*count));
+    collector.take(ByteView(buffer).first(*count));
   }
-  Chain chain = looker.chain();
+  Chain chain = collector.chain();
   if (chain.empty()) co_return fail(ErrorCode::kUnsupportedFeature, fmt::format("{} does not speak TLS", server.text()));
   co_return chain;
 }
 
-Result<JudgedChain> judge_chain(const Chain& chain, TimestampMs now) {
+Result<VerifiedChain> verify_chain(const Chain& chain, TimestampMs now) {
   const ChainStackPtr all = stack_of(chain);
   if (sk_X509_num(all.get()) == 0) return fail(ErrorCode::kInvalidArgument, "it is no certificate");
   const StorePtr here(X509_STORE_new());
   X509_STORE_set_default_paths(here.get());
-  if (auto known = verified(all.get(), here.get(), now)) return JudgedChain{std::move(*known), true};
+  if (auto known = verified(all.get(), here.get(), now)) return VerifiedChain{std::move(*known), true};
   const StorePtr within(X509_STORE_new());
   for (int i = 0; i < sk_X509_num(all.get()); ++i) {
     X509* const one = sk_X509_value(all.get(), i);
@@ -134,7 +134,7 @@ Result<JudgedChain> judge_chain(const Chain& chain, TimestampMs now) {
   }
   ERR_clear_error();
   WEIR_TRY(Chain whole, verified(all.get(), within.get(), now));
-  return JudgedChain{std::move(whole), false};
+  return VerifiedChain{std::move(whole), false};
 }
 
 }  // namespace weir::tls

@@ -15,13 +15,13 @@ using Chain = std::vector<Bytes>;
 
 // What a server shows whoever connects. Nothing is verified, and nothing said but that we would speak TLS. Errors: those of
 // Network::connect; kUnsupportedFeature: it speaks no TLS; kDeadlineExceeded.
-runtime::Task<Result<Chain>> chain_of_server(runtime::Environment env, runtime::Endpoint server, Deadline deadline);
+runtime::Task<Result<Chain>> fetch_server_chain(runtime::Environment env, runtime::Endpoint server, Deadline deadline);
 
-struct JudgedChain {
-  Chain chain;                   // up to an authority that signed itself
-  bool is_trusted_here = false;  // this machine knows that authority
+struct VerifiedChain {
+  Chain chain;                     // up to an authority that signed itself
+  bool is_system_trusted = false;  // this machine knows that authority
 };
 // Errors: kInvalidArgument, with why `chain` proves nothing: it does not reach an authority, or one has ended.
-Result<JudgedChain> judge_chain(const Chain& chain, TimestampMs now);
+Result<VerifiedChain> verify_chain(const Chain& chain, TimestampMs now);
 
 }  // namespace weir::tls

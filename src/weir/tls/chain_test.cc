@@ -1,6 +1,6 @@
 #include "weir/tls/chain.h"
 
-#include "weir/tls/facts.h"
+#include "weir/tls/certificate_info.h"
 #include "weir/tls/fixture_test.h"
 
 namespace weir::tls {
@@ -26,28 +26,28 @@ TEST(TlsChain, is_shown_to_strangers) {
   SimWorld world(1);
   SimNode& node = world.add_node("localhost");
   const auto body = [](runtime::Environment env) -> Task<void> {
-    const TestAuthority authority("Nobody's");
-    const TestPlace place = co_await make_place(env, authority.server({"elsewhere"}), authority.client());
+    const TestAuthority ca("Nobody's");
+    const TestPlace place = co_await make_place(env, ca.server({"elsewhere"}), ca.client());
     auto listener = co_await place.network->listen({"localhost", 0});
     std::string heard;
     TaskGroup group(env.executor);
     group.spawn(&take_one, listener->get(), &heard);
     const auto chain =
-        co_await chain_of_server(env, {"localhost", (*listener)->local().port}, Deadline::at(env.executor.now() + 5s));
+        co_await fetch_server_chain(env, {"localhost", (*listener)->local().port}, Deadline::at(env.executor.now() + 5s));
     (void)co_await group.join();
     EXPECT_TRUE(chain) << chain.error().describe();
     if (!chain) co_return;
     EXPECT_EQ(chain->size(), 2u);
-    EXPECT_THAT(facts_of(chain->front())->names, ElementsAre("elsewhere"));
-    EXPECT_EQ(facts_of(chain->back())->subject, "CN=Nobody's");
+    EXPECT_THAT(certificate_info(chain->front())->names, ElementsAre("elsewhere"));
+    EXPECT_EQ(certificate_info(chain->back())->subject, "CN=Nobody's");
     EXPECT_TRUE(heard.empty() || heard.starts_with("error")) << heard;
 
-    const auto judged = judge_chain(*chain, env.clock.wall_ms());
+    const auto judged = verify_chain(*chain, env.clock.wall_ms());
     EXPECT_TRUE(judged);
-    EXPECT_FALSE(judged->is_trusted_here);
-    const auto alone = judge_chain({chain->front()}, env.clock.wall_ms());
+    EXPECT_FALSE(judged->is_system_trusted);
+    const auto alone = verify_chain({chain->front()}, env.clock.wall_ms());
     EXPECT_FALSE(alone);
-    const auto later = judge_chain(*chain, TestAuthority::kFarMs + 1000);
+    const auto later = verify_chain(*chain, TestAuthority::kFarMs + 1000);
     EXPECT_THAT(later.error().message(), HasSubstr("expired"));
   };
   world.run(node, body(node.environment()));
@@ -64,10 +64,10 @@ TEST(TlsChain, needs_a_server_that_speaks_tls) {
     std::string heard;
     TaskGroup group(env.executor);
     group.spawn(&take_one, listener->get(), &heard);  // and hangs up
-    const auto other = co_await chain_of_server(env, at, Deadline::at(env.executor.now() + 5s));
+    const auto other = co_await fetch_server_chain(env, at, Deadline::at(env.executor.now() + 5s));
     (void)co_await group.join();
     EXPECT_EQ(other.error().code(), ErrorCode::kUnsupportedFeature);
-    const auto silent = co_await chain_of_server(env, at, Deadline::at(env.executor.now() + 5s));
+    const auto silent = co_await fetch_server_chain(env, at, Deadline::at(env.executor.now() + 5s));
     EXPECT_EQ(silent.error().code(), ErrorCode::kDeadlineExceeded);
   };
   world.run(node, body(node.environment()));

@@ -4,8 +4,8 @@
 
 #include "weir/base/assert.h"
 #include "weir/tls/ciphers.h"
+#include "weir/tls/handshake_error.h"
 #include "weir/tls/material.h"
-#include "weir/tls/refusal.h"
 
 namespace weir::tls {
 namespace {
@@ -15,8 +15,8 @@ int protocol_of(Version version) { return version == Version::k12 ? TLS1_2_VERSI
 // No renegotiation and no compression: both have been ways in. No tickets and no cache: a session that is taken up again would
 // pass by a certificate that has been replaced or has expired meanwhile.
 void set_rules(SSL_CTX* context, const Settings& settings) {
-  SSL_CTX_set_min_proto_version(context, protocol_of(settings.least));
-  SSL_CTX_set_max_proto_version(context, protocol_of(settings.most));
+  SSL_CTX_set_min_proto_version(context, protocol_of(settings.min_version));
+  SSL_CTX_set_max_proto_version(context, protocol_of(settings.max_version));
   SSL_CTX_set_options(context,
                       SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION | SSL_OP_NO_TICKET | SSL_OP_CIPHER_SERVER_PREFERENCE);
   SSL_CTX_set_num_tickets(context, 0);
@@ -66,8 +66,9 @@ int choose_for_nodes(SSL* ssl, int* alert, void* identity) {
 }
 
 // The identity that is shown to all but nodes.
-Result<Identity> identity_instead(const Settings& settings, const Material& material, TimestampMs now) {
-  return identity_of({.certificate = {.file = settings.instead}}, {.certificate = material.instead}, now);
+Result<Identity> override_identity(const Settings& settings, const Material& material, TimestampMs now) {
+  return identity_of({.certificate = {.file = settings.override_certificate}}, {.certificate = material.override_certificate},
+                     now);
 }
 
 Result<void> trust(SSL_CTX* context, Side side, const Settings& settings, const Material& material) {
@@ -110,18 +111,18 @@ Result<ContextRef> Context::make(Side side, const Settings& settings, const Mate
   if (handle == nullptr) return fail(ErrorCode::kInternal, take_openssl_error());
   const std::shared_ptr<Context> context(new Context(side, handle));
   context->verifies_name_ = settings.verifies_name;
-  context->takes_strangers_ = side == Side::kServer && settings.client_certificate == ClientCertificate::kIfTrusted;
+  context->allows_untrusted_peer_ = side == Side::kServer && settings.client_certificate == ClientCertificate::kIfTrusted;
   context->pinned_ = settings.pinned;
   set_rules(handle, settings);
   WEIR_CHECK(set_ciphers(handle, settings.ciphers));
   if (!settings.certificate.empty()) {
     WEIR_TRY(Identity identity, identity_of(settings, material, now));
     std::string from = settings.certificate.file.empty() ? "ssl.keystore.certificate.chain" : settings.certificate.file;
-    if (!material.instead.empty()) {
+    if (!material.override_certificate.empty()) {
       context->for_nodes_ = std::make_shared<const Identity>(std::move(identity));
       SSL_CTX_set_client_hello_cb(handle, choose_for_nodes, const_cast<Identity*>(context->for_nodes_.get()));
-      WEIR_TRY(identity, identity_instead(settings, material, now));
-      from = settings.instead;
+      WEIR_TRY(identity, override_identity(settings, material, now));
+      from = settings.override_certificate;
     }
     WEIR_CHECK(show(handle, identity, from));
     context->expires_ms_ = to_timestamp(X509_get0_notAfter(identity.chain.front().get()));
@@ -132,7 +133,7 @@ Result<ContextRef> Context::make(Side side, const Settings& settings, const Mate
   if (side == Side::kClient && (settings.is_node || !settings.pinned.empty())) offer_as_node(handle);
   const int mode = verify_mode(side, settings);
   if (mode != SSL_VERIFY_NONE) WEIR_CHECK(trust(handle, side, settings, material));
-  SSL_CTX_set_verify(handle, mode, note_verification);
+  SSL_CTX_set_verify(handle, mode, verify_callback);
   return context;
 }
 

@@ -33,7 +33,7 @@ class Context {
   Side side() const { return side_; }
   bool verifies_name() const { return verifies_name_; }
   // Whether the other side may show a certificate that is not trusted; it then counts as none.
-  bool takes_strangers() const { return takes_strangers_; }
+  bool allows_untrusted_peer() const { return allows_untrusted_peer_; }
   const std::string& pinned() const { return pinned_; }
   // When the certificate that this side shows ends; kNoTimestamp where it shows none.
   TimestampMs expires_ms() const { return expires_ms_; }
@@ -45,7 +45,7 @@ class Context {
   Side side_;
   ssl_ctx_st* handle_;
   bool verifies_name_ = true;
-  bool takes_strangers_ = false;
+  bool allows_untrusted_peer_ = false;
   std::string pinned_;
   TimestampMs expires_ms_ = kNoTimestamp;
   std::shared_ptr<const Identity> for_nodes_;  // where others are shown another one

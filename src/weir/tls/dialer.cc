@@ -6,13 +6,13 @@ namespace weir::tls {
 
 runtime::Task<Result<void>> Dialer::secure(Settings settings) {
   WEIR_ASSERT(!secure_);
-  WEIR_CO_TRY(keeper_, co_await Keeper::open(below_, Side::kClient, std::move(settings)));
-  secure_.emplace(below_, nullptr, keeper_.get());
+  WEIR_CO_TRY(reloader_, co_await CertificateReloader::open(below_, Side::kClient, std::move(settings)));
+  secure_.emplace(below_, nullptr, reloader_.get());
   co_return Result<void>();
 }
 
 runtime::Task<void> Dialer::watch(runtime::StopToken stop) {
-  if (keeper_ != nullptr) co_await keeper_->watch(std::move(stop));
+  if (reloader_ != nullptr) co_await reloader_->watch(std::move(stop));
 }
 
 runtime::Environment Dialer::environment() {

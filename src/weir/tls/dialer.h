@@ -11,7 +11,7 @@
 
 #include "weir/runtime/environment.h"
 #include "weir/runtime/stop.h"
-#include "weir/tls/keeper.h"
+#include "weir/tls/certificate_reloader.h"
 #include "weir/tls/network.h"
 
 namespace weir::tls {
@@ -34,7 +34,7 @@ class Dialer final : public runtime::Network {
 
  private:
   runtime::Environment below_;
-  std::unique_ptr<Keeper> keeper_;
+  std::unique_ptr<CertificateReloader> reloader_;
   std::optional<tls::Network> secure_;
 };
 

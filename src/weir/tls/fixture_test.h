@@ -9,8 +9,8 @@
 
 #include "weir/runtime/sim/world.h"
 #include "weir/runtime/task_group.h"
+#include "weir/tls/certificate_reloader.h"
 #include "weir/tls/issue.h"
-#include "weir/tls/keeper.h"
 #include "weir/tls/network.h"
 
 namespace weir::tls {
@@ -21,7 +21,7 @@ inline constexpr int64_t kTestDayMs = 86'400'000;
 class TestAuthority {
  public:
   explicit TestAuthority(const std::string& name = "Test Authority")
-      : own_(issue({.common_name = name, .is_authority = true, .from = 0, .until = kFarMs}, nullptr)) {}
+      : own_(issue({.common_name = name, .is_ca = true, .from = 0, .until = kFarMs}, nullptr)) {}
 
   Issued sign(const Request& request) const { return issue(request, &own_); }
   std::string pem() const { return certificate_pem(own_.certificate.get()); }
@@ -54,16 +54,16 @@ class LinesSink final : public LogSink {
 // A node with TLS on both sides.
 struct TestPlace {
   runtime::Environment env;
-  std::unique_ptr<Keeper> server;
-  std::unique_ptr<Keeper> client;
+  std::unique_ptr<CertificateReloader> server;
+  std::unique_ptr<CertificateReloader> client;
   std::unique_ptr<Network> network;
 };
 
 inline runtime::Task<TestPlace> make_place(runtime::Environment env, Settings server, Settings client) {
   TestPlace place{.env = env};
-  auto served = co_await Keeper::open(env, Side::kServer, std::move(server));
+  auto served = co_await CertificateReloader::open(env, Side::kServer, std::move(server));
   EXPECT_TRUE(served) << served.error().describe();
-  auto dialled = co_await Keeper::open(env, Side::kClient, std::move(client));
+  auto dialled = co_await CertificateReloader::open(env, Side::kClient, std::move(client));
   EXPECT_TRUE(dialled) << dialled.error().describe();
   place.server = std::move(*served);
   place.client = std::move(*dialled);

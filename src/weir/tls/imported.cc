@@ -3,15 +3,15 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "weir/tls/certificate_info.h"
 #include "weir/tls/chain.h"
-#include "weir/tls/facts.h"
 #include "weir/tls/issue.h"
 #include "weir/tls/material.h"
 
 namespace weir::tls {
 namespace {
 
-std::unexpected<Error> cannot_import(std::string sentence) { return fail(ErrorCode::kInvalidArgument, std::move(sentence)); }
+std::unexpected<Error> cannot_import(std::string message) { return fail(ErrorCode::kInvalidArgument, std::move(message)); }
 
 bool is_for_host(X509* certificate, const std::string& host) {
   const bool fits = X509_check_ip_asc(certificate, host.c_str(), 0) == 1 ||
@@ -22,7 +22,7 @@ bool is_for_host(X509* certificate, const std::string& host) {
 
 }  // namespace
 
-runtime::Task<Result<std::string>> importable(runtime::Environment env, Settings given, std::string host) {
+runtime::Task<Result<std::string>> prepare_import(runtime::Environment env, Settings given, std::string host) {
   const std::string& file = given.certificate.file;
   const TimestampMs now = env.clock.wall_ms();
   WEIR_CO_TRY(const Material material, co_await read_material(env.disk, given));
@@ -37,7 +37,7 @@ runtime::Task<Result<std::string>> importable(runtime::Environment env, Settings
     co_return cannot_import(fmt::format("the certificate in {} is not for servers", file));
   Chain chain;
   for (const CertificatePtr& one : identity.chain) chain.push_back(to_der(one.get()));
-  const Result<JudgedChain> judged = judge_chain(chain, now);
+  const Result<VerifiedChain> judged = verify_chain(chain, now);
   if (!judged) {
     co_return cannot_import(
         fmt::format("the chain in {} reaches no authority ({}): put the certificates of all that signed it there", file,

@@ -21,7 +21,7 @@ inline constexpr std::string_view kTrustedFile = "trusted.pem";
 
 // What `given` names, as PEM that a node can show to clients that know it as `host`. Errors, each a sentence: those of
 // identity_of, and where `host` is not in it, it is not for servers, or the chain reaches no authority.
-runtime::Task<Result<std::string>> importable(runtime::Environment env, Settings given, std::string host);
+runtime::Task<Result<std::string>> prepare_import(runtime::Environment env, Settings given, std::string host);
 
 // Writes that file into `directory`: `own`, the node's authority, and that of a certificate that was imported. Errors: those of
 // the disk.

@@ -1,9 +1,9 @@
 #include "weir/tls/imported.h"
 
 #include "weir/runtime/wait_queue.h"
-#include "weir/tls/authority.h"
+#include "weir/tls/certificate_authority.h"
+#include "weir/tls/certificate_info.h"
 #include "weir/tls/chain.h"
-#include "weir/tls/facts.h"
 #include "weir/tls/fixture_test.h"
 
 namespace weir::tls {
@@ -23,7 +23,7 @@ Task<void> put_text(runtime::Environment env, std::string path, std::string cont
 // Why `text` cannot be imported for kafka1.corp; empty when it can.
 Task<std::string> refusal_of_file(runtime::Environment env, std::string text) {
   co_await put_text(env, "/given.pem", std::move(text));
-  const auto done = co_await importable(env, {.certificate = {.file = "/given.pem"}}, "kafka1.corp");
+  const auto done = co_await prepare_import(env, {.certificate = {.file = "/given.pem"}}, "kafka1.corp");
   co_return done ? std::string() : done.error().message();
 }
 
@@ -33,28 +33,28 @@ TEST(TlsImported, is_checked_first) {
   SimWorld world(1);
   SimNode& node = world.add_node("localhost");
   const auto body = [](runtime::Environment env) -> Task<void> {
-    const TestAuthority authority;
-    const Issued good = authority.sign({.common_name = "a", .names = {"kafka1.corp"}, .from = 0, .until = TestAuthority::kFarMs});
+    const TestAuthority ca;
+    const Issued good = ca.sign({.common_name = "a", .names = {"kafka1.corp"}, .from = 0, .until = TestAuthority::kFarMs});
     const std::string key = key_pem(good.key.get());
     const std::string certificate = certificate_pem(good.certificate.get());
-    const std::string whole = co_await refusal_of_file(env, key + certificate + authority.pem());
+    const std::string whole = co_await refusal_of_file(env, key + certificate + ca.pem());
     EXPECT_EQ(whole, "");
-    const std::string keyless = co_await refusal_of_file(env, certificate + authority.pem());
+    const std::string keyless = co_await refusal_of_file(env, certificate + ca.pem());
     EXPECT_THAT(keyless, HasSubstr("no private key"));
     const std::string alone = co_await refusal_of_file(env, key + certificate);
     EXPECT_THAT(alone, HasSubstr("reaches no authority"));
-    const std::string elsewhere = co_await refusal_of_file(env, authority.identity_for({"kafka2.corp"}));
+    const std::string elsewhere = co_await refusal_of_file(env, ca.identity_for({"kafka2.corp"}));
     EXPECT_THAT(elsewhere, HasSubstr("is for kafka2.corp, and clients reach this node as kafka1.corp"));
     const std::string ended =
-        co_await refusal_of_file(env, authority.identity({.common_name = "a", .names = {"kafka1.corp"}, .until = 1000}));
+        co_await refusal_of_file(env, ca.identity({.common_name = "a", .names = {"kafka1.corp"}, .until = 1000}));
     EXPECT_THAT(ended, HasSubstr("expired on 1970-01-01"));
   };
   world.run(node, body(node.environment()));
 }
 
 // Whom a server shows.
-Task<std::string> signer_shown(runtime::Environment env, const Keeper* server, Settings client) {
-  const auto dialled = co_await Keeper::open(env, Side::kClient, std::move(client));
+Task<std::string> signer_shown(runtime::Environment env, const CertificateReloader* server, Settings client) {
+  const auto dialled = co_await CertificateReloader::open(env, Side::kClient, std::move(client));
   EXPECT_TRUE(dialled) << dialled.error().describe();
   Network network(env, server, dialled->get());
   auto listener = co_await network.listen({"localhost", 0});
@@ -66,11 +66,11 @@ Task<std::string> signer_shown(runtime::Environment env, const Keeper* server, S
   (*here)->close();
   (void)co_await group.join();
   if (heard != "hello") co_return heard;
-  co_return facts_of((*there)->peer_certificate())->issuer;
+  co_return certificate_info((*there)->peer_certificate())->issuer;
 }
 
 Task<void> until_looked(runtime::Environment env) {
-  (void)co_await runtime::sleep_until(env.executor, env.executor.now() + 2 * Keeper::kLookInterval);
+  (void)co_await runtime::sleep_until(env.executor, env.executor.now() + 2 * CertificateReloader::kCheckInterval);
 }
 
 // Property: clients are shown an imported certificate as soon as it is there, also after a restart, and the node's own when it is
@@ -80,39 +80,39 @@ TEST(TlsImported, is_for_clients_and_not_for_nodes) {
   SimWorld world(1);
   SimNode& node = world.add_node("localhost");
   const auto body = [](runtime::Environment env, SimWorld* world, SimNode* node) -> Task<void> {
-    const auto own = co_await Authority::open(env, "/state", "kafka1");
+    const auto own = co_await CertificateAuthority::open(env, "/state", "kafka1");
     EXPECT_TRUE((co_await (*own)->renew({"localhost"})).value_or(false));
     const std::string own_name = "CN=Weir authority of kafka1";
     const TestAuthority corporate("Corporate");
     const std::string file = fmt::format("/state/{}", kImportedFile);
     Settings settings = (*own)->server_of_nodes();
-    settings.instead = file;
+    settings.override_certificate = file;
     const Settings any{.trusted = {.text = (*own)->certificate() + corporate.pem()}};
     const Settings joining{.pinned = std::string(as_text((*own)->digest()))};
-    const auto keeper = co_await Keeper::open(env, Side::kServer, settings);
-    EXPECT_TRUE(keeper) << keeper.error().describe();
+    const auto reloader = co_await CertificateReloader::open(env, Side::kServer, settings);
+    EXPECT_TRUE(reloader) << reloader.error().describe();
     runtime::StopSource stop;
     TaskGroup group(env.executor);
-    group.spawn([](Keeper* keeper, runtime::StopToken stop) -> Task<void> { co_await keeper->watch(stop); }, keeper->get(),
-                stop.token());
+    group.spawn([](CertificateReloader* reloader, runtime::StopToken stop) -> Task<void> { co_await reloader->watch(stop); },
+                reloader->get(), stop.token());
 
-    const std::string before = co_await signer_shown(env, keeper->get(), any);
+    const std::string before = co_await signer_shown(env, reloader->get(), any);
     EXPECT_EQ(before, own_name);
     const std::string imported =
         corporate.identity({.common_name = "a", .names = {"localhost"}, .from = 0, .until = env.clock.wall_ms() + kTestDayMs});
     co_await put_text(env, file, imported);
     co_await until_looked(env);
-    const std::string client = co_await signer_shown(env, keeper->get(), any);
+    const std::string client = co_await signer_shown(env, reloader->get(), any);
     EXPECT_EQ(client, "CN=Corporate");
-    const std::string other_node = co_await signer_shown(env, keeper->get(), (*own)->node());
+    const std::string other_node = co_await signer_shown(env, reloader->get(), (*own)->node());
     EXPECT_EQ(other_node, own_name);
-    const std::string new_node = co_await signer_shown(env, keeper->get(), joining);
+    const std::string new_node = co_await signer_shown(env, reloader->get(), joining);
     EXPECT_EQ(new_node, own_name);
     const Result<void> written = co_await write_trusted(env.disk, "/state", (*own)->certificate());
     EXPECT_TRUE(written);
     const Result<Bytes> trusted = co_await runtime::read_file(env.disk, "/state/trusted.pem", kStoreBytesMax);
     EXPECT_EQ(as_text(*trusted), any.trusted.text);
-    const auto restarted = co_await Keeper::open(env, Side::kServer, settings);
+    const auto restarted = co_await CertificateReloader::open(env, Side::kServer, settings);
     const std::string after_restart = co_await signer_shown(env, restarted->get(), any);
     EXPECT_EQ(after_restart, "CN=Corporate");
 
@@ -122,16 +122,16 @@ TEST(TlsImported, is_for_clients_and_not_for_nodes) {
     const Result<bool> renewed = co_await (*own)->renew(more_names);
     EXPECT_TRUE(renewed.value_or(false));
     co_await until_looked(env);
-    const std::string to_node = co_await signer_shown(env, keeper->get(), (*own)->node());
+    const std::string to_node = co_await signer_shown(env, reloader->get(), (*own)->node());
     EXPECT_EQ(to_node, own_name);
-    EXPECT_EQ((*keeper)->days_left(), 89);
-    const auto without = co_await Keeper::open(env, Side::kServer, settings);
+    EXPECT_EQ((*reloader)->days_left(), 89);
+    const auto without = co_await CertificateReloader::open(env, Side::kServer, settings);
     EXPECT_TRUE(without) << without.error().describe();
     const std::string after_its_end = co_await signer_shown(env, without->get(), any);
     EXPECT_EQ(after_its_end, own_name);
     (void)co_await env.disk.remove(file);
     co_await until_looked(env);
-    const std::string removed = co_await signer_shown(env, keeper->get(), any);
+    const std::string removed = co_await signer_shown(env, reloader->get(), any);
     EXPECT_EQ(removed, own_name);
     stop.request_stop();
     (void)co_await group.join();

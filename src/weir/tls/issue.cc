@@ -48,13 +48,12 @@ void add_names(X509* certificate, const std::vector<std::string>& names) {
   X509_add1_ext_i2d(certificate, NID_subject_alt_name, all.get(), 0, X509V3_ADD_APPEND);
 }
 
-void add_rules(X509* certificate, X509* issuer, bool is_authority) {
+void add_rules(X509* certificate, X509* issuer, bool is_ca) {
   X509V3_CTX context;
   X509V3_set_ctx(&context, issuer, certificate, nullptr, nullptr, 0);
-  add_extension(certificate, &context, NID_basic_constraints, is_authority ? "critical,CA:TRUE" : "critical,CA:FALSE");
-  add_extension(certificate, &context, NID_key_usage,
-                is_authority ? "critical,keyCertSign,cRLSign" : "critical,digitalSignature");
-  if (!is_authority) add_extension(certificate, &context, NID_ext_key_usage, "serverAuth,clientAuth");
+  add_extension(certificate, &context, NID_basic_constraints, is_ca ? "critical,CA:TRUE" : "critical,CA:FALSE");
+  add_extension(certificate, &context, NID_key_usage, is_ca ? "critical,keyCertSign,cRLSign" : "critical,digitalSignature");
+  if (!is_ca) add_extension(certificate, &context, NID_ext_key_usage, "serverAuth,clientAuth");
   add_extension(certificate, &context, NID_subject_key_identifier, "hash");
   if (issuer != certificate) add_extension(certificate, &context, NID_authority_key_identifier, "keyid:always");
 }
@@ -90,7 +89,7 @@ Issued issue(const Request& request, const Issued* issuer) {
   add_to_subject(certificate, "CN", request.common_name);
   X509* const signer = issuer != nullptr ? issuer->certificate.get() : certificate;
   X509_set_issuer_name(certificate, X509_get_subject_name(signer));
-  add_rules(certificate, signer, request.is_authority);
+  add_rules(certificate, signer, request.is_ca);
   add_names(certificate, request.names);
   const int size = X509_sign(certificate, issuer != nullptr ? issuer->key.get() : issued.key.get(), EVP_sha256());
   WEIR_ASSERT(size > 0, take_openssl_error());

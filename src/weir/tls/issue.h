@@ -19,7 +19,7 @@ struct Request {
   std::string common_name;         // empty: no subject at all
   std::string unit = {};           // OU
   std::vector<std::string> names;  // of hosts, and addresses
-  bool is_authority = false;
+  bool is_ca = false;
   TimestampMs from = 0;
   TimestampMs until = 0;
 };

@@ -23,20 +23,20 @@ StoreName name_of(const Store& store, const StoreOptions& options) {
   return {store.file.empty() ? options.text : std::string_view(store.file), options.password};
 }
 
-std::unexpected<Error> bad_material(std::string sentence) { return fail(ErrorCode::kInvalidArgument, std::move(sentence)); }
+std::unexpected<Error> bad_material(std::string message) { return fail(ErrorCode::kInvalidArgument, std::move(message)); }
 
 runtime::Task<Result<Bytes>> read_content(runtime::Disk& disk, Store store, StoreOptions options) {
   if (store.file.empty()) co_return to_bytes(store.text);
   Result<Bytes> content = co_await runtime::read_file(disk, store.file, kStoreBytesMax);
   if (content) co_return content;
   const ErrorCode code = content.error().code();
-  std::string sentence = fmt::format("{} (from {}) cannot be read: {}", store.file, options.file, content.error().message());
-  if (code == ErrorCode::kNotFound) sentence = fmt::format("{} does not exist: correct {}", store.file, options.file);
+  std::string message = fmt::format("{} (from {}) cannot be read: {}", store.file, options.file, content.error().message());
+  if (code == ErrorCode::kNotFound) message = fmt::format("{} does not exist: correct {}", store.file, options.file);
   if (code == ErrorCode::kPermissionDenied) {
-    sentence =
+    message =
         fmt::format("{} (from {}) may not be read by this process: give it to the user that runs it", store.file, options.file);
   }
-  co_return fail(code, std::move(sentence));
+  co_return fail(code, std::move(message));
 }
 
 // Takes out of `certificates` what signed `certificate`.

@@ -17,7 +17,7 @@ struct Material {
   Bytes certificate;
   Bytes key;
   Bytes trusted;
-  Bytes instead;  // read by a Keeper
+  Bytes override_certificate;  // read by a Keeper
   friend bool operator==(const Material&, const Material&) = default;
 };
 

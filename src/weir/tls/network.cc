@@ -1,6 +1,6 @@
 #include "weir/tls/network.h"
 
-#include "weir/tls/keeper.h"
+#include "weir/tls/certificate_reloader.h"
 
 namespace weir::tls {
 namespace {
@@ -23,8 +23,10 @@ class Listener final : public runtime::Listener {
 
 }  // namespace
 
-Network::Network(const runtime::Environment& below, const Keeper* server, const Keeper* client)
-    : common_{below, runtime::Semaphore(kHandshakesMax), RefusalLog(below.log.named("tls"))}, server_(server), client_(client) {}
+Network::Network(const runtime::Environment& below, const CertificateReloader* server, const CertificateReloader* client)
+    : common_{below, runtime::Semaphore(kHandshakesMax), HandshakeFailureLog(below.log.named("tls"))},
+      server_(server),
+      client_(client) {}
 
 runtime::Task<Result<std::unique_ptr<runtime::Listener>>> Network::listen(runtime::Endpoint at) {
   WEIR_ASSERT(server_ != nullptr);

@@ -17,7 +17,7 @@
 
 namespace weir::tls {
 
-class Keeper;
+class CertificateReloader;
 
 class Network final : public runtime::Network {
  public:
@@ -25,7 +25,7 @@ class Network final : public runtime::Network {
   static constexpr int64_t kHandshakesMax = 64;
 
   // Who only connects needs no `server`, who only listens no `client`.
-  Network(const runtime::Environment& below, const Keeper* server, const Keeper* client);
+  Network(const runtime::Environment& below, const CertificateReloader* server, const CertificateReloader* client);
 
   // As the network below. The name or address in `to` is the one that the server's certificate must be for.
   runtime::Task<Result<std::unique_ptr<runtime::Listener>>> listen(runtime::Endpoint at) override;
@@ -38,9 +38,9 @@ class Network final : public runtime::Network {
   std::unique_ptr<runtime::Stream> dial(std::unique_ptr<runtime::Stream> plain, const std::string& host);
 
  private:
-  Common common_;
-  const Keeper* server_;
-  const Keeper* client_;
+  StreamContext common_;
+  const CertificateReloader* server_;
+  const CertificateReloader* client_;
 };
 
 }  // namespace weir::tls

@@ -62,8 +62,8 @@ Task<void> receive_in_pieces(runtime::Stream* stream, ByteView expected, uint64_
 }
 
 Task<void> exchange_pieces(runtime::Environment env, uint64_t seed) {
-  const TestAuthority authority;
-  TestPlace place = co_await make_place(env, authority.server(), authority.client());
+  const TestAuthority ca;
+  TestPlace place = co_await make_place(env, ca.server(), ca.client());
   TestEnds ends = co_await connect_ends(place);
   const Bytes up = random_bytes(400'000, seed);
   const Bytes down = random_bytes(600'000, seed + 1);
@@ -114,8 +114,8 @@ Task<void> receive_until_closed(runtime::Stream* stream) {
   for (Result<size_t> count = 1; count && *count > 0;) count = co_await stream->read_some(buffer);
 }
 
-Task<void> talk_and_close(runtime::Environment env, const TestAuthority* authority, Duration until, bool client_closes) {
-  TestPlace place = co_await make_place(env, authority->server(), authority->client());
+Task<void> talk_and_close(runtime::Environment env, const TestAuthority* ca, Duration until, bool client_closes) {
+  TestPlace place = co_await make_place(env, ca->server(), ca->client());
   TestEnds ends = co_await connect_ends(place);
   TaskGroup group(env.executor);
   for (runtime::Stream* const stream : {ends.client.get(), ends.server.get()}) {
@@ -132,7 +132,7 @@ Task<void> talk_and_close(runtime::Environment env, const TestAuthority* authori
 // the node loses power, nothing is touched that is gone (which the sanitizers see). Fails when a handshake or a write outlives
 // its stream.
 TEST(TlsNetwork, ends_at_any_moment) {
-  const TestAuthority authority;
+  const TestAuthority ca;
   for (uint64_t seed = 1; seed <= 80; ++seed) {
     SCOPED_TRACE(seed);
     SimWorld world(seed);
@@ -140,9 +140,9 @@ TEST(TlsNetwork, ends_at_any_moment) {
     const Duration moment = Duration(50us) * static_cast<int64_t>(seed);
     if (seed % 4 == 0) {
       world.at(moment, [&] { world.crash(node); });
-      EXPECT_FALSE(world.try_run(node, talk_and_close(node.environment(), &authority, 3600s, true)));
+      EXPECT_FALSE(world.try_run(node, talk_and_close(node.environment(), &ca, 3600s, true)));
     } else {
-      world.run(node, talk_and_close(node.environment(), &authority, moment, seed % 2 == 0));
+      world.run(node, talk_and_close(node.environment(), &ca, moment, seed % 2 == 0));
     }
   }
 }
@@ -153,8 +153,8 @@ TEST(TlsNetwork, readable_knows_what_openssl_holds) {
   SimWorld world(1);
   SimNode& node = world.add_node("localhost");
   const auto body = [](runtime::Environment env) -> Task<void> {
-    const TestAuthority authority;
-    TestPlace place = co_await make_place(env, authority.server(), authority.client());
+    const TestAuthority ca;
+    TestPlace place = co_await make_place(env, ca.server(), ca.client());
     TestEnds ends = co_await connect_ends(place);
     TaskGroup group(env.executor);
     group.spawn([](runtime::Stream* client) -> Task<void> { (void)co_await send_text(client, "onetwo"); }, ends.client.get());
@@ -213,9 +213,9 @@ Meeting meet(Settings server, Settings client, const std::string& host = "localh
 // Property: a server that is who it says it is gets through, under a name and under an address, and both sides agree on the
 // binding of the channel. Fails when names are not compared as what they are.
 TEST(TlsNetwork, a_good_server_is_taken) {
-  const TestAuthority authority;
+  const TestAuthority ca;
   for (const std::string host : {"localhost", "127.0.0.1"}) {
-    const Meeting meeting = meet(authority.server(), authority.client(), host);
+    const Meeting meeting = meet(ca.server(), ca.client(), host);
     EXPECT_EQ(meeting.at_server, "hello from the client");
     EXPECT_EQ(meeting.at_client, "hello from the server");
     EXPECT_TRUE(meeting.is_bound);
@@ -227,20 +227,20 @@ TEST(TlsNetwork, a_good_server_is_taken) {
 // Property: a server with a certificate that has expired, is of a stranger, or is for another name gets no byte, and the client
 // says which of these it is and what to do. Fails when any of the checks is off.
 TEST(TlsNetwork, a_bad_server_is_refused) {
-  const TestAuthority authority;
+  const TestAuthority ca;
   const TestAuthority stranger("Somebody Else");
-  const Meeting foreign = meet(stranger.server(), authority.client());
+  const Meeting foreign = meet(stranger.server(), ca.client());
   EXPECT_THAT(foreign.at_client, AllOf(HasSubstr("signed by \"CN = Somebody Else\""), HasSubstr("ssl.truststore.location")));
   EXPECT_THAT(foreign.at_server, HasSubstr("does not take our certificate"));
   EXPECT_THAT(foreign.log, ElementsAre(HasSubstr("does not take our certificate")));
 
-  const Meeting misnamed = meet(authority.server({"kafka1.corp", "10.1.2.3"}), authority.client());
+  const Meeting misnamed = meet(ca.server({"kafka1.corp", "10.1.2.3"}), ca.client());
   EXPECT_THAT(misnamed.at_client, HasSubstr("not for localhost but for kafka1.corp, 10.1.2.3"));
-  const Meeting misaddressed = meet(authority.server({"localhost"}), authority.client(), "127.0.0.1");
+  const Meeting misaddressed = meet(ca.server({"localhost"}), ca.client(), "127.0.0.1");
   EXPECT_THAT(misaddressed.at_client, HasSubstr("not for 127.0.0.1 but for localhost"));
-  Settings careless = authority.client();
+  Settings careless = ca.client();
   careless.verifies_name = false;
-  EXPECT_EQ(meet(authority.server({"kafka1.corp"}), careless).at_client, "hello from the server");
+  EXPECT_EQ(meet(ca.server({"kafka1.corp"}), careless).at_client, "hello from the server");
 }
 
 // Property: certificates are judged by the node's clock, at the moment of the handshake. Fails when OpenSSL looks at the
@@ -249,12 +249,12 @@ TEST(TlsNetwork, an_expired_server_is_refused) {
   SimWorld world(7);
   SimNode& node = world.add_node("localhost");
   const auto body = [](runtime::Environment env, SimWorld* world, SimNode* node) -> Task<void> {
-    const TestAuthority authority;
+    const TestAuthority ca;
     const Request brief{.common_name = "brief",
                         .names = {"localhost"},
                         .from = 0,
                         .until = env.clock.wall_ms() + 10 * kTestDayMs + kTestDayMs / 2};
-    TestPlace place = co_await make_place(env, {.certificate = {.text = authority.identity(brief)}}, authority.client());
+    TestPlace place = co_await make_place(env, {.certificate = {.text = ca.identity(brief)}}, ca.client());
     EXPECT_EQ(place.server->days_left(), 10);
     world->jump_wall_clock(*node, 11 * 24 * 60min);
     EXPECT_EQ(place.server->days_left(), -1);
@@ -271,25 +271,24 @@ TEST(TlsNetwork, an_expired_server_is_refused) {
 // Property: a client's certificate is asked for, verified and told as it is; without one it depends on the setting. Fails when an
 // unverified one reaches peer_certificate(), or a missing one passes where it is required.
 TEST(TlsNetwork, clients_show_certificates) {
-  const TestAuthority authority;
+  const TestAuthority ca;
   const TestAuthority stranger("Somebody Else");
-  Settings server = authority.server();
-  server.trusted.text = authority.pem();
+  Settings server = ca.server();
+  server.trusted.text = ca.pem();
   server.client_certificate = ClientCertificate::kRequired;
-  Settings client = authority.client();
-  client.certificate.text = authority.identity({.common_name = "carol", .from = 0, .until = TestAuthority::kFarMs});
+  Settings client = ca.client();
+  client.certificate.text = ca.identity({.common_name = "carol", .from = 0, .until = TestAuthority::kFarMs});
   const Meeting known = meet(server, client);
   EXPECT_EQ(known.at_server, "hello from the client");
   EXPECT_EQ(known.shown, to_der(identity_of(client, {.certificate = to_bytes(client.certificate.text)}, 1)->chain.front().get()));
-  EXPECT_THAT(meet(server, authority.client()).at_server,
-              HasSubstr("shows no certificate, which ssl.client.auth=required asks for"));
-  EXPECT_THAT(meet(server, authority.client()).at_client, HasSubstr("it asks for a certificate: set ssl.keystore.location"));
+  EXPECT_THAT(meet(server, ca.client()).at_server, HasSubstr("shows no certificate, which ssl.client.auth=required asks for"));
+  EXPECT_THAT(meet(server, ca.client()).at_client, HasSubstr("it asks for a certificate: set ssl.keystore.location"));
 
   server.client_certificate = ClientCertificate::kRequested;
-  EXPECT_EQ(meet(server, authority.client()).at_server, "hello from the client");
+  EXPECT_EQ(meet(server, ca.client()).at_server, "hello from the client");
   client.certificate.text = stranger.identity({.common_name = "carol", .from = 0, .until = TestAuthority::kFarMs});
   EXPECT_THAT(meet(server, client).at_server, HasSubstr("signed by \"CN = Somebody Else\""));
-  client.certificate.text = authority.identity({.common_name = "", .from = 0, .until = TestAuthority::kFarMs});
+  client.certificate.text = ca.identity({.common_name = "", .from = 0, .until = TestAuthority::kFarMs});
   EXPECT_THAT(meet(server, client).at_server, HasSubstr("has no subject"));
 }
 
@@ -308,8 +307,8 @@ Intrusion intrude(std::string_view words) {
   const auto body = [](runtime::Environment env, std::string_view words, Intrusion* intrusion) -> Task<void> {
     LinesSink sink;
     env.log = Logger(sink, "test");
-    const TestAuthority authority;
-    TestPlace place = co_await make_place(env, authority.server(), authority.client());
+    const TestAuthority ca;
+    TestPlace place = co_await make_place(env, ca.server(), ca.client());
     const auto listener = co_await place.network->listen({"localhost", 9093});
     const auto plain = co_await env.network.connect({"localhost", 9093}, Deadline::never());
     const auto server = co_await (*listener)->accept();
@@ -363,7 +362,7 @@ class RawClient {
   RawClient(const RawClient&) = delete;
   RawClient& operator=(const RawClient&) = delete;
 
-  Task<void> shake_hands() {
+  Task<void> handshake() {
     while (SSL_do_handshake(ssl_) != 1) {
       (void)co_await flush();
       Bytes buffer(4000);
@@ -404,8 +403,8 @@ TEST(TlsNetwork, endless_new_keys_are_refused) {
     SimWorld world(5);
     SimNode& node = world.add_node("localhost");
     const auto body = [](runtime::Environment env, int times) -> Task<void> {
-      const TestAuthority authority;
-      TestPlace place = co_await make_place(env, authority.server(), authority.client());
+      const TestAuthority ca;
+      TestPlace place = co_await make_place(env, ca.server(), ca.client());
       const auto listener = co_await place.network->listen({"localhost", 0});
       const auto plain = co_await env.network.connect((*listener)->local(), Deadline::never());
       const auto server = co_await (*listener)->accept();
@@ -413,7 +412,7 @@ TEST(TlsNetwork, endless_new_keys_are_refused) {
       group.spawn(
           [](runtime::Stream* plain, int times) -> Task<void> {
             RawClient client(*plain);
-            co_await client.shake_hands();
+            co_await client.handshake();
             (void)co_await client.ask_for_keys(times);
             client.write("hello");
             (void)co_await client.flush();
@@ -438,8 +437,8 @@ TEST(TlsNetwork, the_end_needs_no_goodbye) {
     SimWorld world(5);
     SimNode& node = world.add_node("localhost");
     const auto body = [](runtime::Environment env, bool is_polite) -> Task<void> {
-      const TestAuthority authority;
-      TestPlace place = co_await make_place(env, authority.server(), authority.client());
+      const TestAuthority ca;
+      TestPlace place = co_await make_place(env, ca.server(), ca.client());
       const auto listener = co_await place.network->listen({"localhost", 0});
       auto plain = co_await env.network.connect((*listener)->local(), Deadline::never());
       runtime::Stream* const below = plain->get();
@@ -468,8 +467,8 @@ TEST(TlsNetwork, simulations_repeat) {
     SimWorld world(seed);
     SimNode& node = world.add_node("localhost");
     const auto body = [](runtime::Environment env) -> Task<void> {
-      const TestAuthority authority;
-      TestPlace place = co_await make_place(env, authority.server(), authority.client());
+      const TestAuthority ca;
+      TestPlace place = co_await make_place(env, ca.server(), ca.client());
       for (int i = 0; i < 10; ++i) {
         TestEnds ends = co_await connect_ends(place);
         TaskGroup group(env.executor);

@@ -90,8 +90,8 @@ Attempt attempt(std::vector<std::string> options, std::string_view words = "") {
   runtime::RealProcess process({.log_sink = &sink});
   process.run(
       [](runtime::Environment& env, std::vector<std::string> options, std::string_view words, Attempt* result) -> Task<int> {
-        const TestAuthority authority;
-        TestPlace place = co_await make_place(env, authority.server(), authority.client());
+        const TestAuthority ca;
+        TestPlace place = co_await make_place(env, ca.server(), ca.client());
         const auto listener = co_await place.network->listen({"127.0.0.1", 0});
         ClientProgram program(s_client((*listener)->local().port, std::move(options)));
         if (!words.empty()) program.say(words);
@@ -157,8 +157,8 @@ Task<void> await_done(runtime::Stream* server, bool* done) {
 TEST(TlsWithOpenssl, new_keys_during_a_large_transfer) {
   runtime::RealProcess process;
   process.run([](runtime::Environment& env) -> Task<int> {
-    const TestAuthority authority;
-    TestPlace place = co_await make_place(env, authority.server(), authority.client());
+    const TestAuthority ca;
+    TestPlace place = co_await make_place(env, ca.server(), ca.client());
     const auto listener = co_await place.network->listen({"127.0.0.1", 0});
     ClientProgram program(s_client((*listener)->local().port, {"-tls1_3"}));
     const auto server = co_await (*listener)->accept();

@@ -53,8 +53,8 @@ Result<void> read_versions(const Options& options, Settings& settings) {
   const bool has_13 = value.find("TLSv1.3") != std::string::npos;
   if (value.empty()) return {};
   if (!has_12 && !has_13) return bad_option(kName, value, "TLSv1.2, TLSv1.3");
-  settings.least = has_12 ? Version::k12 : Version::k13;
-  settings.most = has_13 ? Version::k13 : Version::k12;
+  settings.min_version = has_12 ? Version::k12 : Version::k13;
+  settings.max_version = has_13 ? Version::k13 : Version::k12;
   return {};
 }
 

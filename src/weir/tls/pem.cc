@@ -24,7 +24,7 @@ std::string with_line_ends(std::string_view text) {
 }
 
 // Old encrypted keys have headers, whose lines matter.
-std::string tidy_body(std::string_view body) {
+std::string normalize_body(std::string_view body) {
   if (body.find(':') != std::string_view::npos)
     return std::string(body.substr(std::min(body.find_first_not_of(" \n"), body.size())));
   std::string lines;
@@ -40,7 +40,7 @@ std::string tidy_body(std::string_view body) {
 
 }  // namespace
 
-std::string tidy_pem(std::string_view text) {
+std::string normalize_pem(std::string_view text) {
   const std::string lines = with_line_ends(text);
   const std::string_view all = lines;
   std::string tidy;
@@ -52,7 +52,11 @@ std::string tidy_pem(std::string_view text) {
     const size_t body = label_end + kDashes.size();
     const size_t end = all.find(last, body);
     if (end == std::string_view::npos) break;
-    tidy.append(all.substr(at, body - at)).append("\n").append(tidy_body(all.substr(body, end - body))).append(last).append("\n");
+    tidy.append(all.substr(at, body - at))
+        .append("\n")
+        .append(normalize_body(all.substr(body, end - body)))
+        .append(last)
+        .append("\n");
     at = end + last.size();
   }
   return tidy;

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "weir/base/assert.h"
-#include "weir/tls/refusal.h"
+#include "weir/tls/handshake_error.h"
 
 namespace weir::tls {
 
@@ -66,7 +66,7 @@ Session::Session(ContextRef context, const std::string& host, TimestampMs now)
   WEIR_ASSERT(ssl_ != nullptr);
   verification_->host = host;
   verification_->pinned = context_->pinned();
-  verification_->takes_strangers = context_->takes_strangers();
+  verification_->allows_untrusted_peer = context_->allows_untrusted_peer();
   SSL_set_app_data(ssl_, verification_.get());
   BIO* const bio = SessionBio::make(*this);
   SSL_set_bio(ssl_, bio, bio);
@@ -81,21 +81,21 @@ Session::Session(ContextRef context, const std::string& host, TimestampMs now)
 
 Session::~Session() { SSL_free(ssl_); }
 
-Session::Step Session::judge(int result) {
+Session::Step Session::classify(int result) {
   switch (SSL_get_error(ssl_, result)) {
     case SSL_ERROR_NONE: return Step::kDone;
     case SSL_ERROR_WANT_READ: return Step::kNeedsBytes;
     case SSL_ERROR_ZERO_RETURN: return Step::kEnded;
     default: break;
   }
-  if (why_.empty()) why_ = why_refused(*verification_);
+  if (why_.empty()) why_ = handshake_error(*verification_);
   ERR_clear_error();
   return Step::kFailed;
 }
 
-Session::Step Session::shake_hands() {
+Session::Step Session::handshake() {
   ERR_clear_error();
-  return judge(SSL_do_handshake(ssl_));
+  return classify(SSL_do_handshake(ssl_));
 }
 
 Session::Step Session::read(MutableBytes into, size_t& count) {
@@ -103,36 +103,36 @@ Session::Step Session::read(MutableBytes into, size_t& count) {
   ERR_clear_error();
   while (count < into.size()) {
     size_t some = 0;
-    const Step step = judge(SSL_read_ex(ssl_, into.data() + count, into.size() - count, &some));
+    const Step step = classify(SSL_read_ex(ssl_, into.data() + count, into.size() - count, &some));
     if (step != Step::kDone) return count > 0 ? Step::kDone : step;
     count += some;
   }
   return Step::kDone;
 }
 
-Session::Step Session::look() {
+Session::Step Session::peek() {
   std::byte first;
   size_t count = 0;
   ERR_clear_error();
-  return judge(SSL_peek_ex(ssl_, &first, 1, &count));
+  return classify(SSL_peek_ex(ssl_, &first, 1, &count));
 }
 
 Session::Step Session::seal(ByteView plain) {
   size_t count = 0;
   ERR_clear_error();
-  const Step step = judge(SSL_write_ex(ssl_, plain.data(), plain.size(), &count));
+  const Step step = classify(SSL_write_ex(ssl_, plain.data(), plain.size(), &count));
   WEIR_ASSERT(step != Step::kDone || count == plain.size(), count, plain.size());
   return step;
 }
 
-void Session::say_goodbye() {
+void Session::send_close_notify() {
   SSL_shutdown(ssl_);
   ERR_clear_error();
 }
 
-bool Session::speaks_while_reading() const { return SSL_version(ssl_) >= TLS1_3_VERSION; }
+bool Session::may_write_during_read() const { return SSL_version(ssl_) >= TLS1_3_VERSION; }
 
-MutableBytes Session::room(size_t bytes) {
+MutableBytes Session::input_buffer(size_t bytes) {
   WEIR_ASSERT(begin_ == end_, begin_, end_);
   begin_ = end_ = 0;
   if (capacity_ < bytes) {
@@ -142,18 +142,18 @@ MutableBytes Session::room(size_t bytes) {
   return {incoming_.get(), capacity_};
 }
 
-void Session::release_room() {
+void Session::release_input_buffer() {
   if (begin_ != end_) return;
   incoming_.reset();
   capacity_ = begin_ = end_ = 0;
 }
 
-const std::string& Session::why_stranger() const { return verification_->refused; }
-bool Session::is_of_other_authority() const { return verification_->is_of_other_authority; }
+const std::string& Session::untrusted_reason() const { return verification_->rejection; }
+bool Session::has_ca_mismatch() const { return verification_->has_ca_mismatch; }
 
 Bytes Session::peer_certificate() const {
-  const bool is_verified =
-      SSL_get_verify_mode(ssl_) != SSL_VERIFY_NONE && SSL_get_verify_result(ssl_) == X509_V_OK && verification_->refused.empty();
+  const bool is_verified = SSL_get_verify_mode(ssl_) != SSL_VERIFY_NONE && SSL_get_verify_result(ssl_) == X509_V_OK &&
+                           verification_->rejection.empty();
   X509* const certificate = SSL_get0_peer_certificate(ssl_);
   return is_verified && certificate != nullptr ? to_der(certificate) : Bytes();
 }

@@ -35,24 +35,24 @@ class Session {
   Session(const Session&) = delete;
   Session& operator=(const Session&) = delete;
 
-  Step shake_hands();
+  Step handshake();
   // As much as there is, up to into.size(): `count` is not 0 when kDone.
   Step read(MutableBytes into, size_t& count);
   // kDone when read() would have something.
-  Step look();
+  Step peek();
   // Makes one record of at most kRecordBytes.
   Step seal(ByteView plain);
-  void say_goodbye();
+  void send_close_notify();
   // Whether a read may have something to say without anything being wrong: new keys. In TLS 1.2 it is a refusal of a new
   // handshake.
-  bool speaks_while_reading() const;
+  bool may_write_during_read() const;
 
   // --- what comes from the other side ------------------------------------------------------------------------------------
   // Room for at least `bytes`; nothing may wait in it.
-  MutableBytes room(size_t bytes);
+  MutableBytes input_buffer(size_t bytes);
   void received(size_t count) { end_ = count; }
   ByteView waiting() const { return {incoming_.get() + begin_, end_ - begin_}; }
-  void release_room();
+  void release_input_buffer();
 
   // --- what is to be sent to it ------------------------------------------------------------------------------------------
   Bytes outgoing;
@@ -60,16 +60,16 @@ class Session {
   bool is_server() const { return context_->side() == Side::kServer; }
   const std::string& why() const { return why_; }
   // After the handshake: why the certificate that the other side showed counts as none; empty when it does not.
-  const std::string& why_stranger() const;
+  const std::string& untrusted_reason() const;
   // Whether a server is none of the authority that its client knows by a fingerprint.
-  bool is_of_other_authority() const;
+  bool has_ca_mismatch() const;
   // Both after the handshake.
   Bytes peer_certificate() const;
   Bytes channel_binding() const;
 
  private:
   friend struct SessionBio;
-  Step judge(int result);
+  Step classify(int result);
 
   ContextRef context_;
   std::unique_ptr<Verification> verification_;

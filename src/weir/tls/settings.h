@@ -32,7 +32,7 @@ struct Settings {
   Store trusted;      // who may have signed the other side's; empty: those of this system, for clients only
   // A file with key and chain that a server shows in the place of `certificate` while it is there and good, but not to nodes of
   // its cluster, which know each other by `certificate`.
-  std::string instead;
+  std::string override_certificate;
   bool is_node = false;  // what a client says that it is, so that it is shown that one
 
   ClientCertificate client_certificate = ClientCertificate::kNone;  // what a server asks for
@@ -40,8 +40,8 @@ struct Settings {
   // The beginning of an authority's SHA-256: a client that does not know it yet trusts it by this alone. At least kPinBytes.
   // Servers of others are kPermissionDenied.
   std::string pinned;
-  Version least = Version::k12;
-  Version most = Version::k13;
+  Version min_version = Version::k12;
+  Version max_version = Version::k13;
   // Names as Java or OpenSSL write them, separated by commas or colons; empty: ECDHE with AEAD, and what TLS 1.3 has.
   std::string ciphers;
 };

@@ -29,8 +29,8 @@ std::string start_with(const std::map<std::string, std::string, std::less<>>& op
       [](runtime::Environment env, Settings settings, std::map<std::string, std::string> files) -> runtime::Task<std::string> {
         for (const auto& [path, content] : files)
           (void)co_await runtime::write_file_atomically(env.disk, path, to_bytes(content));
-        const auto keeper = co_await Keeper::open(env, Side::kServer, settings);
-        co_return keeper ? "" : keeper.error().message();
+        const auto reloader = co_await CertificateReloader::open(env, Side::kServer, settings);
+        co_return reloader ? "" : reloader.error().message();
       }(node.environment(), *settings, std::move(files)));
 }
 
@@ -65,8 +65,8 @@ std::string replaced(std::string text, std::string_view from, std::string_view t
 }
 
 struct TestFiles {
-  TestAuthority authority;
-  Issued node = authority.sign({.common_name = "node", .names = {"localhost"}, .from = 0, .until = TestAuthority::kFarMs});
+  TestAuthority ca;
+  Issued node = ca.sign({.common_name = "node", .names = {"localhost"}, .from = 0, .until = TestAuthority::kFarMs});
   std::string key = key_pem(node.key.get());
   std::string certificate = certificate_pem(node.certificate.get());
 };
@@ -76,17 +76,16 @@ struct TestFiles {
 // as they are.
 TEST(TlsSettings, pem_as_people_have_it) {
   const TestFiles files;
-  const std::string all = files.key + files.certificate + files.authority.pem();
+  const std::string all = files.key + files.certificate + files.ca.pem();
   EXPECT_EQ(start_with_file(all), "");
-  EXPECT_EQ(start_with_file(files.authority.pem() + files.certificate + files.key), "");
+  EXPECT_EQ(start_with_file(files.ca.pem() + files.certificate + files.key), "");
   EXPECT_EQ(start_with_file("\xef\xbb\xbf" + replaced(all, "\n", "\r\n")), "");
   EXPECT_EQ(start_with_file("Bag Attributes\n    friendlyName: node\n" + all), "");
   for (const std::string_view line_end : {" ", "\\n", "\n"}) {
-    EXPECT_EQ(
-        start_with({{"ssl.keystore.type", "PEM"},
-                    {"ssl.keystore.key", replaced(files.key, "\n", line_end)},
-                    {"ssl.keystore.certificate.chain", replaced(files.certificate + files.authority.pem(), "\n", line_end)}}),
-        "");
+    EXPECT_EQ(start_with({{"ssl.keystore.type", "PEM"},
+                          {"ssl.keystore.key", replaced(files.key, "\n", line_end)},
+                          {"ssl.keystore.certificate.chain", replaced(files.certificate + files.ca.pem(), "\n", line_end)}}),
+              "");
   }
 }
 
@@ -150,7 +149,7 @@ TEST(TlsSettings, mistakes_are_explained) {
   EXPECT_EQ(start_with_file(files.key), "/node.pem holds no certificate: put the certificate and its chain there");
   EXPECT_THAT(start_with_file(others.key + files.certificate),
               HasSubstr("key in /node.pem does not fit the certificate in /node.pem"));
-  EXPECT_THAT(start_with_file(files.key + files.certificate + others.authority.pem()),
+  EXPECT_THAT(start_with_file(files.key + files.certificate + others.ca.pem()),
               HasSubstr("none of the other certificates in /node.pem signed the first"));
   EXPECT_THAT(start_with_file(replaced(files.key + files.certificate, "MII", "MIJ")),
               AllOf(HasSubstr("/node.pem"), HasSubstr("damaged")));
@@ -160,11 +159,11 @@ TEST(TlsSettings, mistakes_are_explained) {
       "-deststoretype PKCS12");
   EXPECT_THAT(start_with_file(std::string(kStoreBytesMax + 1, 'x')),
               HasSubstr("/node.pem (from ssl.keystore.location) cannot be read"));
-  EXPECT_EQ(start_with_file(files.authority.identity({.common_name = "old", .from = 0, .until = kNow})),
+  EXPECT_EQ(start_with_file(files.ca.identity({.common_name = "old", .from = 0, .until = kNow})),
             "the certificate in /node.pem expired on 1972-09-27: renew it");
-  EXPECT_THAT(start_with_file(files.authority.identity(
-                  {.common_name = "new", .from = 99 * 365 * kTestDayMs, .until = TestAuthority::kFarMs})),
-              HasSubstr("the certificate in /node.pem is valid from 2068-"));
+  EXPECT_THAT(
+      start_with_file(files.ca.identity({.common_name = "new", .from = 99 * 365 * kTestDayMs, .until = TestAuthority::kFarMs})),
+      HasSubstr("the certificate in /node.pem is valid from 2068-"));
 }
 
 // Property: options that would weaken or change TLS are taken as written or refused by name. Fails when a wrong word means a
@@ -177,7 +176,7 @@ TEST(TlsSettings, options_are_taken_or_refused) {
   ASSERT_TRUE(settings);
   EXPECT_EQ(settings->client_certificate, ClientCertificate::kRequired);
   EXPECT_FALSE(settings->verifies_name);
-  EXPECT_EQ(settings->most, Version::k12);
+  EXPECT_EQ(settings->max_version, Version::k12);
   EXPECT_EQ(settings->trusted.file, "/trusted.jks");
   EXPECT_TRUE(settings_of({})->verifies_name);
   EXPECT_EQ(settings_of({{"ssl.client.auth", "yes"}}).error().message(),

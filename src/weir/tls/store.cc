@@ -14,7 +14,7 @@ namespace {
 using CertificateStackPtr =
     std::unique_ptr<STACK_OF(X509), decltype([](STACK_OF(X509) * all) { sk_X509_pop_free(all, X509_free); })>;
 
-std::unexpected<Error> bad_store(std::string sentence) { return fail(ErrorCode::kInvalidArgument, std::move(sentence)); }
+std::unexpected<Error> bad_store(std::string message) { return fail(ErrorCode::kInvalidArgument, std::move(message)); }
 
 std::string converting(std::string_view file) {
   return fmt::format("keytool -importkeystore -srckeystore {} -destkeystore {}.p12 -deststoretype PKCS12", file, file);
@@ -56,7 +56,7 @@ Result<KeyPtr> pem_key(const std::string& pem, const std::string& password, cons
 Result<StoreContent> read_pem(ByteView content, const std::string& password, const StoreName& name) {
   const Result<std::string> text = text_of_file(std::string(as_text(content)));
   if (!text) return bad_store(fmt::format("{} is neither PEM nor PKCS12: {}", name.store, text.error().message()));
-  const std::string pem = tidy_pem(*text);
+  const std::string pem = normalize_pem(*text);
   if (pem.empty()) {
     return bad_store(
         fmt::format("{} holds no whole PEM block (-----BEGIN ... to -----END ...): give a PEM or PKCS12 file", name.store));

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "weir/tls/gather.h"
-#include "weir/tls/refusal.h"
+#include "weir/tls/handshake_error.h"
 
 namespace weir::tls {
 namespace {
@@ -15,7 +15,7 @@ constexpr size_t kReadBytesMin = kRecordBytes + kRecordOverhead;  // of cipherte
 constexpr size_t kReadBytesMax = 256 << 10;
 constexpr size_t kHandshakeBytes = 4 << 10;
 // New keys that a peer may ask for without hearing anything from us, and the like.
-constexpr size_t kUnsaidBytesMax = 16 << 10;
+constexpr size_t kUnsentBytesMax = 16 << 10;
 constexpr int kWritesInline = 16;
 
 // Ends a handshake that takes too long: what it waits for then ends.
@@ -33,9 +33,9 @@ class HandshakeTimer final : public runtime::Timer {
 };
 
 // A coroutine that runs until its first wait when it is called, and frees itself at its end.
-struct LastWords {
+struct DetachedWrite {
   struct promise_type : runtime::PooledFrame {
-    LastWords get_return_object() const noexcept { return {}; }
+    DetachedWrite get_return_object() const noexcept { return {}; }
     std::suspend_never initial_suspend() const noexcept { return {}; }
     std::suspend_never final_suspend() const noexcept { return {}; }
     void return_void() const noexcept {}
@@ -44,7 +44,7 @@ struct LastWords {
 };
 
 // The caller closes `to` right after: a peer that takes no more does not get them, and nothing stays behind.
-LastWords send_last_words(std::shared_ptr<runtime::Stream> to, Bytes words) {
+DetachedWrite send_final_bytes(std::shared_ptr<runtime::Stream> to, Bytes words) {
   const ByteView part(words);
   (void)co_await to->write_all({&part, 1});
 }
@@ -68,12 +68,12 @@ Step seal_some(Session& session, Gather& gather) {
 
 }  // namespace
 
-Stream::Stream(Common& common, std::shared_ptr<runtime::Stream> below, ContextRef context, const std::string& host)
+Stream::Stream(StreamContext& common, std::shared_ptr<runtime::Stream> below, ContextRef context, const std::string& host)
     : common_(common), below_(std::move(below)), session_(std::move(context), host, common.below.clock.wall_ms()) {}
 
 std::unexpected<Error> Stream::failure(const std::string& why) const {
   if (closed_ || why.empty()) return fail(ErrorCode::kConnectionClosed);
-  const ErrorCode code = session_.is_of_other_authority() ? ErrorCode::kPermissionDenied : ErrorCode::kConnectionClosed;
+  const ErrorCode code = session_.has_ca_mismatch() ? ErrorCode::kPermissionDenied : ErrorCode::kConnectionClosed;
   return fail(code, fmt::format("no TLS with {}: {}", peer().text(), why));
 }
 
@@ -85,7 +85,7 @@ runtime::Task<Result<void>> Stream::open() {
     phase_ = Phase::kHandshake;
     HandshakeTimer timer(*below_);
     common_.below.executor.arm(timer, common_.below.executor.now() + kHandshakeTimeout);
-    Result<void> shaken = co_await shake_hands();
+    Result<void> shaken = co_await handshake();
     if (timer.is_late) shaken = fail(ErrorCode::kConnectionClosed, "it did not end the handshake in time");
     settle(shaken);
   } else if (phase_ == Phase::kHandshake) {
@@ -101,24 +101,24 @@ void Stream::settle(const Result<void>& shaken) {
   if (phase_ == Phase::kOpen) {
     peer_certificate_ = session_.peer_certificate();
     channel_binding_ = session_.channel_binding();
-    if (session_.is_server() && !session_.why_stranger().empty()) {
-      common_.refusals.add(fmt::format("{} counts as a stranger: {}", peer().text(), session_.why_stranger()),
-                           common_.below.executor.now());
+    if (session_.is_server() && !session_.untrusted_reason().empty()) {
+      common_.failure_log.add(fmt::format("{} counts as a stranger: {}", peer().text(), session_.untrusted_reason()),
+                              common_.below.executor.now());
     }
     session_.outgoing = Bytes();
   } else {
     if (!shaken) why_failed_ = shaken.error().message();
     const bool is_news = !closed_ && !why_failed_.empty();
     if (is_news && session_.is_server()) {
-      common_.refusals.add(fmt::format("no TLS with {}: {}", peer().text(), why_failed_), common_.below.executor.now());
+      common_.failure_log.add(fmt::format("no TLS with {}: {}", peer().text(), why_failed_), common_.below.executor.now());
     }
     below_->close();
   }
   settled_.set();
 }
 
-runtime::Task<Result<void>> Stream::shake_hands() {
-  if (session_.is_server()) WEIR_CO_CHECK(co_await hear_first());
+runtime::Task<Result<void>> Stream::handshake() {
+  if (session_.is_server()) WEIR_CO_CHECK(co_await receive_first_bytes());
   for (bool is_first = !session_.is_server();; is_first = false) {
     WEIR_CO_TRY(const Step step, co_await take_step());
     // Also after a failure: it says what is wrong.
@@ -127,7 +127,7 @@ runtime::Task<Result<void>> Stream::shake_hands() {
     if (step != Step::kNeedsBytes) co_return fail(ErrorCode::kConnectionClosed, session_.why());
     WEIR_CO_CHECK(sent);
     if (is_first) {
-      WEIR_CO_CHECK(co_await hear_first());
+      WEIR_CO_CHECK(co_await receive_first_bytes());
       continue;
     }
     WEIR_CO_TRY(const size_t count, co_await receive(kHandshakeBytes, 1));
@@ -136,15 +136,15 @@ runtime::Task<Result<void>> Stream::shake_hands() {
 }
 
 // Who connects and says nothing (a probe of a port) is not worth a word.
-runtime::Task<Result<void>> Stream::hear_first() {
+runtime::Task<Result<void>> Stream::receive_first_bytes() {
   WEIR_CO_TRY(const size_t count, co_await receive(kHandshakeBytes, 1));
   if (count == 0) co_return fail(ErrorCode::kConnectionClosed, session_.is_server() ? "" : "it hung up during the handshake");
   if (begins_with_tls(session_.waiting(), session_.is_server())) co_return Result<void>();
   if (session_.is_server()) {
-    const ByteView answer = as_bytes(answer_to(session_.waiting()));
+    const ByteView answer = as_bytes(plaintext_response(session_.waiting()));
     (void)co_await below_->write_all({&answer, 1});
   }
-  co_return fail(ErrorCode::kConnectionClosed, why_not_tls(session_.waiting(), session_.is_server()));
+  co_return fail(ErrorCode::kConnectionClosed, plaintext_peer_error(session_.waiting(), session_.is_server()));
 }
 
 // Keys and signatures take a millisecond: thousands of clients that come back at once must not hold up those that are served.
@@ -153,7 +153,7 @@ runtime::Task<Result<Step>> Stream::take_step() {
   WEIR_CO_CHECK(co_await common_.handshakes.acquire(executor));
   const runtime::HeldPermit held(common_.handshakes);
   if (closed_) co_return failure("");
-  const Step step = co_await common_.below.offload.run(executor, [this] { return session_.shake_hands(); });
+  const Step step = co_await common_.below.offload.run(executor, [this] { return session_.handshake(); });
   co_return step;
 }
 
@@ -161,7 +161,7 @@ runtime::Task<Result<Step>> Stream::take_step() {
 
 // Ciphertext; 0 at the end of the connection.
 runtime::Task<Result<size_t>> Stream::receive(size_t bytes, size_t worth_waking) {
-  WEIR_CO_TRY(const size_t count, co_await below_->read_some(session_.room(bytes), worth_waking));
+  WEIR_CO_TRY(const size_t count, co_await below_->read_some(session_.input_buffer(bytes), worth_waking));
   session_.received(count);
   co_return count;
 }
@@ -170,12 +170,12 @@ Result<void> Stream::check_reading(Step step) {
   std::string why;
   if (step == Step::kFailed)
     why = session_.why();
-  else if (session_.outgoing.size() > kUnsaidBytesMax)
+  else if (session_.outgoing.size() > kUnsentBytesMax)
     why = "it asks for new keys all the time";
-  else if (!session_.outgoing.empty() && !session_.speaks_while_reading())
+  else if (!session_.outgoing.empty() && !session_.may_write_during_read())
     why = "it asks for a new handshake";
   if (why.empty()) return {};
-  part_ways();
+  flush_and_close();
   return failure(why);
 }
 
@@ -201,8 +201,8 @@ runtime::Task<Result<void>> Stream::readable() {
   if (phase_ != Phase::kOpen) WEIR_CO_CHECK(co_await open());
   if (closed_) co_return failure("");
   // Whatever it is but a lack of bytes, the next read says it.
-  if (session_.look() != Step::kNeedsBytes) co_return Result<void>();
-  session_.release_room();
+  if (session_.peek() != Step::kNeedsBytes) co_return Result<void>();
+  session_.release_input_buffer();
   co_return co_await below_->readable();
 }
 
@@ -240,8 +240,8 @@ runtime::Task<Result<void>> Stream::write_all(std::span<const ByteView> parts, b
 
 // What OpenSSL still has to say, why there is no way on, say, leaves if nothing else is leaving: it would have to wait behind
 // that.
-void Stream::part_ways() {
-  if (!writing_ && !session_.outgoing.empty()) send_last_words(below_, std::exchange(session_.outgoing, Bytes()));
+void Stream::flush_and_close() {
+  if (!writing_ && !session_.outgoing.empty()) send_final_bytes(below_, std::exchange(session_.outgoing, Bytes()));
   below_->close();
 }
 
@@ -250,8 +250,8 @@ void Stream::close() {
   if (closed_) return;
   closed_ = true;
   if (phase_ != Phase::kOpen) return below_->close();
-  if (!writing_) session_.say_goodbye();
-  part_ways();
+  if (!writing_) session_.send_close_notify();
+  flush_and_close();
 }
 
 }  // namespace weir::tls

@@ -15,7 +15,7 @@
 #include "weir/runtime/environment.h"
 #include "weir/runtime/event.h"
 #include "weir/runtime/semaphore.h"
-#include "weir/tls/refusal_log.h"
+#include "weir/tls/handshake_failure_log.h"
 #include "weir/tls/session.h"
 
 namespace weir::tls {
@@ -26,15 +26,15 @@ inline constexpr Duration kHandshakeTimeout = 10s;
 inline constexpr size_t kWriteBytes = 256 << 10;
 
 // What the streams of one Network share.
-struct Common {
+struct StreamContext {
   runtime::Environment below;
   runtime::Semaphore handshakes;  // that compute at the same time
-  RefusalLog refusals;
+  HandshakeFailureLog failure_log;
 };
 
 class Stream final : public runtime::Stream {
  public:
-  Stream(Common& common, std::shared_ptr<runtime::Stream> below, ContextRef context, const std::string& host);
+  Stream(StreamContext& common, std::shared_ptr<runtime::Stream> below, ContextRef context, const std::string& host);
   ~Stream() override { Stream::close(); }
 
   runtime::Task<Result<size_t>> read_some(MutableBytes into, size_t worth_waking) override;
@@ -52,17 +52,17 @@ class Stream final : public runtime::Stream {
 
   // Not inline: its frame would be part of each waiting read's.
   [[gnu::noinline]] runtime::Task<Result<void>> open();
-  runtime::Task<Result<void>> shake_hands();
+  runtime::Task<Result<void>> handshake();
   runtime::Task<Result<Session::Step>> take_step();
-  runtime::Task<Result<void>> hear_first();
+  runtime::Task<Result<void>> receive_first_bytes();
   runtime::Task<Result<size_t>> receive(size_t bytes, size_t worth_waking);
   runtime::Task<Result<void>> send_outgoing(bool more_follows);
   void settle(const Result<void>& shaken);
   Result<void> check_reading(Session::Step step);
-  void part_ways();
+  void flush_and_close();
   std::unexpected<Error> failure(const std::string& why) const;
 
-  Common& common_;
+  StreamContext& common_;
   std::shared_ptr<runtime::Stream> below_;  // shared with the last words of a closed stream
   Session session_;
   Phase phase_ = Phase::kNew;

@@ -52,8 +52,8 @@ void with_peer(benchmark::State& state, bool peer_sends, Fn each) {
   process.run(
       [](runtime::Environment& env, benchmark::State* state, bool peer_sends, Fn each) -> Task<int> {
         const bool is_secure = state->range(0) != 0;
-        const TestAuthority authority;
-        TestPlace place = co_await make_place(env, authority.server(), authority.client());
+        const TestAuthority ca;
+        TestPlace place = co_await make_place(env, ca.server(), ca.client());
         runtime::Network& network = is_secure ? static_cast<runtime::Network&>(*place.network) : env.network;
         const auto listener = co_await network.listen({"127.0.0.1", 0});
         runtime::TaskGroup group(env.executor);
@@ -101,8 +101,8 @@ void connect_and_greet(benchmark::State& state) {
   runtime::RealProcess process;
   process.run(
       [](runtime::Environment& env, benchmark::State* state) -> Task<int> {
-        const TestAuthority authority;
-        TestPlace place = co_await make_place(env, authority.server(), authority.client());
+        const TestAuthority ca;
+        TestPlace place = co_await make_place(env, ca.server(), ca.client());
         for ([[maybe_unused]] const auto round : *state) {
           TestEnds ends = co_await connect_ends(place);
           runtime::TaskGroup group(env.executor);

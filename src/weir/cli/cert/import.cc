@@ -12,8 +12,8 @@
 #include "weir/command/when.h"
 #include "weir/runtime/private_file.h"
 #include "weir/runtime/real/process.h"
-#include "weir/tls/authority.h"
-#include "weir/tls/facts.h"
+#include "weir/tls/certificate_authority.h"
+#include "weir/tls/certificate_info.h"
 #include "weir/tls/imported.h"
 
 namespace weir::cli {
@@ -79,7 +79,7 @@ Task<Result<std::string>> host_of_node(runtime::Environment env, std::string sta
   const std::string file = state_dir + "/server.pem";
   WEIR_CO_TRY(const Bytes content, co_await runtime::read_file(env.disk, file, kServerFileMax));
   WEIR_CO_TRY(const std::vector<Bytes> chain, tls::certificates_in(content, "", file, ""));
-  WEIR_CO_TRY(const tls::Facts facts, tls::facts_of(chain.front()));
+  WEIR_CO_TRY(const tls::CertificateInfo facts, tls::certificate_info(chain.front()));
   if (facts.names.empty()) co_return fail(ErrorCode::kNotFound, fmt::format("{} is for no host", file));
   co_return facts.names.front();
 }
@@ -91,14 +91,14 @@ Task<Result<std::string>> checked_certificate(runtime::Environment env, const Ce
     given.certificate.password = given.key.password = password.reveal();
   }
   WEIR_CO_TRY(std::string host, co_await host_of_node(env, state_dir));
-  Result<std::string> pem = co_await tls::importable(env, std::move(given), std::move(host));
+  Result<std::string> pem = co_await tls::prepare_import(env, std::move(given), std::move(host));
   if (!pem) co_return fail(pem.error().code(), with_flag_names(pem.error().message()));
   co_return pem;
 }
 
 // What clients are to trust changes with what they are shown.
 Task<Result<void>> update_trusted_file(runtime::Environment env, std::string state_dir) {
-  WEIR_CO_TRY(const auto authority, co_await tls::Authority::open(env, state_dir, ""));
+  WEIR_CO_TRY(const auto authority, co_await tls::CertificateAuthority::open(env, state_dir, ""));
   WEIR_CO_CHECK(co_await tls::write_trusted(env.disk, state_dir, authority->certificate()));
   chown_to_node(command::trusted_file(state_dir), state_dir);
   co_return Result<void>();
@@ -123,7 +123,7 @@ Task<Result<void>> import_certificate(runtime::Environment env, const CertImport
   chown_to_node(imported, state_dir);
   WEIR_CO_CHECK(co_await update_trusted_file(env, state_dir));
   WEIR_CO_TRY(const std::vector<Bytes> chain, tls::certificates_in(as_bytes(pem), "", imported, ""));
-  WEIR_CO_TRY(const tls::Facts facts, tls::facts_of(chain.front()));
+  WEIR_CO_TRY(const tls::CertificateInfo facts, tls::certificate_info(chain.front()));
   fmt::print("the node shows it within 10 seconds; it lasts until {}\n", command::iso_text(facts.until).substr(0, 10));
   command::report_hint(fmt::format("clients that trust this node's own authority alone must learn who signed it\n{} names both",
                                    command::trusted_file(state_dir)));

@@ -10,8 +10,8 @@
 #include "weir/command/report.h"
 #include "weir/command/text_width.h"
 #include "weir/runtime/real/process.h"
-#include "weir/tls/authority.h"
-#include "weir/tls/facts.h"
+#include "weir/tls/certificate_authority.h"
+#include "weir/tls/certificate_info.h"
 
 namespace weir::cli {
 
@@ -73,10 +73,11 @@ Result<void> check_names(const CertIssueArgs& args) {
 Task<Result<void>> issue_certificate(runtime::Environment env, const CertIssueArgs* args) {
   WEIR_CO_CHECK(check_names(*args));
   WEIR_CO_TRY(std::string state_dir, local_state_dir(args->data_dir));
-  WEIR_CO_TRY(const std::unique_ptr<tls::Authority> authority, co_await tls::Authority::open(env, std::move(state_dir), ""));
+  WEIR_CO_TRY(const std::unique_ptr<tls::CertificateAuthority> authority,
+              co_await tls::CertificateAuthority::open(env, std::move(state_dir), ""));
   const std::string pem = authority->sign(args->name, args->hosts, args->days);
   WEIR_CO_TRY(const std::vector<Bytes> chain, tls::certificates_in(as_bytes(pem), "", "it", ""));
-  WEIR_CO_TRY(const tls::Facts facts, tls::facts_of(chain.front()));
+  WEIR_CO_TRY(const tls::CertificateInfo facts, tls::certificate_info(chain.front()));
   if (args->is_json) {
     fmt::print("{{\"principal\":{},\"until_ms\":{},\"sha256\":\"{}\",\"pem\":{}}}\n",
                command::json_string("User:" + facts.subject), facts.until, facts.fingerprint, command::json_string(pem));
@@ -101,7 +102,7 @@ std::function<int()> declare_cert_issue(OptionList& options) {
   const auto args = std::make_shared<CertIssueArgs>();
   options.only("name", args->name);
   options.texts("--host", args->hosts);
-  options.number("--days", args->days, 1, tls::Authority::kDays);
+  options.number("--days", args->days, 1, tls::CertificateAuthority::kDays);
   options.text("--data-dir", args->data_dir);
   options.flag("--json", args->is_json);
   return [args] {

@@ -18,8 +18,8 @@
 #include "weir/command/when.h"
 #include "weir/command/whole_file.h"
 #include "weir/runtime/real/process.h"
+#include "weir/tls/certificate_info.h"
 #include "weir/tls/chain.h"
-#include "weir/tls/facts.h"
 
 namespace weir::cli {
 
@@ -62,22 +62,22 @@ struct CertShowArgs {
   bool is_json = false;
 };
 
-std::string expiry_text(const tls::Facts& facts, TimestampMs now) {
+std::string expiry_text(const tls::CertificateInfo& facts, TimestampMs now) {
   const std::string day = command::iso_text(facts.until).substr(0, 10);
   const int64_t days = (facts.until - now) / kDayMs;
   if (now >= facts.until) return fmt::format("{}: it has ended", day);
   return fmt::format("{} ({} day{} left)", day, days, days == 1 ? "" : "s");
 }
 
-std::vector<std::string_view> uses_of(const tls::Facts& facts) {
+std::vector<std::string_view> uses_of(const tls::CertificateInfo& facts) {
   std::vector<std::string_view> uses;
-  if (facts.is_authority) return {"authority"};
+  if (facts.is_ca) return {"authority"};
   if (facts.is_for_servers) uses.emplace_back("server");
   if (facts.is_for_clients) uses.emplace_back("client");
   return uses;
 }
 
-void print_certificate(const tls::Facts& facts, TimestampMs now) {
+void print_certificate(const tls::CertificateInfo& facts, TimestampMs now) {
   fmt::print("{}\n", printable(facts.subject));
   if (!facts.names.empty()) fmt::print("  for         {}\n", printable(fmt::format("{}", fmt::join(facts.names, ", "))));
   fmt::print("  use         {}\n  signed by   {}\n  from        {}\n  until       {}\n  SHA-256     {}\n",
@@ -85,7 +85,7 @@ void print_certificate(const tls::Facts& facts, TimestampMs now) {
              command::iso_text(facts.from).substr(0, 10), expiry_text(facts, now), facts.fingerprint);
 }
 
-void print_json(const tls::Facts& facts) {
+void print_json(const tls::CertificateInfo& facts) {
   std::vector<std::string> names;
   for (const std::string& name : facts.names) names.push_back(json_string(printable(name)));
   std::vector<std::string> uses;
@@ -107,7 +107,7 @@ Result<tls::Chain> in_file(const std::string& file, const CertShowArgs& args) {
 
 Task<Result<tls::Chain>> in_server(runtime::Environment env, std::string servers) {
   WEIR_CO_TRY(const std::vector<runtime::Endpoint> parsed, client::parse_bootstrap(servers));
-  co_return co_await tls::chain_of_server(env, parsed.front(), Deadline::at(env.executor.now() + kConnectTimeout));
+  co_return co_await tls::fetch_server_chain(env, parsed.front(), Deadline::at(env.executor.now() + kConnectTimeout));
 }
 
 Task<Result<tls::Chain>> find_chain(runtime::Environment env, const CertShowArgs* args) {
@@ -136,7 +136,7 @@ Task<int> show_certificates(runtime::Environment& env, const CertShowArgs* args)
   const TimestampMs now = env.clock.wall_ms();
   bool has_expired = false;
   for (const Bytes& one : *chain) {
-    const auto facts = tls::facts_of(one);
+    const auto facts = tls::certificate_info(one);
     if (!facts) continue;
     has_expired |= now >= facts->until;
     if (args->is_json)

@@ -11,7 +11,7 @@
 #include "weir/command/report.h"
 #include "weir/command/saved_login.h"
 #include "weir/command/whole_file.h"
-#include "weir/tls/facts.h"
+#include "weir/tls/certificate_info.h"
 
 namespace weir::cli {
 
@@ -73,7 +73,7 @@ Result<std::vector<TrustedCa>> read_cas(const std::string& source) {
   WEIR_TRY(const std::vector<Bytes> certificates, tls::certificates_in(as_bytes(text), "", source, "a password"));
   std::vector<TrustedCa> found;
   for (const Bytes& one : certificates) {
-    WEIR_TRY(const tls::Facts facts, tls::facts_of(one));
+    WEIR_TRY(const tls::CertificateInfo facts, tls::certificate_info(one));
     WEIR_TRY(std::string pem, tls::pem_of(one));
     std::string name = "weir-";
     for (const char c : facts.fingerprint) {

@@ -12,7 +12,7 @@
 #include "weir/command/json_text.h"
 #include "weir/command/report.h"
 #include "weir/runtime/real/process.h"
-#include "weir/tls/authority.h"
+#include "weir/tls/certificate_authority.h"
 
 namespace weir::cli {
 
@@ -55,11 +55,12 @@ struct ClusterInviteArgs {
 Task<Result<auth::Secret>> make_invitation(runtime::Environment env, std::string state_dir, int64_t lasts_ms,
                                            TimestampMs* until) {
   WEIR_CO_TRY(const std::vector<runtime::DirEntry> found, co_await env.disk.list(state_dir));
-  if (std::ranges::find(found, tls::Authority::kFile, &runtime::DirEntry::name) == found.end()) {
+  if (std::ranges::find(found, tls::CertificateAuthority::kFile, &runtime::DirEntry::name) == found.end()) {
     co_return fail(ErrorCode::kNotFound,
                    "this node's certificates are not its own: others join its cluster with Kafka's options (docs/security.md)");
   }
-  WEIR_CO_TRY(const std::unique_ptr<tls::Authority> authority, co_await tls::Authority::open(env, std::move(state_dir), ""));
+  WEIR_CO_TRY(const std::unique_ptr<tls::CertificateAuthority> authority,
+              co_await tls::CertificateAuthority::open(env, std::move(state_dir), ""));
   const auth::Invitation made =
       auth::invite(authority->secret_for(auth::kJoinMechanism), authority->digest(), env.clock.wall_ms() + lasts_ms);
   *until = made.until;

@@ -43,7 +43,7 @@ std::optional<runtime::Endpoint> encrypted_address(const Options& options) {
 runtime::Task<std::optional<TimestampMs>> served_certificate_expiry(runtime::Environment env, Options options) {
   const std::optional<runtime::Endpoint> address = encrypted_address(options);
   if (!address) co_return std::nullopt;
-  const auto chain = co_await tls::chain_of_server(env, *address, Deadline::at(env.executor.now() + kHandshakeTimeout));
+  const auto chain = co_await tls::fetch_server_chain(env, *address, Deadline::at(env.executor.now() + kHandshakeTimeout));
   if (!chain) co_return std::nullopt;
   std::optional<TimestampMs> first;
   for (const Bytes& one : *chain) {

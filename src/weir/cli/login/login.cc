@@ -84,7 +84,7 @@ Result<void> confirm_ca(const ServerCa& ca, const runtime::Endpoint& server, con
         fmt::format("{} is signed by another authority than --fingerprint names\nit is {}, SHA-256 {}\nnothing was sent to it",
                     server.text(), printable(ca.name), ca.fingerprint));
   }
-  if (ca.is_trusted_here || is_known(ca)) return {};
+  if (ca.is_system_trusted || is_known(ca)) return {};
   if (!has_terminal()) {
     return fail(ErrorCode::kInvalidArgument,
                 fmt::format("{} is signed by an authority that this machine does not know, and nobody can be asked here\n"
@@ -115,7 +115,7 @@ Task<Result<tls::Settings>> choose_ca(runtime::Environment env, const LoginArgs*
   }
   if (ca.name.empty()) co_return tls;  // the next connection says what is wrong with its certificate
   WEIR_CO_CHECK(confirm_ca(ca, server, *args));
-  if (!ca.is_trusted_here) tls.trusted.text = ca.pem;
+  if (!ca.is_system_trusted) tls.trusted.text = ca.pem;
   co_return tls;
 }
 

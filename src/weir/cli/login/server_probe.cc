@@ -7,9 +7,9 @@
 
 #include "weir/protocol/sasl_handshake.h"
 #include "weir/rpc/network_connection.h"
+#include "weir/tls/certificate_info.h"
 #include "weir/tls/chain.h"
 #include "weir/tls/dialer.h"
-#include "weir/tls/facts.h"
 
 namespace weir::cli {
 namespace {
@@ -49,12 +49,12 @@ Task<Result<protocol::SaslHandshakeResponse>> probe_server(runtime::Environment 
 }  // namespace
 
 Task<Result<ServerCa>> fetch_server_ca(runtime::Environment env, runtime::Endpoint server) {
-  WEIR_CO_TRY(const tls::Chain chain, co_await tls::chain_of_server(env, std::move(server), patience_from(env).deadline));
-  const auto judged = tls::judge_chain(chain, env.clock.wall_ms());
+  WEIR_CO_TRY(const tls::Chain chain, co_await tls::fetch_server_chain(env, std::move(server), patience_from(env).deadline));
+  const auto judged = tls::verify_chain(chain, env.clock.wall_ms());
   if (!judged) co_return ServerCa{};
-  WEIR_CO_TRY(const tls::Facts facts, tls::facts_of(judged->chain.back()));
+  WEIR_CO_TRY(const tls::CertificateInfo facts, tls::certificate_info(judged->chain.back()));
   WEIR_CO_TRY(std::string pem, tls::pem_of(judged->chain.back()));
-  co_return ServerCa{facts.subject, facts.fingerprint, std::move(pem), judged->is_trusted_here};
+  co_return ServerCa{facts.subject, facts.fingerprint, std::move(pem), judged->is_system_trusted};
 }
 
 Task<Result<std::vector<std::string>>> fetch_mechanisms(runtime::Environment env, runtime::Endpoint server, tls::Settings tls) {

@@ -16,7 +16,7 @@ struct ServerCa {
   std::string name;         // as certificate.h writes it; empty when the chain reaches none
   std::string fingerprint;  // SHA-256: "3F:A0:..."
   std::string pem;
-  bool is_trusted_here = false;  // by this machine
+  bool is_system_trusted = false;  // by this machine
 };
 // Errors: those of tls::chain_of_server.
 runtime::Task<Result<ServerCa>> fetch_server_ca(runtime::Environment env, runtime::Endpoint server);

@@ -8,8 +8,8 @@
 
 #include "weir/codec/json.h"
 #include "weir/console/json.h"
-#include "weir/http/answer.h"
 #include "weir/http/event_stream.h"
+#include "weir/http/json_response.h"
 
 namespace weir::console {
 namespace {

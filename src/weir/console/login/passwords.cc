@@ -63,7 +63,7 @@ Duration Passwords::note_failure(const std::string& whose) {
 Task<Result<auth::Principal>> Passwords::work(const std::string* user, const auth::Secret* password) {
   if (user->find('\0') != std::string::npos) co_return wrong_login();
   if (const std::optional<auth::TokenLogin> token = credentials_.token(*user)) {
-    const bool is_right = auth::same_bytes(as_bytes(token->password.reveal()), as_bytes(password->reveal()));
+    const bool is_right = auth::constant_time_equal(as_bytes(token->password.reveal()), as_bytes(password->reveal()));
     if (!is_right || token->until <= env_.clock.wall_ms()) co_return wrong_login();
     auth::Principal owner = token->owner;
     owner.by_token = true;
@@ -79,7 +79,7 @@ Task<Result<auth::Principal>> Passwords::work(const std::string* user, const aut
       exchange->work();
       return true;
     });
-    step = exchange->go_on();
+    step = exchange->resume();
   }
   if (!step || !step->who) co_return wrong_login();
   co_return *step->who;

@@ -67,7 +67,7 @@ std::optional<Tickets::Holder> Tickets::holder_of(std::string_view ticket, std::
   if (until <= now || until > now + kLifeMs + kSkewMs) return std::nullopt;
   Holder holder{std::string(as_text(*name)), until};
   const std::string proven = proof(holder.user, until, key);
-  if (!auth::same_bytes(as_bytes(proven), as_bytes(ticket.substr(second + 1)))) return std::nullopt;
+  if (!auth::constant_time_equal(as_bytes(proven), as_bytes(ticket.substr(second + 1)))) return std::nullopt;
   return holder;
 }
 

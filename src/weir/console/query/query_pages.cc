@@ -5,7 +5,7 @@
 #include "weir/console/sql_error.h"
 #include "weir/console/sql_parameters.h"
 #include "weir/console/sql_text.h"
-#include "weir/http/answer.h"
+#include "weir/http/json_response.h"
 
 namespace weir::console {
 namespace {
@@ -110,7 +110,7 @@ Task<http::Response> QueryPages::describe(http::Request request) {
   if (!sql) co_return sql_error(sql.error());
   const Result<engine::Described> described = co_await engine_.describe(std::move(*sql), {}, nullptr);
   if (!described) co_return sql_error(described.error());
-  co_return http::json_answer("{\"columns\":" + (described->columns ? json_of_columns(*described->columns) : "null") + "}");
+  co_return http::json_response("{\"columns\":" + (described->columns ? json_of_columns(*described->columns) : "null") + "}");
 }
 
 }  // namespace weir::console

@@ -9,7 +9,7 @@
 #include "weir/client/consumer.h"
 #include "weir/codec/json.h"
 #include "weir/console/view_pages.h"
-#include "weir/http/answer.h"
+#include "weir/http/json_response.h"
 #include "weir/http/text.h"
 
 namespace weir::console {
@@ -48,7 +48,7 @@ Result<Places> parse_places(std::string_view name, std::string_view text) {
 }
 
 std::string json_of_bytes(const std::optional<std::string>& bytes) {
-  return bytes ? codec::json_string(http::as_utf8(*bytes)) : "null";
+  return bytes ? codec::json_string(http::sanitize_utf8(*bytes)) : "null";
 }
 
 std::string json_of_time(TimestampMs time) { return time == kNoTimestamp ? "null" : fmt::format("{}", time); }
@@ -63,7 +63,7 @@ std::string json_of_headers(const record::Headers& headers) {
   std::string json = "[";
   for (const record::Header& header : headers.list()) {
     const auto value = header.value ? std::optional(std::string(as_text(*header.value))) : std::nullopt;
-    json += fmt::format("{}[{},{}]", json.size() == 1 ? "" : ",", codec::json_string(http::as_utf8(header.key)),
+    json += fmt::format("{}[{},{}]", json.size() == 1 ? "" : ",", codec::json_string(http::sanitize_utf8(header.key)),
                         json_of_bytes(value));
   }
   return json + "]";
@@ -159,7 +159,7 @@ Task<http::Response> TopicPages::topic(http::Request request) {
     partitions += fmt::format("{}{{\"partition\":{},\"first\":{},\"next\":{}}}", partitions.empty() ? "" : ",", partition,
                               span.begin, span.end);
   }
-  co_return http::json_answer(
+  co_return http::json_response(
       fmt::format("{{\"topic\":{},\"partitions\":[{}],\"over_time\":{}}}", codec::json_string(name), partitions, *over_time));
 }
 
@@ -221,7 +221,7 @@ Task<http::Response> TopicPages::records(http::Request request) {
     json += fmt::format("],\"before\":{},\"from\":\"{}\"}}", walked->is_over ? "null" : next, text_of_places(ends));
   else
     json += fmt::format("],\"from\":{},\"is_over\":{}}}", next, walked->is_over);
-  co_return http::json_answer(std::move(json));
+  co_return http::json_response(std::move(json));
 }
 
 // All of one record.
@@ -254,7 +254,7 @@ Task<http::Response> TopicPages::record(http::Request request) {
   seen.bytes = record.value ? record.value->size() : 0;
   std::string json = json_of_record(seen);
   json.pop_back();  // the bracket: one record has more
-  co_return http::json_answer(fmt::format("{},\"headers\":{}}}", json, json_of_headers(record.headers)));
+  co_return http::json_response(fmt::format("{},\"headers\":{}}}", json, json_of_headers(record.headers)));
 }
 
 }  // namespace weir::console

@@ -45,7 +45,7 @@ Result<KnownToken> find_token(const ControllerContext& context, const auth::Prin
   const std::string_view key = token_key(context.fixed);
   if (key.empty()) return fail(ErrorCode::kDelegationTokenAuthDisabled);
   for (const auto& [id, token] : context.image.delegation_tokens) {
-    if (!auth::same_bytes(token_hmac(key, id), hmac)) continue;
+    if (!auth::constant_time_equal(token_hmac(key, id), hmac)) continue;
     const std::string who = caller.text();
     const bool may = token.owner == who || std::ranges::find(token.renewers, who) != token.renewers.end();
     if (!may) return fail(ErrorCode::kDelegationTokenOwnerMismatch);

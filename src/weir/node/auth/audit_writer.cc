@@ -6,7 +6,7 @@
 #include "weir/client/admin.h"
 #include "weir/client/consumer.h"
 #include "weir/codec/json.h"
-#include "weir/node/among_brokers.h"
+#include "weir/node/inter_broker_listener.h"
 #include "weir/runtime/private_file.h"
 #include "weir/server/context.h"
 
@@ -14,12 +14,12 @@ namespace weir::node {
 namespace {
 
 constexpr PartitionIndex kPartition{0};
-constexpr Duration kPatience = 30s;   // with the cluster, at a time
-constexpr Duration kAgain = 1s;       // after a failure
-constexpr Duration kLastWrites = 2s;  // that a stop waits for
-constexpr Duration kLook = 5s;        // for what was counted long enough
+constexpr Duration kRequestTimeout = 30s;  // with the cluster, at a time
+constexpr Duration kRetryPause = 1s;       // after a failure
+constexpr Duration kFinalFlushMax = 2s;    // that a stop waits for
+constexpr Duration kPollInterval = 5s;     // for what was counted long enough
 constexpr uint64_t kCheckpointBytesMax = 4096;
-constexpr const char* kKeptForMs = "31622400000";  // a year; the topic's own option may say otherwise
+constexpr const char* kAuditRetentionMs = "31622400000";  // a year; the topic's own option may say otherwise
 
 std::string checkpoint_path(const NodeOptions& options) { return options.state_dir + "/audit.json"; }
 
@@ -40,25 +40,25 @@ std::optional<Checkpoint> parse_checkpoint(std::string_view text) {
 
 }  // namespace
 
-AuditWriter::AuditWriter(Surroundings& around, const Broker& broker)
-    : around_(around),
-      environment_(around.named("audit", around.to_brokers)),
+AuditWriter::AuditWriter(NodeContext& context, const Broker& broker)
+    : context_(context),
+      environment_(context.named("audit", context.to_brokers)),
       broker_(broker),
-      tasks_(around.environment.executor) {}
+      tasks_(context.environment.executor) {}
 
 Task<Result<void>> AuditWriter::serve() {
   const security::AuditTrail& trail = broker_.services().audit;
-  around_.metrics.gauge("weir_audit_lost", "Entries of the audit log that found no room, since the start.", {},
-                        [&trail] { return static_cast<double>(trail.lost()); });
-  around_.metrics.gauge("weir_audit_waiting", "Entries of the audit log that are not in its topic yet.", {},
-                        [&trail] { return static_cast<double>(trail.unstored()); });
-  around_.metrics.gauge("weir_audit_refuses_changes",
-                        "1 while changes are refused, because the audit log takes no records and weir.audit.required is true.",
-                        {}, [&trail] { return trail.is_required() && trail.is_stuck() ? 1.0 : 0.0; });
+  context_.metrics.gauge("weir_audit_lost", "Entries of the audit log that found no room, since the start.", {},
+                         [&trail] { return static_cast<double>(trail.lost()); });
+  context_.metrics.gauge("weir_audit_waiting", "Entries of the audit log that are not in its topic yet.", {},
+                         [&trail] { return static_cast<double>(trail.unstored()); });
+  context_.metrics.gauge("weir_audit_refuses_changes",
+                         "1 while changes are refused, because the audit log takes no records and weir.audit.required is true.",
+                         {}, [&trail] { return trail.is_required() && trail.is_stuck() ? 1.0 : 0.0; });
   if (!trail.is_on()) co_return Result<void>();
-  transport_.emplace(environment_.executor, broker_.services(), address_among_brokers(around_.options), "weir-audit");
+  transport_.emplace(environment_.executor, broker_.services(), inter_broker_address(context_.options), "weir-audit");
   client::ClientOptions client = transport_->client();
-  client.identity = around_.options.to_brokers.identity;
+  client.identity = context_.options.to_brokers.identity;
   cluster_ = std::make_unique<client::Cluster>(environment_, std::move(client));
   tasks_.spawn(&AuditWriter::run, this);
   co_return Result<void>();
@@ -68,7 +68,7 @@ Task<Result<void>> AuditWriter::stop() {
   stop_.request_stop();
   const auto end = [](AuditWriter* self) -> Task<void> {
     runtime::Executor& executor = self->environment_.executor;
-    (void)co_await runtime::sleep_until(executor, executor.now() + kLastWrites, self->give_up_.token());
+    (void)co_await runtime::sleep_until(executor, executor.now() + kFinalFlushMax, self->give_up_.token());
     self->give_up_.request_stop();
   };
   runtime::TaskGroup limit(environment_.executor);
@@ -83,7 +83,7 @@ Task<Result<void>> AuditWriter::stop() {
 }
 
 client::Patience AuditWriter::patience() const {
-  return {Deadline::at(environment_.executor.now() + kPatience), give_up_.token()};
+  return {Deadline::at(environment_.executor.now() + kRequestTimeout), give_up_.token()};
 }
 
 Task<void> AuditWriter::run(AuditWriter* self) {
@@ -93,17 +93,17 @@ Task<void> AuditWriter::run(AuditWriter* self) {
   while (trail.is_empty() && !self->stop_.stop_requested()) {
     (void)co_await trail.entries_available().wait(executor, Deadline::never(), self->stop_.token());
   }
-  if (!trail.is_empty()) co_await self->write_what_comes();
+  if (!trail.is_empty()) co_await self->write_loop();
 }
 
-Task<void> AuditWriter::write_what_comes() {
+Task<void> AuditWriter::write_loop() {
   security::AuditTrail& trail = broker_.services().audit;
   runtime::Executor& executor = environment_.executor;
   while (!give_up_.stop_requested()) {
     const Result<void> prepared = co_await prepare();
     if (prepared) break;
-    if (!std::exchange(is_told_, true)) environment_.log.warning("the audit log waits: {}", prepared.error().describe());
-    (void)co_await runtime::sleep_until(executor, executor.now() + kAgain, give_up_.token());
+    if (!std::exchange(has_warned_, true)) environment_.log.warning("the audit log waits: {}", prepared.error().describe());
+    (void)co_await runtime::sleep_until(executor, executor.now() + kRetryPause, give_up_.token());
   }
   while (!give_up_.stop_requested()) {
     const bool is_last = stop_.stop_requested();
@@ -113,44 +113,44 @@ Task<void> AuditWriter::write_what_comes() {
     if (!values.empty()) {
       if (!co_await store(&values)) break;
       trail.mark_stored();
-      co_await remember();
+      co_await write_checkpoint();
     }
     if (is_last) break;
     if (values.empty())
-      (void)co_await trail.entries_available().wait(executor, Deadline::at(executor.now() + kLook), stop_.token());
+      (void)co_await trail.entries_available().wait(executor, Deadline::at(executor.now() + kPollInterval), stop_.token());
   }
 }
 
 Task<Result<void>> AuditWriter::prepare() {
-  WEIR_CO_CHECK(co_await make_topic());
-  WEIR_CO_TRY(security::AuditLink last, co_await find_end());
-  chain_.emplace(around_.options.server.node_id, std::move(last));
+  WEIR_CO_CHECK(co_await ensure_topic());
+  WEIR_CO_TRY(security::AuditLink last, co_await find_chain_end());
+  chain_.emplace(context_.options.server.node_id, std::move(last));
   co_return Result<void>();
 }
 
 // Again when somebody has deleted it.
-Task<Result<void>> AuditWriter::make_topic() {
+Task<Result<void>> AuditWriter::ensure_topic() {
   cluster_->forget(std::string(kAuditTopic));
   if (co_await cluster_->topic(std::string(kAuditTopic), patience())) co_return Result<void>();
   client::Admin admin(*cluster_);
   const client::NewTopic topic{.name = std::string(kAuditTopic),
                                .partitions = 1,
                                .replication_factor = -1,
-                               .configs = {{"cleanup.policy", "delete"}, {"retention.ms", kKeptForMs}}};
+                               .configs = {{"cleanup.policy", "delete"}, {"retention.ms", kAuditRetentionMs}}};
   const auto made = co_await admin.create_topic(topic, false, patience());
   if (made || made.error().code() == ErrorCode::kTopicAlreadyExists) co_return Result<void>();
   co_return fail(made.error());
 }
 
-Task<Result<security::AuditLink>> AuditWriter::find_end() {
+Task<Result<security::AuditLink>> AuditWriter::find_chain_end() {
   Checkpoint known;
   const Result<Bytes> file =
-      co_await runtime::read_file(environment_.disk, checkpoint_path(around_.options), kCheckpointBytesMax);
+      co_await runtime::read_file(environment_.disk, checkpoint_path(context_.options), kCheckpointBytesMax);
   if (file) known = parse_checkpoint(as_text(*file)).value_or(Checkpoint());
   client::Admin admin(*cluster_);
   WEIR_CO_TRY(const auto begins,
               co_await admin.list_offsets(std::string(kAuditTopic), {kPartition}, client::kEarliest, patience()));
-  WEIR_CO_TRY(const Offset end, co_await write_mark());
+  WEIR_CO_TRY(const Offset end, co_await write_marker());
   Offset at = begins.empty() ? Offset(0) : begins.front().offset;
   if (known.next > end) known = {};  // of a topic before this one
   at = std::max(at, known.next);
@@ -168,7 +168,7 @@ Task<Result<security::AuditLink>> AuditWriter::find_end() {
       if (!record.value) continue;
       const std::string_view value = as_text(*record.value);
       const auto parsed = security::parse_audit_record(value);
-      if (parsed && parsed->node == around_.options.server.node_id.value()) {
+      if (parsed && parsed->node == context_.options.server.node_id.value()) {
         known.last = {parsed->number, security::audit_hash(value)};
       }
     }
@@ -179,8 +179,8 @@ Task<Result<security::AuditLink>> AuditWriter::find_end() {
   co_return known.last;
 }
 
-Task<Result<Offset>> AuditWriter::write_mark() {
-  client::Producer producer(*cluster_, {.linger = 0ms, .delivery_timeout = kPatience});
+Task<Result<Offset>> AuditWriter::write_marker() {
+  client::Producer producer(*cluster_, {.linger = 0ms, .delivery_timeout = kRequestTimeout});
   Result<Offset> at = kNoOffset;
   auto sent = co_await producer.send({.topic = kAuditTopic, .partition = kPartition}, patience());
   if (sent) {
@@ -198,20 +198,20 @@ Task<Result<void>> AuditWriter::store(const std::vector<std::string>* values) {
   for (;;) {
     const Result<void> stored = co_await store_once(values);
     if (stored) {
-      is_told_ = false;
+      has_warned_ = false;
       co_return Result<void>();
     }
     if (give_up_.stop_requested()) co_return fail(ErrorCode::kCancelled);
-    if (!std::exchange(is_told_, true)) environment_.log.warning("the audit log waits: {}", stored.error().describe());
-    (void)co_await runtime::sleep_until(executor, executor.now() + kAgain, give_up_.token());
-    if (stored.error().code() == ErrorCode::kUnknownTopicOrPartition) (void)co_await make_topic();
+    if (!std::exchange(has_warned_, true)) environment_.log.warning("the audit log waits: {}", stored.error().describe());
+    (void)co_await runtime::sleep_until(executor, executor.now() + kRetryPause, give_up_.token());
+    if (stored.error().code() == ErrorCode::kUnknownTopicOrPartition) (void)co_await ensure_topic();
   }
 }
 
 Task<Result<void>> AuditWriter::store_once(const std::vector<std::string>* values) {
   if (producer_ == nullptr) {
     producer_ = std::make_unique<client::Producer>(
-        *cluster_, client::ProducerOptions{.linger = 0ms, .delivery_timeout = kPatience, .ends_at_failure = true});
+        *cluster_, client::ProducerOptions{.linger = 0ms, .delivery_timeout = kRequestTimeout, .ends_at_failure = true});
   }
   std::vector<client::Delivery> deliveries;
   Result<void> outcome;
@@ -237,11 +237,11 @@ Task<Result<void>> AuditWriter::store_once(const std::vector<std::string>* value
   co_return outcome;
 }
 
-Task<void> AuditWriter::remember() {
+Task<void> AuditWriter::write_checkpoint() {
   const security::AuditLink& last = chain_->last();
   const std::string text =
       fmt::format("{{\"next\":{},\"number\":{},\"hash\":\"{}\"}}\n", written_.value() + 1, last.number, last.hash);
-  (void)co_await runtime::write_private_file(environment_.disk, checkpoint_path(around_.options), to_bytes(text));
+  (void)co_await runtime::write_private_file(environment_.disk, checkpoint_path(context_.options), to_bytes(text));
 }
 
 }  // namespace weir::node

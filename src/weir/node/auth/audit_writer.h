@@ -14,7 +14,7 @@
 #include "weir/client/producer.h"
 #include "weir/node/broker.h"
 #include "weir/node/component.h"
-#include "weir/node/own_transport.h"
+#include "weir/node/loopback_transport.h"
 #include "weir/runtime/stop.h"
 #include "weir/runtime/task_group.h"
 #include "weir/security/audit_chain.h"
@@ -23,35 +23,35 @@ namespace weir::node {
 
 class AuditWriter final : public Component {
  public:
-  AuditWriter(Surroundings& around, const Broker& broker);
+  AuditWriter(NodeContext& context, const Broker& broker);
 
   Task<Result<void>> serve() override;
   Task<Result<void>> stop() override;
 
  private:
   static Task<void> run(AuditWriter* self);
-  Task<void> write_what_comes();
+  Task<void> write_loop();
   // The topic, and the end of our chain in it. Errors: those of the cluster.
   Task<Result<void>> prepare();
-  Task<Result<void>> make_topic();
-  Task<Result<security::AuditLink>> find_end();
+  Task<Result<void>> ensure_topic();
+  Task<Result<security::AuditLink>> find_chain_end();
   // Writes a record that says nothing, and returns its offset: what this node wrote in an earlier life lies before it.
-  Task<Result<Offset>> write_mark();
+  Task<Result<Offset>> write_marker();
   // All of `values`, in order; again and again until they are stored. Errors: kCancelled.
   Task<Result<void>> store(const std::vector<std::string>* values);
   Task<Result<void>> store_once(const std::vector<std::string>* values);
-  Task<void> remember();
+  Task<void> write_checkpoint();
   client::Patience patience() const;
 
-  Surroundings& around_;
+  NodeContext& context_;
   runtime::Environment environment_;
   const Broker& broker_;
-  std::optional<OwnTransport> transport_;
+  std::optional<LoopbackTransport> transport_;
   std::unique_ptr<client::Cluster> cluster_;
   std::unique_ptr<client::Producer> producer_;
   std::optional<security::AuditChain> chain_;
   Offset written_ = kNoOffset;  // of the last record
-  bool is_told_ = false;        // that the topic cannot be written
+  bool has_warned_ = false;     // that the topic cannot be written
   runtime::StopSource stop_;    // of waiting for more
   runtime::StopSource give_up_;
   runtime::TaskGroup tasks_;

@@ -8,17 +8,17 @@
 
 namespace weir::node {
 
-runtime::Task<Bytes> login_secret(Surroundings& around) {
+runtime::Task<Bytes> login_secret(NodeContext& context) {
   constexpr size_t kSecretBytes = 32;
   Bytes secret(kSecretBytes);
-  around.environment.random.fill(secret);
-  const auto& listeners = around.options.server.listeners;
+  context.environment.random.fill(secret);
+  const auto& listeners = context.options.server.listeners;
   if (std::ranges::all_of(listeners, [](const auto& one) { return one.mechanisms.empty(); })) co_return secret;
-  const std::string file = fmt::format("{}/{}", around.options.state_dir, kLoginSecretFile);
-  Result<Bytes> kept = co_await runtime::read_file(around.environment.disk, file, kSecretBytes);
+  const std::string file = fmt::format("{}/{}", context.options.state_dir, kLoginSecretFile);
+  Result<Bytes> kept = co_await runtime::read_file(context.environment.disk, file, kSecretBytes);
   if (kept && kept->size() == kSecretBytes) co_return std::move(*kept);
-  const Result<void> written = co_await runtime::write_private_file(around.environment.disk, file, secret);
-  if (!written) around.environment.log.warning("{} cannot be kept: {}", file, written.error().describe());
+  const Result<void> written = co_await runtime::write_private_file(context.environment.disk, file, secret);
+  if (!written) context.environment.log.warning("{} cannot be kept: {}", file, written.error().describe());
   co_return secret;
 }
 

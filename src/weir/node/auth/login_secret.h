@@ -2,7 +2,7 @@
 // does.
 #pragma once
 
-#include "weir/node/surroundings.h"
+#include "weir/node/node_context.h"
 #include "weir/runtime/task.h"
 
 namespace weir::node {
@@ -11,6 +11,6 @@ namespace weir::node {
 inline constexpr std::string_view kLoginSecretFile = "login.secret";
 
 // Makes it where there is none. Where it cannot be kept it lasts until the next start; the log says so.
-runtime::Task<Bytes> login_secret(Surroundings& around);
+runtime::Task<Bytes> login_secret(NodeContext& context);
 
 }  // namespace weir::node

@@ -94,11 +94,11 @@ class LoginChooser {
   void take_unsecured(auth::BearerRules& rules, const std::string& name, const auth::JaasEntry& entry) {
     for (const auto& [option, value] : entry.options) {
       if (!option.starts_with("unsecured")) continue;
-      rules.takes_unsecured = true;
+      rules.accepts_unsecured = true;
       if (option == "unsecuredValidatorPrincipalClaimName") rules.user_claim = value.reveal();
       if (option == "unsecuredValidatorRequiredScope") problem(name, fmt::format("{}: {} is not served", name, option));
     }
-    if (rules.takes_unsecured) return;
+    if (rules.accepts_unsecured) return;
     problem("sasl.enabled.mechanisms",
             fmt::format("listener {} takes {}, and nothing says whose tokens\nset {} to the keys of your identity provider",
                         listener_.name, auth::kOauthBearer, kKeysUrl));

@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-#include "weir/node/auth/gatekeeper.h"
+#include "weir/node/auth/broker_access_control.h"
 #include "weir/node/broker_fixture_test.h"
 #include "weir/oauth/token_request.h"
 #include "weir/protocol/alter_user_scram_credentials.h"
@@ -169,16 +169,18 @@ struct OneUser final : auth::Credentials {
   }
   std::optional<auth::Secret> plain_password(std::string_view) const override { return std::nullopt; }
   Bytes server_secret() const override { return to_bytes("secret"); }
-  auth::ScramLook look_near(auth::Hash, std::string_view) const override { return {.salt_bytes = 26, .iterations = 8192}; }
+  auth::ScramParameters parameters_near(auth::Hash, std::string_view) const override {
+    return {.salt_bytes = 26, .iterations = 8192};
+  }
 };
 
 // Property: who stands in a configuration with a password logs in to SQL with it, and looks until then like somebody who does not
 // exist; a password of the cluster goes first. Fails when a salt gives away who is configured.
-TEST(DoorCredentials, know_configured_users) {
+TEST(ServiceCredentials, know_configured_users) {
   const OneUser cluster;
   const auth::PlainUsers configured{{"app", auth::Secret("in the file")}, {"stored", auth::Secret("in the file")}};
-  DoorCredentials credentials(cluster, configured);
-  credentials.set_keys(keys_of_configured(configured, credentials.looks_of_configured()));
+  ServiceCredentials credentials(cluster, configured);
+  credentials.set_keys(keys_of_configured(configured, credentials.mock_keys_of_configured()));
   const auto opens = [&](const char* user, const char* password) {
     const auto keys = credentials.scram_keys(auth::Hash::kSha256, user);
     return keys && auth::is_password_of(auth::Hash::kSha256, *keys, auth::Secret(password));
@@ -188,29 +190,29 @@ TEST(DoorCredentials, know_configured_users) {
   EXPECT_TRUE(opens("stored", "in the log"));
   EXPECT_FALSE(opens("stored", "in the file"));
   EXPECT_FALSE(opens("nobody", "in the file"));
-  const auth::ScramKeys unknown = auth::keys_or_made_up(cluster, auth::Hash::kSha256, "app");
+  const auth::ScramKeys unknown = auth::keys_or_mock(cluster, auth::Hash::kSha256, "app");
   EXPECT_EQ(credentials.scram_keys(auth::Hash::kSha256, "app")->salt, unknown.salt);
   EXPECT_EQ(credentials.scram_keys(auth::Hash::kSha256, "app")->iterations, 8192);
 }
 
 // Property: HTTP and SQL take tokens that somebody signed, from those whom clients of Kafka bring them. Fails when a listener for
 // tests on this machine, which takes any, opens the doors that other machines reach.
-TEST(Gatekeeper, takes_only_signed_tokens) {
-  struct NoTokens final : auth::BearerTokens {
+TEST(BrokerAccessControl, takes_only_signed_tokens) {
+  struct NoTokens final : auth::BearerTokenValidator {
     Result<auth::Bearer> check(std::string_view) const override { return fail(ErrorCode::kSaslAuthenticationFailed); }
-    Task<void> look_for_keys() override { co_return; }
+    Task<void> refresh_keys() override { co_return; }
   } tokens;
   const auto listener = [&](bool is_unsecured, bool serves_controller) {
     auth::BearerRules rules;
-    rules.takes_unsecured = is_unsecured;
+    rules.accepts_unsecured = is_unsecured;
     server::ListenerOptions options;
     options.serves_controller = serves_controller;
     options.bearer_rules = std::make_shared<const auth::BearerRules>(std::move(rules));
     options.bearer = &tokens;
     return options;
   };
-  EXPECT_EQ(provider_for_doors({listener(true, false), listener(false, true), {}}), nullptr);
-  EXPECT_EQ(provider_for_doors({listener(true, false), listener(false, false)}), &tokens);
+  EXPECT_EQ(service_token_validator({listener(true, false), listener(false, true), {}}), nullptr);
+  EXPECT_EQ(service_token_validator({listener(true, false), listener(false, false)}), &tokens);
 }
 
 // Property: a session that ends does so with the next request, and who logs in again in time stays, as the same user only.
@@ -325,7 +327,7 @@ struct ShortTokens final : auth::TokenSource {
 TEST(Logins, our_clients_renew_their_tokens_under_load) {
   SimBroker broker(1, SimBroker::quiet(), [](NodeOptions& options) {
     const auto rules = std::make_shared<auth::BearerRules>();
-    rules->takes_unsecured = true;
+    rules->accepts_unsecured = true;
     rules->clock_skew = 0s;
     options.server.listeners.front().mechanisms = {"OAUTHBEARER"};
     options.server.listeners.front().bearer_rules = rules;

@@ -10,9 +10,9 @@ using runtime::Task;
 namespace {
 
 // To another node: what any node can answer is asked here.
-class VouchedConnection final : public rpc::Connection {
+class ProxiedConnection final : public rpc::Connection {
  public:
-  VouchedConnection(server::Services& services, rpc::ConnectionPtr here, rpc::ConnectionPtr there, const OwnTransport& own)
+  ProxiedConnection(server::Services& services, rpc::ConnectionPtr here, rpc::ConnectionPtr there, const LoopbackTransport& own)
       : Connection(there->peer()),
         services_(services),
         here_(std::move(here)),
@@ -63,8 +63,8 @@ Task<Result<rpc::ConnectionPtr>> CallerTransport::connect(runtime::Endpoint to, 
   const rpc::ConnectionOptions options{.client_id = "weir-console", .identity = node_};
   WEIR_CO_TRY(rpc::ConnectionPtr there,
               co_await rpc::NetworkConnection::open(to_brokers_, loops_, std::move(to), options, patience));
-  if (own_->is_owners()) co_return there;
-  co_return std::make_shared<VouchedConnection>(services_, std::move(here), std::move(there), *own_);
+  if (own_->is_node_owner()) co_return there;
+  co_return std::make_shared<ProxiedConnection>(services_, std::move(here), std::move(there), *own_);
 }
 
 }  // namespace weir::node

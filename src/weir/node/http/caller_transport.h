@@ -4,17 +4,17 @@
 // Owner    the caller's room. Shard    the broker's.
 #pragma once
 
-#include "weir/console/room.h"
-#include "weir/node/own_transport.h"
+#include "weir/console/user_context.h"
+#include "weir/node/loopback_transport.h"
 #include "weir/runtime/task_group.h"
 
 namespace weir::node {
 
-class CallerTransport final : public console::RoomTransport {
+class CallerTransport final : public console::UserTransport {
  public:
   // `to_brokers` is the way to other nodes, `node` who this one says there that it is; `own` asks as the caller.
   CallerTransport(runtime::Environment to_brokers, std::shared_ptr<const auth::Identity> node, server::Services& services,
-                  std::unique_ptr<OwnTransport> own)
+                  std::unique_ptr<LoopbackTransport> own)
       : to_brokers_(to_brokers), node_(std::move(node)), services_(services), own_(std::move(own)), loops_(to_brokers.executor) {}
 
   runtime::Task<Result<rpc::ConnectionPtr>> connect(runtime::Endpoint to, rpc::Patience patience) override;
@@ -24,7 +24,7 @@ class CallerTransport final : public console::RoomTransport {
   runtime::Environment to_brokers_;
   std::shared_ptr<const auth::Identity> node_;
   server::Services& services_;
-  std::unique_ptr<OwnTransport> own_;
+  std::unique_ptr<LoopbackTransport> own_;
   runtime::TaskGroup loops_;
 };
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "weir/http/answer.h"
+#include "weir/http/json_response.h"
 #include "weir/server/context.h"
 #include "weir/server/quota/timed_start.h"
 
@@ -14,51 +14,51 @@ using server::Usage;
 namespace {
 
 constexpr std::string_view kClientField = "Weir-Client";
-constexpr std::string_view kClientOtherwise = "http";
+constexpr std::string_view kDefaultClientId = "http";
 constexpr size_t kClientIdMax = 256;
 
 std::string client_of(const http::Request& request) {
   const std::string* const named = request.field(kClientField);
-  return named == nullptr || named->empty() ? std::string(kClientOtherwise) : named->substr(0, kClientIdMax);
+  return named == nullptr || named->empty() ? std::string(kDefaultClientId) : named->substr(0, kClientIdMax);
 }
 
 bool stores_records(const http::Request& request) { return request.method == "POST" && request.path().starts_with("/topics/"); }
-bool asks_for_events(const http::Request& request) { return request.path() == "/api/live"; }
+bool is_live_request(const http::Request& request) { return request.path() == "/api/live"; }
 
-int64_t whole_seconds(Duration rest) { return (rest + 1s - 1ns) / 1s; }
-std::string sentence_about(Duration rest) { return fmt::format("above your quota: go on in {} s", whole_seconds(rest)); }
-http::Field retry_after(Duration rest) { return {"Retry-After", fmt::format("{}", whole_seconds(rest))}; }
+int64_t whole_seconds(Duration throttle) { return (throttle + 1s - 1ns) / 1s; }
+std::string quota_message(Duration throttle) { return fmt::format("above your quota: go on in {} s", whole_seconds(throttle)); }
+http::Field retry_after(Duration throttle) { return {"Retry-After", fmt::format("{}", whole_seconds(throttle))}; }
 
 }  // namespace
 
 // One request, and what goes on after it.
-class HttpQuotas::Visit {
+class HttpQuotas::RequestMeter {
  public:
-  Visit(server::Services& services, const auth::Caller& caller, const http::Request& request)
-      : services_(services), is_live_(asks_for_events(request)) {
+  RequestMeter(server::Services& services, const auth::Caller& caller, const http::Request& request)
+      : services_(services), is_live_(is_live_request(request)) {
     if (!caller.is_owner) server::log_in(session_, caller.who);
     info_.client_id = client_of(request);
     info_.session = &session_;
   }
 
   // For what was used before it came.
-  Duration owed(Quota bytes) {
+  Duration pending_throttle(Quota bytes) {
     if (is_live_) return 0ms;
     return std::max(quotas().pending_throttle_time(table(), info_, bytes, now()),
                     quotas().pending_throttle_time(table(), info_, Quota::kRequest, now()));
   }
   void charge(const Usage& use) {
-    Duration rest = quotas().charge(table(), info_, use, now());
+    Duration throttle = quotas().charge(table(), info_, use, now());
     if (is_live_) {
       const Duration own = quotas().time_for(table(), info_, Quota::kFetch, static_cast<double>(use.fetched_bytes), now());
-      rest = std::min({rest, own, kLiveRestMax});
+      throttle = std::min({throttle, own, kLiveThrottleMax});
     }
-    rests_until_ = now() + rest;
+    throttled_until_ = now() + throttle;
   }
   // For what was charged last. Nobody else's use makes it longer.
-  Duration left() const { return std::max<Duration>(rests_until_ - now(), 0ms); }
-  Task<void> rest(runtime::StopToken gone) {
-    const MonoTime until = now() + std::min(left(), kRestMax);
+  Duration remaining() const { return std::max<Duration>(throttled_until_ - now(), 0ms); }
+  Task<void> throttle(runtime::StopToken gone) {
+    const MonoTime until = now() + std::min(remaining(), kThrottleMax);
     if (until > now()) (void)co_await runtime::sleep_until(services_.environment.executor, until, std::move(gone));
   }
 
@@ -73,73 +73,74 @@ class HttpQuotas::Visit {
   const bool is_live_;
   server::Session session_;
   server::RequestInfo info_;
-  MonoTime rests_until_;
+  MonoTime throttled_until_;
 };
 
 class HttpQuotas::MeteredBody final : public http::BodyReader {
  public:
-  MeteredBody(Visit& visit, http::BodyReader& reader, runtime::StopToken stop)
-      : visit_(visit), reader_(reader), stop_(std::move(stop)) {}
+  MeteredBody(RequestMeter& meter, http::BodyReader& reader, runtime::StopToken stop)
+      : meter_(meter), reader_(reader), stop_(std::move(stop)) {}
 
   Task<Result<std::string>> next() override {
     Result<std::string> piece = co_await reader_.next();
     if (!piece || piece->empty()) co_return piece;  // whoever has sent all hears at once what became of it
-    if (visit_.left() > kRestMax) co_return fail(ErrorCode::kThrottlingQuotaExceeded, sentence_about(visit_.left()));
-    co_await visit_.rest(stop_);
-    visit_.charge({.produced_bytes = piece->size()});
+    if (meter_.remaining() > kThrottleMax) co_return fail(ErrorCode::kThrottlingQuotaExceeded, quota_message(meter_.remaining()));
+    co_await meter_.throttle(stop_);
+    meter_.charge({.produced_bytes = piece->size()});
     co_return piece;
   }
 
  private:
-  Visit& visit_;
+  RequestMeter& meter_;
   http::BodyReader& reader_;
   runtime::StopToken stop_;
 };
 
-class HttpQuotas::MeteredAnswer final : public http::BodySource {
+class HttpQuotas::MeteredResponse final : public http::BodySource {
  public:
-  MeteredAnswer(std::shared_ptr<Visit> visit, std::unique_ptr<http::BodySource> source)
-      : visit_(std::move(visit)), source_(std::move(source)) {}
+  MeteredResponse(std::shared_ptr<RequestMeter> meter, std::unique_ptr<http::BodySource> source)
+      : meter_(std::move(meter)), source_(std::move(source)) {}
 
   Task<std::string> next(runtime::StopToken gone) override {
     // An event is made when it is sent; the end of a table need not wait.
-    if (visit_->is_live()) co_await visit_->rest(gone);
+    if (meter_->is_live()) co_await meter_->throttle(gone);
     Usage use;
-    std::string piece = co_await server::timed_start(source_->next(gone), visit_->quotas(), &use.busy);
-    if (!piece.empty() && !visit_->is_live()) co_await visit_->rest(std::move(gone));
+    std::string piece = co_await server::timed_start(source_->next(gone), meter_->quotas(), &use.busy);
+    if (!piece.empty() && !meter_->is_live()) co_await meter_->throttle(std::move(gone));
     use.fetched_bytes = piece.size();
-    visit_->charge(use);
+    meter_->charge(use);
     co_return piece;
   }
 
  private:
-  std::shared_ptr<Visit> visit_;
+  std::shared_ptr<RequestMeter> meter_;
   std::unique_ptr<http::BodySource> source_;
 };
 
-Task<http::Response> HttpQuotas::answer(auth::Caller caller, http::Request request) {
-  if (services_.metadata.image()->quotas.empty()) co_return co_await inside_.answer(std::move(caller), std::move(request));
-  const auto visit = std::make_shared<Visit>(services_, caller, request);
+Task<http::Response> HttpQuotas::handle_as(auth::Caller caller, http::Request request) {
+  if (services_.metadata.image()->quotas.empty())
+    co_return co_await next_handler_.handle_as(std::move(caller), std::move(request));
+  const auto meter = std::make_shared<RequestMeter>(services_, caller, request);
   const bool stores = stores_records(request);
-  const Duration owed = visit->owed(stores ? Quota::kProduce : Quota::kFetch);
-  if (owed > kWaitMax) {
-    http::Response refused = http::json_error(429, sentence_about(owed));
-    refused.fields.push_back(retry_after(owed));
-    co_return refused;
+  const Duration pending_throttle = meter->pending_throttle(stores ? Quota::kProduce : Quota::kFetch);
+  if (pending_throttle > kWaitMax) {
+    http::Response rejection = http::json_error(429, quota_message(pending_throttle));
+    rejection.fields.push_back(retry_after(pending_throttle));
+    co_return rejection;
   }
   runtime::Executor& executor = services_.environment.executor;
-  if (owed > 0ms) (void)co_await runtime::sleep_until(executor, executor.now() + owed, stop_.token());
+  if (pending_throttle > 0ms) (void)co_await runtime::sleep_until(executor, executor.now() + pending_throttle, stop_.token());
 
   std::optional<MeteredBody> body;
-  if (stores && request.reader != nullptr) request.reader = &body.emplace(*visit, *request.reader, stop_.token());
+  if (stores && request.reader != nullptr) request.reader = &body.emplace(*meter, *request.reader, stop_.token());
   Usage use;
   http::Response response =
-      co_await server::timed_start(inside_.answer(std::move(caller), std::move(request)), visit->quotas(), &use.busy);
+      co_await server::timed_start(next_handler_.handle_as(std::move(caller), std::move(request)), meter->quotas(), &use.busy);
   if (!stores) use.fetched_bytes = response.body.size();
-  visit->charge(use);
+  meter->charge(use);
   // It ended within its body.
-  if (response.status == 429) response.fields.push_back(retry_after(visit->owed(Quota::kProduce)));
-  if (response.source != nullptr) response.source = std::make_unique<MeteredAnswer>(visit, std::move(response.source));
+  if (response.status == 429) response.fields.push_back(retry_after(meter->pending_throttle(Quota::kProduce)));
+  if (response.source != nullptr) response.source = std::make_unique<MeteredResponse>(meter, std::move(response.source));
   co_return response;
 }
 

@@ -13,7 +13,7 @@
 // Owner    Door, between the entrance and the rooms. Shard    the broker's.
 #pragma once
 
-#include "weir/console/login/entrance.h"
+#include "weir/console/login/auth_handler.h"
 #include "weir/metadata/client_limits.h"
 #include "weir/runtime/stop.h"
 
@@ -25,26 +25,27 @@ namespace weir::node {
 
 using runtime::Task;
 
-class HttpQuotas final : public console::Inside {
+class HttpQuotas final : public console::AuthenticatedHandler {
  public:
-  static constexpr Duration kWaitMax = std::chrono::seconds(5);       // programs wait longer than that for an answer
-  static constexpr Duration kRestMax = std::chrono::seconds(30);      // within a body: a connection is not held for nothing
-  static constexpr Duration kLiveRestMax = std::chrono::seconds(10);  // a page that hears nothing for long connects anew
+  static constexpr Duration kWaitMax = std::chrono::seconds(5);           // programs wait longer than that for an answer
+  static constexpr Duration kThrottleMax = std::chrono::seconds(30);      // within a body: a connection is not held for nothing
+  static constexpr Duration kLiveThrottleMax = std::chrono::seconds(10);  // a page that hears nothing for long connects anew
 
-  HttpQuotas(server::Services& services, console::Inside& inside) : services_(services), inside_(inside) {}
+  HttpQuotas(server::Services& services, console::AuthenticatedHandler& next_handler)
+      : services_(services), next_handler_(next_handler) {}
 
-  Task<http::Response> answer(auth::Caller caller, http::Request request) override;
+  Task<http::Response> handle_as(auth::Caller caller, http::Request request) override;
   // Nobody rests any more: the server stops.
   void request_stop() { stop_.request_stop(); }
-  http::BodyRule body_rule(const http::Request& head) const override { return inside_.body_rule(head); }
+  http::BodyRule body_rule(const http::Request& head) const override { return next_handler_.body_rule(head); }
 
  private:
-  class Visit;
+  class RequestMeter;
   class MeteredBody;
-  class MeteredAnswer;
+  class MeteredResponse;
 
   server::Services& services_;
-  console::Inside& inside_;
+  console::AuthenticatedHandler& next_handler_;
   runtime::StopSource stop_;
 };
 

@@ -92,7 +92,7 @@ TEST_F(HttpQuotasTest, a_hopeless_body_ends) {
   std::string lines;
   while (lines.size() < 1'000'000) lines += record(1000) + "\n";
   http::Response ended;
-  EXPECT_LT(time_of([&] { ended = ask("POST", "/topics/t", lines); }), 2 * HttpQuotas::kRestMax);
+  EXPECT_LT(time_of([&] { ended = ask("POST", "/topics/t", lines); }), 2 * HttpQuotas::kThrottleMax);
   EXPECT_EQ(ended.status, 429) << ended.body;
   EXPECT_GE(retry_after(ended), 30);
   EXPECT_GT(end_of("t"), 0);

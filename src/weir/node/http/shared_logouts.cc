@@ -16,7 +16,7 @@ constexpr int8_t kSet = 0;
 constexpr int8_t kDelete = 1;
 
 // What cannot be read is kept by nobody's wish.
-TimestampMs end_of(const std::string& value) {
+TimestampMs expiry_of(const std::string& value) {
   TimestampMs until = 0;
   std::from_chars(value.data(), value.data() + value.size(), until);
   return until;
@@ -34,15 +34,15 @@ bool SharedLogouts::has(std::string_view login) const {
 
 Task<Result<void>> SharedLogouts::add(std::string login, TimestampMs until) {
   const bool has_room = has_room_for(login);
-  if (has_room) owed_[login] = until;
-  if (!std::exchange(is_telling_, true)) tasks_.spawn(&SharedLogouts::tell, this);
+  if (has_room) pending_[login] = until;
+  if (!std::exchange(is_publishing_, true)) tasks_.spawn(&SharedLogouts::publish, this);
   if (!has_room) {
     co_return fail(ErrorCode::kUnavailable,
                    "too many logins were ended lately: this one has ended on this node alone; a new password ends it everywhere");
   }
-  const Deadline deadline = Deadline::at(environment_.executor.now() + kPatience);
-  while (owed_.contains(login)) {
-    if (co_await told_.wait(environment_.executor, deadline, stop_.token())) continue;
+  const Deadline deadline = Deadline::at(environment_.executor.now() + kPublishTimeout);
+  while (pending_.contains(login)) {
+    if (co_await published_.wait(environment_.executor, deadline, stop_.token())) continue;
     co_return fail(ErrorCode::kUnavailable,
                    "this login has ended on this node; no controller answers, so the others hear of it later");
   }
@@ -50,55 +50,56 @@ Task<Result<void>> SharedLogouts::add(std::string login, TimestampMs until) {
 }
 
 // By then no node takes it, whatever its clock says.
-bool SharedLogouts::is_over(const std::string& value) const {
-  return end_of(value) < environment_.clock.wall_ms() - console::Tickets::kSkewMs;
+bool SharedLogouts::is_expired(const std::string& value) const {
+  return expiry_of(value) < environment_.clock.wall_ms() - console::Tickets::kSkewMs;
 }
 
 bool SharedLogouts::has_room_for(const std::string& login) const {
-  const std::string of_user = fmt::format("{}{}", metadata::kEndedLoginPrefix, login.substr(0, login.find('.') + 1));
-  size_t all = owed_.size();
-  size_t his = 0;
+  const std::string user_prefix = fmt::format("{}{}", metadata::kEndedLoginPrefix, login.substr(0, login.find('.') + 1));
+  size_t all = pending_.size();
+  size_t user_count = 0;
   for (const auto& [name, value] : known()) {
-    if (!name.starts_with(metadata::kEndedLoginPrefix) || is_over(value)) continue;
+    if (!name.starts_with(metadata::kEndedLoginPrefix) || is_expired(value)) continue;
     ++all;
-    if (name.starts_with(of_user)) ++his;
+    if (name.starts_with(user_prefix)) ++user_count;
   }
-  return all < kEndedMax && his < kOfUserMax;
+  return all < kEndedMax && user_count < kPerUserMax;
 }
 
 SharedLogouts::Changes SharedLogouts::next_changes() const {
   Changes changes;
   auto& all_brokers = changes.resources.emplace_back();
   all_brokers.resource_type = static_cast<int8_t>(metadata::ConfigResourceType::kBroker);
-  for (const auto& [login, until] : owed_) {
-    if (all_brokers.configs.size() == kAtOnceMax) break;
+  for (const auto& [login, until] : pending_) {
+    if (all_brokers.configs.size() == kBatchMax) break;
     all_brokers.configs.push_back({fmt::format("{}{}", metadata::kEndedLoginPrefix, login), kSet, fmt::format("{}", until)});
   }
   for (const auto& [name, value] : known()) {
-    if (all_brokers.configs.size() == 2 * kAtOnceMax) break;
-    if (name.starts_with(metadata::kEndedLoginPrefix) && is_over(value))
+    if (all_brokers.configs.size() == 2 * kBatchMax) break;
+    if (name.starts_with(metadata::kEndedLoginPrefix) && is_expired(value))
       all_brokers.configs.push_back({name, kDelete, std::nullopt});
   }
   return changes;
 }
 
-Task<void> SharedLogouts::tell(SharedLogouts* self) {
+Task<void> SharedLogouts::publish(SharedLogouts* self) {
   runtime::Executor& executor = self->environment_.executor;
   while (!self->stop_.token().stop_requested()) {
     const Changes changes = self->next_changes();
     if (changes.resources.front().configs.empty()) break;
-    const auto answer = co_await self->metadata_.ask(changes, {Deadline::at(executor.now() + kPatience), self->stop_.token()});
-    if (answer && !answer->responses.empty() && answer->responses.front().error_code == ErrorCode::kNone) {
+    const auto response =
+        co_await self->metadata_.ask(changes, {Deadline::at(executor.now() + kPublishTimeout), self->stop_.token()});
+    if (response && !response->responses.empty() && response->responses.front().error_code == ErrorCode::kNone) {
       for (const auto& change : changes.resources.front().configs) {
-        if (change.config_operation == kSet) self->owed_.erase(change.name.substr(metadata::kEndedLoginPrefix.size()));
+        if (change.config_operation == kSet) self->pending_.erase(change.name.substr(metadata::kEndedLoginPrefix.size()));
       }
-      self->told_.notify_all();
-      if (self->owed_.empty()) break;  // more that may go does so with the next logout
+      self->published_.notify_all();
+      if (self->pending_.empty()) break;  // more that may go does so with the next logout
       continue;
     }
     (void)co_await runtime::sleep_until(executor, executor.now() + kRetryPause, self->stop_.token());
   }
-  self->is_telling_ = false;
+  self->is_publishing_ = false;
 }
 
 Task<void> SharedLogouts::close() {

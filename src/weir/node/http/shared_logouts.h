@@ -19,9 +19,9 @@ namespace weir::node {
 class SharedLogouts final : public console::EndedLogins {
  public:
   static constexpr size_t kEndedMax = 10'000;
-  static constexpr size_t kOfUserMax = 1'000;
-  static constexpr size_t kAtOnceMax = 1'000;
-  static constexpr Duration kPatience = 5s;  // of who logs out; the nodes are told later, then
+  static constexpr size_t kPerUserMax = 1'000;
+  static constexpr size_t kBatchMax = 1'000;
+  static constexpr Duration kPublishTimeout = 5s;  // of who logs out; the nodes are told later, then
   static constexpr Duration kRetryPause = 1s;
 
   SharedLogouts(runtime::Environment environment, metadata::MetadataService& metadata)
@@ -34,19 +34,19 @@ class SharedLogouts final : public console::EndedLogins {
  private:
   using Changes = protocol::IncrementalAlterConfigsRequest;
 
-  static runtime::Task<void> tell(SharedLogouts* self);
+  static runtime::Task<void> publish(SharedLogouts* self);
   const metadata::ConfigMap& known() const;
   // Whether one more may be kept.
   bool has_room_for(const std::string& login) const;
-  bool is_over(const std::string& value) const;
+  bool is_expired(const std::string& value) const;
   // What is owed, and those that may go.
   Changes next_changes() const;
 
   runtime::Environment environment_;
   metadata::MetadataService& metadata_;
-  std::map<std::string, TimestampMs> owed_;  // not stored yet
-  bool is_telling_ = false;
-  runtime::WaitQueue told_;
+  std::map<std::string, TimestampMs> pending_;  // not stored yet
+  bool is_publishing_ = false;
+  runtime::WaitQueue published_;
   runtime::StopSource stop_;
   runtime::TaskGroup tasks_;
 };

@@ -103,7 +103,7 @@ TEST_F(SharedLogoutsTest, are_forgotten_in_time) {
 // Property: one user who logs out all the time does not use up the room of others, hears the truth, and may go on once his first
 // logins are over. Fails when nobody can log out everywhere any more.
 TEST_F(SharedLogoutsTest, have_room) {
-  for (size_t i = 0; i < SharedLogouts::kOfUserMax; ++i) ASSERT_EQ(ask("DELETE", "/api/login", {log_in()}).status, 200) << i;
+  for (size_t i = 0; i < SharedLogouts::kPerUserMax; ++i) ASSERT_EQ(ask("DELETE", "/api/login", {log_in()}).status, 200) << i;
   const http::Field one_more = log_in();
   EXPECT_EQ(ask("DELETE", "/api/login", {one_more}).status, 503);
   EXPECT_EQ(status_of(one_more), 401);

@@ -2,33 +2,33 @@
 
 #include <algorithm>
 
-#include "weir/node/among_brokers.h"
 #include "weir/node/http/caller_transport.h"
-#include "weir/node/own_transport.h"
+#include "weir/node/inter_broker_listener.h"
+#include "weir/node/loopback_transport.h"
 #include "weir/node/sql/sql_service.h"
 #include "weir/node/version.h"
 
 namespace weir::node {
 
-Web::Web(Surroundings& around, const Directories& directories, const Controller& controller, const Broker& broker,
-         SqlService& sql, const Entrance& entrance)
-    : around_(around), directories_(directories), controller_(controller), broker_(broker), sql_(sql), entrance_(entrance) {}
+Web::Web(NodeContext& context, const Directories& directories, const Controller& controller, const Broker& broker,
+         SqlService& sql, const ServiceSecurity& security)
+    : context_(context), directories_(directories), controller_(controller), broker_(broker), sql_(sql), security_(security) {}
 
 Task<Result<void>> Web::check() {
-  const std::optional<HttpOptions>& http = around_.options.http;
+  const std::optional<HttpOptions>& http = context_.options.http;
   if (!http || http->next_free_port) co_return Result<void>();
-  const auto found = co_await around_.environment.network.probe(http->bind);
+  const auto found = co_await context_.environment.network.probe(http->bind);
   if (!found) co_return fail(found.error());
   co_return Result<void>();
 }
 
 Task<Result<void>> Web::open() {
-  const NodeOptions& options = around_.options;
+  const NodeOptions& options = context_.options;
   if (!options.http) co_return Result<void>();
-  pages_ = std::make_unique<Pages>(PageSources{.environment = around_.environment,
+  pages_ = std::make_unique<Pages>(PageSources{.environment = context_.environment,
                                                .options = options,
-                                               .ready = around_.ready,
-                                               .metrics = around_.metrics,
+                                               .ready = context_.ready,
+                                               .metrics = context_.metrics,
                                                .metadata = controller_.metadata(),
                                                .partitions = directories_.partitions(),
                                                .groups = broker_.services().groups,
@@ -37,29 +37,30 @@ Task<Result<void>> Web::open() {
                                                .cleaner = broker_.cleaner(),
                                                .telemetry = broker_.services().telemetry,
                                                .sql = sql_});
-  logouts_ = std::make_unique<SharedLogouts>(around_.named("http"), controller_.metadata());
-  door_ = std::make_unique<Door>(around_.named("http", around_.to_brokers),
-                                 DoorOptions{.gate = entrance_.gate,
-                                             .means = *this,
-                                             .facts = *this,
-                                             .plain = *pages_,
-                                             .names = names(),
-                                             .ready = &around_.ready,
-                                             .provider = entrance_.gate.provider(),
-                                             .ended = logouts_.get(),
-                                             .quotas = &broker_.services(),
-                                             .secure = options.http->is_encrypted ? entrance_.encryption.for_doors() : nullptr});
-  WEIR_CO_CHECK(co_await door_->listen(*options.http));
-  if (entrance_.gate.asks()) co_await listen_for_owner();
-  door_->serve();
+  logouts_ = std::make_unique<SharedLogouts>(context_.named("http"), controller_.metadata());
+  http_service_ = std::make_unique<HttpService>(
+      context_.named("http", context_.to_brokers),
+      HttpServiceOptions{.access_control = security_.access_control,
+                         .backends = *this,
+                         .facts = *this,
+                         .plain = *pages_,
+                         .names = names(),
+                         .ready = &context_.ready,
+                         .provider = security_.access_control.provider(),
+                         .ended_logins = logouts_.get(),
+                         .quotas = &broker_.services(),
+                         .secure = options.http->is_encrypted ? security_.encryption.service_network() : nullptr});
+  WEIR_CO_CHECK(co_await http_service_->listen(*options.http));
+  if (security_.access_control.requires_authentication()) co_await listen_for_owner();
+  http_service_->serve();
   co_return Result<void>();
 }
 
-console::RoomMeans Web::means_for(const auth::Caller& caller) {
-  auto own = std::make_unique<OwnTransport>(around_.environment.executor, broker_.services(),
-                                            address_among_brokers(around_.options), "weir-console", caller);
+console::UserBackends Web::backends_for(const auth::Caller& caller) {
+  auto own = std::make_unique<LoopbackTransport>(context_.environment.executor, broker_.services(),
+                                                 inter_broker_address(context_.options), "weir-console", caller);
   client::ClientOptions client = own->client();
-  auto transport = std::make_unique<CallerTransport>(around_.to_brokers.environment(), around_.options.to_brokers.identity,
+  auto transport = std::make_unique<CallerTransport>(context_.to_brokers.environment(), context_.options.to_brokers.identity,
                                                      broker_.services(), std::move(own));
   client.transport = transport.get();
   return {.client = std::move(client),
@@ -70,7 +71,7 @@ console::RoomMeans Web::means_for(const auth::Caller& caller) {
 
 // Those that clients are told, and those of the certificate.
 console::HostNames Web::names() const {
-  const NodeOptions& options = around_.options;
+  const NodeOptions& options = context_.options;
   console::HostNames names;
   for (const runtime::Endpoint& advertised : options.advertised) names.push_back(advertised.host);
   if (!options.http->told_host.empty()) names.push_back(options.http->told_host);
@@ -80,27 +81,27 @@ console::HostNames Web::names() const {
 
 // Beside that of Kafka's listeners.
 Task<void> Web::listen_for_owner() {
-  const std::string& dir = around_.options.state_dir;
-  Result<void> listening = co_await around_.environment.disk.create_directories(dir);
-  if (listening) listening = co_await door_->listen_for_owner(fmt::format("{}/{}", dir, kWebSocket));
+  const std::string& dir = context_.options.state_dir;
+  Result<void> listening = co_await context_.environment.disk.create_directories(dir);
+  if (listening) listening = co_await http_service_->listen_for_owner(fmt::format("{}/{}", dir, kWebSocket));
   if (!listening) {
-    around_.environment.log.warning("commands on this machine need --command-config as on any other: {}",
-                                    listening.error().describe());
+    context_.environment.log.warning("commands on this machine need --command-config as on any other: {}",
+                                     listening.error().describe());
   }
 }
 
 Task<Result<void>> Web::stop() {
-  if (door_ == nullptr) co_return Result<void>();
-  co_await door_->stop();
-  door_.reset();
+  if (http_service_ == nullptr) co_return Result<void>();
+  co_await http_service_->stop();
+  http_service_.reset();
   co_await logouts_->close();
-  if (entrance_.gate.asks())
-    (void)co_await around_.environment.disk.remove(fmt::format("{}/{}", around_.options.state_dir, kWebSocket));
+  if (security_.access_control.requires_authentication())
+    (void)co_await context_.environment.disk.remove(fmt::format("{}/{}", context_.options.state_dir, kWebSocket));
   co_return Result<void>();
 }
 
 console::NodeFacts Web::facts() const {
-  const NodeOptions& options = around_.options;
+  const NodeOptions& options = context_.options;
   const replication::PartitionTraffic traffic = directories_.partitions().traffic();
   console::NodeFacts facts{.version = std::string(kVersion),
                            .node = options.server.node_id.value(),
@@ -121,9 +122,9 @@ console::NodeFacts Web::facts() const {
 }
 
 std::optional<runtime::Endpoint> Web::endpoint() const {
-  if (door_ == nullptr) return std::nullopt;
-  const HttpOptions& http = *around_.options.http;
-  return runtime::Endpoint{http.told_host.empty() ? http.bind.host : http.told_host, door_->local().port};
+  if (http_service_ == nullptr) return std::nullopt;
+  const HttpOptions& http = *context_.options.http;
+  return runtime::Endpoint{http.told_host.empty() ? http.bind.host : http.told_host, http_service_->local().port};
 }
 
 }  // namespace weir::node

@@ -5,10 +5,10 @@
 #include <optional>
 
 #include "weir/console/node_facts.h"
-#include "weir/node/auth/entrance.h"
+#include "weir/node/auth/service_security.h"
 #include "weir/node/broker.h"
 #include "weir/node/component.h"
-#include "weir/node/http/door.h"
+#include "weir/node/http/http_service.h"
 #include "weir/node/http/shared_logouts.h"
 #include "weir/node/pages.h"
 
@@ -17,10 +17,10 @@ namespace weir::node {
 // In the node's state_dir: the HTTP side of its owner.
 inline constexpr std::string_view kWebSocket = "web.sock";
 
-class Web final : public Component, public console::NodeFactsSource, console::MeansSource {
+class Web final : public Component, public console::NodeFactsSource, console::UserBackendFactory {
  public:
-  Web(Surroundings& around, const Directories& directories, const Controller& controller, const Broker& broker, SqlService& sql,
-      const Entrance& entrance);
+  Web(NodeContext& context, const Directories& directories, const Controller& controller, const Broker& broker, SqlService& sql,
+      const ServiceSecurity& security);
 
   Task<Result<void>> check() override;
   Task<Result<void>> open() override;
@@ -31,22 +31,22 @@ class Web final : public Component, public console::NodeFactsSource, console::Me
   std::optional<runtime::Endpoint> endpoint() const;
 
   // Of the console's rooms, for tests; once open.
-  std::vector<std::string> routes() const { return door_->routes(); }
+  std::vector<std::string> routes() const { return http_service_->routes(); }
 
  private:
-  console::RoomMeans means_for(const auth::Caller& caller) override;
+  console::UserBackends backends_for(const auth::Caller& caller) override;
   console::HostNames names() const;
   Task<void> listen_for_owner();
 
-  Surroundings& around_;
+  NodeContext& context_;
   const Directories& directories_;
   const Controller& controller_;
   const Broker& broker_;
   SqlService& sql_;
-  const Entrance& entrance_;
+  const ServiceSecurity& security_;
   std::unique_ptr<Pages> pages_;
   std::unique_ptr<SharedLogouts> logouts_;
-  std::unique_ptr<Door> door_;
+  std::unique_ptr<HttpService> http_service_;
 };
 
 }  // namespace weir::node

@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include "weir/base/internal_topics.h"
-#include "weir/node/join/waiting_line.h"
+#include "weir/node/join/join_wait_log.h"
 #include "weir/protocol/api_versions.h"
 #include "weir/protocol/describe_cluster.h"
 #include "weir/protocol/describe_configs.h"
@@ -25,7 +25,7 @@ using rpc::Patience;
 using runtime::Endpoint;
 using runtime::Task;
 
-constexpr Duration kPatienceOfOneAddress = 5s;
+constexpr Duration kAddressTimeout = 5s;
 constexpr Duration kPauseBetweenRounds = 250ms;
 
 constexpr int8_t kBrokers = 1;  // endpoint types of DescribeCluster
@@ -35,28 +35,28 @@ constexpr int16_t kFirstWithSoftwareName = 3;
 constexpr int8_t kBrokerResource = 4;
 constexpr std::string_view kOwnOption = "weir.state.dir";  // Apache Kafka has none of that name
 
-std::unexpected<Error> refused(ErrorCode code, const std::optional<std::string>& message) {
+std::unexpected<Error> discovery_error(ErrorCode code, const std::optional<std::string>& message) {
   return message && !message->empty() ? fail(code, *message) : fail(code, std::string(name_of(code)));
 }
 
 // One conversation with a cluster, over connections of its own.
-class ClusterQuestion {
+class ClusterDiscovery {
  public:
-  ClusterQuestion(const WaysIn& ways, Patience patience)
-      : brokers_(ways.brokers.environment, {.connection = {.client_id = "weir-join", .identity = ways.brokers.identity}}),
-        controllers_(ways.controllers.environment,
-                     {.connection = {.client_id = "weir-join", .identity = ways.controllers.identity}}),
+  ClusterDiscovery(const ClusterAccess& access, Patience patience)
+      : brokers_(access.brokers.environment, {.connection = {.client_id = "weir-join", .identity = access.brokers.identity}}),
+        controllers_(access.controllers.environment,
+                     {.connection = {.client_id = "weir-join", .identity = access.controllers.identity}}),
         patience_(std::move(patience)) {}
 
-  Task<Result<ClusterFound>> ask(Endpoint address) {
-    Result<ClusterFound> found = co_await ask_there(std::move(address));
+  Task<Result<DiscoveredCluster>> discover(Endpoint address) {
+    Result<DiscoveredCluster> found = co_await discover_at(std::move(address));
     co_await brokers_.shut_down();
     co_await controllers_.shut_down();
     co_return found;
   }
 
  private:
-  Task<Result<ClusterFound>> ask_there(Endpoint address) {
+  Task<Result<DiscoveredCluster>> discover_at(Endpoint address) {
     auto found = co_await brokers_.connection(address, rpc::Lane::kQuick, patience_);
     // Nobody has said whether it is a broker's address or a controller's.
     const Error why = found ? Error(ErrorCode::kNone) : found.error();
@@ -65,7 +65,7 @@ class ClusterQuestion {
     if (!found) co_return fail(why);
     ConnectionPtr there = std::move(*found);
     WEIR_CO_TRY(const DescribeClusterResponse brokers, co_await describe_cluster(there, kBrokers));
-    ClusterFound cluster;
+    DiscoveredCluster cluster;
     if (brokers.error_code == ErrorCode::kNone) {
       cluster.cluster_id = brokers.cluster_id;
       cluster.knows_all_brokers = there->version_of(protocol::ApiKey::kDescribeCluster).value_or(0) >= kFirstWithFenced;
@@ -73,11 +73,11 @@ class ClusterQuestion {
     } else if (brokers.error_code == ErrorCode::kMismatchedEndpointType) {
       WEIR_CO_TRY(there, co_await leading_controller(there, cluster));
     } else {
-      co_return refused(brokers.error_code, brokers.error_message);
+      co_return discovery_error(brokers.error_code, brokers.error_message);
     }
     WEIR_CO_CHECK(co_await add_quorum(there, cluster));
     WEIR_CO_CHECK(co_await add_features(there, cluster));
-    co_await add_maker(cluster);
+    co_await detect_implementation(cluster);
     co_return cluster;
   }
 
@@ -90,9 +90,9 @@ class ClusterQuestion {
   }
 
   // Only the leader describes the quorum; every controller knows where it is.
-  Task<Result<ConnectionPtr>> leading_controller(ConnectionPtr there, ClusterFound& cluster) {
+  Task<Result<ConnectionPtr>> leading_controller(ConnectionPtr there, DiscoveredCluster& cluster) {
     WEIR_CO_TRY(const DescribeClusterResponse controllers, co_await describe_cluster(there, kControllers));
-    if (controllers.error_code != ErrorCode::kNone) co_return refused(controllers.error_code, controllers.error_message);
+    if (controllers.error_code != ErrorCode::kNone) co_return discovery_error(controllers.error_code, controllers.error_message);
     cluster.cluster_id = controllers.cluster_id;
     const auto leader = std::ranges::find(controllers.brokers, controllers.controller_id,
                                           &DescribeClusterResponse::DescribeClusterBroker::broker_id);
@@ -101,20 +101,20 @@ class ClusterQuestion {
     co_return co_await controllers_.connection(*leader_, rpc::Lane::kQuick, patience_);
   }
 
-  Task<Result<void>> add_quorum(ConnectionPtr there, ClusterFound& cluster) {
+  Task<Result<void>> add_quorum(ConnectionPtr there, DiscoveredCluster& cluster) {
     DescribeQuorumRequest request;
     request.topics.push_back({.topic_name = std::string(kMetadataTopic), .partitions = {{PartitionIndex(0)}}});
-    WEIR_CO_TRY(const DescribeQuorumResponse answer, co_await there->call(std::move(request), patience_));
-    if (answer.error_code != ErrorCode::kNone) co_return refused(answer.error_code, answer.error_message);
-    if (answer.topics.size() != 1 || answer.topics[0].partitions.size() != 1)
+    WEIR_CO_TRY(const DescribeQuorumResponse response, co_await there->call(std::move(request), patience_));
+    if (response.error_code != ErrorCode::kNone) co_return discovery_error(response.error_code, response.error_message);
+    if (response.topics.size() != 1 || response.topics[0].partitions.size() != 1)
       co_return fail(ErrorCode::kMalformedFrame, "it does not describe its quorum");
-    const auto& quorum = answer.topics[0].partitions[0];
-    if (quorum.error_code != ErrorCode::kNone) co_return refused(quorum.error_code, quorum.error_message);
+    const auto& quorum = response.topics[0].partitions[0];
+    if (quorum.error_code != ErrorCode::kNone) co_return discovery_error(quorum.error_code, quorum.error_message);
     if (quorum.leader_id == kNoBroker) co_return fail(ErrorCode::kNotController, "its quorum has no leader yet");
     leader_id_ = quorum.leader_id;
     for (const auto& voter : quorum.current_voters) cluster.voters.insert(voter.replica_id);
     for (const auto& observer : quorum.observers) cluster.brokers.insert(observer.replica_id);
-    for (const auto& node : answer.nodes) {
+    for (const auto& node : response.nodes) {
       if (node.listeners.empty()) continue;
       const Endpoint at{node.listeners[0].host, node.listeners[0].port};
       cluster.controllers.insert(node.node_id == quorum.leader_id ? cluster.controllers.begin() : cluster.controllers.end(), at);
@@ -128,21 +128,21 @@ class ClusterQuestion {
     co_return Result<void>();
   }
 
-  Task<Result<void>> add_features(ConnectionPtr there, ClusterFound& cluster) {
+  Task<Result<void>> add_features(ConnectionPtr there, DiscoveredCluster& cluster) {
     WEIR_CO_TRY(const int16_t version, there->version_of(protocol::ApiKey::kApiVersions));
     protocol::ApiVersionsRequest request;
     if (version >= kFirstWithSoftwareName) {
       request.client_software_name = "weir";
       request.client_software_version = "1";
     }
-    WEIR_CO_TRY(const auto answer, co_await there->call(std::move(request), patience_));
-    if (answer.error_code != ErrorCode::kNone) co_return refused(answer.error_code, {});
-    for (const auto& feature : answer.finalized_features) cluster.features[feature.name] = feature.max_version_level;
+    WEIR_CO_TRY(const auto response, co_await there->call(std::move(request), patience_));
+    if (response.error_code != ErrorCode::kNone) co_return discovery_error(response.error_code, {});
+    for (const auto& feature : response.finalized_features) cluster.features[feature.name] = feature.max_version_level;
     co_return Result<void>();
   }
 
   // A controller describes its own options, and leaves out those that it does not know.
-  Task<void> add_maker(ClusterFound& cluster) {
+  Task<void> detect_implementation(DiscoveredCluster& cluster) {
     const auto controller = co_await controllers_.connection(cluster.controllers.front(), rpc::Lane::kQuick, patience_);
     if (!controller) co_return;
     protocol::DescribeConfigsRequest request;
@@ -150,9 +150,9 @@ class ClusterQuestion {
     resource.resource_type = kBrokerResource;
     resource.resource_name = fmt::to_string(leader_id_);
     resource.configuration_keys = {std::string(kOwnOption)};
-    const auto answer = co_await (*controller)->call(std::move(request), patience_);
-    if (!answer || answer->results.size() != 1 || answer->results[0].error_code != ErrorCode::kNone) co_return;
-    cluster.is_weir = !answer->results[0].configs.empty();
+    const auto response = co_await (*controller)->call(std::move(request), patience_);
+    if (!response || response->results.size() != 1 || response->results[0].error_code != ErrorCode::kNone) co_return;
+    cluster.is_weir = !response->results[0].configs.empty();
   }
 
   rpc::Pool brokers_;
@@ -164,14 +164,14 @@ class ClusterQuestion {
 
 }  // namespace
 
-Task<Result<ClusterFound>> ask_for_cluster(WaysIn ways, std::vector<Endpoint> join, Patience patience) {
+Task<Result<DiscoveredCluster>> try_find_cluster(ClusterAccess access, std::vector<Endpoint> join, Patience patience) {
   WEIR_ASSERT(!join.empty());
   Error last(ErrorCode::kUnavailable);
   for (const Endpoint& address : join) {
     Patience one = patience;
-    one.deadline.when = std::min(one.deadline.when, ways.brokers.environment.executor.now() + kPatienceOfOneAddress);
-    ClusterQuestion question(ways, one);
-    Result<ClusterFound> found = co_await question.ask(address);
+    one.deadline.when = std::min(one.deadline.when, access.brokers.environment.executor.now() + kAddressTimeout);
+    ClusterDiscovery discovery(access, one);
+    Result<DiscoveredCluster> found = co_await discovery.discover(address);
     if (found || patience.stop.stop_requested()) co_return found;
     const std::string why = found.error().message().empty() ? found.error().describe() : found.error().message();
     const bool is_named = why.find(address.text()) != std::string::npos;
@@ -180,25 +180,25 @@ Task<Result<ClusterFound>> ask_for_cluster(WaysIn ways, std::vector<Endpoint> jo
   co_return fail(std::move(last));
 }
 
-Task<Result<ClusterFound>> find_cluster(WaysIn ways, std::vector<Endpoint> join, runtime::StopToken stop) {
-  const runtime::Environment environment = ways.brokers.environment;
-  WaitingLine line(environment);
+Task<Result<DiscoveredCluster>> find_cluster(ClusterAccess access, std::vector<Endpoint> join, runtime::StopToken stop) {
+  const runtime::Environment environment = access.brokers.environment;
+  JoinWaitLog line(environment);
   for (;;) {
-    Result<ClusterFound> found = co_await ask_for_cluster(ways, join, {Deadline::never(), stop});
+    Result<DiscoveredCluster> found = co_await try_find_cluster(access, join, {Deadline::never(), stop});
     if (found) co_return found;
     if (stop.stop_requested()) co_return fail(ErrorCode::kCancelled);
-    line.say(found.error());
+    line.report(found.error());
     WEIR_CO_CHECK(co_await runtime::sleep_until(environment.executor, environment.executor.now() + kPauseBetweenRounds, stop));
   }
 }
 
-BrokerId free_id(const ClusterFound& cluster) {
+BrokerId free_id(const DiscoveredCluster& cluster) {
   int32_t id = cluster.brokers.empty() ? 1 : cluster.brokers.rbegin()->value() + 1;
   while (cluster.voters.contains(BrokerId(id))) ++id;
   return BrokerId(id);
 }
 
-Result<void> check_same_cluster(const ClusterFound& cluster, std::string_view cluster_id, std::string_view dir) {
+Result<void> check_same_cluster(const DiscoveredCluster& cluster, std::string_view cluster_id, std::string_view dir) {
   if (cluster.cluster_id == cluster_id) return {};
   return fail(ErrorCode::kInconsistentClusterId,
               fmt::format("{} belongs to cluster {}, and --join names cluster {}\n"

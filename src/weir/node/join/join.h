@@ -20,7 +20,7 @@
 
 namespace weir::node {
 
-struct ClusterFound {
+struct DiscoveredCluster {
   std::string cluster_id;
   std::vector<runtime::Endpoint> controllers;  // the voters', the leader's first; never empty
   std::set<BrokerId> brokers;                  // that are registered, fenced ones too
@@ -32,29 +32,32 @@ struct ClusterFound {
 };
 
 // How to speak to the nodes of that cluster; the two differ where its controllers' listeners and its brokers' do.
-struct WaysIn {
-  struct Way {
+struct ClusterAccess {
+  struct Route {
     runtime::Environment environment;
     std::shared_ptr<const auth::Identity> identity = nullptr;  // for nodes that ask who comes
   };
-  WaysIn(runtime::Environment both) : brokers{both}, controllers{both} {}  // NOLINT(google-explicit-constructor): mostly so
-  WaysIn(Way brokers, Way controllers) : brokers(std::move(brokers)), controllers(std::move(controllers)) {}
-  Way brokers;
-  Way controllers;
+  ClusterAccess(runtime::Environment both)
+      : brokers{both}, controllers{both} {}  // NOLINT(google-explicit-constructor): mostly so
+  ClusterAccess(Route brokers, Route controllers) : brokers(std::move(brokers)), controllers(std::move(controllers)) {}
+  Route brokers;
+  Route controllers;
 };
 
 // Asks until one of the addresses knows a cluster whose quorum has a leader; says every few seconds in the log what it waits for.
 // Errors: kCancelled.
-runtime::Task<Result<ClusterFound>> find_cluster(WaysIn ways, std::vector<runtime::Endpoint> join, runtime::StopToken stop);
+runtime::Task<Result<DiscoveredCluster>> find_cluster(ClusterAccess access, std::vector<runtime::Endpoint> join,
+                                                      runtime::StopToken stop);
 
 // The same, each address once: for a directory that has a cluster already. Errors: why the last one did not tell, a sentence.
-runtime::Task<Result<ClusterFound>> ask_for_cluster(WaysIn ways, std::vector<runtime::Endpoint> join, rpc::Patience patience);
+runtime::Task<Result<DiscoveredCluster>> try_find_cluster(ClusterAccess access, std::vector<runtime::Endpoint> join,
+                                                          rpc::Patience patience);
 
 // The lowest id above those of all brokers that no node has. Two nodes that ask at once get the same one: who is refused at its
 // registration puts the id among `brokers` and takes the next.
-BrokerId free_id(const ClusterFound& cluster);
+BrokerId free_id(const DiscoveredCluster& cluster);
 
 // Whether the log directory `dir`, of cluster `cluster_id`, may join. Errors: kInconsistentClusterId, with both names.
-Result<void> check_same_cluster(const ClusterFound& cluster, std::string_view cluster_id, std::string_view dir);
+Result<void> check_same_cluster(const DiscoveredCluster& cluster, std::string_view cluster_id, std::string_view dir);
 
 }  // namespace weir::node

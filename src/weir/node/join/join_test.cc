@@ -152,8 +152,8 @@ struct JoinWorld {
     options.log_level = LogLevel::kError;
     return options;
   }
-  Result<ClusterFound> ask(std::vector<Endpoint> join) {
-    return world.run(us, ask_for_cluster(us.environment(), std::move(join), {Deadline::at(us.executor().now() + 30s), {}}));
+  Result<DiscoveredCluster> ask(std::vector<Endpoint> join) {
+    return world.run(us, try_find_cluster(us.environment(), std::move(join), {Deadline::at(us.executor().now() + 30s), {}}));
   }
 
   JoinScript script;
@@ -161,7 +161,7 @@ struct JoinWorld {
   SimNode& us;
 };
 
-void expect_three(const ClusterFound& found) {
+void expect_three(const DiscoveredCluster& found) {
   EXPECT_EQ(found.cluster_id, kSimulatedClusterId);
   EXPECT_THAT(found.controllers, ElementsAre(Endpoint{"k2", 9093}, Endpoint{"k1", 9093}, Endpoint{"k3", 9093}));
   EXPECT_THAT(found.voters, ElementsAre(BrokerId(1), BrokerId(2), BrokerId(3)));
@@ -201,7 +201,7 @@ TEST(Join, any_address_that_answers) {
 }
 
 Task<void> find_into(runtime::Environment env, std::vector<Endpoint> join, runtime::StopToken stop,
-                     std::optional<Result<ClusterFound>>* into) {
+                     std::optional<Result<DiscoveredCluster>>* into) {
   *into = co_await find_cluster(env, join, stop);
 }
 
@@ -211,7 +211,7 @@ TEST(Join, waits_for_a_leader) {
   for (const uint16_t port : {kBrokerPort, kControllerPort}) {
     JoinWorld one;
     one.script.has_leader = false;
-    std::optional<Result<ClusterFound>> found;
+    std::optional<Result<DiscoveredCluster>> found;
     one.us.spawn(&find_into, one.us.environment(), std::vector<Endpoint>{{"k1", port}}, runtime::StopToken(), &found);
     one.world.run_for(20s);
     EXPECT_FALSE(found.has_value());
@@ -223,7 +223,7 @@ TEST(Join, waits_for_a_leader) {
   }
   JoinWorld one;
   runtime::StopSource stop;
-  std::optional<Result<ClusterFound>> found;
+  std::optional<Result<DiscoveredCluster>> found;
   one.us.spawn(&find_into, one.us.environment(), std::vector<Endpoint>{{"nowhere", 9092}}, stop.token(), &found);
   one.world.run_for(20s);
   stop.request_stop();
@@ -240,7 +240,7 @@ TEST(Join, a_node_of_weir) {
   NodeRun run;
   ASSERT_TRUE(start_node(world, first, simulated_node(), run)) << run.why();
   const auto found = world.run(
-      second, ask_for_cluster(second.environment(), {{"broker", 9092}}, {Deadline::at(second.executor().now() + 30s), {}}));
+      second, try_find_cluster(second.environment(), {{"broker", 9092}}, {Deadline::at(second.executor().now() + 30s), {}}));
   ASSERT_TRUE(found) << found.error().message();
   EXPECT_EQ(found->cluster_id, run.cluster_id);
   EXPECT_THAT(found->controllers, ElementsAre(Endpoint{"broker", 9093}));
@@ -250,7 +250,7 @@ TEST(Join, a_node_of_weir) {
 
 // Property: a directory of another cluster is refused by both names.
 TEST(Join, refuses_another_cluster) {
-  const ClusterFound found{.cluster_id = "theirs"};
+  const DiscoveredCluster found{.cluster_id = "theirs"};
   EXPECT_TRUE(check_same_cluster(found, "theirs", "/d"));
   const auto refused = check_same_cluster(found, "ours", "/d");
   ASSERT_FALSE(refused);

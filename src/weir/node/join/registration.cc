@@ -20,22 +20,23 @@ int16_t protocol_number(const server::ListenerOptions& listener) {
   return asks ? 2 : 0;
 }
 
-constexpr Duration kAskAgain = 200ms;
-constexpr Duration kAnswerMax = 5s;
+constexpr Duration kRegistrationRetryPause = 200ms;
+constexpr Duration kRegistrationTimeout = 5s;
 
 // Whichever of the controllers leads answers.
-Task<Result<BrokerRegistrationResponse>> register_somewhere(Surroundings& around, rpc::Pool& pool, const ClusterFound& cluster,
-                                                            BrokerRegistrationRequest request) {
-  runtime::Executor& executor = around.environment.executor;
+Task<Result<BrokerRegistrationResponse>> register_with_leader(NodeContext& context, rpc::Pool& pool,
+                                                              const DiscoveredCluster& cluster,
+                                                              BrokerRegistrationRequest request) {
+  runtime::Executor& executor = context.environment.executor;
   for (size_t attempt = 0;; ++attempt) {
     const runtime::Endpoint& controller = cluster.controllers[attempt % cluster.controllers.size()];
-    const rpc::Patience patience{Deadline::at(executor.now() + kAnswerMax), around.stop};
+    const rpc::Patience patience{Deadline::at(executor.now() + kRegistrationTimeout), context.stop};
     const auto connection = co_await pool.connection(controller, rpc::Lane::kQuick, patience);
     if (connection) {
-      const auto answer = co_await (*connection)->call(request, patience);
-      if (answer && answer->error_code != ErrorCode::kNotController) co_return answer;
+      const auto response = co_await (*connection)->call(request, patience);
+      if (response && response->error_code != ErrorCode::kNotController) co_return response;
     }
-    WEIR_CO_CHECK(co_await runtime::sleep_until(executor, executor.now() + kAskAgain, around.stop));
+    WEIR_CO_CHECK(co_await runtime::sleep_until(executor, executor.now() + kRegistrationRetryPause, context.stop));
   }
 }
 
@@ -48,12 +49,12 @@ void use_id(NodeOptions& options, BrokerId id) {
   options.static_config["node.id"] = fmt::format("{}", id);
 }
 
-BrokerRegistrationRequest registration(const Surroundings& around, std::vector<Uuid> log_dirs, int64_t previous_epoch) {
-  const NodeOptions& options = around.options;
+BrokerRegistrationRequest registration(const NodeContext& context, std::vector<Uuid> log_dirs, int64_t previous_epoch) {
+  const NodeOptions& options = context.options;
   BrokerRegistrationRequest request;
   request.broker_id = options.server.node_id;
   request.cluster_id = options.server.cluster_id;
-  request.incarnation_id = around.incarnation;
+  request.incarnation_id = context.incarnation;
   for (size_t i = 0; i < options.advertised.size(); ++i) {
     const server::ListenerOptions& listener = options.server.listeners[i];
     if (listener.serves_controller || listener.is_of_owner) continue;
@@ -71,15 +72,15 @@ BrokerRegistrationRequest registration(const Surroundings& around, std::vector<U
   return request;
 }
 
-Task<Result<void>> take_id(Surroundings& around, ClusterFound& cluster, std::vector<Uuid> log_dirs) {
-  NodeOptions& options = around.options;
+Task<Result<void>> register_new_node(NodeContext& context, DiscoveredCluster& cluster, std::vector<Uuid> log_dirs) {
+  NodeOptions& options = context.options;
   options.server.cluster_id = cluster.cluster_id;
-  rpc::Pool pool(around.to_controllers.environment(), {.connection = {.identity = options.to_controllers.identity}});
+  rpc::Pool pool(context.to_controllers.environment(), {.connection = {.identity = options.to_controllers.identity}});
   Result<void> taken;
   for (;;) {
     if (!options.has_node_id) use_id(options, free_id(cluster));
-    const auto answer = co_await register_somewhere(around, pool, cluster, registration(around, log_dirs, -1));
-    const ErrorCode code = answer ? answer->error_code : answer.error().code();
+    const auto response = co_await register_with_leader(context, pool, cluster, registration(context, log_dirs, -1));
+    const ErrorCode code = response ? response->error_code : response.error().code();
     if (code == ErrorCode::kDuplicateBrokerRegistration && !options.has_node_id) {
       cluster.brokers.insert(options.server.node_id);
       continue;

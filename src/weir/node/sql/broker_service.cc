@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "weir/node/among_brokers.h"
+#include "weir/node/inter_broker_listener.h"
 #include "weir/node/sql/frames.h"
 #include "weir/server/connection.h"
 
@@ -14,14 +14,17 @@ constexpr const char* kUnknownOutcome = "unknown";
 
 server::ListenerOptions listener_for_sql(const server::Services& services) {
   const std::vector<server::ListenerOptions>& listeners = services.options.listeners;
-  const server::ListenerOptions& among_brokers = listeners.at(listener_among_brokers(listeners, services.static_config));
-  return {.name = among_brokers.name, .bind = among_brokers.bind};
+  const server::ListenerOptions& inter_broker = listeners.at(inter_broker_listener(listeners, services.static_config));
+  return {.name = inter_broker.name, .bind = inter_broker.bind};
 }
 
 }  // namespace
 
-BrokerService::BrokerService(server::Services& services, const auth::Gate& gate)
-    : services_(services), gate_(gate), listener_(listener_for_sql(services)), refusals_(services.environment.log) {}
+BrokerService::BrokerService(server::Services& services, const auth::AccessControl& access_control)
+    : services_(services),
+      access_control_(access_control),
+      listener_(listener_for_sql(services)),
+      refusals_(services.environment.log) {}
 
 template <typename Call>
 Task<Result<void>> BrokerService::respond_to(runtime::Stream* stream, Call call) {
@@ -57,20 +60,20 @@ Task<Result<Authorize::Response>> BrokerService::handle(Authorize call) {
   std::vector<bool> allowed;
   allowed.reserve(call.needs.size());
   for (const engine::Need& need : call.needs) {
-    const bool is_valid = need.right <= auth::Right::kAlterConfigs;
-    allowed.push_back(is_valid && gate_.may(call.caller, need.right, need.name));
+    const bool is_valid = need.right <= auth::Permission::kAlterConfigs;
+    allowed.push_back(is_valid && access_control_.may(call.caller, need.right, need.name));
   }
   co_return allowed;
 }
 
 Task<Result<AuthorizeAlterCluster::Response>> BrokerService::handle(AuthorizeAlterCluster call) {
-  co_return gate_.may_on_cluster(call.caller, auth::Right::kAlter);
+  co_return access_control_.may_on_cluster(call.caller, auth::Permission::kAlter);
 }
 
-Task<Result<GetUserId::Response>> BrokerService::handle(GetUserId call) { co_return gate_.user_id(call.user); }
+Task<Result<GetUserId::Response>> BrokerService::handle(GetUserId call) { co_return access_control_.user_id(call.user); }
 
 Task<Result<void>> BrokerService::handle(BeginChange call) {
-  WEIR_CO_CHECK(co_await gate_.begin_change(call.caller, kAuditedSqlAction, call.statement));
+  WEIR_CO_CHECK(co_await access_control_.begin_change(call.caller, kAuditedSqlAction, call.statement));
   unfinished_.push_back(std::move(call));
   co_return Result<void>();
 }
@@ -81,13 +84,14 @@ Task<Result<void>> BrokerService::handle(EndChange call) {
     return one.caller.who == call.caller.who && one.caller.host == call.caller.host && one.statement == call.statement;
   });
   if (begun != unfinished_.end()) unfinished_.erase(begun);
-  co_await gate_.end_change(std::move(call.caller), kAuditedSqlAction, std::move(call.statement), std::move(call.outcome));
+  co_await access_control_.end_change(std::move(call.caller), kAuditedSqlAction, std::move(call.statement),
+                                      std::move(call.outcome));
   co_return Result<void>();
 }
 
 void BrokerService::audit_unfinished_changes() {
   for (BeginChange& change : std::exchange(unfinished_, {}))
-    gate_.note_change(change.caller, kAuditedSqlAction, std::move(change.statement), kUnknownOutcome);
+    access_control_.audit_change(change.caller, kAuditedSqlAction, std::move(change.statement), kUnknownOutcome);
 }
 
 }  // namespace weir::node

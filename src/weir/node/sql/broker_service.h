@@ -18,7 +18,7 @@ using runtime::Task;
 class BrokerService {
  public:
   // Both outlive the service.
-  BrokerService(server::Services& services, const auth::Gate& gate);
+  BrokerService(server::Services& services, const auth::AccessControl& access_control);
 
   // Serves requests until the stream ends or `stop` is requested.
   static Task<void> serve_stream(BrokerService* self, std::unique_ptr<runtime::Stream> stream, runtime::StopToken stop);
@@ -38,7 +38,7 @@ class BrokerService {
   Task<Result<void>> handle(EndChange call);
 
   server::Services& services_;
-  const auth::Gate& gate_;
+  const auth::AccessControl& access_control_;
   // Has the name of the inter-broker listener, so that metadata responses carry its addresses, but neither TLS nor a login.
   const server::ListenerOptions listener_;
   server::RefusalLog refusals_;

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "weir/auth/gate.h"
+#include "weir/auth/access_control.h"
 #include "weir/console/engine_access.h"
 #include "weir/node/sql/engine_host.h"
 #include "weir/node/sql/statement_guard.h"

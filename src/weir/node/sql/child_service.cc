@@ -89,7 +89,7 @@ Task<void> ChildService::respond(ChildService* self, Exchange exchange, ChildReq
 Task<Result<void>> ChildService::respond_to(Exchange exchange, RelayHttp call) {
   CallerEngine engine = engine_for(std::move(call.caller));
   console::LocalSqlRoutes routes(environment_, engine);
-  http::Router router{http::Guard({})};
+  http::Router router{http::CsrfGuard({})};
   routes.add_routes(router);
   // The broker has checked the host and the origin, and has removed those fields.
   call.fields.push_back({"Host", "localhost"});

@@ -11,15 +11,15 @@ constexpr Duration kStartMax = 30s;
 constexpr Duration kLockRetryPause = 20ms;
 }  // namespace
 
-struct EngineHost::Inside {
-  Inside(runtime::Environment& env, engine::EngineOptions options, client::ClientOptions client)
+struct EngineHost::Running {
+  Running(runtime::Environment& env, engine::EngineOptions options, client::ClientOptions client)
       : to_brokers(env),
         cluster(to_brokers.environment(), std::move(client)),
         engine(env, cluster, std::move(options)),
         tasks(env.executor) {}
 
-  static Task<void> run(Inside* self) { (void)co_await self->engine.run(self->stopping.token()); }
-  static Task<void> watch(Inside* self) { co_await self->to_brokers.watch(self->stopping.token()); }
+  static Task<void> run(Running* self) { (void)co_await self->engine.run(self->stopping.token()); }
+  static Task<void> watch(Running* self) { co_await self->to_brokers.watch(self->stopping.token()); }
 
   tls::Dialer to_brokers;
   client::Cluster cluster;
@@ -44,9 +44,9 @@ Task<Result<void>> EngineHost::start(engine::EngineOptions options, client::Clie
     (void)co_await runtime::sleep_until(executor, executor.now() + kLockRetryPause);
   }
   if (opened) {
-    engine_ = &inside_->engine;
+    engine_ = &running_->engine;
   } else {
-    absence_ = opened.error().within("views are not served");
+    unavailable_ = opened.error().within("views are not served");
   }
   has_started_.set();
   co_return opened;
@@ -55,27 +55,27 @@ Task<Result<void>> EngineHost::start(engine::EngineOptions options, client::Clie
 Task<Result<engine::Engine*>> EngineHost::started(runtime::StopToken stop) {
   (void)co_await has_started_.wait(here_.executor(), Deadline::at(here_.executor().now() + kStartMax), stop);
   if (stop.stop_requested()) co_return fail(ErrorCode::kCancelled);
-  if (engine_ == nullptr) co_return fail(absence_);
+  if (engine_ == nullptr) co_return fail(unavailable_);
   co_return engine_;
 }
 
 Result<engine::Engine*> EngineHost::now() const {
-  if (engine_ == nullptr) return fail(absence_);
+  if (engine_ == nullptr) return fail(unavailable_);
   return engine_;
 }
 
 Task<Result<void>> EngineHost::open(engine::EngineOptions options, client::ClientOptions client,
                                     std::optional<tls::Settings> tls) {
-  client.identity = auth::asking_from(environment_, std::move(client.identity));
-  inside_ = std::make_unique<Inside>(environment_, std::move(options), std::move(client));
+  client.identity = auth::bind_identity(environment_, std::move(client.identity));
+  running_ = std::make_unique<Running>(environment_, std::move(options), std::move(client));
   if (tls) {
-    const Result<void> secured = co_await inside_->to_brokers.secure(std::move(*tls));
+    const Result<void> secured = co_await running_->to_brokers.secure(std::move(*tls));
     if (!secured) co_await close();
     if (!secured) co_return secured;
   }
-  Result<void> opened = co_await inside_->engine.open();
-  inside_->tasks.spawn(&Inside::run, inside_.get());
-  inside_->tasks.spawn(&Inside::watch, inside_.get());
+  Result<void> opened = co_await running_->engine.open();
+  running_->tasks.spawn(&Running::run, running_.get());
+  running_->tasks.spawn(&Running::watch, running_.get());
   if (!opened) co_await close();
   co_return opened;
 }
@@ -89,15 +89,15 @@ Task<void> EngineHost::set_nodes(std::set<BrokerId> nodes) {
 Task<void> EngineHost::stop() {
   if (engine_ == nullptr) co_return;
   engine_ = nullptr;
-  absence_ = Error(ErrorCode::kUnavailable, "the node is stopping");
+  unavailable_ = Error(ErrorCode::kUnavailable, "the node is stopping");
   co_await runtime::call(here_, there_, [&] { return close(); });
 }
 
 Task<void> EngineHost::close() {
-  inside_->stopping.request_stop();
-  (void)co_await inside_->tasks.join();
-  co_await inside_->cluster.shut_down();
-  inside_.reset();
+  running_->stopping.request_stop();
+  (void)co_await running_->tasks.join();
+  co_await running_->cluster.shut_down();
+  running_.reset();
 }
 
 }  // namespace weir::node

@@ -51,7 +51,7 @@ class EngineHost {
   Deadline deadline_in(Duration within) const { return Deadline::at(environment_.executor.now() + within); }
 
  private:
-  struct Inside;
+  struct Running;
   // On `there`.
   Task<Result<void>> open(engine::EngineOptions options, client::ClientOptions client, std::optional<tls::Settings> tls);
   Task<void> close();
@@ -61,10 +61,10 @@ class EngineHost {
   runtime::Environment& environment_;
   const Duration lock_wait_;
   engine::SessionRegistry sessions_;
-  std::unique_ptr<Inside> inside_;
+  std::unique_ptr<Running> running_;
   engine::Engine* engine_ = nullptr;  // while it serves
   runtime::Event has_started_;        // or will not
-  Error absence_{ErrorCode::kUnavailable, "the views are starting"};
+  Error unavailable_{ErrorCode::kUnavailable, "the views are starting"};
 };
 
 }  // namespace weir::node

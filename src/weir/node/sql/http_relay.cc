@@ -4,7 +4,7 @@
 
 #include "weir/console/sql_error.h"
 #include "weir/console/sql_text.h"
-#include "weir/http/answer.h"
+#include "weir/http/json_response.h"
 #include "weir/http/text.h"
 #include "weir/node/sql/sql_supervisor.h"
 
@@ -75,7 +75,7 @@ void HttpRelay::add_routes(http::Router& router) {
 
 // Monitoring tools poll this list, and must not start the process.
 Task<http::Response> HttpRelay::list_objects(http::Request request) {
-  if (supervisor_.is_unused()) co_return http::json_answer(R"({"objects":[]})");
+  if (supervisor_.is_unused()) co_return http::json_response(R"({"objects":[]})");
   co_return co_await relay(std::move(request));
 }
 

@@ -5,7 +5,7 @@
 // Errors   503 if the process exits before the response begins. If it exits later, the body ends with a line {"error": ...}
 #pragma once
 
-#include "weir/auth/gate.h"
+#include "weir/auth/access_control.h"
 #include "weir/console/sql_routes.h"
 
 namespace weir::node {

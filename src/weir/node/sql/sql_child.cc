@@ -36,7 +36,7 @@ class SqlChild {
   Task<void> run(runtime::Stream* control) {
     tasks_.spawn(&SqlChild::start_engine, this);
     tasks_.spawn(&SqlChild::accept_streams, this);
-    (void)co_await answer_heartbeats(control);
+    (void)co_await serve_heartbeats(control);
     stopping_.request_stop();
     (void)co_await streams_.join();
     (void)co_await engine_started_.wait(environment_.executor);
@@ -69,7 +69,7 @@ class SqlChild {
   }
 
   // Returns when the control stream ends.
-  Task<Result<void>> answer_heartbeats(runtime::Stream* control) {
+  Task<Result<void>> serve_heartbeats(runtime::Stream* control) {
     const MonoTime recovery_end = environment_.executor.now() + kUnwatchedRecoveryMax;
     for (;;) {
       WEIR_CO_TRY(Heartbeat heartbeat, co_await receive_message<Heartbeat>(control));

@@ -9,7 +9,7 @@ SqlInstance::SqlInstance(const SqlInstanceContext& context, std::unique_ptr<runt
       process_(std::move(process)),
       number_(number),
       calls_(context.environment.executor, process_->link()),
-      service_(context.services, context.gate),
+      service_(context.services, context.access_control),
       tasks_(context.environment.executor) {}
 
 Task<void> SqlInstance::start(ChildStart start) {

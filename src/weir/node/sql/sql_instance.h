@@ -19,7 +19,7 @@ namespace weir::node {
 struct SqlInstanceContext {
   runtime::Environment& environment;
   server::Services& services;
-  const auth::Gate& gate;
+  const auth::AccessControl& access_control;
   RegisteredNodes& nodes;
   runtime::WaitQueue& state_changed;  // notified when the engine becomes ready
 };

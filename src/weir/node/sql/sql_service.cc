@@ -3,12 +3,12 @@
 #include <fmt/format.h>
 
 #include "weir/base/metric_text.h"
-#include "weir/node/among_brokers.h"
 #include "weir/node/broker.h"
+#include "weir/node/inter_broker_listener.h"
 #include "weir/node/sql/http_relay.h"
+#include "weir/node/sql/pg_service.h"
 #include "weir/node/sql/remote_engine.h"
 #include "weir/node/sql/session_relay.h"
-#include "weir/node/sql/sql_door.h"
 #include "weir/node/sql/sql_supervisor.h"
 
 namespace weir::node {
@@ -21,31 +21,31 @@ bool is_this_machine(const std::string& host) { return host == "localhost" || ho
 
 }  // namespace
 
-std::string sql_address(const runtime::Endpoint& door, const std::string& host) {
-  const bool is_elsewhere = is_this_machine(door.host) && !is_this_machine(host);
-  return is_elsewhere ? fmt::format("{} on {}", door.text(), host) : door.text();
+std::string sql_address(const runtime::Endpoint& listener, const std::string& host) {
+  const bool is_elsewhere = is_this_machine(listener.host) && !is_this_machine(host);
+  return is_elsewhere ? fmt::format("{} on {}", listener.text(), host) : listener.text();
 }
 
-SqlService::SqlService(Surroundings& around, const Broker& broker, const auth::Gate& gate)
-    : around_(around),
+SqlService::SqlService(NodeContext& context, const Broker& broker, const auth::AccessControl& access_control)
+    : context_(context),
       broker_(broker),
-      gate_(gate),
-      supervisor_(std::make_unique<SqlSupervisor>(around.named("sql"), around.options.sql_launcher)) {}
+      access_control_(access_control),
+      supervisor_(std::make_unique<SqlSupervisor>(context.named("sql"), context.options.sql_launcher)) {}
 
 SqlService::~SqlService() = default;
 
 Task<Result<void>> SqlService::serve() {
-  const NodeOptions& options = around_.options;
+  const NodeOptions& options = context_.options;
   if (options.sql_launcher == nullptr) co_return Result<void>();
   co_await broker_.services().metadata.subscribe(nodes_);
   is_serving_ = true;
-  supervisor_->start(broker_.services(), gate_, nodes_,
+  supervisor_->start(broker_.services(), access_control_, nodes_,
                      {.home = {.node = options.server.node_id, .address = address()},
-                      .requires_login = gate_.asks(),
-                      .broker = address_among_brokers(options),
+                      .requires_login = access_control_.requires_authentication(),
+                      .broker = inter_broker_address(options),
                       .tls = options.to_brokers.tls});
   // The engine reports any other error of its directory.
-  const Result<runtime::DirEntry> objects = co_await around_.environment.disk.stat(options.engine.dir + "/objects");
+  const Result<runtime::DirEntry> objects = co_await context_.environment.disk.stat(options.engine.dir + "/objects");
   if (objects || objects.error().code() != ErrorCode::kNotFound) supervisor_->demand();
   co_return Result<void>();
 }
@@ -54,15 +54,15 @@ Task<Result<void>> SqlService::stop() {
   if (std::exchange(is_serving_, false)) broker_.services().metadata.unsubscribe(nodes_);
   co_await supervisor_->stop();
   // The relays tell their clients why the session ends, before the listener closes the connections.
-  runtime::Executor& executor = around_.environment.executor;
+  runtime::Executor& executor = context_.environment.executor;
   const Deadline deadline = Deadline::at(executor.now() + kSessionsEndWaitMax);
   for (Result<void> woken; woken && sessions_ > 0;) woken = co_await session_ended_.wait(executor, deadline);
   co_return Result<void>();
 }
 
 std::string SqlService::address() const {
-  const std::optional<runtime::Endpoint> door = door_ == nullptr ? std::nullopt : door_->endpoint();
-  return door ? sql_address(*door, address_for_clients(around_.options).host) : "";
+  const std::optional<runtime::Endpoint> listener = pg_service_ == nullptr ? std::nullopt : pg_service_->endpoint();
+  return listener ? sql_address(*listener, address_for_clients(context_.options).host) : "";
 }
 
 std::unique_ptr<console::EngineReader> SqlService::engine_for(const auth::Caller& caller) {
@@ -75,7 +75,7 @@ std::unique_ptr<console::SqlRoutes> SqlService::routes_for(const auth::Caller& c
 
 Task<void> SqlService::serve_session(pgwire::Connection* connection, pgwire::SessionStart start) {
   ++sessions_;
-  co_await relay_session(&around_.environment.executor, supervisor_.get(), connection, std::move(start));
+  co_await relay_session(&context_.environment.executor, supervisor_.get(), connection, std::move(start));
   --sessions_;
   session_ended_.notify_all();
 }
@@ -83,14 +83,14 @@ Task<void> SqlService::serve_session(pgwire::Connection* connection, pgwire::Ses
 Task<void> SqlService::cancel(int32_t pid, int32_t secret) {
   const std::shared_ptr<SqlInstance> instance = supervisor_->current();
   if (instance == nullptr) co_return;
-  (void)co_await instance->call(CancelSession{pid, secret}, Deadline::at(around_.environment.executor.now() + kCancelWaitMax));
+  (void)co_await instance->call(CancelSession{pid, secret}, Deadline::at(context_.environment.executor.now() + kCancelWaitMax));
 }
 
 Task<void> SqlService::refresh_engine_metrics() {
   const std::shared_ptr<SqlInstance> instance = supervisor_->current();
   Result<EngineMetrics> metrics = fail(ErrorCode::kUnavailable);
   if (instance != nullptr && instance->is_ready()) {
-    const Deadline deadline = Deadline::at(around_.environment.executor.now() + kScrapeWaitMax);
+    const Deadline deadline = Deadline::at(context_.environment.executor.now() + kScrapeWaitMax);
     metrics = co_await instance->call(GetMetrics(), deadline);
   }
   if (metrics) {

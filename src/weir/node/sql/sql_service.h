@@ -11,15 +11,15 @@
 #include "weir/console/node_facts.h"
 #include "weir/console/sql_routes.h"
 #include "weir/node/component.h"
+#include "weir/node/node_context.h"
 #include "weir/node/sql/registered_nodes.h"
 #include "weir/node/sql/view_metrics.h"
-#include "weir/node/surroundings.h"
 #include "weir/pgwire/doorkeeper.h"
 
 namespace weir::node {
 
 class Broker;
-class SqlDoor;
+class PgService;
 class SqlSupervisor;
 
 class SqlService final : public Component, public pgwire::SessionBackend {
@@ -28,11 +28,11 @@ class SqlService final : public Component, public pgwire::SessionBackend {
   static constexpr Duration kScrapeWaitMax = 1s;
 
   // Without options.sql_launcher, every request fails with kUnavailable. All arguments outlive the service.
-  SqlService(Surroundings& around, const Broker& broker, const auth::Gate& gate);
+  SqlService(NodeContext& context, const Broker& broker, const auth::AccessControl& access_control);
   ~SqlService() override;
 
   // Where other nodes send people who ask them for objects of this one. Before serve(); open by then.
-  void answers_at(const SqlDoor& door) { door_ = &door; }
+  void advertise(const PgService& listener) { pg_service_ = &listener; }
   Task<Result<void>> serve() override;
   // May be called twice.
   Task<Result<void>> stop() override;
@@ -52,10 +52,10 @@ class SqlService final : public Component, public pgwire::SessionBackend {
   std::string address() const;
   Task<void> refresh_engine_metrics();
 
-  Surroundings& around_;
+  NodeContext& context_;
   const Broker& broker_;
-  const auth::Gate& gate_;
-  const SqlDoor* door_ = nullptr;
+  const auth::AccessControl& access_control_;
+  const PgService* pg_service_ = nullptr;
   RegisteredNodes nodes_;
   bool is_serving_ = false;
   size_t waiting_requests_ = 0;
@@ -67,6 +67,6 @@ class SqlService final : public Component, public pgwire::SessionBackend {
 
 // The address by which people reach SQL at `door` of a node that others call `host`: "localhost:9095 on n2", when only that
 // machine reaches it.
-std::string sql_address(const runtime::Endpoint& door, const std::string& host);
+std::string sql_address(const runtime::Endpoint& listener, const std::string& host);
 
 }  // namespace weir::node

@@ -23,9 +23,10 @@ std::unexpected<Error> sql_unavailable(std::string message) {
 
 }  // namespace
 
-void SqlSupervisor::start(server::Services& services, const auth::Gate& gate, RegisteredNodes& nodes, ChildStart start) {
+void SqlSupervisor::start(server::Services& services, const auth::AccessControl& access_control, RegisteredNodes& nodes,
+                          ChildStart start) {
   WEIR_ASSERT(launcher_ != nullptr && !context_);
-  context_.emplace(environment_, services, gate, nodes, state_changed_);
+  context_.emplace(environment_, services, access_control, nodes, state_changed_);
   start_ = std::move(start);
   tasks_.spawn(&SqlSupervisor::supervise, this);
 }

@@ -22,7 +22,7 @@ class SqlSupervisor {
       : environment_(environment), launcher_(launcher), tasks_(environment.executor) {}
 
   // `start` is what every process gets, apart from its nodes and the crash history. The references outlive the supervisor.
-  void start(server::Services& services, const auth::Gate& gate, RegisteredNodes& nodes, ChildStart start);
+  void start(server::Services& services, const auth::AccessControl& access_control, RegisteredNodes& nodes, ChildStart start);
   // From now on a process runs.
   void demand() { is_demanded_.set(); }
   // Resolves when the process has exited. May be called twice.

@@ -175,8 +175,8 @@ TEST_F(SupervisedSql, relays_every_route) {
   SqlSupervisor supervisor(environment, nullptr);
   size_t waiting = 0;
   HttpRelay relay(supervisor, waiting, {});
-  http::Router served{http::Guard()};
-  http::Router relayed{http::Guard()};
+  http::Router served{http::CsrfGuard()};
+  http::Router relayed{http::CsrfGuard()};
   local.add_routes(served);
   relay.add_routes(relayed);
   EXPECT_EQ(relayed.routes(), served.routes());

@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "weir/auth/gate.h"
+#include "weir/auth/access_control.h"
 #include "weir/runtime/executor.h"
 
 namespace weir::node {

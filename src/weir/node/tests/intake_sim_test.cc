@@ -32,7 +32,7 @@ struct Gateway {
   Environment environment;
   client::Cluster cluster{environment, {.bootstrap = {{"broker", 9092}}, .request_timeout = 5s}};
   intake::Intake intake{cluster};
-  http::Router router{http::Guard({"gateway"})};
+  http::Router router{http::CsrfGuard({"gateway"})};
   http::Server server{environment, router};
   bool ended = false;
 };

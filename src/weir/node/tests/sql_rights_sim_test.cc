@@ -18,7 +18,8 @@ using testing::HasSubstr;
 class WrittenRules final : public engine::Rules {
  public:
   runtime::Task<std::vector<bool>> may(auth::Caller caller, std::vector<engine::Need> needs) override {
-    const bool is_about_use = !needs.empty() && needs[0].right != auth::Right::kDescribe && needs[0].right != auth::Right::kAlter;
+    const bool is_about_use =
+        !needs.empty() && needs[0].right != auth::Permission::kDescribe && needs[0].right != auth::Permission::kAlter;
     if (is_about_use) {
       for (const std::string& sql : std::exchange(meanwhile, {})) EXPECT_TRUE(co_await engine->execute(sql, "")) << sql;
     }
@@ -44,7 +45,7 @@ class WrittenRules final : public engine::Rules {
     constexpr std::string_view kVerbs[] = {"describe", "read", "write", "create", "delete", "alter"};
     const auto is_there = [&](std::string_view verb) { return rules.contains(fmt::format("{} {} {}", user, verb, need.name)); };
     if (is_there(kVerbs[static_cast<size_t>(need.right)])) return true;
-    return need.right == auth::Right::kDescribe && (is_there("read") || is_there("write") || is_there("delete"));
+    return need.right == auth::Permission::kDescribe && (is_there("read") || is_there("write") || is_there("delete"));
   }
 };
 

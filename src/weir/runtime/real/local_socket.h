@@ -8,7 +8,7 @@
 
 namespace weir::runtime {
 
-inline bool is_path_of_socket(const std::string& host) { return host.starts_with('/'); }
+inline bool is_socket_path(const std::string& host) { return host.starts_with('/'); }
 
 // Errors: kInvalidArgument: systems have room for some hundred characters.
 Result<SocketAddress> local_socket_address(const std::string& path);

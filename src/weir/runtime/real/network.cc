@@ -119,7 +119,7 @@ RealNetwork::RealNetwork(RealLoop& loop, SocketOptions sockets) : loop_(loop), s
 RealNetwork::~RealNetwork() = default;
 
 Task<Result<std::unique_ptr<Listener>>> RealNetwork::open(Endpoint at, SocketOptions sockets) {
-  if (is_path_of_socket(at.host)) {
+  if (is_socket_path(at.host)) {
     WEIR_CO_TRY(const int fd, open_local_socket(at.host, sockets));
     co_return make_listener(loop_, at.host, std::array{fd});
   }
@@ -136,7 +136,7 @@ Task<Result<std::unique_ptr<Listener>>> RealNetwork::listen(Endpoint at) {
 }
 
 Task<Result<Endpoint>> RealNetwork::probe(Endpoint at) {
-  if (is_path_of_socket(at.host)) co_return at;
+  if (is_socket_path(at.host)) co_return at;
   SocketOptions sockets = sockets_;
   sockets.listens = false;
   WEIR_CO_TRY(const auto taken, co_await open(std::move(at), sockets));
@@ -145,7 +145,7 @@ Task<Result<Endpoint>> RealNetwork::probe(Endpoint at) {
 
 Task<Result<std::unique_ptr<Stream>>> RealNetwork::connect(Endpoint to, Deadline deadline) {
   std::vector<SocketAddress> addresses;
-  if (is_path_of_socket(to.host)) {
+  if (is_socket_path(to.host)) {
     WEIR_CO_TRY(const SocketAddress address, local_socket_address(to.host));
     addresses.push_back(address);
   } else {

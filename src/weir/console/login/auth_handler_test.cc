@@ -1,0 +1,284 @@
+// Who is let in over HTTP, and as whom.
+#include "weir/console/console_fixture_test.h"
+
+namespace weir::console {
+namespace {
+
+using testing::HasSubstr;
+
+struct EntranceTest : ConsoleTest {
+  EntranceTest() {
+    gate.is_shut = true;
+    gate.passwords = {{"alice", "p:w"}};
+    sealed.is_on = true;
+  }
+
+  static http::Field basic(std::string_view user_and_password) {
+    return {"Authorization", "Basic " + auth::base64_of(as_bytes(user_and_password))};
+  }
+  http::Response log_in(std::string body, std::vector<http::Field> fields = {}) {
+    fields.push_back({"Content-Type", "application/json"});
+    return ask({.method = "POST", .target = "/api/login", .fields = std::move(fields), .body = std::move(body)});
+  }
+  // What a browser sends once it has logged in.
+  std::vector<http::Field> log_in_browser() {
+    const http::Response in = log_in(kAlice, {{"Weir-Login", ""}});
+    EXPECT_EQ(in.status, 200) << in.body;
+    const std::string* const cookie = http::find_field(in.fields, "Set-Cookie");
+    const auto said = codec::parse_json(in.body);
+    if (cookie == nullptr || !said || said->field("key") == nullptr) return {};
+    EXPECT_THAT(*cookie, HasSubstr("; HttpOnly; SameSite=Strict; Secure"));
+    EXPECT_EQ(said->field("token"), nullptr) << "a script could take all of it along";
+    return {{"Cookie", "other=1; " + cookie->substr(0, cookie->find(';'))}, {"Weir-Login", said->field("key")->text}};
+  }
+
+  static constexpr const char* kAlice = R"({"user":"alice","password":"p:w"})";
+};
+
+// Property: a stranger gets the page that asks him to log in, health, and nothing else. Fails when a route answers him.
+TEST_F(EntranceTest, strangers_see_nothing) {
+  EXPECT_EQ(get("/healthz").body, "plain /healthz");
+  EXPECT_EQ(get("/", {{"Accept", "text/html"}}).body, "<!doctype html>");
+  EXPECT_EQ(get("/").status, 401);
+  for (const std::string& route : router.routes()) {
+    const size_t space = route.find(' ');
+    const http::Response answer =
+        ask({.method = route.substr(0, space), .target = route.substr(space + 1), .fields = {}, .body = "x"});
+    EXPECT_EQ(answer.status, 401) << route;
+    EXPECT_NE(http::find_field(answer.fields, "WWW-Authenticate"), nullptr) << route;
+  }
+  EXPECT_EQ(get("/metrics").status, 401);
+  EXPECT_EQ(get("/nowhere").status, 401);
+  EXPECT_EQ(get("/views", {{"Weir-Login", ""}}).status, 401);
+}
+
+// Property: user and password let in, as that user. Fails when a wrong password does, or the answer tells which of the two is
+// wrong.
+TEST_F(EntranceTest, basic) {
+  EXPECT_EQ(get("/views", {basic("alice:p:w")}).status, 200);
+  EXPECT_EQ(room.last.who.text(), "User:alice");
+  EXPECT_FALSE(room.last.is_owner);
+  const http::Response wrong = get("/views", {basic("alice:no")});
+  const http::Response unknown = get("/views", {basic("bob:no")});
+  EXPECT_EQ(wrong.status, 401);
+  EXPECT_EQ(wrong.body, unknown.body);
+  EXPECT_EQ(get("/views", {basic("alice")}).status, 401);
+  EXPECT_EQ(get("/views", {{"Authorization", "Basic ?"}}).status, 401);
+  EXPECT_EQ(get("/views", {{"Authorization", "Digest x"}}).status, 401);
+}
+
+// Property: each failure is answered later than the one before, up to a bound, and the right password at once.
+TEST_F(EntranceTest, guessing_is_slow) {
+  const auto time_of = [&](std::string_view login) {
+    const MonoTime began = world.now();
+    (void)get("/views", {basic(login)});
+    return world.now() - began;
+  };
+  Duration before{0};
+  for (int i = 0; i < 5; ++i) {
+    const Duration took = time_of("alice:no");
+    EXPECT_GE(took, before + Passwords::kPauseMin / 2);
+    before = took;
+  }
+  for (int i = 0; i < 5; ++i) (void)time_of("alice:no");
+  EXPECT_LT(time_of("alice:no"), Passwords::kPauseMax + Duration(1s));
+  EXPECT_LT(time_of("alice:p:w"), Passwords::kPauseMin);
+}
+
+// Property: failures of one address keep out nobody else. Fails when a few guessers shut the door.
+TEST_F(EntranceTest, guessers_are_counted_by_address) {
+  runtime::SimNode& guesser = world.add_node("guesser");
+  for (size_t i = 0; i < 100; ++i) {
+    guesser.spawn(
+        [](runtime::Environment env, http::Field login) -> Task<void> {
+          http::Request request{.method = "GET", .target = "/views", .fields = {std::move(login)}, .body = ""};
+          (void)co_await http::fetch(env, {"server", 8080}, std::move(request), Deadline::never());
+        },
+        guesser.environment(), basic("user" + std::to_string(i) + ":no"));
+  }
+  world.run_for(50ms);
+  EXPECT_EQ(get("/views", {basic("alice:p:w")}).status, 200);
+}
+
+// Property: a body is read once it is known who sent it, and whole.
+TEST_F(EntranceTest, bodies_of_strangers_are_not_read) {
+  const std::string sql = "SHOW " + std::string(200'000, 'x');
+  const auto post = [&](http::Field login) {
+    return ask(
+        {.method = "POST", .target = "/sql", .fields = {std::move(login), {"Content-Type", "application/sql"}}, .body = sql});
+  };
+  EXPECT_EQ(post(basic("alice:no")).status, 401);
+  EXPECT_THAT(post(basic("alice:p:w")).body, HasSubstr(sql));
+}
+
+// Property: a name of somebody else's that leads to this machine opens nothing, where nobody is asked who he is.
+TEST_F(EntranceTest, names_of_others) {
+  gate.is_shut = false;
+  const auto status = [&](std::string path, std::string host) {
+    http::Request request{.method = "GET", .target = std::move(path), .fields = {{"Host", std::move(host)}}, .body = ""};
+    request.local = request.peer = {"127.0.0.1", 8080};
+    return world.run(node, entrance.handle(std::move(request))).status;
+  };
+  EXPECT_EQ(status("/views", "evil.example:8080"), 403);
+  EXPECT_EQ(status("/metrics", "evil.example:8080"), 200);
+  for (const char* own : {"localhost:8080", "127.0.0.1:8080", "[::1]:8080", "server", "localhost:9999"})
+    EXPECT_EQ(status("/views", own), 200) << own;
+}
+
+// Property: a password that was changed is refused at once, though the old one was right a moment ago.
+TEST_F(EntranceTest, a_changed_password_counts_at_once) {
+  EXPECT_EQ(get("/views", {basic("alice:p:w")}).status, 200);
+  gate.passwords["alice"] = "new";
+  EXPECT_EQ(get("/views", {basic("alice:p:w")}).status, 401);
+  EXPECT_EQ(get("/views", {basic("alice:new")}).status, 200);
+}
+
+// Property: no password, token or cookie is taken that somebody on the way could read.
+TEST_F(EntranceTest, not_in_the_clear) {
+  const std::vector<http::Field> browser = log_in_browser();
+  sealed.is_on = false;
+  EXPECT_EQ(get("/views", {basic("alice:p:w")}).status, 403);
+  EXPECT_EQ(log_in(kAlice).status, 403);
+  EXPECT_NE(get("/views", browser).status, 200);
+}
+
+// Property: the console's login needs both halves, tells who it is, and ends by hand. Fails when the cookie alone lets in:
+// browsers send it to whoever listens on another port of the host.
+TEST_F(EntranceTest, browser) {
+  EXPECT_EQ(log_in(R"({"user":"alice","password":"no"})", {{"Weir-Login", ""}}).status, 401);
+  EXPECT_EQ(log_in(R"({"user":"alice"})", {{"Weir-Login", ""}}).status, 400);
+  const std::vector<http::Field> both = log_in_browser();
+  ASSERT_EQ(both.size(), 2u);
+  EXPECT_EQ(get("/views", both).status, 200);
+  EXPECT_EQ(room.last.who.text(), "User:alice");
+  EXPECT_EQ(get("/api/login", both).body, "{\"user\":\"alice\",\"sees_node\":false,\"creates\":false}\n");
+  EXPECT_EQ(get("/views", {both[0]}).status, 401);
+  EXPECT_EQ(get("/views", {both[1]}).status, 401);
+
+  const http::Response out = ask({.method = "DELETE", .target = "/api/login", .fields = both, .body = ""});
+  EXPECT_EQ(out.status, 200) << out.body;
+  EXPECT_THAT(*http::find_field(out.fields, "Set-Cookie"), HasSubstr("Max-Age=0"));
+  EXPECT_EQ(get("/views", both).status, 401);
+  // A browser asks for a password itself when it hears of Basic.
+  for (const http::Field& field : get("/views", both).fields) EXPECT_FALSE(field.value.starts_with("Basic")) << field.value;
+}
+
+// Property: a program's token is a login of its own.
+TEST_F(EntranceTest, bearer) {
+  const http::Response in = log_in(kAlice);
+  EXPECT_EQ(http::find_field(in.fields, "Set-Cookie"), nullptr);
+  const auto said = codec::parse_json(in.body);
+  ASSERT_TRUE(said && said->field("token") != nullptr) << in.body;
+  const http::Field token{"Authorization", "Bearer " + said->field("token")->text};
+  EXPECT_EQ(get("/views", {token}).status, 200);
+  world.run_for(std::chrono::milliseconds(Tickets::kLifeMs));
+  EXPECT_EQ(get("/views", {token}).status, 401);
+}
+
+// Property: a login that is ended by hand ends on every node, and no other one of the same user does. Fails when another node
+// takes it on, or a browser that logs out ends what programs do.
+TEST_F(EntranceTest, a_login_ends_everywhere) {
+  const auto token_of = [&] {
+    const auto said = codec::parse_json(log_in(kAlice).body);
+    return http::Field{"Authorization", "Bearer " + (said && said->field("token") ? said->field("token")->text : "")};
+  };
+  const http::Field stays = token_of();
+  const http::Field goes = token_of();
+  AuthHandler other_node(environment, gate, http::CsrfGuard({"server"}), room, plain, nullptr, &ended, kTestAssets);
+  const auto at_other_node = [&](const http::Field& login) {
+    http::Request request{.method = "GET", .target = "/views", .fields = {login}, .body = "", .is_encrypted = true};
+    return world.run(node, other_node.handle(std::move(request))).status;
+  };
+  const auto log_out = [&] { return ask({.method = "DELETE", .target = "/api/login", .fields = {goes}, .body = ""}).status; };
+  EXPECT_EQ(at_other_node(goes), 200);
+  EXPECT_EQ(log_out(), 200);
+  EXPECT_EQ(at_other_node(goes), 401);
+  EXPECT_EQ(get("/views", {goes}).status, 401);
+  EXPECT_EQ(at_other_node(stays), 200);
+}
+
+// Property: a login that other nodes could not be told of has ended here, and whoever ends it hears the truth.
+TEST_F(EntranceTest, others_cannot_be_told) {
+  const std::vector<http::Field> both = log_in_browser();
+  ended.is_there = false;
+  EXPECT_EQ(ask({.method = "DELETE", .target = "/api/login", .fields = both, .body = ""}).status, 503);
+  EXPECT_EQ(get("/views", both).status, 401);
+}
+
+// Property: a delegation token's id and HMAC let in its owner, until it ends; it cannot be changed into a login that lasts
+// longer.
+TEST_F(EntranceTest, delegation_tokens) {
+  gate.tokens.emplace("id", auth::TokenLogin{.owner = {.name = "alice", .by_token = true},
+                                             .password = auth::Secret("hmac"),
+                                             .until = environment.clock.wall_ms() + 60'000});
+  EXPECT_EQ(get("/views", {basic("id:hmac")}).status, 200);
+  EXPECT_EQ(room.last.who.text(), "User:alice");
+  EXPECT_EQ(get("/views", {basic("id:other")}).status, 401);
+  EXPECT_EQ(log_in(R"({"user":"id","password":"hmac"})").status, 400);
+  world.run_for(61s);
+  EXPECT_EQ(get("/views", {basic("id:hmac")}).status, 401);
+}
+
+// Property: a token of the identity provider lets in whom it names, until it ends; no other does.
+TEST_F(EntranceTest, tokens_of_a_provider) {
+  provider.tokens = {{"a.b.c", {.user = "carol", .until = environment.clock.wall_ms() + 60'000}}};
+  const auto with = [](const char* token) { return std::vector<http::Field>{{"Authorization", std::string("Bearer ") + token}}; };
+  EXPECT_EQ(get("/views", with("a.b.c")).status, 200);
+  EXPECT_EQ(room.last.who.text(), "User:carol");
+  EXPECT_EQ(get("/views", with("a.b.d")).status, 401);
+  EXPECT_EQ(get("/views", with("")).status, 401);
+  world.run_for(61s);
+  EXPECT_EQ(get("/views", with("a.b.c")).status, 401);
+}
+
+// Property: who has a token of the identity provider and a browser, or a client that knows names and passwords only, comes as
+// "token" and is whom the token names; without a provider that is a name like others. Fails when he stays "token", or anybody
+// comes in so.
+TEST_F(EntranceTest, a_token_in_the_place_of_a_password) {
+  provider.tokens = {{"a.b.c", {.user = "carol", .until = environment.clock.wall_ms() + 60'000}}};
+  const std::string with_token = R"({"user":"token","password":"a.b.c"})";
+  EXPECT_EQ(log_in(with_token).status, 401);
+  gate.identities = &provider;
+  EXPECT_EQ(get("/views", {basic("token:a.b.c")}).status, 200);
+  EXPECT_EQ(room.last.who.text(), "User:carol");
+  EXPECT_EQ(get("/views", {basic("token:a.b.d")}).status, 401);
+  EXPECT_EQ(log_in(R"({"user":"token","password":"a.b.d"})").status, 401);
+  const http::Response in = log_in(with_token);
+  ASSERT_EQ(in.status, 200) << in.body;
+  EXPECT_THAT(in.body, HasSubstr("\"user\":\"carol\""));
+  const std::string ticket = codec::parse_json(in.body)->field("token")->text;
+  world.run_for(61s);
+  EXPECT_EQ(get("/views", {{"Authorization", "Bearer " + ticket}}).status, 200) << "a login lasts longer than what it began with";
+}
+
+// Property: what goes on ends with the login that it was opened with. Fails when live events reach somebody who was shut out.
+TEST_F(EntranceTest, live_events_end) {
+  std::vector<http::Field> fields = log_in_browser();
+  bool is_over = false;
+  visitor.spawn(
+      [](runtime::Environment* env, std::vector<http::Field> fields, bool* is_over) -> Task<void> {
+        const auto answer = co_await http::fetch(
+            *env, {"server", 8080},
+            {.method = "GET", .target = "/api/live?panel=a=~about", .fields = std::move(fields), .body = ""}, Deadline::never());
+        *is_over = answer && answer->status == 200;
+      },
+      &visitor_environment, std::move(fields), &is_over);
+  world.run_for(10s);
+  EXPECT_FALSE(is_over);
+  gate.passwords.erase("alice");
+  world.run_for(20s);
+  EXPECT_TRUE(is_over);
+}
+
+// Property: where nobody is asked, everybody is the owner, and nothing is different.
+TEST_F(EntranceTest, an_open_node_asks_nobody) {
+  gate.is_shut = false;
+  sealed.is_on = false;
+  EXPECT_EQ(get("/views").status, 200);
+  EXPECT_TRUE(room.last.is_owner);
+  EXPECT_EQ(get("/api/login").body, "{\"user\":null,\"sees_node\":true,\"creates\":true}\n");
+  EXPECT_EQ(get("/metrics").body, "plain /metrics");
+}
+
+}  // namespace
+}  // namespace weir::console

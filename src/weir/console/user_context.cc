@@ -1,0 +1,32 @@
+#include "weir/console/user_context.h"
+
+#include "weir/http/json_response.h"
+
+namespace weir::console {
+
+UserContext::UserContext(const SharedServices& services, auth::Caller caller)
+    : backends_(services.backends.backends_for(caller)),
+      cluster_(services.environment, backends_.client),
+      node_pages_(services.plain, {services.access_control, caller}),
+      console_(services.environment, cluster_, *backends_.engine, *backends_.sql, services.watch,
+               {services.access_control, std::move(caller)}),
+      intake_(cluster_),
+      router_(http::CsrfGuard(services.names), &node_pages_) {
+  console_.add_routes(router_);
+  intake_.add_routes(router_);
+}
+
+Task<void> UserContext::close() {
+  co_await console_.close();
+  co_await intake_.close();
+  co_await cluster_.shut_down();
+  if (backends_.transport) co_await backends_.transport->close();
+}
+
+Task<http::Response> UserContext::NodePages::handle(http::Request request) {
+  if (visitor.sees_node()) co_return co_await pages.handle(std::move(request));
+  co_return http::json_error(403, fmt::format("{} needs the right to describe the cluster: weir acl allow {} describe cluster",
+                                              request.path(), visitor.who.who.name));
+}
+
+}  // namespace weir::console

@@ -1,0 +1,56 @@
+#include "weir/http/csrf_guard.h"
+
+#include <algorithm>
+#include <optional>
+
+#include <fmt/format.h>
+
+#include "weir/http/text.h"
+
+namespace weir::http {
+namespace {
+
+constexpr uint16_t kHttpPort = 80;
+
+// "weir:8080"; without a port it is HTTP's own.
+std::optional<runtime::Endpoint> parse_host(std::string_view text) {
+  if (auto endpoint = runtime::Endpoint::parse(text)) return endpoint;
+  return runtime::Endpoint::parse(fmt::format("{}:{}", text, kHttpPort));
+}
+
+}  // namespace
+
+bool CsrfGuard::is_own(std::string_view host, const runtime::Endpoint& local) const {
+  const auto is_same = [&](std::string_view name) { return same_word(name, host); };
+  return is_same("localhost") || is_same("127.0.0.1") || is_same("::1") || is_same(local.host) ||
+         std::ranges::any_of(names_, is_same);
+}
+
+Result<void> CsrfGuard::check_host(const Request& request) const {
+  const std::string* const host = request.field("Host");
+  if (host == nullptr) return fail(ErrorCode::kPermissionDenied, "a request must have a Host");
+  const auto named = parse_host(*host);
+  if (!named || !is_own(named->host, request.local)) {
+    return fail(
+        ErrorCode::kPermissionDenied,
+        fmt::format("\"{}\" is no name of this node; use localhost, {}{}", *host,
+                    names_.empty() || names_.front() == "localhost" ? "" : names_.front() + " or ", request.local.text()));
+  }
+  return {};
+}
+
+Result<void> CsrfGuard::check(const Request& request) const {
+  WEIR_CHECK(check_host(request));
+  const std::string* const host = request.field("Host");
+  const std::string* const origin = request.field("Origin");
+  if (origin != nullptr && !same_word(*origin, "http://" + *host) && !same_word(*origin, "https://" + *host)) {
+    return fail(ErrorCode::kPermissionDenied, fmt::format("pages of \"{}\" may not change anything here", *origin));
+  }
+  const std::string* const site = request.field("Sec-Fetch-Site");
+  if (site != nullptr && !same_word(*site, "same-origin") && !same_word(*site, "none")) {
+    return fail(ErrorCode::kPermissionDenied, "pages of other sites may not change anything here");
+  }
+  return {};
+}
+
+}  // namespace weir::http

@@ -1,0 +1,73 @@
+#include "weir/http/json_response.h"
+
+#include "weir/codec/json.h"
+#include "weir/http/text.h"
+
+namespace weir::http {
+namespace {
+
+// Where a broker said no more than its code. Of a topic that is hidden the same as of one that is not there.
+std::string_view message_of(const Error& error) {
+  const std::string_view name = name_of(error.code());
+  if (!error.message().empty() && !error.message().contains(name)) return error.message();
+  switch (error.code()) {
+    case ErrorCode::kTopicAuthorizationFailed:
+      return "there is no such topic, or you may not do this with it: weir acl why says which right is missing";
+    case ErrorCode::kGroupAuthorizationFailed: return "there is no such group, or you may not do this with it";
+    case ErrorCode::kClusterAuthorizationFailed: return "you may not do this on the cluster";
+    default: return error.message().empty() ? name : std::string_view(error.message());
+  }
+}
+
+}  // namespace
+
+Response json_response(std::string json, int status) {
+  return {.status = status, .content_type = "application/json", .fields = {}, .body = std::move(json += "\n")};
+}
+
+Response json_error(int status, std::string_view message) {
+  Response response = json_response(fmt::format("{{\"error\":{}}}", codec::json_string(sanitize_utf8(message))), status);
+  if (status == 503) response.fields.push_back({"Retry-After", fmt::format("{}", kRetryAfterSeconds)});
+  return response;
+}
+
+int status_of(ErrorCode code) {
+  using enum ErrorCode;
+  switch (code) {
+    case kInvalidArgument:
+    case kInvalidRequest:
+    case kInvalidTopicException:
+    case kInvalidTimestamp:
+    case kInvalidRecord:
+    case kInvalidConfig:
+    case kInvalidPartitions: return 400;
+    case kSaslAuthenticationFailed: return 401;
+    case kPermissionDenied:
+    case kTopicAuthorizationFailed:
+    case kGroupAuthorizationFailed:
+    case kClusterAuthorizationFailed: return 403;
+    case kNotFound:
+    case kResourceNotFound:
+    case kGroupIdNotFound:
+    case kUnknownTopicOrPartition: return 404;
+    case kAlreadyExists:
+    case kTopicAlreadyExists: return 409;
+    case kMessageTooLarge:
+    case kRecordListTooLarge:
+    case kOutputTooLarge: return 413;
+    case kThrottlingQuotaExceeded: return 429;
+    case kNoSpace:
+    case kDiskError:
+    case kUnavailable:
+    case kDeadlineExceeded:
+    case kConnectionClosed:
+    case kConnectionRefused:
+    case kBrokerNotAvailable:
+    case kCancelled: return 503;
+    default: return is_retriable(code) ? 503 : 500;
+  }
+}
+
+Response json_error(const Error& error) { return json_error(status_of(error.code()), message_of(error)); }
+
+}  // namespace weir::http

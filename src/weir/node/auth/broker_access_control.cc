@@ -1,0 +1,140 @@
+#include "weir/node/auth/broker_access_control.h"
+
+#include <algorithm>
+
+#include "weir/base/internal_topics.h"
+#include "weir/server/context.h"
+
+namespace weir::node {
+namespace {
+
+security::Operation operation_of(auth::Permission right) {
+  switch (right) {
+    case auth::Permission::kDescribe: return security::Operation::kDescribe;
+    case auth::Permission::kRead: return security::Operation::kRead;
+    case auth::Permission::kWrite: return security::Operation::kWrite;
+    case auth::Permission::kCreate: return security::Operation::kCreate;
+    case auth::Permission::kDelete: return security::Operation::kDelete;
+    case auth::Permission::kAlter: return security::Operation::kAlter;
+    case auth::Permission::kDescribeConfigs: return security::Operation::kDescribeConfigs;
+    case auth::Permission::kAlterConfigs: return security::Operation::kAlterConfigs;
+  }
+  WEIR_ASSERT(false, static_cast<int>(right));
+  return security::Operation::kAll;
+}
+
+}  // namespace
+
+// One who takes what nobody signed may be reached from fewer places than the doors are, and that of controllers knows no users.
+auth::BearerTokenValidator* service_token_validator(const std::vector<server::ListenerOptions>& listeners) {
+  const auto is_for_all = [](const server::ListenerOptions& one) {
+    return one.bearer != nullptr && !one.serves_controller && !one.bearer_rules->accepts_unsecured;
+  };
+  const auto found = std::ranges::find_if(listeners, is_for_all);
+  return found == listeners.end() ? nullptr : found->bearer;
+}
+
+Task<Result<void>> BrokerAccessControl::open() {
+  const auto& listeners = context_.options.server.listeners;
+  const auto asking = std::ranges::find_if(listeners, [](const auto& one) { return !one.mechanisms.empty(); });
+  if (asking != listeners.end()) credentials_.emplace(broker_.services().credentials, asking->plain_users);
+  co_return Result<void>();
+}
+
+// The broker knows by now who else is a user.
+Task<Result<void>> BrokerAccessControl::serve() {
+  if (!credentials_) co_return Result<void>();
+  ConfiguredKeys mock_keys = credentials_->mock_keys_of_configured();
+  if (mock_keys.empty()) co_return Result<void>();
+  const auth::PlainUsers& users = credentials_->configured();
+  credentials_->set_keys(co_await context_.environment.offload.run(
+      context_.environment.executor, [&users, &mock_keys] { return keys_of_configured(users, std::move(mock_keys)); }));
+  co_return Result<void>();
+}
+
+const auth::Credentials& BrokerAccessControl::credentials() const {
+  if (credentials_) return *credentials_;
+  return broker_.services().credentials;
+}
+
+auth::BearerTokenValidator* BrokerAccessControl::provider() const {
+  return service_token_validator(context_.options.server.listeners);
+}
+
+std::optional<Uuid> BrokerAccessControl::user_id(std::string_view user) const {
+  const std::optional<Uuid> known = credentials().user_id(user);
+  const auto takes_tokens = [](const server::ListenerOptions& one) { return one.bearer_rules != nullptr; };
+  if (known || std::ranges::none_of(context_.options.server.listeners, takes_tokens)) return known;
+  return auth::kExternalUserId;
+}
+
+bool BrokerAccessControl::may(const auth::Caller& caller, auth::Permission right, std::string_view topic) const {
+  // What SQL writes to topics is written by the node, which may write to its own.
+  const bool reads =
+      right == auth::Permission::kRead || right == auth::Permission::kDescribe || right == auth::Permission::kDescribeConfigs;
+  if (requires_authentication() && !reads && !caller.is_owner && (is_internal_topic(topic) || is_written_by_nodes(topic)))
+    return false;
+  // Who may create any topic may create this one.
+  return may_on(caller, right, security::topic(topic)) ||
+         (right == auth::Permission::kCreate && may_on(caller, right, security::kCluster));
+}
+
+bool BrokerAccessControl::may_on_cluster(const auth::Caller& caller, auth::Permission right) const {
+  return may_on(caller, right, security::kCluster);
+}
+
+// Names that do not exist are not kept: people type passwords there.
+void BrokerAccessControl::audit_login(const auth::Caller& caller, std::string_view protocol, bool succeeded) const {
+  broker_.services().audit.count({.at = context_.environment.clock.wall_ms(),
+                                  .who = succeeded ? caller.who.text() : "",
+                                  .from = caller.host,
+                                  .did = "login",
+                                  .to = std::string(protocol),
+                                  .outcome = succeeded ? "" : "refused"});
+}
+
+security::AuditEntry BrokerAccessControl::entry_of(const auth::Caller& caller, std::string action, std::string target,
+                                                   std::string outcome) const {
+  return {.at = context_.environment.clock.wall_ms(),
+          .who = caller.is_owner ? "owner" : caller.who.text(),
+          .from = caller.is_owner ? "" : caller.host,
+          .did = std::move(action),
+          .to = std::move(target),
+          .outcome = std::move(outcome)};
+}
+
+void BrokerAccessControl::audit_change(const auth::Caller& caller, std::string action, std::string target,
+                                       std::string error) const {
+  broker_.services().audit.note(entry_of(caller, std::move(action), std::move(target), std::move(error)));
+}
+
+runtime::Task<Result<void>> BrokerAccessControl::begin_change(auth::Caller caller, std::string action, std::string target) const {
+  security::AuditTrail& trail = broker_.services().audit;
+  if (!trail.is_required()) co_return Result<void>();
+  const std::string error(name_of(ErrorCode::kPolicyViolation));
+  const bool is_stuck = trail.is_stuck();  // then what is refused is only counted
+  if (is_stuck) {
+    trail.count(entry_of(caller, action, "", error));
+  } else {
+    trail.note(entry_of(caller, action, target, security::AuditTrail::kIntentOutcome));
+  }
+  const Result<void> stored = co_await trail.stored(context_.environment.executor, context_.give_up.token());
+  if (stored) co_return stored;
+  if (!is_stuck) trail.note(entry_of(caller, std::move(action), std::move(target), error));
+  co_return fail(ErrorCode::kUnavailable, stored.error().message());
+}
+
+runtime::Task<void> BrokerAccessControl::end_change(auth::Caller caller, std::string action, std::string target,
+                                                    std::string error) const {
+  audit_change(caller, std::move(action), std::move(target), std::move(error));
+  security::AuditTrail& trail = broker_.services().audit;
+  if (trail.is_required()) (void)co_await trail.stored(context_.environment.executor, context_.give_up.token());
+}
+
+bool BrokerAccessControl::may_on(const auth::Caller& caller, auth::Permission right, const security::Resource& resource) const {
+  if (!requires_authentication() || caller.is_owner) return true;
+  const security::Authorizer& authorizer = broker_.services().authorizer;
+  return !authorizer.is_on() || authorizer.may(caller.who.text(), caller.host, operation_of(right), resource);
+}
+
+}  // namespace weir::node

@@ -1,0 +1,47 @@
+// Who may come through the doors for HTTP and SQL, and what he may there: what the broker's own rules and passwords say.
+//
+// Owner    Node, behind the broker. Shard    the broker's. Once open
+#pragma once
+
+#include <optional>
+
+#include "weir/auth/access_control.h"
+#include "weir/node/auth/service_credentials.h"
+#include "weir/node/broker.h"
+#include "weir/node/component.h"
+#include "weir/node/node_context.h"
+
+namespace weir::node {
+
+// Whose tokens HTTP and SQL take, too: those of Kafka's clients, if somebody signs them. Null: nobody's.
+auth::BearerTokenValidator* service_token_validator(const std::vector<server::ListenerOptions>& listeners);
+
+class BrokerAccessControl final : public Component, public auth::AccessControl {
+ public:
+  BrokerAccessControl(const NodeContext& context, const Broker& broker) : context_(context), broker_(broker) {}
+
+  Task<Result<void>> open() override;
+  Task<Result<void>> serve() override;
+  Task<Result<void>> stop() override { co_return Result<void>(); }
+
+  bool requires_authentication() const override { return context_.options.doors.asks; }
+  const auth::Credentials& credentials() const override;
+  auth::BearerTokenValidator* provider() const override;
+  std::optional<Uuid> user_id(std::string_view user) const override;
+  bool may(const auth::Caller& caller, auth::Permission right, std::string_view topic) const override;
+  bool may_on_cluster(const auth::Caller& caller, auth::Permission right) const override;
+  void audit_login(const auth::Caller& caller, std::string_view protocol, bool succeeded) const override;
+  void audit_change(const auth::Caller& caller, std::string action, std::string target, std::string error) const override;
+  runtime::Task<Result<void>> begin_change(auth::Caller caller, std::string action, std::string target) const override;
+  runtime::Task<void> end_change(auth::Caller caller, std::string action, std::string target, std::string error) const override;
+
+ private:
+  security::AuditEntry entry_of(const auth::Caller& caller, std::string action, std::string target, std::string outcome) const;
+  bool may_on(const auth::Caller& caller, auth::Permission right, const security::Resource& resource) const;
+
+  const NodeContext& context_;
+  const Broker& broker_;
+  std::optional<ServiceCredentials> credentials_;  // where some of Kafka's listeners ask who comes
+};
+
+}  // namespace weir::node

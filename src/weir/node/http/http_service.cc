@@ -1,0 +1,67 @@
+#include "weir/node/http/http_service.h"
+
+#include "weir/node/free_endpoint.h"
+
+namespace weir::node {
+
+namespace {
+
+std::optional<StartGate> start_gate_for(const HttpServiceOptions& options, http::Handler& pages) {
+  if (options.ready == nullptr) return std::nullopt;
+  return std::optional<StartGate>(std::in_place, *options.ready, pages);
+}
+
+}  // namespace
+
+HttpService::HttpService(runtime::Environment environment, const HttpServiceOptions& options)
+    : environment_(environment),
+      listening_{environment.executor, environment.clock,
+                 environment.random,   options.secure == nullptr ? environment.network : *options.secure,
+                 environment.disk,     environment.offload,
+                 environment.log},
+      watch_(environment_, options.facts),
+      users_({environment_, options.access_control, options.backends, watch_, options.plain, options.names}),
+      auth_handler_(environment_, options.access_control, http::CsrfGuard(options.names), authenticated_handler(options.quotas),
+                    options.plain, options.provider, options.ended_logins),
+      start_gate_(start_gate_for(options, auth_handler_)),
+      owner_start_gate_(start_gate_for(options, owner_handler_)),
+      server_(listening_, start_gate_ ? static_cast<http::Handler&>(*start_gate_) : auth_handler_),
+      serving_(environment.executor) {}
+
+console::AuthenticatedHandler& HttpService::authenticated_handler(server::Services* quotas) {
+  if (quotas == nullptr) return users_;
+  return quotas_.emplace(*quotas, users_);
+}
+
+Task<Result<void>> HttpService::listen(HttpOptions options) {
+  co_return co_await server_.listen(co_await free_endpoint(&environment_, std::move(options)));
+}
+
+Task<Result<void>> HttpService::listen_for_owner(std::string file) {
+  owner_server_.emplace(environment_, owner_start_gate_ ? static_cast<http::Handler&>(*owner_start_gate_) : owner_handler_);
+  const Result<void> listening = co_await owner_server_->listen({std::move(file), 0});
+  if (!listening) owner_server_.reset();
+  co_return listening;
+}
+
+void HttpService::serve() {
+  serving_.spawn(&HttpService::run, &server_);
+  if (owner_server_) serving_.spawn(&HttpService::run, &*owner_server_);
+}
+
+Task<void> HttpService::stop() {
+  server_.request_stop();
+  if (owner_server_) owner_server_->request_stop();
+  auth_handler_.request_stop();
+  if (quotas_) quotas_->request_stop();
+  (void)co_await serving_.join();
+  co_await users_.close();
+  co_await watch_.close();
+}
+
+Task<http::Response> HttpService::OwnerHandler::handle(http::Request request) {
+  auth::Caller owner{.who = {}, .host = request.peer.host, .is_owner = true};
+  return users.handle_as(std::move(owner), std::move(request));
+}
+
+}  // namespace weir::node

@@ -1,0 +1,160 @@
+#include "weir/node/join/enrollment.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "weir/base/reader.h"
+#include "weir/node/join/join_wait_log.h"
+#include "weir/protocol/sasl_authenticate.h"
+#include "weir/protocol/sasl_handshake.h"
+#include "weir/rpc/network_connection.h"
+#include "weir/runtime/private_file.h"
+#include "weir/runtime/wait_queue.h"
+#include "weir/tls/certificate_authority.h"
+#include "weir/tls/dialer.h"
+
+namespace weir::node {
+namespace {
+
+using runtime::Task;
+
+constexpr size_t kSharedFileBytesMax = 64 << 10;
+constexpr Duration kEnrollmentTimeout = 10s;
+constexpr Duration kEnrollmentRetryPause = 250ms;
+
+void put_sized(Bytes& out, ByteView content) {
+  std::byte size[4];
+  store_be(size, static_cast<uint32_t>(content.size()));
+  out.insert(out.end(), std::begin(size), std::end(size));
+  out.insert(out.end(), content.begin(), content.end());
+}
+
+// Names that we do not know are from a newer node, and left alone.
+Task<Result<void>> store_shared_files(runtime::Disk& disk, std::string state_dir, SharedBytes shared) {
+  WEIR_CO_CHECK(co_await disk.create_directories(state_dir));
+  std::optional<Bytes> authority;
+  Reader reader(shared.view());
+  while (reader.remaining() > 0) {
+    const std::string name(as_text(reader.bytes(reader.u32())));
+    const ByteView content = reader.bytes(reader.u32());
+    if (reader.failed()) co_return fail(ErrorCode::kMalformedFrame, "it does not tell what nodes share");
+    if (std::ranges::find(kSharedFiles, name) == std::end(kSharedFiles)) continue;
+    if (name == tls::CertificateAuthority::kFile) {
+      authority.emplace(content.begin(), content.end());  // last: who has it has all
+      continue;
+    }
+    WEIR_CO_CHECK(
+        co_await runtime::write_private_file(disk, fmt::format("{}/{}", state_dir, name), Bytes(content.begin(), content.end())));
+  }
+  if (!authority) co_return fail(ErrorCode::kMalformedFrame, "it does not tell the authority of its cluster");
+  co_return co_await runtime::write_private_file(disk, fmt::format("{}/{}", state_dir, tls::CertificateAuthority::kFile),
+                                                 std::move(*authority));
+}
+
+Task<Result<SharedBytes>> present_invitation(rpc::ConnectionPtr there, std::string text, rpc::Patience patience) {
+  protocol::SaslHandshakeRequest handshake;
+  handshake.mechanism = auth::kJoinMechanism;
+  WEIR_CO_TRY(const protocol::SaslHandshakeResponse chosen, co_await there->call(std::move(handshake), patience));
+  if (chosen.error_code != ErrorCode::kNone) {
+    co_return fail(ErrorCode::kSaslAuthenticationFailed,
+                   "it takes in no new nodes by this port: name the one for its clients, and let it make its own certificate");
+  }
+  protocol::SaslAuthenticateRequest message;
+  message.auth_bytes = SharedBytes::copy_of(as_bytes(text));
+  WEIR_CO_TRY(protocol::SaslAuthenticateResponse response, co_await there->call(std::move(message), patience));
+  if (response.error_code != ErrorCode::kNone) co_return fail(response.error_code, response.error_message.value_or("refused"));
+  co_return std::move(response.auth_bytes);
+}
+
+Task<Result<SharedBytes>> request_shared_files(runtime::Environment environment, runtime::Endpoint to, std::string text,
+                                               runtime::StopToken stop) {
+  runtime::TaskGroup loops(environment.executor);
+  const rpc::Patience patience{Deadline::at(environment.executor.now() + kEnrollmentTimeout), std::move(stop)};
+  auto there = co_await rpc::NetworkConnection::open(environment, loops, to, {.client_id = "weir-join"}, patience);
+  Result<SharedBytes> response;
+  if (there) {
+    response = co_await present_invitation(*there, std::move(text), patience);
+    (*there)->close();
+  } else {
+    response = fail(there.error());
+  }
+  (void)co_await loops.join();
+  if (response) co_return response;
+  const std::string why = response.error().message().empty() ? response.error().describe() : response.error().message();
+  co_return fail(response.error().code(), why.find(to.text()) == std::string::npos ? fmt::format("{}: {}", to.text(), why) : why);
+}
+
+bool is_final(ErrorCode code) { return code == ErrorCode::kSaslAuthenticationFailed || code == ErrorCode::kCancelled; }
+
+Task<Result<SharedBytes>> request_from_any_node(NodeContext& context, const auth::Invitation& invitation) {
+  tls::Dialer dialer(context.environment);
+  WEIR_CO_CHECK(co_await dialer.secure({.pinned = invitation.ca_fingerprint}));
+  const std::string text(invitation.text().reveal());
+  JoinWaitLog line(context.environment);
+  for (;;) {
+    for (const runtime::Endpoint& node : context.options.join) {
+      Result<SharedBytes> response = co_await request_shared_files(dialer.environment(), node, text, context.stop);
+      if (!response && response.error().code() == ErrorCode::kPermissionDenied) {
+        co_return fail(
+            ErrorCode::kInvalidConfig,
+            fmt::format(
+                "{}\nthe secret is of another cluster: `weir cluster invite`, on a node of the one to join, prints the right one",
+                response.error().message()));
+      }
+      if (response || is_final(response.error().code())) co_return response;
+      line.report(response.error());
+    }
+    const MonoTime again = context.environment.executor.now() + kEnrollmentRetryPause;
+    WEIR_CO_CHECK(co_await runtime::sleep_until(context.environment.executor, again, context.stop));
+  }
+}
+
+// A node that has an authority already is asked again for its invitation when it is started with the same words.
+Task<Result<void>> check_ca_matches(NodeContext& context, const auth::Invitation& invitation) {
+  const std::string& dir = context.options.state_dir;
+  WEIR_CO_TRY(const auto own, co_await tls::CertificateAuthority::open(context.environment, dir, ""));
+  if (as_text(own->digest()).starts_with(invitation.ca_fingerprint)) co_return Result<void>();
+  co_return fail(ErrorCode::kInvalidConfig,
+                 fmt::format("{}/{} is of another cluster than the one that the secret names\n"
+                             "choose an empty directory with --data-dir to join that one, or leave --join out",
+                             dir, tls::CertificateAuthority::kFile));
+}
+
+}  // namespace
+
+Task<Result<Bytes>> read_shared_files(runtime::Disk& disk, std::string state_dir) {
+  Bytes all;
+  for (const std::string_view name : kSharedFiles) {
+    const Result<Bytes> content = co_await runtime::read_file(disk, fmt::format("{}/{}", state_dir, name), kSharedFileBytesMax);
+    if (!content && content.error().code() == ErrorCode::kNotFound) continue;
+    if (!content) co_return fail(content.error());
+    put_sized(all, as_bytes(name));
+    put_sized(all, *content);
+  }
+  co_return all;
+}
+
+Task<Result<void>> enroll(NodeContext& context) {
+  const NodeOptions& options = context.options;
+  const std::string file = fmt::format("{}/{}", options.state_dir, tls::CertificateAuthority::kFile);
+  const Result<Bytes> own = co_await runtime::read_file(context.environment.disk, file, kSharedFileBytesMax);
+  if (!own && own.error().code() != ErrorCode::kNotFound) co_return fail(own.error());
+  if (options.join_secret.empty()) {
+    if (own) co_return Result<void>();
+    co_return fail(
+        ErrorCode::kInvalidConfig,
+        "a new node needs a secret to join: `weir cluster invite`, on a node that is there, prints one for --secret-file\n"
+        "--insecure joins a cluster that was begun with it, and one of Apache Kafka that speaks PLAINTEXT");
+  }
+  auto invitation = auth::Invitation::parse(options.join_secret.reveal());
+  if (!invitation)
+    co_return fail(ErrorCode::kInvalidConfig, fmt::format("the secret to join is wrong: {}", invitation.error().message()));
+  if (own) co_return co_await check_ca_matches(context, *invitation);
+  WEIR_CO_TRY(SharedBytes shared, co_await request_from_any_node(context, *invitation));
+  WEIR_CO_CHECK(co_await store_shared_files(context.environment.disk, options.state_dir, std::move(shared)));
+  context.environment.log.info("let in by a node of the cluster: {} is its authority's", file);
+  co_return Result<void>();
+}
+
+}  // namespace weir::node

@@ -1,0 +1,105 @@
+// Nodes that know each other by certificates: how new ones get in, on simulated machines.
+#include "weir/node/join/enrollment.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "weir/node/node_run_test.h"
+#include "weir/tls/certificate_authority.h"
+
+namespace weir::node {
+namespace {
+
+using runtime::SimNode;
+using runtime::SimWorld;
+using testing::HasSubstr;
+
+constexpr auto kDay = std::chrono::hours(24);
+constexpr TimestampMs kDayMs = 86'400'000;
+
+class KeptLines final : public LogSink {
+ public:
+  void write(LogLevel, std::string_view, std::string_view line) override { text += std::string(line) + "\n"; }
+  std::string text;
+};
+
+// Its clients speak in the clear, its controllers' listener asks for certificates.
+NodeOptions secure_node(const std::string& host) {
+  NodeOptions options = simulated_node(host);
+  options.quorum.wants_vote = true;
+  options.server.listeners.back().is_encrypted = true;
+  options.tls["CONTROLLER"] = {{}, "DEFAULT", {host}};
+  options.to_controllers.tls.emplace();
+  options.state_dir = "/state";
+  return options;
+}
+
+Task<auth::Secret> invite_to(runtime::Environment environment, TimestampMs lasts_ms) {
+  const auto authority = co_await tls::CertificateAuthority::open(environment, "/state", "n1");
+  EXPECT_TRUE(authority) << authority.error().describe();
+  const TimestampMs until = environment.clock.wall_ms() + lasts_ms;
+  co_return auth::invite((*authority)->secret_for(auth::kJoinMechanism), (*authority)->digest(), until).text();
+}
+
+struct TwoMachines {
+  TwoMachines() : first(world.add_node("n1")), second(world.add_node("n2")) {
+    EXPECT_TRUE(start_node(world, first, secure_node("n1"), first_run)) << first_run.why();
+  }
+  auth::Secret invitation(TimestampMs lasts_ms = kDayMs) { return world.run(first, invite_to(first.environment(), lasts_ms)); }
+  // What the second node wrote until it served, ended, or 30 seconds were over.
+  std::string join(const auth::Secret& secret, NodeRun& run) {
+    NodeOptions options = secure_node("n2");
+    options.join = {{"n1", 9093}};
+    options.join_secret = secret;
+    runtime::Environment environment = second.environment();
+    environment.log = Logger(lines, "");
+    second.spawn(&detail::run_node, environment, std::move(options), &run);
+    world.run_until_true([&] { return run.ready || run.ended; }, 30s);
+    return std::exchange(lines.text, "");
+  }
+
+  KeptLines lines;
+  NodeRun first_run;
+  SimWorld world{1};
+  SimNode& first;
+  SimNode& second;
+};
+
+// Property: who has an invitation gets in, and needs none for the next start; who has none, an old one or a wrong one is told so.
+// Fails when a restart depends on a secret that has ended, or a node without one begins to serve.
+TEST(Enrolment, by_invitation_once) {
+  TwoMachines two;
+  NodeRun nobody;
+  two.join({}, nobody);
+  EXPECT_THAT(nobody.why(), HasSubstr("needs a secret to join"));
+  NodeRun late;
+  const auth::Secret old = two.invitation(1000);
+  two.world.run_for(2s);
+  two.join(old, late);
+  EXPECT_THAT(late.why(), HasSubstr("the secret has ended"));
+  NodeRun guest;
+  two.join(two.invitation(), guest);
+  ASSERT_TRUE(guest.ready) << guest.why();
+  EXPECT_EQ(guest.cluster_id, two.first_run.cluster_id);
+  ASSERT_TRUE(stop_node(two.world, guest)) << guest.why();
+  NodeRun again;
+  two.join({}, again);
+  EXPECT_TRUE(again.ready) << again.why();
+  EXPECT_TRUE(stop_node(two.world, again)) << again.why();
+  EXPECT_TRUE(stop_node(two.world, two.first_run)) << two.first_run.why();
+}
+
+// Property: a node whose clock is wrong by days is told to look at it. Fails when it only hears that a connection broke.
+TEST(Enrolment, tells_of_wrong_clocks) {
+  for (const auto& [off, sentence] :
+       {std::pair(-3 * kDay, "look at the clocks of both machines"), std::pair(400 * kDay, "expired on")}) {
+    TwoMachines two;
+    two.world.jump_wall_clock(two.second, off);
+    NodeRun run;
+    EXPECT_THAT(two.join(two.invitation(), run), HasSubstr(sentence));
+    EXPECT_FALSE(run.ready);
+  }
+}
+
+}  // namespace
+}  // namespace weir::node

@@ -1,0 +1,57 @@
+#include "weir/node/node_cleaner_config.h"
+
+#include <algorithm>
+#include <cstdlib>
+
+#include "weir/metadata/topic_config.h"
+#include "weir/replication/partition_config.h"
+
+namespace weir::node {
+namespace {
+
+// The least that is of use, whatever the options say.
+constexpr int64_t kKeyBytesMin = 1 << 20;
+constexpr int64_t kBufferBytesMin = 64 << 10;
+constexpr double kLoadMin = 0.1;
+constexpr double kLoadMax = 0.95;
+
+double real_of(const metadata::ConfigContext& context, std::string_view name) {
+  return std::strtod(metadata::effective_broker_value(context, name).value_or("0").c_str(), nullptr);
+}
+
+}  // namespace
+
+bool NodeCleanerConfig::is_enabled() const {
+  const metadata::ImageRef image = controller_.metadata().image();
+  const metadata::ConfigContext context{*image, options_.static_config, options_.server.node_id};
+  return metadata::effective_broker_number(context, "log.cleaner.enable") != 0;
+}
+
+storage::CleanerOptions NodeCleanerConfig::options() const {
+  const metadata::ImageRef image = controller_.metadata().image();
+  const metadata::ConfigContext context{*image, options_.static_config, options_.server.node_id};
+  storage::CleanerOptions result;
+  result.pause = storage::duration_of_ms(metadata::effective_broker_number(context, "log.cleaner.backoff.ms"));
+  result.io_bytes_per_second_max = std::max(1.0, real_of(context, "log.cleaner.io.max.bytes.per.second"));
+  result.pass.key_load = std::clamp(real_of(context, "log.cleaner.io.buffer.load.factor"), kLoadMin, kLoadMax);
+  // Kafka's defaults are more than is of use here; what somebody has set counts.
+  if (const auto bytes = metadata::broker_number_set(context, "log.cleaner.dedupe.buffer.size"))
+    result.pass.key_bytes_max = static_cast<size_t>(std::max(*bytes, kKeyBytesMin));
+  if (const auto bytes = metadata::broker_number_set(context, "log.cleaner.io.buffer.size"))
+    result.pass.buffer_bytes = static_cast<size_t>(std::max(*bytes / 2, kBufferBytesMin));
+  return result;
+}
+
+std::optional<storage::CleaningRules> NodeCleanerConfig::rules_of(std::string_view topic) const {
+  const metadata::ImageRef image = controller_.metadata().image();
+  const metadata::Topic* const found = image->topic(topic);
+  if (found == nullptr) return std::nullopt;
+  const metadata::ConfigContext context{*image, options_.static_config, options_.server.node_id};
+  // Most topics are not, and are asked about again and again.
+  const metadata::ConfigMap& overrides = image->topic_config(topic);
+  const metadata::ConfigOption& policy = *metadata::find_option(metadata::ConfigScope::kTopic, "cleanup.policy");
+  if (!metadata::effective_topic_value(context, overrides, policy).value_or("").contains("compact")) return std::nullopt;
+  return replication::partition_config(context, *found).cleaning;
+}
+
+}  // namespace weir::node

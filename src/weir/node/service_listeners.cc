@@ -1,0 +1,115 @@
+#include "weir/node/service_listeners.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "weir/node/settings.h"
+
+namespace weir::node {
+namespace {
+
+struct Kind {
+  std::string_view option;
+  int port;         // when nothing is said
+  int port_offset;  // --port
+  std::string_view warning;
+  bool has_tls_scheme;  // SQL clients ask for it in the middle of a connection, so that their door has no scheme
+};
+constexpr Kind kHttp{"weir.http.listener", kDefaultHttpPort, 2, "http://{} can be reached from other machines", true};
+constexpr Kind kPostgres{"weir.postgres.listener", kDefaultPostgresPort, 3, "SQL clients of other machines reach {}", false};
+constexpr std::string_view kAuditRequired = "weir.audit.required";
+constexpr std::string_view kPlainScheme = "http://";
+constexpr std::string_view kTlsScheme = "https://";
+
+class ServiceListenerChooser {
+ public:
+  ServiceListenerChooser(const Settings& settings, const ConfigInput& input, const ChosenListeners& listeners, Problems& problems)
+      : settings_(settings), input_(input), listeners_(listeners), problems_(problems) {}
+
+  ServiceListeners run() {
+    chosen_.security.asks = std::ranges::any_of(listeners_.listeners, &server::ListenerOptions::is_of_owner);
+    if (!chosen_.security.asks && number_of(settings_, kAuditRequired) == 1) {
+      problems_.push_back(problem_at(
+          where_set(settings_, kAuditRequired),
+          fmt::format("{}=true needs a listener where clients log in: without one there is no audit log", kAuditRequired)));
+    }
+    chosen_.http = choose(kHttp);
+    chosen_.postgres = choose(kPostgres);
+    const auto reached = [](const std::optional<HttpOptions>& listener) { return listener && !is_loopback(listener->bind.host); };
+    const bool wants_tls = (chosen_.http && chosen_.http->is_encrypted) || (chosen_.security.asks && reached(chosen_.postgres));
+    if (wants_tls) secure();
+    return std::move(chosen_);
+  }
+
+ private:
+  std::optional<HttpOptions> choose(const Kind& kind) {
+    if (!settings_.contains(kind.option)) return by_default(kind);
+    const std::string text = text_of(settings_, kind.option);
+    if (text.empty()) return std::nullopt;
+    std::string_view address = text;
+    std::optional<bool> has_tls_scheme;
+    for (const std::string_view scheme : {kPlainScheme, kTlsScheme}) {
+      if (!kind.has_tls_scheme || !address.starts_with(scheme)) continue;
+      has_tls_scheme = scheme == kTlsScheme;
+      address.remove_prefix(scheme.size());
+    }
+    const auto endpoint = runtime::Endpoint::parse(address);
+    if (!endpoint) {
+      problems_.push_back(problem_at(where_set(settings_, kind.option),
+                                     fmt::format("{} = \"{}\" is not of the form host:port", kind.option, text)));
+      return std::nullopt;
+    }
+    HttpOptions listener{.bind = *endpoint};
+    listener.is_encrypted = kind.has_tls_scheme && has_tls_scheme.value_or(chosen_.security.asks && !is_loopback(endpoint->host));
+    warn(kind, listener);
+    return listener;
+  }
+
+  HttpOptions by_default(const Kind& kind) const {
+    const int port = !input_.port ? kind.port : *input_.port == 0 ? 0 : *input_.port + kind.port_offset;
+    HttpOptions listener{.bind = {"localhost", static_cast<uint16_t>(std::min(port, 65535))}, .next_free_port = true};
+    if (!opens_securely(settings_, input_)) return listener;
+    listener.bind.host.clear();
+    listener.told_host = *input_.host;
+    listener.is_encrypted = kind.has_tls_scheme;
+    return listener;
+  }
+
+  void warn(const Kind& kind, const HttpOptions& listener) {
+    if (is_loopback(listener.bind.host)) return;
+    const std::string reached = fmt::format(fmt::runtime(kind.warning), listener.bind.text());
+    if (!chosen_.security.asks) {
+      chosen_.warnings.push_back(
+          problem_at(where_set(settings_, kind.option), reached + ", and asks nobody who it is: docs/security.md"));
+    } else if (kind.has_tls_scheme && !listener.is_encrypted) {
+      chosen_.warnings.push_back(problem_at(where_set(settings_, kind.option),
+                                            reached + " without TLS: it takes no passwords from them; let it be https://"));
+    }
+  }
+
+  void secure() {
+    auto tls = door_tls(settings_);
+    if (!tls) {
+      problems_.push_back(problem_at(where_set(settings_, kHttp.option), tls.error().message()));
+      return;
+    }
+    tls->names = listeners_.names;
+    chosen_.security.tls = std::move(*tls);
+  }
+
+  const Settings& settings_;
+  const ConfigInput& input_;
+  const ChosenListeners& listeners_;
+  Problems& problems_;
+  ServiceListeners chosen_;
+};
+
+}  // namespace
+
+ServiceListeners choose_service_listeners(const Settings& settings, const ConfigInput& input, const ChosenListeners& listeners,
+                                          Problems& problems) {
+  return ServiceListenerChooser(settings, input, listeners, problems).run();
+}
+
+}  // namespace weir::node

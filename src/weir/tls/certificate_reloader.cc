@@ -1,0 +1,113 @@
+#include "weir/tls/certificate_reloader.h"
+
+#include "weir/runtime/wait_queue.h"
+#include "weir/tls/material.h"
+
+namespace weir::tls {
+
+CertificateReloader::CertificateReloader(const runtime::Environment& env, Side side, Settings settings)
+    : env_(env), side_(side), settings_(std::move(settings)), seen_(std::make_unique<Material>()) {
+  env_.log = env.log.named("tls");
+}
+
+CertificateReloader::~CertificateReloader() = default;
+
+runtime::Task<Result<std::unique_ptr<CertificateReloader>>> CertificateReloader::open(runtime::Environment env, Side side,
+                                                                                      Settings settings) {
+  std::unique_ptr<CertificateReloader> reloader(new CertificateReloader(env, side, std::move(settings)));
+  WEIR_CO_TRY(*reloader->seen_, co_await reloader->read());
+  const Result<void> taken = co_await reloader->activate(true);
+  if (!taken && reloader->context_ == nullptr) co_return fail(taken.error());
+  if (!taken) reloader->env_.log.warning("{}; the node shows its own until there is a good one", taken.error().message());
+  co_return reloader;
+}
+
+// What is shown instead and cannot be read stays as it is: the rest may be new, and must not wait for it.
+runtime::Task<Result<Material>> CertificateReloader::read() {
+  WEIR_CO_TRY(Material found, co_await read_material(env_.disk, settings_));
+  if (settings_.override_certificate.empty()) co_return found;
+  Result<Bytes> override_certificate = co_await runtime::read_file(env_.disk, settings_.override_certificate, kStoreBytesMax);
+  if (override_certificate) {
+    found.override_certificate = std::move(*override_certificate);
+  } else if (override_certificate.error().code() != ErrorCode::kNotFound) {
+    found.override_certificate = active_override_;
+    if (std::exchange(unreadable_, override_certificate.error().message()) != override_certificate.error().message())
+      env_.log.warning("{}; what clients are shown stays as it is", unreadable_);
+  }
+  co_return found;
+}
+
+// Makes of seen_ what is of use: in the place of what is to be shown instead and is no good comes what was shown before, else the
+// node's own.
+runtime::Task<Result<void>> CertificateReloader::activate(bool is_new) {
+  Result<ContextRef> made = co_await make(seen_.get());
+  was_rejected_ = !made;  // its time may come
+  if (made) {
+    context_ = std::move(*made);
+    active_override_ = seen_->override_certificate;
+    co_return Result<void>();
+  }
+  Error why = made.error();
+  if (!is_new || seen_->override_certificate.empty()) co_return fail(std::move(why));
+  Material rest = *seen_;
+  rest.override_certificate = active_override_;
+  made = co_await make(&rest);
+  if (!made) {
+    rest.override_certificate.clear();
+    made = co_await make(&rest);
+  }
+  if (made) {
+    context_ = std::move(*made);
+    active_override_ = std::move(rest.override_certificate);
+  }
+  co_return fail(std::move(why));
+}
+
+runtime::Task<Result<ContextRef>> CertificateReloader::make(const Material* material) {
+  const TimestampMs now = env_.clock.wall_ms();
+  co_return co_await env_.offload.run(env_.executor,
+                                      [this, material, now] { return Context::make(side_, settings_, *material, now); });
+}
+
+runtime::Task<void> CertificateReloader::watch(runtime::StopToken stop) {
+  while (!stop.stop_requested()) {
+    const Result<void> slept = co_await runtime::sleep_until(env_.executor, env_.executor.now() + kCheckInterval, stop);
+    if (!slept) break;
+    co_await check();
+  }
+}
+
+runtime::Task<void> CertificateReloader::check() {
+  Result<Material> found = co_await read();
+  if (!found) {
+    if (warned_ != found.error().message()) {
+      ++rejections_;
+      warned_ = found.error().message();
+      env_.log.warning("{}; the certificate of before stays in use", warned_);
+    }
+    co_return;
+  }
+  warned_.clear();
+  const bool is_new = *found != *seen_;
+  if (!is_new && !was_rejected_) co_return;
+  *seen_ = std::move(*found);
+  const Result<void> taken = co_await activate(is_new);
+  if (!taken) {
+    if (!is_new) co_return;
+    ++rejections_;
+    env_.log.warning("{}; the certificate of before stays in use", taken.error().message());
+    co_return;
+  }
+  ++reloads_;
+  const std::string& own = settings_.certificate.empty() ? settings_.trusted.file : settings_.certificate.file;
+  env_.log.info("new certificates are in use: {}", seen_->override_certificate.empty() ? own : settings_.override_certificate);
+}
+
+std::optional<int64_t> CertificateReloader::days_left() const {
+  if (context_->expires_ms() == kNoTimestamp) return std::nullopt;
+  constexpr int64_t kDayMs = 86'400'000;
+  const int64_t left = context_->expires_ms() - env_.clock.wall_ms();
+  return left / kDayMs - (left % kDayMs < 0 ? 1 : 0);
+}
+
+}  // namespace weir::tls

@@ -1,0 +1,158 @@
+#include "weir/tls/handshake_error.h"
+
+#include <algorithm>
+#include <cctype>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+namespace weir::tls {
+namespace {
+
+constexpr size_t kLoggedNamesMax = 8;
+constexpr size_t kLoggedCharsMax = 300;
+
+// What a stranger wrote, for a line of the log.
+std::string sanitize_for_log(std::string text) {
+  if (text.size() > kLoggedCharsMax) text = text.substr(0, kLoggedCharsMax) + "...";
+  std::replace_if(text.begin(), text.end(), [](unsigned char c) { return c < ' ' || c == 0x7f; }, '?');
+  return text;
+}
+
+std::string one_line(X509_NAME* name) {
+  const BioPtr out(BIO_new(BIO_s_mem()));
+  X509_NAME_print_ex(out.get(), name, 0, XN_FLAG_ONELINE & ~ASN1_STRFLGS_ESC_MSB);
+  char* text = nullptr;
+  const long size = BIO_get_mem_data(out.get(), &text);
+  return sanitize_for_log({text, static_cast<size_t>(size)});
+}
+
+// The names that a certificate is for; where it has none of those, its subject.
+std::string names_of(X509* certificate) {
+  std::vector<std::string> names = names_in(certificate);
+  names.resize(std::min(names.size(), kLoggedNamesMax));
+  std::string text = fmt::format("{}", fmt::join(names, ", "));
+  return text.empty() ? one_line(X509_get_subject_name(certificate)) : sanitize_for_log(std::move(text));
+}
+
+std::string certificate_error(int error, X509* certificate, const std::string& host) {
+  switch (error) {
+    case X509_V_ERR_CERT_HAS_EXPIRED:
+      return fmt::format("its certificate ({}) expired on {}: it must be renewed there",
+                         one_line(X509_get_subject_name(certificate)), date_text(to_timestamp(X509_get0_notAfter(certificate))));
+    case X509_V_ERR_CERT_NOT_YET_VALID:
+      return fmt::format("its certificate ({}) is valid from {} on: look at the clocks of both machines",
+                         one_line(X509_get_subject_name(certificate)), date_text(to_timestamp(X509_get0_notBefore(certificate))));
+    case X509_V_ERR_HOSTNAME_MISMATCH:
+    case X509_V_ERR_IP_ADDRESS_MISMATCH:
+      return fmt::format(
+          "its certificate is not for {} but for {}: connect by one of these names, or have {} put into the certificate", host,
+          names_of(certificate), host);
+    case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
+    case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
+    case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
+    case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
+    case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
+      return fmt::format(
+          "its certificate is signed by \"{}\", which is not trusted here: put the certificate of that authority into "
+          "ssl.truststore.location",
+          one_line(X509_get_issuer_name(certificate)));
+    case X509_V_ERR_APPLICATION_VERIFICATION: return "its certificate has no subject, so that it is nobody's";
+    default: return fmt::format("its certificate is refused: {}", X509_verify_cert_error_string(error));
+  }
+}
+
+// Of a client that knows the authority by its fingerprint alone.
+bool is_unknown_ca(int error) {
+  return error == X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN || error == X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT ||
+         error == X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY;
+}
+
+std::string pin_mismatch_error(X509* certificate) {
+  return fmt::format("its certificate is signed by \"{}\", which is another authority than the one that was named",
+                     one_line(X509_get_issuer_name(certificate)));
+}
+
+// What the other side said before it hung up.
+std::string_view alert_message(int alert) {
+  switch (alert) {
+    case SSL_AD_UNKNOWN_CA:
+    case SSL_AD_CERTIFICATE_UNKNOWN:
+    case SSL_AD_BAD_CERTIFICATE:
+      return "it does not take our certificate: it must trust the authority that signed it, and know us by a name in it";
+    case SSL_AD_CERTIFICATE_EXPIRED: return "it says that our certificate has expired: renew it, or look at the clock there";
+    case SSL_AD_CERTIFICATE_REQUIRED: return "it asks for a certificate: set ssl.keystore.location";
+    case SSL_AD_HANDSHAKE_FAILURE: return "it has no cipher in common with us, or asks for a certificate (ssl.keystore.location)";
+    case SSL_AD_PROTOCOL_VERSION: return "it has no version of TLS in common with us";
+    default: return "";
+  }
+}
+
+// The length of a Kafka request begins with a zero, HTTP with a word.
+bool is_http(ByteView first) { return std::isupper(static_cast<unsigned char>(first.front())) != 0; }
+
+// An authority that nobody here trusts yet, but whose fingerprint somebody was told.
+bool is_pinned(int error, X509* ca, const std::string& pinned) {
+  if (pinned.empty() || error != X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN) return false;
+  unsigned char hash[EVP_MAX_MD_SIZE];
+  unsigned size = 0;
+  X509_digest(ca, EVP_sha256(), hash, &size);
+  return std::string_view(reinterpret_cast<const char*>(hash), size).starts_with(pinned);
+}
+
+}  // namespace
+
+int verify_callback(int is_good, X509_STORE_CTX* store) {
+  SSL* const ssl = static_cast<SSL*>(X509_STORE_CTX_get_ex_data(store, SSL_get_ex_data_X509_STORE_CTX_idx()));
+  X509* const certificate = X509_STORE_CTX_get_current_cert(store);
+  const bool has_empty_subject = SSL_is_server(ssl) == 1 && X509_STORE_CTX_get_error_depth(store) == 0 &&
+                                 X509_NAME_entry_count(X509_get_subject_name(certificate)) == 0;
+  if (is_good == 1 && has_empty_subject) {
+    X509_STORE_CTX_set_error(store, X509_V_ERR_APPLICATION_VERIFICATION);
+    is_good = 0;
+  }
+  if (is_good == 1) return 1;
+  auto& verification = *static_cast<Verification*>(SSL_get_app_data(ssl));
+  const int error = X509_STORE_CTX_get_error(store);
+  if (is_pinned(error, certificate, verification.pinned)) {
+    X509_STORE_CTX_set_error(store, X509_V_OK);
+    return 1;
+  }
+  if (verification.rejection.empty()) {
+    verification.has_ca_mismatch = !verification.pinned.empty() && is_unknown_ca(error);
+    verification.rejection =
+        verification.has_ca_mismatch ? pin_mismatch_error(certificate) : certificate_error(error, certificate, verification.host);
+  }
+  return verification.allows_untrusted_peer ? 1 : 0;
+}
+
+std::string handshake_error(const Verification& verification) {
+  const int reason = ERR_GET_REASON(ERR_peek_last_error());
+  const std::string text = take_openssl_error();
+  if (!verification.rejection.empty()) return verification.rejection;
+  const std::string_view alert = reason > SSL_AD_REASON_OFFSET ? alert_message(reason - SSL_AD_REASON_OFFSET) : "";
+  if (!alert.empty()) return std::string(alert);
+  switch (reason) {
+    case SSL_R_UNSUPPORTED_PROTOCOL:
+    case SSL_R_VERSION_TOO_LOW: return "it speaks no version of TLS that is allowed here (ssl.enabled.protocols)";
+    case SSL_R_NO_SHARED_CIPHER: return "it has no cipher in common with us (ssl.cipher.suites)";
+    case SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE: return "it shows no certificate, which ssl.client.auth=required asks for";
+    default: return fmt::format("the handshake failed: {}", text);
+  }
+}
+
+std::string plaintext_peer_error(ByteView first, bool is_server) {
+  if (!is_server) return "it does not speak TLS: connect without it (security.protocol), or to the port that has it";
+  if (first.front() == std::byte{0}) return "it speaks Kafka without TLS: set security.protocol=SSL or SASL_SSL there";
+  if (is_http(first)) return "it speaks HTTP without TLS: use https:// there";
+  return "it does not speak TLS";
+}
+
+std::string_view plaintext_response(ByteView first) {
+  constexpr std::string_view kUseHttps =
+      "HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain\r\nContent-Length: 44\r\nConnection: close\r\n\r\n"
+      "This port speaks TLS: use https:// for it.\r\n";
+  return is_http(first) ? kUseHttps : "";
+}
+
+}  // namespace weir::tls

@@ -1,0 +1,26 @@
+// Tells the log who was refused, without letting strangers fill it.
+#pragma once
+
+#include <string_view>
+
+#include "weir/base/log.h"
+#include "weir/base/time.h"
+
+namespace weir::tls {
+
+class HandshakeFailureLog {
+ public:
+  static constexpr int kLinesMax = 20;  // in each kPeriod
+  static constexpr Duration kPeriod = 60s;
+
+  explicit HandshakeFailureLog(Logger log) : log_(log) {}
+  void add(std::string_view line, MonoTime now);
+
+ private:
+  Logger log_;
+  MonoTime since_;
+  int lines_ = 0;
+  int suppressed_ = 0;
+};
+
+}  // namespace weir::tls

@@ -1,0 +1,170 @@
+#include "weir/tls/principal_mapper.h"
+
+#include <algorithm>
+
+#include <fmt/core.h>
+#include <re2/re2.h>
+
+#include "weir/base/utf8.h"
+#include "weir/tls/letter_case.h"
+
+namespace weir::tls {
+namespace {
+
+constexpr int kGroupsMax = 20;
+constexpr std::string_view kBlank = " \t\r\n";
+
+struct Piece {
+  std::string text;
+  int group = -1;  // instead of text
+};
+
+std::unexpected<Error> bad_rule(std::string_view rule, std::string_view why) {
+  return fail(ErrorCode::kInvalidArgument, fmt::format("ssl.principal.mapping.rules: \"{}\" {}", rule, why));
+}
+
+void skip_blank(std::string_view& text) { text.remove_prefix(std::min(text.find_first_not_of(kBlank), text.size())); }
+
+// Up to the next slash without a backslash before it, which is taken too; nothing when there is none.
+std::optional<std::string_view> take_to_slash(std::string_view& text) {
+  for (size_t i = 0; i < text.size(); ++i) {
+    if (text[i] == '\\')
+      ++i;
+    else if (text[i] == '/') {
+      const std::string_view part = text.substr(0, i);
+      text.remove_prefix(i + 1);
+      return part;
+    }
+  }
+  return std::nullopt;
+}
+
+// The digits behind a '$' that name a group that is there: of "$10" without a tenth group, the first, and "0" is text.
+int take_group(std::string_view& text, int groups) {
+  int group = text.front() - '0';
+  text.remove_prefix(1);
+  while (!text.empty() && text.front() >= '0' && text.front() <= '9' && group * 10 + (text.front() - '0') <= groups) {
+    group = group * 10 + (text.front() - '0');
+    text.remove_prefix(1);
+  }
+  return group;
+}
+
+// As of Java's Matcher. Nothing when a '$' names no group.
+std::optional<std::vector<Piece>> pieces_of(std::string_view text, int groups) {
+  std::vector<Piece> pieces(1);
+  const auto is_group = [&] { return !text.empty() && text.front() >= '0' && text.front() <= '9'; };
+  while (!text.empty()) {
+    const char c = text.front();
+    text.remove_prefix(1);
+    if (c == '\\' && !text.empty()) {
+      pieces.back().text += text.front();
+      text.remove_prefix(1);
+    } else if (c != '$') {
+      pieces.back().text += c;
+    } else if (!is_group()) {
+      return std::nullopt;
+    } else if (text.front() - '0' > groups) {
+      pieces.back().text += c;  // Kafka: a group that is not there is text
+    } else {
+      pieces.push_back({.text = "", .group = take_group(text, groups)});
+      pieces.emplace_back();
+    }
+  }
+  return pieces;
+}
+
+}  // namespace
+
+struct PrincipalMapper::Rule {
+  std::unique_ptr<const re2::RE2> pattern;  // none: DEFAULT
+  std::vector<Piece> pieces;
+  LetterCase letters = LetterCase::kKept;
+
+  std::optional<std::string> apply(const std::string& subject) const;
+};
+
+// As Java's replaceAll: a pattern that also matches nothing does so once more at the end.
+std::optional<std::string> PrincipalMapper::Rule::apply(const std::string& subject) const {
+  if (pattern == nullptr) return subject;
+  if (!re2::RE2::FullMatch(subject, *pattern)) return std::nullopt;
+  const re2::StringPiece all(subject);
+  re2::StringPiece groups[kGroupsMax + 1];
+  const int count = pattern->NumberOfCapturingGroups() + 1;
+  std::string name;
+  size_t copied = 0;
+  for (size_t from = 0; from <= all.size() && pattern->Match(all, from, all.size(), re2::RE2::UNANCHORED, groups, count);) {
+    const auto begin = static_cast<size_t>(groups[0].data() - all.data());
+    name.append(subject, copied, begin - copied);
+    for (const Piece& piece : pieces) {
+      if (piece.group >= 0)
+        name.append(groups[piece.group].data(), groups[piece.group].size());
+      else
+        name += piece.text;
+    }
+    copied = begin + groups[0].size();
+    from = copied;
+    if (groups[0].empty()) from += copied < subject.size() ? first_character(std::string_view(subject).substr(copied)).bytes : 1;
+  }
+  name.append(subject, copied);
+  return in_case(name, letters);
+}
+
+PrincipalMapper::PrincipalMapper() = default;
+PrincipalMapper::~PrincipalMapper() = default;
+PrincipalMapper::PrincipalMapper(PrincipalMapper&&) noexcept = default;
+PrincipalMapper& PrincipalMapper::operator=(PrincipalMapper&&) noexcept = default;
+
+Result<std::unique_ptr<const PrincipalMapper::Rule>> PrincipalMapper::parse_rule(std::string_view& text) {
+  constexpr std::string_view kDefault = "DEFAULT";
+  constexpr std::string_view kRule = "RULE:";
+  const std::string_view whole = text;
+  auto rule = std::make_unique<Rule>();
+  if (text.starts_with(kDefault)) {
+    text.remove_prefix(kDefault.size());
+    return rule;
+  }
+  if (!text.starts_with(kRule)) return bad_rule(whole, "is neither DEFAULT nor RULE:pattern/replacement/");
+  text.remove_prefix(kRule.size());
+  const std::optional<std::string_view> pattern = take_to_slash(text);
+  const std::optional<std::string_view> replacement = pattern ? take_to_slash(text) : std::nullopt;
+  if (!replacement) return bad_rule(whole, "lacks a slash: RULE:pattern/replacement/");
+  re2::RE2::Options quiet;
+  quiet.set_log_errors(false);
+  auto compiled = std::make_unique<const re2::RE2>(re2::StringPiece(pattern->data(), pattern->size()), quiet);
+  if (!compiled->ok()) return bad_rule(whole, fmt::format("has a pattern that cannot be used: {}", compiled->error()));
+  const int groups = compiled->NumberOfCapturingGroups();
+  if (groups > kGroupsMax) return bad_rule(whole, fmt::format("has more than {} groups", kGroupsMax));
+  std::optional<std::vector<Piece>> pieces = pieces_of(*replacement, groups);
+  if (!pieces) return bad_rule(whole, "has a $ without the number of a group: write \\$ for the character");
+  rule->pattern = std::move(compiled);
+  rule->pieces = std::move(*pieces);
+  if (text.starts_with('L')) rule->letters = LetterCase::kLower;
+  if (text.starts_with('U')) rule->letters = LetterCase::kUpper;
+  if (rule->letters != LetterCase::kKept) text.remove_prefix(1);
+  return rule;
+}
+
+Result<PrincipalMapper> PrincipalMapper::parse(std::string_view text) {
+  PrincipalMapper rules;
+  for (skip_blank(text); !text.empty(); skip_blank(text)) {
+    if (!text.starts_with(',')) {
+      WEIR_TRY(std::unique_ptr<const Rule> rule, parse_rule(text));
+      rules.rules_.push_back(std::move(rule));
+      skip_blank(text);
+    }
+    if (text.empty()) break;
+    if (!text.starts_with(',')) return bad_rule(text, "stands where a comma or the end belongs");
+    text.remove_prefix(1);
+  }
+  return rules;
+}
+
+std::optional<std::string> PrincipalMapper::apply(const std::string& subject) const {
+  for (const auto& rule : rules_) {
+    if (std::optional<std::string> name = rule->apply(subject)) return name;
+  }
+  return std::nullopt;
+}
+
+}  // namespace weir::tls

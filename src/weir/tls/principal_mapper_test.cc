@@ -1,0 +1,57 @@
+// The expected names are what Kafka's SslPrincipalMapper returns.
+#include "weir/tls/principal_mapper.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+namespace weir::tls {
+namespace {
+
+std::string mapped(std::string_view rules, const std::string& subject) {
+  const Result<PrincipalMapper> parsed = PrincipalMapper::parse(rules);
+  return parsed ? parsed->apply(subject).value_or("(none)") : parsed.error().message();
+}
+
+constexpr const char* kCarol = "CN=Carol,OU=Ops+OU=Data,O=Acme\\, Inc.,C=DE";
+
+// Property: the first rule whose pattern matches the whole subject names the user. Fails when part of a subject is enough: a
+// certificate of "CN=eve,OU=CN=admin" would do.
+TEST(TlsNameRules, first_whole_match_wins) {
+  const std::string two = "RULE:^CN=(.*?),OU=ServiceUsers.*$/$1/, RULE:^CN=(.*?),OU=Ops.*$/$1/U ,DEFAULT";
+  EXPECT_EQ(mapped("DEFAULT", kCarol), kCarol);
+  EXPECT_EQ(mapped(two, kCarol), "CAROL");
+  EXPECT_EQ(mapped(two, "CN=bob,OU=ServiceUsers,O=x"), "bob");
+  EXPECT_EQ(mapped(two, "CN=eve"), "CN=eve");
+  EXPECT_EQ(mapped("RULE:CN=admin/admin/", "CN=eve,OU=CN=admin"), "(none)");
+  EXPECT_EQ(mapped("", "CN=a"), "(none)");
+  EXPECT_EQ(mapped(" , DEFAULT", "CN=a"), "CN=a");
+}
+
+// Property: replacements mean what they mean in Java. Fails when groups, escapes, or patterns that also match nothing are read
+// otherwise.
+TEST(TlsNameRules, replacements) {
+  EXPECT_EQ(mapped("RULE:^CN=(.*?),OU=(.*?),O=(.*?)$/$1@$2/L", kCarol), "carol@ops+ou=data");
+  EXPECT_EQ(mapped("RULE:^CN=((?:\\\\.|[^,\\\\])*).*$/$1/", "CN=a\\,b,O=c"), "a\\,b");
+  EXPECT_EQ(mapped("RULE:^CN=(.*?)$/$1$2/", "CN=a"), "a$2");
+  EXPECT_EQ(mapped("RULE:^CN=(.*)$/$10/", "CN=A"), "A0");
+  EXPECT_EQ(mapped("RULE:^CN=(.*?)$/\\$1/", "CN=a"), "$1");
+  EXPECT_EQ(mapped("RULE:^CN=(.*?)$/a\\/b$1/", "CN=a"), "a/ba");
+  EXPECT_EQ(mapped("RULE:^CN=(a\\/b)$/$1/", "CN=a/b"), "a/b");
+  EXPECT_EQ(mapped("RULE:^CN=(.*)$//", "CN=A"), "");
+  EXPECT_EQ(mapped("RULE:.*/x/", "abc"), "xx");
+  EXPECT_EQ(mapped("RULE:(.*)/x$1/", "abc"), "xabcx");
+  EXPECT_EQ(mapped("RULE:^CN=(.*)$/$1/L", "CN=J\xc3\x9cRGEN"), "j\xc3\xbcrgen");
+}
+
+// Property: a rule that cannot be read is refused when the node starts, by its text. Fails when it is passed over: the next would
+// let people in under names that nobody meant.
+TEST(TlsNameRules, bad_rules_are_refused) {
+  for (const std::string_view rules :
+       {"default", "RULE:^CN=(.*?)$/$1", "RULE:^CN=(.*?)$/$1/X", "RULE:^CN=(.*?)$/$1/LU", "RULE:^CN=([/$1/",
+        "RULE:a/b/ RULE:c/d/", "DEFAULT DEFAULT", "RULE:a/$/", "RULE:(?=a)a/b/", "RULE:a/b/\nDEFAULT"}) {
+    EXPECT_THAT(mapped(rules, "CN=a"), testing::StartsWith("ssl.principal.mapping.rules: \"")) << rules;
+  }
+}
+
+}  // namespace
+}  // namespace weir::tls
