@@ -77,14 +77,14 @@ struct CoordinatorKit {
     topic.name = std::move(name);
     topic.num_partitions = 1;
     topic.replication_factor = 1;
-    const auto created = co_await metadata->ask(std::move(request));
+    const auto created = co_await metadata->send(std::move(request));
     EXPECT_TRUE(created.has_value());
     co_return created->topics.at(0).topic_id;
   }
   Task<void> delete_topic(std::string name) {
     protocol::DeleteTopicsRequest request;
     request.topics.push_back({std::move(name), kZeroUuid});
-    const auto deleted = co_await metadata->ask(std::move(request));
+    const auto deleted = co_await metadata->send(std::move(request));
     EXPECT_TRUE(deleted.has_value());
   }
   static Commit position(std::string group, std::string topic, Uuid topic_id, int64_t offset) {
@@ -119,8 +119,8 @@ struct CoordinatorKit {
   codec::Codecs codecs;
   std::unique_ptr<MetricRegistry> metrics;
   std::unique_ptr<storage::LogManager> logs;
-  struct NeverExpelled final : metadata::ExpulsionObserver {
-    void on_expelled(Error why) override { ADD_FAILURE() << why.describe(); }
+  struct NeverExpelled final : metadata::RegistrationObserver {
+    void on_registration_lost(Error why) override { ADD_FAILURE() << why.describe(); }
   };
   NeverExpelled never_expelled;
   std::unique_ptr<metadata::MetadataService> metadata;

@@ -24,7 +24,7 @@ runtime::Task<Result<void>> ProducerIds::allocate(const rpc::Patience& patience)
   protocol::AllocateProducerIdsRequest request;
   request.broker_id = self_;
   request.broker_epoch = broker == nullptr ? kNoBrokerEpoch : broker->epoch;
-  WEIR_CO_TRY(const auto block, co_await metadata_.ask(request, patience));
+  WEIR_CO_TRY(const auto block, co_await metadata_.send(request, patience));
   if (block.error_code != ErrorCode::kNone) co_return fail(block.error_code);
   next_ = ProducerId(block.producer_id_start);
   left_ = block.producer_id_len;

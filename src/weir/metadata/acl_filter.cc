@@ -8,7 +8,7 @@
 namespace weir::metadata {
 namespace {
 
-constexpr std::string_view kEveryName = "*";
+constexpr std::string_view kWildcardName = "*";
 constexpr int8_t kAclUnknown = 0;
 
 bool fits_number(int8_t wanted, int8_t value) { return wanted == kAclAny || wanted == value; }
@@ -17,7 +17,7 @@ bool fits_text(const std::optional<std::string>& wanted, const std::string& valu
 bool fits_pattern(const AclFilter& filter, const Acl& acl) {
   if (filter.pattern_type == kPatternMatch && filter.name) {
     if (acl.pattern_type == kPatternPrefixed) return filter.name->starts_with(acl.resource_name);
-    return acl.resource_name == *filter.name || acl.resource_name == kEveryName;
+    return acl.resource_name == *filter.name || acl.resource_name == kWildcardName;
   }
   const bool is_any = filter.pattern_type == kAclAny || filter.pattern_type == kPatternMatch;
   return (is_any || filter.pattern_type == acl.pattern_type) && fits_text(filter.name, acl.resource_name);
@@ -34,9 +34,9 @@ bool AclFilter::matches(const Acl& acl) const {
 template <typename Request>
 Result<AclFilter> acl_filter_of(const Request& request) {
   // Who only looks finds nothing by a number that has no meaning yet.
-  constexpr bool kOnlyLooks = std::is_same_v<Request, protocol::DescribeAclsRequest>;
+  constexpr bool kIsDescribe = std::is_same_v<Request, protocol::DescribeAclsRequest>;
   const auto is_known = [](int8_t number, int8_t max) {
-    return kOnlyLooks ? number != kAclUnknown : number >= kAclAny && number <= max;
+    return kIsDescribe ? number != kAclUnknown : number >= kAclAny && number <= max;
   };
   if (!is_known(request.resource_type_filter, kAclTypeMax) || !is_known(request.pattern_type_filter, kPatternPrefixed)) {
     return fail(ErrorCode::kInvalidRequest, "Unknown patternFilter.");

@@ -34,11 +34,11 @@ QuotaEntity entity_of(Match user_match, std::string_view user, Match client_matc
   return entity;
 }
 
-struct Rung {
+struct Precedence {
   Match user;
   Match client;
 };
-constexpr Rung kPrecedence[] = {
+constexpr Precedence kPrecedence[] = {
     {Match::kNamed, Match::kNamed}, {Match::kNamed, Match::kAny},  {Match::kNamed, Match::kAbsent}, {Match::kAny, Match::kNamed},
     {Match::kAny, Match::kAny},     {Match::kAny, Match::kAbsent}, {Match::kAbsent, Match::kNamed}, {Match::kAbsent, Match::kAny},
 };
@@ -50,16 +50,16 @@ std::string_view name_of(Quota quota) { return kQuotaNames[static_cast<size_t>(q
 std::optional<ClientLimit> client_limit(const QuotaTable& quotas, Quota quota, std::string_view user,
                                         std::string_view client_id) {
   if (quotas.empty()) return std::nullopt;
-  for (const Rung& rung : kPrecedence) {
-    if (client_id.empty() && rung.client != Match::kAbsent) continue;  // a client without a name has no quota by name
-    const double* rate = quota_of(quotas, entity_of(rung.user, user, rung.client, client_id), name_of(quota));
+  for (const Precedence& level : kPrecedence) {
+    if (client_id.empty() && level.client != Match::kAbsent) continue;  // a client without a name has no quota by name
+    const double* rate = quota_of(quotas, entity_of(level.user, user, level.client, client_id), name_of(quota));
     if (rate == nullptr) continue;
     // Lengths keep a user "a" with client id "b" apart from a user "ab".
-    const std::string_view sharing_user = rung.user == Match::kAbsent ? std::string_view() : user;
-    const std::string_view sharing_client = rung.client == Match::kAbsent ? std::string_view() : client_id;
-    std::string sharer = std::to_string(sharing_user.size()) + ":";
-    sharer.append(sharing_user).append(sharing_client);
-    return ClientLimit{*rate, std::move(sharer)};
+    const std::string_view sharing_user = level.user == Match::kAbsent ? std::string_view() : user;
+    const std::string_view sharing_client = level.client == Match::kAbsent ? std::string_view() : client_id;
+    std::string sharing_key = std::to_string(sharing_user.size()) + ":";
+    sharing_key.append(sharing_user).append(sharing_client);
+    return ClientLimit{*rate, std::move(sharing_key)};
   }
   return std::nullopt;
 }

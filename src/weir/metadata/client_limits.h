@@ -27,8 +27,8 @@ inline constexpr size_t kQuotaCount = 4;
 std::string_view name_of(Quota quota);
 
 struct ClientLimit {
-  double rate = 0;     // bytes a second, percent of one thread, partitions a second
-  std::string sharer;  // the same for all who share it
+  double rate = 0;          // bytes a second, percent of one thread, partitions a second
+  std::string sharing_key;  // the same for all who share it
   friend bool operator==(const ClientLimit&, const ClientLimit&) = default;
 };
 

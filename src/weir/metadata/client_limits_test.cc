@@ -42,13 +42,17 @@ TEST(ClientLimits, who_shares) {
   map.set("consumer_byte_rate", 10.0);
   QuotaTable by_client;
   by_client.set(limits_entity("*", nullptr), map);
-  EXPECT_NE(client_limit(by_client, Quota::kFetch, "u", "a")->sharer, client_limit(by_client, Quota::kFetch, "u", "b")->sharer);
-  EXPECT_EQ(client_limit(by_client, Quota::kFetch, "u", "a")->sharer, client_limit(by_client, Quota::kFetch, "v", "a")->sharer);
+  EXPECT_NE(client_limit(by_client, Quota::kFetch, "u", "a")->sharing_key,
+            client_limit(by_client, Quota::kFetch, "u", "b")->sharing_key);
+  EXPECT_EQ(client_limit(by_client, Quota::kFetch, "u", "a")->sharing_key,
+            client_limit(by_client, Quota::kFetch, "v", "a")->sharing_key);
   EXPECT_FALSE(client_limit(by_client, Quota::kFetch, "u", "").has_value());
   QuotaTable by_user;
   by_user.set(limits_entity(nullptr, "*"), map);
-  EXPECT_EQ(client_limit(by_user, Quota::kFetch, "u", "a")->sharer, client_limit(by_user, Quota::kFetch, "u", "b")->sharer);
-  EXPECT_NE(client_limit(by_user, Quota::kFetch, "u", "a")->sharer, client_limit(by_user, Quota::kFetch, "v", "a")->sharer);
+  EXPECT_EQ(client_limit(by_user, Quota::kFetch, "u", "a")->sharing_key,
+            client_limit(by_user, Quota::kFetch, "u", "b")->sharing_key);
+  EXPECT_NE(client_limit(by_user, Quota::kFetch, "u", "a")->sharing_key,
+            client_limit(by_user, Quota::kFetch, "v", "a")->sharing_key);
 }
 
 // Property: an address has its own limit however it is written, and all others one of their own. Fails when ::1 and

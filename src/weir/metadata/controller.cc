@@ -101,9 +101,9 @@ void Controller::renounce() {
   beginning_.notify_all();
 }
 
-bool Controller::decides() const { return leadership_ != nullptr && leadership_->begun && !leadership_->failure; }
+bool Controller::is_active() const { return leadership_ != nullptr && leadership_->begun && !leadership_->failure; }
 
-Task<Result<void>> Controller::begun(rpc::Patience patience) {
+Task<Result<void>> Controller::wait_until_active(rpc::Patience patience) {
   for (;;) {
     if (leadership_ == nullptr) co_return fail(ErrorCode::kNotController);
     if (leadership_->failure) co_return fail(*leadership_->failure);
@@ -134,7 +134,7 @@ Task<Result<void>> Controller::take_over(Leadership& lead) {
   WEIR_CO_CHECK(check_features(*lead.pending));
   WEIR_CO_CHECK(co_await register_self(lead));
   // The controller before this one may have left an unfencing half done.
-  std::vector<MetadataRecord> leaders = elect_where_leaderless(context(lead));
+  std::vector<MetadataRecord> leaders = elect_leaderless_partitions(context(lead));
   if (leaders.empty()) co_return Result<void>();
   co_return co_await append(lead, {std::move(leaders), false});
 }
@@ -235,7 +235,7 @@ Task<void> Controller::hold_elections(Controller* self, LeadershipPtr lead) {
   while (co_await runtime::sleep_until(executor, std::min(next_look, next_balance), lead->over.token())) {
     const bool looks = next_look <= next_balance;
     std::vector<MetadataRecord> changes =
-        looks ? elect_where_leaderless(self->context(*lead)) : rebalance_leaders(self->context(*lead));
+        looks ? elect_leaderless_partitions(self->context(*lead)) : rebalance_leaders(self->context(*lead));
     const bool has_more = !looks && changes.size() >= kElectionsPerPass;
     (looks ? next_look : next_balance) = executor.now() + (looks ? Duration(look) : has_more ? Duration(0) : Duration(balance));
     if (changes.empty()) continue;
@@ -262,7 +262,7 @@ Task<void> Controller::end_tokens(Controller* self, LeadershipPtr lead) {
 }
 
 void Controller::lost_connection(BrokerId broker) {
-  if (!decides()) return;
+  if (!is_active()) return;
   leadership_->sessions.closed_connection(broker, environment_.executor.now());
   leadership_->sessions_changed.notify_all();
 }
@@ -292,8 +292,8 @@ ControllerContext Controller::context(const Leadership& lead) const {
 }
 
 // What runs before the append suspends is one step, so decisions follow each other in order.
-Task<Result<void>> Controller::answer(rpc::Call call) {
-  const Decide decide = find_controller_request(call.request_type.key);
+Task<Result<void>> Controller::handle(rpc::Call call) {
+  const DecideFunction decide = find_controller_request(call.request_type.key);
   if (decide == nullptr) {
     co_return fail(ErrorCode::kUnsupportedVersion, fmt::format("{} is not for the controller", call.request_type.name));
   }
@@ -301,8 +301,8 @@ Task<Result<void>> Controller::answer(rpc::Call call) {
   const Turn turn(*this);
   const LeadershipPtr lead = leadership_;
   const ControllerContext now = context(*lead);
-  Desk desk{now, lead->sessions, environment_.executor.now()};
-  WEIR_CO_TRY(Decided decided, decide(desk, call.request, call.answer));
+  DecisionInputs inputs{now, lead->sessions, environment_.executor.now()};
+  WEIR_CO_TRY(ControllerResult decided, decide(inputs, call.request, call.answer));
   if (call.request_type.key == static_cast<int16_t>(protocol::ApiKey::kBrokerRegistration))
     note_registration(call.request, decided);
   lead->sessions_changed.notify_all();
@@ -322,17 +322,17 @@ bool Controller::changes_nothing_open(const Leadership& lead, const rpc::Call& c
   return decided != nullptr && committed != nullptr && *decided == *committed;
 }
 
-void Controller::note_registration(const void* request, const Decided& decided) {
+void Controller::note_registration(const void* request, const ControllerResult& decided) {
   const BrokerId broker = static_cast<const protocol::BrokerRegistrationRequest*>(request)->broker_id;
-  if (decided.refusal) {
-    environment_.log.info("broker {} cannot register: {}", broker, decided.refusal->describe());
+  if (decided.error) {
+    environment_.log.info("broker {} cannot register: {}", broker, decided.error->describe());
   } else if (broker == restarted_) {
     restarted_ = kNoBroker;
   }
 }
 
 // Resolves when the records are committed, published here, and everything decided before them too.
-Task<Result<void>> Controller::append(Leadership& lead, Decided decided) {
+Task<Result<void>> Controller::append(Leadership& lead, ControllerResult decided) {
   if (lead.failure) co_return fail(*lead.failure);
   WEIR_CO_TRY(std::vector<std::vector<Bytes>> batches, prepare(lead, decided));
   ++lead.appends_begun;
@@ -358,7 +358,7 @@ Task<Result<void>> Controller::settled(Leadership& lead) {
 }
 
 // The values of the records, which from now on count as decided.
-Result<std::vector<std::vector<Bytes>>> Controller::prepare(Leadership& lead, const Decided& decided) const {
+Result<std::vector<std::vector<Bytes>>> Controller::prepare(Leadership& lead, const ControllerResult& decided) const {
   if (decided.atomic && decided.records.size() > kRecordsPerChangeMax) {
     return fail(ErrorCode::kPolicyViolation,
                 fmt::format("the change needs {} metadata records, more than one change may", decided.records.size()));

@@ -45,12 +45,12 @@ class Controller {
   void renounce();
   // Resolves when the present leadership has begun: it decides. Errors: what kept it from beginning, with a sentence for the
   // person who starts us (kUnsupportedFeature, kMalformedFile, kDiskError), kNotController, kDeadlineExceeded, kCancelled.
-  runtime::Task<Result<void>> begun(rpc::Patience patience);
-  bool decides() const;
+  runtime::Task<Result<void>> wait_until_active(rpc::Patience patience);
+  bool is_active() const;
 
   // Answers a request that is the controller's. Errors, which mean that nothing was decided: kNotController, kUnavailable (it
   // stops), kThrottlingQuotaExceeded, kUnsupportedVersion (no such request), and those of the decision.
-  runtime::Task<Result<void>> answer(rpc::Call call);
+  runtime::Task<Result<void>> handle(rpc::Call call);
   // What a controller tells the one that leads, and whether `image` has it as it is.
   protocol::ControllerRegistrationRequest registration() const;
   bool is_registered(const MetadataImage& image) const;
@@ -58,7 +58,7 @@ class Controller {
   void lost_connection(BrokerId broker);
 
   // Takes no more changes and waits for those accepted; the quorum is closed meanwhile, which ends them.
-  void refuse() { stopping_ = true; }
+  void begin_shutdown() { stopping_ = true; }
   runtime::Task<void> stop();
 
  private:
@@ -78,10 +78,10 @@ class Controller {
 
   std::optional<Error> refusal() const;
   bool changes_nothing_open(const Leadership& lead, const rpc::Call& call) const;
-  void note_registration(const void* request, const Decided& decided);
+  void note_registration(const void* request, const ControllerResult& decided);
   ControllerContext context(const Leadership& lead) const;
-  Result<std::vector<std::vector<Bytes>>> prepare(Leadership& lead, const Decided& decided) const;
-  runtime::Task<Result<void>> append(Leadership& lead, Decided decided);
+  Result<std::vector<std::vector<Bytes>>> prepare(Leadership& lead, const ControllerResult& decided) const;
+  runtime::Task<Result<void>> append(Leadership& lead, ControllerResult decided);
   runtime::Task<Result<void>> settled(Leadership& lead);
 
   runtime::Environment& environment_;

@@ -4,9 +4,9 @@
 
 namespace weir::metadata {
 
-bool has_error(const protocol::Struct& type, const void* answer, ErrorCode code) {
+bool has_error(const protocol::Struct& type, const void* response, ErrorCode code) {
   return std::ranges::any_of(type.fields, [&](const protocol::Field& field) {
-    const std::byte* member = static_cast<const std::byte*>(answer) + field.offset;
+    const std::byte* member = static_cast<const std::byte*>(response) + field.offset;
     if (field.kind == protocol::Kind::kError) return *reinterpret_cast<const ErrorCode*>(member) == code;
     if (field.kind != protocol::Kind::kStruct) return false;
     if (field.sequence == nullptr) return has_error(*field.type, member, code);

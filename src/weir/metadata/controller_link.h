@@ -9,9 +9,9 @@
 namespace weir::metadata {
 
 // A request that may have to be put more than once.
-struct Question {
+struct RetriableCall {
   rpc::Call call;
-  void (*clear)(void* answer);  // makes it a default instance again
+  void (*clear)(void* response);  // makes it a default instance again
 };
 
 class ControllerLink {
@@ -22,19 +22,20 @@ class ControllerLink {
   // NOT_CONTROLLER is never among them. Errors: kNotController (nobody leads, until the deadline), kDeadlineExceeded, kCancelled,
   // kUnsupportedVersion, kUnavailable (this node is stopping), kThrottlingQuotaExceeded.
   template <protocol::WireMessage Request>
-  runtime::Task<Result<typename Request::Response>> ask(Request request, rpc::Patience patience = {}) {
+  runtime::Task<Result<typename Request::Response>> send(Request request, rpc::Patience patience = {}) {
     using Response = Request::Response;
-    Result<Response> answer;
-    const Question question{rpc::Call(request, *answer), [](void* instance) { *static_cast<Response*>(instance) = Response(); }};
-    if (Result<void> done = co_await put(question, patience); !done) answer = fail(std::move(done).error());
-    co_return answer;
+    Result<Response> response;
+    const RetriableCall retriable{rpc::Call(request, *response),
+                                  [](void* instance) { *static_cast<Response*>(instance) = Response(); }};
+    if (Result<void> done = co_await dispatch(retriable, patience); !done) response = fail(std::move(done).error());
+    co_return response;
   }
 
  protected:
-  virtual runtime::Task<Result<void>> put(Question question, rpc::Patience patience) = 0;
+  virtual runtime::Task<Result<void>> dispatch(RetriableCall retriable, rpc::Patience patience) = 0;
 };
 
 // Whether some error in the answer, its own or an item's, is `code`.
-bool has_error(const protocol::Struct& type, const void* answer, ErrorCode code);
+bool has_error(const protocol::Struct& type, const void* response, ErrorCode code);
 
 }  // namespace weir::metadata

@@ -20,44 +20,44 @@ namespace weir::metadata {
 namespace {
 
 template <typename Response>
-Result<Decision<Response>> as_decided(Decision<Response> decision) {
+Result<Decision<Response>> as_result(Decision<Response> decision) {
   return decision;
 }
 template <typename Response>
-Result<Decision<Response>> as_decided(Result<Decision<Response>> decision) {
+Result<Decision<Response>> as_result(Result<Decision<Response>> decision) {
   return decision;
 }
 
 // Puts what was decided where the caller waits for it.
 template <typename Request>
-Result<Decided> answer_with(Result<Decision<typename Request::Response>> decision, void* answer) {
-  auto& response = *static_cast<Request::Response*>(answer);
+Result<ControllerResult> store_response(Result<Decision<typename Request::Response>> decision, void* result) {
+  auto& response = *static_cast<Request::Response*>(result);
   if (!decision) {
     if constexpr (requires { response.error_code; }) {
       response.error_code = decision.error().code();
       if constexpr (requires { response.error_message; }) response.error_message = decision.error().message();
-      return Decided{.refusal = decision.error()};
+      return ControllerResult{.error = decision.error()};
     }
     return fail(decision.error());
   }
   response = std::move(decision->response);
-  return Decided{std::move(decision->records), decision->atomic};
+  return ControllerResult{std::move(decision->records), decision->atomic};
 }
 
 template <typename Request, auto kFunction>
-Result<Decided> by_image(Desk& desk, const void* request, void* answer) {
-  return answer_with<Request>(as_decided(kFunction(desk.context, *static_cast<const Request*>(request))), answer);
+Result<ControllerResult> by_image(DecisionInputs& inputs, const void* request, void* result) {
+  return store_response<Request>(as_result(kFunction(inputs.context, *static_cast<const Request*>(request))), result);
 }
 
 // What depends on which brokers have been heard of lately.
 template <typename Request, auto kFunction>
-Result<Decided> by_sessions(Desk& desk, const void* request, void* answer) {
-  const auto& asked = *static_cast<const Request*>(request);
-  return answer_with<Request>((desk.sessions.*kFunction)(desk.context, asked, desk.now), answer);
+Result<ControllerResult> by_sessions(DecisionInputs& inputs, const void* request, void* result) {
+  const auto& requested = *static_cast<const Request*>(request);
+  return store_response<Request>((inputs.sessions.*kFunction)(inputs.context, requested, inputs.now), result);
 }
 
 constexpr auto make_requests() {
-  std::array<Decide, protocol::kApiKeysEnd> rows{};
+  std::array<DecideFunction, protocol::kApiKeysEnd> rows{};
 #define WEIR_DECIDES(Name, function) \
   rows[static_cast<size_t>(protocol::ApiKey::k##Name)] = &by_image<protocol::Name##Request, &function>;
   WEIR_DECIDES(CreateTopics, create_topics)
@@ -91,7 +91,7 @@ constexpr auto kRequests = make_requests();
 
 }  // namespace
 
-Decide find_controller_request(int16_t api_key) {
+DecideFunction find_controller_request(int16_t api_key) {
   return api_key < 0 || static_cast<size_t>(api_key) >= kRequests.size() ? nullptr : kRequests[static_cast<size_t>(api_key)];
 }
 

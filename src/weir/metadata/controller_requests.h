@@ -12,22 +12,22 @@
 namespace weir::metadata {
 
 // What a decision may look at, beside its request.
-struct Desk {
+struct DecisionInputs {
   const ControllerContext& context;
   BrokerSessions& sessions;
   MonoTime now;
 };
 
-struct Decided {
+struct ControllerResult {
   std::vector<MetadataRecord> records;
-  bool atomic = true;                 // as in Decision
-  std::optional<Error> refusal = {};  // its code is in the answer, which has no place for the sentence
+  bool atomic = true;               // as in Decision
+  std::optional<Error> error = {};  // its code is in the answer, which has no place for the sentence
 };
 
-// Fills in `answer` and returns what to append. Errors, of requests whose answer has no code of its own: nothing was decided.
-using Decide = Result<Decided> (*)(Desk& desk, const void* request, void* answer);
+// Fills in `response` and returns what to append. Errors, of requests whose answer has no code of its own: nothing was decided.
+using DecideFunction = Result<ControllerResult> (*)(DecisionInputs& inputs, const void* request, void* response);
 
 // Null when the request is not the controller's.
-Decide find_controller_request(int16_t api_key);
+DecideFunction find_controller_request(int16_t api_key);
 
 }  // namespace weir::metadata

@@ -126,7 +126,7 @@ std::vector<DescribedConfig> describe_broker_defaults(const ConfigContext& conte
   std::vector<DescribedConfig> rows;
   for (const auto& [name, value] : context.image.config({ConfigResourceType::kBroker, ""})) {
     const ConfigOption* option = find_option(ConfigScope::kBroker, name);
-    if (name.starts_with(kEndedLoginPrefix)) continue;
+    if (name.starts_with(kRevokedLoginPrefix)) continue;
     if (option == nullptr) {
       rows.push_back(unknown_row(name, ConfigSource::kDynamicDefaultBroker));
       continue;

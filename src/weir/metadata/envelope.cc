@@ -40,29 +40,29 @@ Result<auth::Principal> principal_in(const std::optional<SharedBytes>& bytes) {
 }
 
 template <typename Request, auto kFunction>
-Result<Decided> decide_for(const Desk& desk, const auth::Principal& who, const protocol::RequestHead& head, ByteView body,
-                           protocol::EnvelopeResponse& answer) {
+Result<ControllerResult> decide_for(const DecisionInputs& inputs, const auth::Principal& who, const protocol::RequestHead& head,
+                                    ByteView body, protocol::EnvelopeResponse& result) {
   WEIR_TRY(const Request request, protocol::decode<Request>(body, head.api_version));
-  auto decision = kFunction(desk.context, who, request);
+  auto decision = kFunction(inputs.context, who, request);
   WEIR_TRY(std::vector<SharedBytes> frame, protocol::response_frame(decision.response, head.api_version, head.correlation_id));
-  answer.response_data = joined(frame, protocol::kFrameSizeBytes);
-  return Decided{std::move(decision.records), decision.atomic};
+  result.response_data = joined(frame, protocol::kFrameSizeBytes);
+  return ControllerResult{std::move(decision.records), decision.atomic};
 }
 
 }  // namespace
 
-Result<protocol::EnvelopeRequest> envelope_of(const Asker& asker, const rpc::Call& call) {
+Result<protocol::EnvelopeRequest> envelope_of(const EnvelopeCaller& caller, const rpc::Call& call) {
   const protocol::ApiInfo& api = protocol::api_info(static_cast<protocol::ApiKey>(call.request_type.key));
   WEIR_TRY(const std::vector<SharedBytes> frame,
            protocol::request_frame(call.request_type, call.request, api.versions.last, 0, std::nullopt));
   protocol::EnvelopeRequest envelope;
   envelope.request_data = joined(frame, protocol::kFrameSizeBytes);
-  WEIR_TRY(envelope.request_principal, bytes_of(asker.who));
-  envelope.client_host_address = SharedBytes::copy_of(address_bytes(asker.address));
+  WEIR_TRY(envelope.request_principal, bytes_of(caller.who));
+  envelope.client_host_address = SharedBytes::copy_of(address_bytes(caller.address));
   return envelope;
 }
 
-Result<void> open_answer(const protocol::EnvelopeResponse& envelope, const rpc::Call& call) {
+Result<void> unwrap_response(const protocol::EnvelopeResponse& envelope, const rpc::Call& call) {
   if (envelope.error_code != ErrorCode::kNone) return fail(envelope.error_code, "the controller does not answer for others");
   if (!envelope.response_data) return fail(ErrorCode::kMalformedFrame, "the controller sent an empty envelope");
   const protocol::ApiInfo& api = protocol::api_info(static_cast<protocol::ApiKey>(call.request_type.key));
@@ -74,9 +74,9 @@ Result<void> open_answer(const protocol::EnvelopeResponse& envelope, const rpc::
   return {};
 }
 
-Result<Decided> decide_envelope(Desk& desk, const void* request, void* answer) {
+Result<ControllerResult> decide_envelope(DecisionInputs& inputs, const void* request, void* result) {
   const auto& envelope = *static_cast<const protocol::EnvelopeRequest*>(request);
-  auto& response = *static_cast<protocol::EnvelopeResponse*>(answer);
+  auto& response = *static_cast<protocol::EnvelopeResponse*>(result);
   const ByteView frame = envelope.request_data.view();
   WEIR_TRY(const protocol::RequestHead head, protocol::read_request_head(frame));
   WEIR_TRY(const auth::Principal who, principal_in(envelope.request_principal));
@@ -84,16 +84,16 @@ Result<Decided> decide_envelope(Desk& desk, const void* request, void* answer) {
   if (head.version_known()) {
     switch (head.api->key) {
       case protocol::ApiKey::kCreateDelegationToken:
-        return decide_for<protocol::CreateDelegationTokenRequest, &create_delegation_token>(desk, who, head, body, response);
+        return decide_for<protocol::CreateDelegationTokenRequest, &create_delegation_token>(inputs, who, head, body, response);
       case protocol::ApiKey::kRenewDelegationToken:
-        return decide_for<protocol::RenewDelegationTokenRequest, &renew_delegation_token>(desk, who, head, body, response);
+        return decide_for<protocol::RenewDelegationTokenRequest, &renew_delegation_token>(inputs, who, head, body, response);
       case protocol::ApiKey::kExpireDelegationToken:
-        return decide_for<protocol::ExpireDelegationTokenRequest, &expire_delegation_token>(desk, who, head, body, response);
+        return decide_for<protocol::ExpireDelegationTokenRequest, &expire_delegation_token>(inputs, who, head, body, response);
       default: break;
     }
   }
   response.error_code = ErrorCode::kUnsupportedVersion;
-  return Decided{};
+  return ControllerResult{};
 }
 
 }  // namespace weir::metadata

@@ -9,30 +9,30 @@
 
 namespace weir::metadata {
 
-struct Asker {
+struct EnvelopeCaller {
   auth::Principal who;
   std::string address;  // of his client
 };
 
 // An Envelope with the request in its highest version. Errors: those of encoding it.
-Result<protocol::EnvelopeRequest> envelope_of(const Asker& asker, const rpc::Call& call);
+Result<protocol::EnvelopeRequest> envelope_of(const EnvelopeCaller& caller, const rpc::Call& call);
 // The answer that came in one. Errors: the envelope's own, kMalformedFrame.
-Result<void> open_answer(const protocol::EnvelopeResponse& envelope, const rpc::Call& call);
+Result<void> unwrap_response(const protocol::EnvelopeResponse& envelope, const rpc::Call& call);
 
-// As ControllerLink::ask, with its errors.
+// As ControllerLink::send, with its errors.
 template <protocol::WireMessage Request>
-runtime::Task<Result<typename Request::Response>> ask_on_behalf(ControllerLink& controller, Asker asker, Request request,
-                                                                rpc::Patience patience) {
-  Result<typename Request::Response> answer;
-  const rpc::Call call(request, *answer);
-  WEIR_CO_TRY(protocol::EnvelopeRequest envelope, envelope_of(asker, call));
-  WEIR_CO_TRY(const protocol::EnvelopeResponse wrapped, co_await controller.ask(std::move(envelope), std::move(patience)));
-  WEIR_CO_CHECK(open_answer(wrapped, call));
-  co_return answer;
+runtime::Task<Result<typename Request::Response>> send_in_envelope(ControllerLink& controller, EnvelopeCaller caller,
+                                                                   Request request, rpc::Patience patience) {
+  Result<typename Request::Response> response;
+  const rpc::Call call(request, *response);
+  WEIR_CO_TRY(protocol::EnvelopeRequest envelope, envelope_of(caller, call));
+  WEIR_CO_TRY(const protocol::EnvelopeResponse wrapped, co_await controller.send(std::move(envelope), std::move(patience)));
+  WEIR_CO_CHECK(unwrap_response(wrapped, call));
+  co_return response;
 }
 
 // The controller's side: decides what is in an Envelope. Of requests that do not depend on who asks there is no need to wrap
 // them, and they are refused.
-Result<Decided> decide_envelope(Desk& desk, const void* request, void* answer);
+Result<ControllerResult> decide_envelope(DecisionInputs& inputs, const void* request, void* response);
 
 }  // namespace weir::metadata

@@ -10,10 +10,10 @@ namespace {
 
 constexpr Duration kRegistrationTimeout = 5s;  // of one attempt
 constexpr Duration kHeartbeatTimeout = 2s;
-constexpr Duration kSayWaiting = 5s;
+constexpr Duration kWaitingLogInterval = 5s;
 
 // What a controller's refusal means to the person who starts the broker.
-std::string refusal_of(ErrorCode code, const protocol::BrokerRegistrationRequest& request) {
+std::string registration_error_message(ErrorCode code, const protocol::BrokerRegistrationRequest& request) {
   const BrokerId id = request.broker_id;
   switch (code) {
     case ErrorCode::kInconsistentClusterId:
@@ -33,38 +33,39 @@ bool is_final(ErrorCode code) {
 
 }  // namespace
 
-Membership::Membership(runtime::Environment environment, MetadataService& metadata, ExpulsionObserver& observer)
+Membership::Membership(runtime::Environment environment, MetadataService& metadata, RegistrationObserver& observer)
     : environment_(environment), metadata_(metadata), observer_(observer), tasks_(environment.executor) {}
 
 Task<Result<BrokerEpoch>> Membership::join(protocol::BrokerRegistrationRequest request, rpc::Patience patience) {
   WEIR_ASSERT(epoch_ == kNoBrokerEpoch, epoch_);
   runtime::Executor& executor = environment_.executor;
-  MonoTime say = executor.now();
+  MonoTime next_log = executor.now();
   for (;;) {
     rpc::Patience once = patience;
     once.deadline.when = std::min(once.deadline.when, executor.now() + kRegistrationTimeout);
-    const auto answer = co_await metadata_.ask(request, once);
-    const ErrorCode code = answer ? answer->error_code : answer.error().code();
+    const auto response = co_await metadata_.send(request, once);
+    const ErrorCode code = response ? response->error_code : response.error().code();
     if (code == ErrorCode::kNone) {
-      epoch_ = answer->broker_epoch;
+      epoch_ = response->broker_epoch;
       break;
     }
     if (is_final(code)) {
-      co_return fail(code, answer || answer.error().message().empty() ? refusal_of(code, request) : answer.error().message());
+      co_return fail(code, response || response.error().message().empty() ? registration_error_message(code, request)
+                                                                          : response.error().message());
     }
-    if (executor.now() >= say) {
+    if (executor.now() >= next_log) {
       environment_.log.info("{}", code == ErrorCode::kDuplicateBrokerRegistration
                                       ? "waiting until the controller has given up the earlier life of this broker"
                                       : fmt::format("waiting for a controller to register with ({})", Error(code).describe()));
-      say = executor.now() + kSayWaiting;
+      next_log = executor.now() + kWaitingLogInterval;
     }
     if (executor.now() >= patience.deadline.when) co_return fail(code);
-    WEIR_CO_CHECK(co_await runtime::sleep_until(executor, executor.now() + kRegisterAgain, patience.stop));
+    WEIR_CO_CHECK(co_await runtime::sleep_until(executor, executor.now() + kRegistrationBackoff, patience.stop));
   }
   broker_ = request.broker_id;
-  tasks_.spawn(&Membership::beat, this);
+  tasks_.spawn(&Membership::heartbeat_loop, this);
   while (metadata_.image()->offset.value() < epoch_.value()) {
-    WEIR_CO_CHECK(co_await runtime::sleep_until(executor, executor.now() + kImpatient, patience.stop));
+    WEIR_CO_CHECK(co_await runtime::sleep_until(executor, executor.now() + kFastHeartbeat, patience.stop));
   }
   co_return epoch_;
 }
@@ -77,19 +78,19 @@ void Membership::set_directories(std::vector<Uuid> offline, std::optional<std::v
 }
 
 Task<Result<void>> Membership::unfence(rpc::Patience patience) {
-  wants_in_ = true;
+  wants_unfence_ = true;
   changed_.notify_all();
-  while (is_fenced_ && !is_expelled_) {
-    WEIR_CO_CHECK(co_await answered_.wait(environment_.executor, patience.deadline, patience.stop));
+  while (is_fenced_ && !is_unregistered_) {
+    WEIR_CO_CHECK(co_await responded_.wait(environment_.executor, patience.deadline, patience.stop));
   }
   co_return Result<void>();
 }
 
 Task<Result<void>> Membership::leave(rpc::Patience patience) {
-  wants_out_ = true;
+  wants_shutdown_ = true;
   changed_.notify_all();
-  while (!may_go_ && !is_expelled_) {
-    WEIR_CO_CHECK(co_await answered_.wait(environment_.executor, patience.deadline, patience.stop));
+  while (!may_shut_down_ && !is_unregistered_) {
+    WEIR_CO_CHECK(co_await responded_.wait(environment_.executor, patience.deadline, patience.stop));
   }
   co_return Result<void>();
 }
@@ -99,45 +100,45 @@ Task<void> Membership::stop() {
   (void)co_await tasks_.join();
 }
 
-Task<void> Membership::beat(Membership* self) {
+Task<void> Membership::heartbeat_loop(Membership* self) {
   runtime::Executor& executor = self->environment_.executor;
   const runtime::StopToken stop = self->stop_.token();
-  while (!stop.stop_requested() && !self->is_expelled_) {
-    co_await self->beat_once();
-    const MonoTime next = executor.now() + (self->awaits_answer() ? kImpatient : kHeartbeat);
+  while (!stop.stop_requested() && !self->is_unregistered_) {
+    co_await self->send_heartbeat();
+    const MonoTime next = executor.now() + (self->awaits_state_change() ? kFastHeartbeat : kHeartbeat);
     (void)co_await self->changed_.wait(executor, Deadline::at(next), stop);
   }
 }
 
-Task<void> Membership::beat_once() {
+Task<void> Membership::send_heartbeat() {
   protocol::BrokerHeartbeatRequest request;
   request.broker_id = broker_;
   request.broker_epoch = epoch_;
   request.current_metadata_offset = metadata_.image()->offset;
-  request.want_fence = !wants_in_;
-  request.want_shut_down = wants_out_;
+  request.want_fence = !wants_unfence_;
+  request.want_shut_down = wants_shutdown_;
   request.offline_log_dirs = offline_;
   request.cordoned_log_dirs = cordoned_;
   const Deadline deadline = Deadline::at(environment_.executor.now() + kHeartbeatTimeout);
-  const auto answer = co_await metadata_.ask(std::move(request), {deadline, stop_.token()});
-  if (answer) take(*answer);
-  answered_.notify_all();
+  const auto response = co_await metadata_.send(std::move(request), {deadline, stop_.token()});
+  if (response) handle_response(*response);
+  responded_.notify_all();
 }
 
-void Membership::take(const protocol::BrokerHeartbeatResponse& answer) {
-  switch (answer.error_code) {
+void Membership::handle_response(const protocol::BrokerHeartbeatResponse& response) {
+  switch (response.error_code) {
     case ErrorCode::kNone: break;
     case ErrorCode::kStaleBrokerEpoch:
     case ErrorCode::kBrokerIdNotRegistered:
-      is_expelled_ = true;
-      observer_.on_expelled(
-          {answer.error_code,
+      is_unregistered_ = true;
+      observer_.on_registration_lost(
+          {response.error_code,
            fmt::format("broker {} was removed from the cluster, or another one has registered with its id", broker_)});
       return;
-    default: environment_.log.warning("the controller refuses a heartbeat: {}", Error(answer.error_code).describe()); return;
+    default: environment_.log.warning("the controller refuses a heartbeat: {}", Error(response.error_code).describe()); return;
   }
-  is_fenced_ = answer.is_fenced;
-  may_go_ = may_go_ || (wants_out_ && answer.should_shut_down);
+  is_fenced_ = response.is_fenced;
+  may_shut_down_ = may_shut_down_ || (wants_shutdown_ && response.should_shut_down);
 }
 
 }  // namespace weir::metadata

@@ -19,21 +19,21 @@
 namespace weir::metadata {
 
 // Told when the cluster does not want this broker any more: it was unregistered, or another one took its id.
-class ExpulsionObserver {
+class RegistrationObserver {
  public:
-  virtual void on_expelled(Error why) = 0;
+  virtual void on_registration_lost(Error why) = 0;
 
  protected:
-  ~ExpulsionObserver() = default;
+  ~RegistrationObserver() = default;
 };
 
 class Membership {
  public:
   static constexpr Duration kHeartbeat = 500ms;  // a controller of ours notices sooner for it that a broker is gone
-  static constexpr Duration kImpatient = 10ms;
-  static constexpr Duration kRegisterAgain = 250ms;
+  static constexpr Duration kFastHeartbeat = 10ms;
+  static constexpr Duration kRegistrationBackoff = 250ms;
 
-  Membership(runtime::Environment environment, MetadataService& metadata, ExpulsionObserver& observer);
+  Membership(runtime::Environment environment, MetadataService& metadata, RegistrationObserver& observer);
 
   // Registers, again while an earlier life of this broker is still in session, and returns when the image here holds the
   // registration. Errors: kInconsistentClusterId, kUnsupportedVersion (of a feature), kInvalidRegistration, each with a sentence;
@@ -51,25 +51,25 @@ class Membership {
   BrokerEpoch epoch() const { return epoch_; }
 
  private:
-  static runtime::Task<void> beat(Membership* self);
-  runtime::Task<void> beat_once();
-  void take(const protocol::BrokerHeartbeatResponse& answer);
-  bool awaits_answer() const { return (wants_in_ && is_fenced_) || (wants_out_ && !may_go_); }
+  static runtime::Task<void> heartbeat_loop(Membership* self);
+  runtime::Task<void> send_heartbeat();
+  void handle_response(const protocol::BrokerHeartbeatResponse& response);
+  bool awaits_state_change() const { return (wants_unfence_ && is_fenced_) || (wants_shutdown_ && !may_shut_down_); }
 
   runtime::Environment environment_;
   MetadataService& metadata_;
-  ExpulsionObserver& observer_;
+  RegistrationObserver& observer_;
   BrokerId broker_ = kNoBroker;
   BrokerEpoch epoch_ = kNoBrokerEpoch;
   std::vector<Uuid> offline_;
   std::optional<std::vector<Uuid>> cordoned_;
-  bool wants_in_ = false;
-  bool wants_out_ = false;
+  bool wants_unfence_ = false;
+  bool wants_shutdown_ = false;
   bool is_fenced_ = true;
-  bool may_go_ = false;
-  bool is_expelled_ = false;
+  bool may_shut_down_ = false;
+  bool is_unregistered_ = false;
   runtime::WaitQueue changed_;  // what this broker wants
-  runtime::WaitQueue answered_;
+  runtime::WaitQueue responded_;
   runtime::StopSource stop_;
   runtime::TaskGroup tasks_;  // last: its task uses all of the above
 };

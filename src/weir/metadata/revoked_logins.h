@@ -7,6 +7,6 @@
 namespace weir::metadata {
 
 // Then the login's name; the value is when it would have ended by itself, in ms.
-inline constexpr std::string_view kEndedLoginPrefix = "weir.ended.login.";
+inline constexpr std::string_view kRevokedLoginPrefix = "weir.ended.login.";
 
 }  // namespace weir::metadata

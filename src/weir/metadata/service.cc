@@ -60,7 +60,7 @@ class LocalController final : public ControllerLink {
   explicit LocalController(Controller& controller) : controller_(controller) {}
 
  private:
-  Task<Result<void>> put(Question question, rpc::Patience) override { co_return co_await controller_.answer(question.call); }
+  Task<Result<void>> dispatch(RetriableCall question, rpc::Patience) override { co_return co_await controller_.handle(question.call); }
 
   Controller& controller_;
 };
@@ -96,7 +96,7 @@ class Service final : public MetadataService {
     for (;;) {
       WEIR_CO_CHECK(co_await find_quorum(patience));
       if (quorum_->leads()) {
-        const Result<void> begun = co_await controller_->begun(patience);
+        const Result<void> begun = co_await controller_->wait_until_active(patience);
         if (!begun && begun.error().code() == ErrorCode::kNotController) continue;  // it has lost the leadership meanwhile
         if (!begun) co_return begun;
       }
@@ -117,7 +117,7 @@ class Service final : public MetadataService {
   Task<Result<void>> stop() override {
     stop_.request_stop();
     if (quorum_ == nullptr) co_return Result<void>();
-    if (controller_ != nullptr) controller_->refuse();
+    if (controller_ != nullptr) controller_->begin_shutdown();
     if (snapshots_ != nullptr) co_await snapshots_->stop();
     // Changes accepted before finish first: closing waits for their appends, the controller for their subscribers.
     const Result<void> closed = co_await quorum_->close();
@@ -156,7 +156,7 @@ class Service final : public MetadataService {
   }
   Task<void> register_controller() {
     const Deadline soon = Deadline::at(environment_.executor.now() + kAttempt);
-    const auto answer = co_await ask(controller_->registration(), {soon, stop_.token()});
+    const auto answer = co_await send(controller_->registration(), {soon, stop_.token()});
     const ErrorCode code = answer ? answer->error_code : answer.error().code();
     if (code != ErrorCode::kNone) environment_.log.debug("cannot register as a controller: {}", Error(code).describe());
   }
@@ -174,7 +174,7 @@ class Service final : public MetadataService {
   }
 
   // Asks until somebody who leads has answered.
-  Task<Result<void>> put(Question question, rpc::Patience patience) override {
+  Task<Result<void>> dispatch(RetriableCall question, rpc::Patience patience) override {
     for (;;) {
       if (stop_.stop_requested()) co_return fail(ErrorCode::kUnavailable, "this node is stopping");
       const Result<void> answered = co_await put_once(question.call, patience);
@@ -191,7 +191,7 @@ class Service final : public MetadataService {
   }
 
   Task<Result<void>> put_once(rpc::Call call, rpc::Patience patience) {
-    if (quorum_->leads()) co_return co_await controller_->answer(call);
+    if (quorum_->leads()) co_return co_await controller_->handle(call);
     const std::optional<runtime::Endpoint> leader = quorum_->leader_endpoint();
     if (!leader) co_return fail(ErrorCode::kNotController, "the metadata quorum has no leader");
     patience.deadline.when = std::min(patience.deadline.when, environment_.executor.now() + kAttempt);

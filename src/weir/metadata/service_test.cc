@@ -53,8 +53,8 @@ struct Kit {
   explicit Kit(Environment environment) : environment(environment), logs(this->environment) {}
   Environment environment;
   storage::testing::LogKit logs;
-  struct NeverExpelled final : ExpulsionObserver {
-    void on_expelled(Error why) override { ADD_FAILURE() << why.describe(); }
+  struct NeverExpelled final : RegistrationObserver {
+    void on_registration_lost(Error why) override { ADD_FAILURE() << why.describe(); }
   };
   std::unique_ptr<MetadataService> service;
   NeverExpelled never_expelled;
@@ -148,21 +148,21 @@ Task<Result<void>> first_steps(Environment environment) {
   Follower follower;
   co_await kit.service->subscribe(follower);
 
-  WEIR_CO_TRY(const auto registered, co_await kit.service->ask(kit.registration()));
+  WEIR_CO_TRY(const auto registered, co_await kit.service->send(kit.registration()));
   const BrokerEpoch epoch = registered.broker_epoch;
   EXPECT_EQ(kit.service->image()->broker(BrokerId(1))->epoch, epoch);
   EXPECT_EQ(kit.service->image()->offset.value(), epoch.value()) << "the epoch is the offset of the registration";
   EXPECT_FALSE(kit.service->image()->is_alive(BrokerId(1)));
-  WEIR_CO_TRY(const auto fenced, co_await kit.service->ask(create("early")));
+  WEIR_CO_TRY(const auto fenced, co_await kit.service->send(create("early")));
   EXPECT_EQ(fenced.topics.at(0).error_code, ErrorCode::kInvalidReplicationFactor);
-  WEIR_CO_TRY(const auto stale, co_await kit.service->ask(heartbeat(BrokerEpoch(99), epoch)));
+  WEIR_CO_TRY(const auto stale, co_await kit.service->send(heartbeat(BrokerEpoch(99), epoch)));
   EXPECT_EQ(stale.error_code, ErrorCode::kStaleBrokerEpoch);
-  WEIR_CO_TRY(const auto beaten, co_await kit.service->ask(heartbeat(epoch, epoch)));
+  WEIR_CO_TRY(const auto beaten, co_await kit.service->send(heartbeat(epoch, epoch)));
   EXPECT_FALSE(beaten.is_fenced);
 
   protocol::CreateTopicsRequest request = create("orders", 3);
   request.topics[0].configs.push_back({"retention.ms", "1000"});
-  WEIR_CO_TRY(const auto created, co_await kit.service->ask(request));
+  WEIR_CO_TRY(const auto created, co_await kit.service->send(request));
   const auto& result = created.topics.at(0);
   EXPECT_EQ(result.error_code, ErrorCode::kNone) << result.error_message.value_or("");
   EXPECT_EQ(result.num_partitions, 3);
@@ -175,8 +175,8 @@ Task<Result<void>> first_steps(Environment environment) {
   EXPECT_EQ(*kit.service->image()->topic_config("orders").find("retention.ms"), "1000");
   EXPECT_EQ(follower.last, kit.service->image());
 
-  WEIR_CO_TRY(const auto first, co_await kit.service->ask(producer_ids(epoch)));
-  WEIR_CO_TRY(const auto second, co_await kit.service->ask(producer_ids(epoch)));
+  WEIR_CO_TRY(const auto first, co_await kit.service->send(producer_ids(epoch)));
+  WEIR_CO_TRY(const auto second, co_await kit.service->send(producer_ids(epoch)));
   EXPECT_EQ(second.producer_id_start - first.producer_id_start, kProducerIdsAtOnce);
 
   const raft::QuorumDescription quorum = kit.service->quorum().describe();
@@ -188,7 +188,7 @@ Task<Result<void>> first_steps(Environment environment) {
 
   kit.service->unsubscribe(follower);
   WEIR_CO_CHECK(co_await kit.stop());
-  EXPECT_EQ((co_await kit.service->ask(create("late"))).error().code(), ErrorCode::kUnavailable);
+  EXPECT_EQ((co_await kit.service->send(create("late"))).error().code(), ErrorCode::kUnavailable);
   co_return Result<void>();
 }
 
@@ -202,7 +202,7 @@ TEST(MetadataService, registers_creates_and_answers) {
 
 // Creates many topics at once: decisions follow each other without waiting for the disk, names still cannot collide.
 Task<void> create_one(Kit* kit, std::string name, int* good, int* bad) {
-  const auto made = co_await kit->service->ask(create(std::move(name)));
+  const auto made = co_await kit->service->send(create(std::move(name)));
   EXPECT_TRUE(made.has_value());
   const bool created = made.has_value() && made->topics.at(0).error_code == ErrorCode::kNone;
   ++(created ? *good : *bad);
@@ -273,20 +273,20 @@ Task<Result<void>> random_change(Kit& kit, Prng& random, Memory* memory) {
   memory->in_flight = {name};
   switch (random.below(5)) {
     case 0:
-    case 1: WEIR_CO_CHECK(co_await kit.service->ask(create(name, static_cast<int32_t>(random.between(-1, 6))))); break;
-    case 2: WEIR_CO_CHECK(co_await kit.service->ask(erase(name))); break;
+    case 1: WEIR_CO_CHECK(co_await kit.service->send(create(name, static_cast<int32_t>(random.between(-1, 6))))); break;
+    case 2: WEIR_CO_CHECK(co_await kit.service->send(erase(name))); break;
     case 3: {
       protocol::CreatePartitionsRequest request;
       request.topics.emplace_back();
       request.topics[0].name = name;
       request.topics[0].count = static_cast<int32_t>(random.between(0, 9));
       request.topics[0].assignments.reset();
-      WEIR_CO_CHECK(co_await kit.service->ask(request));
+      WEIR_CO_CHECK(co_await kit.service->send(request));
       break;
     }
     default: {
       const std::string value = std::to_string(random.below(5) * 1000);
-      WEIR_CO_CHECK(co_await kit.service->ask(
+      WEIR_CO_CHECK(co_await kit.service->send(
           set_config({ConfigResourceType::kTopic, name}, random.chance(50) ? "retention.ms" : "flush.ms", value)));
     }
   }
@@ -307,7 +307,7 @@ Task<Result<void>> random_life(Environment environment, uint64_t seed, Memory* m
   memory->in_flight.clear();
   memory->acknowledged = kit.service->image();
   WEIR_CO_TRY(const BrokerEpoch epoch, co_await kit.join());
-  WEIR_CO_CHECK(co_await kit.service->ask(producer_ids(epoch)));
+  WEIR_CO_CHECK(co_await kit.service->send(producer_ids(epoch)));
   memory->acknowledged = kit.service->image();
   Prng random(seed);
   for (int i = 0; i < 60; ++i) WEIR_CO_CHECK(co_await random_change(kit, random, memory));
@@ -398,7 +398,7 @@ Task<Result<void>> live_at_level(Environment environment, int16_t level) {
     WEIR_CO_CHECK(co_await kit.open());
     EXPECT_EQ(kit.service->image()->feature_level("metadata.version"), level);
     WEIR_CO_CHECK(co_await kit.join());
-    WEIR_CO_TRY(const auto created, co_await kit.service->ask(create(fmt::format("t{}", life), 2)));
+    WEIR_CO_TRY(const auto created, co_await kit.service->send(create(fmt::format("t{}", life), 2)));
     EXPECT_EQ(created.topics.at(0).error_code, ErrorCode::kNone) << created.topics.at(0).error_message.value_or("");
     WEIR_CO_TRY(const raft::SnapshotId snapshot, co_await kit.service->snapshot());
     EXPECT_EQ(snapshot.end, kit.service->image()->offset.next());

@@ -260,7 +260,7 @@ Task<Result<void>> Broker::join_cluster() {
   co_return co_await membership_->unfence(patience);
 }
 
-void Broker::on_expelled(Error why) { context_.fail(std::move(why)); }
+void Broker::on_registration_lost(Error why) { context_.fail(std::move(why)); }
 
 // Retention, log.initial.task.delay.ms after the start and then every log.retention.check.interval.ms.
 Task<void> Broker::expire_records(Broker* self) {

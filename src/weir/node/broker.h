@@ -24,7 +24,7 @@
 
 namespace weir::node {
 
-class Broker final : public Component, public metadata::ExpulsionObserver {
+class Broker final : public Component, public metadata::RegistrationObserver {
  public:
   Broker(NodeContext& context, Directories& directories, const Controller& controller);
   ~Broker() override;
@@ -46,7 +46,7 @@ class Broker final : public Component, public metadata::ExpulsionObserver {
   void report_directories();
   Task<Result<void>> join_cluster();
   Task<void> hand_over();
-  void on_expelled(Error why) override;
+  void on_registration_lost(Error why) override;
   Task<void> end_requests();
   static Task<void> expire_records(Broker* self);
   static Task<void> watch_directories(Broker* self);

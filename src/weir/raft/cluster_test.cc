@@ -46,37 +46,37 @@ Result<std::vector<SharedBytes>> versions_frame(const protocol::RequestHead& hea
 }
 
 template <typename Request>
-Task<Result<std::vector<SharedBytes>>> answer_frame(Quorum* quorum, protocol::RequestHead head, ByteView body) {
+Task<Result<std::vector<SharedBytes>>> handle_frame(Quorum* quorum, protocol::RequestHead head, ByteView body) {
   WEIR_CO_TRY(Request request, protocol::decode<Request>(body, head.api_version));
   WEIR_CO_TRY(const auto response, co_await quorum->answer(std::move(request), {}));
   co_return protocol::response_frame(response, head.api_version, head.correlation_id);
 }
 
-Task<Result<std::vector<SharedBytes>>> answer_one(Quorum* quorum, ByteView frame) {
+Task<Result<std::vector<SharedBytes>>> handle_one(Quorum* quorum, ByteView frame) {
   WEIR_CO_TRY(const protocol::RequestHead head, protocol::read_request_head(frame));
   const ByteView body = frame.subspan(head.body_at);
   switch (static_cast<ApiKey>(head.api_key)) {
     case ApiKey::kApiVersions: co_return versions_frame(head);
-    case ApiKey::kFetch: co_return co_await answer_frame<protocol::FetchRequest>(quorum, head, body);
-    case ApiKey::kFetchSnapshot: co_return co_await answer_frame<protocol::FetchSnapshotRequest>(quorum, head, body);
-    case ApiKey::kVote: co_return co_await answer_frame<protocol::VoteRequest>(quorum, head, body);
-    case ApiKey::kBeginQuorumEpoch: co_return co_await answer_frame<protocol::BeginQuorumEpochRequest>(quorum, head, body);
-    case ApiKey::kEndQuorumEpoch: co_return co_await answer_frame<protocol::EndQuorumEpochRequest>(quorum, head, body);
-    case ApiKey::kAddRaftVoter: co_return co_await answer_frame<protocol::AddRaftVoterRequest>(quorum, head, body);
-    case ApiKey::kRemoveRaftVoter: co_return co_await answer_frame<protocol::RemoveRaftVoterRequest>(quorum, head, body);
-    case ApiKey::kUpdateRaftVoter: co_return co_await answer_frame<protocol::UpdateRaftVoterRequest>(quorum, head, body);
+    case ApiKey::kFetch: co_return co_await handle_frame<protocol::FetchRequest>(quorum, head, body);
+    case ApiKey::kFetchSnapshot: co_return co_await handle_frame<protocol::FetchSnapshotRequest>(quorum, head, body);
+    case ApiKey::kVote: co_return co_await handle_frame<protocol::VoteRequest>(quorum, head, body);
+    case ApiKey::kBeginQuorumEpoch: co_return co_await handle_frame<protocol::BeginQuorumEpochRequest>(quorum, head, body);
+    case ApiKey::kEndQuorumEpoch: co_return co_await handle_frame<protocol::EndQuorumEpochRequest>(quorum, head, body);
+    case ApiKey::kAddRaftVoter: co_return co_await handle_frame<protocol::AddRaftVoterRequest>(quorum, head, body);
+    case ApiKey::kRemoveRaftVoter: co_return co_await handle_frame<protocol::RemoveRaftVoterRequest>(quorum, head, body);
+    case ApiKey::kUpdateRaftVoter: co_return co_await handle_frame<protocol::UpdateRaftVoterRequest>(quorum, head, body);
     default: co_return fail(ErrorCode::kMalformedFrame);
   }
 }
 
-Task<void> talk(Quorum* quorum, std::shared_ptr<runtime::Stream> stream) {
+Task<void> serve_connection(Quorum* quorum, std::shared_ptr<runtime::Stream> stream) {
   for (;;) {
     const Result<Bytes> frame = co_await read_frame(stream.get());
     if (!frame) break;
-    const auto answer = co_await answer_one(quorum, *frame);
-    if (!answer) break;
+    const auto reply = co_await handle_one(quorum, *frame);
+    if (!reply) break;
     std::vector<ByteView> parts;
-    for (const SharedBytes& slice : *answer) parts.push_back(slice);
+    for (const SharedBytes& slice : *reply) parts.push_back(slice);
     if (!co_await stream->write_all(parts)) break;
   }
   stream->close();
@@ -84,22 +84,22 @@ Task<void> talk(Quorum* quorum, std::shared_ptr<runtime::Stream> stream) {
 
 // Accepts until the listener is closed; then closes what is open.
 Task<void> serve(runtime::Environment env, runtime::Listener* listener, Quorum* quorum) {
-  runtime::TaskGroup talks(env.executor);
+  runtime::TaskGroup connections(env.executor);
   std::vector<std::shared_ptr<runtime::Stream>> streams;
   for (;;) {
     auto accepted = co_await listener->accept();
     if (!accepted) break;
     streams.push_back(std::move(*accepted));
-    talks.spawn(&talk, quorum, streams.back());
+    connections.spawn(&serve_connection, quorum, streams.back());
   }
   for (const auto& stream : streams) stream->close();
-  (void)co_await talks.join();
+  (void)co_await connections.join();
 }
 
 }  // namespace
 
-Cluster::Life& Cluster::life(int32_t id) {
-  for (const auto& one : lives_) {
+Cluster::NodeState& Cluster::life(int32_t id) {
+  for (const auto& one : nodes_) {
     if (one->node.id == id) return *one;
   }
   WEIR_UNREACHABLE(id);
@@ -119,37 +119,37 @@ QuorumOptions Cluster::options_of(const Node& node) {
 }
 
 void Cluster::add(Node node) {
-  lives_.push_back(std::make_unique<Life>(world.add_node(host_of(node.id))));
-  lives_.back()->node = std::move(node);
-  begin(*lives_.back());
+  nodes_.push_back(std::make_unique<NodeState>(world.add_node(host_of(node.id))));
+  nodes_.back()->node = std::move(node);
+  begin(*nodes_.back());
 }
 
-void Cluster::begin(Life& life) {
+void Cluster::begin(NodeState& life) {
   life.recorder = std::make_unique<Recorder>();
   life.stop = runtime::StopSource();
   life.machine.spawn(&Cluster::live, this, &life);
 }
 
 void Cluster::crash(int32_t id) {
-  Life& gone = life(id);
+  NodeState& gone = life(id);
   world.crash(gone.machine);
   gone.quorum = nullptr;
   gone.ready = false;
 }
 
 void Cluster::restart(int32_t id) {
-  Life& back = life(id);
+  NodeState& back = life(id);
   if (!back.machine.is_up()) world.restart(back.machine);
   begin(back);
 }
 
 void Cluster::stop(int32_t id) {
-  Life& leaving = life(id);
+  NodeState& leaving = life(id);
   leaving.stop.request_stop();
   world.run_until_true([&] { return leaving.quorum == nullptr; }, kStepwise);
 }
 
-Task<void> Cluster::live(Cluster* cluster, Life* life) {
+Task<void> Cluster::live(Cluster* cluster, NodeState* life) {
   runtime::Environment env = life->machine.environment();
   storage::testing::LogKit kit(env);
   auto opened = co_await Quorum::open(kit.services(), cluster->options_of(life->node), *life->recorder);
@@ -177,7 +177,7 @@ Task<void> Cluster::live(Cluster* cluster, Life* life) {
 }
 
 int32_t Cluster::leader() {
-  for (const auto& life : lives_) {
+  for (const auto& life : nodes_) {
     if (life->quorum != nullptr && life->quorum->leads()) return life->node.id;
   }
   return 0;
@@ -197,8 +197,8 @@ Result<SnapshotId> Cluster::snapshot(int32_t id) {
 }
 
 bool Cluster::agree() {
-  const Life* first = nullptr;
-  for (const auto& life : lives_) {
+  const NodeState* first = nullptr;
+  for (const auto& life : nodes_) {
     if (life->quorum == nullptr) continue;
     if (first == nullptr) first = life.get();
     if (life->recorder->values != first->recorder->values) return false;

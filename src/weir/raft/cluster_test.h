@@ -41,10 +41,10 @@ class Cluster {
   Node& node(int32_t id) { return life(id).node; }  // what is changed counts from restart() on
   // Asks a node as another one would.
   template <protocol::WireMessage Request>
-  typename Request::Response ask(int32_t id, Request request) {
-    auto answer = world.run(machine(id), quorum(id)->answer(std::move(request), {}));
-    WEIR_ASSERT(answer.has_value());
-    return std::move(*answer);
+  typename Request::Response call(int32_t id, Request request) {
+    auto response = world.run(machine(id), quorum(id)->answer(std::move(request), {}));
+    WEIR_ASSERT(response.has_value());
+    return std::move(*response);
   }
   runtime::SimNode& machine(int32_t id) { return life(id).machine; }
   const Recorder& recorder(int32_t id) { return *life(id).recorder; }
@@ -61,8 +61,8 @@ class Cluster {
   runtime::SimWorld world;
 
  private:
-  struct Life {
-    explicit Life(runtime::SimNode& machine) : machine(machine) {}
+  struct NodeState {
+    explicit NodeState(runtime::SimNode& machine) : machine(machine) {}
     Node node;
     runtime::SimNode& machine;
     std::unique_ptr<Recorder> recorder;
@@ -70,12 +70,12 @@ class Cluster {
     bool ready = false;
     runtime::StopSource stop;
   };
-  Life& life(int32_t id);
-  void begin(Life& life);
+  NodeState& life(int32_t id);
+  void begin(NodeState& life);
   QuorumOptions options_of(const Node& node);
-  static runtime::Task<void> live(Cluster* cluster, Life* life);
+  static runtime::Task<void> live(Cluster* cluster, NodeState* life);
 
-  std::vector<std::unique_ptr<Life>> lives_;
+  std::vector<std::unique_ptr<NodeState>> nodes_;
   std::vector<std::string> errors_;
 };
 

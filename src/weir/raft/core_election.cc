@@ -7,14 +7,14 @@
 
 namespace weir::raft {
 
-bool Election::grants(const VoteRequest& ask, bool leader_heard) const {
+bool Election::grants(const VoteRequest& message, bool has_leader_contact) const {
   const LogOutline& log = state_.log;
   const ElectionState& election = state_.election;
-  WEIR_ASSERT(ask.epoch == election.epoch, ask.epoch, election.epoch);
-  if (std::tuple(ask.last_epoch, ask.log_end) < std::tuple(log.last_epoch(), log.end())) return false;
-  if (ask.pre_vote) return !leader_heard;
-  if (election.leader != kNoBroker || log.last_epoch() == ask.epoch) return false;
-  return election.voted == kNoBroker || ReplicaKey{election.voted, election.voted_directory} == ask.candidate;
+  WEIR_ASSERT(message.epoch == election.epoch, message.epoch, election.epoch);
+  if (std::tuple(message.last_epoch, message.log_end) < std::tuple(log.last_epoch(), log.end())) return false;
+  if (message.pre_vote) return !has_leader_contact;
+  if (election.leader != kNoBroker || log.last_epoch() == message.epoch) return false;
+  return election.voted == kNoBroker || ReplicaKey{election.voted, election.voted_directory} == message.candidate;
 }
 
 void Election::begin(bool pre_vote) {
@@ -24,13 +24,13 @@ void Election::begin(bool pre_vote) {
   for (const Voter& voter : state_.log.voters().voters()) ballots_.push_back({voter.id});
   wait_for(state_.options.election_timeout + state_.up_to(state_.options.election_spread));
   if (pre_vote) count_own();
-  ask_silent();
+  request_missing_votes();
 }
 
-void Election::ask_silent() {
-  ask_again_at_ = state_.now + state_.options.call_timeout / 2;
+void Election::request_missing_votes() {
+  retry_at_ = state_.now + state_.options.call_timeout / 2;
   for (const Ballot& ballot : ballots_) {
-    if (ballot.vote != Ballot::kSilent || ballot.voter == state_.options.self.id) continue;
+    if (ballot.vote != Ballot::kPending || ballot.voter == state_.options.self.id) continue;
     state_.send(ballot.voter, VoteRequest{.candidate = state_.self(),
                                           .epoch = state_.election.epoch,
                                           .last_epoch = state_.log.last_epoch(),
@@ -39,11 +39,11 @@ void Election::ask_silent() {
   }
 }
 
-void Election::count(const Answered& answered) {
-  if (answered.call < first_call_ || answered.answer.epoch != state_.election.epoch) return;
+void Election::count(const ResponseReceived& received) {
+  if (received.call < first_call_ || received.response.epoch != state_.election.epoch) return;
   for (Ballot& ballot : ballots_) {
-    if (ballot.voter != answered.from || ballot.vote != Ballot::kSilent) continue;
-    ballot.vote = answered.answer.vote_granted ? Ballot::kGranted : Ballot::kRefused;
+    if (ballot.voter != received.from || ballot.vote != Ballot::kPending) continue;
+    ballot.vote = received.response.vote_granted ? Ballot::kGranted : Ballot::kRejected;
   }
 }
 
@@ -62,13 +62,13 @@ Election::Outcome Election::outcome() const {
   const size_t majority = ballots_.size() / 2 + 1;
   if (votes(Ballot::kGranted) >= majority) return Outcome::kWon;
   // So many have refused that the others are no majority.
-  return votes(Ballot::kRefused) > ballots_.size() - majority ? Outcome::kLost : Outcome::kOpen;
+  return votes(Ballot::kRejected) > ballots_.size() - majority ? Outcome::kLost : Outcome::kOpen;
 }
 
 void Election::tick() {
-  if (state_.now >= ask_again_at_) ask_silent();
+  if (state_.now >= retry_at_) request_missing_votes();
 }
 
-MonoTime Election::wake_at() const { return std::min(deadline_, ask_again_at_); }
+MonoTime Election::wake_at() const { return std::min(deadline_, retry_at_); }
 
 }  // namespace weir::raft

@@ -19,12 +19,13 @@ class Election {
 
   explicit Election(CoreState& state) : state_(state) {}
 
-  // Whether `ask`, of the present epoch, gets a vote. `leader_heard`: this node leads, or fetches from a leader that answers.
-  bool grants(const VoteRequest& ask, bool leader_heard) const;
+  // Whether `ask`, of the present epoch, gets a vote. `has_leader_contact`: this node leads, or fetches from a leader that
+  // answers.
+  bool grants(const VoteRequest& message, bool has_leader_contact) const;
 
   // Asks the other voters. The outcome must come before `deadline`.
   void begin(bool pre_vote);
-  void count(const Answered& answered);
+  void count(const ResponseReceived& received);
   // Its own vote counts once it is on disk.
   void count_own();
   Outcome outcome() const;
@@ -38,16 +39,16 @@ class Election {
  private:
   struct Ballot {
     BrokerId voter;
-    enum : uint8_t { kSilent, kGranted, kRefused } vote = kSilent;
+    enum : uint8_t { kPending, kGranted, kRejected } vote = kPending;
   };
-  void ask_silent();
+  void request_missing_votes();
   size_t votes(decltype(Ballot::vote) vote) const;
 
   CoreState& state_;
   bool pre_vote_ = false;
   CallId first_call_ = 0;  // of this election; what answers an earlier one does not count
   std::vector<Ballot> ballots_;
-  MonoTime ask_again_at_ = kFarFuture;
+  MonoTime retry_at_ = kFarFuture;
   MonoTime deadline_ = kFarFuture;
 };
 

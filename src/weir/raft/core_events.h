@@ -67,7 +67,7 @@ struct FetchResult {
   // if the log was truncated since; the follower's driver tells here what came.
   std::vector<BatchOutline> batches;
 };
-struct Answer {
+struct CoreResponse {
   ErrorCode error = ErrorCode::kNone;
   BrokerId leader = kNoBroker;  // known to who answers, in `epoch`
   LeaderEpoch epoch;
@@ -78,16 +78,16 @@ struct Answer {
 // ---- Events
 
 struct Tick {};  // wake_at() has come
-struct Asked {
+struct RequestReceived {
   RequestId request;
   Request message;
 };
-struct Answered {
+struct ResponseReceived {
   CallId call;
   BrokerId from;
-  Answer answer;
+  CoreResponse response;
 };
-struct Unanswered {  // the connection failed, or nobody answered in time
+struct RequestFailed {  // the connection failed, or nobody answered in time
   CallId call;
   bool refused = false;  // nobody listens there: the process is gone
 };
@@ -112,8 +112,8 @@ struct SnapshotsChanged {  // written or removed here; the log begins after `old
 };
 struct Leaving {};  // this node stops: a leader hands over, and nobody here stands for election again
 
-using Event = std::variant<Tick, Asked, Answered, Unanswered, Saved, Appended, Synced, SnapshotProgress, SnapshotFetched,
-                           SnapshotFailed, SnapshotsChanged, Leaving>;
+using Event = std::variant<Tick, RequestReceived, ResponseReceived, RequestFailed, Saved, Appended, Synced, SnapshotProgress,
+                           SnapshotFetched, SnapshotFailed, SnapshotsChanged, Leaving>;
 
 // ---- Actions
 
@@ -124,7 +124,7 @@ struct Send {
 };
 struct Reply {
   RequestId request;
-  Answer answer;
+  CoreResponse response;
 };
 // The one batch of control records that the core writes itself.
 struct ControlAppend {

@@ -12,17 +12,17 @@ void Follower::enter(Mode mode) {
   mode_ = mode;
   call_.reset();
   installing_.reset();
-  heard_ = false;
-  ask_at_ = state_.now;
-  silent_at_ = mode == Mode::kFetching ? state_.now + state_.options.fetch_timeout : kFarFuture;
+  has_contact_ = false;
+  fetch_at_ = state_.now;
+  timeout_at_ = mode == Mode::kFetching ? state_.now + state_.options.fetch_timeout : kFarFuture;
 }
 void Follower::follow() { enter(Mode::kFetching); }
-void Follower::look() { enter(Mode::kLooking); }
+void Follower::discover() { enter(Mode::kDiscovering); }
 void Follower::stop() { enter(Mode::kStopped); }
 
-void Follower::hear() {
-  heard_ = true;
-  silent_at_ = state_.now + state_.options.fetch_timeout;
+void Follower::record_contact() {
+  has_contact_ = true;
+  timeout_at_ = state_.now + state_.options.fetch_timeout;
 }
 
 bool Follower::may_fetch() const {
@@ -31,74 +31,75 @@ bool Follower::may_fetch() const {
 }
 
 void Follower::tick() {
-  if (call_ && state_.now >= ask_at_) call_.reset();
-  if (!call_ && may_fetch() && state_.now >= ask_at_) fetch();
-  if (wants_change() && state_.now >= change_at_) ask_for_change();
+  if (call_ && state_.now >= fetch_at_) call_.reset();
+  if (!call_ && may_fetch() && state_.now >= fetch_at_) fetch();
+  if (wants_change() && state_.now >= change_at_) request_change();
 }
 
 MonoTime Follower::wake_at() const {
-  MonoTime when = silent_at_;
-  if (call_ || may_fetch()) when = std::min(when, ask_at_);
+  MonoTime when = timeout_at_;
+  if (call_ || may_fetch()) when = std::min(when, fetch_at_);
   if (wants_change()) when = std::min(when, change_at_);
   return when;
 }
 
 void Follower::fetch() {
-  const BrokerId to = mode_ == Mode::kFetching ? state_.election.leader : next_to_ask();
+  const BrokerId to = mode_ == Mode::kFetching ? state_.election.leader : next_to_probe();
   call_ = state_.send(to, FetchRequest{.replica = state_.self(),
                                        .epoch = state_.election.epoch,
                                        .offset = state_.log.end(),
                                        .last_epoch = state_.log.last_epoch(),
                                        .high_watermark = state_.high_watermark,
                                        .wait = state_.options.fetch_wait});
-  ask_at_ = state_.now + state_.options.call_timeout;
+  fetch_at_ = state_.now + state_.options.call_timeout;
 }
 
 // The voters that the log names, in turn, and the addresses that the node was given.
-BrokerId Follower::next_to_ask() {
+BrokerId Follower::next_to_probe() {
   const std::vector<Voter>& voters = state_.log.voters().voters();
-  const size_t turn = asked_++ % (voters.size() + 1);
+  const size_t turn = probes_++ % (voters.size() + 1);
   if (turn == voters.size() || voters[turn].id == state_.options.self.id) return kNoBroker;
   return voters[turn].id;
 }
 
 // To become a voter, or as a voter to be named as it is: its endpoints may have changed.
 bool Follower::wants_change() const {
-  if (!heard_) return false;
+  if (!has_contact_) return false;
   if (!state_.is_voter()) return state_.joins;
   return state_.kraft_version > 0 && *state_.log.voters().find(state_.options.self.id) != state_.options.self;
 }
 
-void Follower::ask_for_change() {
+void Follower::request_change() {
   change_at_ = state_.now + state_.options.call_timeout;
   const auto kind = state_.is_voter() ? VoterRequest::Kind::kUpdate : VoterRequest::Kind::kJoin;
   state_.send(state_.election.leader, VoterRequest{kind, state_.options.self, state_.election.epoch});
 }
 
-bool Follower::answered(const Answered& answered) {
-  if (call_ != answered.call) return false;
+bool Follower::on_response(const ResponseReceived& received) {
+  if (call_ != received.call) return false;
   call_.reset();
-  const Answer& answer = answered.answer;
-  const bool from_leader = mode_ == Mode::kFetching && answer.epoch == state_.election.epoch && answer.error == ErrorCode::kNone;
-  if (!from_leader || !answer.fetch) {
-    ask_at_ = state_.now + state_.options.retry_backoff;
+  const CoreResponse& response = received.response;
+  const bool from_leader =
+      mode_ == Mode::kFetching && response.epoch == state_.election.epoch && response.error == ErrorCode::kNone;
+  if (!from_leader || !response.fetch) {
+    fetch_at_ = state_.now + state_.options.retry_backoff;
     return true;
   }
-  hear();
-  ask_at_ = state_.now;
-  take(*answer.fetch);
+  record_contact();
+  fetch_at_ = state_.now;
+  take(*response.fetch);
   return true;
 }
 
-void Follower::unanswered(const Unanswered& unanswered) {
-  if (call_ != unanswered.call) return;
+void Follower::on_failure(const RequestFailed& failed) {
+  if (call_ != failed.call) return;
   call_.reset();
-  if (unanswered.refused && mode_ == Mode::kFetching) {
+  if (failed.refused && mode_ == Mode::kFetching) {
     // A process that is gone does not go on leading, however soon it is back. Not all should stand at the same time.
-    heard_ = false;
-    silent_at_ = std::min(silent_at_, state_.now + state_.up_to(state_.options.election_spread / 4));
+    has_contact_ = false;
+    timeout_at_ = std::min(timeout_at_, state_.now + state_.up_to(state_.options.election_spread / 4));
   }
-  ask_at_ = state_.now + state_.options.retry_backoff;
+  fetch_at_ = state_.now + state_.options.retry_backoff;
 }
 
 void Follower::take(const FetchResult& result) {
@@ -131,7 +132,7 @@ void Follower::append(const std::vector<BatchOutline>& batches) {
   for (const BatchOutline& batch : batches) {
     const bool follows = batch.base_offset == state_.log.end() && batch.end > batch.base_offset;
     if (!follows || batch.epoch < state_.log.last_epoch() || batch.epoch > state_.election.epoch) {
-      ask_at_ = state_.now + state_.options.retry_backoff;
+      fetch_at_ = state_.now + state_.options.retry_backoff;
       return;
     }
     state_.log.append(batch);
@@ -140,14 +141,14 @@ void Follower::append(const std::vector<BatchOutline>& batches) {
 }
 
 void Follower::snapshot_progress() {
-  if (installing_) hear();
+  if (installing_) record_contact();
 }
 
 void Follower::snapshot_fetched(const SnapshotFetched& snapshot) {
   if (installing_ != snapshot.id) return;
   installing_.reset();
   if (snapshot.id.end < state_.high_watermark) return;
-  hear();
+  record_contact();
   state_.log = LogOutline(snapshot.id, snapshot.voters);
   state_.out.install = snapshot.id;
   state_.commit(snapshot.id.end);
@@ -155,7 +156,7 @@ void Follower::snapshot_fetched(const SnapshotFetched& snapshot) {
 
 void Follower::snapshot_failed() {
   installing_.reset();
-  ask_at_ = state_.now + state_.options.retry_backoff;
+  fetch_at_ = state_.now + state_.options.retry_backoff;
 }
 
 }  // namespace weir::raft

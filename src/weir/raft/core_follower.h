@@ -24,44 +24,44 @@ class Follower {
 
   // A leader is known, or (look) none is. Whatever was under way is forgotten.
   void follow();
-  void look();
+  void discover();
   // This node leads or stands for election.
   void stop();
 
   // True when it was the fetch under way.
-  bool answered(const Answered& answered);
-  void unanswered(const Unanswered& unanswered);
+  bool on_response(const ResponseReceived& received);
+  void on_failure(const RequestFailed& failed);
   void snapshot_progress();
   void snapshot_fetched(const SnapshotFetched& snapshot);
   void snapshot_failed();
   void tick();
 
-  bool leader_heard() const { return heard_; }
-  bool leader_silent() const { return state_.now >= silent_at_; }
+  bool has_leader_contact() const { return has_contact_; }
+  bool leader_timed_out() const { return state_.now >= timeout_at_; }
   MonoTime wake_at() const;
 
  private:
-  enum class Mode : uint8_t { kStopped, kLooking, kFetching };
+  enum class Mode : uint8_t { kStopped, kDiscovering, kFetching };
   void enter(Mode mode);
-  void hear();
+  void record_contact();
   void fetch();
-  BrokerId next_to_ask();
+  BrokerId next_to_probe();
   void take(const FetchResult& result);
   void truncate(const EpochEnd& diverging);
   void append(const std::vector<BatchOutline>& batches);
   bool wants_change() const;
-  void ask_for_change();
+  void request_change();
   bool may_fetch() const;
 
   CoreState& state_;
   Mode mode_ = Mode::kStopped;
   std::optional<CallId> call_;            // the fetch under way
   std::optional<SnapshotId> installing_;  // the snapshot that is being fetched instead
-  bool heard_ = false;                    // this leader has answered
-  MonoTime silent_at_ = kFarFuture;       // when a leader that says nothing counts as gone
-  MonoTime ask_at_;                       // the next fetch, or with one under way its end
+  bool has_contact_ = false;              // this leader has answered
+  MonoTime timeout_at_ = kFarFuture;      // when a leader that says nothing counts as gone
+  MonoTime fetch_at_;                     // the next fetch, or with one under way its end
   MonoTime change_at_;
-  size_t asked_ = 0;  // nodes, while looking
+  size_t probes_ = 0;  // nodes, while looking
 };
 
 }  // namespace weir::raft

@@ -54,46 +54,46 @@ MonoTime Leader::quorum_lost_at() const {
 }
 
 // What a replica gets that cannot go on where it asks.
-std::optional<FetchResult> Leader::other_log(const FetchRequest& ask) const {
+std::optional<FetchResult> Leader::find_divergence(const FetchRequest& message) const {
   const LogOutline& log = state_.log;
   const SnapshotId oldest = log.oldest_snapshot();
-  const bool before_log = ask.offset < oldest.end || ask.last_epoch < oldest.epoch;
-  const bool other_start = ask.offset == oldest.end && ask.last_epoch != oldest.epoch;
+  const bool before_log = message.offset < oldest.end || message.last_epoch < oldest.epoch;
+  const bool other_start = message.offset == oldest.end && message.last_epoch != oldest.epoch;
   if (oldest.end > Offset(0) && (before_log || other_start)) {
     return FetchResult{.snapshot = log.newest_snapshot()};
   }
-  if (ask.offset == Offset(0)) return std::nullopt;  // an empty log has no last epoch
-  const EpochEnd known = log.end_of_epoch(ask.last_epoch);
-  if (known.epoch == ask.last_epoch && ask.offset <= known.end) return std::nullopt;
+  if (message.offset == Offset(0)) return std::nullopt;  // an empty log has no last epoch
+  const EpochEnd known = log.end_of_epoch(message.last_epoch);
+  if (known.epoch == message.last_epoch && message.offset <= known.end) return std::nullopt;
   return FetchResult{.diverging = known};
 }
 
 void Leader::reply_fetch(RequestId request, FetchResult result) {
-  Answer answer = state_.answer();
-  answer.fetch = std::move(result);
-  answer.fetch->high_watermark = state_.high_watermark;
-  state_.out.reply.push_back({request, std::move(answer)});
+  CoreResponse response = state_.make_response();
+  response.fetch = std::move(result);
+  response.fetch->high_watermark = state_.high_watermark;
+  state_.out.reply.push_back({request, std::move(response)});
 }
 
-void Leader::fetched(RequestId request, const FetchRequest& ask) {
-  if (ask.snapshot) {
-    replicas_.heard(ask.replica, state_.now);
+void Leader::fetched(RequestId request, const FetchRequest& message) {
+  if (message.snapshot) {
+    replicas_.touch(message.replica, state_.now);
     return reply_fetch(request);
   }
-  if (std::optional<FetchResult> other = other_log(ask)) {
-    replicas_.heard(ask.replica, state_.now);
+  if (std::optional<FetchResult> other = find_divergence(message)) {
+    replicas_.touch(message.replica, state_.now);
     return reply_fetch(request, std::move(*other));
   }
-  replicas_.fetched(ask.replica, ask.offset, state_.log.end(), state_.now);
+  replicas_.fetched(message.replica, message.offset, state_.log.end(), state_.now);
   std::erase_if(waiting_, [&](const Waiting& waiting) {
-    if (waiting.replica != ask.replica) return false;
+    if (waiting.replica != message.replica) return false;
     reply_fetch(waiting.request);
     return true;
   });
-  waiting_.push_back({request, ask.replica, ask.offset, ask.high_watermark, state_.now + ask.wait});
+  waiting_.push_back({request, message.replica, message.offset, message.high_watermark, state_.now + message.wait});
 }
 
-void Leader::answer_waiting() {
+void Leader::complete_waiting() {
   std::erase_if(waiting_, [&](const Waiting& waiting) {
     const bool news = waiting.offset < state_.log.end() || waiting.high_watermark < state_.high_watermark;
     if (!news && state_.now < waiting.until) return false;
@@ -116,7 +116,7 @@ void Leader::announce() {
 void Leader::tick() {
   advance();
   changes_.tick();
-  answer_waiting();
+  complete_waiting();
   announce();
 }
 

@@ -20,8 +20,8 @@ class Leader {
   // Opens the epoch.
   explicit Leader(CoreState& state);
 
-  void fetched(RequestId request, const FetchRequest& ask);
-  void voters_asked(RequestId request, const VoterRequest& ask) { changes_.asked(request, ask); }
+  void fetched(RequestId request, const FetchRequest& message);
+  void on_voter_request(RequestId request, const VoterRequest& message) { changes_.on_request(request, message); }
   // Moves the high watermark, answers who waits, announces the epoch to who does not fetch. After every event.
   void tick();
   // Answers whoever waits: this node leads no more. Tells the voters, the best successor first.
@@ -45,12 +45,12 @@ class Leader {
     MonoTime until;
   };
   void advance();
-  void answer_waiting();
+  void complete_waiting();
   void announce();
   Offset synced_end(const Voter& voter) const;
   MonoTime last_fetch(const Voter& voter) const;
   MonoTime quorum_lost_at() const;
-  std::optional<FetchResult> other_log(const FetchRequest& ask) const;
+  std::optional<FetchResult> find_divergence(const FetchRequest& message) const;
   void reply_fetch(RequestId request, FetchResult result = {});
 
   CoreState& state_;

@@ -42,7 +42,9 @@ CallId CoreState::send(BrokerId to, Request message) {
   return next_call_++;
 }
 
-Answer CoreState::answer(ErrorCode error) const { return {.error = error, .leader = leader(), .epoch = election.epoch}; }
+CoreResponse CoreState::make_response(ErrorCode error) const {
+  return {.error = error, .leader = leader(), .epoch = election.epoch};
+}
 
 void CoreState::commit(Offset end) {
   WEIR_ASSERT(end <= log.end(), end, log.end());

@@ -53,8 +53,8 @@ class CoreState {
 
   CallId send(BrokerId to, Request message);
   CallId next_call() const { return next_call_; }
-  Answer answer(ErrorCode error = ErrorCode::kNone) const;
-  void reply(RequestId request, ErrorCode error) { out.reply.push_back({request, answer(error)}); }
+  CoreResponse make_response(ErrorCode error = ErrorCode::kNone) const;
+  void reply(RequestId request, ErrorCode error) { out.reply.push_back({request, make_response(error)}); }
   void commit(Offset end);
   // Appends a batch of control records in the present epoch.
   void append_control(bool leader_change, std::optional<VoterSet> voters);

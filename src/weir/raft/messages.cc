@@ -27,7 +27,7 @@ std::vector<ListenerAddress> listeners_of(const std::vector<Listener>& listeners
 
 // A request about the one partition, which the caller fills in.
 template <typename Request>
-Request about_the_log(const Sender& sender) {
+Request metadata_log_request(const Sender& sender) {
   Request request;
   request.cluster_id = sender.cluster_id;
   request.topics.emplace_back();
@@ -35,8 +35,8 @@ Request about_the_log(const Sender& sender) {
   return request;
 }
 template <typename Request>
-Request about_the_log_by_name(const Sender& sender) {
-  Request request = about_the_log<Request>(sender);
+Request metadata_log_request_by_name(const Sender& sender) {
+  Request request = metadata_log_request<Request>(sender);
   request.topics[0].topic_name = std::string(kMetadataTopic);
   return request;
 }
@@ -77,26 +77,26 @@ std::vector<Node> wire_nodes(const std::vector<KnownNode>& known) {
 
 // Vote, BeginQuorumEpoch and EndQuorumEpoch are answered alike.
 template <typename Response>
-Heard heard_from(const Response& response) {
-  Heard heard;
-  heard.answer.error = response.error_code;
-  heard.answer.epoch = kNoLeaderEpoch;
-  heard.nodes = nodes_of(response.node_endpoints);
+DecodedResponse decode_election_response(const Response& response) {
+  DecodedResponse decoded;
+  decoded.response.error = response.error_code;
+  decoded.response.epoch = kNoLeaderEpoch;
+  decoded.nodes = nodes_of(response.node_endpoints);
   const auto* partition = partition_by_name(response);
-  if (partition == nullptr) return heard;
-  if (heard.answer.error == ErrorCode::kNone) heard.answer.error = partition->error_code;
-  heard.answer.leader = partition->leader_id;
-  heard.answer.epoch = partition->leader_epoch;
-  return heard;
+  if (partition == nullptr) return decoded;
+  if (decoded.response.error == ErrorCode::kNone) decoded.response.error = partition->error_code;
+  decoded.response.leader = partition->leader_id;
+  decoded.response.epoch = partition->leader_epoch;
+  return decoded;
 }
 template <typename Response>
-auto& answer_with(const Answer& answer, const std::vector<KnownNode>& leader, Response& response) {
+auto& fill_election_response(const CoreResponse& core_response, const std::vector<KnownNode>& leader, Response& response) {
   response.topics.emplace_back();
   response.topics[0].topic_name = std::string(kMetadataTopic);
   auto& partition = response.topics[0].partitions.emplace_back();
-  partition.error_code = answer.error;
-  partition.leader_id = answer.leader;
-  partition.leader_epoch = answer.epoch;
+  partition.error_code = core_response.error;
+  partition.leader_id = core_response.leader;
+  partition.leader_epoch = core_response.epoch;
   response.node_endpoints = wire_nodes<typename std::remove_reference_t<decltype(response.node_endpoints)>::value_type>(leader);
   return partition;
 }
@@ -123,55 +123,55 @@ Result<std::vector<BatchOutline>> outline_of(ByteView records) {
 
 }  // namespace
 
-protocol::FetchRequest to_wire(const FetchRequest& ask, const Sender& sender) {
-  auto request = about_the_log<protocol::FetchRequest>(sender);
-  request.replica_state.replica_id = ask.replica.id;
-  request.max_wait_ms = static_cast<int32_t>(ask.wait / 1ms);
+protocol::FetchRequest to_wire(const FetchRequest& message, const Sender& sender) {
+  auto request = metadata_log_request<protocol::FetchRequest>(sender);
+  request.replica_state.replica_id = message.replica.id;
+  request.max_wait_ms = static_cast<int32_t>(message.wait / 1ms);
   request.max_bytes = kFetchBytesMax;
   request.topics[0].topic = std::string(kMetadataTopic);
   request.topics[0].topic_id = kMetadataTopicId;
   auto& partition = request.topics[0].partitions[0];
-  partition.current_leader_epoch = ask.epoch;
-  partition.fetch_offset = ask.offset;
-  partition.last_fetched_epoch = ask.last_epoch;
+  partition.current_leader_epoch = message.epoch;
+  partition.fetch_offset = message.offset;
+  partition.last_fetched_epoch = message.last_epoch;
   partition.partition_max_bytes = kFetchBytesMax;
-  partition.replica_directory_id = ask.replica.directory_id;
-  partition.high_watermark = ask.high_watermark;
+  partition.replica_directory_id = message.replica.directory_id;
+  partition.high_watermark = message.high_watermark;
   return request;
 }
 
-protocol::VoteRequest to_wire(const VoteRequest& ask, const Sender& sender, const ReplicaKey& to) {
-  auto request = about_the_log_by_name<protocol::VoteRequest>(sender);
+protocol::VoteRequest to_wire(const VoteRequest& message, const Sender& sender, const ReplicaKey& to) {
+  auto request = metadata_log_request_by_name<protocol::VoteRequest>(sender);
   request.voter_id = to.id;
   auto& partition = request.topics[0].partitions[0];
-  partition.replica_epoch = ask.epoch.value();
-  partition.replica_id = ask.candidate.id;
-  partition.replica_directory_id = ask.candidate.directory_id;
+  partition.replica_epoch = message.epoch.value();
+  partition.replica_id = message.candidate.id;
+  partition.replica_directory_id = message.candidate.directory_id;
   partition.voter_directory_id = to.directory_id;
-  partition.last_offset_epoch = ask.last_epoch.value();
-  partition.last_offset = ask.log_end;
-  partition.pre_vote = ask.pre_vote;
+  partition.last_offset_epoch = message.last_epoch.value();
+  partition.last_offset = message.log_end;
+  partition.pre_vote = message.pre_vote;
   return request;
 }
 
-protocol::BeginQuorumEpochRequest to_wire(const BeginEpochRequest& ask, const Sender& sender, const ReplicaKey& to) {
-  auto request = about_the_log_by_name<protocol::BeginQuorumEpochRequest>(sender);
+protocol::BeginQuorumEpochRequest to_wire(const BeginEpochRequest& message, const Sender& sender, const ReplicaKey& to) {
+  auto request = metadata_log_request_by_name<protocol::BeginQuorumEpochRequest>(sender);
   request.voter_id = to.id;
   request.leader_endpoints = wire_listeners<protocol::BeginQuorumEpochRequest::LeaderEndpoint>(sender.self);
   auto& partition = request.topics[0].partitions[0];
   partition.voter_directory_id = to.directory_id;
-  partition.leader_id = ask.leader;
-  partition.leader_epoch = ask.epoch;
+  partition.leader_id = message.leader;
+  partition.leader_epoch = message.epoch;
   return request;
 }
 
-protocol::EndQuorumEpochRequest to_wire(const EndEpochRequest& ask, const Sender& sender, const VoterSet& voters) {
-  auto request = about_the_log_by_name<protocol::EndQuorumEpochRequest>(sender);
+protocol::EndQuorumEpochRequest to_wire(const EndEpochRequest& message, const Sender& sender, const VoterSet& voters) {
+  auto request = metadata_log_request_by_name<protocol::EndQuorumEpochRequest>(sender);
   request.leader_endpoints = wire_listeners<protocol::EndQuorumEpochRequest::LeaderEndpoint>(sender.self);
   auto& partition = request.topics[0].partitions[0];
-  partition.leader_id = ask.leader;
-  partition.leader_epoch = ask.epoch;
-  for (const BrokerId successor : ask.successors) {
+  partition.leader_id = message.leader;
+  partition.leader_epoch = message.epoch;
+  for (const BrokerId successor : message.successors) {
     const Voter* voter = voters.find(successor);
     partition.preferred_successors.push_back(successor.value());
     partition.preferred_candidates.push_back({successor, voter == nullptr ? kZeroUuid : voter->directory_id});
@@ -202,7 +202,7 @@ protocol::UpdateRaftVoterRequest update_request(const Sender& sender, LeaderEpoc
 }
 
 protocol::FetchSnapshotRequest snapshot_request(const Sender& sender, LeaderEpoch epoch, SnapshotId id, int64_t position) {
-  auto request = about_the_log<protocol::FetchSnapshotRequest>(sender);
+  auto request = metadata_log_request<protocol::FetchSnapshotRequest>(sender);
   request.replica_id = sender.self.id;
   request.max_bytes = kFetchBytesMax;
   request.topics[0].name = std::string(kMetadataTopic);
@@ -214,49 +214,49 @@ protocol::FetchSnapshotRequest snapshot_request(const Sender& sender, LeaderEpoc
   return request;
 }
 
-Result<Heard> from_wire(const protocol::FetchResponse& response) {
-  Heard heard;
-  heard.answer.error = response.error_code;
-  heard.answer.epoch = kNoLeaderEpoch;
-  heard.nodes = nodes_of(response.node_endpoints);
-  if (response.responses.size() != 1 || response.responses[0].partitions.size() != 1) return heard;
+Result<DecodedResponse> from_wire(const protocol::FetchResponse& response) {
+  DecodedResponse decoded;
+  decoded.response.error = response.error_code;
+  decoded.response.epoch = kNoLeaderEpoch;
+  decoded.nodes = nodes_of(response.node_endpoints);
+  if (response.responses.size() != 1 || response.responses[0].partitions.size() != 1) return decoded;
   const auto& partition = response.responses[0].partitions[0];
-  heard.answer.leader = partition.current_leader.leader_id;
-  heard.answer.epoch = partition.current_leader.leader_epoch;
-  if (heard.answer.error == ErrorCode::kNone) heard.answer.error = partition.error_code;
-  if (heard.answer.error != ErrorCode::kNone) return heard;
-  FetchResult& result = heard.answer.fetch.emplace();
+  decoded.response.leader = partition.current_leader.leader_id;
+  decoded.response.epoch = partition.current_leader.leader_epoch;
+  if (decoded.response.error == ErrorCode::kNone) decoded.response.error = partition.error_code;
+  if (decoded.response.error != ErrorCode::kNone) return decoded;
+  FetchResult& result = decoded.response.fetch.emplace();
   result.high_watermark = partition.high_watermark;
   if (partition.diverging_epoch.end_offset >= Offset(0)) {
     result.diverging = EpochEnd{partition.diverging_epoch.epoch, partition.diverging_epoch.end_offset};
   } else if (partition.snapshot_id.end_offset >= Offset(0)) {
     result.snapshot = SnapshotId{partition.snapshot_id.end_offset, partition.snapshot_id.epoch};
   } else {
-    heard.records = partition.records.joined();
-    WEIR_TRY(result.batches, outline_of(heard.records));
+    decoded.records = partition.records.joined();
+    WEIR_TRY(result.batches, outline_of(decoded.records));
   }
-  return heard;
+  return decoded;
 }
 
-Heard from_wire(const protocol::VoteResponse& response) {
-  Heard heard = heard_from(response);
+DecodedResponse from_wire(const protocol::VoteResponse& response) {
+  DecodedResponse decoded = decode_election_response(response);
   const auto* partition = partition_by_name(response);
-  heard.answer.vote_granted = partition != nullptr && partition->vote_granted;
-  return heard;
+  decoded.response.vote_granted = partition != nullptr && partition->vote_granted;
+  return decoded;
 }
-Heard from_wire(const protocol::BeginQuorumEpochResponse& response) { return heard_from(response); }
-Heard from_wire(const protocol::EndQuorumEpochResponse& response) { return heard_from(response); }
-Heard from_wire(const protocol::AddRaftVoterResponse& response) {
+DecodedResponse from_wire(const protocol::BeginQuorumEpochResponse& response) { return decode_election_response(response); }
+DecodedResponse from_wire(const protocol::EndQuorumEpochResponse& response) { return decode_election_response(response); }
+DecodedResponse from_wire(const protocol::AddRaftVoterResponse& response) {
   return {{.error = response.error_code, .epoch = kNoLeaderEpoch}, {}, {}};
 }
-Heard from_wire(const protocol::UpdateRaftVoterResponse& response) {
+DecodedResponse from_wire(const protocol::UpdateRaftVoterResponse& response) {
   const auto& leader = response.current_leader;
-  Heard heard{{.error = response.error_code, .leader = leader.leader_id, .epoch = leader.leader_epoch}, {}, {}};
-  if (!leader.host.empty()) heard.nodes.push_back({leader.leader_id, {leader.host, static_cast<uint16_t>(leader.port)}});
-  return heard;
+  DecodedResponse decoded{{.error = response.error_code, .leader = leader.leader_id, .epoch = leader.leader_epoch}, {}, {}};
+  if (!leader.host.empty()) decoded.nodes.push_back({leader.leader_id, {leader.host, static_cast<uint16_t>(leader.port)}});
+  return decoded;
 }
 
-Result<SnapshotPiece> piece_of(const protocol::FetchSnapshotResponse& response, uint64_t position) {
+Result<SnapshotChunk> chunk_of(const protocol::FetchSnapshotResponse& response, uint64_t position) {
   if (response.error_code != ErrorCode::kNone) return fail(response.error_code);
   if (response.topics.size() != 1 || response.topics[0].partitions.size() != 1) return other_partition();
   const auto& partition = response.topics[0].partitions[0];
@@ -267,7 +267,7 @@ Result<SnapshotPiece> piece_of(const protocol::FetchSnapshotResponse& response, 
   if (!fits || static_cast<uint64_t>(partition.size) > kSnapshotBytesMax) {
     return fail(ErrorCode::kMalformedFrame, "the piece of a snapshot is not the one asked for");
   }
-  return SnapshotPiece{partition.unaligned_records.joined(), static_cast<uint64_t>(partition.size)};
+  return SnapshotChunk{partition.unaligned_records.joined(), static_cast<uint64_t>(partition.size)};
 }
 
 Result<FetchRequest> from_wire(const protocol::FetchRequest& request) {
@@ -343,36 +343,39 @@ Result<VoterRequest> from_wire(const protocol::UpdateRaftVoterRequest& request) 
                       request.current_leader_epoch};
 }
 
-void to_wire(const Answer& answer, const std::vector<KnownNode>& leader, protocol::VoteResponse& response) {
-  answer_with(answer, leader, response).vote_granted = answer.vote_granted;
+void to_wire(const CoreResponse& core_response, const std::vector<KnownNode>& leader, protocol::VoteResponse& response) {
+  fill_election_response(core_response, leader, response).vote_granted = core_response.vote_granted;
 }
-void to_wire(const Answer& answer, const std::vector<KnownNode>& leader, protocol::BeginQuorumEpochResponse& response) {
-  answer_with(answer, leader, response);
+void to_wire(const CoreResponse& core_response, const std::vector<KnownNode>& leader,
+             protocol::BeginQuorumEpochResponse& response) {
+  fill_election_response(core_response, leader, response);
 }
-void to_wire(const Answer& answer, const std::vector<KnownNode>& leader, protocol::EndQuorumEpochResponse& response) {
-  answer_with(answer, leader, response);
+void to_wire(const CoreResponse& core_response, const std::vector<KnownNode>& leader,
+             protocol::EndQuorumEpochResponse& response) {
+  fill_election_response(core_response, leader, response);
 }
-void to_wire(const Answer& answer, const std::vector<KnownNode>& leader, protocol::UpdateRaftVoterResponse& response) {
-  response.error_code = answer.error;
-  response.current_leader.leader_id = answer.leader;
-  response.current_leader.leader_epoch = answer.epoch;
+void to_wire(const CoreResponse& core_response, const std::vector<KnownNode>& leader,
+             protocol::UpdateRaftVoterResponse& response) {
+  response.error_code = core_response.error;
+  response.current_leader.leader_id = core_response.leader;
+  response.current_leader.leader_epoch = core_response.epoch;
   if (leader.empty()) return;
   response.current_leader.host = leader[0].at.host;
   response.current_leader.port = leader[0].at.port;
 }
 
-void to_wire(const Answer& answer, const std::vector<KnownNode>& leader, protocol::FetchResponse& response) {
+void to_wire(const CoreResponse& core_response, const std::vector<KnownNode>& leader, protocol::FetchResponse& response) {
   response.node_endpoints = wire_nodes<protocol::FetchResponse::NodeEndpoint>(leader);
   auto& topic = response.responses.emplace_back();
   topic.topic = std::string(kMetadataTopic);
   topic.topic_id = kMetadataTopicId;
   auto& partition = topic.partitions.emplace_back();
-  partition.error_code = answer.error;
-  partition.current_leader = {answer.leader, answer.epoch};
-  partition.high_watermark = answer.fetch ? answer.fetch->high_watermark : kNoOffset;
-  if (!answer.fetch) return;
-  if (const auto& diverging = answer.fetch->diverging) partition.diverging_epoch = {diverging->epoch, diverging->end};
-  if (const auto& snapshot = answer.fetch->snapshot) partition.snapshot_id = {snapshot->end, snapshot->epoch};
+  partition.error_code = core_response.error;
+  partition.current_leader = {core_response.leader, core_response.epoch};
+  partition.high_watermark = core_response.fetch ? core_response.fetch->high_watermark : kNoOffset;
+  if (!core_response.fetch) return;
+  if (const auto& diverging = core_response.fetch->diverging) partition.diverging_epoch = {diverging->epoch, diverging->end};
+  if (const auto& snapshot = core_response.fetch->snapshot) partition.snapshot_id = {snapshot->end, snapshot->epoch};
 }
 
 }  // namespace weir::raft

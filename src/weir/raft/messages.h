@@ -35,35 +35,35 @@ struct Sender {
   Voter self;
 };
 
-protocol::FetchRequest to_wire(const FetchRequest& ask, const Sender& sender);
-protocol::VoteRequest to_wire(const VoteRequest& ask, const Sender& sender, const ReplicaKey& to);
-protocol::BeginQuorumEpochRequest to_wire(const BeginEpochRequest& ask, const Sender& sender, const ReplicaKey& to);
-protocol::EndQuorumEpochRequest to_wire(const EndEpochRequest& ask, const Sender& sender, const VoterSet& voters);
+protocol::FetchRequest to_wire(const FetchRequest& message, const Sender& sender);
+protocol::VoteRequest to_wire(const VoteRequest& message, const Sender& sender, const ReplicaKey& to);
+protocol::BeginQuorumEpochRequest to_wire(const BeginEpochRequest& message, const Sender& sender, const ReplicaKey& to);
+protocol::EndQuorumEpochRequest to_wire(const EndEpochRequest& message, const Sender& sender, const VoterSet& voters);
 // What a node asks for itself.
 protocol::AddRaftVoterRequest join_request(const Sender& sender, Duration timeout);
 protocol::UpdateRaftVoterRequest update_request(const Sender& sender, LeaderEpoch epoch);
 protocol::FetchSnapshotRequest snapshot_request(const Sender& sender, LeaderEpoch epoch, SnapshotId id, int64_t position);
 
 // What an answer says to the core, and which nodes it names.
-struct Heard {
-  Answer answer;
+struct DecodedResponse {
+  CoreResponse response;
   std::vector<KnownNode> nodes;
   SharedBytes records;  // of a fetch: answer.fetch->batches tells what whole batches they hold
 };
 // Errors: kCorruptMessage, kMalformedFile (records that nobody may append).
-Result<Heard> from_wire(const protocol::FetchResponse& response);
-Heard from_wire(const protocol::VoteResponse& response);
-Heard from_wire(const protocol::BeginQuorumEpochResponse& response);
-Heard from_wire(const protocol::EndQuorumEpochResponse& response);
-Heard from_wire(const protocol::AddRaftVoterResponse& response);
-Heard from_wire(const protocol::UpdateRaftVoterResponse& response);
+Result<DecodedResponse> from_wire(const protocol::FetchResponse& response);
+DecodedResponse from_wire(const protocol::VoteResponse& response);
+DecodedResponse from_wire(const protocol::BeginQuorumEpochResponse& response);
+DecodedResponse from_wire(const protocol::EndQuorumEpochResponse& response);
+DecodedResponse from_wire(const protocol::AddRaftVoterResponse& response);
+DecodedResponse from_wire(const protocol::UpdateRaftVoterResponse& response);
 
 // Errors: what the leader says, or kMalformedFrame: another piece than that at `position`, or an empty one.
-struct SnapshotPiece {
+struct SnapshotChunk {
   SharedBytes bytes;
   uint64_t size_bytes = 0;  // of the whole snapshot
 };
-Result<SnapshotPiece> piece_of(const protocol::FetchSnapshotResponse& response, uint64_t position);
+Result<SnapshotChunk> chunk_of(const protocol::FetchSnapshotResponse& response, uint64_t position);
 
 // ---- Answering
 
@@ -77,11 +77,13 @@ Result<VoterRequest> from_wire(const protocol::RemoveRaftVoterRequest& request);
 Result<VoterRequest> from_wire(const protocol::UpdateRaftVoterRequest& request);
 
 // `leader`: where the one that the answer names is reached, if that is known.
-void to_wire(const Answer& answer, const std::vector<KnownNode>& leader, protocol::VoteResponse& response);
-void to_wire(const Answer& answer, const std::vector<KnownNode>& leader, protocol::BeginQuorumEpochResponse& response);
-void to_wire(const Answer& answer, const std::vector<KnownNode>& leader, protocol::EndQuorumEpochResponse& response);
-void to_wire(const Answer& answer, const std::vector<KnownNode>& leader, protocol::UpdateRaftVoterResponse& response);
+void to_wire(const CoreResponse& core_response, const std::vector<KnownNode>& leader, protocol::VoteResponse& response);
+void to_wire(const CoreResponse& core_response, const std::vector<KnownNode>& leader,
+             protocol::BeginQuorumEpochResponse& response);
+void to_wire(const CoreResponse& core_response, const std::vector<KnownNode>& leader, protocol::EndQuorumEpochResponse& response);
+void to_wire(const CoreResponse& core_response, const std::vector<KnownNode>& leader,
+             protocol::UpdateRaftVoterResponse& response);
 // The records are the caller's to add.
-void to_wire(const Answer& answer, const std::vector<KnownNode>& leader, protocol::FetchResponse& response);
+void to_wire(const CoreResponse& core_response, const std::vector<KnownNode>& leader, protocol::FetchResponse& response);
 
 }  // namespace weir::raft

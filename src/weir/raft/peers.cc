@@ -26,7 +26,7 @@ Peers::Peers(runtime::Environment env, const QuorumOptions& options)
 
 // Of a node's listeners the one that is named as the first of ours: all controllers of a quorum name it alike, but while they
 // change from one to another.
-runtime::Endpoint Peers::ours_of(const std::vector<ListenerAddress>& endpoints) const {
+runtime::Endpoint Peers::select_endpoint(const std::vector<ListenerAddress>& endpoints) const {
   const ListenerAddress* chosen = &endpoints.front();
   for (const ListenerAddress& endpoint : endpoints) {
     if (!sender_.self.endpoints.empty() && endpoint.name == sender_.self.endpoints[0].name) chosen = &endpoint;
@@ -40,7 +40,7 @@ void Peers::learn(const VoterSet& voters) {
 
 void Peers::learn(BrokerId id, std::vector<ListenerAddress> endpoints) {
   if (endpoints.empty()) return;
-  known_[id] = ours_of(endpoints);
+  known_[id] = select_endpoint(endpoints);
   listeners_[id] = std::move(endpoints);
 }
 
@@ -51,7 +51,7 @@ void Peers::learn(const std::vector<KnownNode>& nodes) {
     const bool is_listed = said != listeners_.end() && std::ranges::any_of(said->second, [&](const ListenerAddress& one) {
                              return runtime::Endpoint{one.host, one.port} == node.at;
                            });
-    known_[node.id] = is_listed ? ours_of(said->second) : node.at;
+    known_[node.id] = is_listed ? select_endpoint(said->second) : node.at;
   }
 }
 
@@ -76,28 +76,28 @@ std::optional<runtime::Endpoint> Peers::choose(BrokerId to) {
 }
 
 template <typename Request>
-Task<Result<Heard>> Peers::exchange(runtime::Endpoint to, rpc::Lane lane, Request request, rpc::Patience patience) {
+Task<Result<DecodedResponse>> Peers::exchange(runtime::Endpoint to, rpc::Lane lane, Request request, rpc::Patience patience) {
   WEIR_CO_TRY(const rpc::ConnectionPtr connection, co_await pool_.connection(std::move(to), lane, patience));
   WEIR_CO_TRY(const typename Request::Response response, co_await connection->call(std::move(request), patience));
   co_return from_wire(response);
 }
 
-Task<Result<Heard>> Peers::ask(Send send, VoterSet voters, rpc::Patience patience) {
+Task<Result<DecodedResponse>> Peers::send_request(Send send, VoterSet voters, rpc::Patience patience) {
   const std::optional<runtime::Endpoint> to = choose(send.to);
   if (!to) co_return fail(ErrorCode::kUnreachable, fmt::format("no address of node {} is known", send.to));
   const Voter* voter = voters.find(send.to);
   const ReplicaKey key{send.to, voter == nullptr ? kZeroUuid : voter->directory_id};
-  if (const auto* ask = std::get_if<FetchRequest>(&send.message)) {
-    co_return co_await exchange(*to, kFetchLane, to_wire(*ask, sender_), patience);
+  if (const auto* message = std::get_if<FetchRequest>(&send.message)) {
+    co_return co_await exchange(*to, kFetchLane, to_wire(*message, sender_), patience);
   }
-  if (const auto* ask = std::get_if<VoteRequest>(&send.message)) {
-    co_return co_await exchange(*to, rpc::Lane::kQuick, to_wire(*ask, sender_, key), patience);
+  if (const auto* message = std::get_if<VoteRequest>(&send.message)) {
+    co_return co_await exchange(*to, rpc::Lane::kQuick, to_wire(*message, sender_, key), patience);
   }
-  if (const auto* ask = std::get_if<BeginEpochRequest>(&send.message)) {
-    co_return co_await exchange(*to, rpc::Lane::kQuick, to_wire(*ask, sender_, key), patience);
+  if (const auto* message = std::get_if<BeginEpochRequest>(&send.message)) {
+    co_return co_await exchange(*to, rpc::Lane::kQuick, to_wire(*message, sender_, key), patience);
   }
-  if (const auto* ask = std::get_if<EndEpochRequest>(&send.message)) {
-    co_return co_await exchange(*to, rpc::Lane::kQuick, to_wire(*ask, sender_, voters), patience);
+  if (const auto* message = std::get_if<EndEpochRequest>(&send.message)) {
+    co_return co_await exchange(*to, rpc::Lane::kQuick, to_wire(*message, sender_, voters), patience);
   }
   const auto& change = std::get<VoterRequest>(send.message);
   if (change.kind == VoterRequest::Kind::kUpdate) {

@@ -29,16 +29,16 @@ class Peers {
   const Sender& sender() const { return sender_; }
 
   // Sends what the core says and waits for the answer. Errors: kUnreachable (no address is known), those of rpc::Connection.
-  runtime::Task<Result<Heard>> ask(Send send, VoterSet voters, rpc::Patience patience);
+  runtime::Task<Result<DecodedResponse>> send_request(Send send, VoterSet voters, rpc::Patience patience);
   runtime::Task<Result<protocol::FetchSnapshotResponse>> fetch_snapshot(BrokerId leader, protocol::FetchSnapshotRequest request,
                                                                         rpc::Patience patience);
   runtime::Task<void> shut_down() { return pool_.shut_down(); }
 
  private:
   std::optional<runtime::Endpoint> choose(BrokerId to);
-  runtime::Endpoint ours_of(const std::vector<ListenerAddress>& endpoints) const;
+  runtime::Endpoint select_endpoint(const std::vector<ListenerAddress>& endpoints) const;
   template <typename Request>
-  runtime::Task<Result<Heard>> exchange(runtime::Endpoint to, rpc::Lane lane, Request request, rpc::Patience patience);
+  runtime::Task<Result<DecodedResponse>> exchange(runtime::Endpoint to, rpc::Lane lane, Request request, rpc::Patience patience);
 
   const Sender sender_;
   const std::vector<runtime::Endpoint> bootstrap_;

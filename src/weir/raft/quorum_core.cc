@@ -23,7 +23,7 @@ Actions Core::step(const Event& event, MonoTime now) {
     if (state_.leader() != kNoBroker && !alone) {
       follow(state_.leader());
     } else {
-      be_unattached(alone ? Duration(0) : state_.options.election_timeout + state_.up_to(state_.options.election_spread));
+      become_unattached(alone ? Duration(0) : state_.options.election_timeout + state_.up_to(state_.options.election_spread));
     }
   }
   std::visit([this](const auto& one) { on(one); }, event);
@@ -36,7 +36,7 @@ MonoTime Core::wake_at() const {
   switch (role_) {
     case Role::kLeader: return leader_->wake_at();
     case Role::kFollower: return follower_.wake_at();
-    case Role::kUnattached: return std::min(follower_.wake_at(), may_stand() ? election_.deadline() : kFarFuture);
+    case Role::kUnattached: return std::min(follower_.wake_at(), may_be_candidate() ? election_.deadline() : kFarFuture);
     case Role::kProspective:
     case Role::kCandidate: return election_.wake_at();
   }
@@ -45,22 +45,22 @@ MonoTime Core::wake_at() const {
 
 // ---- Events
 
-void Core::on(const Asked& asked_for) {
-  std::visit([&](const auto& message) { asked(asked_for.request, message); }, asked_for.message);
+void Core::on(const RequestReceived& received) {
+  std::visit([&](const auto& message) { on_request(received.request, message); }, received.message);
 }
 
-void Core::on(const Answered& answered) {
-  learn(answered.answer.leader, answered.answer.epoch);
-  if (follower_.answered(answered)) {
+void Core::on(const ResponseReceived& received) {
+  learn(received.response.leader, received.response.epoch);
+  if (follower_.on_response(received)) {
     // Who was asked as the leader and does not lead in this epoch, never will again.
-    const Answer& answer = answered.answer;
-    const bool gone = role_ == Role::kFollower && answered.from == state_.election.leader && answer.epoch == epoch() &&
-                      answer.error == ErrorCode::kNotLeaderOrFollower;
+    const CoreResponse& response = received.response;
+    const bool gone = role_ == Role::kFollower && received.from == state_.election.leader && response.epoch == epoch() &&
+                      response.error == ErrorCode::kNotLeaderOrFollower;
     if (!gone) return;
     state_.leader_gone = true;
-    be_unattached(state_.up_to(state_.options.election_spread));
+    become_unattached(state_.up_to(state_.options.election_spread));
   } else if (role_ == Role::kProspective || role_ == Role::kCandidate) {
-    election_.count(answered);
+    election_.count(received);
   }
 }
 
@@ -78,7 +78,7 @@ void Core::on(const Leaving&) {
   leaving_ = true;
   if (role_ == Role::kLeader) {
     stop_leading();
-    be_unattached(Duration(0));
+    become_unattached(Duration(0));
   }
 }
 
@@ -87,59 +87,60 @@ ErrorCode Core::wrong_epoch(LeaderEpoch epoch) const {
   return epoch > state_.election.epoch ? ErrorCode::kUnknownLeaderEpoch : ErrorCode::kNone;
 }
 
-void Core::asked(RequestId request, const VoteRequest& ask) {
-  learn(kNoBroker, ask.epoch);
-  if (const ErrorCode wrong = wrong_epoch(ask.epoch); wrong != ErrorCode::kNone) return state_.reply(request, wrong);
-  const bool leader_heard = role_ == Role::kLeader || (role_ == Role::kFollower && follower_.leader_heard());
-  const bool granted = election_.grants(ask, leader_heard);
-  if (granted && !ask.pre_vote && state_.election.voted == kNoBroker) {
-    state_.election.voted = ask.candidate.id;
-    state_.election.voted_directory = ask.candidate.directory_id;
-    be_unattached(state_.options.election_timeout + state_.up_to(state_.options.election_spread));
+void Core::on_request(RequestId request, const VoteRequest& message) {
+  learn(kNoBroker, message.epoch);
+  if (const ErrorCode wrong = wrong_epoch(message.epoch); wrong != ErrorCode::kNone) return state_.reply(request, wrong);
+  const bool has_leader_contact = role_ == Role::kLeader || (role_ == Role::kFollower && follower_.has_leader_contact());
+  const bool granted = election_.grants(message, has_leader_contact);
+  if (granted && !message.pre_vote && state_.election.voted == kNoBroker) {
+    state_.election.voted = message.candidate.id;
+    state_.election.voted_directory = message.candidate.directory_id;
+    become_unattached(state_.options.election_timeout + state_.up_to(state_.options.election_spread));
   }
-  Answer answer = state_.answer();
-  answer.vote_granted = granted;
-  state_.out.reply.push_back({request, std::move(answer)});
+  CoreResponse response = state_.make_response();
+  response.vote_granted = granted;
+  state_.out.reply.push_back({request, std::move(response)});
 }
 
-void Core::asked(RequestId request, const FetchRequest& ask) {
+void Core::on_request(RequestId request, const FetchRequest& message) {
   // A replica that has heard of a later epoch can follow nobody before the quorum has reached it.
-  learn(kNoBroker, ask.epoch);
-  if (const ErrorCode wrong = wrong_epoch(ask.epoch); wrong != ErrorCode::kNone) return state_.reply(request, wrong);
+  learn(kNoBroker, message.epoch);
+  if (const ErrorCode wrong = wrong_epoch(message.epoch); wrong != ErrorCode::kNone) return state_.reply(request, wrong);
   if (role_ != Role::kLeader) return state_.reply(request, ErrorCode::kNotLeaderOrFollower);
-  leader_->fetched(request, ask);
+  leader_->fetched(request, message);
 }
 
-void Core::asked(RequestId request, const BeginEpochRequest& ask) {
-  learn(ask.leader, ask.epoch);
-  state_.reply(request, wrong_epoch(ask.epoch));
+void Core::on_request(RequestId request, const BeginEpochRequest& message) {
+  learn(message.leader, message.epoch);
+  state_.reply(request, wrong_epoch(message.epoch));
 }
 
-void Core::asked(RequestId request, const EndEpochRequest& ask) {
-  learn(ask.leader, ask.epoch);
-  const ErrorCode wrong = wrong_epoch(ask.epoch);
+void Core::on_request(RequestId request, const EndEpochRequest& message) {
+  learn(message.leader, message.epoch);
+  const ErrorCode wrong = wrong_epoch(message.epoch);
   state_.reply(request, wrong);
-  if (wrong != ErrorCode::kNone || ask.leader != state_.election.leader || role_ == Role::kLeader) return;
+  if (wrong != ErrorCode::kNone || message.leader != state_.election.leader || role_ == Role::kLeader) return;
   state_.leader_gone = true;
   if (role_ != Role::kFollower) return;
   // The best stands at once, the others after it, one by one.
-  const auto place = std::find(ask.successors.begin(), ask.successors.end(), state_.options.self.id) - ask.successors.begin();
-  be_unattached(state_.options.election_spread / 4 * std::min<int64_t>(place, 4));
+  const auto place =
+      std::find(message.successors.begin(), message.successors.end(), state_.options.self.id) - message.successors.begin();
+  become_unattached(state_.options.election_spread / 4 * std::min<int64_t>(place, 4));
 }
 
-void Core::asked(RequestId request, const VoterRequest& ask) {
-  if (ask.kind == VoterRequest::Kind::kUpdate && ask.epoch != kNoLeaderEpoch) {
-    if (const ErrorCode wrong = wrong_epoch(ask.epoch); wrong != ErrorCode::kNone) return state_.reply(request, wrong);
+void Core::on_request(RequestId request, const VoterRequest& message) {
+  if (message.kind == VoterRequest::Kind::kUpdate && message.epoch != kNoLeaderEpoch) {
+    if (const ErrorCode wrong = wrong_epoch(message.epoch); wrong != ErrorCode::kNone) return state_.reply(request, wrong);
   }
   if (role_ != Role::kLeader) return state_.reply(request, ErrorCode::kNotLeaderOrFollower);
   // A fixed voter that has been alone gets company: first the log must name it, and the batch that opens an epoch does so.
   if (state_.kraft_version == 0 && state_.log.voters().is_only(state_.self()) && leader_->serving()) {
     state_.kraft_version = kKraftVersionMax;
     stop_leading();
-    stand();
+    start_election();
     return state_.reply(request, ErrorCode::kRequestTimedOut);  // to be asked again
   }
-  leader_->voters_asked(request, ask);
+  leader_->on_voter_request(request, message);
 }
 
 void Core::learn(BrokerId leader, LeaderEpoch epoch) {
@@ -152,7 +153,7 @@ void Core::learn(BrokerId leader, LeaderEpoch epoch) {
     stop_leading();
     state_.enter_epoch(epoch);
     if (names_other) return follow(leader);
-    return be_unattached(state_.options.election_timeout + state_.up_to(state_.options.election_spread));
+    return become_unattached(state_.options.election_timeout + state_.up_to(state_.options.election_spread));
   }
   if (!names_other || state_.leader_gone || role_ == Role::kFollower || role_ == Role::kLeader) return;
   // Who asks for intentions because its leader is silent learns nothing from hearing that leader's name.
@@ -168,7 +169,7 @@ void Core::run_timers() {
       leader_->tick();
       if (!leader_->quorum_lost() && !leader_->removed()) return;
       stop_leading();
-      return be_unattached(state_.options.election_timeout + state_.up_to(state_.options.election_spread));
+      return become_unattached(state_.options.election_timeout + state_.up_to(state_.options.election_spread));
     case Role::kUnattached:
     case Role::kFollower: return run_follower();
     case Role::kProspective:
@@ -177,20 +178,20 @@ void Core::run_timers() {
 }
 
 void Core::run_follower() {
-  const bool silent = role_ == Role::kFollower && follower_.leader_silent();
+  const bool silent = role_ == Role::kFollower && follower_.leader_timed_out();
   const bool due = role_ == Role::kUnattached && state_.now >= election_.deadline();
-  if ((silent || due) && may_stand()) return stand();
-  if (silent) be_unattached(Duration(0));
+  if ((silent || due) && may_be_candidate()) return start_election();
+  if (silent) become_unattached(Duration(0));
   follower_.tick();
 }
 
 void Core::run_election() {
   const Election::Outcome outcome = election_.outcome();
-  if (outcome == Election::Outcome::kWon) return role_ == Role::kCandidate ? lead() : be_candidate();
+  if (outcome == Election::Outcome::kWon) return role_ == Role::kCandidate ? lead() : become_candidate();
   const bool is_late = state_.now >= election_.deadline();
   // Alone nobody else can win: the write that says so may take its time.
   const bool is_alone = state_.log.voters().is_only(state_.self());
-  if (outcome == Election::Outcome::kLost || (is_late && !is_alone)) return give_up_election();
+  if (outcome == Election::Outcome::kLost || (is_late && !is_alone)) return abandon_election();
   if (is_late) election_.wait_for(state_.options.election_timeout);
   election_.tick();
 }
@@ -212,21 +213,21 @@ void Core::follow(BrokerId leader) {
   follower_.follow();
 }
 
-void Core::be_unattached(Duration before_election) {
+void Core::become_unattached(Duration before_election) {
   WEIR_ASSERT(leader_ == nullptr);
   role_ = Role::kUnattached;
   election_.wait_for(before_election);
-  follower_.look();
+  follower_.discover();
 }
 
-void Core::stand() {
+void Core::start_election() {
   follower_.stop();
-  if (state_.log.voters().is_only(state_.self())) return be_candidate();
+  if (state_.log.voters().is_only(state_.self())) return become_candidate();
   role_ = Role::kProspective;
   election_.begin(true);
 }
 
-void Core::be_candidate() {
+void Core::become_candidate() {
   role_ = Role::kCandidate;
   state_.enter_epoch(epoch().next());
   // Alone, the vote and its outcome are one write.
@@ -249,9 +250,9 @@ void Core::lead() {
 }
 
 // Refused, or nobody won in time: back to the leader if there is one, or another try after a while.
-void Core::give_up_election() {
+void Core::abandon_election() {
   if (state_.leader() != kNoBroker) return follow(state_.leader());
-  be_unattached(state_.up_to(state_.options.election_spread));
+  become_unattached(state_.up_to(state_.options.election_spread));
 }
 
 std::string_view role_name(Role role) {

@@ -52,9 +52,9 @@ class Core {
 
  private:
   void on(const Tick&) {}
-  void on(const Asked& asked);
-  void on(const Answered& answered);
-  void on(const Unanswered& unanswered) { follower_.unanswered(unanswered); }
+  void on(const RequestReceived& received);
+  void on(const ResponseReceived& received);
+  void on(const RequestFailed& failed) { follower_.on_failure(failed); }
   void on(const Saved&);
   void on(const Appended& appended);
   void on(const Synced& synced) { state_.log.synced(synced.end); }
@@ -64,11 +64,11 @@ class Core {
   void on(const SnapshotsChanged& changed) { state_.log.snapshots(changed.oldest, changed.newest); }
   void on(const Leaving&);
 
-  void asked(RequestId request, const VoteRequest& ask);
-  void asked(RequestId request, const FetchRequest& ask);
-  void asked(RequestId request, const BeginEpochRequest& ask);
-  void asked(RequestId request, const EndEpochRequest& ask);
-  void asked(RequestId request, const VoterRequest& ask);
+  void on_request(RequestId request, const VoteRequest& message);
+  void on_request(RequestId request, const FetchRequest& message);
+  void on_request(RequestId request, const BeginEpochRequest& message);
+  void on_request(RequestId request, const EndEpochRequest& message);
+  void on_request(RequestId request, const VoterRequest& message);
 
   // What a message says about the quorum.
   void learn(BrokerId leader, LeaderEpoch epoch);
@@ -80,16 +80,16 @@ class Core {
   void run_election();
 
   // Also a node whose removal has not committed: its log may be the only one that has the record, and then no other can win.
-  bool may_stand() const {
+  bool may_be_candidate() const {
     return state_.options.controller && !leaving_ && state_.log.may_be_voter(state_.self(), state_.high_watermark);
   }
   void stop_leading();
   void follow(BrokerId leader);
-  void be_unattached(Duration before_election);
-  void stand();
-  void be_candidate();
+  void become_unattached(Duration before_election);
+  void start_election();
+  void become_candidate();
   void lead();
-  void give_up_election();
+  void abandon_election();
 
   CoreState state_;
   Role role_ = Role::kUnattached;

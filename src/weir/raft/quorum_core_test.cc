@@ -38,8 +38,10 @@ class OneCore {
     now = now + time;
     return step(Tick());
   }
-  Actions ask(Request message) { return step(Asked{++request, std::move(message)}); }
-  Actions answer(const Send& send, Answer answer) { return step(Answered{send.call, send.to, std::move(answer)}); }
+  Actions receive(Request message) { return step(RequestReceived{++request, std::move(message)}); }
+  Actions respond(const Send& send, CoreResponse response) {
+    return step(ResponseReceived{send.call, send.to, std::move(response)});
+  }
   // Ticks until something is sent of that kind, saving at once.
   template <typename Kind>
   std::vector<Send> wait_for() {
@@ -53,12 +55,12 @@ class OneCore {
   }
   // Wins an election of three with the vote of node 2.
   Actions win() {
-    const std::vector<Send> intentions = wait_for<VoteRequest>();
-    Actions actions = answer(intentions.at(0), {.epoch = core.epoch(), .vote_granted = true});
+    const std::vector<Send> pre_votes = wait_for<VoteRequest>();
+    Actions actions = respond(pre_votes.at(0), {.epoch = core.epoch(), .vote_granted = true});
     EXPECT_TRUE(actions.save.has_value());
     EXPECT_THAT(actions.send, IsEmpty()) << "a candidacy is spoken of before it is on disk";
     actions = step(Saved());
-    actions = answer(actions.send.at(0), {.epoch = core.epoch(), .vote_granted = true});
+    actions = respond(actions.send.at(0), {.epoch = core.epoch(), .vote_granted = true});
     EXPECT_EQ(core.role(), Role::kLeader);
     const ControlAppend opening = actions.append.value();
     EXPECT_TRUE(opening.leader_change);
@@ -121,20 +123,20 @@ TEST(QuorumCore, leads_alone_after_a_slow_save) {
 TEST(QuorumCore, votes_once_and_after_the_save) {
   OneCore one(log_of(voters({1, 2, 3}), {{LeaderEpoch(2), Offset(10)}}), {.epoch = LeaderEpoch(2)});
   one.step(Tick());
-  const auto ask = [](int id, int epoch) {
+  const auto message = [](int id, int epoch) {
     return VoteRequest{{BrokerId(id), voter(id).directory_id}, LeaderEpoch(epoch), LeaderEpoch(2), Offset(10)};
   };
-  Actions actions = one.ask(ask(2, 3));
+  Actions actions = one.receive(message(2, 3));
   ASSERT_TRUE(actions.save.has_value());
   EXPECT_EQ(actions.save->voted, BrokerId(2));
   EXPECT_THAT(actions.reply, IsEmpty());
   actions = one.step(Saved());
   ASSERT_THAT(actions.reply, SizeIs(1));
-  EXPECT_TRUE(actions.reply[0].answer.vote_granted);
+  EXPECT_TRUE(actions.reply[0].response.vote_granted);
 
-  EXPECT_FALSE(one.ask(ask(3, 3)).reply.at(0).answer.vote_granted) << "a second vote in the epoch";
-  EXPECT_TRUE(one.ask(ask(2, 3)).reply.at(0).answer.vote_granted) << "the same vote, asked for again";
-  const Answer old = one.ask(ask(3, 2)).reply.at(0).answer;
+  EXPECT_FALSE(one.receive(message(3, 3)).reply.at(0).response.vote_granted) << "a second vote in the epoch";
+  EXPECT_TRUE(one.receive(message(2, 3)).reply.at(0).response.vote_granted) << "the same vote, asked for again";
+  const CoreResponse old = one.receive(message(3, 2)).reply.at(0).response;
   EXPECT_EQ(old.error, ErrorCode::kFencedLeaderEpoch);
   EXPECT_FALSE(old.vote_granted);
 }
@@ -144,8 +146,8 @@ TEST(QuorumCore, believes_no_absurd_epoch) {
   OneCore one(log_of(voters({1, 2, 3}), {{LeaderEpoch(2), Offset(10)}}), {.epoch = LeaderEpoch(2)});
   one.step(Tick());
   for (const bool pre_vote : {false, true}) {
-    const VoteRequest ask{{BrokerId(2), {}}, LeaderEpoch(INT32_MAX), LeaderEpoch(2), Offset(10), pre_vote};
-    EXPECT_EQ(one.ask(ask).reply.at(0).answer.error, ErrorCode::kUnknownLeaderEpoch);
+    const VoteRequest message{{BrokerId(2), {}}, LeaderEpoch(INT32_MAX), LeaderEpoch(2), Offset(10), pre_vote};
+    EXPECT_EQ(one.receive(message).reply.at(0).response.error, ErrorCode::kUnknownLeaderEpoch);
     EXPECT_EQ(one.core.epoch(), LeaderEpoch(2));
   }
 }
@@ -161,10 +163,10 @@ TEST(QuorumCore, votes_for_logs_as_good_as_its_own) {
     for (const bool pre_vote : {false, true}) {
       OneCore one(log_of(voters({1, 2, 3}), {{LeaderEpoch(2), Offset(10)}}), {.epoch = LeaderEpoch(5)});
       one.step(Tick());
-      one.ask(VoteRequest{{BrokerId(2), {}}, LeaderEpoch(6), LeaderEpoch(row.last_epoch), Offset(row.end), pre_vote});
+      one.receive(VoteRequest{{BrokerId(2), {}}, LeaderEpoch(6), LeaderEpoch(row.last_epoch), Offset(row.end), pre_vote});
       const Actions actions = one.step(Saved());
       ASSERT_THAT(actions.reply, SizeIs(1));
-      EXPECT_EQ(actions.reply[0].answer.vote_granted, row.granted) << row.last_epoch << " " << row.end << " " << pre_vote;
+      EXPECT_EQ(actions.reply[0].response.vote_granted, row.granted) << row.last_epoch << " " << row.end << " " << pre_vote;
     }
   }
 }
@@ -176,11 +178,11 @@ TEST(QuorumCore, keeps_a_leader_that_it_hears) {
   const std::vector<Send> fetch = one.step(Tick()).send;
   ASSERT_THAT(fetch, SizeIs(1));
   EXPECT_EQ(fetch[0].to, BrokerId(2));
-  const VoteRequest intention{{BrokerId(3), {}}, LeaderEpoch(2), LeaderEpoch(2), Offset(10), true};
-  EXPECT_TRUE(one.ask(intention).reply.at(0).answer.vote_granted) << "nothing was heard of the leader yet";
-  one.answer(fetch[0], {.leader = BrokerId(2), .epoch = LeaderEpoch(2), .fetch = FetchResult{.high_watermark = Offset(4)}});
+  const VoteRequest pre_vote_request{{BrokerId(3), {}}, LeaderEpoch(2), LeaderEpoch(2), Offset(10), true};
+  EXPECT_TRUE(one.receive(pre_vote_request).reply.at(0).response.vote_granted) << "nothing was heard of the leader yet";
+  one.respond(fetch[0], {.leader = BrokerId(2), .epoch = LeaderEpoch(2), .fetch = FetchResult{.high_watermark = Offset(4)}});
   EXPECT_EQ(one.core.high_watermark(), Offset(4));
-  EXPECT_FALSE(one.ask(intention).reply.at(0).answer.vote_granted);
+  EXPECT_FALSE(one.receive(pre_vote_request).reply.at(0).response.vote_granted);
   EXPECT_EQ(one.core.epoch(), LeaderEpoch(2));
 
   // Two seconds of silence, then it asks for intentions itself.
@@ -195,14 +197,14 @@ TEST(QuorumCore, commits_what_a_majority_has_on_disk) {
   OneCore one(log_of(voters({1, 2, 3}), {{LeaderEpoch(2), Offset(10)}}), {.epoch = LeaderEpoch(2)});
   one.win();
   const Offset opened = one.core.log().end();
-  EXPECT_FALSE(one.ask(one.fetch_of(2, Offset(10), LeaderEpoch(2))).commit.has_value()) << "only records of an older epoch";
-  EXPECT_FALSE(one.ask(one.fetch_of(2, opened, one.core.epoch())).commit.has_value()) << "one disk is no majority";
+  EXPECT_FALSE(one.receive(one.fetch_of(2, Offset(10), LeaderEpoch(2))).commit.has_value()) << "only records of an older epoch";
+  EXPECT_FALSE(one.receive(one.fetch_of(2, opened, one.core.epoch())).commit.has_value()) << "one disk is no majority";
   EXPECT_EQ(one.step(Synced{opened}).commit, opened);
 
   one.step(Appended{opened + 5});
-  one.ask(one.fetch_of(2, opened + 5, one.core.epoch()));
+  one.receive(one.fetch_of(2, opened + 5, one.core.epoch()));
   EXPECT_EQ(one.core.high_watermark(), opened);
-  EXPECT_EQ(one.ask(one.fetch_of(3, opened + 3, one.core.epoch())).commit, opened + 3)
+  EXPECT_EQ(one.receive(one.fetch_of(3, opened + 3, one.core.epoch())).commit, opened + 3)
       << "two others have it, without the leader";
 }
 
@@ -214,7 +216,7 @@ TEST(QuorumCore, tells_replicas_where_to_go_on) {
   const Offset end = one.core.log().end();
   one.step(Synced{end});
   const auto told = [&](int offset, int last_epoch) {
-    return one.ask(one.fetch_of(2, Offset(offset), LeaderEpoch(last_epoch))).reply.at(0).answer.fetch.value();
+    return one.receive(one.fetch_of(2, Offset(offset), LeaderEpoch(last_epoch))).reply.at(0).response.fetch.value();
   };
   EXPECT_EQ(told(15, 3).diverging, (EpochEnd{LeaderEpoch(2), Offset(10)}));
   EXPECT_EQ(told(12, 2).diverging, (EpochEnd{LeaderEpoch(2), Offset(10)}));
@@ -222,7 +224,7 @@ TEST(QuorumCore, tells_replicas_where_to_go_on) {
   EXPECT_EQ(one.core.high_watermark(), Offset(0));
   EXPECT_FALSE(told(15, 4).diverging.has_value());
 
-  one.ask(one.fetch_of(2, end, one.core.epoch()));
+  one.receive(one.fetch_of(2, end, one.core.epoch()));
   const SnapshotId snapshot{Offset(15), LeaderEpoch(4)};
   one.step(SnapshotsChanged{snapshot, snapshot});
   EXPECT_EQ(told(0, 0).snapshot, snapshot);
@@ -242,10 +244,10 @@ TEST(QuorumCore, cuts_what_the_leader_does_not_have) {
     OneCore one(log_of(voters({1, 2, 3}), {{LeaderEpoch(2), Offset(10)}, {LeaderEpoch(4), Offset(20)}}),
                 {.epoch = LeaderEpoch(5), .leader = BrokerId(2)});
     Actions actions = one.step(Tick());
-    Answer answer{.leader = BrokerId(2), .epoch = LeaderEpoch(5), .fetch = FetchResult{.high_watermark = Offset(6)}};
-    actions = one.answer(actions.send.at(0), answer);
-    answer.fetch->diverging = row.told;
-    actions = one.answer(actions.send.at(0), answer);
+    CoreResponse response{.leader = BrokerId(2), .epoch = LeaderEpoch(5), .fetch = FetchResult{.high_watermark = Offset(6)}};
+    actions = one.respond(actions.send.at(0), response);
+    response.fetch->diverging = row.told;
+    actions = one.respond(actions.send.at(0), response);
     EXPECT_EQ(actions.truncate, row.cut);
     EXPECT_EQ(actions.failure.has_value(), !row.cut.has_value());
     EXPECT_EQ(one.core.high_watermark(), Offset(6));
@@ -257,9 +259,9 @@ TEST(QuorumCore, cuts_what_the_leader_does_not_have) {
 TEST(QuorumCore, syncs_before_it_fetches) {
   for (const bool controller : {true, false}) {
     OneCore one(log_of(voters({1, 2, 3}), {}), {.epoch = LeaderEpoch(5), .leader = BrokerId(2)}, controller);
-    Answer answer{.leader = BrokerId(2), .epoch = LeaderEpoch(5), .fetch = FetchResult{}};
-    answer.fetch->batches.push_back({Offset(0), Offset(3), LeaderEpoch(1), std::nullopt});
-    Actions actions = one.answer(one.step(Tick()).send.at(0), answer);
+    CoreResponse response{.leader = BrokerId(2), .epoch = LeaderEpoch(5), .fetch = FetchResult{}};
+    response.fetch->batches.push_back({Offset(0), Offset(3), LeaderEpoch(1), std::nullopt});
+    Actions actions = one.respond(one.step(Tick()).send.at(0), response);
     EXPECT_EQ(actions.append_fetched, 1u);
     EXPECT_THAT(actions.send, SizeIs(controller ? 0 : 1));
     actions = one.step(Synced{Offset(3)});
@@ -275,12 +277,12 @@ TEST(QuorumCore, takes_only_records_that_follow) {
         BatchOutline{Offset(10), Offset(10), LeaderEpoch(4), {}}, BatchOutline{Offset(10), Offset(12), LeaderEpoch(1), {}},
         BatchOutline{Offset(10), Offset(12), LeaderEpoch(6), {}}}) {
     OneCore one(log_of(voters({1, 2, 3}), {{LeaderEpoch(2), Offset(10)}}), {.epoch = LeaderEpoch(5), .leader = BrokerId(2)});
-    Answer answer{.leader = BrokerId(2), .epoch = LeaderEpoch(5), .fetch = FetchResult{.high_watermark = Offset(12)}};
-    answer.fetch->batches.push_back(wrong);
+    CoreResponse response{.leader = BrokerId(2), .epoch = LeaderEpoch(5), .fetch = FetchResult{.high_watermark = Offset(12)}};
+    response.fetch->batches.push_back(wrong);
     const std::vector<Send> fetch = one.step(Tick()).send;
-    EXPECT_EQ(one.answer(fetch.at(0), answer).append_fetched, 0u);
+    EXPECT_EQ(one.respond(fetch.at(0), response).append_fetched, 0u);
     EXPECT_EQ(one.core.log().end(), Offset(10));
-    EXPECT_EQ(one.answer(fetch.at(0), answer).append_fetched, 0u) << "an answer that came twice";
+    EXPECT_EQ(one.respond(fetch.at(0), response).append_fetched, 0u) << "an answer that came twice";
   }
 }
 
@@ -291,7 +293,7 @@ TEST(QuorumCore, gives_up_without_a_majority) {
   one.win();
   for (int i = 0; i < 10; ++i) {
     one.pass(1s);
-    one.ask(one.fetch_of(3, Offset(0), LeaderEpoch(0)));
+    one.receive(one.fetch_of(3, Offset(0), LeaderEpoch(0)));
     EXPECT_EQ(one.core.role(), Role::kLeader);
   }
   one.pass(2900ms);
@@ -306,8 +308,8 @@ TEST(QuorumCore, gives_up_without_a_majority) {
 TEST(QuorumCore, hands_over_when_it_leaves) {
   OneCore one(log_of(voters({1, 2, 3}), {{LeaderEpoch(2), Offset(10)}}), {.epoch = LeaderEpoch(2)});
   one.win();
-  one.ask(one.fetch_of(2, Offset(5), LeaderEpoch(2)));
-  one.ask(one.fetch_of(3, Offset(10), LeaderEpoch(2)));
+  one.receive(one.fetch_of(2, Offset(5), LeaderEpoch(2)));
+  one.receive(one.fetch_of(3, Offset(10), LeaderEpoch(2)));
   const std::vector<Send> sent = one.step(Leaving()).send;
   ASSERT_GE(sent.size(), 2u);
   EXPECT_THAT(std::get<EndEpochRequest>(sent[0].message).successors, ElementsAre(BrokerId(3), BrokerId(2)));
@@ -316,7 +318,7 @@ TEST(QuorumCore, hands_over_when_it_leaves) {
 
   OneCore next(log_of(voters({1, 2, 3}), {}), {.epoch = LeaderEpoch(2), .leader = BrokerId(2)});
   next.step(Tick());
-  next.ask(EndEpochRequest{BrokerId(2), LeaderEpoch(2), {BrokerId(1), BrokerId(3)}});
+  next.receive(EndEpochRequest{BrokerId(2), LeaderEpoch(2), {BrokerId(1), BrokerId(3)}});
   next.step(Tick());
   EXPECT_EQ(next.core.role(), Role::kProspective);
 }
@@ -326,30 +328,31 @@ TEST(QuorumCore, hands_over_when_it_leaves) {
 TEST(QuorumCore, changes_one_voter_at_a_time) {
   OneCore one(log_of(voters({1, 2, 3}), {}));
   one.win();
-  const auto ask = [&](VoterRequest::Kind kind, int id) { return one.ask(VoterRequest{kind, voter(id)}); };
-  const auto error = [](const Actions& actions) { return actions.reply.at(0).answer.error; };
-  EXPECT_EQ(error(ask(VoterRequest::Kind::kRemove, 3)), ErrorCode::kRequestTimedOut) << "before a record of this epoch committed";
+  const auto change = [&](VoterRequest::Kind kind, int id) { return one.receive(VoterRequest{kind, voter(id)}); };
+  const auto error = [](const Actions& actions) { return actions.reply.at(0).response.error; };
+  EXPECT_EQ(error(change(VoterRequest::Kind::kRemove, 3)), ErrorCode::kRequestTimedOut)
+      << "before a record of this epoch committed";
   one.step(Synced{one.core.log().end()});
-  one.ask(one.fetch_of(2, one.core.log().end(), one.core.epoch()));
+  one.receive(one.fetch_of(2, one.core.log().end(), one.core.epoch()));
   ASSERT_TRUE(one.core.serving());
 
-  EXPECT_EQ(error(ask(VoterRequest::Kind::kRemove, 9)), ErrorCode::kVoterNotFound);
-  EXPECT_EQ(error(ask(VoterRequest::Kind::kAdd, 3)), ErrorCode::kDuplicateVoter);
-  EXPECT_EQ(error(ask(VoterRequest::Kind::kAdd, 4)), ErrorCode::kRequestTimedOut) << "a node that never fetched";
-  const Actions removal = ask(VoterRequest::Kind::kRemove, 3);
+  EXPECT_EQ(error(change(VoterRequest::Kind::kRemove, 9)), ErrorCode::kVoterNotFound);
+  EXPECT_EQ(error(change(VoterRequest::Kind::kAdd, 3)), ErrorCode::kDuplicateVoter);
+  EXPECT_EQ(error(change(VoterRequest::Kind::kAdd, 4)), ErrorCode::kRequestTimedOut) << "a node that never fetched";
+  const Actions removal = change(VoterRequest::Kind::kRemove, 3);
   ASSERT_TRUE(removal.append.has_value());
   EXPECT_EQ(removal.append->batch.voters, voters({1, 2}));
   const RequestId removed = one.request;
-  EXPECT_EQ(error(ask(VoterRequest::Kind::kRemove, 2)), ErrorCode::kRequestTimedOut) << "the change before is not committed";
+  EXPECT_EQ(error(change(VoterRequest::Kind::kRemove, 2)), ErrorCode::kRequestTimedOut) << "the change before is not committed";
   one.step(Synced{one.core.log().end()});
-  const Actions committed = one.ask(one.fetch_of(2, one.core.log().end(), one.core.epoch()));
+  const Actions committed = one.receive(one.fetch_of(2, one.core.log().end(), one.core.epoch()));
   ASSERT_FALSE(committed.reply.empty());
   EXPECT_EQ(committed.reply[0].request, removed);
-  EXPECT_EQ(committed.reply[0].answer.error, ErrorCode::kNone);
+  EXPECT_EQ(committed.reply[0].response.error, ErrorCode::kNone);
 
-  EXPECT_TRUE(ask(VoterRequest::Kind::kRemove, 2).append.has_value());
+  EXPECT_TRUE(change(VoterRequest::Kind::kRemove, 2).append.has_value());
   one.step(Synced{one.core.log().end()});
-  EXPECT_EQ(error(ask(VoterRequest::Kind::kRemove, 1)), ErrorCode::kInvalidRequest);
+  EXPECT_EQ(error(change(VoterRequest::Kind::kRemove, 1)), ErrorCode::kInvalidRequest);
 }
 
 // Property: nodes that ask to join become voters when two are caught up, one record after the other. Fails when a quorum of one
@@ -359,8 +362,8 @@ TEST(QuorumCore, grows_from_one_voter_to_three) {
   one.step(Tick());
   one.step(Saved());
   one.step(Synced{one.core.log().end()});
-  const auto catch_up = [&](int id) { return one.ask(one.fetch_of(id, one.core.log().end(), one.core.epoch())); };
-  const auto join = [&](int id) { return one.ask(VoterRequest{VoterRequest::Kind::kJoin, voter(id)}); };
+  const auto catch_up = [&](int id) { return one.receive(one.fetch_of(id, one.core.log().end(), one.core.epoch())); };
+  const auto join = [&](int id) { return one.receive(VoterRequest{VoterRequest::Kind::kJoin, voter(id)}); };
   catch_up(2);
   EXPECT_FALSE(join(2).append.has_value()) << "two voters survive no loss";
   EXPECT_FALSE(join(3).append.has_value()) << "it is not caught up";
@@ -382,7 +385,7 @@ TEST(QuorumCore, looks_for_a_leader_everywhere) {
   for (int i = 0; i < 6; ++i) {
     const std::vector<Send> sent = one.wait_for<FetchRequest>();
     asked.push_back(sent.at(0).to);
-    one.step(Unanswered{sent[0].call});
+    one.step(RequestFailed{sent[0].call});
   }
   EXPECT_THAT(asked, ElementsAre(BrokerId(2), BrokerId(3), kNoBroker, BrokerId(2), BrokerId(3), kNoBroker));
 }
@@ -399,7 +402,7 @@ TEST(QuorumCore, a_fixed_voter_is_named_before_another_comes) {
   ASSERT_TRUE(one.core.serving());
   const LeaderEpoch before = one.core.epoch();
 
-  actions = one.ask(VoterRequest{VoterRequest::Kind::kJoin, voter(2)});
+  actions = one.receive(VoterRequest{VoterRequest::Kind::kJoin, voter(2)});
   for (int i = 0; i < 10 && !actions.append; ++i) actions = actions.save ? one.step(Saved()) : one.pass(1ms);
   ASSERT_TRUE(actions.append.has_value());
   EXPECT_TRUE(actions.append->leader_change);

@@ -20,7 +20,7 @@ std::optional<Duration> time_to_lead(QuorumModel& model, int not_this, Duration 
 }
 
 QuorumModel::Settings three_voters(int seed) {
-  return {.seed = static_cast<uint64_t>(seed), .nodes = 3, .founders = model_voters({0, 1, 2}), .slow_sync_percent = 0};
+  return {.seed = static_cast<uint64_t>(seed), .nodes = 3, .initial_voters = model_voters({0, 1, 2}), .slow_sync_percent = 0};
 }
 
 // Property: after the crash of a leader the others agree on another one: 2 s of silence, then an election, rarely a second one.
@@ -96,7 +96,7 @@ TEST(QuorumHandover, keeps_the_leader_when_a_voter_comes_back) {
 // growth stops at two.
 TEST(QuorumHandover, grows_to_three_voters) {
   for (int seed = 1; seed <= kHandovers; ++seed) {
-    QuorumModel model({.seed = static_cast<uint64_t>(seed), .nodes = 4, .founders = model_voters({0}), .joins = true});
+    QuorumModel model({.seed = static_cast<uint64_t>(seed), .nodes = 4, .initial_voters = model_voters({0}), .joins = true});
     model.run_until(MonoTime{} + 10s);
     for (int node = 0; node < 4; ++node) {
       EXPECT_EQ(model.core(node).log().voters().size(), 3u) << "seed " << seed << " node " << node;

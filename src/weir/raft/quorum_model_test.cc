@@ -38,7 +38,7 @@ QuorumModel::QuorumModel(Settings settings) : settings_(std::move(settings)), ra
   nodes_.resize(static_cast<size_t>(settings_.nodes));
   cut_.assign(nodes_.size(), std::vector<char>(nodes_.size(), 0));
   for (int node = 0; node < settings_.nodes; ++node) {
-    if (settings_.founders.find(model_voter(node).id) != nullptr) nodes_[node].formatted = settings_.founders;
+    if (settings_.initial_voters.find(model_voter(node).id) != nullptr) nodes_[node].formatted = settings_.initial_voters;
     start(node);
   }
 }
@@ -140,7 +140,7 @@ bool QuorumModel::append(int node) {
 }
 
 void QuorumModel::ask_for_voters(int node, VoterRequest::Kind kind, int voter) {
-  if (up(node)) step(node, Asked{next_request_++, VoterRequest{kind, model_voter(voter)}});
+  if (up(node)) step(node, RequestReceived{next_request_++, VoterRequest{kind, model_voter(voter)}});
 }
 
 void QuorumModel::take_snapshot(int node) {
@@ -247,43 +247,43 @@ void QuorumModel::fetch_snapshot(int node, SnapshotId id) {
 void QuorumModel::send(int node, const Send& message) {
   // One of the addresses that the node was given: any node, itself included.
   const int to = message.to == kNoBroker ? static_cast<int>(random_.below(nodes_.size())) : message.to.value() - 1;
-  const auto unanswered = [this, node, call = message.call] { step(node, Unanswered{call}); };
+  const auto failed = [this, node, call = message.call] { step(node, RequestFailed{call}); };
   if (to == node || lost(node, to)) {
-    if (random_.chance(50)) after_in_process(node, delay(), unanswered);
+    if (random_.chance(50)) after_in_process(node, delay(), failed);
     return;
   }
   const auto* fetch = std::get_if<FetchRequest>(&message.message);
-  const Asking asking{node, nodes_[node].process, message.call, fetch == nullptr ? kNoOffset : fetch->offset};
-  after(delay(), [this, to, asking, request = message.message, unanswered] {
+  const PendingRequest pending{node, nodes_[node].process, message.call, fetch == nullptr ? kNoOffset : fetch->offset};
+  after(delay(), [this, to, pending, request = message.message, failed] {
     if (!up(to))
-      return after_in_process(asking.from, Duration(1), [=, this] {
-        if (nodes_[asking.from].process == asking.process) unanswered();
+      return after_in_process(pending.from, Duration(1), [=, this] {
+        if (nodes_[pending.from].process == pending.process) failed();
       });
-    asking_.emplace(next_request_, asking);
-    step(to, Asked{next_request_++, request});
+    pending_requests_.emplace(next_request_, pending);
+    step(to, RequestReceived{next_request_++, request});
   });
 }
 
 void QuorumModel::reply(int node, const Reply& reply) {
-  const auto found = asking_.find(reply.request);
-  if (found == asking_.end()) return;  // a voter change that the test asked for
-  const Asking asking = found->second;
-  asking_.erase(found);
-  if (lost(node, asking.from)) return;
-  Answer answer = reply.answer;
+  const auto found = pending_requests_.find(reply.request);
+  if (found == pending_requests_.end()) return;  // a voter change that the test asked for
+  const PendingRequest pending = found->second;
+  pending_requests_.erase(found);
+  if (lost(node, pending.from)) return;
+  CoreResponse response = reply.response;
   StoredLog batches;
-  if (answer.fetch && !answer.fetch->diverging && !answer.fetch->snapshot) {
+  if (response.fetch && !response.fetch->diverging && !response.fetch->snapshot) {
     const StoredLog& log = nodes_[node].log;
-    const size_t first = batches_below(log, asking.offset);
+    const size_t first = batches_below(log, pending.offset);
     const size_t last = std::min(log.size(), first + 1 + random_.below(kFetchedBatchesMax));
     for (size_t i = first; i < last; ++i) {
       batches.push_back(log[i]);
-      answer.fetch->batches.push_back(log[i].outline);
+      response.fetch->batches.push_back(log[i].outline);
     }
   }
-  after(delay(), [this, node, asking, answer = std::move(answer), batches = std::move(batches)] {
-    if (!up(asking.from) || nodes_[asking.from].process != asking.process) return;
-    step(asking.from, Answered{asking.call, BrokerId(node + 1), answer}, batches);
+  after(delay(), [this, node, pending, response = std::move(response), batches = std::move(batches)] {
+    if (!up(pending.from) || nodes_[pending.from].process != pending.process) return;
+    step(pending.from, ResponseReceived{pending.call, BrokerId(node + 1), response}, batches);
   });
 }
 

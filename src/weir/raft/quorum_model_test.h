@@ -29,8 +29,8 @@ class QuorumModel {
   struct Settings {
     uint64_t seed = 0;
     int nodes = 3;
-    VoterSet founders;   // formatted with this set; the others begin without one
-    bool joins = false;  // all ask to become voters
+    VoterSet initial_voters;  // formatted with this set; the others begin without one
+    bool joins = false;       // all ask to become voters
     unsigned lost_percent = 0;
     unsigned slow_sync_percent = 10;
     PlantedBugs planted;
@@ -92,7 +92,7 @@ class QuorumModel {
     bool operator<(const Due& other) const { return std::tie(other.when, other.order) < std::tie(when, order); }
   };
   // A request that somebody has yet to answer.
-  struct Asking {
+  struct PendingRequest {
     int from;
     int process;
     CallId call;
@@ -123,7 +123,7 @@ class QuorumModel {
   std::priority_queue<Due> due_;
   std::vector<Node> nodes_;
   std::vector<std::vector<char>> cut_;
-  std::unordered_map<RequestId, Asking> asking_;
+  std::unordered_map<RequestId, PendingRequest> pending_requests_;
   QuorumChecker checker_;
 };
 

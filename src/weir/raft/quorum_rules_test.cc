@@ -6,13 +6,13 @@
 namespace weir::raft {
 namespace {
 
-constexpr int kRuns = 60;           // seeds for each rule
-constexpr Duration kGlance = 50us;  // shorter than any message takes
+constexpr int kRuns = 60;                 // seeds for each rule
+constexpr Duration kPollInterval = 50us;  // shorter than any message takes
 
 QuorumModel::Settings settings_of(int seed, PlantedBugs planted) {
   return {.seed = static_cast<uint64_t>(seed),
           .nodes = 3,
-          .founders = model_voters({0, 1, 2}),
+          .initial_voters = model_voters({0, 1, 2}),
           .slow_sync_percent = 0,
           .planted = planted};
 }
@@ -22,7 +22,7 @@ bool run_until_true(QuorumModel& model, Duration most, Condition condition) {
   const MonoTime limit = model.now() + most;
   while (!condition()) {
     if (model.now() > limit || !model.violation().empty()) return false;
-    model.run_until(model.now() + kGlance);
+    model.run_until(model.now() + kPollInterval);
   }
   return true;
 }

@@ -12,10 +12,10 @@ using runtime::Task;
 
 namespace {
 
-constexpr size_t kApplyBytes = 1u << 20;      // read at once
-constexpr Duration kCallTimeout = 1s;         // of a request to another node
-constexpr Duration kSnapshotTimeout = 5s;     // of one piece
-constexpr Duration kFarewellTimeout = 500ms;  // for the other voters to hear that this node leads no more
+constexpr size_t kApplyBytes = 1u << 20;         // read at once
+constexpr Duration kCallTimeout = 1s;            // of a request to another node
+constexpr Duration kSnapshotTimeout = 5s;        // of one piece
+constexpr Duration kResignationTimeout = 500ms;  // for the other voters to hear that this node leads no more
 
 }  // namespace
 
@@ -31,7 +31,7 @@ Replica::Replica(storage::LogServices services, QuorumOptions options, StateMach
 // ---- Life
 
 Task<Result<void>> Replica::start() {
-  WEIR_CO_TRY(FoundLog found, co_await store_.open());
+  WEIR_CO_TRY(RecoveredLog found, co_await store_.open());
   if (found.snapshot) {
     const Result<void> taken = applier_.take_snapshot(found.snapshot_id, *found.snapshot);
     if (!taken) co_return fail(taken.error().within(fmt::format("{}/{}", store_.dir(), snapshot_file_name(found.snapshot_id))));
@@ -62,37 +62,39 @@ Task<void> Replica::abandon() {
 
 Task<Result<void>> Replica::ready(rpc::Patience patience) {
   for (;;) {
-    if (const auto refused = refusal()) co_return fail(*refused);
+    if (const auto refused = unavailable_error()) co_return fail(*refused);
     if (leading_ || caught_up_) co_return Result<void>();
-    if (refused_ && core_->leader() == kNoBroker) co_return fail(*refused_);
+    if (cluster_mismatch_ && core_->leader() == kNoBroker) co_return fail(*cluster_mismatch_);
     const Result<void> woken = co_await changed_.wait(environment_.executor, patience.deadline, patience.stop);
-    if (woken || leading_ || caught_up_ || refusal()) continue;
+    if (woken || leading_ || caught_up_ || unavailable_error()) continue;
     if (woken.error().code() == ErrorCode::kCancelled) co_return fail(ErrorCode::kCancelled);
-    co_return fail(ErrorCode::kDeadlineExceeded, what_it_waits_for());
+    co_return fail(ErrorCode::kDeadlineExceeded, describe_wait());
   }
 }
 
-std::string Replica::what_it_waits_for() const {
+std::string Replica::describe_wait() const {
   const BrokerId leader = core_->leader();
   if (leader == options_.node_id) return "the other voters of the metadata quorum have not confirmed this node as their leader";
   const std::string failure =
-      unheard_ ? "; the last failure: " + (unheard_->message().empty() ? unheard_->describe() : std::string(unheard_->message()))
-               : "";
+      last_failure_ ? "; the last failure: " +
+                          (last_failure_->message().empty() ? last_failure_->describe() : std::string(last_failure_->message()))
+                    : "";
   if (leader != kNoBroker)
     return fmt::format("the metadata log of node {}, which leads the quorum, is not read to its end{}", leader, failure);
-  std::string asked;
-  for (const runtime::Endpoint& at : peers_.addresses()) asked += fmt::format("{}{}", asked.empty() ? "" : ", ", at.text());
-  if (asked.empty()) return "no controller of the metadata quorum is known";
-  return fmt::format("no controller leads the metadata quorum, as far as {} can tell{}", asked, failure);
+  std::string addresses;
+  for (const runtime::Endpoint& at : peers_.addresses())
+    addresses += fmt::format("{}{}", addresses.empty() ? "" : ", ", at.text());
+  if (addresses.empty()) return "no controller of the metadata quorum is known";
+  return fmt::format("no controller leads the metadata quorum, as far as {} can tell{}", addresses, failure);
 }
 
 Task<void> Replica::hand_over() {
   closing_ = true;
   // A leader without a majority gives up by itself; then its appends end too.
-  while (!appending_.empty() && !failure_) (void)co_await settled_.wait(environment_.executor);
+  while (!pending_appends_.empty() && !failure_) (void)co_await settled_.wait(environment_.executor);
   leave();
-  const Deadline patience = Deadline::at(environment_.executor.now() + kFarewellTimeout);
-  while (farewells_ > 0) {
+  const Deadline patience = Deadline::at(environment_.executor.now() + kResignationTimeout);
+  while (pending_resignations_ > 0) {
     if (!co_await settled_.wait(environment_.executor, patience)) break;
   }
 }
@@ -106,8 +108,8 @@ Task<Result<void>> Replica::close() {
   to_sync_.notify_all();
   to_apply_.notify_all();
   changed_.notify_all();
-  asking_.for_each([](Asking& asking) { asking.waiter.notify_all(); });
-  while (answering_ > 0) (void)co_await settled_.wait(environment_.executor);
+  pending_requests_.for_each([](PendingRequest& pending) { pending.waiter.notify_all(); });
+  while (active_requests_ > 0) (void)co_await settled_.wait(environment_.executor);
   co_await peers_.shut_down();
   const Result<void> joined = co_await tasks_.join();
   WEIR_ASSERT(joined.has_value());
@@ -117,7 +119,7 @@ Task<Result<void>> Replica::close() {
   co_return fail(*failure_);
 }
 
-std::optional<Error> Replica::refusal() const {
+std::optional<Error> Replica::unavailable_error() const {
   if (failure_) return failure_;
   if (closing_) return Error(ErrorCode::kUnavailable, "the metadata quorum is closed");
   return std::nullopt;
@@ -128,8 +130,8 @@ void Replica::fail_with(const Error& error) {
   failure_ = error;
   environment_.log.error("the metadata log failed and this node can decide nothing more: {}", error.describe());
   inputs_.clear();
-  appending_.for_each([&](Appending& appending) { appending.finish(fail(error)); });
-  asking_.for_each([](Asking& asking) { asking.waiter.notify_all(); });
+  pending_appends_.for_each([&](PendingAppend& appending) { appending.finish(fail(error)); });
+  pending_requests_.for_each([](PendingRequest& pending) { pending.waiter.notify_all(); });
   changed_.notify_all();
   settled_.notify_all();
   to_apply_.notify_all();
@@ -144,10 +146,10 @@ void Replica::leave() {
   Actions last = core_->step(Leaving(), environment_.executor.now());
   for (Send& send : last.send) {
     if (!std::holds_alternative<EndEpochRequest>(send.message)) continue;
-    ++farewells_;
+    ++pending_resignations_;
     tasks_.spawn(&Replica::send, this, std::move(send));
   }
-  give_answers(last.reply);
+  deliver_replies(last.reply);
   to_apply_.notify_all();
 }
 
@@ -156,20 +158,20 @@ void Replica::leave() {
 void Replica::feed(Event event, SharedBytes records) {
   if (leaving_) return;
   inputs_.push_back({std::move(event), std::move(records)});
-  go_on();
+  process_inputs();
 }
 
-void Replica::go_on() {
+void Replica::process_inputs() {
   while (!writing_ && !leaving_ && !inputs_.empty()) {
     Input input = std::move(inputs_.front());
     inputs_.pop_front();
-    if (bring_up_to_date(input.event)) step(std::move(input));
+    if (refresh_event(input.event)) step(std::move(input));
   }
   if (!writing_ && !leaving_ && core_->wake_at() != kFarFuture) environment_.executor.arm(*this, core_->wake_at());
 }
 
 // What an event says of the log may have changed since it was queued. False when it says nothing any more.
-bool Replica::bring_up_to_date(Event& event) const {
+bool Replica::refresh_event(Event& event) const {
   if (auto* synced = std::get_if<Synced>(&event)) synced->end = std::min(store_.log().durable_end(), core_->log().end());
   if (auto* changed = std::get_if<SnapshotsChanged>(&event)) {
     const auto present = store_.snapshots_from(core_->log().start());
@@ -184,7 +186,7 @@ void Replica::step(Input input) {
   Actions actions = core_->step(input.event, environment_.executor.now());
   if (core_->role() != Role::kLeader) {
     // Nobody knows yet whether the next leader has them.
-    appending_.for_each([&](Appending& appending) {
+    pending_appends_.for_each([&](PendingAppend& appending) {
       if (appending.end <= core_->high_watermark()) return;
       appending.finish(fail(ErrorCode::kNotController, "this node stopped leading the metadata quorum"));
       settled_.notify_all();
@@ -202,13 +204,13 @@ Task<void> Replica::write_first(Replica* self, Actions actions) {
   if (self->leaving_) co_return;
   if (actions.save) self->inputs_.push_front({Saved(), {}});
   self->finish(std::move(actions));
-  self->go_on();
+  self->process_inputs();
 }
 
 Task<Result<void>> Replica::write_files(const Actions& actions) {
   if (actions.save) WEIR_CO_CHECK(co_await store_.save(*actions.save, kraft_version_));
   if (!actions.install && !actions.truncate) co_return Result<void>();
-  ++cuts_;
+  ++truncations_;
   if (actions.install) {
     WEIR_ASSERT(received_ && received_->id == *actions.install);
     installed_ = std::exchange(received_, std::nullopt);
@@ -229,7 +231,7 @@ void Replica::finish(Actions actions) {
   if (actions.failure) return fail_with(*actions.failure);
   if (actions.fetch_snapshot) tasks_.spawn(&Replica::fetch_snapshot, this, *actions.fetch_snapshot, ++snapshot_attempts_);
   for (Send& send : actions.send) tasks_.spawn(&Replica::send, this, std::move(send));
-  give_answers(actions.reply);
+  deliver_replies(actions.reply);
   to_sync_.notify_all();
   to_apply_.notify_all();
 }
@@ -265,32 +267,33 @@ Result<void> Replica::append_control(const ControlAppend& control) {
 
 Task<void> Replica::send(Replica* self, Send send) {
   const rpc::Patience patience{Deadline::at(self->environment_.executor.now() + kCallTimeout), self->stop_.token()};
-  const Result<Heard> heard = co_await self->peers_.ask(send, self->core_->log().voters(), patience);
-  if (std::holds_alternative<EndEpochRequest>(send.message) && self->farewells_ > 0) {
-    --self->farewells_;
+  const Result<DecodedResponse> decoded = co_await self->peers_.send_request(send, self->core_->log().voters(), patience);
+  if (std::holds_alternative<EndEpochRequest>(send.message) && self->pending_resignations_ > 0) {
+    --self->pending_resignations_;
     self->settled_.notify_all();
   }
-  self->hear(send, heard);
+  self->on_response(send, decoded);
 }
 
-void Replica::hear(const Send& send, const Result<Heard>& heard) {
+void Replica::on_response(const Send& send, const Result<DecodedResponse>& decoded) {
   if (leaving_) return;
-  if (!heard) {
-    unheard_ = heard.error();
-    return feed(Unanswered{send.call, heard.error().code() == ErrorCode::kConnectionRefused});
+  if (!decoded) {
+    last_failure_ = decoded.error();
+    return feed(RequestFailed{send.call, decoded.error().code() == ErrorCode::kConnectionRefused});
   }
-  unheard_.reset();
-  peers_.learn(heard->nodes);
-  const Answer& answer = heard->answer;
-  if (answer.error == ErrorCode::kInconsistentClusterId) {
-    refused_ = Error(answer.error, fmt::format("the controllers that this node was given are of another cluster than {}, which "
-                                               "its directory {} belongs to",
-                                               options_.cluster_id, options_.dir));
+  last_failure_.reset();
+  peers_.learn(decoded->nodes);
+  const CoreResponse& response = decoded->response;
+  if (response.error == ErrorCode::kInconsistentClusterId) {
+    cluster_mismatch_ =
+        Error(response.error, fmt::format("the controllers that this node was given are of another cluster than {}, which "
+                                          "its directory {} belongs to",
+                                          options_.cluster_id, options_.dir));
     changed_.notify_all();
   }
-  const bool records = answer.fetch && !answer.fetch->diverging && !answer.fetch->snapshot;
-  if (records && !committed_there_) committed_there_ = answer.fetch->high_watermark;
-  feed(Answered{send.call, send.to, answer}, heard->records);
+  const bool records = response.fetch && !response.fetch->diverging && !response.fetch->snapshot;
+  if (records && !leader_high_watermark_) leader_high_watermark_ = response.fetch->high_watermark;
+  feed(ResponseReceived{send.call, send.to, response}, decoded->records);
 }
 
 Task<void> Replica::fetch_snapshot(Replica* self, SnapshotId id, uint64_t attempt) {
@@ -314,11 +317,11 @@ Task<Result<LoadedSnapshot>> Replica::receive_snapshot(SnapshotId id, uint64_t a
     auto request = snapshot_request(peers_.sender(), core_->epoch(), id, static_cast<int64_t>(position));
     WEIR_CO_TRY(const auto response, co_await peers_.fetch_snapshot(core_->leader(), std::move(request), patience));
     if (attempt != snapshot_attempts_ || leaving_) co_return fail(ErrorCode::kCancelled);
-    WEIR_CO_TRY(const SnapshotPiece piece, piece_of(response, position));
-    const ByteView parts[] = {piece.bytes};
+    WEIR_CO_TRY(const SnapshotChunk chunk, chunk_of(response, position));
+    const ByteView parts[] = {chunk.bytes};
     WEIR_CO_CHECK(co_await file->write_at(position, parts));
-    position += piece.bytes.size();
-    size = piece.size_bytes;
+    position += chunk.bytes.size();
+    size = chunk.size_bytes;
     feed(SnapshotProgress());
   }
   co_return co_await store_.finish_received(id, std::move(file));
@@ -346,12 +349,12 @@ Task<void> Replica::apply_loop(Replica* self) {
     if (applied && *applied) continue;
     (void)co_await self->to_apply_.wait(self->environment_.executor);
   }
-  self->tell_leadership();
+  self->notify_leadership();
 }
 
 // False when there is nothing to apply now.
 Task<Result<bool>> Replica::apply_some() {
-  tell_leadership();
+  notify_leadership();
   if (failure_) co_return false;
   if (installed_) {
     const Received installed = std::move(*std::exchange(installed_, std::nullopt));
@@ -360,13 +363,13 @@ Task<Result<bool>> Replica::apply_some() {
   }
   const Offset below = std::min(core_->high_watermark(), store_.log().durable_end());
   if (applier_.end() >= below) co_return false;
-  const uint64_t cuts = cuts_;
+  const uint64_t truncations = truncations_;
   const Result<storage::ReadResult> read = co_await store_.log().read(applier_.end(), below, kApplyBytes, true);
-  if (cuts != cuts_) co_return true;
+  if (truncations != truncations_) co_return true;
   if (!read) co_return fail(read.error());
   if (read->slices.empty()) co_return fail(ErrorCode::kMalformedFile, fmt::format("nothing at offset {}", applier_.end()));
   for (const SharedBytes& slice : read->slices) WEIR_CO_CHECK(applier_.take(slice));
-  appending_.for_each([&](Appending& appending) {
+  pending_appends_.for_each([&](PendingAppend& appending) {
     if (appending.end > applier_.end()) return;
     appending.finish({});
     settled_.notify_all();
@@ -375,15 +378,15 @@ Task<Result<bool>> Replica::apply_some() {
 }
 
 // Tells the machine who leads, and whether this node does.
-void Replica::tell_leadership() {
+void Replica::notify_leadership() {
   const bool serving = core_->serving() && !failure_;
   if (leading_ && (!serving || *leading_ != core_->epoch())) {
     leading_.reset();
     machine_.on_leading_ended();
   }
   const std::pair<BrokerId, LeaderEpoch> leader(core_->leader(), core_->epoch());
-  if (told_ != leader) {
-    told_ = leader;
+  if (notified_leader_ != leader) {
+    notified_leader_ = leader;
     if (leader.first == options_.node_id)
       environment_.log.info("leads the metadata quorum in epoch {}", leader.second);
     else if (leader.first != kNoBroker)
@@ -398,7 +401,7 @@ void Replica::tell_leadership() {
   }
   // A record of the leader's own epoch has all that was committed before it behind it.
   const bool of_this_epoch = applier_.snapshot_id().epoch == core_->epoch();
-  if (!caught_up_ && committed_there_ && of_this_epoch && applier_.end() >= *committed_there_) {
+  if (!caught_up_ && leader_high_watermark_ && of_this_epoch && applier_.end() >= *leader_high_watermark_) {
     caught_up_ = true;
     changed_.notify_all();
   }

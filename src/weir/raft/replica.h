@@ -8,7 +8,7 @@
 //
 // Tasks: one syncs the log, one applies what is committed; one for each request to another node, and for a snapshot that is
 // fetched. Files: replica.cc (life, steps and actions), replica_leading.cc (appends, snapshots, what others see),
-// replica_answers.cc (requests of other nodes).
+// replica_requests.cc (requests of other nodes).
 #pragma once
 
 #include <deque>
@@ -50,8 +50,8 @@ class Replica final : public Quorum, private runtime::Timer {
     SharedBytes records;
   };
   // An append that waits until it is committed and applied. In the frame of its coroutine.
-  struct Appending : ListHook {
-    explicit Appending(Offset end) : end(end) {}
+  struct PendingAppend : ListHook {
+    explicit PendingAppend(Offset end) : end(end) {}
     const Offset end;
     std::optional<Result<void>> outcome;
     runtime::WaitQueue waiter;
@@ -62,10 +62,10 @@ class Replica final : public Quorum, private runtime::Timer {
     }
   };
   // A request of another node that waits for the core's answer. In the frame of its coroutine.
-  struct Asking : ListHook {
-    explicit Asking(RequestId id) : id(id) {}
+  struct PendingRequest : ListHook {
+    explicit PendingRequest(RequestId id) : id(id) {}
     const RequestId id;
-    std::optional<Answer> answer;
+    std::optional<CoreResponse> response;
     runtime::WaitQueue waiter;
   };
   struct Received {
@@ -74,24 +74,24 @@ class Replica final : public Quorum, private runtime::Timer {
   };
 
   // A request of another node that is being answered: close() waits for it.
-  struct Answering {
-    explicit Answering(Replica& replica) : replica(replica) { ++replica.answering_; }
-    ~Answering() {
-      if (--replica.answering_ == 0) replica.settled_.notify_all();
+  struct RequestScope {
+    explicit RequestScope(Replica& replica) : replica(replica) { ++replica.active_requests_; }
+    ~RequestScope() {
+      if (--replica.active_requests_ == 0) replica.settled_.notify_all();
     }
-    Answering(const Answering&) = delete;
-    Answering& operator=(const Answering&) = delete;
+    RequestScope(const RequestScope&) = delete;
+    RequestScope& operator=(const RequestScope&) = delete;
     Replica& replica;
   };
 
   // replica.cc
-  std::optional<Error> refusal() const;
+  std::optional<Error> unavailable_error() const;
   void fail_with(const Error& error);
   void leave();
-  std::string what_it_waits_for() const;
+  std::string describe_wait() const;
   void feed(Event event, SharedBytes records = {});
-  void go_on();
-  bool bring_up_to_date(Event& event) const;
+  void process_inputs();
+  bool refresh_event(Event& event) const;
   void step(Input input);
   static runtime::Task<void> write_first(Replica* self, Actions actions);
   runtime::Task<Result<void>> write_files(const Actions& actions);
@@ -100,30 +100,30 @@ class Replica final : public Quorum, private runtime::Timer {
   Result<void> append_control(const ControlAppend& control);
   void on_fire() override { feed(Tick()); }
   static runtime::Task<void> send(Replica* self, Send send);
-  void hear(const Send& send, const Result<Heard>& heard);
+  void on_response(const Send& send, const Result<DecodedResponse>& decoded);
   static runtime::Task<void> fetch_snapshot(Replica* self, SnapshotId id, uint64_t attempt);
   runtime::Task<Result<LoadedSnapshot>> receive_snapshot(SnapshotId id, uint64_t attempt);
   static runtime::Task<void> sync_loop(Replica* self);
   static runtime::Task<void> apply_loop(Replica* self);
   runtime::Task<Result<bool>> apply_some();
-  void tell_leadership();
+  void notify_leadership();
 
-  // replica_answers.cc
-  runtime::Task<Result<Answer>> put(Request ask, runtime::StopToken stop, Deadline deadline = Deadline::never());
-  void give_answers(std::vector<Reply>& replies);
-  std::vector<KnownNode> leader_of(const Answer& answer) const;
+  // replica_requests.cc
+  runtime::Task<Result<CoreResponse>> submit(Request message, runtime::StopToken stop, Deadline deadline = Deadline::never());
+  void deliver_replies(std::vector<Reply>& replies);
+  std::vector<KnownNode> leader_of(const CoreResponse& response) const;
   bool is_other_cluster(const std::optional<std::string>& cluster_id) const;
   template <typename Wire>
   bool is_for_other(const Wire& request) const;
   template <typename Wire>
-  runtime::Task<Result<void>> answer_voter(rpc::Call call, runtime::StopToken stop);
+  runtime::Task<Result<void>> handle_election_request(rpc::Call call, runtime::StopToken stop);
   template <typename Wire>
-  runtime::Task<Result<void>> answer_change(rpc::Call call, runtime::StopToken stop);
-  runtime::Task<Result<void>> answer_fetch(const protocol::FetchRequest& request, protocol::FetchResponse& response,
+  runtime::Task<Result<void>> handle_voter_change(rpc::Call call, runtime::StopToken stop);
+  runtime::Task<Result<void>> handle_fetch(const protocol::FetchRequest& request, protocol::FetchResponse& response,
                                            runtime::StopToken stop);
   runtime::Task<protocol::Records> records_from(Offset offset, size_t bytes_max);
-  runtime::Task<Result<void>> answer_snapshot(const protocol::FetchSnapshotRequest& request,
-                                              protocol::FetchSnapshotResponse& response, runtime::StopToken stop);
+  runtime::Task<Result<void>> handle_fetch_snapshot(const protocol::FetchSnapshotRequest& request,
+                                                    protocol::FetchSnapshotResponse& response, runtime::StopToken stop);
 
   runtime::Environment& environment_;
   const QuorumOptions options_;
@@ -135,26 +135,26 @@ class Replica final : public Quorum, private runtime::Timer {
   int16_t kraft_version_ = 0;
 
   std::deque<Input> inputs_;
-  SharedBytes fetched_;   // with the step under way
-  bool writing_ = false;  // a step's files are being written: the next one waits
-  uint64_t cuts_ = 0;     // of the log
+  SharedBytes fetched_;       // with the step under way
+  bool writing_ = false;      // a step's files are being written: the next one waits
+  uint64_t truncations_ = 0;  // of the log
   uint64_t snapshot_attempts_ = 0;
   std::optional<Received> received_;   // fetched, not yet asked for
   std::optional<Received> installed_;  // the log goes on after it; the machine has not seen it
   RequestId next_request_ = 1;
-  IntrusiveList<Asking> asking_;
-  IntrusiveList<Appending> appending_;
-  size_t answering_ = 0;
-  size_t farewells_ = 0;  // under way
+  IntrusiveList<PendingRequest> pending_requests_;
+  IntrusiveList<PendingAppend> pending_appends_;
+  size_t active_requests_ = 0;
+  size_t pending_resignations_ = 0;  // under way
 
-  std::optional<LeaderEpoch> leading_;                                // as the machine knows
-  std::pair<BrokerId, LeaderEpoch> told_{kNoBroker, kNoLeaderEpoch};  // of the leader
-  std::optional<Offset> committed_there_;  // by the leader, when this node had its first records from it
-  bool caught_up_ = false;                 // has applied all of that
-  std::optional<Error> refused_;           // by a node of another cluster
-  std::optional<Error> unheard_;           // why the latest request that failed did
-  runtime::WaitQueue changed_;             // whoever waits for ready()
-  runtime::WaitQueue settled_;             // an append, an answer or a farewell has ended
+  std::optional<LeaderEpoch> leading_;                                           // as the machine knows
+  std::pair<BrokerId, LeaderEpoch> notified_leader_{kNoBroker, kNoLeaderEpoch};  // of the leader
+  std::optional<Offset> leader_high_watermark_;  // by the leader, when this node had its first records from it
+  bool caught_up_ = false;                       // has applied all of that
+  std::optional<Error> cluster_mismatch_;        // by a node of another cluster
+  std::optional<Error> last_failure_;            // why the latest request that failed did
+  runtime::WaitQueue changed_;                   // whoever waits for ready()
+  runtime::WaitQueue settled_;                   // an append, an answer or a farewell has ended
   runtime::WaitQueue to_sync_;
   runtime::WaitQueue to_apply_;
 

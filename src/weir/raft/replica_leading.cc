@@ -35,7 +35,7 @@ void Replica::seek_vote() {
 }
 
 Task<Result<Offset>> Replica::append_all(std::vector<std::vector<Bytes>> batches) {
-  if (const auto refused = refusal()) co_return fail(*refused);
+  if (const auto error = unavailable_error()) co_return fail(*error);
   if (!core_->serving() || leading_ != core_->epoch()) {
     co_return fail(ErrorCode::kNotController, "this node does not lead the metadata quorum");
   }
@@ -53,9 +53,9 @@ Task<Result<Offset>> Replica::append_all(std::vector<std::vector<Bytes>> batches
       co_return fail(appended.error());
     }
   }
-  Appending mine(next_offset());
+  PendingAppend mine(next_offset());
   WEIR_ASSERT(mine.end == end, mine.end, end);
-  appending_.push_back(mine);
+  pending_appends_.push_back(mine);
   feed(Appended{mine.end});
   while (!mine.outcome) (void)co_await mine.waiter.wait(environment_.executor);
   if (!*mine.outcome) co_return fail(mine.outcome->error());
@@ -63,7 +63,7 @@ Task<Result<Offset>> Replica::append_all(std::vector<std::vector<Bytes>> batches
 }
 
 Task<Result<SnapshotId>> Replica::write_snapshot(std::vector<Bytes> values, TimestampMs last_timestamp) {
-  if (const auto refused = refusal()) co_return fail(*refused);
+  if (const auto error = unavailable_error()) co_return fail(*error);
   // What was applied is committed and synced.
   const SnapshotId id = applier_.snapshot_id();
   const uint64_t bytes_before = applier_.bytes_since_snapshot();

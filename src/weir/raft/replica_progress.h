@@ -25,7 +25,7 @@ class ReplicaTable {
   static constexpr size_t kReplicasMax = 10'000;
 
   // Who gives no id copies nothing, and is not kept.
-  void heard(const ReplicaKey& replica, MonoTime now) {
+  void touch(const ReplicaKey& replica, MonoTime now) {
     if (replica.id != kNoBroker) entry(replica).last_fetch = now;
   }
   void fetched(const ReplicaKey& replica, Offset offset, Offset leader_end, MonoTime now);

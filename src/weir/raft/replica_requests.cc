@@ -12,15 +12,15 @@ using runtime::Task;
 
 namespace {
 
-constexpr size_t kAnswerBytesMax = 8u << 20;  // of records, whatever was asked for
-constexpr Duration kWriteTimeout = 1s;        // for what was just appended to become readable
+constexpr size_t kResponseBytesMax = 8u << 20;  // of records, whatever was asked for
+constexpr Duration kWriteTimeout = 1s;          // for what was just appended to become readable
 
 template <typename Wire>
 const Wire& request_of(const rpc::Call& call) {
   return *static_cast<const Wire*>(call.request);
 }
 template <typename Wire>
-typename Wire::Response& answer_of(const rpc::Call& call) {
+typename Wire::Response& response_of(const rpc::Call& call) {
   return *static_cast<typename Wire::Response*>(call.answer);
 }
 
@@ -44,55 +44,55 @@ Task<Result<void>> Replica::answer(rpc::Call call, runtime::StopToken stop) {
   // A leader that is about to leave still commits what it appended, and others must fetch it for that.
   if (failure_) co_return fail(ErrorCode::kUnavailable, failure_->message());
   if (leaving_) co_return fail(ErrorCode::kUnavailable, "this node leaves the metadata quorum");
-  const Answering here(*this);
+  const RequestScope here(*this);
   switch (static_cast<ApiKey>(call.request_type.key)) {
     case ApiKey::kFetch:
-      co_return co_await answer_fetch(request_of<protocol::FetchRequest>(call), answer_of<protocol::FetchRequest>(call), stop);
+      co_return co_await handle_fetch(request_of<protocol::FetchRequest>(call), response_of<protocol::FetchRequest>(call), stop);
     case ApiKey::kFetchSnapshot:
-      co_return co_await answer_snapshot(request_of<protocol::FetchSnapshotRequest>(call),
-                                         answer_of<protocol::FetchSnapshotRequest>(call), stop);
-    case ApiKey::kVote: co_return co_await answer_voter<protocol::VoteRequest>(call, stop);
-    case ApiKey::kBeginQuorumEpoch: co_return co_await answer_voter<protocol::BeginQuorumEpochRequest>(call, stop);
-    case ApiKey::kEndQuorumEpoch: co_return co_await answer_voter<protocol::EndQuorumEpochRequest>(call, stop);
-    case ApiKey::kAddRaftVoter: co_return co_await answer_change<protocol::AddRaftVoterRequest>(call, stop);
-    case ApiKey::kRemoveRaftVoter: co_return co_await answer_change<protocol::RemoveRaftVoterRequest>(call, stop);
-    case ApiKey::kUpdateRaftVoter: co_return co_await answer_change<protocol::UpdateRaftVoterRequest>(call, stop);
+      co_return co_await handle_fetch_snapshot(request_of<protocol::FetchSnapshotRequest>(call),
+                                               response_of<protocol::FetchSnapshotRequest>(call), stop);
+    case ApiKey::kVote: co_return co_await handle_election_request<protocol::VoteRequest>(call, stop);
+    case ApiKey::kBeginQuorumEpoch: co_return co_await handle_election_request<protocol::BeginQuorumEpochRequest>(call, stop);
+    case ApiKey::kEndQuorumEpoch: co_return co_await handle_election_request<protocol::EndQuorumEpochRequest>(call, stop);
+    case ApiKey::kAddRaftVoter: co_return co_await handle_voter_change<protocol::AddRaftVoterRequest>(call, stop);
+    case ApiKey::kRemoveRaftVoter: co_return co_await handle_voter_change<protocol::RemoveRaftVoterRequest>(call, stop);
+    case ApiKey::kUpdateRaftVoter: co_return co_await handle_voter_change<protocol::UpdateRaftVoterRequest>(call, stop);
     default: WEIR_UNREACHABLE(call.request_type.key);
   }
 }
 
 // Puts `ask` to the core and waits for what it says.
-Task<Result<Answer>> Replica::put(Request ask, runtime::StopToken stop, Deadline deadline) {
-  Asking mine(next_request_++);
-  asking_.push_back(mine);
-  feed(Asked{mine.id, std::move(ask)});
-  while (!mine.answer) {
+Task<Result<CoreResponse>> Replica::submit(Request message, runtime::StopToken stop, Deadline deadline) {
+  PendingRequest mine(next_request_++);
+  pending_requests_.push_back(mine);
+  feed(RequestReceived{mine.id, std::move(message)});
+  while (!mine.response) {
     if (leaving_) co_return fail(ErrorCode::kUnavailable, "this node leaves the metadata quorum");
     const Result<void> woken = co_await mine.waiter.wait(environment_.executor, deadline, stop);
-    if (woken || mine.answer) continue;
+    if (woken || mine.response) continue;
     if (woken.error().code() != ErrorCode::kDeadlineExceeded)
       co_return fail(ErrorCode::kUnavailable, "the request was called off");
-    Answer late;
+    CoreResponse late;
     late.error = ErrorCode::kRequestTimedOut;
     co_return late;
   }
-  co_return std::move(*mine.answer);
+  co_return std::move(*mine.response);
 }
 
-void Replica::give_answers(std::vector<Reply>& replies) {
+void Replica::deliver_replies(std::vector<Reply>& replies) {
   for (Reply& reply : replies) {
-    asking_.for_each([&](Asking& asking) {
-      if (asking.id != reply.request) return;
-      asking.answer = std::move(reply.answer);
-      asking.waiter.notify_all();
-      asking.unlink();
+    pending_requests_.for_each([&](PendingRequest& pending) {
+      if (pending.id != reply.request) return;
+      pending.response = std::move(reply.response);
+      pending.waiter.notify_all();
+      pending.unlink();
     });
   }
 }
 
-std::vector<KnownNode> Replica::leader_of(const Answer& answer) const {
-  const auto at = peers_.find(answer.leader);
-  return at ? std::vector<KnownNode>{{answer.leader, *at}} : std::vector<KnownNode>();
+std::vector<KnownNode> Replica::leader_of(const CoreResponse& core_response) const {
+  const auto at = peers_.find(core_response.leader);
+  return at ? std::vector<KnownNode>{{core_response.leader, *at}} : std::vector<KnownNode>();
 }
 
 bool Replica::is_other_cluster(const std::optional<std::string>& cluster_id) const {
@@ -112,78 +112,78 @@ bool Replica::is_for_other(const Wire& request) const {
 
 // Vote, BeginQuorumEpoch, EndQuorumEpoch.
 template <typename Wire>
-Task<Result<void>> Replica::answer_voter(rpc::Call call, runtime::StopToken stop) {
+Task<Result<void>> Replica::handle_election_request(rpc::Call call, runtime::StopToken stop) {
   const Wire& request = request_of<Wire>(call);
-  typename Wire::Response& response = answer_of<Wire>(call);
-  const auto ask = from_wire(request);
+  typename Wire::Response& response = response_of<Wire>(call);
+  const auto message = from_wire(request);
   if (is_other_cluster(request.cluster_id))
     response.error_code = ErrorCode::kInconsistentClusterId;
-  else if (!ask)
-    response.error_code = ask.error().code();
+  else if (!message)
+    response.error_code = message.error().code();
   if (response.error_code != ErrorCode::kNone) co_return Result<void>();
-  Answer answer{.error = ErrorCode::kInvalidVoterKey, .leader = core_->leader(), .epoch = core_->epoch()};
+  CoreResponse core_response{.error = ErrorCode::kInvalidVoterKey, .leader = core_->leader(), .epoch = core_->epoch()};
   if (!is_for_other(request)) {
     if constexpr (requires { request.leader_endpoints; }) {
       std::vector<ListenerAddress> endpoints;
       for (const auto& one : request.leader_endpoints) endpoints.push_back({one.name, one.host, one.port});
-      peers_.learn(ask->leader, std::move(endpoints));
+      peers_.learn(message->leader, std::move(endpoints));
     }
-    WEIR_CO_TRY(answer, co_await put(*ask, stop));
+    WEIR_CO_TRY(core_response, co_await submit(*message, stop));
   }
-  to_wire(answer, leader_of(answer), response);
+  to_wire(core_response, leader_of(core_response), response);
   co_return Result<void>();
 }
 
 // AddRaftVoter, RemoveRaftVoter, UpdateRaftVoter.
 template <typename Wire>
-Task<Result<void>> Replica::answer_change(rpc::Call call, runtime::StopToken stop) {
+Task<Result<void>> Replica::handle_voter_change(rpc::Call call, runtime::StopToken stop) {
   const Wire& request = request_of<Wire>(call);
-  typename Wire::Response& response = answer_of<Wire>(call);
-  const auto ask = from_wire(request);
-  Answer answer{.error = ErrorCode::kInconsistentClusterId, .leader = core_->leader(), .epoch = core_->epoch()};
+  typename Wire::Response& response = response_of<Wire>(call);
+  const auto message = from_wire(request);
+  CoreResponse core_response{.error = ErrorCode::kInconsistentClusterId, .leader = core_->leader(), .epoch = core_->epoch()};
   std::string reason = "the request is for another cluster";
   if (!is_other_cluster(request.cluster_id)) {
-    if (ask) {
+    if (message) {
       Deadline deadline;
       if constexpr (requires { request.timeout_ms; }) {
         deadline = Deadline::at(environment_.executor.now() + std::max(request.timeout_ms, 0) * 1ms);
       }
-      WEIR_CO_TRY(answer, co_await put(*ask, stop, deadline));
-      reason = reason_of(answer.error);
+      WEIR_CO_TRY(core_response, co_await submit(*message, stop, deadline));
+      reason = reason_of(core_response.error);
     } else {
-      answer.error = ask.error().code();
-      reason = ask.error().message();
+      core_response.error = message.error().code();
+      reason = message.error().message();
     }
   }
   if constexpr (requires { response.current_leader; }) {
-    to_wire(answer, leader_of(answer), response);
+    to_wire(core_response, leader_of(core_response), response);
   } else {
-    response.error_code = answer.error;
+    response.error_code = core_response.error;
     response.error_message.reset();
-    if (answer.error != ErrorCode::kNone) response.error_message = std::move(reason);
+    if (core_response.error != ErrorCode::kNone) response.error_message = std::move(reason);
   }
   co_return Result<void>();
 }
 
 // ---- Reading
 
-Task<Result<void>> Replica::answer_fetch(const protocol::FetchRequest& request, protocol::FetchResponse& response,
+Task<Result<void>> Replica::handle_fetch(const protocol::FetchRequest& request, protocol::FetchResponse& response,
                                          runtime::StopToken stop) {
-  const Result<FetchRequest> ask = from_wire(request);
+  const Result<FetchRequest> message = from_wire(request);
   if (is_other_cluster(request.cluster_id))
     response.error_code = ErrorCode::kInconsistentClusterId;
-  else if (!ask)
-    response.error_code = ask.error().code();
+  else if (!message)
+    response.error_code = message.error().code();
   if (response.error_code != ErrorCode::kNone) co_return Result<void>();
-  WEIR_CO_TRY(const Answer answer, co_await put(*ask, stop));
+  WEIR_CO_TRY(const CoreResponse core_response, co_await submit(*message, stop));
   // Versions that know directories know endpoints too.
-  const bool endpoints = !ask->replica.directory_id.is_zero();
-  to_wire(answer, endpoints ? leader_of(answer) : std::vector<KnownNode>(), response);
+  const bool endpoints = !message->replica.directory_id.is_zero();
+  to_wire(core_response, endpoints ? leader_of(core_response) : std::vector<KnownNode>(), response);
   auto& partition = response.responses[0].partitions[0];
   partition.log_start_offset = core_->log().start();
-  if (!answer.fetch || answer.fetch->diverging || answer.fetch->snapshot) co_return Result<void>();
-  const size_t bytes_max = std::clamp<size_t>(static_cast<size_t>(std::max(request.max_bytes, 0)), 1, kAnswerBytesMax);
-  partition.records = co_await records_from(ask->offset, bytes_max);
+  if (!core_response.fetch || core_response.fetch->diverging || core_response.fetch->snapshot) co_return Result<void>();
+  const size_t bytes_max = std::clamp<size_t>(static_cast<size_t>(std::max(request.max_bytes, 0)), 1, kResponseBytesMax);
+  partition.records = co_await records_from(message->offset, bytes_max);
   co_return Result<void>();
 }
 
@@ -191,19 +191,19 @@ Task<Result<void>> Replica::answer_fetch(const protocol::FetchRequest& request, 
 Task<protocol::Records> Replica::records_from(Offset offset, size_t bytes_max) {
   protocol::Records records;
   storage::Log& log = store_.log();
-  const uint64_t cuts = cuts_;
+  const uint64_t truncations = truncations_;
   const Offset end = core_->log().end();
   if (offset >= end) co_return records;
   const Result<void> written = co_await log.written(end, Deadline::at(environment_.executor.now() + kWriteTimeout));
-  if (!written || cuts != cuts_) co_return records;
+  if (!written || truncations != truncations_) co_return records;
   const Result<storage::ReadResult> read = co_await log.read(offset, end, bytes_max, true);
-  if (!read || cuts != cuts_) co_return records;
+  if (!read || truncations != truncations_) co_return records;
   for (const SharedBytes& slice : read->slices) records.add(slice);
   co_return records;
 }
 
-Task<Result<void>> Replica::answer_snapshot(const protocol::FetchSnapshotRequest& request,
-                                            protocol::FetchSnapshotResponse& response, runtime::StopToken stop) {
+Task<Result<void>> Replica::handle_fetch_snapshot(const protocol::FetchSnapshotRequest& request,
+                                                  protocol::FetchSnapshotResponse& response, runtime::StopToken stop) {
   const bool ours = request.topics.size() == 1 && request.topics[0].name == kMetadataTopic &&
                     request.topics[0].partitions.size() == 1 && request.topics[0].partitions[0].partition == PartitionIndex(0);
   if (is_other_cluster(request.cluster_id))
@@ -211,27 +211,27 @@ Task<Result<void>> Replica::answer_snapshot(const protocol::FetchSnapshotRequest
   else if (!ours)
     response.error_code = ErrorCode::kUnknownTopicOrPartition;
   if (response.error_code != ErrorCode::kNone) co_return Result<void>();
-  const auto& asked = request.topics[0].partitions[0];
-  FetchRequest ask{.replica = {request.replica_id, asked.replica_directory_id}, .epoch = asked.current_leader_epoch};
-  ask.snapshot = true;
-  WEIR_CO_TRY(const Answer answer, co_await put(ask, stop));
+  const auto& requested = request.topics[0].partitions[0];
+  FetchRequest message{.replica = {request.replica_id, requested.replica_directory_id}, .epoch = requested.current_leader_epoch};
+  message.snapshot = true;
+  WEIR_CO_TRY(const CoreResponse core_response, co_await submit(message, stop));
   auto& topic = response.topics.emplace_back();
   topic.name = std::string(kMetadataTopic);
   auto& partition = topic.partitions.emplace_back();
-  partition.current_leader = {answer.leader, answer.epoch};
-  partition.snapshot_id = {asked.snapshot_id.end_offset, asked.snapshot_id.epoch};
-  partition.position = asked.position;
-  partition.error_code = answer.error;
-  if (answer.error != ErrorCode::kNone) co_return Result<void>();
-  const size_t bytes_max = std::clamp<size_t>(static_cast<size_t>(std::max(request.max_bytes, 0)), 1, kAnswerBytesMax);
-  const SnapshotId id{asked.snapshot_id.end_offset, asked.snapshot_id.epoch};
-  const Result<Store::Piece> piece = co_await store_.read_piece(id, asked.position, bytes_max);
-  if (!piece) {
-    partition.error_code = piece.error().code();
+  partition.current_leader = {core_response.leader, core_response.epoch};
+  partition.snapshot_id = {requested.snapshot_id.end_offset, requested.snapshot_id.epoch};
+  partition.position = requested.position;
+  partition.error_code = core_response.error;
+  if (core_response.error != ErrorCode::kNone) co_return Result<void>();
+  const size_t bytes_max = std::clamp<size_t>(static_cast<size_t>(std::max(request.max_bytes, 0)), 1, kResponseBytesMax);
+  const SnapshotId id{requested.snapshot_id.end_offset, requested.snapshot_id.epoch};
+  const Result<Store::Chunk> chunk = co_await store_.read_chunk(id, requested.position, bytes_max);
+  if (!chunk) {
+    partition.error_code = chunk.error().code();
     co_return Result<void>();
   }
-  partition.size = static_cast<int64_t>(piece->size_bytes);
-  partition.unaligned_records = protocol::Records(piece->bytes);
+  partition.size = static_cast<int64_t>(chunk->size_bytes);
+  partition.unaligned_records = protocol::Records(chunk->bytes);
   co_return Result<void>();
 }
 

@@ -122,7 +122,7 @@ TEST(Replica, three_voters_survive_each_of_them) {
   }
 }
 
-runtime::SimOptions unkind(uint64_t seed) {
+runtime::SimOptions faulty(uint64_t seed) {
   Prng choice(seed);
   runtime::SimOptions options = calm();
   options.network.loss_ppm = static_cast<uint32_t>(choice.below(5'000));
@@ -136,7 +136,7 @@ runtime::SimOptions unkind(uint64_t seed) {
 // One seed of crashes, pauses and snapshots at any moment, with a network and disks that are no better.
 void survive(uint64_t seed) {
   Prng choice(seed);
-  Cluster cluster(seed, unkind(seed));
+  Cluster cluster(seed, faulty(seed));
   cluster.add({.id = 1, .wants_vote = true, .retention_bytes = 2'000});
   for (int32_t id = 2; id <= 4; ++id) {
     cluster.add({.id = id, .bootstrap = {1}, .wants_vote = id < 4, .retention_bytes = 2'000});
@@ -248,14 +248,14 @@ ErrorCode add_voter(Cluster& cluster, int32_t asked, int32_t id) {
   request.voter_id = BrokerId(id);
   request.voter_directory_id = Cluster::directory_of(id);
   request.listeners = {{"CONTROLLER", fmt::format("node{}", id), 9093}};
-  return cluster.ask(asked, request).error_code;
+  return cluster.call(asked, request).error_code;
 }
 ErrorCode remove_voter(Cluster& cluster, int32_t asked, int32_t id) {
   protocol::RemoveRaftVoterRequest request;
   request.cluster_id.reset();
   request.voter_id = BrokerId(id);
   request.voter_directory_id = Cluster::directory_of(id);
-  return cluster.ask(asked, request).error_code;
+  return cluster.call(asked, request).error_code;
 }
 
 // Property: an operator adds and removes voters one by one, the leader too, and is told why not. Fails when an answer comes

@@ -39,12 +39,12 @@ std::string Store::path_of(SnapshotId id) const { return fmt::format("{}/{}", di
 
 // ---- Opening
 
-Task<Result<FoundLog>> Store::open() {
+Task<Result<RecoveredLog>> Store::open() {
   WEIR_CO_CHECK(co_await environment_.disk.create_directories(dir_));
   WEIR_CO_CHECK(co_await check_topic());
   WEIR_CO_TRY(snapshots_, co_await list_snapshots(environment_.disk, dir_));
   WEIR_CO_CHECK(co_await open_log());
-  FoundLog found;
+  RecoveredLog found;
   WEIR_CO_TRY(found.election, co_await read_quorum_state(environment_.disk, dir_));
   ControlState control;
   if (!snapshots_.empty()) {
@@ -104,7 +104,7 @@ Task<Result<void>> Store::open_log() {
 }
 
 // Reads the log behind the newest snapshot for its epochs and voters.
-Task<Result<void>> Store::read_outline(FoundLog& found, ControlState control) {
+Task<Result<void>> Store::read_outline(RecoveredLog& found, ControlState control) {
   const Offset end = log_->end_offset();
   while (found.outline.end() < end) {
     const Offset from = found.outline.end();
@@ -209,7 +209,7 @@ std::optional<SnapshotsChanged> Store::snapshots_from(Offset from) const {
   return SnapshotsChanged{oldest->id, snapshots_.back().id};
 }
 
-Task<Result<Store::Piece>> Store::read_piece(SnapshotId id, uint64_t position, size_t bytes_max) {
+Task<Result<Store::Chunk>> Store::read_chunk(SnapshotId id, uint64_t position, size_t bytes_max) {
   if (!has(id)) co_return fail(ErrorCode::kSnapshotNotFound);
   const auto file = co_await environment_.disk.open(path_of(id), runtime::OpenMode::kRead);
   if (!file) co_return fail(file.error().code() == ErrorCode::kNotFound ? Error(ErrorCode::kSnapshotNotFound) : file.error());
@@ -217,7 +217,7 @@ Task<Result<Store::Piece>> Store::read_piece(SnapshotId id, uint64_t position, s
   if (position >= size) co_return fail(ErrorCode::kPositionOutOfRange);
   const SharedBytes bytes = SharedBytes::allocate(std::min<uint64_t>(bytes_max, size - position));
   WEIR_CO_TRY(const size_t count, co_await (*file)->read_at(position, bytes.mutable_view()));
-  co_return Piece{bytes.slice(0, count), size};
+  co_return Chunk{bytes.slice(0, count), size};
 }
 
 Task<Result<std::unique_ptr<runtime::File>>> Store::begin_received(SnapshotId id) {

@@ -18,7 +18,7 @@
 namespace weir::raft {
 
 // What a start finds.
-struct FoundLog {
+struct RecoveredLog {
   ElectionState election;
   int16_t kraft_version = 0;  // of the whole log, committed or not
   LogOutline outline;         // from the newest snapshot on
@@ -31,7 +31,7 @@ class Store {
   Store(storage::LogServices services, const QuorumOptions& options);
 
   // Errors: kMalformedFile (a file that is not what it should be; the sentence names it), kDiskError.
-  runtime::Task<Result<FoundLog>> open();
+  runtime::Task<Result<RecoveredLog>> open();
 
   storage::Log& log() { return *log_; }
   const storage::Log& log() const { return *log_; }
@@ -54,11 +54,11 @@ class Store {
   std::optional<SnapshotsChanged> snapshots_from(Offset from) const;
 
   // A piece of a snapshot for another node. Errors: kSnapshotNotFound, kPositionOutOfRange, kDiskError.
-  struct Piece {
+  struct Chunk {
     SharedBytes bytes;
     uint64_t size_bytes = 0;  // of the whole snapshot
   };
-  runtime::Task<Result<Piece>> read_piece(SnapshotId id, uint64_t position, size_t bytes_max);
+  runtime::Task<Result<Chunk>> read_chunk(SnapshotId id, uint64_t position, size_t bytes_max);
   // A snapshot that comes in pieces: written aside, then given its name.
   runtime::Task<Result<std::unique_ptr<runtime::File>>> begin_received(SnapshotId id);
   runtime::Task<Result<LoadedSnapshot>> finish_received(SnapshotId id, std::unique_ptr<runtime::File> file);
@@ -69,7 +69,7 @@ class Store {
   runtime::Task<Result<void>> check_topic();
   runtime::Task<Result<bool>> follows_others(ElectionState election);
   runtime::Task<Result<void>> open_log();
-  runtime::Task<Result<void>> read_outline(FoundLog& found, ControlState control);
+  runtime::Task<Result<void>> read_outline(RecoveredLog& found, ControlState control);
   uint64_t total_bytes() const;
 
   storage::LogServices services_;

@@ -4,7 +4,7 @@
 
 namespace weir::raft {
 
-bool VoterChanges::possible() const {
+bool VoterChanges::can_change() const {
   if (state_.out.append || state_.high_watermark <= epoch_start_) return false;
   return state_.options.planted.two_changes || state_.log.voters_offset() < state_.high_watermark;
 }
@@ -13,27 +13,27 @@ bool VoterChanges::caught_up(const Voter& voter) const {
   return replicas_.caught_up(key_of(voter), state_.now, state_.options.quorum_timeout);
 }
 
-ErrorCode VoterChanges::refusal(const VoterRequest& ask) const {
+ErrorCode VoterChanges::rejection(const VoterRequest& message) const {
   const VoterSet& voters = state_.log.voters();
-  if (ask.kind == VoterRequest::Kind::kAdd) {
-    if (voters.find(ask.voter.id) != nullptr) return ErrorCode::kDuplicateVoter;
-    if (!caught_up(ask.voter)) return ErrorCode::kRequestTimedOut;
+  if (message.kind == VoterRequest::Kind::kAdd) {
+    if (voters.find(message.voter.id) != nullptr) return ErrorCode::kDuplicateVoter;
+    if (!caught_up(message.voter)) return ErrorCode::kRequestTimedOut;
   } else {
-    if (!voters.contains(key_of(ask.voter))) return ErrorCode::kVoterNotFound;
-    if (ask.kind == VoterRequest::Kind::kRemove && voters.size() == 1) return ErrorCode::kInvalidRequest;
+    if (!voters.contains(key_of(message.voter))) return ErrorCode::kVoterNotFound;
+    if (message.kind == VoterRequest::Kind::kRemove && voters.size() == 1) return ErrorCode::kInvalidRequest;
   }
-  return possible() ? ErrorCode::kNone : ErrorCode::kRequestTimedOut;
+  return can_change() ? ErrorCode::kNone : ErrorCode::kRequestTimedOut;
 }
 
-void VoterChanges::asked(RequestId request, const VoterRequest& ask) {
+void VoterChanges::on_request(RequestId request, const VoterRequest& message) {
   if (state_.kraft_version == 0) return state_.reply(request, ErrorCode::kUnsupportedVersion);
-  if (ask.kind == VoterRequest::Kind::kJoin) return join(request, ask.voter);
-  const ErrorCode refused = refusal(ask);
-  if (refused != ErrorCode::kNone) return state_.reply(request, refused);
+  if (message.kind == VoterRequest::Kind::kJoin) return join(request, message.voter);
+  const ErrorCode rejected = rejection(message);
+  if (rejected != ErrorCode::kNone) return state_.reply(request, rejected);
   const VoterSet& voters = state_.log.voters();
-  const bool removes = ask.kind == VoterRequest::Kind::kRemove;
+  const bool removes = message.kind == VoterRequest::Kind::kRemove;
   waiting_.push_back({request, state_.log.end()});
-  state_.append_control(false, removes ? voters.without(ask.voter.id) : voters.with(ask.voter));
+  state_.append_control(false, removes ? voters.without(message.voter.id) : voters.with(message.voter));
 }
 
 void VoterChanges::join(RequestId request, const Voter& voter) {
@@ -48,7 +48,7 @@ void VoterChanges::join(RequestId request, const Voter& voter) {
 void VoterChanges::add_joiners() {
   const VoterSet& voters = state_.log.voters();
   std::erase_if(joiners_, [&](const Voter& one) { return voters.find(one.id) != nullptr; });
-  if (joiners_.empty() || voters.size() >= kVotersJoined || !possible()) return;
+  if (joiners_.empty() || voters.size() >= kVotersJoined || !can_change()) return;
   std::vector<Voter> ready;
   std::copy_if(joiners_.begin(), joiners_.end(), std::back_inserter(ready), [&](const Voter& one) { return caught_up(one); });
   const size_t needed = voters.size() == 1 ? 2 : 1;

@@ -27,7 +27,7 @@ class VoterChanges {
 
   // Errors: kDuplicateVoter, kVoterNotFound, kInvalidRequest (the last voter), kRequestTimedOut (not now: another change is under
   // way, or the node is not caught up; ask again), kUnsupportedVersion (kraft.version 0 has a fixed voter set).
-  void asked(RequestId request, const VoterRequest& ask);
+  void on_request(RequestId request, const VoterRequest& message);
   // After the high watermark or a replica moved.
   void tick();
   // This node leads no more.
@@ -38,9 +38,9 @@ class VoterChanges {
     RequestId request;
     Offset offset;  // of the record that grants it
   };
-  bool possible() const;
+  bool can_change() const;
   bool caught_up(const Voter& voter) const;
-  ErrorCode refusal(const VoterRequest& ask) const;
+  ErrorCode rejection(const VoterRequest& message) const;
   void join(RequestId request, const Voter& voter);
   void add_joiners();
 

@@ -66,7 +66,7 @@ Task<bool> DirectoryAssignments::report(metadata::ControllerLink& controller, ru
   }
   if (!found.empty()) {
     const Deadline deadline = Deadline::at(environment_.executor.now() + kRequestTimeout);
-    const Result<AssignReplicasToDirsResponse> response = co_await controller.ask(std::move(request), {deadline, stop});
+    const Result<AssignReplicasToDirsResponse> response = co_await controller.send(std::move(request), {deadline, stop});
     if (!response || response->error_code != ErrorCode::kNone) co_return false;
   }
   for (const PartitionId& id : requested) due_.erase(id);

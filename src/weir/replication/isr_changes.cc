@@ -64,7 +64,7 @@ Task<bool> IsrChanges::send(metadata::ControllerLink& controller, const std::vec
     }
   }
   const Deadline deadline = Deadline::at(environment_.executor.now() + kRequestTimeout);
-  const Result<AlterPartitionResponse> response = co_await controller.ask(std::move(request), {deadline, stop});
+  const Result<AlterPartitionResponse> response = co_await controller.send(std::move(request), {deadline, stop});
   const ErrorCode of_all = response ? response->error_code : response.error().code();
   std::map<PartitionId, ErrorCode> errors;
   if (response) {

@@ -47,8 +47,8 @@ class ScriptedLink final : public metadata::ControllerLink {
   ScriptedLink(ClusterScript& script, runtime::Executor& executor, BrokerId self)
       : script_(script), executor_(executor), self_(self) {}
 
-  Task<Result<void>> put(metadata::Question question, rpc::Patience patience) override {
-    const rpc::Call& call = question.call;
+  Task<Result<void>> dispatch(metadata::RetriableCall retriable, rpc::Patience patience) override {
+    const rpc::Call& call = retriable.call;
     WEIR_ASSERT(&call.request_type == &protocol::AlterPartitionRequest::kMessage);
     WEIR_CO_CHECK(co_await runtime::sleep_until(executor_, executor_.now() + script_.some(20ms), patience.stop));
     const bool is_heard = script_.cut_off != self_;

@@ -216,7 +216,7 @@ class ScriptedMetadata final : public metadata::MetadataService {
   static Task<Result<T>> no() {
     co_return fail(ErrorCode::kNotController);
   }
-  Task<Result<void>> put(metadata::Question, rpc::Patience) override { return no<void>(); }
+  Task<Result<void>> dispatch(metadata::RetriableCall, rpc::Patience) override { return no<void>(); }
 
   struct NoQuorum final : raft::Quorum {
     Task<Result<void>> ready(rpc::Patience) override { return no<void>(); }

@@ -93,7 +93,7 @@ Task<void> Keeper::create_topic() {
   topic.num_partitions = topic_.partitions;
   topic.replication_factor = std::min(topic_.replicas, alive);
   for (const auto& [name, value] : topic_.configs) topic.configs.push_back({.name = name, .value = value});
-  const auto created = co_await place_.metadata.ask(std::move(request), for_controller());
+  const auto created = co_await place_.metadata.send(std::move(request), for_controller());
   Error error(ErrorCode::kNone);
   if (!created)
     error = created.error();
@@ -112,7 +112,7 @@ Task<void> Keeper::mend_topic(Keeper* self) {
   resource.resource_type = static_cast<int8_t>(metadata::ConfigResourceType::kTopic);
   resource.resource_name = name;
   for (const auto& [option, value] : self->topic_.configs) resource.configs.push_back({.name = option, .value = value});
-  const auto altered = co_await self->place_.metadata.ask(std::move(request), self->for_controller());
+  const auto altered = co_await self->place_.metadata.send(std::move(request), self->for_controller());
   const Error error = altered ? Error(altered->responses.at(0).error_code) : altered.error();
   const Logger& log = self->place_.environment.log;
   if (error.code() == ErrorCode::kNone) {

@@ -10,25 +10,25 @@
 namespace weir::metadata {
 namespace {
 
-using AclWish = protocol::CreateAclsRequest::AclCreation;
+using AclCreation = protocol::CreateAclsRequest::AclCreation;
 
 constexpr std::string_view kClusterResource = "kafka-cluster";
 
-std::unexpected<Error> bad_rule(std::string why) { return fail(ErrorCode::kInvalidRequest, std::move(why)); }
+std::unexpected<Error> invalid_acl(std::string why) { return fail(ErrorCode::kInvalidRequest, std::move(why)); }
 
-Result<void> check_rule(const AclWish& wish) {
-  if (wish.resource_type <= kAclAny || wish.resource_type > kAclTypeMax) return bad_rule("Invalid resourceType");
-  if (wish.resource_pattern_type != kPatternLiteral && wish.resource_pattern_type != kPatternPrefixed) {
-    return bad_rule("Invalid patternType: a rule is LITERAL or PREFIXED");
+Result<void> check_acl(const AclCreation& creation) {
+  if (creation.resource_type <= kAclAny || creation.resource_type > kAclTypeMax) return invalid_acl("Invalid resourceType");
+  if (creation.resource_pattern_type != kPatternLiteral && creation.resource_pattern_type != kPatternPrefixed) {
+    return invalid_acl("Invalid patternType: a rule is LITERAL or PREFIXED");
   }
-  if (wish.operation <= kAclAny || wish.operation > kAclOperationMax) return bad_rule("Invalid operation");
-  if (wish.permission_type != kAclDeny && wish.permission_type != kAclAllow) return bad_rule("Invalid permissionType");
-  if (wish.resource_name.empty()) return bad_rule("Resource name should not be empty");
-  if (wish.resource_type == kAclCluster && wish.resource_name != kClusterResource) {
-    return bad_rule(fmt::format("The only valid name for the CLUSTER resource is {}", kClusterResource));
+  if (creation.operation <= kAclAny || creation.operation > kAclOperationMax) return invalid_acl("Invalid operation");
+  if (creation.permission_type != kAclDeny && creation.permission_type != kAclAllow) return invalid_acl("Invalid permissionType");
+  if (creation.resource_name.empty()) return invalid_acl("Resource name should not be empty");
+  if (creation.resource_type == kAclCluster && creation.resource_name != kClusterResource) {
+    return invalid_acl(fmt::format("The only valid name for the CLUSTER resource is {}", kClusterResource));
   }
-  if (!wish.principal.contains(':')) {
-    return bad_rule(fmt::format("\"{}\" is no principal: one is written as User:NAME", wish.principal));
+  if (!creation.principal.contains(':')) {
+    return invalid_acl(fmt::format("\"{}\" is no principal: one is written as User:NAME", creation.principal));
   }
   return {};
 }
@@ -42,12 +42,12 @@ struct AclOrder {
   bool operator()(const Acl& a, const Acl& b) const { return key_of(a) < key_of(b); }
 };
 
-Acl acl_of(const AclWish& wish) {
-  return {wish.resource_type, wish.resource_name, wish.resource_pattern_type, wish.principal,
-          wish.host,          wish.operation,     wish.permission_type};
+Acl acl_of(const AclCreation& creation) {
+  return {creation.resource_type, creation.resource_name, creation.resource_pattern_type, creation.principal,
+          creation.host,          creation.operation,     creation.permission_type};
 }
 
-protocol::AccessControlEntryRecord rule_record(Uuid id, const Acl& acl) {
+protocol::AccessControlEntryRecord acl_record(Uuid id, const Acl& acl) {
   protocol::AccessControlEntryRecord record;
   record.id = id;
   record.resource_type = acl.resource_type;
@@ -66,13 +66,13 @@ Decision<protocol::CreateAclsResponse> create_acls(const ControllerContext& cont
   Decision<protocol::CreateAclsResponse> decision;
   std::set<Acl, AclOrder> known;
   for (const auto& [id, acl] : context.image.acls) known.insert(acl);
-  for (const AclWish& wish : request.creations) {
+  for (const AclCreation& creation : request.creations) {
     auto& result = decision.response.results.emplace_back();
     result.error_message.reset();
-    if (const Result<void> sound = check_rule(wish); !sound) {
+    if (const Result<void> sound = check_acl(creation); !sound) {
       set_error(result, sound.error());
-    } else if (Acl acl = acl_of(wish); known.insert(acl).second) {
-      decision.records.emplace_back(rule_record(context.random.uuid(), acl));
+    } else if (Acl acl = acl_of(creation); known.insert(acl).second) {
+      decision.records.emplace_back(acl_record(context.random.uuid(), acl));
     }
   }
   return decision;

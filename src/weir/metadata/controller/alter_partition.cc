@@ -10,24 +10,24 @@
 namespace weir::metadata {
 namespace {
 
-using Asked = protocol::AlterPartitionRequest::PartitionData;
-using Answer = protocol::AlterPartitionResponse::PartitionData;
+using PartitionRequest = protocol::AlterPartitionRequest::PartitionData;
+using PartitionResult = protocol::AlterPartitionResponse::PartitionData;
 using Member = protocol::AlterPartitionRequest::BrokerState;
 
 // Version 2 gives the brokers without their epochs.
-std::vector<Member> members_of(const Asked& asked) {
-  std::vector<Member> members = asked.new_isr_with_epochs;
-  for (const BrokerId id : asked.new_isr) members.push_back({id, kNoBrokerEpoch});
+std::vector<Member> members_of(const PartitionRequest& requested) {
+  std::vector<Member> members = requested.new_isr_with_epochs;
+  for (const BrokerId id : requested.new_isr) members.push_back({id, kNoBrokerEpoch});
   return members;
 }
 
-ErrorCode check_epochs(BrokerId leader, const Partition& partition, const Asked& asked) {
-  if (asked.leader_epoch > partition.leader_epoch || asked.partition_epoch > partition.partition_epoch) {
+ErrorCode check_epochs(BrokerId leader, const Partition& partition, const PartitionRequest& requested) {
+  if (requested.leader_epoch > partition.leader_epoch || requested.partition_epoch > partition.partition_epoch) {
     return ErrorCode::kNotController;
   }
-  if (asked.leader_epoch < partition.leader_epoch) return ErrorCode::kFencedLeaderEpoch;
+  if (requested.leader_epoch < partition.leader_epoch) return ErrorCode::kFencedLeaderEpoch;
   if (partition.leader != leader) return ErrorCode::kInvalidRequest;
-  if (asked.partition_epoch < partition.partition_epoch) return ErrorCode::kInvalidUpdateVersion;
+  if (requested.partition_epoch < partition.partition_epoch) return ErrorCode::kInvalidUpdateVersion;
   return ErrorCode::kNone;
 }
 
@@ -37,7 +37,7 @@ bool may_be_in_sync(const MetadataImage& image, const Member& member) {
          (member.broker_epoch == kNoBrokerEpoch || member.broker_epoch == broker->epoch);
 }
 
-ErrorCode check_set(const MetadataImage& image, const Partition& partition, const Asked& asked,
+ErrorCode check_set(const MetadataImage& image, const Partition& partition, const PartitionRequest& requested,
                     const std::vector<Member>& members) {
   std::set<BrokerId> ids;
   for (const Member& member : members) {
@@ -45,7 +45,7 @@ ErrorCode check_set(const MetadataImage& image, const Partition& partition, cons
     if (!is_replica || !ids.insert(member.broker_id).second) return ErrorCode::kInvalidRequest;
   }
   if (!ids.contains(partition.leader)) return ErrorCode::kInvalidRequest;
-  const auto recovery = static_cast<LeaderRecoveryState>(asked.leader_recovery_state);
+  const auto recovery = static_cast<LeaderRecoveryState>(requested.leader_recovery_state);
   if (recovery != LeaderRecoveryState::kRecovered) {
     const bool goes_on = recovery == LeaderRecoveryState::kRecovering && partition.recovery_state == recovery;
     if (!goes_on || members.size() > 1) return ErrorCode::kInvalidRequest;
@@ -54,39 +54,40 @@ ErrorCode check_set(const MetadataImage& image, const Partition& partition, cons
   return all_eligible ? ErrorCode::kNone : ErrorCode::kIneligibleReplica;
 }
 
-void describe(const Partition& partition, Answer& answer) {
-  answer.leader_id = partition.leader;
-  answer.leader_epoch = partition.leader_epoch;
-  answer.isr = partition.isr;
-  answer.leader_recovery_state = static_cast<int8_t>(partition.recovery_state);
-  answer.partition_epoch = partition.partition_epoch;
+void describe(const Partition& partition, PartitionResult& result) {
+  result.leader_id = partition.leader;
+  result.leader_epoch = partition.leader_epoch;
+  result.isr = partition.isr;
+  result.leader_recovery_state = static_cast<int8_t>(partition.recovery_state);
+  result.partition_epoch = partition.partition_epoch;
 }
 
-Answer alter(Draft& draft, BrokerId leader, const Topic& topic, const Asked& asked) {
-  Answer answer;
-  answer.partition_index = asked.partition_index;
-  const Partition* partition = topic.partition(asked.partition_index);
+PartitionResult alter(Draft& draft, BrokerId leader, const Topic& topic, const PartitionRequest& requested) {
+  PartitionResult result;
+  result.partition_index = requested.partition_index;
+  const Partition* partition = topic.partition(requested.partition_index);
   if (partition == nullptr) {
-    answer.error_code = ErrorCode::kUnknownTopicOrPartition;
-    return answer;
+    result.error_code = ErrorCode::kUnknownTopicOrPartition;
+    return result;
   }
-  const std::vector<Member> members = members_of(asked);
-  answer.error_code = check_epochs(leader, *partition, asked);
-  if (answer.error_code == ErrorCode::kNone) answer.error_code = check_set(draft.image(), *partition, asked, members);
-  if (answer.error_code != ErrorCode::kNone) return answer;
-  PartitionWish wish;
-  wish.isr.emplace();
-  for (const Member& member : members) wish.isr->push_back(member.broker_id);
-  wish.recovery_state = static_cast<LeaderRecoveryState>(asked.leader_recovery_state);
+  const std::vector<Member> members = members_of(requested);
+  result.error_code = check_epochs(leader, *partition, requested);
+  if (result.error_code == ErrorCode::kNone) result.error_code = check_set(draft.image(), *partition, requested, members);
+  if (result.error_code != ErrorCode::kNone) return result;
+  PartitionUpdate update;
+  update.isr.emplace();
+  for (const Member& member : members) update.isr->push_back(member.broker_id);
+  update.recovery_state = static_cast<LeaderRecoveryState>(requested.leader_recovery_state);
   const PartitionRules rules = partition_rules(draft.context(), topic);
-  if (auto change = change_partition(rules, topic.id, asked.partition_index, *partition, wish)) draft.add(std::move(*change));
-  const Partition& then = *draft.image().partition(topic.id, asked.partition_index);
+  if (auto change = change_partition(rules, topic.id, requested.partition_index, *partition, update))
+    draft.add(std::move(*change));
+  const Partition& then = *draft.image().partition(topic.id, requested.partition_index);
   if (then.leader != leader) {
-    answer.error_code = ErrorCode::kNewLeaderElected;
+    result.error_code = ErrorCode::kNewLeaderElected;
   } else {
-    describe(then, answer);
+    describe(then, result);
   }
-  return answer;
+  return result;
 }
 
 }  // namespace
@@ -96,16 +97,16 @@ Result<Decision<protocol::AlterPartitionResponse>> alter_partition(const Control
   WEIR_CHECK(registered_broker(context.image, request.broker_id, request.broker_epoch));
   Draft draft(context);
   protocol::AlterPartitionResponse response;
-  for (const auto& asked : request.topics) {
-    auto& answer = response.topics.emplace_back();
-    answer.topic_id = asked.topic_id;
-    for (const Asked& partition : asked.partitions) {
+  for (const auto& requested : request.topics) {
+    auto& result = response.topics.emplace_back();
+    result.topic_id = requested.topic_id;
+    for (const PartitionRequest& partition : requested.partitions) {
       // Looked up each time: a change makes a new topic.
-      if (const TopicRef* topic = draft.image().topics_by_id.find(asked.topic_id)) {
+      if (const TopicRef* topic = draft.image().topics_by_id.find(requested.topic_id)) {
         const TopicRef held = *topic;
-        answer.partitions.push_back(alter(draft, request.broker_id, *held, partition));
+        result.partitions.push_back(alter(draft, request.broker_id, *held, partition));
       } else {
-        answer.partitions.push_back({.partition_index = partition.partition_index, .error_code = ErrorCode::kUnknownTopicId});
+        result.partitions.push_back({.partition_index = partition.partition_index, .error_code = ErrorCode::kUnknownTopicId});
       }
     }
   }

@@ -9,28 +9,28 @@
 namespace weir::metadata {
 namespace {
 
-using AskedPartition = AlterPartitionRequest::PartitionData;
+using RequestedPartition = AlterPartitionRequest::PartitionData;
 
 // A topic "t" of one partition on brokers 1, 2, 3, led by 1.
-struct Led : Cluster {
-  Led() : Cluster(4) {
+struct LedCluster : Cluster {
+  LedCluster() : Cluster(4) {
     apply({FeatureLevelRecord{"metadata.version", 30}});
     run(create_topics, CreateTopicsRequest{{assigned("t", {{0, {1, 2, 3}}})}});
   }
   const Partition& now() const { return *image->topic("t")->partition(PartitionIndex(0)); }
-  AlterPartitionRequest wish(const Ids& isr) const {
+  AlterPartitionRequest request_for(const Ids& isr) const {
     AlterPartitionRequest request;
     request.broker_id = now().leader;
     request.broker_epoch = image->broker(now().leader)->epoch;
     request.topics.push_back({image->topic("t")->id, {}});
-    AskedPartition& asked = request.topics.front().partitions.emplace_back();
-    asked.partition_index = PartitionIndex(0);
-    asked.leader_epoch = now().leader_epoch;
-    asked.partition_epoch = now().partition_epoch;
-    for (const int32_t id : isr) asked.new_isr_with_epochs.push_back({BrokerId(id), BrokerEpoch(id)});
+    RequestedPartition& requested = request.topics.front().partitions.emplace_back();
+    requested.partition_index = PartitionIndex(0);
+    requested.leader_epoch = now().leader_epoch;
+    requested.partition_epoch = now().partition_epoch;
+    for (const int32_t id : isr) requested.new_isr_with_epochs.push_back({BrokerId(id), BrokerEpoch(id)});
     return request;
   }
-  AlterPartitionResponse::PartitionData ask(const AlterPartitionRequest& request) {
+  AlterPartitionResponse::PartitionData send(const AlterPartitionRequest& request) {
     auto decision = alter_partition(context(), request);
     EXPECT_TRUE(decision.has_value());
     apply(decision->records);
@@ -40,77 +40,80 @@ struct Led : Cluster {
 
 // Property: a set that the leader may have is in the image, and the answer says the state as it is then, in both versions.
 TEST(AlterPartition, a_granted_set_is_answered_as_it_is) {
-  Led cluster;
-  const auto smaller = cluster.ask(cluster.wish({1, 3}));
+  LedCluster cluster;
+  const auto smaller = cluster.send(cluster.request_for({1, 3}));
   EXPECT_EQ(smaller.error_code, ErrorCode::kNone);
   EXPECT_EQ(smaller.isr, brokers_of({1, 3}));
   EXPECT_EQ(smaller.partition_epoch, 1);
   EXPECT_EQ(cluster.now().isr, smaller.isr);
   EXPECT_EQ(cluster.now().leader_epoch, LeaderEpoch(0)) << "nobody need read anew";
-  AlterPartitionRequest version_2 = cluster.wish({});
+  AlterPartitionRequest version_2 = cluster.request_for({});
   version_2.topics[0].partitions[0].new_isr = brokers_of({1, 3, 2});
-  EXPECT_EQ(cluster.ask(version_2).isr, brokers_of({1, 3, 2}));
-  EXPECT_EQ(cluster.ask(cluster.wish({1, 3, 2})).partition_epoch, 2) << "nothing changed";
+  EXPECT_EQ(cluster.send(version_2).isr, brokers_of({1, 3, 2}));
+  EXPECT_EQ(cluster.send(cluster.request_for({1, 3, 2})).partition_epoch, 2) << "nothing changed";
 }
 
-struct Refusal {
+struct Rejection {
   const char* what;
-  std::function<void(AlterPartitionRequest&, AskedPartition&)> change;
+  std::function<void(AlterPartitionRequest&, RequestedPartition&)> change;
   ErrorCode code;
 };
 
 // Property: each mistake has its code, by which the leader knows whether to wait, to ask again or to give up; and changes
 // nothing.
 TEST(AlterPartition, refusals_say_what_to_do) {
-  const Refusal refusals[] = {
-      {"later leader epoch", [](auto&, auto& asked) { asked.leader_epoch = LeaderEpoch(2); }, ErrorCode::kNotController},
-      {"later partition epoch", [](auto&, auto& asked) { asked.partition_epoch = 9; }, ErrorCode::kNotController},
-      {"earlier leader epoch", [](auto&, auto& asked) { asked.leader_epoch = LeaderEpoch(0); }, ErrorCode::kFencedLeaderEpoch},
-      {"earlier partition epoch", [](auto&, auto& asked) { asked.partition_epoch = 0; }, ErrorCode::kInvalidUpdateVersion},
+  const Rejection rejections[] = {
+      {"later leader epoch", [](auto&, auto& requested) { requested.leader_epoch = LeaderEpoch(2); }, ErrorCode::kNotController},
+      {"later partition epoch", [](auto&, auto& requested) { requested.partition_epoch = 9; }, ErrorCode::kNotController},
+      {"earlier leader epoch", [](auto&, auto& requested) { requested.leader_epoch = LeaderEpoch(0); },
+       ErrorCode::kFencedLeaderEpoch},
+      {"earlier partition epoch", [](auto&, auto& requested) { requested.partition_epoch = 0; },
+       ErrorCode::kInvalidUpdateVersion},
       {"not the leader",
        [](auto& request, auto&) {
          request.broker_id = BrokerId(3);
          request.broker_epoch = BrokerEpoch(3);
        },
        ErrorCode::kInvalidRequest},
-      {"without the leader", [](auto&, auto& asked) { asked.new_isr_with_epochs.erase(asked.new_isr_with_epochs.begin()); },
+      {"without the leader",
+       [](auto&, auto& requested) { requested.new_isr_with_epochs.erase(requested.new_isr_with_epochs.begin()); },
        ErrorCode::kInvalidRequest},
-      {"nobody", [](auto&, auto& asked) { asked.new_isr_with_epochs.clear(); }, ErrorCode::kInvalidRequest},
-      {"no replica", [](auto&, auto& asked) { asked.new_isr_with_epochs.push_back({BrokerId(4), BrokerEpoch(4)}); },
+      {"nobody", [](auto&, auto& requested) { requested.new_isr_with_epochs.clear(); }, ErrorCode::kInvalidRequest},
+      {"no replica", [](auto&, auto& requested) { requested.new_isr_with_epochs.push_back({BrokerId(4), BrokerEpoch(4)}); },
        ErrorCode::kInvalidRequest},
-      {"twice", [](auto&, auto& asked) { asked.new_isr_with_epochs.push_back({BrokerId(2), BrokerEpoch(2)}); },
+      {"twice", [](auto&, auto& requested) { requested.new_isr_with_epochs.push_back({BrokerId(2), BrokerEpoch(2)}); },
        ErrorCode::kInvalidRequest},
-      {"recovering again", [](auto&, auto& asked) { asked.leader_recovery_state = 1; }, ErrorCode::kInvalidRequest},
-      {"no such state", [](auto&, auto& asked) { asked.leader_recovery_state = 7; }, ErrorCode::kInvalidRequest},
-      {"restarted since", [](auto&, auto& asked) { asked.new_isr_with_epochs.push_back({BrokerId(3), BrokerEpoch(2)}); },
+      {"recovering again", [](auto&, auto& requested) { requested.leader_recovery_state = 1; }, ErrorCode::kInvalidRequest},
+      {"no such state", [](auto&, auto& requested) { requested.leader_recovery_state = 7; }, ErrorCode::kInvalidRequest},
+      {"restarted since", [](auto&, auto& requested) { requested.new_isr_with_epochs.push_back({BrokerId(3), BrokerEpoch(2)}); },
        ErrorCode::kIneligibleReplica},
-      {"fenced", [](auto&, auto& asked) { asked.new_isr_with_epochs.push_back({BrokerId(1), BrokerEpoch(1)}); },
+      {"fenced", [](auto&, auto& requested) { requested.new_isr_with_epochs.push_back({BrokerId(1), BrokerEpoch(1)}); },
        ErrorCode::kIneligibleReplica},
-      {"no such partition", [](auto&, auto& asked) { asked.partition_index = PartitionIndex(7); },
+      {"no such partition", [](auto&, auto& requested) { requested.partition_index = PartitionIndex(7); },
        ErrorCode::kUnknownTopicOrPartition},
       {"no such topic", [](auto& request, auto&) { request.topics[0].topic_id = Uuid{1, 1}; }, ErrorCode::kUnknownTopicId},
   };
-  Led cluster;
+  LedCluster cluster;
   cluster.apply(*set_broker_fenced(cluster.context(), BrokerId(1), BrokerEpoch(1), true));
   ASSERT_EQ(cluster.now().leader, BrokerId(2));
   ASSERT_EQ(cluster.now().leader_epoch, LeaderEpoch(1));
-  for (const Refusal& refusal : refusals) {
-    SCOPED_TRACE(refusal.what);
-    AlterPartitionRequest request = cluster.wish({2});
-    refusal.change(request, request.topics[0].partitions[0]);
+  for (const Rejection& rejection : rejections) {
+    SCOPED_TRACE(rejection.what);
+    AlterPartitionRequest request = cluster.request_for({2});
+    rejection.change(request, request.topics[0].partitions[0]);
     const auto decision = alter_partition(cluster.context(), request);
     ASSERT_TRUE(decision.has_value());
-    EXPECT_EQ(decision->response.topics.at(0).partitions.at(0).error_code, refusal.code);
+    EXPECT_EQ(decision->response.topics.at(0).partitions.at(0).error_code, rejection.code);
     EXPECT_TRUE(decision->records.empty());
   }
-  AlterPartitionRequest stale = cluster.wish({2});
+  AlterPartitionRequest stale = cluster.request_for({2});
   stale.broker_epoch = BrokerEpoch(9);
   EXPECT_EQ(alter_partition(cluster.context(), stale).error().code(), ErrorCode::kStaleBrokerEpoch);
 }
 
 // Property: a leader who is not among the new replicas loses the partition with the set that ends the move, and hears it.
 TEST(AlterPartition, the_end_of_a_move_may_take_the_leader_away) {
-  Led cluster;
+  LedCluster cluster;
   PartitionChangeRecord move;
   move.topic_id = cluster.image->topic("t")->id;
   move.partition_id = PartitionIndex(0);
@@ -119,7 +122,7 @@ TEST(AlterPartition, the_end_of_a_move_may_take_the_leader_away) {
   move.adding_replicas = brokers_of({4});
   move.removing_replicas = brokers_of({1});
   cluster.apply({move});
-  EXPECT_EQ(cluster.ask(cluster.wish({1, 2, 3, 4})).error_code, ErrorCode::kNewLeaderElected);
+  EXPECT_EQ(cluster.send(cluster.request_for({1, 2, 3, 4})).error_code, ErrorCode::kNewLeaderElected);
   EXPECT_EQ(cluster.now().replicas, brokers_of({4, 2, 3}));
   EXPECT_EQ(cluster.now().isr, brokers_of({2, 3, 4}));
   EXPECT_EQ(cluster.now().leader, BrokerId(4));

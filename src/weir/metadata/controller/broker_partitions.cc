@@ -9,30 +9,30 @@ namespace {
 
 bool is_listed(const std::vector<BrokerId>& brokers, BrokerId id) { return std::ranges::find(brokers, id) != brokers.end(); }
 
-// `wish` says of each partition what is to be different, or nothing.
-template <typename Wish>
-void change_where(Draft& draft, BrokerId leaving, BrokerId arriving, Wish wish) {
+// `update` says of each partition what is to be different, or nothing.
+template <typename UpdateOf>
+void change_where(Draft& draft, BrokerId leaving, BrokerId arriving, UpdateOf update) {
   const auto topics = draft.image().topics_by_id;  // as it is now: each partition is judged once
   for (const auto& [id, topic] : topics) {
     std::optional<PartitionRules> rules;
     for (const auto& [index, partition] : topic->partitions) {
-      const std::optional<PartitionWish> wanted = wish(*partition);
-      if (!wanted) continue;
+      const std::optional<PartitionUpdate> requested = update(*partition);
+      if (!requested) continue;
       if (!rules) {
         rules.emplace(partition_rules(draft.context(), *topic));
         rules->leaving = leaving;
         rules->arriving = arriving;
       }
-      if (auto change = change_partition(*rules, id, index, *partition, *wanted)) draft.add(std::move(*change));
+      if (auto change = change_partition(*rules, id, index, *partition, *requested)) draft.add(std::move(*change));
     }
   }
 }
 
-PartitionWish isr_without(const Partition& partition, BrokerId broker) {
-  PartitionWish wish;
-  wish.isr = partition.isr;
-  std::erase(*wish.isr, broker);
-  return wish;
+PartitionUpdate isr_without(const Partition& partition, BrokerId broker) {
+  PartitionUpdate update;
+  update.isr = partition.isr;
+  std::erase(*update.isr, broker);
+  return update;
 }
 
 // `fenced`: 1 or -1, as the record has it.
@@ -46,7 +46,7 @@ protocol::BrokerRegistrationChangeRecord state_change(const Broker& broker, int8
 
 // Partitions that nobody else has a copy of begin a new leader epoch: what was acknowledged in the present one may be gone, and a
 // consumer that has read it finds that out by the epoch alone.
-void renew_single(Draft& draft, BrokerId broker) {
+void bump_single_replica_epochs(Draft& draft, BrokerId broker) {
   const auto topics = draft.image().topics_by_id;
   for (const auto& [id, topic] : topics) {
     for (const auto& [index, partition] : topic->partitions) {
@@ -62,25 +62,25 @@ void renew_single(Draft& draft, BrokerId broker) {
 
 }  // namespace
 
-void leave_partitions(Draft& draft, BrokerId broker, Departure departure) {
-  const bool eligible_counts = has_eligible_leaders(draft.image());
-  const bool unclean = departure == Departure::kUncleanRestart && eligible_counts;
+void remove_from_partitions(Draft& draft, BrokerId broker, Departure departure) {
+  const bool elr_enabled = is_elr_enabled(draft.image());
+  const bool unclean = departure == Departure::kUncleanRestart && elr_enabled;
   const bool is_seen =
       std::ranges::any_of(draft.image().brokers, [&](const auto& other) { return other.key != broker && !other.value->fenced; });
-  const bool leaves_single = eligible_counts || (departure == Departure::kFenced && is_seen);
-  if (departure == Departure::kUncleanRestart && !leaves_single) renew_single(draft, broker);
-  change_where(draft, broker, kNoBroker, [&](const Partition& partition) -> std::optional<PartitionWish> {
+  const bool leaves_single = elr_enabled || (departure == Departure::kFenced && is_seen);
+  if (departure == Departure::kUncleanRestart && !leaves_single) bump_single_replica_epochs(draft, broker);
+  change_where(draft, broker, kNoBroker, [&](const Partition& partition) -> std::optional<PartitionUpdate> {
     const bool counts = partition.leader == broker || is_listed(partition.isr, broker);
     if (!counts && !(unclean && is_listed(partition.elr, broker))) return std::nullopt;
     if (partition.replicas.size() == 1 && !leaves_single) return std::nullopt;
-    PartitionWish wish = isr_without(partition, broker);
-    if (unclean) wish.unclean_restart = broker;
-    return wish;
+    PartitionUpdate update = isr_without(partition, broker);
+    if (unclean) update.unclean_restart = broker;
+    return update;
   });
 }
 
-void leave_directories(Draft& draft, BrokerId broker, const std::vector<Uuid>& directories) {
-  change_where(draft, broker, kNoBroker, [&](const Partition& partition) -> std::optional<PartitionWish> {
+void remove_offline_replicas(Draft& draft, BrokerId broker, const std::vector<Uuid>& directories) {
+  change_where(draft, broker, kNoBroker, [&](const Partition& partition) -> std::optional<PartitionUpdate> {
     const auto at = std::ranges::find(partition.replicas, broker);
     if (at == partition.replicas.end()) return std::nullopt;
     const Uuid directory = partition.directories.at(static_cast<size_t>(at - partition.replicas.begin()));
@@ -89,32 +89,32 @@ void leave_directories(Draft& draft, BrokerId broker, const std::vector<Uuid>& d
   });
 }
 
-void lead_the_leaderless(Draft& draft, BrokerId arriving) {
-  change_where(draft, kNoBroker, arriving, [&](const Partition& partition) -> std::optional<PartitionWish> {
+void elect_missing_leaders(Draft& draft, BrokerId arriving) {
+  change_where(draft, kNoBroker, arriving, [&](const Partition& partition) -> std::optional<PartitionUpdate> {
     if (partition.leader != kNoBroker || (arriving != kNoBroker && !is_listed(partition.replicas, arriving))) return std::nullopt;
-    return PartitionWish();
+    return PartitionUpdate();
   });
 }
 
-void judge_eligible_leaders(Draft& draft) {
-  change_where(draft, kNoBroker, kNoBroker, [](const Partition& partition) -> std::optional<PartitionWish> {
+void recompute_elr(Draft& draft) {
+  change_where(draft, kNoBroker, kNoBroker, [](const Partition& partition) -> std::optional<PartitionUpdate> {
     // Without a leader nothing is committed, whatever the number is.
     if (partition.leader == kNoBroker || partition.elr.empty()) return std::nullopt;
-    return PartitionWish();
+    return PartitionUpdate();
   });
 }
 
 void fence(Draft& draft, const Broker& broker) {
   const protocol::BrokerRegistrationChangeRecord change = state_change(broker, 1);
   const bool changes = !broker.fenced;
-  leave_partitions(draft, change.broker_id, Departure::kFenced);
+  remove_from_partitions(draft, change.broker_id, Departure::kFenced);
   if (changes) draft.add(change);
 }
 
 void unfence(Draft& draft, const Broker& broker) {
   const protocol::BrokerRegistrationChangeRecord change = state_change(broker, -1);
   if (broker.fenced) draft.add(change);
-  lead_the_leaderless(draft, change.broker_id);
+  elect_missing_leaders(draft, change.broker_id);
 }
 
 bool leads_any(const MetadataImage& image, BrokerId broker) {

@@ -17,14 +17,14 @@ enum class Departure : uint8_t {
 // The broker leaves every in-sync set and leads nothing. Without eligible leaders (KIP-966) the last one in sync stays, and what
 // has no other copy stays with it through a restart, and while no other broker is there to see it: nobody else could lead it.
 // After an unclean restart it is led in a new epoch.
-void leave_partitions(Draft& draft, BrokerId broker, Departure departure);
+void remove_from_partitions(Draft& draft, BrokerId broker, Departure departure);
 // The same for its replicas in these directories.
-void leave_directories(Draft& draft, BrokerId broker, const std::vector<Uuid>& directories);
+void remove_offline_replicas(Draft& draft, BrokerId broker, const std::vector<Uuid>& directories);
 // Partitions without a leader get one; `arriving` counts as alive.
-void lead_the_leaderless(Draft& draft, BrokerId arriving = kNoBroker);
+void elect_missing_leaders(Draft& draft, BrokerId arriving = kNoBroker);
 
 // Eligible leaders by the present min.insync.replicas: where enough are in sync there are none.
-void judge_eligible_leaders(Draft& draft);
+void recompute_elr(Draft& draft);
 
 // The broker's own state and that of its partitions. Fencing ends with the broker's record and unfencing begins with it: who
 // finds half of the records in the log, fences it again, or has a leader elected by lead_the_leaderless.

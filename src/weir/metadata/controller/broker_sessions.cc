@@ -36,37 +36,37 @@ void BrokerSessions::begin(const MetadataImage& image, MonoTime now, BrokerId re
     Session& session = session_of(*broker);
     session.registered = image.offset;  // at the latest
     session.open = !broker->fenced;
-    session.heard = now;
+    session.last_contact = now;
     session.replaceable = id == restarted;
   }
 }
 
 // Else it may be this controller that nobody can reach.
-bool BrokerSessions::is_found_by_most() const {
+bool BrokerSessions::majority_has_contact() const {
   const auto open = std::ranges::count_if(sessions_, [](const auto& entry) { return entry.second.open; });
-  const auto heard =
-      std::ranges::count_if(sessions_, [](const auto& entry) { return entry.second.open && entry.second.heard_here; });
-  return 2 * heard > open;
+  const auto in_contact =
+      std::ranges::count_if(sessions_, [](const auto& entry) { return entry.second.open && entry.second.has_contact; });
+  return 2 * in_contact > open;
 }
 
-bool BrokerSessions::may_end_early(const Session& session, MonoTime at) const {
-  return session.quick && (session.heard_here || is_found_by_most()) &&
-         (!session.early_end || at - *session.early_end >= kBetweenEarly);
+bool BrokerSessions::may_expire_early(const Session& session, MonoTime at) const {
+  return session.quick && (session.has_contact || majority_has_contact()) &&
+         (!session.early_expiry || at - *session.early_expiry >= kEarlyExpiryInterval);
 }
 
-MonoTime BrokerSessions::end_of(const Session& session) const {
+MonoTime BrokerSessions::expiry_of(const Session& session) const {
   if (session.grace) return *session.grace;
-  MonoTime end = session.heard + timeout_;
-  MonoTime early = session.heard + (session.heard_here ? kSilenceMax : kUnheardMax);
-  if (session.closed) early = std::min(early, std::max(*session.closed + kClosedMax, session.heard + kOverdue));
-  if (may_end_early(session, early)) end = std::min(end, early);
+  MonoTime end = session.last_contact + timeout_;
+  MonoTime early = session.last_contact + (session.has_contact ? kQuickTimeout : kNoContactTimeout);
+  if (session.closed) early = std::min(early, std::max(*session.closed + kDisconnectTimeout, session.last_contact + kOverdue));
+  if (may_expire_early(session, early)) end = std::min(end, early);
   return end;
 }
 
 MonoTime BrokerSessions::wake_at() const {
   MonoTime first = kFarFuture;
   for (const auto& [id, session] : sessions_) {
-    if (session.open) first = std::min(first, end_of(session));
+    if (session.open) first = std::min(first, expiry_of(session));
   }
   return first;
 }
@@ -75,13 +75,13 @@ std::vector<BrokerSessions::Lost> BrokerSessions::expired(MonoTime now) {
   std::vector<Lost> lost;
   for (auto& [id, session] : sessions_) {
     if (!session.open) continue;
-    const MonoTime end = end_of(session);
+    const MonoTime end = expiry_of(session);
     if (now < end) continue;
     if (!session.grace && now - end > kLate) {
       session.grace = now + kGrace;
       continue;
     }
-    if (now < session.heard + timeout_) session.early_end = now;
+    if (now < session.last_contact + timeout_) session.early_expiry = now;
     session.open = false;
     lost.push_back({id, session.epoch});
   }
@@ -108,7 +108,7 @@ Result<Decision<protocol::BrokerRegistrationResponse>> BrokerSessions::register_
   if (known != nullptr && known->incarnation_id != request.incarnation_id) {
     const Session& session = session_of(*known);
     const bool is_over = session.replaceable || has_its_directories(*known, request);
-    if (session.open && !is_over && now < end_of(session)) {
+    if (session.open && !is_over && now < expiry_of(session)) {
       return fail(ErrorCode::kDuplicateBrokerRegistration,
                   fmt::format("another broker {} is in session: if it was this one, its session ends soon", request.broker_id));
     }

@@ -24,13 +24,13 @@ namespace weir::metadata {
 
 class BrokerSessions {
  public:
-  static constexpr Duration kSilenceMax = 2s;      // of a quick broker
-  static constexpr Duration kClosedMax = 500ms;    // of a quick broker, since it closed its connection
-  static constexpr Duration kOverdue = 750ms;      // a heartbeat that has not come: one follows the other by 500 ms
-  static constexpr Duration kUnheardMax = 1s;      // of a quick broker, since a leadership began that others have found
-  static constexpr Duration kBetweenEarly = 1min;  // from one early end to the next
-  static constexpr Duration kLate = 100ms;         // who looks later than this was away himself: heartbeats may wait unread
-  static constexpr Duration kGrace = 200ms;        // in which they are read
+  static constexpr Duration kQuickTimeout = 2s;           // of a quick broker
+  static constexpr Duration kDisconnectTimeout = 500ms;   // of a quick broker, since it closed its connection
+  static constexpr Duration kOverdue = 750ms;             // a heartbeat that has not come: one follows the other by 500 ms
+  static constexpr Duration kNoContactTimeout = 1s;       // of a quick broker, since a leadership began that others have found
+  static constexpr Duration kEarlyExpiryInterval = 1min;  // from one early end to the next
+  static constexpr Duration kLate = 100ms;   // who looks later than this was away himself: heartbeats may wait unread
+  static constexpr Duration kGrace = 200ms;  // in which they are read
 
   struct Lost {
     BrokerId id;
@@ -67,22 +67,22 @@ class BrokerSessions {
     BrokerEpoch epoch = kNoBrokerEpoch;
     bool open = false;
     bool quick = false;
-    bool heard_here = false;  // in this leadership
+    bool has_contact = false;  // in this leadership
     bool replaceable = false;
-    MonoTime heard;
+    MonoTime last_contact;
     std::optional<MonoTime> closed;
     std::optional<MonoTime> grace;
-    std::optional<MonoTime> early_end;  // the latest
-    Offset registered = kNoOffset;      // of its latest registration record
-    Offset applied = kNoOffset;         // of the metadata log, as it said last
-    Offset leaders_moved = kNoOffset;   // by then its shutdown had begun
+    std::optional<MonoTime> early_expiry;  // the latest
+    Offset registered = kNoOffset;         // of its latest registration record
+    Offset applied = kNoOffset;            // of the metadata log, as it said last
+    Offset leaders_moved = kNoOffset;      // by then its shutdown had begun
   };
   class Heartbeat;
 
   Session& session_of(const Broker& broker);
-  bool is_found_by_most() const;
-  bool may_end_early(const Session& session, MonoTime at) const;
-  MonoTime end_of(const Session& session) const;
+  bool majority_has_contact() const;
+  bool may_expire_early(const Session& session, MonoTime at) const;
+  MonoTime expiry_of(const Session& session) const;
   bool all_have_applied(const MetadataImage& image, Offset offset) const;
 
   Duration timeout_;

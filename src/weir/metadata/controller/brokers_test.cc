@@ -110,7 +110,7 @@ TEST(Brokers, an_unclean_restart_renews_leader_epochs) {
   for (const Departure departure : {Departure::kCleanRestart, Departure::kUncleanRestart}) {
     const ControllerContext context = cluster.context();
     Draft draft(context);
-    leave_partitions(draft, BrokerId(1), departure);
+    remove_from_partitions(draft, BrokerId(1), departure);
     cluster.apply(std::move(draft).take());
     EXPECT_EQ(epoch_of("mine"), LeaderEpoch(departure == Departure::kCleanRestart ? 0 : 1));
     EXPECT_EQ(cluster.image->topic("mine")->partition(PartitionIndex(1))->leader, BrokerId(1));

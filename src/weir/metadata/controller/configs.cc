@@ -87,7 +87,7 @@ void add_differences(const ConfigResource& resource, const ConfigMap& before, co
 ConfigMap kept_in_any_case(const ConfigMap& before) {
   ConfigMap kept;
   for (const auto& [key, value] : before) {
-    if (key.starts_with(kEndedLoginPrefix)) kept.set(key, value);
+    if (key.starts_with(kRevokedLoginPrefix)) kept.set(key, value);
   }
   return kept;
 }
@@ -162,7 +162,7 @@ Decision<Response> decide(const ControllerContext& context, const Request& reque
     decision.response.responses.push_back(std::move(result));
   }
   if (request.validate_only) decision.records.clear();
-  std::vector<MetadataRecord> first = eligible_no_more(context, decision.records);
+  std::vector<MetadataRecord> first = elr_changes_for(context, decision.records);
   decision.atomic = first.empty();
   decision.records.insert(decision.records.begin(), std::make_move_iterator(first.begin()), std::make_move_iterator(first.end()));
   return decision;

@@ -24,7 +24,7 @@ ModelCluster::ModelCluster(uint64_t seed) : Cluster(0) {
   for (const auto& [name, replicas] : {std::pair("three", Ids{1, 2, 3}), std::pair("more", Ids{3, 4, 5}),
                                        std::pair("two", Ids{2, 4}), std::pair("one", Ids{5})}) {
     run(create_topics, CreateTopicsRequest{{assigned(name, {{0, replicas}})}});
-    copies_[name].leaders[LeaderEpoch(0)] = state(name).leader;
+    replicas_[name].leaders[LeaderEpoch(0)] = state(name).leader;
   }
 }
 
@@ -32,10 +32,10 @@ void ModelCluster::commit(const std::vector<MetadataRecord>& records) {
   const ImageRef before = image;
   apply(records);
   log_end_ = Offset(log_end_.value() + static_cast<int64_t>(records.size()));
-  for (auto& [name, copies] : copies_) check(name, copies, *before->topic(name)->partition(PartitionIndex(0)));
+  for (auto& [name, copies] : replicas_) check(name, copies, *before->topic(name)->partition(PartitionIndex(0)));
 }
 
-void ModelCluster::check(const std::string& topic, Copies& copies, const Partition& before) {
+void ModelCluster::check(const std::string& topic, Replicas& copies, const Partition& before) {
   const Partition& now = state(topic);
   SCOPED_TRACE(fmt::format("{}: {}\n was {}", topic, text_of(now), text_of(before)));
   const auto within = [&](const std::vector<BrokerId>& some) {
@@ -116,7 +116,7 @@ void ModelCluster::crash(BrokerId id) {
   Process& process = processes_[id];
   if (!process.runs) return;
   process.runs = process.leaves = false;
-  for (auto& [name, copies] : copies_) {
+  for (auto& [name, copies] : replicas_) {
     ModelLog& log = copies.logs[id];
     log.resize(log.size() - static_cast<size_t>(any(static_cast<int>(log.size()) + 1)));
   }
@@ -126,20 +126,20 @@ void ModelCluster::crash(BrokerId id) {
 void ModelCluster::produce(const std::string& topic) {
   const BrokerId leader = state(topic).leader;
   if (!serves(leader)) return;
-  copies_[topic].logs[leader].push_back(next_record_++);
+  replicas_[topic].logs[leader].push_back(next_record_++);
   raise_high_watermark(topic);
 }
 
 void ModelCluster::replicate(const std::string& topic, BrokerId follower) {
   const Partition& now = state(topic);
   if (!serves(now.leader) || !serves(follower) || std::ranges::find(now.replicas, follower) == now.replicas.end()) return;
-  copies_[topic].logs[follower] = copies_[topic].logs[now.leader];
+  replicas_[topic].logs[follower] = replicas_[topic].logs[now.leader];
   raise_high_watermark(topic);
 }
 
 void ModelCluster::raise_high_watermark(const std::string& topic) {
   const Partition& now = state(topic);
-  Copies& copies = copies_[topic];
+  Replicas& copies = replicas_[topic];
   const TopicConfig config = effective_topic_config(context().configs(), image->topic_config(topic));
   if (now.isr.size() < std::min(static_cast<size_t>(config.min_insync_replicas), now.replicas.size())) return;
   const ModelLog& log = copies.logs[now.leader];
@@ -151,22 +151,22 @@ void ModelCluster::raise_high_watermark(const std::string& topic) {
 void ModelCluster::propose_isr(const std::string& topic, bool shrink) {
   const Partition& now = state(topic);
   if (!serves(now.leader)) return;
-  Copies& copies = copies_[topic];
+  Replicas& copies = replicas_[topic];
   AlterPartitionRequest request;
   request.broker_id = now.leader;
   request.broker_epoch = image->broker(now.leader)->epoch;
   request.topics.push_back({image->topic(topic)->id, {}});
-  auto& asked = request.topics[0].partitions.emplace_back();
-  asked.partition_index = PartitionIndex(0);
-  asked.leader_epoch = now.leader_epoch;
-  asked.partition_epoch = now.partition_epoch;
+  auto& requested = request.topics[0].partitions.emplace_back();
+  requested.partition_index = PartitionIndex(0);
+  requested.leader_epoch = now.leader_epoch;
+  requested.partition_epoch = now.partition_epoch;
   for (const BrokerId id : now.replicas) {
     const size_t held = common_length(copies.logs[now.leader], copies.logs[id]);
     const bool is_in = std::ranges::find(now.isr, id) != now.isr.end();
     const bool caught_up = held >= std::max(copies.committed.size(), copies.epoch_start) && image->is_alive(id);
     const bool stays = is_in && !(shrink && held < copies.logs[now.leader].size());
     const bool joins = !is_in && !shrink && caught_up && !image->broker(id)->in_controlled_shutdown;
-    if (id == now.leader || stays || joins) asked.new_isr_with_epochs.push_back({id, image->broker(id)->epoch});
+    if (id == now.leader || stays || joins) requested.new_isr_with_epochs.push_back({id, image->broker(id)->epoch});
   }
   take(alter_partition(context(), request));
   raise_high_watermark(topic);
@@ -211,16 +211,16 @@ void ModelCluster::step() {
   take(elect_leaders(context(), request));
 }
 
-void ModelCluster::come_to_rest() {
+void ModelCluster::recover_all() {
   for (int round = 0; round < 20; ++round) {
     for (int id = 1; id <= kBrokers; ++id) start(BrokerId(id));
     pass(1s);
-    for (const auto& [name, copies] : copies_) {
+    for (const auto& [name, copies] : replicas_) {
       for (int id = 1; id <= kBrokers; ++id) replicate(name, BrokerId(id));
       propose_isr(name, false);
     }
   }
-  for (const auto& [name, copies] : copies_) {
+  for (const auto& [name, copies] : replicas_) {
     const Partition& now = state(name);
     SCOPED_TRACE(fmt::format("{}: {}", name, text_of(now)));
     EXPECT_NE(now.leader, kNoBroker);
@@ -243,7 +243,7 @@ TEST(Decisions, keep_what_was_committed) {
     SCOPED_TRACE(fmt::format("seed {}", seed));
     ModelCluster cluster(seed);
     for (int i = 0; i < kSteps && !testing::Test::HasFailure(); ++i) cluster.step();
-    if (!testing::Test::HasFailure()) cluster.come_to_rest();
+    if (!testing::Test::HasFailure()) cluster.recover_all();
   }
 }
 

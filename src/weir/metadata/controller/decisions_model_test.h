@@ -29,8 +29,8 @@ class ModelCluster : Cluster {
   static constexpr int kBrokers = 5;
 
   explicit ModelCluster(uint64_t seed);
-  void step();          // something happens
-  void come_to_rest();  // everybody comes back and catches up: then all must be well
+  void step();         // something happens
+  void recover_all();  // everybody comes back and catches up: then all must be well
 
  private:
   struct Process {
@@ -39,7 +39,7 @@ class ModelCluster : Cluster {
     int64_t clean_epoch = -1;  // of the marker that a clean stop writes
     Uuid incarnation;
   };
-  struct Copies {
+  struct Replicas {
     std::map<BrokerId, ModelLog> logs;
     ModelLog committed;
     size_t epoch_start = 0;  // where the present leader began
@@ -49,7 +49,7 @@ class ModelCluster : Cluster {
   const Partition& state(const std::string& topic) const { return *image->topic(topic)->partition(PartitionIndex(0)); }
   int any(int below) { return static_cast<int>(random.prng.next() % static_cast<uint64_t>(below)); }
   BrokerId any_broker() { return BrokerId(1 + any(kBrokers)); }
-  const std::string& any_topic() { return std::next(copies_.begin(), any(static_cast<int>(copies_.size())))->first; }
+  const std::string& any_topic() { return std::next(replicas_.begin(), any(static_cast<int>(replicas_.size())))->first; }
   bool serves(BrokerId id) const { return id != kNoBroker && processes_.at(id).runs; }
 
   template <typename Response>
@@ -60,7 +60,7 @@ class ModelCluster : Cluster {
     return decision->response;
   }
   void commit(const std::vector<MetadataRecord>& records);
-  void check(const std::string& topic, Copies& copies, const Partition& before);
+  void check(const std::string& topic, Replicas& copies, const Partition& before);
 
   void pass(Duration time);
   void heartbeat(BrokerId id);
@@ -78,7 +78,7 @@ class ModelCluster : Cluster {
   int next_record_ = 0;
   BrokerSessions sessions_{9s};
   std::map<BrokerId, Process> processes_;
-  std::map<std::string, Copies> copies_;
+  std::map<std::string, Replicas> replicas_;
 };
 
 }  // namespace weir::metadata

@@ -21,18 +21,18 @@ ErrorCode assign_one(Draft& draft, BrokerId id, Uuid directory, Uuid topic_id, P
   if (replica == partition->replicas.end()) return ErrorCode::kNotLeaderOrFollower;
   const Uuid before = partition->directories.at(static_cast<size_t>(replica - partition->replicas.begin()));
   const Broker& broker = *draft.image().broker(id);
-  PartitionWish wish;
-  wish.directory = {id, directory};
+  PartitionUpdate update;
+  update.directory = {id, directory};
   PartitionRules rules = partition_rules(draft.context(), *topic);
   if (!has_directory(broker, directory)) {
-    wish.isr = partition->isr;
-    std::erase(*wish.isr, id);
+    update.isr = partition->isr;
+    std::erase(*update.isr, id);
     rules.leaving = id;
   } else if (!has_directory(broker, before)) {
-    wish.unclean_restart = id;
-    wish.is_emptied = true;
+    update.unclean_restart = id;
+    update.is_emptied = true;
   }
-  if (auto change = change_partition(rules, topic_id, index, *partition, wish)) draft.add(std::move(*change));
+  if (auto change = change_partition(rules, topic_id, index, *partition, update)) draft.add(std::move(*change));
   return ErrorCode::kNone;
 }
 

@@ -6,7 +6,7 @@
 namespace weir::metadata {
 namespace {
 
-using TopicAnswer = protocol::ElectLeadersResponse::ReplicaElectionResult;
+using ElectionResult = protocol::ElectLeadersResponse::ReplicaElectionResult;
 
 Result<void> elect_one(Draft& draft, const Topic* topic, PartitionIndex index, Election election) {
   const Partition* partition = topic == nullptr ? nullptr : topic->partition(index);
@@ -23,8 +23,8 @@ Result<void> elect_one(Draft& draft, const Topic* topic, PartitionIndex index, E
   return {};
 }
 
-void add_result(TopicAnswer& answer, PartitionIndex index, const Result<void>& elected) {
-  auto& result = answer.partition_result.emplace_back();
+void add_result(ElectionResult& out, PartitionIndex index, const Result<void>& elected) {
+  auto& result = out.partition_result.emplace_back();
   result.partition_id = index;
   result.error_message.reset();
   if (!elected) set_error(result, elected.error());
@@ -33,12 +33,12 @@ void add_result(TopicAnswer& answer, PartitionIndex index, const Result<void>& e
 void elect_everywhere(Draft& draft, Election election, protocol::ElectLeadersResponse& response) {
   const auto topics = draft.image().topics_by_name;
   for (const auto& [name, topic] : topics) {
-    TopicAnswer& answer = response.replica_election_results.emplace_back();
-    answer.topic = name;
+    ElectionResult& out = response.replica_election_results.emplace_back();
+    out.topic = name;
     for (const auto& entry : topic->partitions) {
       const Result<void> elected = elect_one(draft, topic.get(), entry.key, election);
       const bool is_news = elected || elected.error().code() != ErrorCode::kElectionNotNeeded;
-      if (is_news) add_result(answer, entry.key, elected);
+      if (is_news) add_result(out, entry.key, elected);
     }
   }
 }
@@ -46,12 +46,12 @@ void elect_everywhere(Draft& draft, Election election, protocol::ElectLeadersRes
 void elect_named(Draft& draft, Election election, const protocol::ElectLeadersRequest& request,
                  protocol::ElectLeadersResponse& response) {
   for (const auto& wanted : *request.topic_partitions) {
-    TopicAnswer& answer = response.replica_election_results.emplace_back();
-    answer.topic = wanted.topic;
+    ElectionResult& out = response.replica_election_results.emplace_back();
+    out.topic = wanted.topic;
     for (const PartitionIndex index : wanted.partitions) {
       const TopicRef* found = draft.image().topics_by_name.find(wanted.topic);
       const TopicRef topic = found == nullptr ? nullptr : *found;  // the draft makes another one
-      add_result(answer, index, elect_one(draft, topic.get(), index, election));
+      add_result(out, index, elect_one(draft, topic.get(), index, election));
     }
   }
 }
@@ -85,9 +85,9 @@ std::vector<MetadataRecord> rebalance_leaders(const ControllerContext& context) 
   return std::move(draft).take();
 }
 
-std::vector<MetadataRecord> elect_where_leaderless(const ControllerContext& context) {
+std::vector<MetadataRecord> elect_leaderless_partitions(const ControllerContext& context) {
   Draft draft(context);
-  lead_the_leaderless(draft);
+  elect_missing_leaders(draft);
   return std::move(draft).take();
 }
 

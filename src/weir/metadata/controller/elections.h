@@ -20,6 +20,6 @@ std::vector<MetadataRecord> rebalance_leaders(const ControllerContext& context);
 
 // A leader for each partition that has none and could have one: when a leadership of the quorum begins, whose predecessor may
 // have left work half done, and every unclean.leader.election.interval.ms, for topics that were allowed unclean elections since.
-std::vector<MetadataRecord> elect_where_leaderless(const ControllerContext& context);
+std::vector<MetadataRecord> elect_leaderless_partitions(const ControllerContext& context);
 
 }  // namespace weir::metadata

@@ -11,8 +11,8 @@ using testing::ElementsAre;
 using testing::IsEmpty;
 
 // "moved" prefers 1 and is led by 2; "fine" is led by its preferred replica; "dark" has only broker 3, which is dead.
-struct Voters : Cluster {
-  Voters() : Cluster(3) {
+struct ElectionCluster : Cluster {
+  ElectionCluster() : Cluster(3) {
     run(create_topics, CreateTopicsRequest{
                            {assigned("moved", {{0, {1, 2}}}), assigned("fine", {{0, {2, 1}}}), assigned("dark", {{0, {3, 1}}})}});
     for (const char* name : {"moved", "dark"}) set(name, name[0] == 'm' ? 2 : 3, name[0] == 'm' ? Ids{1, 2} : Ids{3});
@@ -27,7 +27,7 @@ struct Voters : Cluster {
     apply({change});
   }
   BrokerId leader(std::string_view name) const { return image->topic(name)->partition(PartitionIndex(0))->leader; }
-  ElectLeadersResponse ask(int8_t type, std::optional<std::vector<std::string>> topics) {
+  ElectLeadersResponse send(int8_t type, std::optional<std::vector<std::string>> topics) {
     ElectLeadersRequest request;
     request.election_type = type;
     request.topic_partitions.reset();
@@ -52,19 +52,19 @@ std::vector<ErrorCode> codes_of(const ElectLeadersResponse& response) {
 
 // Property: an election gives the partition to whom it was asked for, or says why not.
 TEST(ElectLeaders, answers_for_each_partition) {
-  Voters cluster;
-  EXPECT_THAT(codes_of(cluster.ask(0, {{"moved", "moved", "fine", "dark", "nosuch"}})),
+  ElectionCluster cluster;
+  EXPECT_THAT(codes_of(cluster.send(0, {{"moved", "moved", "fine", "dark", "nosuch"}})),
               ElementsAre(ErrorCode::kNone, ErrorCode::kElectionNotNeeded, ErrorCode::kElectionNotNeeded,
                           ErrorCode::kPreferredLeaderNotAvailable, ErrorCode::kUnknownTopicOrPartition));
   EXPECT_EQ(cluster.leader("moved"), BrokerId(1));
-  EXPECT_THAT(codes_of(cluster.ask(1, {{"moved", "dark"}})), ElementsAre(ErrorCode::kElectionNotNeeded, ErrorCode::kNone));
+  EXPECT_THAT(codes_of(cluster.send(1, {{"moved", "dark"}})), ElementsAre(ErrorCode::kElectionNotNeeded, ErrorCode::kNone));
   EXPECT_EQ(cluster.leader("dark"), BrokerId(1)) << "it lacks what 3 had: that was asked for";
 }
 
 // Property: without a list everything is meant, and only what was done or failed is told.
 TEST(ElectLeaders, everywhere) {
-  Voters cluster;
-  EXPECT_THAT(codes_of(cluster.ask(0, std::nullopt)), ElementsAre(ErrorCode::kPreferredLeaderNotAvailable, ErrorCode::kNone));
+  ElectionCluster cluster;
+  EXPECT_THAT(codes_of(cluster.send(0, std::nullopt)), ElementsAre(ErrorCode::kPreferredLeaderNotAvailable, ErrorCode::kNone));
   ElectLeadersRequest odd;
   odd.election_type = 2;
   EXPECT_EQ(elect_leaders(cluster.context(), odd).error().code(), ErrorCode::kInvalidRequest);
@@ -72,15 +72,15 @@ TEST(ElectLeaders, everywhere) {
 
 // Property: rebalancing moves what can be moved, and then rests. Leaderless partitions wait for somebody who is allowed to lead.
 TEST(Elections, by_the_clock) {
-  Voters cluster;
+  ElectionCluster cluster;
   const auto moves = rebalance_leaders(cluster.context());
   EXPECT_EQ(moves.size(), 1u);
   cluster.apply(moves);
   EXPECT_EQ(cluster.leader("moved"), BrokerId(1));
   EXPECT_THAT(rebalance_leaders(cluster.context()), IsEmpty());
-  EXPECT_THAT(elect_where_leaderless(cluster.context()), IsEmpty());
+  EXPECT_THAT(elect_leaderless_partitions(cluster.context()), IsEmpty());
   cluster.apply({ConfigRecord{2, "dark", "unclean.leader.election.enable", "true"}});
-  cluster.apply(elect_where_leaderless(cluster.context()));
+  cluster.apply(elect_leaderless_partitions(cluster.context()));
   EXPECT_EQ(cluster.leader("dark"), BrokerId(1));
 }
 

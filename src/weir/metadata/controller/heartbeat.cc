@@ -21,7 +21,7 @@ class BrokerSessions::Heartbeat {
       : sessions_(sessions), session_(session), request_(request), draft_(context) {}
 
   Decision<protocol::BrokerHeartbeatResponse> decide() {
-    take_directories();
+    update_directories();
     response_.is_caught_up = request_.current_metadata_offset >= session_.registered;
     if (broker().fenced) {
       when_fenced();
@@ -43,12 +43,12 @@ class BrokerSessions::Heartbeat {
     return record;
   }
 
-  void take_directories() {
+  void update_directories() {
     const int16_t version = draft_.image().feature_level("metadata.version");
-    if (has_directories(version)) take_offline();
-    if (version >= kLevelCordoned && request_.cordoned_log_dirs) take_cordoned(*request_.cordoned_log_dirs);
+    if (has_directories(version)) update_offline();
+    if (version >= kLevelCordoned && request_.cordoned_log_dirs) update_cordoned(*request_.cordoned_log_dirs);
   }
-  void take_offline() {
+  void update_offline() {
     std::vector<Uuid> lost;
     protocol::BrokerRegistrationChangeRecord record = change();
     for (const Uuid& dir : broker().log_dirs) {
@@ -56,10 +56,10 @@ class BrokerSessions::Heartbeat {
       (offline ? lost : record.log_dirs).push_back(dir);
     }
     if (lost.empty()) return;
-    leave_directories(draft_, request_.broker_id, lost);
+    remove_offline_replicas(draft_, request_.broker_id, lost);
     if (!record.log_dirs.empty()) draft_.add(std::move(record));  // an empty list would say that nothing changed
   }
-  void take_cordoned(const std::vector<Uuid>& cordoned) {
+  void update_cordoned(const std::vector<Uuid>& cordoned) {
     const auto& known = broker().cordoned_log_dirs;
     if (known && std::set(known->begin(), known->end()) == std::set(cordoned.begin(), cordoned.end())) return;
     protocol::BrokerRegistrationChangeRecord record = change();
@@ -68,7 +68,7 @@ class BrokerSessions::Heartbeat {
   }
 
   void when_fenced() {
-    if (request_.want_shut_down) return let_go();
+    if (request_.want_shut_down) return grant_shutdown();
     // Who left does not come back in the same incarnation: a heartbeat to that end is a late one.
     if (request_.want_fence || !response_.is_caught_up || broker().in_controlled_shutdown) return;
     unfence(draft_, broker());
@@ -76,29 +76,29 @@ class BrokerSessions::Heartbeat {
 
   void when_unfenced() {
     if (request_.want_fence) {
-      if (request_.want_shut_down) return let_go();
+      if (request_.want_shut_down) return grant_shutdown();
       return fence(draft_, broker());
     }
     if (!request_.want_shut_down) return;
     const bool leads = leads_any(draft_.image(), request_.broker_id);
     const bool leaving = broker().in_controlled_shutdown;
-    if (!leads && !leaving) return let_go();
+    if (!leads && !leaving) return grant_shutdown();
     if (leads || session_.leaders_moved == kNoOffset) {
-      mark_leaving();
-      leave_partitions(draft_, request_.broker_id, Departure::kFenced);
+      begin_controlled_shutdown();
+      remove_from_partitions(draft_, request_.broker_id, Departure::kFenced);
       session_.leaders_moved = draft_.next_offset().prev();
     }
-    if (sessions_.all_have_applied(draft_.image(), session_.leaders_moved)) let_go();
+    if (sessions_.all_have_applied(draft_.image(), session_.leaders_moved)) grant_shutdown();
   }
 
-  void mark_leaving() {
+  void begin_controlled_shutdown() {
     if (broker().in_controlled_shutdown) return;
     protocol::BrokerRegistrationChangeRecord record = change();
     record.in_controlled_shutdown = 1;
     draft_.add(std::move(record));
   }
-  void let_go() {
-    mark_leaving();
+  void grant_shutdown() {
+    begin_controlled_shutdown();
     fence(draft_, broker());
     session_.open = false;  // its next incarnation need not wait
     response_.should_shut_down = true;
@@ -117,8 +117,8 @@ Result<Decision<protocol::BrokerHeartbeatResponse>> BrokerSessions::heartbeat(co
   WEIR_TRY(const Broker* broker, registered_broker(context.image, request.broker_id, request.broker_epoch));
   Session& session = session_of(*broker);
   session.open = !(broker->fenced && broker->in_controlled_shutdown);  // who was let go blocks nobody
-  session.heard_here = true;
-  session.heard = now;
+  session.has_contact = true;
+  session.last_contact = now;
   session.closed.reset();
   session.grace.reset();
   session.applied = std::max(session.applied, request.current_metadata_offset);

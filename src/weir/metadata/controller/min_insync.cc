@@ -22,7 +22,7 @@ bool is_set_everywhere(const MetadataImage& image) {
 }
 
 // Every controller, every broker and the one that joins must know the feature.
-bool all_know_eligible_leaders(const MetadataImage& image, const protocol::BrokerRegistrationRequest& joining) {
+bool all_support_elr(const MetadataImage& image, const protocol::BrokerRegistrationRequest& joining) {
   const auto knows = [](const auto& member) {
     const FeatureRange* range = member.value->features.find(kElrFeature);
     return range != nullptr && range->max >= 1;
@@ -32,7 +32,7 @@ bool all_know_eligible_leaders(const MetadataImage& image, const protocol::Broke
          std::ranges::all_of(image.controllers, knows);
 }
 
-void keep_two_copies_available(Draft& draft) {
+void keep_two_replica_topics_writable(Draft& draft) {
   const auto topics = draft.image().topics_by_name;
   for (const auto& [name, topic] : topics) {
     const bool has_two =
@@ -44,7 +44,7 @@ void keep_two_copies_available(Draft& draft) {
 
 }  // namespace
 
-void begin_eligible_leaders(Draft& draft, int64_t everywhere) {
+void enable_elr(Draft& draft, int64_t everywhere) {
   if (!is_set_everywhere(draft.image())) {
     draft.add(min_insync_record(ConfigResourceType::kBroker, "", std::to_string(everywhere)));
   }
@@ -55,30 +55,30 @@ void begin_eligible_leaders(Draft& draft, int64_t everywhere) {
       draft.add(min_insync_record(ConfigResourceType::kBroker, resource.name, std::nullopt));
     }
   }
-  if (!has_eligible_leaders(draft.image())) draft.add(protocol::FeatureLevelRecord{std::string(kElrFeature), 1});
+  if (!is_elr_enabled(draft.image())) draft.add(protocol::FeatureLevelRecord{std::string(kElrFeature), 1});
 }
 
 void prepare_for_third_broker(Draft& draft, const protocol::BrokerRegistrationRequest& joining) {
   const MetadataImage& image = draft.image();
   if (image.brokers.size() != kBrokersForTwo - 1 || image.broker(joining.broker_id) != nullptr) return;
   const std::optional<int64_t> wanted = broker_number_set(draft.context().configs(), kMinInsync);
-  if (!wanted) keep_two_copies_available(draft);
-  if (image.feature_level("metadata.version") >= kLevelElr && all_know_eligible_leaders(image, joining)) {
-    begin_eligible_leaders(draft, wanted.value_or(2));
+  if (!wanted) keep_two_replica_topics_writable(draft);
+  if (image.feature_level("metadata.version") >= kLevelElr && all_support_elr(image, joining)) {
+    enable_elr(draft, wanted.value_or(2));
   } else if (!wanted) {
     draft.add(min_insync_record(ConfigResourceType::kBroker, "", "2"));
   }
 }
 
-std::vector<MetadataRecord> eligible_no_more(const ControllerContext& context, const std::vector<MetadataRecord>& changes) {
+std::vector<MetadataRecord> elr_changes_for(const ControllerContext& context, const std::vector<MetadataRecord>& changes) {
   const bool concerns = std::ranges::any_of(changes, [](const MetadataRecord& record) {
     const auto* config = record.as<protocol::ConfigRecord>();
     return config != nullptr && config->name == kMinInsync;
   });
-  if (!concerns || !has_eligible_leaders(context.image)) return {};
+  if (!concerns || !is_elr_enabled(context.image)) return {};
   Draft draft(context);
   for (const MetadataRecord& record : changes) draft.add(record);
-  judge_eligible_leaders(draft);
+  recompute_elr(draft);
   std::vector<MetadataRecord> all = std::move(draft).take();
   all.erase(all.begin(), all.begin() + static_cast<ptrdiff_t>(changes.size()));
   return all;
@@ -86,7 +86,7 @@ std::vector<MetadataRecord> eligible_no_more(const ControllerContext& context, c
 
 Result<void> check_min_insync(const MetadataImage& image, const protocol::ConfigRecord& change) {
   const bool of_brokers = change.resource_type == static_cast<int8_t>(ConfigResourceType::kBroker);
-  if (change.name != kMinInsync || !of_brokers || !has_eligible_leaders(image)) return {};
+  if (change.name != kMinInsync || !of_brokers || !is_elr_enabled(image)) return {};
   if (!change.resource_name.empty()) {
     return fail(
         ErrorCode::kInvalidConfig,

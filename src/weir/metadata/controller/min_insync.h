@@ -11,7 +11,7 @@ namespace weir::metadata {
 
 // Finalizes eligible leaders. From then on the number is one for the whole cluster, or a topic's own: `everywhere` becomes the
 // cluster's unless it has one, and that of single brokers goes.
-void begin_eligible_leaders(Draft& draft, int64_t everywhere);
+void enable_elr(Draft& draft, int64_t everywhere);
 
 // When `joining` will be the third broker of the cluster: from now on a record is acknowledged when two have it. Topics of two
 // copies keep taking records while one is away. What somebody has set stays, and the number never falls by itself. Nothing at any
@@ -20,7 +20,7 @@ void prepare_for_third_broker(Draft& draft, const protocol::BrokerRegistrationRe
 
 // The changes of partitions that must come before `changes`, records of configurations: eligible leaders who would be wrongly so
 // by the new number.
-std::vector<MetadataRecord> eligible_no_more(const ControllerContext& context, const std::vector<MetadataRecord>& changes);
+std::vector<MetadataRecord> elr_changes_for(const ControllerContext& context, const std::vector<MetadataRecord>& changes);
 
 // Errors: kInvalidConfig, when `change` gives one broker a number of its own, or takes away that of the cluster, while there are
 // eligible leaders.

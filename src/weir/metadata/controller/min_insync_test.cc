@@ -15,8 +15,8 @@ using testing::ElementsAre;
 constexpr const char* kNumber = "min.insync.replicas";
 
 // Two brokers that know every feature, and whom a third may join.
-struct Growing : Cluster {
-  Growing() : Cluster(0) {
+struct GrowingCluster : Cluster {
+  GrowingCluster() : Cluster(0) {
     apply({FeatureLevelRecord{"metadata.version", 30}});
     for (const int id : {1, 2}) join(id);
   }
@@ -44,7 +44,7 @@ struct Growing : Cluster {
 // Property: from the third broker on a record is acknowledged when two have it, and topics of two copies go on without one of
 // them.
 TEST(ThirdBroker, two_must_have_a_record) {
-  Growing cluster;
+  GrowingCluster cluster;
   EXPECT_EQ(cluster.everywhere(), "unset");
   CreateTopicsRequest topics{{assigned("one", {{0, {1}}}), assigned("two", {{0, {1, 2}}}), assigned("own", {{0, {1, 2}}})}};
   topics.topics[2].configs.push_back({kNumber, "2"});
@@ -61,7 +61,7 @@ TEST(ThirdBroker, two_must_have_a_record) {
 
 // Property: what somebody has set stays, and fewer brokers do not lower it.
 TEST(ThirdBroker, what_is_set_stays) {
-  Growing cluster;
+  GrowingCluster cluster;
   cluster.apply({ConfigRecord{4, "", kNumber, "1"}});
   cluster.join(3);
   EXPECT_EQ(cluster.everywhere(), "1");
@@ -71,7 +71,7 @@ TEST(ThirdBroker, what_is_set_stays) {
   cluster.join(3);
   EXPECT_EQ(cluster.everywhere(), "2");
 
-  Growing configured;
+  GrowingCluster configured;
   configured.fixed = {{kNumber, "3"}};
   configured.join(3);
   EXPECT_EQ(configured.everywhere(), "3") << "the configuration file's";
@@ -79,7 +79,7 @@ TEST(ThirdBroker, what_is_set_stays) {
 
 // Property: eligible leaders wait until every node knows them. The number does not.
 TEST(ThirdBroker, an_old_broker_leaves_eligible_leaders_off) {
-  Growing cluster;
+  GrowingCluster cluster;
   cluster.join(3, false);
   EXPECT_EQ(cluster.everywhere(), "2");
   EXPECT_EQ(cluster.image->feature_level(kElrFeature), 0);
@@ -88,7 +88,7 @@ TEST(ThirdBroker, an_old_broker_leaves_eligible_leaders_off) {
 // Property: who is eligible by the old number, and not by the new one, is struck with the change. Fails when a later election
 // gives the partition to a replica that lacks what was committed without it.
 TEST(MinInsync, a_lower_number_ends_eligibility) {
-  Growing cluster;
+  GrowingCluster cluster;
   cluster.join(3);
   cluster.run(create_topics, CreateTopicsRequest{{assigned("led", {{0, {1, 2, 3}}}), assigned("dark", {{0, {2, 3}}})}});
   for (const int id : {2, 3}) {
@@ -110,7 +110,7 @@ TEST(MinInsync, a_lower_number_ends_eligibility) {
 
 // Property: while there are eligible leaders the number is one for all brokers, and there is one.
 TEST(MinInsync, is_one_for_all_brokers) {
-  Growing cluster;
+  GrowingCluster cluster;
   cluster.join(3);
   const auto code = [&](std::string broker, int8_t operation) {
     IncrementalAlterConfigsRequest request;
@@ -131,7 +131,7 @@ struct FeatureCase {
 
 // Property: a feature gets a level that everybody supports, and falls only when asked to and when nothing is lost.
 TEST(UpdateFeatures, judges_each_level) {
-  Growing cluster;
+  GrowingCluster cluster;
   const FeatureCase cases[] = {
       {"metadata.version", 30, 1, ErrorCode::kNone},
       {"metadata.version", 31, 1, ErrorCode::kInvalidUpdateVersion},
@@ -161,7 +161,7 @@ TEST(UpdateFeatures, judges_each_level) {
 
 // Property: metadata.version falls where no record would be lost, and what rises in the same request may rest on it.
 TEST(UpdateFeatures, a_version_without_news_can_be_left) {
-  Growing cluster;
+  GrowingCluster cluster;
   cluster.apply({FeatureLevelRecord{"metadata.version", 22}});
   UpdateFeaturesRequest request;
   request.feature_updates.push_back({.feature = std::string(kElrFeature), .max_version_level = 1});

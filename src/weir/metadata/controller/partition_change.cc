@@ -24,28 +24,28 @@ Brokers without(const Brokers& brokers, const Brokers& gone) {
 // Builds the next state of a partition step by step; the steps are in the order in which they rest on each other.
 class NextState {
  public:
-  NextState(const PartitionRules& rules, const Partition& now, const PartitionWish& wish)
-      : rules_(rules), now_(now), wish_(wish), next_(now), eligible_counts_(has_eligible_leaders(rules.image)) {}
+  NextState(const PartitionRules& rules, const Partition& now, const PartitionUpdate& update)
+      : rules_(rules), now_(now), update_(update), next_(now), elr_enabled_(is_elr_enabled(rules.image)) {}
 
   const Partition& decide() {
-    take_wish();
+    apply_update();
     end_reassignment();
-    keep_eligible();
+    update_elr();
     elect();
-    if (next_.isr.empty() && !eligible_counts_) next_.isr = now_.isr;  // without eligible leaders the last one in sync stays
+    if (next_.isr.empty() && !elr_enabled_) next_.isr = now_.isr;  // without eligible leaders the last one in sync stays
     remember_last_leader();
     place();
     return next_;
   }
 
  private:
-  void take_wish() {
-    if (wish_.replicas) next_.replicas = *wish_.replicas;
-    if (wish_.adding) next_.adding_replicas = *wish_.adding;
-    if (wish_.removing) next_.removing_replicas = *wish_.removing;
-    if (wish_.isr) next_.isr = *wish_.isr;
-    if (wish_.recovery_state) next_.recovery_state = *wish_.recovery_state;
-    std::erase(next_.isr, wish_.unclean_restart);
+  void apply_update() {
+    if (update_.replicas) next_.replicas = *update_.replicas;
+    if (update_.adding) next_.adding_replicas = *update_.adding;
+    if (update_.removing) next_.removing_replicas = *update_.removing;
+    if (update_.isr) next_.isr = *update_.isr;
+    if (update_.recovery_state) next_.recovery_state = *update_.recovery_state;
+    std::erase(next_.isr, update_.unclean_restart);
     WEIR_ASSERT(!next_.replicas.empty());
     WEIR_ASSERT(has_all(next_.replicas, next_.isr));
   }
@@ -69,24 +69,24 @@ class NextState {
     return static_cast<int64_t>(next_.isr.size()) >= std::min(rules_.min_insync_replicas, copies);
   }
 
-  void keep_eligible() {
+  void update_elr() {
     next_.elr.clear();
     // Those from before the feature was switched off are still the only ones to have everything.
-    const bool counts = eligible_counts_ || now_.isr.empty();
+    const bool counts = elr_enabled_ || now_.isr.empty();
     if (!counts || enough_in_sync()) return;
     for (const BrokerId id : next_.replicas) {
-      if (is_complete_now(id) && !has(next_.isr, id) && id != wish_.unclean_restart) next_.elr.push_back(id);
+      if (is_complete_now(id) && !has(next_.isr, id) && id != update_.unclean_restart) next_.elr.push_back(id);
     }
   }
 
   bool is_complete_now(BrokerId id) const { return has(now_.isr, id) || has(now_.elr, id); }
   // Has every committed record.
   bool is_complete(BrokerId id) const { return has(next_.isr.empty() ? next_.elr : next_.isr, id); }
-  bool may_lead(BrokerId id) const { return id != wish_.unclean_restart && rules_.may_lead(now_, id); }
+  bool may_lead(BrokerId id) const { return id != update_.unclean_restart && rules_.may_lead(now_, id); }
 
   BrokerId complete_leader() const {
     const auto fits = [&](BrokerId id) { return is_complete(id) && may_lead(id); };
-    if (wish_.election == Election::kPreferred && fits(next_.replicas.front())) return next_.replicas.front();
+    if (update_.election == Election::kPreferred && fits(next_.replicas.front())) return next_.replicas.front();
     if (fits(now_.leader)) return now_.leader;
     const auto found = std::ranges::find_if(next_.replicas, fits);
     return found == next_.replicas.end() ? kNoBroker : *found;
@@ -96,7 +96,7 @@ class NextState {
       const BrokerId last = now_.last_known_elr.front();
       if (has(next_.replicas, last) && may_lead(last)) return last;
     }
-    if (!rules_.unclean_election && wish_.election != Election::kUnclean) return kNoBroker;
+    if (!rules_.unclean_election && update_.election != Election::kUnclean) return kNoBroker;
     const auto found = std::ranges::find_if(next_.replicas, [&](BrokerId id) { return may_lead(id); });
     return found == next_.replicas.end() ? kNoBroker : *found;
   }
@@ -123,23 +123,23 @@ class NextState {
       next_.last_known_elr.clear();
       return;
     }
-    if (!eligible_counts_) return;
+    if (!elr_enabled_) return;
     std::erase_if(next_.last_known_elr, [&](BrokerId id) { return !has(next_.replicas, id); });
-    const bool nobody_known = next_.isr.empty() && next_.elr.empty() && next_.last_known_elr.empty();
+    const bool none_known = next_.isr.empty() && next_.elr.empty() && next_.last_known_elr.empty();
     if (has(next_.replicas, now_.leader)) {
       next_.last_known_elr = {now_.leader};
-    } else if (nobody_known && is_complete_now(wish_.unclean_restart)) {
-      next_.last_known_elr = {wish_.unclean_restart};
+    } else if (none_known && is_complete_now(update_.unclean_restart)) {
+      next_.last_known_elr = {update_.unclean_restart};
     }
-    if (wish_.is_emptied) std::erase(next_.last_known_elr, wish_.unclean_restart);
+    if (update_.is_emptied) std::erase(next_.last_known_elr, update_.unclean_restart);
   }
 
   void place() {
     next_.directories.clear();
     for (const BrokerId id : next_.replicas) {
       const auto at = std::ranges::find(now_.replicas, id);
-      if (wish_.directory && wish_.directory->first == id) {
-        next_.directories.push_back(wish_.directory->second);
+      if (update_.directory && update_.directory->first == id) {
+        next_.directories.push_back(update_.directory->second);
       } else if (at != now_.replicas.end()) {
         next_.directories.push_back(now_.directories.at(static_cast<size_t>(at - now_.replicas.begin())));
       } else {
@@ -150,9 +150,9 @@ class NextState {
 
   const PartitionRules& rules_;
   const Partition& now_;
-  const PartitionWish& wish_;
+  const PartitionUpdate& update_;
   Partition next_;
-  const bool eligible_counts_;
+  const bool elr_enabled_;
 };
 
 bool is_new_epoch(int16_t metadata_version, const Partition& now, const Partition& next) {
@@ -174,7 +174,7 @@ bool is_reassigning(const Partition& partition) {
   return !partition.adding_replicas.empty() || !partition.removing_replicas.empty();
 }
 
-bool has_eligible_leaders(const MetadataImage& image) { return image.feature_level(kElrFeature) >= 1; }
+bool is_elr_enabled(const MetadataImage& image) { return image.feature_level(kElrFeature) >= 1; }
 
 bool PartitionRules::may_lead(const Partition& partition, BrokerId id) const {
   const Broker* broker = image.broker(id);
@@ -194,8 +194,8 @@ PartitionRules partition_rules(const ControllerContext& context, const Topic& to
 }
 
 std::optional<protocol::PartitionChangeRecord> change_partition(const PartitionRules& rules, Uuid topic, PartitionIndex index,
-                                                                const Partition& now, const PartitionWish& wish) {
-  const Partition next = NextState(rules, now, wish).decide();
+                                                                const Partition& now, const PartitionUpdate& update) {
+  const Partition next = NextState(rules, now, update).decide();
   const int16_t version = rules.image.feature_level("metadata.version");
   protocol::PartitionChangeRecord record;
   record.topic_id = topic;
@@ -211,7 +211,7 @@ std::optional<protocol::PartitionChangeRecord> change_partition(const PartitionR
     record.leader_recovery_state = static_cast<int8_t>(next.recovery_state);
     changes = true;
   }
-  if (wish.new_epoch || is_new_epoch(version, now, next)) {
+  if (update.new_epoch || is_new_epoch(version, now, next)) {
     record.leader = next.leader;
     changes = true;
   }

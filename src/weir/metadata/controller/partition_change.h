@@ -28,7 +28,7 @@ enum class Election : uint8_t {
 };
 
 // What is to be different. What is not set stays.
-struct PartitionWish {
+struct PartitionUpdate {
   std::optional<std::vector<BrokerId>> replicas;
   std::optional<std::vector<BrokerId>> adding;
   std::optional<std::vector<BrokerId>> removing;
@@ -55,9 +55,9 @@ PartitionRules partition_rules(const ControllerContext& context, const Topic& to
 
 // Nothing when nothing changes.
 std::optional<protocol::PartitionChangeRecord> change_partition(const PartitionRules& rules, Uuid topic, PartitionIndex index,
-                                                                const Partition& now, const PartitionWish& wish);
+                                                                const Partition& now, const PartitionUpdate& update);
 
 bool is_reassigning(const Partition& partition);
-bool has_eligible_leaders(const MetadataImage& image);  // eligible.leader.replicas.version is finalized
+bool is_elr_enabled(const MetadataImage& image);  // eligible.leader.replicas.version is finalized
 
 }  // namespace weir::metadata

@@ -19,7 +19,7 @@ struct ElectionCase {
   bool eligible = true;  // the feature is finalized
   bool unclean = false;
   // Wished.
-  std::optional<Ids> wish_isr = {};
+  std::optional<Ids> new_isr = {};
   int32_t restarted = -1;
   Election election = Election::kOnline;
   // Then.
@@ -67,11 +67,11 @@ Partition after(Cluster& cluster, const ElectionCase& given) {
   PartitionRules rules = partition_rules(cluster.context(), topic);
   rules.min_insync_replicas = given.min;
   rules.unclean_election = given.unclean;
-  PartitionWish wish;
-  wish.isr = brokers_of(given.wish_isr);
-  wish.unclean_restart = BrokerId(given.restarted);
-  wish.election = given.election;
-  const auto change = change_partition(rules, topic.id, PartitionIndex(0), *topic.partition(PartitionIndex(0)), wish);
+  PartitionUpdate update;
+  update.isr = brokers_of(given.new_isr);
+  update.unclean_restart = BrokerId(given.restarted);
+  update.election = given.election;
+  const auto change = change_partition(rules, topic.id, PartitionIndex(0), *topic.partition(PartitionIndex(0)), update);
   if (change) cluster.apply({*change});
   return *cluster.image->topic("t")->partition(PartitionIndex(0));
 }
@@ -100,34 +100,34 @@ TEST(PartitionChange, elections_and_eligible_leaders) {
       {.what = "the next in the order of replicas",
        .isr = {3, 2, 1},
        .dead = {1},
-       .wish_isr = Ids{3, 2},
+       .new_isr = Ids{3, 2},
        .then_leader = 2,
        .then_isr = {3, 2}},
       {.what = "who left below the minimum is eligible",
        .isr = {1, 2},
        .dead = {2},
-       .wish_isr = Ids{1},
+       .new_isr = Ids{1},
        .then_leader = 1,
        .then_isr = {1},
        .then_elr = {2}},
       {.what = "who left above it is not",
        .isr = {1, 2, 3},
        .dead = {3},
-       .wish_isr = Ids{1, 2},
+       .new_isr = Ids{1, 2},
        .then_leader = 1,
        .then_isr = {1, 2}},
       {.what = "nor while the feature is off",
        .isr = {1, 2},
        .dead = {2},
        .eligible = false,
-       .wish_isr = Ids{1},
+       .new_isr = Ids{1},
        .then_leader = 1,
        .then_isr = {1}},
       {.what = "the last one gone is eligible and remembered",
        .isr = {1},
        .elr = {2},
        .dead = {1, 2},
-       .wish_isr = Ids{},
+       .new_isr = Ids{},
        .then_leader = -1,
        .then_elr = {1, 2},
        .then_last = {1}},
@@ -135,7 +135,7 @@ TEST(PartitionChange, elections_and_eligible_leaders) {
        .isr = {1},
        .dead = {1, 2},
        .eligible = false,
-       .wish_isr = Ids{},
+       .new_isr = Ids{},
        .then_leader = -1,
        .then_isr = {1}},
       {.what = "an eligible one that lives leads alone",
@@ -151,7 +151,7 @@ TEST(PartitionChange, elections_and_eligible_leaders) {
        .isr = {2},
        .elr = {1},
        .leader = 2,
-       .wish_isr = Ids{2, 3},
+       .new_isr = Ids{2, 3},
        .then_leader = 2,
        .then_isr = {2, 3}},
       {.what = "an unclean restart ends eligibility",
@@ -208,7 +208,7 @@ TEST(PartitionChange, elections_and_eligible_leaders) {
        .isr = {1, 3},
        .dead = {1},
        .unclean = true,
-       .wish_isr = Ids{3},
+       .new_isr = Ids{3},
        .election = Election::kUnclean,
        .then_leader = 3,
        .then_isr = {3},
@@ -293,9 +293,9 @@ TEST(PartitionChange, the_last_leader_is_a_replica) {
   now.replicas = now.isr = brokers_of(Ids{1, 2});
   now.directories.assign(2, kDirectoryUnassigned);
   now.leader = BrokerId(1);
-  PartitionWish wish;
-  wish.replicas = wish.isr = brokers_of(Ids{2});
-  const auto gone = change_partition({.image = *cluster.image}, Uuid{9, 9}, PartitionIndex(0), now, wish);
+  PartitionUpdate update;
+  update.replicas = update.isr = brokers_of(Ids{2});
+  const auto gone = change_partition({.image = *cluster.image}, Uuid{9, 9}, PartitionIndex(0), now, update);
   ASSERT_TRUE(gone.has_value());
   EXPECT_EQ(gone->leader, kNoBroker);
   EXPECT_FALSE(gone->last_known_elr.has_value());
@@ -317,9 +317,9 @@ TEST(PartitionChange, a_smaller_isr_is_a_new_epoch_for_old_clusters_only) {
     now.replicas = now.isr = brokers_of({1, 2});
     now.directories.assign(2, kDirectoryMigrating);
     now.leader = BrokerId(1);
-    PartitionWish wish;
-    wish.isr = brokers_of({1});
-    const auto change = change_partition({.image = *cluster.image}, Uuid{9, 9}, PartitionIndex(0), now, wish);
+    PartitionUpdate update;
+    update.isr = brokers_of({1});
+    const auto change = change_partition({.image = *cluster.image}, Uuid{9, 9}, PartitionIndex(0), now, update);
     ASSERT_TRUE(change.has_value());
     EXPECT_EQ(change->leader, BrokerId(version < 12 ? 1 : -2));
     EXPECT_FALSE(change->directories.has_value()) << "the record has no place for them";

@@ -13,7 +13,7 @@ namespace {
 
 using QuotaEntry = protocol::AlterClientQuotasRequest::EntryData;
 using QuotaChange = protocol::AlterClientQuotasRequest::OpData;
-using QuotaAnswer = protocol::AlterClientQuotasResponse::EntryData;
+using QuotaResult = protocol::AlterClientQuotasResponse::EntryData;
 
 struct QuotaOption {
   std::string_view name;
@@ -105,15 +105,15 @@ Decision<protocol::AlterClientQuotasResponse> alter_client_quotas(const Controll
     Result<std::vector<MetadataRecord>> records = mention == Mention::kFirstOfMany
                                                       ? bad_quota("the request names this entity twice")
                                                       : alter_one(context.image, entity, entry);
-    QuotaAnswer answer;
-    answer.error_message.reset();
-    for (const auto& [type, name] : entity) answer.entity.push_back({type, name});
+    QuotaResult response;
+    response.error_message.reset();
+    for (const auto& [type, name] : entity) response.entity.push_back({type, name});
     if (records) {
       std::ranges::move(*records, std::back_inserter(decision.records));
     } else {
-      set_error(answer, records.error());
+      set_error(response, records.error());
     }
-    decision.response.entries.push_back(std::move(answer));
+    decision.response.entries.push_back(std::move(response));
   }
   if (request.validate_only) decision.records.clear();
   return decision;

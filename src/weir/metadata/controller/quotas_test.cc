@@ -49,9 +49,9 @@ TEST(AlterClientQuotas, judges_each_as_kafka_does) {
   };
   for (const Case& one : cases) {
     Cluster cluster(1);
-    const auto answer = cluster.run(alter_client_quotas, one_quota(one.entity, one.key, one.value));
-    ASSERT_EQ(answer.entries.size(), 1u);
-    EXPECT_EQ(answer.entries[0].error_code, one.code) << one.key << " " << one.value;
+    const auto response = cluster.run(alter_client_quotas, one_quota(one.entity, one.key, one.value));
+    ASSERT_EQ(response.entries.size(), 1u);
+    EXPECT_EQ(response.entries[0].error_code, one.code) << one.key << " " << one.value;
     EXPECT_EQ(cluster.image->quotas.size(), one.code == ErrorCode::kNone ? 1u : 0u) << one.key;
   }
 }
@@ -69,9 +69,9 @@ TEST(AlterClientQuotas, writes_only_what_changes) {
   EXPECT_TRUE(alter_client_quotas(cluster.context(), one_quota(client, "consumer_byte_rate", 0, true)).records.empty());
   AlterClientQuotasRequest twice = one_quota(client, "producer_byte_rate", 6);
   twice.entries.push_back(twice.entries.front());
-  const auto refused = cluster.run(alter_client_quotas, twice);
-  ASSERT_EQ(refused.entries.size(), 1u);
-  EXPECT_EQ(refused.entries[0].error_code, ErrorCode::kInvalidRequest);
+  const auto rejected = cluster.run(alter_client_quotas, twice);
+  ASSERT_EQ(rejected.entries.size(), 1u);
+  EXPECT_EQ(rejected.entries[0].error_code, ErrorCode::kInvalidRequest);
   EXPECT_EQ(*cluster.image->quotas.begin()->value.find("producer_byte_rate"), 5);
   cluster.run(alter_client_quotas, one_quota(client, "producer_byte_rate", 0, true));
   EXPECT_TRUE(cluster.image->quotas.empty());

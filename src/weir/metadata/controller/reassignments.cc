@@ -12,7 +12,7 @@ namespace weir::metadata {
 namespace {
 
 using Replicas = std::vector<BrokerId>;
-using AskedMove = protocol::AlterPartitionReassignmentsRequest::ReassignablePartition;
+using RequestedMove = protocol::AlterPartitionReassignmentsRequest::ReassignablePartition;
 
 // Those of `replicas` that are not, or (`listed`) are, among `others`.
 Replicas select(const Replicas& replicas, const Replicas& others, bool listed) {
@@ -23,62 +23,63 @@ Replicas select(const Replicas& replicas, const Replicas& others, bool listed) {
 }
 
 // The copies that the partition has when no move changes them, or the one under way has ended.
-size_t settled_copies(const Partition& partition) {
+size_t target_replication_factor(const Partition& partition) {
   return select(partition.replicas, partition.removing_replicas, false).size();
 }
 
-Result<PartitionWish> moved_to(const MetadataImage& image, const Partition& partition, const Replicas& target, bool may_resize) {
+Result<PartitionUpdate> moved_to(const MetadataImage& image, const Partition& partition, const Replicas& target,
+                                 bool may_resize) {
   WEIR_CHECK(check_assignment(image, target, std::nullopt));
-  if (!may_resize && target.size() != settled_copies(partition)) {
-    return fail(ErrorCode::kInvalidReplicationFactor,
-                fmt::format("the partition has {} copies, and would have {}", settled_copies(partition), target.size()));
+  if (!may_resize && target.size() != target_replication_factor(partition)) {
+    return fail(ErrorCode::kInvalidReplicationFactor, fmt::format("the partition has {} copies, and would have {}",
+                                                                  target_replication_factor(partition), target.size()));
   }
-  PartitionWish wish;
-  wish.removing = select(partition.replicas, target, false);
-  std::ranges::sort(*wish.removing);
+  PartitionUpdate update;
+  update.removing = select(partition.replicas, target, false);
+  std::ranges::sort(*update.removing);
   // What a move under way was adding, and this one keeps, is still to come.
-  wish.adding = select(target, select(partition.replicas, partition.adding_replicas, false), false);
-  std::ranges::sort(*wish.adding);
-  wish.replicas = target;
-  wish.replicas->insert(wish.replicas->end(), wish.removing->begin(), wish.removing->end());
-  return wish;
+  update.adding = select(target, select(partition.replicas, partition.adding_replicas, false), false);
+  std::ranges::sort(*update.adding);
+  update.replicas = target;
+  update.replicas->insert(update.replicas->end(), update.removing->begin(), update.removing->end());
+  return update;
 }
 
 // Those that have every committed record; at worst the one that has most of them.
-const Replicas& complete_ones(const Partition& partition) {
+const Replicas& complete_replicas(const Partition& partition) {
   if (!partition.isr.empty()) return partition.isr;
   return partition.elr.empty() ? partition.last_known_elr : partition.elr;
 }
 
-Result<PartitionWish> taken_back(const PartitionRules& rules, const Partition& partition) {
+Result<PartitionUpdate> cancelled_move(const PartitionRules& rules, const Partition& partition) {
   if (!is_reassigning(partition)) return fail(ErrorCode::kNoReassignmentInProgress, "the partition does not move");
-  PartitionWish wish;
-  wish.replicas = select(partition.replicas, partition.adding_replicas, false);
-  wish.isr = select(partition.isr, partition.adding_replicas, false);
-  wish.adding.emplace();
-  wish.removing.emplace();
+  PartitionUpdate update;
+  update.replicas = select(partition.replicas, partition.adding_replicas, false);
+  update.isr = select(partition.isr, partition.adding_replicas, false);
+  update.adding.emplace();
+  update.removing.emplace();
   const auto lives = [&](BrokerId id) { return rules.may_lead(partition, id); };
-  const bool goes_on = !select(*wish.replicas, complete_ones(partition), true).empty() ||
-                       std::ranges::any_of(select(*wish.replicas, partition.elr, true), lives);
-  if (goes_on) return wish;
-  if (!rules.unclean_election || std::ranges::none_of(*wish.replicas, lives)) {
+  const bool goes_on = !select(*update.replicas, complete_replicas(partition), true).empty() ||
+                       std::ranges::any_of(select(*update.replicas, partition.elr, true), lives);
+  if (goes_on) return update;
+  if (!rules.unclean_election || std::ranges::none_of(*update.replicas, lives)) {
     return fail(ErrorCode::kInvalidReplicaAssignment, "none of the former replicas is in sync: to go back would lose records");
   }
-  wish.election = Election::kUnclean;
-  return wish;
+  update.election = Election::kUnclean;
+  return update;
 }
 
-Result<void> move_one(Draft& draft, const std::string& name, const AskedMove& asked, bool may_resize) {
+Result<void> move_one(Draft& draft, const std::string& name, const RequestedMove& requested, bool may_resize) {
   const TopicRef* found = draft.image().topics_by_name.find(name);
   const TopicRef topic = found == nullptr ? nullptr : *found;  // the draft makes another one
-  const Partition* partition = topic == nullptr ? nullptr : topic->partition(asked.partition_index);
+  const Partition* partition = topic == nullptr ? nullptr : topic->partition(requested.partition_index);
   if (partition == nullptr) {
-    return fail(ErrorCode::kUnknownTopicOrPartition, fmt::format("there is no partition {}-{}", name, asked.partition_index));
+    return fail(ErrorCode::kUnknownTopicOrPartition, fmt::format("there is no partition {}-{}", name, requested.partition_index));
   }
   const PartitionRules rules = partition_rules(draft.context(), *topic);
-  WEIR_TRY(const PartitionWish wish,
-           asked.replicas ? moved_to(draft.image(), *partition, *asked.replicas, may_resize) : taken_back(rules, *partition));
-  auto change = change_partition(rules, topic->id, asked.partition_index, *partition, wish);
+  WEIR_TRY(const PartitionUpdate update, requested.replicas ? moved_to(draft.image(), *partition, *requested.replicas, may_resize)
+                                                            : cancelled_move(rules, *partition));
+  auto change = change_partition(rules, topic->id, requested.partition_index, *partition, update);
   if (!change) return {};
   if (draft.size() == kRecordsPerChangeMax) return fail(ErrorCode::kPolicyViolation, "the request moves more than one may");
   draft.add(std::move(*change));
@@ -101,14 +102,14 @@ Result<Decision<protocol::AlterPartitionReassignmentsResponse>> alter_partition_
   protocol::AlterPartitionReassignmentsResponse response;
   response.error_message.reset();
   response.allow_replication_factor_change = request.allow_replication_factor_change;
-  for (const auto& asked : request.topics) {
-    auto& answer = response.responses.emplace_back();
-    answer.name = asked.name;
-    for (const AskedMove& partition : asked.partitions) {
-      auto& result = answer.partitions.emplace_back();
+  for (const auto& requested : request.topics) {
+    auto& out = response.responses.emplace_back();
+    out.name = requested.name;
+    for (const RequestedMove& partition : requested.partitions) {
+      auto& result = out.partitions.emplace_back();
       result.partition_index = partition.partition_index;
       result.error_message.reset();
-      const Result<void> moved = move_one(draft, asked.name, partition, request.allow_replication_factor_change);
+      const Result<void> moved = move_one(draft, requested.name, partition, request.allow_replication_factor_change);
       if (!moved) set_error(result, moved.error());
     }
   }
@@ -130,11 +131,11 @@ protocol::ListPartitionReassignmentsResponse list_partition_reassignments(
     }
     return response;
   }
-  for (const auto& asked : *request.topics) {
-    const Topic* topic = image.topic(std::string_view(asked.name));
+  for (const auto& requested : *request.topics) {
+    const Topic* topic = image.topic(std::string_view(requested.name));
     if (topic == nullptr) continue;
-    ListedTopic listed{.name = asked.name};
-    for (const PartitionIndex index : asked.partition_indexes) list_one(*topic, index, listed);
+    ListedTopic listed{.name = requested.name};
+    for (const PartitionIndex index : requested.partition_indexes) list_one(*topic, index, listed);
     keep(std::move(listed));
   }
   return response;

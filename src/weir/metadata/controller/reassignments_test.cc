@@ -13,8 +13,8 @@ using testing::ElementsAre;
 using testing::IsEmpty;
 
 // Topic "t" on brokers 1, 2, 3 of five.
-struct Movers : Cluster {
-  Movers() : Cluster(5) {
+struct MoveCluster : Cluster {
+  MoveCluster() : Cluster(5) {
     apply({FeatureLevelRecord{"metadata.version", 30}});
     run(create_topics, CreateTopicsRequest{{assigned("t", {{0, {1, 2, 3}}})}});
   }
@@ -46,7 +46,7 @@ struct Movers : Cluster {
 // Property: a partition has its old and its new replicas while it moves; a second request replaces the first, and taking it back
 // restores what was. Fails when a replica that was being added counts as settled.
 TEST(Reassignments, begin_change_and_go_back) {
-  Movers cluster;
+  MoveCluster cluster;
   EXPECT_EQ(cluster.move(std::nullopt), ErrorCode::kNoReassignmentInProgress);
   EXPECT_EQ(cluster.move(Ids{4, 2, 3}), ErrorCode::kNone);
   cluster.expect({4, 2, 3, 1}, {4}, {1});
@@ -65,7 +65,7 @@ TEST(Reassignments, begin_change_and_go_back) {
 
 // Property: going back by a request of one's own ends too. Fails when the replica that was being added is waited for.
 TEST(Reassignments, the_former_replicas_as_a_new_target) {
-  Movers cluster;
+  MoveCluster cluster;
   cluster.move(Ids{4, 2, 3});
   EXPECT_EQ(cluster.move(Ids{1, 2, 3}), ErrorCode::kNone);
   cluster.expect({1, 2, 3}, {}, {});
@@ -73,7 +73,7 @@ TEST(Reassignments, the_former_replicas_as_a_new_target) {
 
 // Property: requests that would lose records or mean nothing are refused.
 TEST(Reassignments, refusals) {
-  Movers cluster;
+  MoveCluster cluster;
   EXPECT_EQ(cluster.move(Ids{1}, true, "nosuch"), ErrorCode::kUnknownTopicOrPartition);
   EXPECT_EQ(cluster.move(Ids{}), ErrorCode::kInvalidReplicaAssignment);
   EXPECT_EQ(cluster.move(Ids{1, 1, 2}), ErrorCode::kInvalidReplicaAssignment);
@@ -90,7 +90,7 @@ TEST(Reassignments, refusals) {
 }
 
 // A broker with two directories, and one request about one replica.
-AssignReplicasToDirsRequest lies_in(Uuid directory, Uuid topic, int32_t partition = 0) {
+AssignReplicasToDirsRequest assignment_to(Uuid directory, Uuid topic, int32_t partition = 0) {
   AssignReplicasToDirsRequest request;
   request.broker_id = BrokerId(1);
   request.broker_epoch = BrokerEpoch(1);
@@ -100,7 +100,7 @@ AssignReplicasToDirsRequest lies_in(Uuid directory, Uuid topic, int32_t partitio
 
 // Property: the image says where a replica lies; one on a disk that is gone is not in sync.
 TEST(Directories, replicas_are_where_their_broker_says) {
-  Movers cluster;
+  MoveCluster cluster;
   const Uuid topic = cluster.image->topic("t")->id;
   const auto code = [&](const AssignReplicasToDirsRequest& request) {
     auto decision = assign_replicas_to_dirs(cluster.context(), request);
@@ -108,16 +108,16 @@ TEST(Directories, replicas_are_where_their_broker_says) {
     cluster.apply(decision->records);
     return decision->response.directories.at(0).topics.at(0).partitions.at(0).error_code;
   };
-  EXPECT_EQ(code(lies_in(Uuid{1000, 1}, Uuid{3, 3})), ErrorCode::kUnknownTopicId);
-  EXPECT_EQ(code(lies_in(Uuid{1000, 1}, topic, 7)), ErrorCode::kUnknownTopicOrPartition);
-  AssignReplicasToDirsRequest other = lies_in(Uuid{1000, 4}, topic);
+  EXPECT_EQ(code(assignment_to(Uuid{1000, 1}, Uuid{3, 3})), ErrorCode::kUnknownTopicId);
+  EXPECT_EQ(code(assignment_to(Uuid{1000, 1}, topic, 7)), ErrorCode::kUnknownTopicOrPartition);
+  AssignReplicasToDirsRequest other = assignment_to(Uuid{1000, 4}, topic);
   other.broker_id = BrokerId(4);
   EXPECT_EQ(assign_replicas_to_dirs(cluster.context(), other).error().code(), ErrorCode::kStaleBrokerEpoch);
   other.broker_epoch = BrokerEpoch(4);
   EXPECT_EQ(code(other), ErrorCode::kNotLeaderOrFollower);
-  EXPECT_EQ(code(lies_in(Uuid{1000, 1}, topic)), ErrorCode::kNone);
+  EXPECT_EQ(code(assignment_to(Uuid{1000, 1}, topic)), ErrorCode::kNone);
   EXPECT_EQ(cluster.now().isr.size(), 3u);
-  EXPECT_EQ(code(lies_in(Uuid{8, 8}, topic)), ErrorCode::kNone);
+  EXPECT_EQ(code(assignment_to(Uuid{8, 8}, topic)), ErrorCode::kNone);
   EXPECT_EQ(cluster.now().directories.front(), (Uuid{8, 8}));
   EXPECT_EQ(cluster.now().isr, brokers_of({2, 3}));
   EXPECT_EQ(cluster.now().leader, BrokerId(2));
@@ -125,7 +125,7 @@ TEST(Directories, replicas_are_where_their_broker_says) {
 
 // Property: a replica made anew on a new disk is not taken for the one that was lost, not even as the last leader.
 TEST(Directories, a_new_disk_does_not_lead_by_its_former_merits) {
-  Movers cluster;
+  MoveCluster cluster;
   cluster.apply({FeatureLevelRecord{std::string(kElrFeature), 1}});
   cluster.run(create_topics, CreateTopicsRequest{{assigned("single", {{0, {1}}})}});
   cluster.apply(*set_broker_fenced(cluster.context(), BrokerId(1), BrokerEpoch(1), true));
@@ -137,7 +137,8 @@ TEST(Directories, a_new_disk_does_not_lead_by_its_former_merits) {
   const auto single = [&]() -> const Partition& { return *cluster.image->topic("single")->partition(PartitionIndex(0)); };
   cluster.apply(*set_broker_fenced(cluster.context(), BrokerId(1), BrokerEpoch(1), false));
   EXPECT_EQ(single().leader, kNoBroker) << "its directory is gone";
-  cluster.apply(assign_replicas_to_dirs(cluster.context(), lies_in(Uuid{2000, 1}, cluster.image->topic("single")->id))->records);
+  cluster.apply(
+      assign_replicas_to_dirs(cluster.context(), assignment_to(Uuid{2000, 1}, cluster.image->topic("single")->id))->records);
   EXPECT_EQ(single().leader, kNoBroker);
   cluster.apply(*set_broker_fenced(cluster.context(), BrokerId(1), BrokerEpoch(1), false));
   EXPECT_EQ(single().leader, kNoBroker) << "only somebody who accepts the loss may make it lead";
@@ -145,7 +146,7 @@ TEST(Directories, a_new_disk_does_not_lead_by_its_former_merits) {
 
 // Property: a broker that is struck leads nothing, and is not in sync where others are.
 TEST(Brokers, unregistering_takes_leadership) {
-  Movers cluster;
+  MoveCluster cluster;
   cluster.apply(unregister_broker(cluster.context(), {BrokerId(1)})->records);
   EXPECT_EQ(cluster.now().leader, BrokerId(2));
   EXPECT_EQ(cluster.now().isr, brokers_of({2, 3}));

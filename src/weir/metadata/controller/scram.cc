@@ -11,7 +11,7 @@
 namespace weir::metadata {
 namespace {
 
-using Wish = protocol::AlterUserScramCredentialsRequest::ScramCredentialUpsertion;
+using Upsertion = protocol::AlterUserScramCredentialsRequest::ScramCredentialUpsertion;
 using Removal = protocol::AlterUserScramCredentialsRequest::ScramCredentialDeletion;
 
 Bytes as_owned(const SharedBytes& bytes) { return {bytes.view().begin(), bytes.view().end()}; }
@@ -56,19 +56,20 @@ Uuid user_of(const ControllerContext& context, const std::string& name) {
   return context.random.uuid();
 }
 
-Result<MetadataRecord> credential_record(const ControllerContext& context, const Wish& wish) {
-  WEIR_TRY(const auth::Hash hash, check_user(wish.name, wish.mechanism));
-  if (wish.iterations < kScramIterationsMin) return fail(ErrorCode::kUnacceptableCredential, "Too few iterations");
-  if (wish.iterations > kScramIterationsMax) return fail(ErrorCode::kUnacceptableCredential, "Too many iterations");
-  const auth::ScramKeys keys = auth::keys_of_salted(hash, wish.salted_password.view(), as_owned(wish.salt), wish.iterations);
+Result<MetadataRecord> credential_record(const ControllerContext& context, const Upsertion& upsertion) {
+  WEIR_TRY(const auth::Hash hash, check_user(upsertion.name, upsertion.mechanism));
+  if (upsertion.iterations < kScramIterationsMin) return fail(ErrorCode::kUnacceptableCredential, "Too few iterations");
+  if (upsertion.iterations > kScramIterationsMax) return fail(ErrorCode::kUnacceptableCredential, "Too many iterations");
+  const auth::ScramKeys keys =
+      auth::keys_of_salted(hash, upsertion.salted_password.view(), as_owned(upsertion.salt), upsertion.iterations);
   protocol::UserScramCredentialRecord record;
-  record.name = wish.name;
-  record.mechanism = wish.mechanism;
+  record.name = upsertion.name;
+  record.mechanism = upsertion.mechanism;
   record.salt = SharedBytes::copy_of(keys.salt);
   record.stored_key = SharedBytes::copy_of(keys.stored_key);
   record.server_key = SharedBytes::copy_of(keys.server_key);
   record.iterations = keys.iterations;
-  record.weir_user = user_of(context, wish.name);
+  record.weir_user = user_of(context, upsertion.name);
   return MetadataRecord(std::move(record));
 }
 
@@ -79,8 +80,8 @@ Decision<protocol::AlterUserScramCredentialsResponse> alter_user_scram_credentia
   Decision<protocol::AlterUserScramCredentialsResponse> decision;
   Mentions<std::string> mentions;
   for (const Removal& removal : request.deletions) mentions.count(removal.name);
-  for (const Wish& wish : request.upsertions) mentions.count(wish.name);
-  const auto answer = [&](const std::string& user, const auto& decide) {
+  for (const Upsertion& upsertion : request.upsertions) mentions.count(upsertion.name);
+  const auto add_result = [&](const std::string& user, const auto& decide) {
     const Mention mention = mentions.next(user);
     if (mention == Mention::kRepeated) return;
     Result<MetadataRecord> record =
@@ -97,18 +98,18 @@ Decision<protocol::AlterUserScramCredentialsResponse> alter_user_scram_credentia
   };
   for (const Removal& removal : request.deletions) {
     const size_t before = decision.records.size();
-    answer(removal.name, [&] { return removal_record(context.image, removal); });
+    add_result(removal.name, [&] { return removal_record(context.image, removal); });
     if (decision.records.size() > before && !has_other_password(context.image, removal)) {
-      std::ranges::move(tokens_gone_with(context.image, removal.name), std::back_inserter(decision.records));
+      std::ranges::move(remove_tokens_of(context.image, removal.name), std::back_inserter(decision.records));
     }
   }
-  for (const Wish& wish : request.upsertions) {
+  for (const Upsertion& upsertion : request.upsertions) {
     const size_t before = decision.records.size();
-    answer(wish.name, [&] { return credential_record(context, wish); });
+    add_result(upsertion.name, [&] { return credential_record(context, upsertion); });
     if (decision.records.size() == before) continue;
-    std::vector<MetadataRecord> tokens = tokens_gone_with(context.image, wish.name);
-    decision.response.results.back().weir_tokens_left = wish.weir_ends_tokens ? 0 : static_cast<int32_t>(tokens.size());
-    if (wish.weir_ends_tokens) std::ranges::move(tokens, std::back_inserter(decision.records));
+    std::vector<MetadataRecord> tokens = remove_tokens_of(context.image, upsertion.name);
+    decision.response.results.back().weir_tokens_left = upsertion.weir_ends_tokens ? 0 : static_cast<int32_t>(tokens.size());
+    if (upsertion.weir_ends_tokens) std::ranges::move(tokens, std::back_inserter(decision.records));
   }
   return decision;
 }

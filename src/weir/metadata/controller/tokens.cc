@@ -10,7 +10,7 @@ namespace {
 TimestampMs later(TimestampMs now, int64_t ms) { return now > INT64_MAX - ms ? INT64_MAX : now + ms; }
 
 // What was asked for, where that is less than what is configured.
-int64_t life_of(const ControllerContext& context, std::string_view option, int64_t wanted) {
+int64_t lifetime_of(const ControllerContext& context, std::string_view option, int64_t wanted) {
   const int64_t most = effective_broker_number(context.configs(), option);
   return wanted > 0 ? std::min(wanted, most) : most;
 }
@@ -33,7 +33,7 @@ MetadataRecord removal_of(const std::string& id) {
   return MetadataRecord(std::move(record));
 }
 
-bool has_ended(const DelegationToken& token, TimestampMs now) { return token.max_ms < now || token.expiry_ms < now; }
+bool has_expired(const DelegationToken& token, TimestampMs now) { return token.max_ms < now || token.expiry_ms < now; }
 
 struct KnownToken {
   std::string id;
@@ -56,7 +56,7 @@ Result<KnownToken> find_token(const ControllerContext& context, const auth::Prin
 
 // A refusal, or the new end of the token.
 template <typename Response>
-Decision<Response> with_end(const Result<TimestampMs>& end, std::vector<MetadataRecord> records = {}) {
+Decision<Response> with_expiry(const Result<TimestampMs>& end, std::vector<MetadataRecord> records = {}) {
   Decision<Response> decision{.records = std::move(records), .response = {}};
   decision.response.error_code = end ? ErrorCode::kNone : end.error().code();
   decision.response.expiry_timestamp_ms = end.value_or(0);
@@ -64,11 +64,11 @@ Decision<Response> with_end(const Result<TimestampMs>& end, std::vector<Metadata
 }
 
 template <typename Response>
-Decision<Response> move_end(KnownToken known, TimestampMs end) {
+Decision<Response> set_expiry(KnownToken known, TimestampMs end) {
   known.token.expiry_ms = std::min(known.token.max_ms, end);
   std::vector<MetadataRecord> records;
   records.push_back(record_of(known.id, known.token));
-  return with_end<Response>(known.token.expiry_ms, std::move(records));
+  return with_expiry<Response>(known.token.expiry_ms, std::move(records));
 }
 
 }  // namespace
@@ -86,33 +86,33 @@ Decision<protocol::CreateDelegationTokenResponse> create_delegation_token(const 
                                                                           const auth::Principal& caller,
                                                                           const protocol::CreateDelegationTokenRequest& request) {
   Decision<protocol::CreateDelegationTokenResponse> decision;
-  protocol::CreateDelegationTokenResponse& answer = decision.response;
+  protocol::CreateDelegationTokenResponse& response = decision.response;
   const bool is_for_another = request.owner_principal_name && !request.owner_principal_name->empty();
-  answer.principal_type = is_for_another ? request.owner_principal_type.value_or("") : caller.type;
-  answer.principal_name = is_for_another ? *request.owner_principal_name : caller.name;
-  answer.token_requester_principal_type = caller.type;
-  answer.token_requester_principal_name = caller.name;
+  response.principal_type = is_for_another ? request.owner_principal_type.value_or("") : caller.type;
+  response.principal_name = is_for_another ? *request.owner_principal_name : caller.name;
+  response.token_requester_principal_type = caller.type;
+  response.token_requester_principal_name = caller.name;
   const std::string_view key = token_key(context.fixed);
   const auto is_user = [](const auto& renewer) { return renewer.principal_type == auth::kUser; };
   // What is allowed to User:* would be allowed to whoever has this name alone.
   if (key.empty()) {
-    answer.error_code = ErrorCode::kDelegationTokenAuthDisabled;
-  } else if (!std::ranges::all_of(request.renewers, is_user) || answer.principal_name == "*") {
-    answer.error_code = ErrorCode::kInvalidPrincipalType;
+    response.error_code = ErrorCode::kDelegationTokenAuthDisabled;
+  } else if (!std::ranges::all_of(request.renewers, is_user) || response.principal_name == "*") {
+    response.error_code = ErrorCode::kInvalidPrincipalType;
   }
-  if (answer.error_code != ErrorCode::kNone) return decision;
+  if (response.error_code != ErrorCode::kNone) return decision;
 
-  DelegationToken token{.owner = answer.principal_type + ':' + answer.principal_name, .requester = caller.text()};
+  DelegationToken token{.owner = response.principal_type + ':' + response.principal_name, .requester = caller.text()};
   for (const auto& renewer : request.renewers) token.renewers.push_back(renewer.principal_type + ':' + renewer.principal_name);
   token.issue_ms = context.wall_ms;
-  token.max_ms = later(token.issue_ms, life_of(context, "delegation.token.max.lifetime.ms", request.max_lifetime_ms));
-  token.expiry_ms = std::min(token.max_ms, later(token.issue_ms, life_of(context, "delegation.token.expiry.time.ms", 0)));
-  answer.issue_timestamp_ms = token.issue_ms;
-  answer.expiry_timestamp_ms = token.expiry_ms;
-  answer.max_timestamp_ms = token.max_ms;
-  answer.token_id = context.random.uuid().text();
-  answer.hmac = SharedBytes::copy_of(token_hmac(key, answer.token_id));
-  decision.records.push_back(record_of(answer.token_id, token));
+  token.max_ms = later(token.issue_ms, lifetime_of(context, "delegation.token.max.lifetime.ms", request.max_lifetime_ms));
+  token.expiry_ms = std::min(token.max_ms, later(token.issue_ms, lifetime_of(context, "delegation.token.expiry.time.ms", 0)));
+  response.issue_timestamp_ms = token.issue_ms;
+  response.expiry_timestamp_ms = token.expiry_ms;
+  response.max_timestamp_ms = token.max_ms;
+  response.token_id = context.random.uuid().text();
+  response.hmac = SharedBytes::copy_of(token_hmac(key, response.token_id));
+  decision.records.push_back(record_of(response.token_id, token));
   return decision;
 }
 
@@ -121,10 +121,10 @@ Decision<protocol::RenewDelegationTokenResponse> renew_delegation_token(const Co
                                                                         const protocol::RenewDelegationTokenRequest& request) {
   using Response = protocol::RenewDelegationTokenResponse;
   Result<KnownToken> known = find_token(context, caller, request.hmac.view());
-  if (!known) return with_end<Response>(fail(known.error()));
-  if (has_ended(known->token, context.wall_ms)) return with_end<Response>(fail(ErrorCode::kDelegationTokenExpired));
-  const int64_t life = life_of(context, "delegation.token.expiry.time.ms", request.renew_period_ms);
-  return move_end<Response>(std::move(*known), later(context.wall_ms, life));
+  if (!known) return with_expiry<Response>(fail(known.error()));
+  if (has_expired(known->token, context.wall_ms)) return with_expiry<Response>(fail(ErrorCode::kDelegationTokenExpired));
+  const int64_t life = lifetime_of(context, "delegation.token.expiry.time.ms", request.renew_period_ms);
+  return set_expiry<Response>(std::move(*known), later(context.wall_ms, life));
 }
 
 Decision<protocol::ExpireDelegationTokenResponse> expire_delegation_token(const ControllerContext& context,
@@ -132,26 +132,26 @@ Decision<protocol::ExpireDelegationTokenResponse> expire_delegation_token(const 
                                                                           const protocol::ExpireDelegationTokenRequest& request) {
   using Response = protocol::ExpireDelegationTokenResponse;
   Result<KnownToken> known = find_token(context, caller, request.hmac.view());
-  if (!known) return with_end<Response>(fail(known.error()));
+  if (!known) return with_expiry<Response>(fail(known.error()));
   if (request.expiry_time_period_ms < 0) {
     std::vector<MetadataRecord> records;
     records.push_back(removal_of(known->id));
-    return with_end<Response>(context.wall_ms, std::move(records));
+    return with_expiry<Response>(context.wall_ms, std::move(records));
   }
-  if (has_ended(known->token, context.wall_ms)) return with_end<Response>(fail(ErrorCode::kDelegationTokenExpired));
-  return move_end<Response>(std::move(*known), later(context.wall_ms, request.expiry_time_period_ms));
+  if (has_expired(known->token, context.wall_ms)) return with_expiry<Response>(fail(ErrorCode::kDelegationTokenExpired));
+  return set_expiry<Response>(std::move(*known), later(context.wall_ms, request.expiry_time_period_ms));
 }
 
 std::vector<MetadataRecord> sweep_tokens(const ControllerContext& context) {
   std::vector<MetadataRecord> records;
   for (const auto& [id, token] : context.image.delegation_tokens) {
     if (records.size() == kTokensPerSweep) break;
-    if (has_ended(token, context.wall_ms)) records.push_back(removal_of(id));
+    if (has_expired(token, context.wall_ms)) records.push_back(removal_of(id));
   }
   return records;
 }
 
-std::vector<MetadataRecord> tokens_gone_with(const MetadataImage& image, std::string_view user) {
+std::vector<MetadataRecord> remove_tokens_of(const MetadataImage& image, std::string_view user) {
   const std::string owner = auth::Principal{.name = std::string(user)}.text();  // or who made them for another one
   std::vector<MetadataRecord> records;
   for (const auto& [id, token] : image.delegation_tokens) {

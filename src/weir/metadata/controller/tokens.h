@@ -37,6 +37,6 @@ Decision<protocol::ExpireDelegationTokenResponse> expire_delegation_token(const 
 
 // Take away what has ended, at most kTokensPerSweep; and all that a user who is gone had or made.
 std::vector<MetadataRecord> sweep_tokens(const ControllerContext& context);
-std::vector<MetadataRecord> tokens_gone_with(const MetadataImage& image, std::string_view user);
+std::vector<MetadataRecord> remove_tokens_of(const MetadataImage& image, std::string_view user);
 
 }  // namespace weir::metadata

@@ -13,8 +13,8 @@ struct TokenCluster : Cluster {
   TokenCluster() : Cluster(1) { fixed["delegation.token.secret.key"] = "a secret of the cluster"; }
 
   // Decides at `now` and applies.
-  template <typename Request, typename Decide>
-  auto decide(Decide function, const std::string& who, const Request& request) {
+  template <typename Request, typename DecideFunction>
+  auto decide(DecideFunction function, const std::string& who, const Request& request) {
     ControllerContext at = context();
     at.wall_ms = now;
     auto decision = function(at, auth::Principal{.name = who}, request);
@@ -85,19 +85,19 @@ TEST(Tokens, leave_the_log) {
   for_another.owner_principal_name = "carol";
   EXPECT_EQ(cluster.decide(&create_delegation_token, "alice", for_another).principal_name, "carol");
   EXPECT_EQ(cluster.image->delegation_tokens.size(), 3U);
-  cluster.apply(tokens_gone_with(*cluster.image, "alice"));
+  cluster.apply(remove_tokens_of(*cluster.image, "alice"));
   EXPECT_EQ(cluster.image->delegation_tokens.size(), 1U);
   EXPECT_TRUE(cluster.image->delegation_tokens.contains(stays.token_id));
 }
 
 AlterUserScramCredentialsRequest password_of(const std::string& user, int8_t mechanism = 2) {
   AlterUserScramCredentialsRequest request;
-  auto& wish = request.upsertions.emplace_back();
-  wish.name = user;
-  wish.mechanism = mechanism;
-  wish.iterations = 4'096;
-  wish.salt = SharedBytes::copy_of(as_bytes("salt"));
-  wish.salted_password = SharedBytes::copy_of(as_bytes("salted"));
+  auto& upsertion = request.upsertions.emplace_back();
+  upsertion.name = user;
+  upsertion.mechanism = mechanism;
+  upsertion.iterations = 4'096;
+  upsertion.salt = SharedBytes::copy_of(as_bytes("salt"));
+  upsertion.salted_password = SharedBytes::copy_of(as_bytes("salted"));
   return request;
 }
 

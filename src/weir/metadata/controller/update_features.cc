@@ -17,7 +17,7 @@ using Update = protocol::UpdateFeaturesRequest::FeatureUpdateKey;
 enum class Direction : int8_t { kUpgrade = 1, kSafeDowngrade = 2, kUnsafeDowngrade = 3 };
 
 // The levels of metadata.version that brought new records or fields: below them what these say would be lost.
-constexpr int16_t kLevelsWithNews[] = {7, 8, 11, 13, 14, 15, 17, 23, 30};
+constexpr int16_t kLevelsWithNewRecords[] = {7, 8, 11, 13, 14, 15, 17, 23, 30};
 
 std::unexpected<Error> bad_update(const Update& update, std::string_view why) {
   return fail(ErrorCode::kInvalidUpdateVersion,
@@ -65,7 +65,7 @@ Result<void> check_direction(int16_t now, const Update& update) {
   }
   if (update.feature != "metadata.version" || update.max_version_level >= now) return {};
   const bool loses =
-      std::ranges::any_of(kLevelsWithNews, [&](int16_t level) { return level > update.max_version_level && level <= now; });
+      std::ranges::any_of(kLevelsWithNewRecords, [&](int16_t level) { return level > update.max_version_level && level <= now; });
   return loses ? bad_update(update, "the cluster's metadata may hold what that version has no place for") : Result<void>();
 }
 
@@ -81,13 +81,13 @@ Result<void> update_one(Draft& draft, const Update& update) {
   }
   if (update.max_version_level == 0) {
     draft.add(protocol::FeatureLevelRecord{update.feature, 0});
-    judge_eligible_leaders(draft);
+    recompute_elr(draft);
     return {};
   }
   if (draft.image().feature_level("metadata.version") < kLevelElr) {
     return bad_update(update, fmt::format("it needs metadata.version {}", kLevelElr));
   }
-  begin_eligible_leaders(draft, effective_broker_number(draft.context().configs(), "min.insync.replicas"));
+  enable_elr(draft, effective_broker_number(draft.context().configs(), "min.insync.replicas"));
   return {};
 }
 

@@ -29,7 +29,7 @@ const metadata::ConfigMap& SharedLogouts::known() const {
 }
 
 bool SharedLogouts::has(std::string_view login) const {
-  return known().contains(fmt::format("{}{}", metadata::kEndedLoginPrefix, login));
+  return known().contains(fmt::format("{}{}", metadata::kRevokedLoginPrefix, login));
 }
 
 Task<Result<void>> SharedLogouts::add(std::string login, TimestampMs until) {
@@ -55,11 +55,11 @@ bool SharedLogouts::is_expired(const std::string& value) const {
 }
 
 bool SharedLogouts::has_room_for(const std::string& login) const {
-  const std::string user_prefix = fmt::format("{}{}", metadata::kEndedLoginPrefix, login.substr(0, login.find('.') + 1));
+  const std::string user_prefix = fmt::format("{}{}", metadata::kRevokedLoginPrefix, login.substr(0, login.find('.') + 1));
   size_t all = pending_.size();
   size_t user_count = 0;
   for (const auto& [name, value] : known()) {
-    if (!name.starts_with(metadata::kEndedLoginPrefix) || is_expired(value)) continue;
+    if (!name.starts_with(metadata::kRevokedLoginPrefix) || is_expired(value)) continue;
     ++all;
     if (name.starts_with(user_prefix)) ++user_count;
   }
@@ -72,11 +72,11 @@ SharedLogouts::Changes SharedLogouts::next_changes() const {
   all_brokers.resource_type = static_cast<int8_t>(metadata::ConfigResourceType::kBroker);
   for (const auto& [login, until] : pending_) {
     if (all_brokers.configs.size() == kBatchMax) break;
-    all_brokers.configs.push_back({fmt::format("{}{}", metadata::kEndedLoginPrefix, login), kSet, fmt::format("{}", until)});
+    all_brokers.configs.push_back({fmt::format("{}{}", metadata::kRevokedLoginPrefix, login), kSet, fmt::format("{}", until)});
   }
   for (const auto& [name, value] : known()) {
     if (all_brokers.configs.size() == 2 * kBatchMax) break;
-    if (name.starts_with(metadata::kEndedLoginPrefix) && is_expired(value))
+    if (name.starts_with(metadata::kRevokedLoginPrefix) && is_expired(value))
       all_brokers.configs.push_back({name, kDelete, std::nullopt});
   }
   return changes;
@@ -88,10 +88,10 @@ Task<void> SharedLogouts::publish(SharedLogouts* self) {
     const Changes changes = self->next_changes();
     if (changes.resources.front().configs.empty()) break;
     const auto response =
-        co_await self->metadata_.ask(changes, {Deadline::at(executor.now() + kPublishTimeout), self->stop_.token()});
+        co_await self->metadata_.send(changes, {Deadline::at(executor.now() + kPublishTimeout), self->stop_.token()});
     if (response && !response->responses.empty() && response->responses.front().error_code == ErrorCode::kNone) {
       for (const auto& change : changes.resources.front().configs) {
-        if (change.config_operation == kSet) self->pending_.erase(change.name.substr(metadata::kEndedLoginPrefix.size()));
+        if (change.config_operation == kSet) self->pending_.erase(change.name.substr(metadata::kRevokedLoginPrefix.size()));
       }
       self->published_.notify_all();
       if (self->pending_.empty()) break;  // more that may go does so with the next logout

@@ -60,7 +60,7 @@ class SharedLogoutsTest : public testing::Test {
   std::vector<std::string> kept() {
     std::vector<std::string> names;
     for (const auto& [name, value] : broker_.node().metadata().image()->config({metadata::ConfigResourceType::kBroker, ""}))
-      if (name.starts_with(metadata::kEndedLoginPrefix)) names.push_back(name);
+      if (name.starts_with(metadata::kRevokedLoginPrefix)) names.push_back(name);
     return names;
   }
 

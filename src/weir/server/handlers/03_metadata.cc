@@ -54,7 +54,7 @@ TopicAnswer describe(const HandlerContext& context, const MetadataRequest& reque
 }
 
 Task<protocol::CreateTopicsResponse> ask_to_create(HandlerContext& context, const protocol::CreateTopicsRequest& request) {
-  Result<protocol::CreateTopicsResponse> created = co_await context.controller().ask(request, context.for_controller());
+  Result<protocol::CreateTopicsResponse> created = co_await context.controller().send(request, context.for_controller());
   if (created) co_return std::move(*created);
   protocol::CreateTopicsResponse failed;
   audit::reject_all(request, failed, created.error());

@@ -54,7 +54,7 @@ Task<CreateTopicsResponse> create_topics(HandlerContext& context, const CreateTo
       return true;
     });
   }
-  Result<CreateTopicsResponse> decided = co_await context.controller().ask(std::move(admitted), context.for_controller());
+  Result<CreateTopicsResponse> decided = co_await context.controller().send(std::move(admitted), context.for_controller());
   if (!decided) {
     refused.topics.clear();
     for (const auto& topic : request.topics) {

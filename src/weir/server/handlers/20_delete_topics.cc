@@ -46,7 +46,7 @@ Task<DeleteTopicsResponse> delete_topics(HandlerContext& context, const DeleteTo
   }
   MutationQuota quota(context, kFirstDeletionWithQuotaError);
   DeleteTopicsResponse refused = refuse_by_quota(context, quota, by_state);
-  Result<DeleteTopicsResponse> decided = co_await context.controller().ask(by_state, context.for_controller());
+  Result<DeleteTopicsResponse> decided = co_await context.controller().send(by_state, context.for_controller());
   if (!decided) {
     const Error why = decided.error();
     decided = DeleteTopicsResponse();

@@ -5,7 +5,7 @@
 namespace weir::server {
 
 Task<protocol::AlterConfigsResponse> alter_configs(HandlerContext& context, const protocol::AlterConfigsRequest& request) {
-  Result<protocol::AlterConfigsResponse> decided = co_await context.controller().ask(request, context.for_controller());
+  Result<protocol::AlterConfigsResponse> decided = co_await context.controller().send(request, context.for_controller());
   if (decided) co_return std::move(*decided);
   protocol::AlterConfigsResponse refused;
   for (const auto& resource : request.resources) {

@@ -34,7 +34,7 @@ Task<CreatePartitionsResponse> create_partitions(HandlerContext& context, const 
       return true;
     });
   }
-  Result<CreatePartitionsResponse> decided = co_await context.controller().ask(std::move(admitted), context.for_controller());
+  Result<CreatePartitionsResponse> decided = co_await context.controller().send(std::move(admitted), context.for_controller());
   if (!decided) {
     refused.results.clear();
     for (const auto& topic : request.topics) {

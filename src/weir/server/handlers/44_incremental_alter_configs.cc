@@ -6,7 +6,7 @@ namespace weir::server {
 
 Task<protocol::IncrementalAlterConfigsResponse> incremental_alter_configs(HandlerContext& context,
                                                                          const protocol::IncrementalAlterConfigsRequest& request) {
-  Result<protocol::IncrementalAlterConfigsResponse> decided = co_await context.controller().ask(request, context.for_controller());
+  Result<protocol::IncrementalAlterConfigsResponse> decided = co_await context.controller().send(request, context.for_controller());
   if (decided) co_return std::move(*decided);
   protocol::IncrementalAlterConfigsResponse refused;
   for (const auto& resource : request.resources) {

@@ -7,7 +7,7 @@ namespace weir::server {
 
 Task<protocol::AlterClientQuotasResponse> alter_client_quotas(HandlerContext& context,
                                                               const protocol::AlterClientQuotasRequest& request) {
-  Result<protocol::AlterClientQuotasResponse> decided = co_await context.controller().ask(request, context.for_controller());
+  Result<protocol::AlterClientQuotasResponse> decided = co_await context.controller().send(request, context.for_controller());
   if (decided) co_return std::move(*decided);
   protocol::AlterClientQuotasResponse rejected;
   for (const auto& entry : request.entries) {

@@ -9,7 +9,7 @@ namespace weir::server {
 
 Task<protocol::AlterUserScramCredentialsResponse> alter_user_scram_credentials(
     HandlerContext& context, const protocol::AlterUserScramCredentialsRequest& request) {
-  auto decided = co_await context.controller().ask(request, context.for_controller());
+  auto decided = co_await context.controller().send(request, context.for_controller());
   if (decided) co_return std::move(*decided);
   std::set<std::string> users;
   for (const auto& removal : request.deletions) users.insert(removal.name);

@@ -45,7 +45,7 @@ protocol::DescribeQuorumResponse describe(const raft::QuorumDescription& quorum,
 Task<protocol::DescribeQuorumResponse> describe_from_leader(HandlerContext& context, const protocol::DescribeQuorumRequest& request) {
   const raft::Quorum& quorum = context.services().metadata.quorum();
   if (!quorum.leads() && !context.on_controller()) {
-    Result<protocol::DescribeQuorumResponse> told = co_await context.controller().ask(request, context.for_controller());
+    Result<protocol::DescribeQuorumResponse> told = co_await context.controller().send(request, context.for_controller());
     if (told) co_return std::move(*told);
   }
   protocol::DescribeQuorumResponse response = describe(quorum.describe(), context.version() >= kFirstVersionWithDirectories);

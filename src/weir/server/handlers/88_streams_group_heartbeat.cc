@@ -26,7 +26,7 @@ constexpr size_t kErrorsShown = 3;
 Task<protocol::CreateTopicsResponse> forward_internal_topics(HandlerContext& context,
                                                              const protocol::CreateTopicsRequest& request) {
   const rpc::Patience patience{Deadline::at(context.now() + kTopicCreationTimeout), {}};
-  auto made = co_await context.services().metadata.ask(request, patience);
+  auto made = co_await context.services().metadata.send(request, patience);
   if (made) co_return std::move(*made);
   protocol::CreateTopicsResponse failed;
   audit::reject_all(request, failed, made.error());

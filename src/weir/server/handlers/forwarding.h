@@ -19,7 +19,7 @@ Response response_or_error(Result<Response> response) {
 
 template <typename Request>
 Task<typename Request::Response> forward_to_controller(HandlerContext& context, const Request& request) {
-  Result<typename Request::Response> response = co_await context.controller().ask(request, context.for_controller());
+  Result<typename Request::Response> response = co_await context.controller().send(request, context.for_controller());
   co_return response_or_error(std::move(response));
 }
 

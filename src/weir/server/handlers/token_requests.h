@@ -25,8 +25,8 @@ Task<typename Request::Response> forward_token_request(HandlerContext& context, 
   if constexpr (requires { rejected.expiry_timestamp_ms; }) rejected.expiry_timestamp_ms = -1;
   const auth::Principal caller = caller_of(context);
   if (!may_use_tokens(caller)) co_return rejected;
-  auto response = co_await metadata::ask_on_behalf(context.controller(), {caller, context.request().session->peer->host}, request,
-                                                   context.for_controller());
+  auto response = co_await metadata::send_in_envelope(context.controller(), {caller, context.request().session->peer->host},
+                                                      request, context.for_controller());
   if (response) co_return std::move(*response);
   rejected.error_code = response.error().code();
   co_return rejected;

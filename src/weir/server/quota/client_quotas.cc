@@ -11,7 +11,9 @@ namespace {
 constexpr size_t kConnections = metadata::kQuotaCount;  // behind the quotas of clients
 constexpr Duration kSweepPause = 1s;                    // a look at all accounts must not come with each request of a storm
 
-std::string account_key(size_t quota, std::string_view sharer) { return static_cast<char>('0' + quota) + std::string(sharer); }
+std::string account_key(size_t quota, std::string_view sharing_key) {
+  return static_cast<char>('0' + quota) + std::string(sharing_key);
+}
 }  // namespace
 
 ClientQuotas::ClientQuotas(const Options& options, MetricRegistry& metrics) : options_(options) {
@@ -64,7 +66,7 @@ const QuotaAccounts& ClientQuotas::accounts_of(const QuotaTable& quotas, const R
   accounts.client_id = client_id;
   for (size_t i = 0; i < accounts.by_quota.size(); ++i) {
     const auto limit = metadata::client_limit(quotas, static_cast<Quota>(i), session.user, client_id);
-    accounts.by_quota[i] = limit ? open(account_key(i, limit->sharer), limit->rate, now) : nullptr;
+    accounts.by_quota[i] = limit ? open(account_key(i, limit->sharing_key), limit->rate, now) : nullptr;
   }
   return accounts;
 }
