@@ -28,13 +28,13 @@ group::Join classic_newcomer() {
 TEST(ConsumerGroups, outlive_their_coordinator) {
   with_coordinator([](CoordinatorKit& kit, runtime::SimNode&) -> Task<void> {
     const Uuid topic = co_await kit.create_topic("t");
-    consumer::HeartbeatAnswer joined = co_await kit.groups->consumer_heartbeat("g", member_joins("a", "t"));
-    EXPECT_EQ(joined.error, ErrorCode::kNone) << joined.why;
+    consumer::HeartbeatResponse joined = co_await kit.groups->consumer_heartbeat("g", member_joins("a", "t"));
+    EXPECT_EQ(joined.error, ErrorCode::kNone) << joined.error_message;
     EXPECT_EQ(joined.epoch, 2);
     Commit commit = CoordinatorKit::position("g", "t", topic, 7);
     commit.who.member_id = "a";
     commit.generation = 2;
-    commit.knows_epochs = true;
+    commit.has_member_epoch = true;
     EXPECT_TRUE((co_await kit.groups->commit(commit)).has_value());
     commit.generation = 3;
     const Result<void> stale = co_await kit.groups->commit(commit);
@@ -43,15 +43,15 @@ TEST(ConsumerGroups, outlive_their_coordinator) {
     kit.groups = kit.make_groups();
     co_await kit.metadata->subscribe(*kit.groups);
     co_await kit.pause(2s);
-    const Result<const consumer::Kept*> loaded = kit.groups->find_consumer_group("g");
+    const Result<const consumer::ConsumerGroup*> loaded = kit.groups->find_consumer_group("g");
     EXPECT_TRUE(loaded.has_value());
     if (!loaded) co_return;
     EXPECT_EQ((*loaded)->state(), "Stable");
-    EXPECT_EQ((*loaded)->group().members.at("a").holding.owned.size(), 1u);
-    const consumer::HeartbeatAnswer goes_on = co_await kit.groups->consumer_heartbeat("g", {.member_id = "a", .epoch = 2});
-    EXPECT_EQ(goes_on.error, ErrorCode::kNone) << goes_on.why;
-    const Result<void> refused = co_await kit.groups->delete_group("g");
-    EXPECT_EQ(refused.error().code(), ErrorCode::kNonEmptyGroup);
+    EXPECT_EQ((*loaded)->group().members.at("a").assignment.owned.size(), 1u);
+    const consumer::HeartbeatResponse goes_on = co_await kit.groups->consumer_heartbeat("g", {.member_id = "a", .epoch = 2});
+    EXPECT_EQ(goes_on.error, ErrorCode::kNone) << goes_on.error_message;
+    const Result<void> rejected = co_await kit.groups->delete_group("g");
+    EXPECT_EQ(rejected.error().code(), ErrorCode::kNonEmptyGroup);
     (void)co_await kit.groups->consumer_heartbeat("g", {.member_id = "a", .epoch = -1});
     EXPECT_TRUE((co_await kit.groups->delete_group("g")).has_value());
     EXPECT_FALSE(kit.groups->find_consumer_group("g").has_value());
@@ -64,19 +64,19 @@ TEST(ConsumerGroups, positions_of_the_epoch_before) {
   with_coordinator([](CoordinatorKit& kit, runtime::SimNode&) -> Task<void> {
     (void)co_await kit.create_topic("t");
     (void)co_await kit.create_topic("u");
-    const consumer::HeartbeatAnswer joined = co_await kit.groups->consumer_heartbeat("g", member_joins("a", "t"));
+    const consumer::HeartbeatResponse joined = co_await kit.groups->consumer_heartbeat("g", member_joins("a", "t"));
     EXPECT_EQ(joined.epoch, 2);
-    consumer::HeartbeatAnswer told = joined;
+    consumer::HeartbeatResponse told = joined;
     for (int i = 0; i < 10 && told.epoch < 3; ++i) {
       told = co_await kit.groups->consumer_heartbeat(
           "g", {.member_id = "a", .epoch = told.epoch, .topics = std::vector<std::string>{"t", "u"}});
       co_await kit.pause(1s);
     }
-    EXPECT_EQ(told.epoch, 3) << told.why;
+    EXPECT_EQ(told.epoch, 3) << told.error_message;
     Commit commit = CoordinatorKit::position("g", "t", kZeroUuid, 7);
     commit.who.member_id = "a";
     commit.generation = 2;
-    commit.knows_epochs = true;
+    commit.has_member_epoch = true;
     EXPECT_TRUE((co_await kit.groups->commit(commit)).has_value());
   });
 }
@@ -115,8 +115,8 @@ TEST(ConsumerGroups, come_from_the_classic_protocol_and_go_back) {
     commit.generation = old.generation;
     EXPECT_TRUE((co_await kit.groups->commit(commit)).has_value());
 
-    const consumer::HeartbeatAnswer joined = co_await kit.groups->consumer_heartbeat("g", member_joins("new", "t"));
-    EXPECT_EQ(joined.error, ErrorCode::kNone) << joined.why;
+    const consumer::HeartbeatResponse joined = co_await kit.groups->consumer_heartbeat("g", member_joins("new", "t"));
+    EXPECT_EQ(joined.error, ErrorCode::kNone) << joined.error_message;
     EXPECT_EQ(joined.epoch, old.generation + 1);
     EXPECT_EQ(kit.groups->heartbeat("g", {old.member_id, std::nullopt}, old.generation), ErrorCode::kRebalanceInProgress);
     group::Join again = classic_newcomer();

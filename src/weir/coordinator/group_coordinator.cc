@@ -18,10 +18,10 @@ GroupCoordinator::GroupCoordinator(runtime::Environment& environment, metadata::
       codecs_(codecs),
       metrics_(metrics),
       options_(std::move(options)),
-      site_(options_.fixed, self, {options_.planted.given_before_released, options_.planted.epoch_forgotten}),
+      group_context_(options_.fixed, self, {options_.planted.given_before_released, options_.planted.epoch_forgotten}),
       tasks_(environment.executor),
-      keeper_({environment, metadata, partitions, codecs, self}, kept_topic(options_),
-              [this](WriterPlace place) { return std::make_shared<Home>(*this, std::move(place)); }) {
+      runtime_({environment, metadata, partitions, codecs, self}, kept_topic(options_),
+              [this](WriterPlace place) { return std::make_shared<GroupPartition>(*this, std::move(place)); }) {
   add_gauges(metrics);
 }
 
@@ -49,17 +49,17 @@ void GroupCoordinator::start() { tasks_.spawn(&GroupCoordinator::sweep, this); }
 
 group::Now GroupCoordinator::now() const { return {environment_.executor.now(), environment_.clock.wall_ms()}; }
 
-Result<Home*> GroupCoordinator::home_of(std::string_view group) const {
-  WEIR_TRY(const std::shared_ptr<Book> book, keeper_.book_of(group));
-  return static_cast<Home*>(book.get());
+Result<GroupPartition*> GroupCoordinator::home_of(std::string_view group) const {
+  WEIR_TRY(const std::shared_ptr<CoordinatorPartition> book, runtime_.partition_for(group));
+  return static_cast<GroupPartition*>(book.get());
 }
 
-GroupEntry* GroupCoordinator::existing(Home& home, std::string_view group) const {
+GroupEntry* GroupCoordinator::existing(GroupPartition& home, std::string_view group) const {
   const auto found = home.groups.find(group);
   return found == home.groups.end() ? nullptr : found->second.get();
 }
 
-GroupEntry& GroupCoordinator::entry(Home& home, const std::string& group) {
+GroupEntry& GroupCoordinator::entry(GroupPartition& home, const std::string& group) {
   std::unique_ptr<GroupEntry>& slot = home.groups[group];
   if (slot == nullptr) {
     slot = std::make_unique<GroupEntry>(*this, home);
@@ -70,7 +70,7 @@ GroupEntry& GroupCoordinator::entry(Home& home, const std::string& group) {
 }
 
 Result<const GroupEntry*> GroupCoordinator::find(std::string_view group) const {
-  WEIR_TRY(Home* const home, home_of(group));
+  WEIR_TRY(GroupPartition* const home, home_of(group));
   const GroupEntry* found = existing(*home, group);
   return found != nullptr && found->state.phase == Phase::kDead ? nullptr : found;
 }
@@ -99,9 +99,9 @@ void GroupCoordinator::carry_out(GroupEntry& entry, group::Actions actions) {
     slot->second->ready.set();
   }
   const group::GroupState& state = entry.state;
-  if (state.phase == Phase::kPreparingRebalance && !entry.history.is_under_way()) {
+  if (state.phase == Phase::kPreparingRebalance && !entry.history.is_in_progress()) {
     entry.history.begin(state.cause, state.generation + 1, environment_.clock.wall_ms());
-  } else if (entry.history.is_under_way() && entry.modern == nullptr && state.phase != Phase::kPreparingRebalance &&
+  } else if (entry.history.is_in_progress() && entry.modern == nullptr && state.phase != Phase::kPreparingRebalance &&
              state.phase != Phase::kCompletingRebalance) {
     entry.history.end(environment_.clock.wall_ms());
   }
@@ -139,21 +139,21 @@ struct GroupCoordinator::Waiting {
 };
 
 Task<JoinReply> GroupCoordinator::join(std::string group, group::Join event, runtime::StopToken stop) {
-  const auto refused = [&](ErrorCode error) { return JoinReply{.error = error, .member_id = event.member_id}; };
-  if (group.empty()) co_return refused(ErrorCode::kInvalidGroupId);
+  const auto rejected = [&](ErrorCode error) { return JoinReply{.error = error, .member_id = event.member_id}; };
+  if (group.empty()) co_return rejected(ErrorCode::kInvalidGroupId);
   if (event.session_timeout_ms < options_.session_min_ms || event.session_timeout_ms > options_.session_max_ms) {
-    co_return refused(ErrorCode::kInvalidSessionTimeout);
+    co_return rejected(ErrorCode::kInvalidSessionTimeout);
   }
-  const Result<Home*> home = home_of(group);
-  if (!home) co_return refused(home.error().code());
+  const Result<GroupPartition*> home = home_of(group);
+  if (!home) co_return rejected(home.error().code());
   GroupEntry* found = existing(**home, group);
-  if (found == nullptr && !event.member_id.empty()) co_return refused(ErrorCode::kUnknownMemberId);
+  if (found == nullptr && !event.member_id.empty()) co_return rejected(ErrorCode::kUnknownMemberId);
   if (found == nullptr) found = &entry(**home, group);
-  if (found->modern != nullptr && found->state.phase == Phase::kDead) co_return refused(ErrorCode::kCoordinatorNotAvailable);
+  if (found->modern != nullptr && found->state.phase == Phase::kDead) co_return rejected(ErrorCode::kCoordinatorNotAvailable);
   if (found->modern != nullptr && found->modern->member_count() == 0 && share_group(found) == nullptr) {
-    if (const Result<void> made = make_classic(*found); !made) co_return refused(made.error().code());
+    if (const Result<void> made = make_classic(*found); !made) co_return rejected(made.error().code());
   }
-  if (found->modern != nullptr && consumer_group(found) == nullptr) co_return refused(ErrorCode::kInconsistentGroupProtocol);
+  if (found->modern != nullptr && consumer_group(found) == nullptr) co_return rejected(ErrorCode::kInconsistentGroupProtocol);
   Waiting<JoinReply> waiting(*this);
   event.token = waiting.token;
   const uint64_t high = environment_.random.word();
@@ -161,14 +161,14 @@ Task<JoinReply> GroupCoordinator::join(std::string group, group::Join event, run
   event.fresh_id = fmt::format("{}-{:08x}-{:04x}-{:04x}-{:04x}-{:012x}", event.instance_id ? *event.instance_id : event.client_id,
                                high >> 32, (high >> 16) & 0xffff, (high & 0x0fff) | 0x4000, ((low >> 48) & 0x3fff) | 0x8000,
                                low & 0xffff'ffff'ffff);
-  if (consumer::Kept* kept = consumer_group(found)) co_return co_await classic_join(*found, *kept, std::move(event));
+  if (consumer::ConsumerGroup* kept = consumer_group(found)) co_return co_await classic_join(*found, *kept, std::move(event));
   carry_out(*found, group::join(found->state, options_.rules, event, now()));
   co_return co_await waiting.answer(stop);
 }
 
 Task<SyncReply> GroupCoordinator::sync(std::string group, group::Sync event, runtime::StopToken stop) {
   if (group.empty()) co_return SyncReply{.error = ErrorCode::kInvalidGroupId};
-  const Result<Home*> home = home_of(group);
+  const Result<GroupPartition*> home = home_of(group);
   if (!home) {
     // Not every client expects to hear that the group is loading here: it joins again.
     const bool is_loading = home.error().code() == ErrorCode::kCoordinatorLoadInProgress;
@@ -176,7 +176,7 @@ Task<SyncReply> GroupCoordinator::sync(std::string group, group::Sync event, run
   }
   GroupEntry* found = existing(**home, group);
   if (found == nullptr) co_return SyncReply{.error = ErrorCode::kUnknownMemberId};
-  if (consumer::Kept* kept = consumer_group(found)) co_return co_await classic_sync(*found, *kept, std::move(event));
+  if (consumer::ConsumerGroup* kept = consumer_group(found)) co_return co_await classic_sync(*found, *kept, std::move(event));
   Waiting<SyncReply> waiting(*this);
   event.token = waiting.token;
   carry_out(*found, group::sync(found->state, options_.rules, event, now()));
@@ -185,7 +185,7 @@ Task<SyncReply> GroupCoordinator::sync(std::string group, group::Sync event, run
 
 ErrorCode GroupCoordinator::heartbeat(std::string_view group, const Identity& who, int32_t generation) {
   if (group.empty()) return ErrorCode::kInvalidGroupId;
-  const Result<Home*> home = home_of(group);
+  const Result<GroupPartition*> home = home_of(group);
   if (!home) {
     const ErrorCode code = home.error().code();
     // The member would join again for nothing: its session begins anew once the group is loaded.
@@ -193,8 +193,8 @@ ErrorCode GroupCoordinator::heartbeat(std::string_view group, const Identity& wh
   }
   GroupEntry* found = existing(**home, group);
   if (found == nullptr) return ErrorCode::kUnknownMemberId;
-  consumer::Kept* const kept = consumer_group(found);
-  const ErrorCode code = kept != nullptr ? consumer::heartbeat(kept->group(), kept->soft(), kept->world(now()), who, generation)
+  consumer::ConsumerGroup* const kept = consumer_group(found);
+  const ErrorCode code = kept != nullptr ? consumer::heartbeat(kept->group(), kept->volatile_state(), kept->heartbeat_context(now()), who, generation)
                                          : group::heartbeat(found->state, who, generation, now());
   arm(*found);
   return code;
@@ -202,11 +202,11 @@ ErrorCode GroupCoordinator::heartbeat(std::string_view group, const Identity& wh
 
 Result<std::vector<ErrorCode>> GroupCoordinator::leave(std::string_view group, const std::vector<Identity>& members) {
   if (group.empty()) return fail(ErrorCode::kInvalidGroupId);
-  WEIR_TRY(Home* const home, home_of(group));
+  WEIR_TRY(GroupPartition* const home, home_of(group));
   GroupEntry* found = existing(*home, group);
   if (found == nullptr) return std::vector<ErrorCode>(members.size(), ErrorCode::kUnknownMemberId);
   if (found->state.phase == Phase::kDead) return fail(ErrorCode::kCoordinatorNotAvailable);
-  if (consumer::Kept* kept = consumer_group(found)) return classic_leave(*found, *kept, members);
+  if (consumer::ConsumerGroup* kept = consumer_group(found)) return classic_leave(*found, *kept, members);
   std::vector<ErrorCode> codes;
   for (const Identity& who : members) {
     group::Actions actions;
@@ -217,15 +217,15 @@ Result<std::vector<ErrorCode>> GroupCoordinator::leave(std::string_view group, c
 }
 
 Task<Result<void>> GroupCoordinator::commit(Commit commit) {
-  WEIR_CO_TRY(Home* const home, home_of(commit.group));
+  WEIR_CO_TRY(GroupPartition* const home, home_of(commit.group));
   GroupEntry* found = existing(*home, commit.group);
   if (found == nullptr) {
     if (commit.generation >= 0) co_return fail(ErrorCode::kGroupIdNotFound);
     if (commit.changes.empty()) co_return Result<void>();  // nothing to keep makes no group
     found = &entry(*home, commit.group);
   }
-  const ErrorCode refused = check_commit(*found, commit);
-  if (refused != ErrorCode::kNone && !options_.planted.stale_commits) co_return fail(refused);
+  const ErrorCode rejected = check_commit(*found, commit);
+  if (rejected != ErrorCode::kNone && !options_.planted.stale_commits) co_return fail(rejected);
   arm(*found);
   if (commit.changes.empty()) co_return Result<void>();
   const std::optional<InTransaction>& transaction = commit.transaction;
@@ -243,7 +243,7 @@ Task<Result<void>> GroupCoordinator::commit(Commit commit) {
 }
 
 Task<Result<void>> GroupCoordinator::delete_group(std::string group) {
-  WEIR_CO_TRY(Home* const home, home_of(group));
+  WEIR_CO_TRY(GroupPartition* const home, home_of(group));
   GroupEntry* found = existing(*home, group);
   if (found == nullptr || found->state.phase == Phase::kDead) co_return fail(ErrorCode::kGroupIdNotFound);
   if (found->has_members()) co_return fail(ErrorCode::kNonEmptyGroup);
@@ -260,7 +260,7 @@ Task<Result<void>> GroupCoordinator::delete_group(std::string group) {
 
 Task<Result<std::vector<ErrorCode>>> GroupCoordinator::delete_offsets(std::string group, std::vector<OffsetPlace> places) {
   if (group.empty()) co_return fail(ErrorCode::kInvalidGroupId);
-  WEIR_CO_TRY(Home* const home, home_of(group));
+  WEIR_CO_TRY(GroupPartition* const home, home_of(group));
   GroupEntry* found = existing(*home, group);
   if (found == nullptr || found->state.phase == Phase::kDead) co_return fail(ErrorCode::kGroupIdNotFound);
   std::optional<std::set<std::string, std::less<>>> read = std::set<std::string, std::less<>>();

@@ -44,9 +44,9 @@ struct Commit {
   int32_t generation = -1;  // or member epoch
   std::vector<OffsetChange> changes;
   std::optional<InTransaction> transaction;  // they count when it is committed
-  bool knows_epochs = false;  // OffsetCommit 9+
+  bool has_member_epoch = false;  // OffsetCommit 9+
   // Where the group refuses single positions and takes the others; null: one refusal refuses all.
-  std::map<OffsetPlace, ErrorCode>* refused = nullptr;
+  std::map<OffsetPlace, ErrorCode>* rejected = nullptr;
 };
 
 class GroupCoordinator final : public metadata::MetadataSubscriber {
@@ -65,10 +65,10 @@ class GroupCoordinator final : public metadata::MetadataSubscriber {
   Task<void> on_metadata(const metadata::MetadataDelta& delta, metadata::ImageRef image) override;
 
   // Makes __consumer_offsets when it is missing; nobody else may, since an ordinary topic loses records to retention.
-  Task<void> make_topic() { return keeper_.make_topic(); }
-  void be_guest_of(Peers& peers) { keeper_.be_guest_of(peers); }
+  Task<void> ensure_topic() { return runtime_.ensure_topic(); }
+  void create_topic_through(Peers& peers) { runtime_.create_topic_through(peers); }
   // The broker that coordinates `group`; makes the topic when it is missing. Errors: kCoordinatorNotAvailable.
-  Task<Result<BrokerId>> coordinator_of(std::string group) { return keeper_.coordinator_of(std::move(group)); }
+  Task<Result<BrokerId>> coordinator_of(std::string group) { return runtime_.coordinator_of(std::move(group)); }
 
   Task<group::JoinReply> join(std::string group, group::Join event, runtime::StopToken stop);
   Task<group::SyncReply> sync(std::string group, group::Sync event, runtime::StopToken stop);
@@ -86,23 +86,23 @@ class GroupCoordinator final : public metadata::MetadataSubscriber {
   Task<Result<std::vector<ErrorCode>>> delete_offsets(std::string group, std::vector<OffsetPlace> places);
 
   // Members of the new consumer protocol (KIP-848). Errors, in the answer: those of consumer::heartbeat(), kGroupIdNotFound.
-  Task<consumer::HeartbeatAnswer> consumer_heartbeat(std::string group, consumer::Heartbeat event);
-  const consumer::Site& site() const { return site_; }
+  Task<consumer::HeartbeatResponse> consumer_heartbeat(std::string group, consumer::Heartbeat event);
+  const consumer::GroupContext& group_context() const { return group_context_; }
   std::string new_member_id() const { return environment_.random.uuid().text(); }
   // Errors: kGroupIdNotFound. Not to be kept across an await.
-  Result<const consumer::Kept*> find_consumer_group(const std::string& group) const;
+  Result<const consumer::ConsumerGroup*> find_consumer_group(const std::string& group) const;
   // Members of streams groups (KIP-1071). `event` refers to the request, which outlives the call.
   Task<streams::Decision> streams_heartbeat(streams::Heartbeat event);
   // Errors: kGroupIdNotFound. Not to be kept across an await.
-  Result<const streams::Kept*> find_streams_group(const std::string& group) const;
+  Result<const streams::StreamsGroup*> find_streams_group(const std::string& group) const;
   // Whether a member may ask for the positions of `group` (null: there is none). Who names none may.
   static ErrorCode check_fetch(const GroupEntry* group, const std::optional<std::string>& member_id, int32_t member_epoch);
   // Share groups (KIP-932; share_groups.cc), after use(): `persister` outlives this. Errors, in the answer: those of
   // share::heartbeat(), kGroupIdNotFound.
   void use(share::Persister& persister) { persister_ = &persister; }
-  Task<share::HeartbeatAnswer> share_heartbeat(std::string group, share::Heartbeat event);
+  Task<share::HeartbeatResponse> share_heartbeat(std::string group, share::Heartbeat event);
   // Errors: kGroupIdNotFound. Not to be kept across an await.
-  Result<const share::KeptShareGroup*> find_share_group(const std::string& group) const;
+  Result<const share::ShareGroup*> find_share_group(const std::string& group) const;
   // These partitions have a state that members can read from, and the topics in `gone` have none any more.
   Task<Result<void>> share_initialized(std::string group, modern::Partitions partitions, std::vector<Uuid> gone);
   // Removes what is kept of the group's records in `topic`, or in all, when the group has no members; no share group: nothing to do.
@@ -116,8 +116,8 @@ class GroupCoordinator final : public metadata::MetadataSubscriber {
   // Calls `visit(const GroupEntry&)` for each. False when some are not loaded yet.
   template <typename Visit>
   bool for_each(Visit visit) const {
-    return keeper_.for_each([&](PartitionIndex, const Book& book) {
-      for (const auto& [id, entry] : static_cast<const Home&>(book).groups) visit(*entry);
+    return runtime_.for_each([&](PartitionIndex, const CoordinatorPartition& book) {
+      for (const auto& [id, entry] : static_cast<const GroupPartition&>(book).groups) visit(*entry);
     });
   }
   const Options& options() const { return options_; }
@@ -125,7 +125,7 @@ class GroupCoordinator final : public metadata::MetadataSubscriber {
 
  private:
   friend struct GroupEntry;
-  friend struct Home;
+  friend struct GroupPartition;
   template <typename Answer>
   struct Waiting;
   struct Slot {
@@ -136,30 +136,30 @@ class GroupCoordinator final : public metadata::MetadataSubscriber {
   group::Now now() const;
   OffsetsBatch new_batch() const { return OffsetsBatch(environment_.clock.wall_ms(), options_.compression); }
   void add_gauges(MetricRegistry& registry);
-  Result<Home*> home_of(std::string_view group) const;
-  GroupEntry* existing(Home& home, std::string_view group) const;
-  GroupEntry& entry(Home& home, const std::string& group);
+  Result<GroupPartition*> home_of(std::string_view group) const;
+  GroupEntry* existing(GroupPartition& home, std::string_view group) const;
+  GroupEntry& entry(GroupPartition& home, const std::string& group);
   void carry_out(GroupEntry& entry, group::Actions actions);
   void arm(GroupEntry& entry);
   void tick(GroupEntry& entry);
-  Result<void> append(Home& home, OffsetsBatch batch, GroupWrite write, const storage::AppendInfo& info = {});
-  void finish(Home& home, GroupWrite& write, ErrorCode error);
-  void apply(Home& home, GroupWrite& write, Offset last);
+  Result<void> append(GroupPartition& home, OffsetsBatch batch, GroupWrite write, const storage::AppendInfo& info = {});
+  void finish(GroupPartition& home, GroupWrite& write, ErrorCode error);
+  void apply(GroupPartition& home, GroupWrite& write, Offset last);
   Task<Result<void>> await(std::shared_ptr<WriteOutcome> outcome);
   // Groups of the new protocols: queues `rows` as one batch, and they are true at once. `ends_classic`: the group was a classic one.
   Result<void> write(GroupEntry& entry, const modern::Rows& rows, bool ends_classic = false);
-  std::unique_ptr<modern::KeptGroup> make_kept(modern::Kind kind, std::string group) const;
+  std::unique_ptr<modern::ModernGroup> make_kept(modern::Kind kind, std::string group) const;
   // The tombstones of an empty group, whatever it is.
   static Result<void> end_group(const GroupEntry& entry, OffsetsBatch& batch);
   Task<Result<void>> settled(GroupEntry& entry);
-  Result<std::unique_ptr<consumer::Kept>> new_kept(GroupEntry* entry, const std::string& group, modern::Rows& rows);
-  Result<consumer::HeartbeatAnswer> decide(Home& home, const std::string& group, const consumer::Heartbeat& event);
-  static consumer::Kept* consumer_group(GroupEntry* entry);
-  static streams::Kept* streams_group(GroupEntry* entry);
-  Result<streams::Decision> decide(Home& home, const streams::Heartbeat& event);
-  Task<group::JoinReply> classic_join(GroupEntry& entry, consumer::Kept& kept, group::Join event);
-  Task<group::SyncReply> classic_sync(GroupEntry& entry, consumer::Kept& kept, group::Sync event);
-  Result<std::vector<ErrorCode>> classic_leave(GroupEntry& entry, consumer::Kept& kept, const std::vector<group::Identity>& members);
+  Result<std::unique_ptr<consumer::ConsumerGroup>> new_kept(GroupEntry* entry, const std::string& group, modern::Rows& rows);
+  Result<consumer::HeartbeatResponse> decide(GroupPartition& home, const std::string& group, const consumer::Heartbeat& event);
+  static consumer::ConsumerGroup* consumer_group(GroupEntry* entry);
+  static streams::StreamsGroup* streams_group(GroupEntry* entry);
+  Result<streams::Decision> decide(GroupPartition& home, const streams::Heartbeat& event);
+  Task<group::JoinReply> classic_join(GroupEntry& entry, consumer::ConsumerGroup& kept, group::Join event);
+  Task<group::SyncReply> classic_sync(GroupEntry& entry, consumer::ConsumerGroup& kept, group::Sync event);
+  Result<std::vector<ErrorCode>> classic_leave(GroupEntry& entry, consumer::ConsumerGroup& kept, const std::vector<group::Identity>& members);
   // For `history`, after records were applied to a group that had the epoch `before`.
   void note_epoch(GroupEntry& entry, int32_t before);
   // When only members of the classic protocol are left.
@@ -167,15 +167,15 @@ class GroupCoordinator final : public metadata::MetadataSubscriber {
   // A classic member finds an empty group of the new protocols.
   Result<void> make_classic(GroupEntry& entry);
   ErrorCode check_commit(GroupEntry& entry, Commit& commit) const;
-  static share::KeptShareGroup* share_group(GroupEntry* entry);
+  static share::ShareGroup* share_group(GroupEntry* entry);
   Result<GroupEntry*> share_entry(const std::string& group, bool may_make);
   Task<void> initialize_shares(std::string group, std::vector<std::string> topics);
-  ErrorCode check_consumer_commit(const consumer::Kept& kept, Commit& commit) const;
-  static ErrorCode check_streams_commit(const streams::Kept& kept, Commit& commit);
-  static KeptTopic kept_topic(const Options& options);
-  void forget_topic(Home& home, const DeletedTopic& topic);
+  ErrorCode check_consumer_commit(const consumer::ConsumerGroup& kept, Commit& commit) const;
+  static ErrorCode check_streams_commit(const streams::StreamsGroup& kept, Commit& commit);
+  static InternalTopicSpec kept_topic(const Options& options);
+  void forget_topic(GroupPartition& home, const DeletedTopic& topic);
   static Task<void> sweep(GroupCoordinator* self);
-  void forget_expired(Home& home, GroupEntry& entry, std::vector<std::string>& bare);
+  void forget_expired(GroupPartition& home, GroupEntry& entry, std::vector<std::string>& bare);
 
   runtime::Environment& environment_;
   codec::Codecs& codecs_;
@@ -183,12 +183,12 @@ class GroupCoordinator final : public metadata::MetadataSubscriber {
   Options options_;
   bool resigned_ = false;
   group::Token last_token_ = group::kNoToken;
-  consumer::Site site_;
+  consumer::GroupContext group_context_;
   share::Persister* persister_ = nullptr;
   std::unordered_map<group::Token, Slot*> waiting_;  // slots live in the frames of the requests
   runtime::StopSource stop_;
   runtime::TaskGroup tasks_;
-  Keeper keeper_;
+  CoordinatorRuntime runtime_;
 };
 
 }  // namespace weir::coordinator

@@ -4,7 +4,7 @@
 
 namespace weir::coordinator {
 
-KeptTopic GroupCoordinator::kept_topic(const Options& options) {
+InternalTopicSpec GroupCoordinator::kept_topic(const Options& options) {
   return {.name = std::string(kOffsetsTopic),
           .partitions = options.topic_partitions,
           .replicas = options.topic_replicas,
@@ -18,14 +18,14 @@ KeptTopic GroupCoordinator::kept_topic(const Options& options) {
 
 Task<void> GroupCoordinator::on_metadata(const metadata::MetadataDelta& delta, metadata::ImageRef image) {
   if (resigned_) co_return;
-  site_.on_metadata(delta, image);
-  keeper_.on_metadata(*image);
+  group_context_.on_metadata(delta, image);
+  runtime_.on_metadata(*image);
   for (const Uuid& id : delta.deleted_topics()) {
     const metadata::Topic* deleted = delta.before().topic(id);
     WEIR_ASSERT(deleted != nullptr);
     if (deleted->name == kOffsetsTopic) continue;
-    for (const std::shared_ptr<Book>& book : keeper_.all()) {
-      Home& home = static_cast<Home&>(*book);
+    for (const std::shared_ptr<CoordinatorPartition>& book : runtime_.all()) {
+      GroupPartition& home = static_cast<GroupPartition&>(*book);
       const DeletedTopic topic{deleted->name, id};
       if (home.loaded) forget_topic(home, topic);
       else home.deleted_meanwhile.push_back(topic);
@@ -36,16 +36,16 @@ Task<void> GroupCoordinator::on_metadata(const metadata::MetadataDelta& delta, m
 void GroupCoordinator::resign() {
   resigned_ = true;
   stop_.request_stop();
-  keeper_.resign();
+  runtime_.resign();
 }
 
 Task<void> GroupCoordinator::stop() {
   WEIR_ASSERT(resigned_);
   (void)co_await tasks_.join();
-  co_await keeper_.stop();
+  co_await runtime_.stop();
 }
 
-void GroupCoordinator::forget_topic(Home& home, const DeletedTopic& topic) {
+void GroupCoordinator::forget_topic(GroupPartition& home, const DeletedTopic& topic) {
   const auto busy = home.busy_groups();
   for (const auto& [id, entry] : home.groups) {
     const Offsets& offsets = entry->offsets;
@@ -69,8 +69,8 @@ Task<void> GroupCoordinator::sweep(GroupCoordinator* self) {
   runtime::Executor& executor = self->environment_.executor;
   const Duration interval = storage::duration_of_ms(self->options_.retention_check_ms);
   while (co_await runtime::sleep_until(executor, executor.now() + interval, self->stop_.token())) {
-    for (const std::shared_ptr<Book>& book : self->keeper_.all()) {
-      Home& home = static_cast<Home&>(*book);
+    for (const std::shared_ptr<CoordinatorPartition>& book : self->runtime_.all()) {
+      GroupPartition& home = static_cast<GroupPartition&>(*book);
       if (!home.loaded || home.gone) continue;
       std::vector<std::string> bare;
       const auto busy = home.busy_groups();
@@ -84,7 +84,7 @@ Task<void> GroupCoordinator::sweep(GroupCoordinator* self) {
 }
 
 // A group that was never recorded and has no positions is named in `bare`: it needs no record to go.
-void GroupCoordinator::forget_expired(Home& home, GroupEntry& entry, std::vector<std::string>& bare) {
+void GroupCoordinator::forget_expired(GroupPartition& home, GroupEntry& entry, std::vector<std::string>& bare) {
   if (share_group(&entry) != nullptr) return;  // where it reads on is kept elsewhere, and does not expire
   const std::string& id = entry.state.id;
   std::vector<OffsetPlace> due = expired(entry.state, entry.offsets, options_.retention_ms, environment_.clock.wall_ms());

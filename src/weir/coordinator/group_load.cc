@@ -4,14 +4,14 @@
 
 namespace weir::coordinator {
 
-Home::Home(GroupCoordinator& coordinator, WriterPlace place)
+GroupPartition::GroupPartition(GroupCoordinator& coordinator, WriterPlace place)
     : owner(coordinator),
       partition(place.partition.partition),
       load(std::make_unique<GroupLoad>(GroupLoad{.began = place.environment.executor.now()})),
       writer(std::make_shared<PartitionWriter<GroupWrite>>(std::move(place), *this)) {}
 
 // In the order of the log; the later one wins.
-void Home::on_record(const record::BatchView& batch, const record::Record& one) {
+void GroupPartition::on_record(const record::BatchView& batch, const record::Record& one) {
   if (batch.is_control()) return on_marker(batch.producer_id(), one);
   Result<LoggedRecord> read = read_record(one);
   if (!read) {
@@ -32,7 +32,7 @@ void Home::on_record(const record::BatchView& batch, const record::Record& one) 
   }
 }
 
-void Home::apply(const ModernRecord& read) {
+void GroupPartition::apply(const ModernRecord& read) {
   GroupEntry& entry = loading(read.group);
   if (entry.modern == nullptr || entry.modern->kind() != read.kind) {
     if (!read.row.value) return;
@@ -41,22 +41,22 @@ void Home::apply(const ModernRecord& read) {
   if (const Result<void> applied = entry.modern->apply(read.row); !applied) {
     owner.environment_.log.error("{}-{}: group {}: {}", kOffsetsTopic, partition, read.group, applied.error().describe());
   }
-  if (entry.modern->is_gone()) entry.modern.reset();
+  if (entry.modern->is_deleted()) entry.modern.reset();
 }
 
-void Home::on_marker(ProducerId producer, const record::Record& marker) {
+void GroupPartition::on_marker(ProducerId producer, const record::Record& marker) {
   const auto type = marker.key ? record::parse_control_key(*marker.key) : record::ControlType::kUnknown;
   if (!type || (*type != record::ControlType::kCommit && *type != record::ControlType::kAbort)) return;
   end_transaction(producer, *type == record::ControlType::kCommit);
 }
 
-void Home::hold(ProducerId producer, const std::string& group, const OffsetChange& change) {
+void GroupPartition::hold(ProducerId producer, const std::string& group, const OffsetChange& change) {
   if (!change.value) return;  // nobody deletes in a transaction
   owner.entry(*this, group).offsets.hold(producer, change.place, *change.value);
   in_transactions[producer].insert(group);
 }
 
-void Home::end_transaction(ProducerId producer, bool is_committed) {
+void GroupPartition::end_transaction(ProducerId producer, bool is_committed) {
   const auto ended = in_transactions.extract(producer);
   if (ended.empty()) return;
   for (const std::string& group : ended.mapped()) {
@@ -65,19 +65,19 @@ void Home::end_transaction(ProducerId producer, bool is_committed) {
   }
 }
 
-void Home::apply(const OffsetRecord& read) {
+void GroupPartition::apply(const OffsetRecord& read) {
   Offsets& offsets = loading(read.group).offsets;
   const PlantedBugs& planted = owner.options_.planted;
   if (planted.reload_keeps_first && offsets.find(read.change.place.topic, read.change.place.partition)) return;
   offsets.apply(read.change);
 }
 
-GroupEntry& Home::loading(const std::string& group) {
+GroupEntry& GroupPartition::loading(const std::string& group) {
   if (load->last == nullptr || load->last->state.id != group) load->last = &owner.entry(*this, group);
   return *load->last;
 }
 
-void Home::opened() {
+void GroupPartition::opened() {
   const std::unique_ptr<GroupLoad> done = std::move(load);
   const Logger& log = owner.environment_.log;
   if (done->unknown > 0) log.warning("{}-{}: {} records of unknown types passed over", kOffsetsTopic, partition, done->unknown);
@@ -95,7 +95,7 @@ void Home::opened() {
   if (!groups.empty()) log.info("loaded {} groups of {}-{} in {} ms", groups.size(), kOffsetsTopic, partition, took_ms);
 }
 
-void Home::closed() {
+void GroupPartition::closed() {
   gone = true;
   for (const auto& [id, entry] : groups) {
     owner.carry_out(*entry, group::end(entry->state, ErrorCode::kNotCoordinator, owner.now()));

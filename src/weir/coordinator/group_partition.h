@@ -25,22 +25,22 @@
 namespace weir::coordinator {
 
 class GroupCoordinator;
-struct Home;
+struct GroupPartition;
 
 struct WriteOutcome;
 
 struct GroupEntry final : runtime::Timer {
-  GroupEntry(GroupCoordinator& coordinator, Home& home) : owner(coordinator), home(home) {}
+  GroupEntry(GroupCoordinator& coordinator, GroupPartition& home) : owner(coordinator), home(home) {}
   void on_fire() override;
   bool has_members() const { return modern != nullptr ? modern->member_count() > 0 : state.phase != group::Phase::kEmpty; }
   MonoTime wake_at() const { return modern == nullptr ? state.wake_at : std::min(state.wake_at, modern->wake_at()); }
 
   GroupCoordinator& owner;
-  Home& home;
-  group::GroupState state;                     // of a classic group; empty when it is one of the new protocols
-  std::unique_ptr<modern::KeptGroup> modern;   // of the new protocols; null when it is a classic one
-  Offset last_row = kNoOffset;                 // of the new protocols: what an answer about the group waits for,
-  std::shared_ptr<WriteOutcome> last_outcome;  // and how it ends
+  GroupPartition& home;
+  group::GroupState state;                      // of a classic group; empty when it is one of the new protocols
+  std::unique_ptr<modern::ModernGroup> modern;  // of the new protocols; null when it is a classic one
+  Offset last_row = kNoOffset;                  // of the new protocols: what an answer about the group waits for,
+  std::shared_ptr<WriteOutcome> last_outcome;   // and how it ends
   Offsets offsets;
   MonoTime armed_for = kFarFuture;
   group::History history;
@@ -71,8 +71,8 @@ struct GroupLoad {
   size_t unknown = 0;
 };
 
-struct Home final : Book, PartitionWriter<GroupWrite>::Listener {
-  Home(GroupCoordinator& coordinator, WriterPlace place);
+struct GroupPartition final : CoordinatorPartition, PartitionWriter<GroupWrite>::Listener {
+  GroupPartition(GroupCoordinator& coordinator, WriterPlace place);
   void on_record(const record::BatchView& batch, const record::Record& one) override;
   void opened() override;
   void closed() override;

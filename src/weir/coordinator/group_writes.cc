@@ -8,20 +8,20 @@ constexpr Duration kOutcomeGrace = std::chrono::seconds(1);  // a write is given
 
 }  // namespace
 
-void Home::on_committed(GroupWrite& write, Offset last) {
+void GroupPartition::on_committed(GroupWrite& write, Offset last) {
   committed = last;
   owner.apply(*this, write, last);
 }
-void Home::on_given_up(GroupWrite& write) { owner.finish(*this, write, ErrorCode::kCoordinatorNotAvailable); }
-void Home::on_lost() { owner.keeper_.give_up(partition); }
+void GroupPartition::on_given_up(GroupWrite& write) { owner.finish(*this, write, ErrorCode::kCoordinatorNotAvailable); }
+void GroupPartition::on_lost() { owner.runtime_.unload(partition); }
 
-std::set<std::string, std::less<>> Home::busy_groups() const {
+std::set<std::string, std::less<>> GroupPartition::busy_groups() const {
   std::set<std::string, std::less<>> busy;
   writer->for_each([&](const GroupWrite& write) { busy.insert(write.group); });
   return busy;
 }
 
-std::set<OffsetPlace> Home::places_of(const GroupEntry& group, const DeletedTopic* only) const {
+std::set<OffsetPlace> GroupPartition::places_of(const GroupEntry& group, const DeletedTopic* only) const {
   std::set<OffsetPlace> places;
   const auto see = [&](OffsetPlace place, const CommittedOffset& position) {
     const bool counts = only == nullptr || (place.topic == only->name && position.fits(only->id));
@@ -42,7 +42,7 @@ std::set<OffsetPlace> Home::places_of(const GroupEntry& group, const DeletedTopi
   return places;
 }
 
-Result<void> GroupCoordinator::append(Home& home, OffsetsBatch batch, GroupWrite write, const storage::AppendInfo& info) {
+Result<void> GroupCoordinator::append(GroupPartition& home, OffsetsBatch batch, GroupWrite write, const storage::AppendInfo& info) {
   WEIR_ASSERT(home.loaded && !batch.empty());
   WEIR_TRY(SharedBytes bytes, std::move(batch).build(codecs_));
   WEIR_CHECK(home.writer->append(std::move(bytes), std::move(write), info));
@@ -51,9 +51,9 @@ Result<void> GroupCoordinator::append(Home& home, OffsetsBatch batch, GroupWrite
 
 Result<std::shared_ptr<WriteOutcome>> GroupCoordinator::end_transaction(PartitionIndex partition, const record::MarkerBatch& marker,
                                                                         int8_t transaction_version) {
-  const std::shared_ptr<Book> book = keeper_.open_book(partition);
+  const std::shared_ptr<CoordinatorPartition> book = runtime_.loaded_partition(partition);
   if (book == nullptr) {
-    keeper_.on_metadata(site_.image());  // one that was given up: nobody else may ask for it
+    runtime_.on_metadata(group_context_.image());  // one that was given up: nobody else may ask for it
     return fail(ErrorCode::kNotCoordinator);
   }
   WEIR_TRY(const Bytes bytes, record::build_marker_batch(marker, codecs_));
@@ -62,11 +62,11 @@ Result<std::shared_ptr<WriteOutcome>> GroupCoordinator::end_transaction(Partitio
                    .ends_committed = marker.type == record::ControlType::kCommit,
                    .outcome = outcome};
   const storage::AppendInfo info{.transaction_version = transaction_version};
-  WEIR_CHECK(static_cast<Home&>(*book).writer->append(SharedBytes::copy_of(bytes), std::move(write), info));
+  WEIR_CHECK(static_cast<GroupPartition&>(*book).writer->append(SharedBytes::copy_of(bytes), std::move(write), info));
   return outcome;
 }
 
-void GroupCoordinator::finish(Home& home, GroupWrite& write, ErrorCode error) {
+void GroupCoordinator::finish(GroupPartition& home, GroupWrite& write, ErrorCode error) {
   if (write.outcome != nullptr) {
     if (error != ErrorCode::kNone) write.outcome->result = fail(error);
     write.outcome->done.set();
@@ -81,7 +81,7 @@ void GroupCoordinator::finish(Home& home, GroupWrite& write, ErrorCode error) {
   if (!was_stable && found->state.phase == group::Phase::kStable) metrics_.completed_rebalances.add();
 }
 
-void GroupCoordinator::apply(Home& home, GroupWrite& write, Offset last) {
+void GroupCoordinator::apply(GroupPartition& home, GroupWrite& write, Offset last) {
   if (write.counter != nullptr) write.counter->add(write.changes.size());
   for (OffsetChange& change : write.changes) {
     if (change.value) change.value->record_at = last;

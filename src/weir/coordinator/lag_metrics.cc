@@ -7,7 +7,7 @@
 namespace weir::coordinator {
 namespace {
 
-constexpr size_t kPositionsPerTurn = 1000;  // some hundred microseconds
+constexpr size_t kOffsetsPerSlice = 1000;  // some hundred microseconds
 
 // What retention has removed cannot be read any more: it is no lag.
 int64_t lag_of(const replication::PartitionManager& partitions, const std::string& topic, PartitionIndex index, Offset position) {
@@ -17,16 +17,16 @@ int64_t lag_of(const replication::PartitionManager& partitions, const std::strin
 }
 
 // Records that a share group is not done with in one partition; 0 as long as nobody has read there.
-int64_t share_lag(const replication::PartitionManager& partitions, const share::ShareStates& states, const std::string& topic,
-                  const share::ShareKey& key) {
-  const Result<std::shared_ptr<share::StateBook>> book = states.book_of(key);
-  const share::SavedState* const state = book ? (*book)->find(key) : nullptr;
+int64_t share_lag(const replication::PartitionManager& partitions, const share::ShareCoordinator& states,
+                  const std::string& topic, const share::ShareKey& key) {
+  const Result<std::shared_ptr<share::ShareStatePartition>> state_partition = states.partition_for(key);
+  const share::SavedState* const state = state_partition ? (*state_partition)->find(key) : nullptr;
   if (state == nullptr || state->start == kNoOffset) return 0;
   return std::max<int64_t>(0, lag_of(partitions, topic, key.partition, state->start) - std::max(0, state->settled));
 }
 
 size_t add_share_lags(MetricRows& rows, const std::string& group, const share::GroupState& state,
-                      const replication::PartitionManager& partitions, const share::ShareStates& states) {
+                      const replication::PartitionManager& partitions, const share::ShareCoordinator& states) {
   size_t looked_at = 0;
   for (const auto& [id, topic] : state.initialized) {
     int64_t lag = 0;
@@ -40,7 +40,7 @@ size_t add_share_lags(MetricRows& rows, const std::string& group, const share::G
 }  // namespace
 
 Task<void> add_lag_metrics(std::string& text, runtime::Executor& executor, const GroupCoordinator& groups,
-                           const replication::PartitionManager& partitions, const share::ShareStates& states) {
+                           const replication::PartitionManager& partitions, const share::ShareCoordinator& states) {
   MetricRows rows(text, "weir_group_lag_records", "gauge", "Records that a group has not committed yet and can still read.");
   // Groups come and go between the turns.
   std::vector<std::string> names;
@@ -55,18 +55,18 @@ Task<void> add_lag_metrics(std::string& text, runtime::Executor& executor, const
       rows.add(fmt::format("group=\"{}\",topic=\"{}\"", escaped_label(name), escaped_label(topic)), lag);
     }
     looked_at += (*entry)->offsets.count();
-    const Result<const share::KeptShareGroup*> shared = groups.find_share_group(name);
+    const Result<const share::ShareGroup*> shared = groups.find_share_group(name);
     if (shared) looked_at += add_share_lags(rows, name, (*shared)->group(), partitions, states);
-    if (looked_at < kPositionsPerTurn) continue;
+    if (looked_at < kOffsetsPerSlice) continue;
     looked_at = 0;
     (void)co_await runtime::sleep_until(executor, executor.now() + Duration(1));
   }
 }
 
-void add_share_metrics(std::string& text, const share::SharedPartitions& shares) {
+void add_share_metrics(std::string& text, const share::SharePartitionManager& shares) {
   add_metric(text, "kafka_server_sharesessioncache_sharesessionscount", "gauge",
              "Members of share groups that read from this broker.", shares.sessions());
-  const share::VerdictCounts& counts = shares.verdicts();
+  const share::AckCounts& counts = shares.ack_counts();
   MetricRows rows(text, "kafka_server_sharegroupmetrics_recordacknowledgements_total", "counter",
                   "Records of share groups by what members said of them.");
   rows.add("acktype=\"accept\"", counts.accepted);

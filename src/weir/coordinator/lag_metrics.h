@@ -11,7 +11,7 @@ namespace weir::coordinator {
 // One value for each group and topic: looked up now, a thousand positions at a time so that others are served meanwhile. Share
 // groups have theirs where this broker keeps their state.
 Task<void> add_lag_metrics(std::string& text, runtime::Executor& executor, const GroupCoordinator& groups,
-                           const replication::PartitionManager& partitions, const share::ShareStates& states);
-void add_share_metrics(std::string& text, const share::SharedPartitions& shares);
+                           const replication::PartitionManager& partitions, const share::ShareCoordinator& states);
+void add_share_metrics(std::string& text, const share::SharePartitionManager& shares);
 
 }  // namespace weir::coordinator

@@ -17,15 +17,15 @@ class Peers {
   // Once; the caller decides whether to ask again, and whom. Errors: those of rpc::Connection::call, kUnavailable (the broker is
   // not known or cannot be reached).
   template <protocol::WireMessage Request>
-  runtime::Task<Result<typename Request::Response>> ask(BrokerId broker, Request request, rpc::Patience patience) {
-    Result<typename Request::Response> answer;
-    const rpc::Call call(request, *answer);
-    if (Result<void> done = co_await put(broker, call, patience); !done) answer = fail(std::move(done).error());
-    co_return answer;
+  runtime::Task<Result<typename Request::Response>> send_request(BrokerId broker, Request request, rpc::Patience patience) {
+    Result<typename Request::Response> response;
+    const rpc::Call call(request, *response);
+    if (Result<void> done = co_await send(broker, call, patience); !done) response = fail(std::move(done).error());
+    co_return response;
   }
 
  protected:
-  virtual runtime::Task<Result<void>> put(BrokerId broker, rpc::Call call, rpc::Patience patience) = 0;
+  virtual runtime::Task<Result<void>> send(BrokerId broker, rpc::Call call, rpc::Patience patience) = 0;
 };
 
 }  // namespace weir::coordinator

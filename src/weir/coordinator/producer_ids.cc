@@ -6,8 +6,8 @@ namespace weir::coordinator {
 
 runtime::Task<Result<ProducerId>> ProducerIds::next(rpc::Patience patience) {
   if (left_ == 0) {
-    const Result<void> turn = co_await allocating_.acquire(environment_.executor, 1, patience.deadline, patience.stop);
-    if (!turn) co_return fail(ErrorCode::kRequestTimedOut);
+    const Result<void> acquired = co_await allocating_.acquire(environment_.executor, 1, patience.deadline, patience.stop);
+    if (!acquired) co_return fail(ErrorCode::kRequestTimedOut);
     const Result<void> allocated = left_ == 0 ? co_await allocate(patience) : Result<void>();
     allocating_.release();
     if (!allocated) co_return fail(allocated.error());

@@ -14,7 +14,7 @@ Result<std::string> rebalances_json(const GroupCoordinator& groups, const std::s
   std::string rows;
   for (const group::Rebalance& one : std::views::reverse(entry->history.rebalances())) {
     rows += fmt::format("{}{{\"began\":{},\"epoch\":{},\"what\":{},\"who\":{},\"took_ms\":{}}}", rows.empty() ? "" : ",",
-                        one.began, one.epoch, codec::json_string(one.cause.what), codec::json_string(one.cause.who),
+                        one.began, one.epoch, codec::json_string(one.cause.reason), codec::json_string(one.cause.member),
                         one.took_ms ? fmt::to_string(*one.took_ms) : "null");
   }
   const std::string_view state = entry->modern == nullptr ? name_of(entry->state.phase) : entry->modern->state();

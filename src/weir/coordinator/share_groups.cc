@@ -5,7 +5,7 @@
 namespace weir::coordinator {
 namespace {
 
-using share::KeptShareGroup;
+using share::ShareGroup;
 
 // A member that joins waits so long for the states of what it reads; else it hears of them later.
 constexpr Duration kInitializePatience = 3s;
@@ -33,20 +33,20 @@ Task<void> initialize_one(std::shared_ptr<Initializing> all, modern::TopicPartit
 
 }  // namespace
 
-KeptShareGroup* GroupCoordinator::share_group(GroupEntry* entry) {
+ShareGroup* GroupCoordinator::share_group(GroupEntry* entry) {
   const bool is_one = entry != nullptr && entry->modern != nullptr && entry->modern->kind() == modern::Kind::kShare;
-  return is_one ? static_cast<KeptShareGroup*>(entry->modern.get()) : nullptr;
+  return is_one ? static_cast<ShareGroup*>(entry->modern.get()) : nullptr;
 }
 
-Result<const KeptShareGroup*> GroupCoordinator::find_share_group(const std::string& group) const {
-  WEIR_TRY(Home* const home, home_of(group));
-  const KeptShareGroup* const kept = share_group(existing(*home, group));
+Result<const ShareGroup*> GroupCoordinator::find_share_group(const std::string& group) const {
+  WEIR_TRY(GroupPartition* const home, home_of(group));
+  const ShareGroup* const kept = share_group(existing(*home, group));
   if (kept == nullptr) return fail(ErrorCode::kGroupIdNotFound, fmt::format("Group {} not found.", group));
   return kept;
 }
 
 Result<GroupEntry*> GroupCoordinator::share_entry(const std::string& group, bool may_make) {
-  WEIR_TRY(Home* const home, home_of(group));
+  WEIR_TRY(GroupPartition* const home, home_of(group));
   GroupEntry* const found = existing(*home, group);
   if (found != nullptr && found->state.phase == group::Phase::kDead) return fail(ErrorCode::kCoordinatorNotAvailable);
   if (share_group(found) != nullptr) return found;
@@ -69,14 +69,14 @@ Task<void> GroupCoordinator::initialize_shares(std::string group, std::vector<st
   for (;;) {
     const Result<GroupEntry*> entry = share_entry(group, true);
     if (!entry) co_return;
-    KeptShareGroup& kept = *share_group(*entry);
+    ShareGroup& kept = *share_group(*entry);
     const std::shared_ptr<runtime::Event> other = kept.initializing;
     if (other != nullptr) {
       const Result<void> over = co_await other->wait(environment_.executor, deadline, stop_.token());
       if (!over) co_return;
       continue;
     }
-    modern::Partitions missing = share::uninitialized(kept.group(), topics, site_.image());
+    modern::Partitions missing = share::uninitialized(kept.group(), topics, group_context_.image());
     if (missing.empty()) co_return;
     const auto mine = std::make_shared<runtime::Event>();
     kept.initializing = mine;
@@ -98,7 +98,7 @@ Task<void> GroupCoordinator::initialize_shares(std::string group, std::vector<st
 
 Task<Result<void>> GroupCoordinator::share_initialized(std::string group, modern::Partitions partitions, std::vector<Uuid> gone) {
   WEIR_CO_TRY(GroupEntry* const entry, share_entry(group, true));
-  const share::GroupRecords records = share::initialized(share_group(entry)->group(), partitions, gone, site_.image());
+  const share::GroupRecords records = share::initialized(share_group(entry)->group(), partitions, gone, group_context_.image());
   WEIR_CO_TRY(const modern::Rows rows, modern::write(records));
   WEIR_CO_CHECK(write(*entry, rows));
   co_return co_await settled(std::move(group));
@@ -109,7 +109,7 @@ Task<Result<void>> GroupCoordinator::share_initialized(std::string group, modern
 Task<Result<void>> GroupCoordinator::forget_share_states(std::string group, std::optional<Uuid> topic) {
   const Result<GroupEntry*> entry = share_entry(group, false);
   if (!entry || share_group(*entry)->member_count() > 0) co_return Result<void>();
-  KeptShareGroup& kept = *share_group(*entry);
+  ShareGroup& kept = *share_group(*entry);
   if (kept.initializing != nullptr) co_return fail(ErrorCode::kNonEmptyGroup);
   std::vector<share::ShareKey> keys;
   std::vector<Uuid> topics;
@@ -130,30 +130,32 @@ Task<Result<void>> GroupCoordinator::forget_share_states(std::string group, std:
   co_return done;
 }
 
-Task<share::HeartbeatAnswer> GroupCoordinator::share_heartbeat(std::string group, share::Heartbeat event) {
-  const auto refused = [](const Error& why) { return share::HeartbeatAnswer{.error = why.code(), .why = why.message()}; };
+Task<share::HeartbeatResponse> GroupCoordinator::share_heartbeat(std::string group, share::Heartbeat event) {
+  const auto rejected = [](const Error& reason) {
+    return share::HeartbeatResponse{.error = reason.code(), .error_message = reason.message()};
+  };
   const bool joins = event.epoch == modern::kJoinEpoch;
   Result<GroupEntry*> entry = share_entry(group, joins);
-  if (!entry) co_return refused(entry.error());
-  const bool must_initialize =
-      event.epoch >= modern::kJoinEpoch &&
-      !share::uninitialized(share_group(*entry)->group(), event.topics.value_or(std::vector<std::string>()), site_.image())
-           .empty();
+  if (!entry) co_return rejected(entry.error());
+  const bool must_initialize = event.epoch >= modern::kJoinEpoch &&
+                               !share::uninitialized(share_group(*entry)->group(),
+                                                     event.topics.value_or(std::vector<std::string>()), group_context_.image())
+                                    .empty();
   if (must_initialize) {
     co_await initialize_shares(group, event.topics.value_or(std::vector<std::string>()));
     entry = share_entry(group, joins);
-    if (!entry) co_return refused(entry.error());
+    if (!entry) co_return rejected(entry.error());
   }
-  KeptShareGroup& kept = *share_group(*entry);
-  share::HeartbeatDecision decision = share::heartbeat(kept.group(), kept.soft(), kept.world(now()), event);
-  if (decision.answer.error != ErrorCode::kNone) co_return std::move(decision.answer);
+  ShareGroup& kept = *share_group(*entry);
+  share::HeartbeatDecision decision = share::heartbeat(kept.group(), kept.volatile_state(), kept.heartbeat_context(now()), event);
+  if (decision.response.error != ErrorCode::kNone) co_return std::move(decision.response);
   const Result<modern::Rows> rows = modern::write(decision.records);
   const Result<void> written = rows ? write(**entry, *rows) : Result<void>(fail(rows.error()));
-  if (!written) co_return refused(written.error());
+  if (!written) co_return rejected(written.error());
   arm(**entry);
   const Result<void> done = co_await settled(std::move(group));
-  if (!done) co_return refused(done.error());
-  co_return std::move(decision.answer);
+  if (!done) co_return rejected(done.error());
+  co_return std::move(decision.response);
 }
 
 }  // namespace weir::coordinator

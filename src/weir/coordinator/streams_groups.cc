@@ -4,32 +4,31 @@
 
 namespace weir::coordinator {
 
-using streams::Kept;
-using HeartbeatAnswer = protocol::StreamsGroupHeartbeatResponse;
+using streams::StreamsGroup;
 
-Kept* GroupCoordinator::streams_group(GroupEntry* entry) {
+StreamsGroup* GroupCoordinator::streams_group(GroupEntry* entry) {
   const bool is_one = entry != nullptr && entry->modern != nullptr && entry->modern->kind() == modern::Kind::kStreams;
-  return is_one ? static_cast<Kept*>(entry->modern.get()) : nullptr;
+  return is_one ? static_cast<StreamsGroup*>(entry->modern.get()) : nullptr;
 }
 
-Result<streams::Decision> GroupCoordinator::decide(Home& home, const streams::Heartbeat& event) {
+Result<streams::Decision> GroupCoordinator::decide(GroupPartition& home, const streams::Heartbeat& event) {
   const std::string& group = event.request.group_id;
   GroupEntry* const found = existing(home, group);
   if (found != nullptr && found->state.phase == group::Phase::kDead) return fail(ErrorCode::kCoordinatorNotAvailable);
-  Kept* kept = streams_group(found);
-  std::unique_ptr<Kept> fresh;
+  StreamsGroup* kept = streams_group(found);
+  std::unique_ptr<StreamsGroup> fresh;
   if (kept == nullptr) {
     // An empty group of another kind makes room.
     const bool may_begin = found == nullptr || (found->modern == nullptr && !found->has_members());
     if (event.request.member_epoch != modern::kJoinEpoch || !may_begin)
       return fail(ErrorCode::kGroupIdNotFound, fmt::format("Group {} is not a streams group.", group));
-    fresh = std::make_unique<Kept>(group, site_);
+    fresh = std::make_unique<StreamsGroup>(group, group_context_);
     kept = fresh.get();
   }
-  const streams::Rules rules = streams::rules_of(site_.context(), group);
-  const streams::World world{site_.image(), site_.topics_changed(), rules, now()};
-  streams::Decision decision = streams::heartbeat(kept->group(), kept->soft(), world, event);
-  if (decision.answer.error_code != ErrorCode::kNone) return decision;
+  const streams::GroupConfig config = streams::config_of(group_context_.config_context(), group);
+  const streams::HeartbeatContext context{group_context_.image(), group_context_.topics_changed(), config, now()};
+  streams::Decision decision = streams::heartbeat(kept->group(), kept->volatile_state(), context, event);
+  if (decision.response.error_code != ErrorCode::kNone) return decision;
   WEIR_TRY(const modern::Rows rows, modern::write(decision.records));
   GroupEntry& entry = this->entry(home, group);
   if (fresh != nullptr) {
@@ -47,46 +46,47 @@ Result<streams::Decision> GroupCoordinator::decide(Home& home, const streams::He
 }
 
 Task<streams::Decision> GroupCoordinator::streams_heartbeat(streams::Heartbeat event) {
-  const auto refused = [](const Error& why) {
+  const auto rejected = [](const Error& reason) {
     streams::Decision decision;
-    decision.answer.error_code = why.code();
-    if (!why.message().empty()) decision.answer.error_message = why.message();
+    decision.response.error_code = reason.code();
+    if (!reason.message().empty()) decision.response.error_message = reason.message();
     return decision;
   };
   const std::string group = event.request.group_id;
-  const Result<Home*> home = home_of(group);
-  if (!home) co_return refused(home.error());
+  const Result<GroupPartition*> home = home_of(group);
+  if (!home) co_return rejected(home.error());
   Result<streams::Decision> decision = decide(**home, event);
-  if (!decision) co_return refused(decision.error());
-  if (decision->answer.error_code != ErrorCode::kNone) co_return std::move(*decision);
+  if (!decision) co_return rejected(decision.error());
+  if (decision->response.error_code != ErrorCode::kNone) co_return std::move(*decision);
   const Result<void> done = co_await settled(group);
-  if (!done) co_return refused(done.error());
+  if (!done) co_return rejected(done.error());
   co_return std::move(*decision);
 }
 
-Result<const Kept*> GroupCoordinator::find_streams_group(const std::string& group) const {
-  WEIR_TRY(Home* const home, home_of(group));
+Result<const StreamsGroup*> GroupCoordinator::find_streams_group(const std::string& group) const {
+  WEIR_TRY(GroupPartition* const home, home_of(group));
   GroupEntry* const found = existing(*home, group);
   if (found == nullptr) return fail(ErrorCode::kGroupIdNotFound, fmt::format("Streams group {} not found.", group));
-  const Kept* const kept = streams_group(found);
+  const StreamsGroup* const kept = streams_group(found);
   if (kept == nullptr) return fail(ErrorCode::kGroupIdNotFound, fmt::format("Group {} is not a streams group.", group));
   return kept;
 }
 
-ErrorCode GroupCoordinator::check_streams_commit(const Kept& kept, Commit& commit) {
+ErrorCode GroupCoordinator::check_streams_commit(const StreamsGroup& kept, Commit& commit) {
   const streams::State& group = kept.group();
-  const streams::CommitCheck check = streams::check_commit(group, commit.who.member_id, commit.generation, commit.knows_epochs);
+  const streams::CommitCheck check =
+      streams::check_commit(group, commit.who.member_id, commit.generation, commit.has_member_epoch);
   if (check.error != ErrorCode::kNone || check.by_partition == nullptr) return check.error;
   ErrorCode first = ErrorCode::kNone;
   std::erase_if(commit.changes, [&](const OffsetChange& change) {
     const OffsetPlace& place = change.place;
-    const ErrorCode refused = streams::may_commit(group, *check.by_partition, commit.generation, place.topic, place.partition);
-    if (refused == ErrorCode::kNone) return false;
-    first = refused;
-    if (commit.refused != nullptr) commit.refused->emplace(place, refused);
+    const ErrorCode rejected = streams::may_commit(group, *check.by_partition, commit.generation, place.topic, place.partition);
+    if (rejected == ErrorCode::kNone) return false;
+    first = rejected;
+    if (commit.rejected != nullptr) commit.rejected->emplace(place, rejected);
     return true;
   });
-  return commit.refused == nullptr ? first : ErrorCode::kNone;
+  return commit.rejected == nullptr ? first : ErrorCode::kNone;
 }
 
 }  // namespace weir::coordinator

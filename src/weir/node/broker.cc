@@ -109,7 +109,7 @@ Task<Result<void>> Broker::open() {
   transaction_options.planted = options.planted_transactions;
   groups_ = std::make_unique<coordinator::GroupCoordinator>(coordinator_environment_, metadata, partitions, context_.codecs,
                                                             context_.metrics, self, group_options);
-  const coordinator::KeeperPlace place{coordinator_environment_, metadata, partitions, context_.codecs, self};
+  const coordinator::RuntimeServices place{coordinator_environment_, metadata, partitions, context_.codecs, self};
   transactions_ = std::make_unique<coordinator::txn::Coordinator>(place, *peers_, *producer_ids_, transaction_options);
   txn_verifier_ = std::make_unique<server::TxnVerifier>(server_environment_, metadata);
   txn_verifier_->set_peers(*peers_);
@@ -177,16 +177,16 @@ void Broker::open_shares() {
   metadata::MetadataService& metadata = controller_.metadata();
   replication::PartitionManager& partitions = directories_.partitions();
   const coordinator::share::Options share_options = coordinator::share::options_from(options.static_config);
-  const coordinator::KeeperPlace place{coordinator_environment_, metadata, partitions, context_.codecs, self};
-  share_states_ = std::make_unique<coordinator::share::ShareStates>(place, directories_.logs(), share_options);
+  const coordinator::RuntimeServices place{coordinator_environment_, metadata, partitions, context_.codecs, self};
+  share_states_ = std::make_unique<coordinator::share::ShareCoordinator>(place, directories_.logs(), share_options);
   persister_ = std::make_unique<coordinator::share::Persister>(coordinator_environment_, *share_states_, *peers_);
-  shares_ = std::make_unique<coordinator::share::SharedPartitions>(
-      coordinator::share::SharePlace{coordinator_environment_, metadata, options.static_config, partitions, context_.codecs,
-                                     *persister_, self},
+  shares_ = std::make_unique<coordinator::share::SharePartitionManager>(
+      coordinator::share::ShareServices{coordinator_environment_, metadata, options.static_config, partitions, context_.codecs,
+                                        *persister_, self},
       share_options);
   groups_->use(*persister_);
-  groups_->be_guest_of(*peers_);
-  share_states_->be_guest_of(*peers_);
+  groups_->create_topic_through(*peers_);
+  share_states_->create_topic_through(*peers_);
 }
 
 Task<Result<void>> Broker::serve() {

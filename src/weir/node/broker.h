@@ -68,9 +68,9 @@ class Broker final : public Component, public metadata::RegistrationObserver {
   std::unique_ptr<coordinator::GroupCoordinator> groups_;
   std::unique_ptr<coordinator::txn::Coordinator> transactions_;
   std::unique_ptr<server::TxnVerifier> txn_verifier_;
-  std::unique_ptr<coordinator::share::ShareStates> share_states_;
+  std::unique_ptr<coordinator::share::ShareCoordinator> share_states_;
   std::unique_ptr<coordinator::share::Persister> persister_;
-  std::unique_ptr<coordinator::share::SharedPartitions> shares_;
+  std::unique_ptr<coordinator::share::SharePartitionManager> shares_;
   std::unique_ptr<server::RequestMetrics> request_metrics_;
   std::unique_ptr<server::ClientQuotas> quotas_;
   std::unique_ptr<server::ClientTelemetry> telemetry_;

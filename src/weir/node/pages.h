@@ -26,8 +26,8 @@ struct PageSources {
   const metadata::MetadataService& metadata;
   const replication::PartitionManager& partitions;
   const coordinator::GroupCoordinator& groups;
-  const coordinator::share::ShareStates& share_states;
-  const coordinator::share::SharedPartitions& shares;
+  const coordinator::share::ShareCoordinator& share_states;
+  const coordinator::share::SharePartitionManager& shares;
   const storage::Cleaner& cleaner;
   server::ClientTelemetry& telemetry;
   SqlService& sql;

@@ -33,7 +33,7 @@ NodePeers::NodePeers(NodeContext& context, metadata::MetadataService& metadata)
       pool_(context.named("peers", context.to_brokers),
             rpc::PoolOptions{.connection = {.client_id = "weir-coordinator", .identity = context.options.to_brokers.identity}}) {}
 
-Task<Result<void>> NodePeers::put(BrokerId broker, rpc::Call call, rpc::Patience patience) {
+Task<Result<void>> NodePeers::send(BrokerId broker, rpc::Call call, rpc::Patience patience) {
   if (patience.stop.stop_requested()) co_return fail(ErrorCode::kCancelled);
   if (broker == options_.server.node_id) co_return co_await call_here(call, patience.stop);
   const std::optional<runtime::Endpoint> endpoint =

@@ -25,7 +25,7 @@ class NodePeers final : public coordinator::Peers {
   Task<void> stop() { return pool_.shut_down(); }
 
  protected:
-  Task<Result<void>> put(BrokerId broker, rpc::Call call, rpc::Patience patience) override;
+  Task<Result<void>> send(BrokerId broker, rpc::Call call, rpc::Patience patience) override;
 
  private:
   Task<Result<void>> call_here(rpc::Call call, runtime::StopToken stop);

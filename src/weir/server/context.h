@@ -36,8 +36,8 @@ class Coordinator;
 }
 }  // namespace weir::coordinator
 namespace weir::coordinator::share {
-class SharedPartitions;
-class ShareStates;
+class SharePartitionManager;
+class ShareCoordinator;
 class Persister;
 }  // namespace weir::coordinator::share
 
@@ -71,8 +71,8 @@ struct Services {
   RequestMetrics& request_metrics;
   coordinator::Peers& peers;
   coordinator::txn::Coordinator& transactions;
-  coordinator::share::SharedPartitions& shares;
-  coordinator::share::ShareStates& share_states;
+  coordinator::share::SharePartitionManager& shares;
+  coordinator::share::ShareCoordinator& share_states;
   coordinator::share::Persister& persister;
   ClientQuotas& quotas;
   ClientTelemetry& telemetry;

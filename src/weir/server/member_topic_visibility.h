@@ -10,10 +10,10 @@
 
 namespace weir::server {
 
-class MemberTopicVisibility final : public coordinator::group::TopicSight {
+class MemberTopicVisibility final : public coordinator::group::TopicVisibility {
  public:
   explicit MemberTopicVisibility(const HandlerContext& context) : context_(context) {}
-  bool sees(std::string_view topic) const override {
+  bool is_visible(std::string_view topic) const override {
     return context_.may(security::Operation::kDescribe, security::topic(std::string(topic)));
   }
 

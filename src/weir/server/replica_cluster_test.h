@@ -71,7 +71,7 @@ class ScriptedLink final : public metadata::ControllerLink {
 
 // Nobody has a transaction here.
 class NoPeers final : public coordinator::Peers {
-  Task<Result<void>> put(BrokerId, rpc::Call, rpc::Patience) override { co_return fail(ErrorCode::kUnavailable); }
+  Task<Result<void>> send(BrokerId, rpc::Call, rpc::Patience) override { co_return fail(ErrorCode::kUnavailable); }
 };
 
 // One life of a broker: all of it lies in the frame of run(), which a crash destroys.
@@ -104,13 +104,13 @@ class ReplicatingBroker {
     groups_ = std::make_unique<coordinator::GroupCoordinator>(environment_, metadata_, *partitions_, codecs_, metrics_, self_,
                                                               coordinator::Options());
     transactions_ = std::make_unique<coordinator::txn::Coordinator>(
-        coordinator::KeeperPlace{environment_, metadata_, *partitions_, codecs_, self_}, peers_, producer_ids_,
+        coordinator::RuntimeServices{environment_, metadata_, *partitions_, codecs_, self_}, peers_, producer_ids_,
         coordinator::txn::Options());
-    const coordinator::KeeperPlace place{environment_, metadata_, *partitions_, codecs_, self_};
-    share_states_ = std::make_unique<coordinator::share::ShareStates>(place, *logs_, coordinator::share::Options());
+    const coordinator::RuntimeServices place{environment_, metadata_, *partitions_, codecs_, self_};
+    share_states_ = std::make_unique<coordinator::share::ShareCoordinator>(place, *logs_, coordinator::share::Options());
     persister_ = std::make_unique<coordinator::share::Persister>(environment_, *share_states_, peers_);
-    shares_ = std::make_unique<coordinator::share::SharedPartitions>(
-        coordinator::share::SharePlace{environment_, metadata_, config_, *partitions_, codecs_, *persister_, self_},
+    shares_ = std::make_unique<coordinator::share::SharePartitionManager>(
+        coordinator::share::ShareServices{environment_, metadata_, config_, *partitions_, codecs_, *persister_, self_},
         coordinator::share::Options());
     options_.node_id = self_;
     options_.listeners.push_back({.name = "PLAINTEXT", .bind = {"", kBrokerPort}});
@@ -211,9 +211,9 @@ class ReplicatingBroker {
   std::unique_ptr<replication::PartitionManager> partitions_;
   std::unique_ptr<coordinator::GroupCoordinator> groups_;
   std::unique_ptr<coordinator::txn::Coordinator> transactions_;
-  std::unique_ptr<coordinator::share::ShareStates> share_states_;
+  std::unique_ptr<coordinator::share::ShareCoordinator> share_states_;
   std::unique_ptr<coordinator::share::Persister> persister_;
-  std::unique_ptr<coordinator::share::SharedPartitions> shares_;
+  std::unique_ptr<coordinator::share::SharePartitionManager> shares_;
   std::unique_ptr<Services> services_;
   std::unique_ptr<BrokerServer> server_;
   bool is_serving_ = false;

@@ -8,8 +8,8 @@
 namespace weir::server {
 namespace {
 
-using coordinator::share::SharedPartition;
-using coordinator::share::Verdict;
+using coordinator::share::AckType;
+using coordinator::share::SharePartitionDriver;
 
 constexpr size_t kMemberIdMax = 36;
 constexpr Duration kShareStateTimeout = 10s;
@@ -25,7 +25,7 @@ ErrorCode error_for_member(ErrorCode code) {
 
 bool has_renewals(const PartitionAcks& acks) {
   return std::ranges::any_of(acks.batches, [](const coordinator::share::Acknowledgement& batch) {
-    return std::ranges::find(batch.verdicts, static_cast<int8_t>(Verdict::kRenew)) != batch.verdicts.end();
+    return std::ranges::find(batch.ack_types, static_cast<int8_t>(AckType::kRenew)) != batch.ack_types.end();
   });
 }
 
@@ -47,7 +47,7 @@ bool may_read_shared(const HandlerContext& context, Uuid topic) {
 
 Result<void> may_change_shares(const HandlerContext& context, const std::string& group) {
   if (!share_groups_enabled(context)) return fail(ErrorCode::kUnsupportedVersion, std::string(kShareGroupsDisabled));
-  WEIR_TRY(const coordinator::share::KeptShareGroup* const kept, context.services().groups.find_share_group(group));
+  WEIR_TRY(const coordinator::share::ShareGroup* const kept, context.services().groups.find_share_group(group));
   if (kept->member_count() > 0) return fail(ErrorCode::kNonEmptyGroup, fmt::format("Group {} is not empty.", group));
   return {};
 }
@@ -61,7 +61,7 @@ Task<std::vector<Error>> acknowledge_all(HandlerContext& context, const coordina
                                          const std::vector<PartitionAcks>& acks, bool is_renewal) {
   const rpc::Patience patience{Deadline::at(context.now() + kShareStateTimeout), context.request().stop};
   std::vector<Error> ends(acks.size(), Error(ErrorCode::kNone));
-  std::vector<std::shared_ptr<SharedPartition::Save>> saves(acks.size());
+  std::vector<std::shared_ptr<SharePartitionDriver::Save>> saves(acks.size());
   for (size_t i = 0; i < acks.size(); ++i) {
     const auto end = [&](const Error& error) { ends[i] = Error(error_for_member(error.code()), error.message()); };
     if (!may_read_shared(context, acks[i].partition.topic)) {
@@ -88,7 +88,7 @@ Task<std::vector<Error>> acknowledge_all(HandlerContext& context, const coordina
       continue;
     }
     saves[i] = std::move(*save);
-    context.services().shares.verdicts().add(acks[i].batches);
+    context.services().shares.ack_counts().add(acks[i].batches);
   }
   // All of them are under way; to wait in their order costs nothing.
   for (size_t i = 0; i < saves.size(); ++i) {

@@ -10,15 +10,15 @@
 namespace weir::server {
 
 using coordinator::share::ShareKey;
-using coordinator::share::StateBook;
+using coordinator::share::ShareStatePartition;
 
-// `change(StateBook&, const ShareKey&, const PartitionData& asked, PartitionResult& answer)` returns what to wait for.
+// `change(ShareStatePartition&, const ShareKey&, const PartitionData& asked, PartitionResult& answer)` returns what to wait for.
 template <typename Response, typename Request, typename Change>
 Task<Response> change_states(HandlerContext& context, const Request& request, Change change) {
   struct Written {
     size_t topic;
     size_t partition;
-    std::shared_ptr<StateBook> book;
+    std::shared_ptr<ShareStatePartition> state_partition;
     Offset offset;
   };
   context.exempt_from_quotas();
@@ -31,10 +31,11 @@ Task<Response> change_states(HandlerContext& context, const Request& request, Ch
       auto& result = results.partitions.emplace_back();
       result.partition = requested.partition;
       const ShareKey key{request.group_id, topic.topic_id, requested.partition};
-      Result<std::shared_ptr<StateBook>> book = context.services().share_states.book_of(key);
-      const Result<Offset> offset = book ? change(**book, key, requested, result) : Result<Offset>(fail(book.error()));
+      Result<std::shared_ptr<ShareStatePartition>> state_partition = context.services().share_states.partition_for(key);
+      const Result<Offset> offset =
+          state_partition ? change(**state_partition, key, requested, result) : Result<Offset>(fail(state_partition.error()));
       if (offset) {
-        written.push_back({response.results.size() - 1, results.partitions.size() - 1, std::move(*book), *offset});
+        written.push_back({response.results.size() - 1, results.partitions.size() - 1, std::move(*state_partition), *offset});
         continue;
       }
       result.error_code = offset.error().code();
@@ -42,7 +43,7 @@ Task<Response> change_states(HandlerContext& context, const Request& request, Ch
     }
   }
   for (const Written& one : written) {
-    const Result<void> committed = co_await one.book->committed(one.offset);
+    const Result<void> committed = co_await one.state_partition->committed(one.offset);
     if (!committed) response.results[one.topic].partitions[one.partition].error_code = committed.error().code();
   }
   co_return response;

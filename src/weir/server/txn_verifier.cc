@@ -95,7 +95,7 @@ Task<Result<void>> TxnVerifier::send_request(const TransactionClient& client, co
                                              const rpc::Patience& patience) {
   if (peers_ == nullptr) co_return fail(ErrorCode::kInvalidTxnState);
   WEIR_CO_TRY(const BrokerId broker, coordinator_of(client.transactional_id));
-  const auto response = co_await peers_->ask(broker, make_request(client, partitions), patience);
+  const auto response = co_await peers_->send_request(broker, make_request(client, partitions), patience);
   if (!response) co_return fail(ErrorCode::kNetworkException, response.error().describe());
   if (response->error_code != ErrorCode::kNone) co_return fail(to_client_error(client, response->error_code));
   apply_errors(*response, client, partitions);

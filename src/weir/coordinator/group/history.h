@@ -15,12 +15,12 @@ namespace weir::coordinator::group {
 
 // Why a group rebalances.
 struct Cause {
-  std::string what;  // "joined", "was silent for its session"
-  std::string who;   // the member, by what people know: client id, host, member id; "" when nobody did it
+  std::string reason;  // "joined", "was silent for its session"
+  std::string member;  // the member, by what people know: client id, host, member id; "" when nobody did it
 };
 
 // "billing-1 at 10.0.0.7 (billing-1-4f2a...)"
-inline std::string who_is(const std::string& client_id, const std::string& client_host, const std::string& member_id) {
+inline std::string describe_member(const std::string& client_id, const std::string& client_host, const std::string& member_id) {
   const std::string host = client_host.starts_with('/') ? client_host.substr(1) : client_host;
   return (client_id.empty() ? "a client" : client_id) + (host.empty() ? "" : " at " + host) + " (" + member_id + ")";
 }
@@ -34,18 +34,18 @@ struct Rebalance {
 
 class History {
  public:
-  static constexpr size_t kKept = 32;
+  static constexpr size_t kRebalancesMax = 32;
 
   // One that is under way ends with it.
   void begin(Cause cause, int32_t epoch, TimestampMs now) {
     end(now);
-    if (rebalances_.size() == kKept) rebalances_.erase(rebalances_.begin());
+    if (rebalances_.size() == kRebalancesMax) rebalances_.erase(rebalances_.begin());
     rebalances_.push_back({std::move(cause), epoch, now, std::nullopt});
   }
   void end(TimestampMs now) {
-    if (is_under_way()) rebalances_.back().took_ms = std::max<int64_t>(now - rebalances_.back().began, 0);
+    if (is_in_progress()) rebalances_.back().took_ms = std::max<int64_t>(now - rebalances_.back().began, 0);
   }
-  bool is_under_way() const { return !rebalances_.empty() && !rebalances_.back().took_ms; }
+  bool is_in_progress() const { return !rebalances_.empty() && !rebalances_.back().took_ms; }
   const std::vector<Rebalance>& rebalances() const { return rebalances_; }
 
  private:

@@ -83,7 +83,7 @@ struct Join {
   std::vector<Protocol> protocols;
   bool requires_known_id = false;     // JoinGroup 4+: a dynamic member learns its id before it may join
   bool can_skip_assignment = false;   // JoinGroup 9+
-  const TopicSight* sight = nullptr;  // of the member, for patterns of others in its group; none: all topics
+  const TopicVisibility* visibility = nullptr;  // of the member, for patterns of others in its group; none: all topics
 };
 struct Sync {
   Token token = kNoToken;

@@ -7,12 +7,12 @@
 
 namespace weir::coordinator::group {
 
-class TopicSight {
+class TopicVisibility {
  public:
-  virtual bool sees(std::string_view topic) const = 0;
+  virtual bool is_visible(std::string_view topic) const = 0;
 
  protected:
-  ~TopicSight() = default;
+  ~TopicVisibility() = default;
 };
 
 }  // namespace weir::coordinator::group

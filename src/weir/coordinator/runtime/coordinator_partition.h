@@ -11,9 +11,9 @@
 
 namespace weir::coordinator {
 
-class Book {
+class CoordinatorPartition {
  public:
-  virtual ~Book() = default;
+  virtual ~CoordinatorPartition() = default;
   // While it is loaded. `one` lives during the call. Records of transactions come as they lie, before their markers.
   virtual void on_record(const record::BatchView& batch, const record::Record& one) = 0;
   // Everything was read and is committed: take up timers and unfinished work.

@@ -21,7 +21,7 @@ namespace weir::coordinator {
 
 class Peers;
 
-struct KeptTopic {
+struct InternalTopicSpec {
   std::string name;
   int32_t partitions = 50;
   int16_t replicas = 3;  // or as many as there are brokers
@@ -31,7 +31,7 @@ struct KeptTopic {
   bool planted_commit_at_once = false;
 };
 
-struct KeeperPlace {
+struct RuntimeServices {
   runtime::Environment& environment;
   metadata::MetadataService& metadata;
   replication::PartitionManager& partitions;
@@ -39,36 +39,37 @@ struct KeeperPlace {
   BrokerId self;
 };
 
-class Keeper {
+class CoordinatorRuntime {
  public:
-  // `make_book(WriterPlace)` gives a new, empty book that writes there, by shared_ptr.
+  // `make_partition(WriterPlace)` gives a new, empty book that writes there, by shared_ptr.
   template <typename Make>
-  Keeper(KeeperPlace place, KeptTopic topic, Make make_book)
-      : Keeper(place, std::move(topic), std::unique_ptr<Maker>(std::make_unique<MakerOf<Make>>(std::move(make_book)))) {}
-  ~Keeper();
+  CoordinatorRuntime(RuntimeServices services, InternalTopicSpec topic, Make make_partition)
+      : CoordinatorRuntime(services, std::move(topic),
+                           std::unique_ptr<Factory>(std::make_unique<FactoryOf<Make>>(std::move(make_partition)))) {}
+  ~CoordinatorRuntime();
 
   // Call it from the coordinator's own on_metadata().
   void on_metadata(const metadata::MetadataImage& image);
 
   // A broker that is given no partitions by itself is a guest among others, and asks one of them to make the topic: how many
   // partitions it must have is in their options. Before the first question.
-  void be_guest_of(Peers& peers) { peers_ = &peers; }
+  void create_topic_through(Peers& peers) { peers_ = &peers; }
 
   // Makes the topic when it is missing; nobody else may, since an ordinary one loses records to retention.
-  Task<void> make_topic();
+  Task<void> ensure_topic();
   // The broker that leads the partition of `key`; makes the topic when it is missing. Errors: kCoordinatorNotAvailable.
   Task<Result<BrokerId>> coordinator_of(std::string key);
 
   // The book that has `key`, opened; not to be kept across an await but by shared_ptr. Errors: kNotCoordinator,
   // kCoordinatorLoadInProgress.
-  Result<std::shared_ptr<Book>> book_of(std::string_view key) const;
-  // Calls `visit(PartitionIndex, Book&)` for each that is open. False when some are still loaded.
+  Result<std::shared_ptr<CoordinatorPartition>> partition_for(std::string_view key) const;
+  // Calls `visit(PartitionIndex, CoordinatorPartition&)` for each that is open. False when some are still loaded.
   template <typename Visit>
   bool for_each(Visit visit) const {
     bool complete = true;
-    for (const auto& [index, kept] : kept_) {
-      if (kept->is_open)
-        visit(index, *kept->book);
+    for (const auto& [index, entry] : entries_) {
+      if (entry->is_open)
+        visit(index, *entry->partition);
       else
         complete = false;
     }
@@ -76,35 +77,35 @@ class Keeper {
   }
 
   // nullptr when this broker does not lead the partition, or still loads it.
-  std::shared_ptr<Book> open_book(PartitionIndex index) const {
-    const auto kept = kept_.find(index);
-    return kept == kept_.end() || !kept->second->is_open ? nullptr : kept->second->book;
+  std::shared_ptr<CoordinatorPartition> loaded_partition(PartitionIndex index) const {
+    const auto entry = entries_.find(index);
+    return entry == entries_.end() || !entry->second->is_open ? nullptr : entry->second->partition;
   }
   // All of them, those that are still loaded too.
-  std::vector<std::shared_ptr<Book>> all() const;
+  std::vector<std::shared_ptr<CoordinatorPartition>> all() const;
 
   // A book cannot write any more: it is closed, and loaded again after a pause if this broker still leads.
-  void give_up(PartitionIndex index);
+  void unload(PartitionIndex index);
   // Every book is closed and none taken up.
   void resign();
   // Resolves when no task of ours is left; after resign().
   Task<void> stop();
 
  private:
-  struct Maker {
-    virtual ~Maker() = default;
-    virtual std::shared_ptr<Book> make(WriterPlace place) = 0;
+  struct Factory {
+    virtual ~Factory() = default;
+    virtual std::shared_ptr<CoordinatorPartition> make(WriterPlace where) = 0;
   };
   template <typename Make>
-  struct MakerOf final : Maker {
-    explicit MakerOf(Make make_book) : make_book(std::move(make_book)) {}
-    std::shared_ptr<Book> make(WriterPlace place) override { return make_book(std::move(place)); }
-    Make make_book;
+  struct FactoryOf final : Factory {
+    explicit FactoryOf(Make make_partition) : make_partition(std::move(make_partition)) {}
+    std::shared_ptr<CoordinatorPartition> make(WriterPlace where) override { return make_partition(std::move(where)); }
+    Make make_partition;
   };
-  Keeper(KeeperPlace place, KeptTopic topic, std::unique_ptr<Maker> maker);
+  CoordinatorRuntime(RuntimeServices services, InternalTopicSpec topic, std::unique_ptr<Factory> factory);
 
-  struct Kept {
-    std::shared_ptr<Book> book;
+  struct Entry {
+    std::shared_ptr<CoordinatorPartition> partition;
     LeaderEpoch epoch;
     bool is_open = false;
     bool is_closed = false;
@@ -115,33 +116,33 @@ class Keeper {
   };
   class Loader;
 
-  rpc::Patience for_controller();
-  BrokerId host() const;
-  Task<void> let_host_create(BrokerId host);
+  rpc::Patience controller_deadline();
+  BrokerId delegate() const;
+  Task<void> create_through(BrokerId delegate);
   Task<void> create_topic();
-  static Task<void> mend_topic(Keeper* self);
-  void take_up(PartitionIndex index, LeaderEpoch epoch);
-  static Task<void> load(Keeper* self, PartitionIndex index, std::shared_ptr<Kept> kept);
-  static void close(Kept& kept);
+  static Task<void> repair_topic_config(CoordinatorRuntime* self);
+  void begin_load(PartitionIndex index, LeaderEpoch epoch);
+  static Task<void> load(CoordinatorRuntime* self, PartitionIndex index, std::shared_ptr<Entry> entry);
+  static void close(Entry& entry);
 
-  KeeperPlace place_;
-  KeptTopic topic_;
-  std::unique_ptr<Maker> maker_;
+  RuntimeServices services_;
+  InternalTopicSpec topic_;
+  std::unique_ptr<Factory> factory_;
   Peers* peers_ = nullptr;
   bool resigned_ = false;
-  bool has_mended_topic_ = false;
-  runtime::Semaphore making_topic_{1};
-  std::map<PartitionIndex, std::shared_ptr<Kept>> kept_;
+  bool has_repaired_topic_ = false;
+  runtime::Semaphore creating_topic_{1};
+  std::map<PartitionIndex, std::shared_ptr<Entry>> entries_;
   std::map<PartitionIndex, Failure> failures_;  // until they are loaded
   runtime::StopSource stop_;
   runtime::TaskGroup tasks_;
 };
 
 // What a book does that cannot write any more.
-struct GiveUp {
-  Keeper& keeper;
+struct UnloadPartition {
+  CoordinatorRuntime& coordinator_runtime;
   PartitionIndex partition;
-  void operator()() const { keeper.give_up(partition); }
+  void operator()() const { coordinator_runtime.unload(partition); }
 };
 
 }  // namespace weir::coordinator

@@ -8,24 +8,24 @@ constexpr Offset kAllLoaded{INT64_MAX};
 
 }  // namespace
 
-Ledger::Ledger(WriterPlace place, std::unique_ptr<Loss> loss)
+RecordWriter::RecordWriter(WriterPlace place, std::unique_ptr<LossHandler> on_lost)
     : executor_(place.environment.executor),
       commit_timeout_(place.commit_timeout),
-      loss_(std::move(loss)),
+      on_lost_(std::move(on_lost)),
       state_(std::make_shared<State>()),
-      writer_(std::make_shared<PartitionWriter<LedgerEntry>>(std::move(place), *this)) {
+      writer_(std::make_shared<PartitionWriter<RecordWrite>>(std::move(place), *this)) {
   state_->committed = kAllLoaded;
 }
 
-Ledger::~Ledger() { close(); }
+RecordWriter::~RecordWriter() { close(); }
 
-Result<Offset> Ledger::write(SharedBytes batch) {
+Result<Offset> RecordWriter::write(SharedBytes batch) {
   WEIR_TRY(const Offset last, writer_->append(std::move(batch), {}));
   if (state_->committed == kAllLoaded) state_->committed = last.prev();
   return last;
 }
 
-Task<Result<void>> Ledger::committed(Offset offset, runtime::StopToken stop) {
+Task<Result<void>> RecordWriter::committed(Offset offset, runtime::StopToken stop) {
   const std::shared_ptr<State> state = state_;
   runtime::Executor& executor = executor_;
   const Deadline deadline = Deadline::at(executor.now() + commit_timeout_);
@@ -39,13 +39,13 @@ Task<Result<void>> Ledger::committed(Offset offset, runtime::StopToken stop) {
   co_return Result<void>();
 }
 
-void Ledger::close() {
+void RecordWriter::close() {
   state_->is_closed = true;
   (void)writer_->close();
   state_->waiters.notify_all();
 }
 
-void Ledger::on_committed(LedgerEntry& /*entry*/, Offset last) {
+void RecordWriter::on_committed(RecordWrite& /*entry*/, Offset last) {
   state_->committed = last;
   state_->waiters.notify_all();
 }

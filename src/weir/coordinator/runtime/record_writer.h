@@ -11,17 +11,17 @@
 namespace weir::coordinator {
 
 // What a ledger's writer remembers of a write: its offset says it all.
-struct LedgerEntry {};
+struct RecordWrite {};
 
-class Ledger final : public PartitionWriter<LedgerEntry>::Listener {
+class RecordWriter final : public PartitionWriter<RecordWrite>::Listener {
  public:
   // `on_lost()`: the partition is of no more use; must close the ledger (Keeper::give_up).
   template <typename Lost>
-  Ledger(WriterPlace place, Lost on_lost)
-      : Ledger(std::move(place), std::unique_ptr<Loss>(std::make_unique<LossOf<Lost>>(std::move(on_lost)))) {}
-  ~Ledger();
-  Ledger(const Ledger&) = delete;
-  Ledger& operator=(const Ledger&) = delete;
+  RecordWriter(WriterPlace place, Lost on_lost)
+      : RecordWriter(std::move(place), std::unique_ptr<LossHandler>(std::make_unique<LossHandlerOf<Lost>>(std::move(on_lost)))) {}
+  ~RecordWriter();
+  RecordWriter(const RecordWriter&) = delete;
+  RecordWriter& operator=(const RecordWriter&) = delete;
 
   // Queues one batch and returns the offset of its last record. Apply what it says in this turn. Errors:
   // PartitionWriter::append().
@@ -35,17 +35,17 @@ class Ledger final : public PartitionWriter<LedgerEntry>::Listener {
   void close();
 
  private:
-  struct Loss {
-    virtual ~Loss() = default;
-    virtual void tell() = 0;
+  struct LossHandler {
+    virtual ~LossHandler() = default;
+    virtual void notify() = 0;
   };
   template <typename Lost>
-  struct LossOf final : Loss {
-    explicit LossOf(Lost lost) : lost(std::move(lost)) {}
-    void tell() override { lost(); }
+  struct LossHandlerOf final : LossHandler {
+    explicit LossHandlerOf(Lost lost) : lost(std::move(lost)) {}
+    void notify() override { lost(); }
     Lost lost;
   };
-  Ledger(WriterPlace place, std::unique_ptr<Loss> loss);
+  RecordWriter(WriterPlace place, std::unique_ptr<LossHandler> on_lost);
 
   // Shared with those that wait: the ledger may go first.
   struct State {
@@ -53,15 +53,15 @@ class Ledger final : public PartitionWriter<LedgerEntry>::Listener {
     bool is_closed = false;
     runtime::WaitQueue waiters;
   };
-  void on_committed(LedgerEntry& entry, Offset last) override;
-  void on_given_up(LedgerEntry& entry) override {}  // whoever waits has a deadline of its own
-  void on_lost() override { loss_->tell(); }
+  void on_committed(RecordWrite& entry, Offset last) override;
+  void on_given_up(RecordWrite& entry) override {}  // whoever waits has a deadline of its own
+  void on_lost() override { on_lost_->notify(); }
 
   runtime::Executor& executor_;
   Duration commit_timeout_;
-  std::unique_ptr<Loss> loss_;
+  std::unique_ptr<LossHandler> on_lost_;
   std::shared_ptr<State> state_;
-  std::shared_ptr<PartitionWriter<LedgerEntry>> writer_;
+  std::shared_ptr<PartitionWriter<RecordWrite>> writer_;
 };
 
 }  // namespace weir::coordinator

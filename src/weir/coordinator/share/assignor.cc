@@ -9,11 +9,11 @@ namespace {
 
 using modern::Partitions;
 
-constexpr size_t kUndealt = SIZE_MAX;
+constexpr size_t kUnassigned = SIZE_MAX;
 
 // One of `boxes` for each of `items`, so that no box has two more than another; `now` says where an item lies, or kUndealt.
-std::vector<size_t> deal(size_t items, size_t boxes, FunctionRef<size_t(size_t)> now) {
-  std::vector<size_t> places(items, kUndealt);
+std::vector<size_t> distribute(size_t items, size_t boxes, FunctionRef<size_t(size_t)> now) {
+  std::vector<size_t> places(items, kUnassigned);
   std::vector<size_t> counts(boxes, 0);
   const size_t least = items / boxes;
   size_t fuller = items % boxes;  // boxes that may have one more
@@ -28,27 +28,27 @@ std::vector<size_t> deal(size_t items, size_t boxes, FunctionRef<size_t(size_t)>
   }
   size_t box = 0;
   for (size_t item = 0; item < items; ++item) {
-    if (places[item] != kUndealt) continue;
+    if (places[item] != kUnassigned) continue;
     while (!has_room(box)) ++box;
     put(item, box);
   }
   return places;
 }
 
-void spread(const modern::AssignmentQuestion& question, const std::vector<size_t>& members, const Partitions& partitions,
+void spread(const modern::AssignmentSpec& spec, const std::vector<size_t>& members, const Partitions& partitions,
             std::vector<Partitions>& targets) {
   if (members.empty() || partitions.empty()) return;
   const auto has = [&](size_t member, size_t partition) {
-    return modern::holds(*question.members[members[member]].now, partitions[partition]);
+    return modern::holds(*spec.members[members[member]].now, partitions[partition]);
   };
   if (members.size() >= partitions.size()) {
     const auto now = [&](size_t member) {
       for (size_t at = 0; at < partitions.size(); ++at) {
         if (has(member, at)) return at;
       }
-      return kUndealt;
+      return kUnassigned;
     };
-    const std::vector<size_t> places = deal(members.size(), partitions.size(), now);
+    const std::vector<size_t> places = distribute(members.size(), partitions.size(), now);
     for (size_t member = 0; member < places.size(); ++member) targets[members[member]].push_back(partitions[places[member]]);
     return;
   }
@@ -56,33 +56,33 @@ void spread(const modern::AssignmentQuestion& question, const std::vector<size_t
     for (size_t at = 0; at < members.size(); ++at) {
       if (has(at, partition)) return at;
     }
-    return kUndealt;
+    return kUnassigned;
   };
-  const std::vector<size_t> places = deal(partitions.size(), members.size(), now);
+  const std::vector<size_t> places = distribute(partitions.size(), members.size(), now);
   for (size_t at = 0; at < places.size(); ++at) targets[members[places[at]]].push_back(partitions[at]);
 }
 
 }  // namespace
 
-std::vector<Partitions> SimpleAssignor::assign(const modern::AssignmentQuestion& question) const {
-  std::vector<Partitions> targets(question.members.size());
+std::vector<Partitions> SimpleAssignor::assign(const modern::AssignmentSpec& spec) const {
+  std::vector<Partitions> targets(spec.members.size());
   std::vector<size_t> members;
   Partitions partitions;
-  for (const auto& [topic, count] : question.partitions) {
-    if (!question.is_homogeneous) {
+  for (const auto& [topic, count] : spec.partitions) {
+    if (!spec.is_homogeneous) {
       members.clear();
       partitions.clear();
     }
     for (int32_t i = 0; i < count; ++i) partitions.push_back({topic, PartitionIndex(i)});
-    if (question.is_homogeneous) continue;
-    for (size_t at = 0; at < question.members.size(); ++at) {
-      if (std::ranges::binary_search(question.members[at].topics, topic)) members.push_back(at);
+    if (spec.is_homogeneous) continue;
+    for (size_t at = 0; at < spec.members.size(); ++at) {
+      if (std::ranges::binary_search(spec.members[at].topics, topic)) members.push_back(at);
     }
-    spread(question, members, partitions, targets);
+    spread(spec, members, partitions, targets);
   }
-  if (question.is_homogeneous) {
-    for (size_t at = 0; at < question.members.size(); ++at) members.push_back(at);
-    spread(question, members, partitions, targets);
+  if (spec.is_homogeneous) {
+    for (size_t at = 0; at < spec.members.size(); ++at) members.push_back(at);
+    spread(spec, members, partitions, targets);
   }
   for (Partitions& target : targets) std::ranges::sort(target);
   return targets;

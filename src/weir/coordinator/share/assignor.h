@@ -12,7 +12,7 @@ class SimpleAssignor final : public modern::Assignor {
   std::string_view name() const override { return "simple"; }
   // With at least as many members as partitions each member has one partition, of each topic when not all read the same; with
   // fewer each partition has one member.
-  std::vector<modern::Partitions> assign(const modern::AssignmentQuestion& question) const override;
+  std::vector<modern::Partitions> assign(const modern::AssignmentSpec& spec) const override;
 };
 
 }  // namespace weir::coordinator::share

@@ -61,8 +61,8 @@ std::vector<SharedBytes> bytes_of(const FetchedBatches& read, std::span<const Sh
     if (range == acquired.end()) break;
     if (read.batches[i].last < range->first) continue;
     const FetchedBatches::Place& place = read.places[i];
-    const bool goes_on = run && run->slice == place.slice && run->from + run->size == place.from;
-    if (goes_on) {
+    const bool is_contiguous = run && run->slice == place.slice && run->from + run->size == place.from;
+    if (is_contiguous) {
       run->size += place.size;
     } else {
       end_run();

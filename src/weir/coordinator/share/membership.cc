@@ -12,13 +12,13 @@
 namespace weir::coordinator::share {
 namespace {
 
-using modern::Duty;
+using modern::DeadlineKind;
 using modern::Partitions;
 
 // The group as it will be, and the records that make it so.
 class Draft {
  public:
-  Draft(const GroupState& group, const GroupWorld& world) : state_(group), world_(world) {}
+  Draft(const GroupState& group, const HeartbeatContext& context) : state_(group), context_(context) {}
 
   const GroupState& state() const { return state_; }
   GroupRecords take() && { return std::move(records_); }
@@ -27,35 +27,35 @@ class Draft {
     records_.push_back(std::move(record));
   }
 
-  void raise_epoch() {
+  void bump_epoch() {
     std::vector<std::string_view> topics;
     for (const auto& [topic, readers] : state_.readers) topics.push_back(topic);
     put(EpochRecord{{.group_id = state_.id},
-                    protocol::ShareGroupMetadataValue{state_.epoch + 1, modern::metadata_hash(topics, world_.image)}});
+                    protocol::ShareGroupMetadataValue{state_.epoch + 1, modern::metadata_hash(topics, context_.image)}});
   }
 
-  void forget(const std::string& member) {
+  void remove_member(const std::string& member) {
     put(AssignedRecord{{.group_id = state_.id, .member_id = member}, std::nullopt});
     put(TargetRecord{{.group_id = state_.id, .member_id = member}, std::nullopt});
     put(MemberRecord{{.group_id = state_.id, .member_id = member}, std::nullopt});
   }
 
-  void retarget() {
+  void update_target() {
     if (state_.target_epoch >= state_.epoch) return;
-    if (!modern::may_assign(state_.target_time, world_.settings.assignment_interval_ms, world_.now.wall)) return;
-    modern::AssignmentQuestion question{.members = {}, .partitions = {}, .is_homogeneous = state_.is_homogeneous()};
+    if (!modern::may_assign(state_.target_time, context_.settings.assignment_interval_ms, context_.now.wall)) return;
+    modern::AssignmentSpec spec{.members = {}, .partitions = {}, .is_homogeneous = state_.is_homogeneous()};
     for (const auto& [id, member] : state_.members) {
-      modern::Candidate candidate{.id = id, .instance_id = {}, .topics = {}, .now = &state_.target(id)};
+      modern::MemberSpec candidate{.id = id, .instance_id = {}, .topics = {}, .now = &state_.target(id)};
       for (const std::string& name : member.topics) {
-        const metadata::Topic* const topic = world_.image.topic(name);
+        const metadata::Topic* const topic = context_.image.topic(name);
         if (topic == nullptr) continue;
         candidate.topics.push_back(topic->id);
-        question.partitions.emplace(topic->id, topic->partition_count());
+        spec.partitions.emplace(topic->id, topic->partition_count());
       }
       std::ranges::sort(candidate.topics);
-      question.members.push_back(std::move(candidate));
+      spec.members.push_back(std::move(candidate));
     }
-    std::vector<Partitions> targets = SimpleAssignor().assign(question);
+    std::vector<Partitions> targets = SimpleAssignor().assign(spec);
     std::vector<std::string> ids;
     for (const auto& [id, member] : state_.members) ids.push_back(id);
     for (size_t at = 0; at < ids.size(); ++at) {
@@ -66,10 +66,10 @@ class Draft {
                        Value{modern::by_topic<Value::TopicPartition>(targets[at])}});
     }
     put(TargetEpochRecord{{.group_id = state_.id},
-                          protocol::ShareGroupTargetAssignmentMetadataValue{state_.epoch, world_.now.wall}});
+                          protocol::ShareGroupTargetAssignmentMetadataValue{state_.epoch, context_.now.wall}});
   }
 
-  void settle(const std::string& member) {
+  void reconcile_member(const std::string& member) {
     const GroupMember& known = *state_.member(member);
     const Partitions& target = state_.target(member);
     if (known.epoch == state_.target_epoch && known.assigned == target) return;
@@ -84,17 +84,17 @@ class Draft {
  private:
   GroupState state_;
   GroupRecords records_;
-  const GroupWorld& world_;
+  const HeartbeatContext& context_;
 };
 
-HeartbeatDecision refuse_heartbeat(ErrorCode code, std::string why) {
-  HeartbeatDecision refused;
-  refused.answer.error = code;
-  refused.answer.why = std::move(why);
-  return refused;
+HeartbeatDecision reject_heartbeat(ErrorCode code, std::string reason) {
+  HeartbeatDecision rejected;
+  rejected.response.error = code;
+  rejected.response.error_message = std::move(reason);
+  return rejected;
 }
 
-GroupMember member_told(const GroupMember* known, const Heartbeat& event) {
+GroupMember updated_member(const GroupMember* known, const Heartbeat& event) {
   GroupMember member;
   if (known != nullptr) member = *known;
   member.id = event.member_id;
@@ -107,78 +107,81 @@ GroupMember member_told(const GroupMember* known, const Heartbeat& event) {
   return member;
 }
 
-MemberRecord profile_record(const std::string& group, const GroupMember& member) {
+MemberRecord member_metadata_record(const std::string& group, const GroupMember& member) {
   return {{.group_id = group, .member_id = member.id},
           protocol::ShareGroupMemberMetadataValue{member.rack_id, member.client_id, member.client_host, member.topics}};
 }
 
-HeartbeatDecision leave_group(const GroupState& group, GroupSoft& soft, const GroupWorld& world, const Heartbeat& event) {
+HeartbeatDecision leave_group(const GroupState& group, VolatileState& volatile_state, const HeartbeatContext& context,
+                              const Heartbeat& event) {
   HeartbeatDecision left;
-  left.records = remove_members(group, soft, world, {event.member_id});
-  left.answer.epoch = modern::kLeaveEpoch;
+  left.records = remove_members(group, volatile_state, context, {event.member_id});
+  left.response.epoch = modern::kLeaveEpoch;
   return left;
 }
 
 }  // namespace
 
-HeartbeatDecision heartbeat(const GroupState& group, GroupSoft& soft, const GroupWorld& world, const Heartbeat& event) {
+HeartbeatDecision heartbeat(const GroupState& group, VolatileState& volatile_state, const HeartbeatContext& context,
+                            const Heartbeat& event) {
   const GroupMember* const known = group.member(event.member_id);
   const bool joins = event.epoch == modern::kJoinEpoch;
   if (known == nullptr && !joins) {
-    return refuse_heartbeat(ErrorCode::kUnknownMemberId,
+    return reject_heartbeat(ErrorCode::kUnknownMemberId,
                             fmt::format("Member {} is not a member of group {}.", event.member_id, group.id));
   }
-  if (event.epoch == modern::kLeaveEpoch) return leave_group(group, soft, world, event);
-  if (known == nullptr && std::cmp_greater_equal(group.members.size(), world.settings.members_max)) {
-    return refuse_heartbeat(
+  if (event.epoch == modern::kLeaveEpoch) return leave_group(group, volatile_state, context, event);
+  if (known == nullptr && std::cmp_greater_equal(group.members.size(), context.settings.members_max)) {
+    return reject_heartbeat(
         ErrorCode::kGroupMaxSizeReached,
-        fmt::format("The share group has reached its maximum capacity of {} members.", world.settings.members_max));
+        fmt::format("The share group has reached its maximum capacity of {} members.", context.settings.members_max));
   }
   if (known != nullptr && !joins && event.epoch != known->epoch && event.epoch != known->previous_epoch) {
-    return refuse_heartbeat(ErrorCode::kFencedMemberEpoch,
+    return reject_heartbeat(ErrorCode::kFencedMemberEpoch,
                             fmt::format("The share group member has another member epoch ({}) than the one known by the group "
                                         "coordinator ({}). The member must abandon all its partitions and rejoin.",
                                         event.epoch, known->epoch));
   }
 
   HeartbeatDecision decision;
-  HeartbeatAnswer& answer = decision.answer;
-  answer.interval_ms = world.settings.heartbeat_ms;
-  const GroupMember member = member_told(known, event);
+  HeartbeatResponse& response = decision.response;
+  response.interval_ms = context.settings.heartbeat_ms;
+  const GroupMember member = updated_member(known, event);
   const bool is_changed = known == nullptr || member != *known;
-  const bool sees_topics = soft.topics_seen != world.topics_changed;
+  const bool sees_topics = volatile_state.topics_seen != context.topics_changed;
   const bool is_behind = group.target_epoch < group.epoch;
   const bool must_draft = is_changed || sees_topics || is_behind || known->epoch != group.target_epoch;
   const GroupMember* now = known;
   std::optional<Draft> draft;
   if (must_draft) {
-    draft.emplace(group, world);
-    if (is_changed) draft->put(profile_record(group.id, member));
+    draft.emplace(group, context);
+    if (is_changed) draft->put(member_metadata_record(group.id, member));
     std::vector<std::string_view> topics;
     for (const auto& [topic, readers] : draft->state().readers) topics.push_back(topic);
     const bool reads_else = known == nullptr || known->topics != member.topics;
-    if (reads_else || (sees_topics && modern::metadata_hash(topics, world.image) != group.metadata_hash)) draft->raise_epoch();
-    draft->retarget();
-    draft->settle(event.member_id);
+    if (reads_else || (sees_topics && modern::metadata_hash(topics, context.image) != group.metadata_hash)) draft->bump_epoch();
+    draft->update_target();
+    draft->reconcile_member(event.member_id);
     now = draft->state().member(event.member_id);
   }
-  answer.epoch = now->epoch;
-  if (joins || known->assigned != now->assigned) answer.assignment = now->assigned;
+  response.epoch = now->epoch;
+  if (joins || known->assigned != now->assigned) response.assignment = now->assigned;
   if (draft) decision.records = std::move(*draft).take();
-  soft.topics_seen = world.topics_changed;
-  soft.deadlines.set(event.member_id, Duty::kHeartbeat, group::after(world.now.mono, world.settings.session_ms));
+  volatile_state.topics_seen = context.topics_changed;
+  volatile_state.deadlines.set(event.member_id, DeadlineKind::kHeartbeat,
+                               group::after(context.now.mono, context.settings.session_ms));
   return decision;
 }
 
-GroupRecords remove_members(const GroupState& group, GroupSoft& soft, const GroupWorld& world,
+GroupRecords remove_members(const GroupState& group, VolatileState& volatile_state, const HeartbeatContext& context,
                             const std::vector<std::string>& members) {
   if (members.empty()) return {};
-  Draft draft(group, world);
+  Draft draft(group, context);
   for (const std::string& member : members) {
-    draft.forget(member);
-    soft.deadlines.forget(member);
+    draft.remove_member(member);
+    volatile_state.deadlines.remove(member);
   }
-  draft.raise_epoch();
+  draft.bump_epoch();
   return std::move(draft).take();
 }
 
@@ -204,8 +207,8 @@ GroupRecords initialized(const GroupState& group, const Partitions& partitions, 
     for (const PartitionIndex partition : known.partitions) all.push_back({topic, partition});
   }
   std::ranges::sort(all);
-  const auto doubled = std::ranges::unique(all);
-  all.erase(doubled.begin(), doubled.end());
+  const auto duplicates = std::ranges::unique(all);
+  all.erase(duplicates.begin(), duplicates.end());
   Value value;
   for (auto& row : modern::by_topic<Value::TopicPartitionsInfo>(all)) {
     const metadata::Topic* const topic = image.topic(row.topic_id);

@@ -20,16 +20,16 @@ struct Heartbeat {
   std::string client_host;
 };
 
-struct HeartbeatAnswer {
+struct HeartbeatResponse {
   ErrorCode error = ErrorCode::kNone;
-  std::string why;
+  std::string error_message;
   int32_t epoch = 0;
   int32_t interval_ms = 0;
   std::optional<modern::Partitions> assignment;  // none: as before
 };
 
 // Not to be kept across an await.
-struct GroupWorld {
+struct HeartbeatContext {
   const metadata::MetadataImage& image;
   Offset topics_changed;  // of the image in which topics last came, went or grew
   GroupSettings settings;
@@ -37,20 +37,21 @@ struct GroupWorld {
 };
 
 // What no record tells of a group.
-struct GroupSoft {
+struct VolatileState {
   modern::Deadlines deadlines;
   Offset topics_seen = kNoOffset;  // the change of topics that the group's epoch knows of
 };
 
 struct HeartbeatDecision {
   GroupRecords records;
-  HeartbeatAnswer answer;
+  HeartbeatResponse response;
 };
 // Errors, in the answer: kGroupMaxSizeReached, kUnknownMemberId, kFencedMemberEpoch; nothing has changed then.
-HeartbeatDecision heartbeat(const GroupState& group, GroupSoft& soft, const GroupWorld& world, const Heartbeat& event);
+HeartbeatDecision heartbeat(const GroupState& group, VolatileState& volatile_state, const HeartbeatContext& context,
+                            const Heartbeat& event);
 
 // Members that are gone.
-GroupRecords remove_members(const GroupState& group, GroupSoft& soft, const GroupWorld& world,
+GroupRecords remove_members(const GroupState& group, VolatileState& volatile_state, const HeartbeatContext& context,
                             const std::vector<std::string>& members);
 
 // Partitions of `topics` and of what the group reads that have no state yet.

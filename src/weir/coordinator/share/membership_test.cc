@@ -10,12 +10,12 @@ namespace {
 
 const Uuid kTopic{7, 7};
 
-modern::AssignmentQuestion question_of(const std::vector<std::string>& ids, int32_t partitions,
-                                       const std::vector<modern::Partitions>& now) {
-  modern::AssignmentQuestion question{.members = {}, .partitions = {{kTopic, partitions}}, .is_homogeneous = true};
+modern::AssignmentSpec spec_of(const std::vector<std::string>& ids, int32_t partitions,
+                               const std::vector<modern::Partitions>& now) {
+  modern::AssignmentSpec spec{.members = {}, .partitions = {{kTopic, partitions}}, .is_homogeneous = true};
   for (size_t i = 0; i < ids.size(); ++i)
-    question.members.push_back({.id = ids[i], .instance_id = {}, .topics = {kTopic}, .now = &now[i]});
-  return question;
+    spec.members.push_back({.id = ids[i], .instance_id = {}, .topics = {kTopic}, .now = &now[i]});
+  return spec;
 }
 
 // Property: every partition has a member and every member a partition, as evenly as can be, and who comes or goes moves no more
@@ -26,7 +26,7 @@ TEST(SimpleShareAssignor, deals_evenly_and_keeps_what_it_can) {
   for (int members = 1; members <= 9; ++members) {
     ids.push_back(fmt::format("m{}", members));
     now.emplace_back();
-    const std::vector<modern::Partitions> next = SimpleAssignor().assign(question_of(ids, 4, now));
+    const std::vector<modern::Partitions> next = SimpleAssignor().assign(spec_of(ids, 4, now));
     std::map<modern::TopicPartition, int> readers;
     size_t kept = 0;
     for (size_t i = 0; i < next.size(); ++i) {
@@ -44,46 +44,47 @@ TEST(SimpleShareAssignor, deals_evenly_and_keeps_what_it_can) {
   }
 }
 
-struct ShareLab {
-  ShareLab() { group.id = "g", group.epoch = 0; }
-  HeartbeatAnswer beat(std::string member, int32_t epoch, std::optional<std::vector<std::string>> topics = std::nullopt) {
-    const HeartbeatDecision decision = heartbeat(group, soft, {image, Offset(1), settings, now},
+struct ShareFixture {
+  ShareFixture() { group.id = "g", group.epoch = 0; }
+  HeartbeatResponse beat(std::string member, int32_t epoch, std::optional<std::vector<std::string>> topics = std::nullopt) {
+    const HeartbeatDecision decision = heartbeat(group, volatile_state, {image, Offset(1), settings, now},
                                                  {.member_id = std::move(member), .epoch = epoch, .topics = std::move(topics)});
     for (const GroupRecord& record : decision.records) share::apply(group, record);
-    return decision.answer;
+    return decision.response;
   }
   metadata::MetadataImage image;
   GroupSettings settings;
   group::Now now{.mono = {}, .wall = 1'000'000};
   GroupState group;
-  GroupSoft soft;
+  VolatileState volatile_state;
 };
 
 // Property: a member is known by its epoch, may begin anew, and is gone when it leaves or is silent. Fails when one that was
 // removed goes on, or an answer that was lost costs a member its place.
 TEST(ShareMembership, follows_epochs) {
-  ShareLab lab;
-  EXPECT_EQ(lab.beat("a", 1).error, ErrorCode::kUnknownMemberId);
-  const HeartbeatAnswer joined = lab.beat("a", 0, {{"t"}});
+  ShareFixture fixture;
+  EXPECT_EQ(fixture.beat("a", 1).error, ErrorCode::kUnknownMemberId);
+  const HeartbeatResponse joined = fixture.beat("a", 0, {{"t"}});
   EXPECT_EQ(joined.error, ErrorCode::kNone);
   EXPECT_TRUE(joined.assignment.has_value());
-  EXPECT_FALSE(lab.beat("a", joined.epoch).assignment.has_value());
-  EXPECT_EQ(lab.beat("a", joined.epoch + 5).error, ErrorCode::kFencedMemberEpoch);
-  EXPECT_TRUE(lab.beat("a", 0, {{"t"}}).assignment.has_value());
-  lab.settings.members_max = 1;
-  EXPECT_EQ(lab.beat("b", 0, {{"t"}}).error, ErrorCode::kGroupMaxSizeReached);
-  EXPECT_EQ(lab.beat("a", -1).epoch, -1);
-  EXPECT_EQ(lab.beat("a", joined.epoch).error, ErrorCode::kUnknownMemberId);
-  EXPECT_TRUE(lab.group.members.empty() && lab.group.targets.empty() && lab.group.readers.empty());
-  for (const GroupRecord& record : tombstones_of(lab.group)) share::apply(lab.group, record);
-  EXPECT_FALSE(lab.group.is_recorded);
+  EXPECT_FALSE(fixture.beat("a", joined.epoch).assignment.has_value());
+  EXPECT_EQ(fixture.beat("a", joined.epoch + 5).error, ErrorCode::kFencedMemberEpoch);
+  EXPECT_TRUE(fixture.beat("a", 0, {{"t"}}).assignment.has_value());
+  fixture.settings.members_max = 1;
+  EXPECT_EQ(fixture.beat("b", 0, {{"t"}}).error, ErrorCode::kGroupMaxSizeReached);
+  EXPECT_EQ(fixture.beat("a", -1).epoch, -1);
+  EXPECT_EQ(fixture.beat("a", joined.epoch).error, ErrorCode::kUnknownMemberId);
+  EXPECT_TRUE(fixture.group.members.empty() && fixture.group.targets.empty() && fixture.group.readers.empty());
+  for (const GroupRecord& record : tombstones_of(fixture.group)) share::apply(fixture.group, record);
+  EXPECT_FALSE(fixture.group.is_recorded);
 }
 
 // Property: Kafka's three words, of which one has a duration. Fails when a wrong text means something.
 TEST(ShareReset, reads_its_words) {
-  EXPECT_EQ(parse_reset("by_duration:PT1.5S"), (Reset{.where = Reset::Where::kBack, .back_ms = 1500}));
-  EXPECT_EQ(parse_reset("earliest")->where, Reset::Where::kEarliest);
-  for (const char* wrong : {"", "by_duration", "by_duration:", "PT1S", "none"}) EXPECT_FALSE(parse_reset(wrong)) << wrong;
+  EXPECT_EQ(parse_offset_reset("by_duration:PT1.5S"),
+            (OffsetReset{.strategy = OffsetReset::Strategy::kByDuration, .duration_ms = 1500}));
+  EXPECT_EQ(parse_offset_reset("earliest")->strategy, OffsetReset::Strategy::kEarliest);
+  for (const char* wrong : {"", "by_duration", "by_duration:", "PT1S", "none"}) EXPECT_FALSE(parse_offset_reset(wrong)) << wrong;
 }
 
 }  // namespace

@@ -7,15 +7,15 @@
 
 namespace weir::coordinator::share {
 
-struct Reset {
-  enum class Where : uint8_t { kLatest, kEarliest, kBack };
-  Where where = Where::kLatest;
-  int64_t back_ms = 0;  // kBack: at the first record that is not older
-  friend bool operator==(const Reset&, const Reset&) = default;
+struct OffsetReset {
+  enum class Strategy : uint8_t { kLatest, kEarliest, kByDuration };
+  Strategy strategy = Strategy::kLatest;
+  int64_t duration_ms = 0;  // kBack: at the first record that is not older
+  friend bool operator==(const OffsetReset&, const OffsetReset&) = default;
 };
 
 // "latest", "earliest", or "by_duration:" and an ISO 8601 duration of days, hours, minutes and seconds, as Java's Duration reads
 // it.
-std::optional<Reset> parse_reset(std::string_view text);
+std::optional<OffsetReset> parse_offset_reset(std::string_view text);
 
 }  // namespace weir::coordinator::share

@@ -13,7 +13,7 @@ constexpr Duration kFirstPause = 20ms;
 constexpr Duration kLongestPause = 1s;
 
 // Another broker may keep it soon, or this one in a moment.
-bool is_passing(ErrorCode code) {
+bool is_transient(ErrorCode code) {
   return code == ErrorCode::kNotCoordinator || code == ErrorCode::kCoordinatorLoadInProgress ||
          code == ErrorCode::kCoordinatorNotAvailable || code == ErrorCode::kUnavailable || code == ErrorCode::kConnectionClosed;
 }
@@ -27,40 +27,41 @@ std::vector<StateBatch> state_batches_of(const Rows& rows) {
   return batches;
 }
 
-template <typename Answer>
-Result<void> done_by(const Result<Answer>& answer) {
-  if (!answer) return fail(answer.error());
+template <typename Response>
+Result<void> status_of(const Result<Response>& response) {
+  if (!response) return fail(response.error());
   return {};
 }
 
 }  // namespace
 
 template <typename Request, typename Partition>
-auto Persister::ask(ShareKey key, Partition question, rpc::Patience patience)
+auto Persister::send(ShareKey key, Partition partition, rpc::Patience patience)
     -> Task<Result<typename Request::Response::PartitionResult>> {
   runtime::Executor& executor = environment_.executor;
   Request request;
   request.group_id = key.group;
   auto& topic = request.topics.emplace_back();
   topic.topic_id = key.topic;
-  question.partition = key.partition;
-  topic.partitions.push_back(std::move(question));
+  partition.partition = key.partition;
+  topic.partitions.push_back(std::move(partition));
   for (Duration pause = kFirstPause;; pause = std::min(2 * pause, kLongestPause)) {
     Error error(ErrorCode::kCoordinatorNotAvailable);
     const Result<BrokerId> broker = co_await states_.coordinator_of(key.text());
     if (broker) {
-      auto answer = co_await peers_.ask(*broker, request, patience);
-      if (!answer) {
-        error = std::move(answer).error();
-      } else if (answer->results.size() != 1 || answer->results[0].partitions.size() != 1) {
+      auto response = co_await peers_.send_request(*broker, request, patience);
+      if (!response) {
+        error = std::move(response).error();
+      } else if (response->results.size() != 1 || response->results[0].partitions.size() != 1) {
         co_return fail(ErrorCode::kUnknownServerError, "an answer about other share partitions");
-      } else if (answer->results[0].partitions[0].error_code == ErrorCode::kNone) {
-        co_return std::move(answer->results[0].partitions[0]);
+      } else if (response->results[0].partitions[0].error_code == ErrorCode::kNone) {
+        co_return std::move(response->results[0].partitions[0]);
       } else {
-        error = Error(answer->results[0].partitions[0].error_code, answer->results[0].partitions[0].error_message.value_or(""));
+        error =
+            Error(response->results[0].partitions[0].error_code, response->results[0].partitions[0].error_message.value_or(""));
       }
     }
-    if (!is_passing(error.code())) co_return fail(std::move(error));
+    if (!is_transient(error.code())) co_return fail(std::move(error));
     const MonoTime next = executor.now() + pause;
     if (next >= patience.deadline.when) co_return fail(ErrorCode::kCoordinatorNotAvailable, error.message());
     const Result<void> slept = co_await runtime::sleep_until(executor, next, patience.stop);
@@ -70,53 +71,53 @@ auto Persister::ask(ShareKey key, Partition question, rpc::Patience patience)
 
 Task<Result<SavedState>> Persister::read(ShareKey key, LeaderEpoch leader_epoch, rpc::Patience patience) {
   using Request = protocol::ReadShareGroupStateRequest;
-  const auto answer = co_await ask<Request>(std::move(key), Request::PartitionData{.leader_epoch = leader_epoch}, patience);
-  if (!answer) co_return fail(answer.error());
-  co_return SavedState{.state_epoch = answer->state_epoch,
+  const auto response = co_await send<Request>(std::move(key), Request::PartitionData{.leader_epoch = leader_epoch}, patience);
+  if (!response) co_return fail(response.error());
+  co_return SavedState{.state_epoch = response->state_epoch,
                        .leader_epoch = leader_epoch,
-                       .start = answer->start_offset,
-                       .batches = state_batches_of(answer->state_batches)};
+                       .start = response->start_offset,
+                       .batches = state_batches_of(response->state_batches)};
 }
 
 Task<Result<void>> Persister::write(ShareKey key, int32_t state_epoch, LeaderEpoch leader_epoch, StateUpdate update,
                                     rpc::Patience patience) {
   using Request = protocol::WriteShareGroupStateRequest;
-  Request::PartitionData question;
-  question.state_epoch = state_epoch;
-  question.leader_epoch = leader_epoch;
-  question.start_offset = update.start;
-  question.delivery_complete_count = update.settled;
+  Request::PartitionData partition;
+  partition.state_epoch = state_epoch;
+  partition.leader_epoch = leader_epoch;
+  partition.start_offset = update.start;
+  partition.delivery_complete_count = update.settled;
   for (const StateBatch& batch : update.batches) {
-    question.state_batches.push_back({.first_offset = batch.first,
-                                      .last_offset = batch.last,
-                                      .delivery_state = static_cast<int8_t>(batch.state),
-                                      .delivery_count = batch.deliveries});
+    partition.state_batches.push_back({.first_offset = batch.first,
+                                       .last_offset = batch.last,
+                                       .delivery_state = static_cast<int8_t>(batch.state),
+                                       .delivery_count = batch.deliveries});
   }
-  const auto answer = co_await ask<Request>(std::move(key), std::move(question), patience);
-  co_return done_by(answer);
+  const auto response = co_await send<Request>(std::move(key), std::move(partition), patience);
+  co_return status_of(response);
 }
 
 Task<Result<void>> Persister::initialize(ShareKey key, int32_t state_epoch, Offset start, rpc::Patience patience) {
   using Request = protocol::InitializeShareGroupStateRequest;
-  const Request::PartitionData question{.state_epoch = state_epoch, .start_offset = start};
-  const auto answer = co_await ask<Request>(std::move(key), question, patience);
-  co_return done_by(answer);
+  const Request::PartitionData partition{.state_epoch = state_epoch, .start_offset = start};
+  const auto response = co_await send<Request>(std::move(key), partition, patience);
+  co_return status_of(response);
 }
 
 Task<Result<void>> Persister::remove(ShareKey key, rpc::Patience patience) {
   using Request = protocol::DeleteShareGroupStateRequest;
-  const auto answer = co_await ask<Request>(std::move(key), Request::PartitionData{}, patience);
-  co_return done_by(answer);
+  const auto response = co_await send<Request>(std::move(key), Request::PartitionData{}, patience);
+  co_return status_of(response);
 }
 
 Task<Result<SavedState>> Persister::summary(ShareKey key, rpc::Patience patience) {
   using Request = protocol::ReadShareGroupStateSummaryRequest;
-  const auto answer = co_await ask<Request>(std::move(key), Request::PartitionData{}, patience);
-  if (!answer) co_return fail(answer.error());
-  co_return SavedState{.state_epoch = answer->state_epoch,
-                       .leader_epoch = answer->leader_epoch,
-                       .start = answer->start_offset,
-                       .settled = answer->delivery_complete_count,
+  const auto response = co_await send<Request>(std::move(key), Request::PartitionData{}, patience);
+  if (!response) co_return fail(response.error());
+  co_return SavedState{.state_epoch = response->state_epoch,
+                       .leader_epoch = response->leader_epoch,
+                       .start = response->start_offset,
+                       .settled = response->delivery_complete_count,
                        .batches = {}};
 }
 

@@ -13,7 +13,7 @@ namespace weir::coordinator::share {
 
 class Persister {
  public:
-  Persister(runtime::Environment& environment, ShareStates& states, Peers& peers)
+  Persister(runtime::Environment& environment, ShareCoordinator& states, Peers& peers)
       : environment_(environment), states_(states), peers_(peers) {}
 
   // `start` is kNoOffset where no leader has read yet. Nor where nothing was initialised.
@@ -27,10 +27,11 @@ class Persister {
 
  private:
   template <typename Request, typename Partition>
-  auto ask(ShareKey key, Partition question, rpc::Patience patience) -> Task<Result<typename Request::Response::PartitionResult>>;
+  auto send(ShareKey key, Partition partition, rpc::Patience patience)
+      -> Task<Result<typename Request::Response::PartitionResult>>;
 
   runtime::Environment& environment_;
-  ShareStates& states_;
+  ShareCoordinator& states_;
   Peers& peers_;
 };
 

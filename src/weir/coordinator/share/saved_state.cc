@@ -7,9 +7,9 @@ namespace {
 
 void add_batch(std::vector<StateBatch>& batches, const StateBatch& batch) {
   if (batch.last < batch.first) return;
-  const bool goes_on = !batches.empty() && batches.back().last.next() == batch.first && batches.back().state == batch.state &&
-                       batches.back().deliveries == batch.deliveries;
-  if (goes_on)
+  const bool is_contiguous = !batches.empty() && batches.back().last.next() == batch.first &&
+                             batches.back().state == batch.state && batches.back().deliveries == batch.deliveries;
+  if (is_contiguous)
     batches.back().last = batch.last;
   else
     batches.push_back(batch);

@@ -27,7 +27,7 @@ Result<SessionRef> Sessions::open(const MemberKey& key, const runtime::StopToken
   const Holder holder = is_known ? found->second->holder : ++last_holder_;
   const auto session = std::make_shared<Session>(key, holder, *this);
   if (!session->attach(connection)) return fail(ErrorCode::kCancelled);
-  if (is_known) found->second->is_over_ = true;
+  if (is_known) found->second->is_closed_ = true;
   sessions_.insert_or_assign(key, session);
   return session;
 }
@@ -46,7 +46,7 @@ Result<SessionRef> Sessions::begin(const MemberKey& key, int32_t epoch, const ru
 bool Sessions::close(const Session& session) {
   const auto found = sessions_.find(session.key);
   if (found == sessions_.end() || &*found->second != &session) return false;
-  found->second->is_over_ = true;
+  found->second->is_closed_ = true;
   sessions_.erase(found);
   return true;
 }

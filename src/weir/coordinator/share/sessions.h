@@ -44,14 +44,14 @@ class Session final : runtime::StopCallback {
   // The next request begins with another one, so that each gets its turn.
   void rotate();
   // It was closed, or opened anew: its requests take nothing any more.
-  bool is_over() const { return is_over_; }
+  bool is_closed() const { return is_closed_; }
 
  private:
   friend class Sessions;
   void on_stop() override;
 
   int32_t next_epoch_ = 1;
-  bool is_over_ = false;
+  bool is_closed_ = false;
   Sessions& owner_;
 };
 using SessionRef = std::shared_ptr<Session>;
@@ -86,7 +86,7 @@ class Sessions {
 
   size_t sessions_max_;
   Owner& owner_;
-  Holder last_holder_ = kNobody;
+  Holder last_holder_ = kNoHolder;
   std::map<MemberKey, SessionRef> sessions_;
 };
 

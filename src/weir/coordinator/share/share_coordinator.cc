@@ -5,9 +5,9 @@
 namespace weir::coordinator::share {
 namespace {
 
-constexpr Duration kDeletePatience = 10s;
+constexpr Duration kDeleteTimeout = 10s;
 
-KeptTopic state_topic(const Options& options) {
+InternalTopicSpec state_topic(const Options& options) {
   return {.name = std::string(kShareStateTopic),
           .partitions = options.topic_partitions,
           .replicas = options.topic_replicas,
@@ -23,65 +23,69 @@ KeptTopic state_topic(const Options& options) {
 
 }  // namespace
 
-ShareStates::ShareStates(KeeperPlace place, storage::LogManager& logs, const Options& options)
-    : place_(place),
+ShareCoordinator::ShareCoordinator(RuntimeServices services, storage::LogManager& logs, const Options& options)
+    : services_(services),
       logs_(logs),
       prune_interval_(options.prune_interval),
-      tasks_(place.environment.executor),
-      keeper_(place, state_topic(options),
-              [this, updates = options.updates_per_snapshot](WriterPlace at) -> std::shared_ptr<Book> {
-                const PartitionIndex index = at.partition.partition;
-                return std::make_shared<StateBook>(std::move(at), place_.codecs, updates, GiveUp{keeper_, index});
-              }) {}
+      tasks_(services.environment.executor),
+      runtime_(services, state_topic(options),
+               [this, updates = options.updates_per_snapshot](WriterPlace at) -> std::shared_ptr<CoordinatorPartition> {
+                 const PartitionIndex index = at.partition.partition;
+                 return std::make_shared<ShareStatePartition>(std::move(at), services_.codecs, updates,
+                                                              UnloadPartition{runtime_, index});
+               }) {}
 
-void ShareStates::resign() {
+void ShareCoordinator::resign() {
   stop_.request_stop();
-  keeper_.resign();
+  runtime_.resign();
 }
 
-Task<void> ShareStates::stop() {
+Task<void> ShareCoordinator::stop() {
   (void)co_await tasks_.join();
-  co_await keeper_.stop();
+  co_await runtime_.stop();
 }
 
-Task<void> ShareStates::on_metadata(const metadata::MetadataDelta& delta, metadata::ImageRef image) {
-  keeper_.on_metadata(*image);
+Task<void> ShareCoordinator::on_metadata(const metadata::MetadataDelta& delta, metadata::ImageRef image) {
+  runtime_.on_metadata(*image);
   for (const Uuid& topic : delta.deleted_topics()) {
-    for (const std::shared_ptr<Book>& book : keeper_.all()) static_cast<StateBook&>(*book).forget(topic);
+    for (const std::shared_ptr<CoordinatorPartition>& state_partition : runtime_.all())
+      static_cast<ShareStatePartition&>(*state_partition).delete_topic(topic);
   }
   co_return;
 }
 
-Result<std::shared_ptr<StateBook>> ShareStates::book_of(const ShareKey& key) const {
-  WEIR_TRY(std::shared_ptr<Book> book, keeper_.book_of(key.text()));
-  return std::static_pointer_cast<StateBook>(std::move(book));
+Result<std::shared_ptr<ShareStatePartition>> ShareCoordinator::partition_for(const ShareKey& key) const {
+  WEIR_TRY(std::shared_ptr<CoordinatorPartition> state_partition, runtime_.partition_for(key.text()));
+  return std::static_pointer_cast<ShareStatePartition>(std::move(state_partition));
 }
 
-Task<void> ShareStates::prune(ShareStates* self) {
-  runtime::Executor& executor = self->place_.environment.executor;
+Task<void> ShareCoordinator::prune(ShareCoordinator* self) {
+  runtime::Executor& executor = self->services_.environment.executor;
   while (co_await runtime::sleep_until(executor, executor.now() + self->prune_interval_, self->stop_.token())) {
-    std::vector<std::shared_ptr<StateBook>> books;
-    for (const std::shared_ptr<Book>& book : self->keeper_.all()) books.push_back(std::static_pointer_cast<StateBook>(book));
-    for (const std::shared_ptr<StateBook>& book : books) {
-      if (book->is_open()) co_await self->prune_one(book);
+    std::vector<std::shared_ptr<ShareStatePartition>> state_partitions;
+    for (const std::shared_ptr<CoordinatorPartition>& state_partition : self->runtime_.all())
+      state_partitions.push_back(std::static_pointer_cast<ShareStatePartition>(state_partition));
+    for (const std::shared_ptr<ShareStatePartition>& state_partition : state_partitions) {
+      if (state_partition->is_open()) co_await self->prune_one(state_partition);
     }
     (void)co_await self->logs_.save_start_offsets();
   }
 }
 
 // What cannot be cut now is cut the next time.
-Task<void> ShareStates::prune_one(std::shared_ptr<StateBook> book) {
-  const Offset needed = book->needed_from();
+Task<void> ShareCoordinator::prune_one(std::shared_ptr<ShareStatePartition> state_partition) {
+  const Offset needed = state_partition->needed_from();
   // What was written anew is the only copy once the old one is cut.
-  if (book->end() > Offset(0)) {
-    const Result<void> durable = co_await book->committed(book->end().prev());
+  if (state_partition->end() > Offset(0)) {
+    const Result<void> durable = co_await state_partition->committed(state_partition->end().prev());
     if (!durable) co_return;
   }
-  const replication::PartitionRef partition = place_.partitions.find(book->name().topic, book->name().partition);
-  if (!partition || partition->leader_epoch() != book->epoch()) co_return;
+  const replication::PartitionRef partition =
+      services_.partitions.find(state_partition->name().topic, state_partition->name().partition);
+  if (!partition || partition->leader_epoch() != state_partition->epoch()) co_return;
   const Offset target = std::min(needed, partition->high_watermark());
   if (target <= partition->log_start_offset()) co_return;
-  (void)co_await partition->delete_records(target, Deadline::at(place_.environment.executor.now() + kDeletePatience));
+  (void)co_await partition->delete_records(target, Deadline::at(services_.environment.executor.now() + kDeleteTimeout));
 }
 
 }  // namespace weir::coordinator::share

@@ -12,13 +12,13 @@
 
 namespace weir::coordinator::share {
 
-class ShareStates final : public metadata::MetadataSubscriber {
+class ShareCoordinator final : public metadata::MetadataSubscriber {
  public:
-  ShareStates(KeeperPlace place, storage::LogManager& logs, const Options& options);
+  ShareCoordinator(RuntimeServices services, storage::LogManager& logs, const Options& options);
 
-  void be_guest_of(Peers& peers) { keeper_.be_guest_of(peers); }
+  void create_topic_through(Peers& peers) { runtime_.create_topic_through(peers); }
   // Begins to cut what is not needed any more from the topic, every now and then.
-  void start() { tasks_.spawn(&ShareStates::prune, this); }
+  void start() { tasks_.spawn(&ShareCoordinator::prune, this); }
   void resign();
   // Resolves when no task of ours is left; after resign().
   Task<void> stop();
@@ -26,19 +26,19 @@ class ShareStates final : public metadata::MetadataSubscriber {
   Task<void> on_metadata(const metadata::MetadataDelta& delta, metadata::ImageRef image) override;
 
   // Of ShareKey::text().
-  Task<Result<BrokerId>> coordinator_of(std::string key) { return keeper_.coordinator_of(std::move(key)); }
-  Result<std::shared_ptr<StateBook>> book_of(const ShareKey& key) const;
+  Task<Result<BrokerId>> coordinator_of(std::string key) { return runtime_.coordinator_of(std::move(key)); }
+  Result<std::shared_ptr<ShareStatePartition>> partition_for(const ShareKey& key) const;
 
  private:
-  static Task<void> prune(ShareStates* self);
-  Task<void> prune_one(std::shared_ptr<StateBook> book);
+  static Task<void> prune(ShareCoordinator* self);
+  Task<void> prune_one(std::shared_ptr<ShareStatePartition> state_partition);
 
-  KeeperPlace place_;
+  RuntimeServices services_;
   storage::LogManager& logs_;
   const Duration prune_interval_;
   runtime::StopSource stop_;
   runtime::TaskGroup tasks_;
-  Keeper keeper_;
+  CoordinatorRuntime runtime_;
 };
 
 }  // namespace weir::coordinator::share

@@ -8,10 +8,11 @@
 
 namespace weir::coordinator::share {
 
-class KeptShareGroup final : public modern::KeptGroup {
+class ShareGroup final : public modern::ModernGroup {
  public:
   // `site` and `fixed` outlive it.
-  KeptShareGroup(std::string id, const consumer::Site& site, const metadata::StaticConfig& fixed) : site_(site), fixed_(fixed) {
+  ShareGroup(std::string id, const consumer::GroupContext& group_context, const metadata::StaticConfig& fixed)
+      : group_context_(group_context), fixed_(fixed) {
     state_.id = std::move(id);
     state_.epoch = 0;
   }
@@ -21,26 +22,26 @@ class KeptShareGroup final : public modern::KeptGroup {
   std::string_view protocol_type() const override { return "share"; }
   size_t member_count() const override { return state_.members.size(); }
   bool reads(std::string_view topic) const override { return state_.readers.contains(topic); }
-  bool is_gone() const override;
+  bool is_deleted() const override;
   int32_t epoch() const override { return state_.epoch; }
-  bool is_at_rest() const override { return state_.target_epoch == state_.epoch; }
+  bool is_stable() const override { return state_.target_epoch == state_.epoch; }
   Result<void> apply(const modern::Row& row) override;
   void opened(group::Now now) override;
   modern::Rows tick(group::Now now) override;
-  MonoTime wake_at() const override { return soft_.deadlines.next(); }
+  MonoTime wake_at() const override { return volatile_state_.deadlines.next(); }
   modern::Rows tombstones() const override;
 
   const GroupState& group() const { return state_; }
-  GroupSoft& soft() { return soft_; }
-  GroupWorld world(group::Now now) const;
+  VolatileState& volatile_state() { return volatile_state_; }
+  HeartbeatContext heartbeat_context(group::Now now) const;
   // While somebody has states initialised for it; set when that is over.
   std::shared_ptr<runtime::Event> initializing;
 
  private:
-  const consumer::Site& site_;
+  const consumer::GroupContext& group_context_;
   const metadata::StaticConfig& fixed_;
   GroupState state_;
-  GroupSoft soft_;
+  VolatileState volatile_state_;
 };
 
 }  // namespace weir::coordinator::share

@@ -11,29 +11,29 @@ namespace {
 int64_t records_in(Offset first, Offset last) { return last - first + 1; }
 
 // From so many deliveries on a record comes with fewer others, so that one that nobody can take does not take them along.
-int32_t suspect_from(const Limits& limits) { return std::max(2, (limits.deliveries + 1) / 2); }
+int32_t throttle_threshold(const Limits& limits) { return std::max(2, (limits.deliveries + 1) / 2); }
 
-int64_t portion_of(int64_t records, int16_t deliveries, const Limits& limits) {
-  if (deliveries < suspect_from(limits)) return records;
+int64_t throttled_count(int64_t records, int16_t deliveries, const Limits& limits) {
+  if (deliveries < throttle_threshold(limits)) return records;
   if (deliveries >= limits.deliveries - 1) return 1;
-  return std::max<int64_t>(1, records >> (deliveries - suspect_from(limits) + 1));
+  return std::max<int64_t>(1, records >> (deliveries - throttle_threshold(limits) + 1));
 }
 
 }  // namespace
 
-struct SharePartition::Taking {
-  const Taker& taker;
+struct SharePartition::Acquisition {
+  const AcquireParams& acquire_params;
   const Limits& limits;
   MonoTime lock_end;
   int64_t taken = 0;
-  bool is_over = false;
+  bool is_done = false;
   std::vector<Acquired> ranges;
 
-  int64_t room() const { return taker.is_exact ? taker.records_max - taken : INT64_MAX; }
+  int64_t room() const { return acquire_params.is_exact ? acquire_params.records_max - taken : INT64_MAX; }
   void add(Offset first, Offset last, int16_t deliveries) {
     taken += records_in(first, last);
-    const bool goes_on = !ranges.empty() && ranges.back().last.next() == first && ranges.back().deliveries == deliveries;
-    if (goes_on)
+    const bool is_contiguous = !ranges.empty() && ranges.back().last.next() == first && ranges.back().deliveries == deliveries;
+    if (is_contiguous)
       ranges.back().last = last;
     else
       ranges.push_back({first, last, deliveries});
@@ -63,7 +63,7 @@ int32_t SharePartition::settled() const {
 }
 
 // The run that begins at `at`, made of the one that holds it; runs_.end() at the end.
-SharePartition::Runs::iterator SharePartition::cut(Offset at) {
+SharePartition::Runs::iterator SharePartition::split(Offset at) {
   const auto after = runs_.upper_bound(at);
   if (after == runs_.begin()) return after;
   const auto holds = std::prev(after);
@@ -74,7 +74,7 @@ SharePartition::Runs::iterator SharePartition::cut(Offset at) {
 }
 
 // Neighbours from `first` to `last` and beside them that are alike become one.
-void SharePartition::join(Offset first, Offset last) {
+void SharePartition::coalesce(Offset first, Offset last) {
   auto it = runs_.upper_bound(first);
   for (int back = 0; back < 2 && it != runs_.begin(); ++back) --it;
   while (it != runs_.end()) {
@@ -93,8 +93,8 @@ void SharePartition::join(Offset first, Offset last) {
 
 void SharePartition::change(Run& run, RecordState state) {
   run.state = state;
-  run.verdict = RecordState::kAcquired;
-  run.holder = kNobody;
+  run.pending_state = RecordState::kAcquired;
+  run.holder = kNoHolder;
   run.lock_end = kFarFuture;
 }
 
@@ -112,8 +112,8 @@ std::optional<Offset> SharePartition::next_read(const Limits& limits) {
 // Not saved: it is found out again where the state is read.
 void SharePartition::settle_available(Offset first, Offset last) {
   if (last < first) return;
-  cut(last.next());
-  for (auto it = cut(first); it != runs_.end() && it->first <= last; ++it) {
+  split(last.next());
+  for (auto it = split(first); it != runs_.end() && it->first <= last; ++it) {
     if (it->second.state == RecordState::kAvailable) change(it->second, RecordState::kArchived);
   }
   if (last < end_) return;
@@ -121,20 +121,20 @@ void SharePartition::settle_available(Offset first, Offset last) {
   runs_.emplace(from, Run{.last = last, .state = RecordState::kArchived});
 }
 
-void SharePartition::take(Taking& taking, Offset first, Offset last) {
+void SharePartition::acquire_range(Acquisition& acquisition, Offset first, Offset last) {
   const auto acquire_run = [&](Runs::iterator run, Offset to) {
-    cut(to.next());
+    split(to.next());
     run->second = {.last = to,
                    .state = RecordState::kAcquired,
                    .deliveries = static_cast<int16_t>(run->second.deliveries + 1),
-                   .holder = taking.taker.holder,
-                   .lock_end = taking.lock_end};
-    taking.add(run->first, to, run->second.deliveries);
+                   .holder = acquisition.acquire_params.holder,
+                   .lock_end = acquisition.lock_end};
+    acquisition.add(run->first, to, run->second.deliveries);
   };
-  for (auto it = cut(first); it != runs_.end() && it->first <= last && !taking.is_over; ++it) {
+  for (auto it = split(first); it != runs_.end() && it->first <= last && !acquisition.is_done; ++it) {
     if (it->second.state != RecordState::kAvailable) continue;
     if (it->second.deliveries >=
-        taking.limits.deliveries) {  // the limit was higher, or its last holder is gone with a leadership
+        acquisition.limits.deliveries) {  // the limit was higher, or its last holder is gone with a leadership
       change(it->second, RecordState::kArchived);
       it->second.save = next_save_;
       has_changed_ = true;
@@ -142,47 +142,47 @@ void SharePartition::take(Taking& taking, Offset first, Offset last) {
     }
     const Offset run_last = std::min(it->second.last, last);
     const int64_t records = records_in(it->first, run_last);
-    const int64_t portion = portion_of(records, it->second.deliveries, taking.limits);
-    const bool is_suspect = portion < records || it->second.deliveries >= taking.limits.deliveries - 1;
-    const int64_t count = std::min(portion, taking.room());
-    taking.is_over = is_suspect || count < portion;
-    if (count <= 0 || (is_suspect && taking.taken > 0)) return;
+    const int64_t allowed = throttled_count(records, it->second.deliveries, acquisition.limits);
+    const bool is_throttled = allowed < records || it->second.deliveries >= acquisition.limits.deliveries - 1;
+    const int64_t count = std::min(allowed, acquisition.room());
+    acquisition.is_done = is_throttled || count < allowed;
+    if (count <= 0 || (is_throttled && acquisition.taken > 0)) return;
     acquire_run(it, it->first + (count - 1));
   }
-  const int64_t count = std::min(records_in(end_, last), taking.room());
-  if (taking.is_over || last < end_ || count <= 0) return;
+  const int64_t count = std::min(records_in(end_, last), acquisition.room());
+  if (acquisition.is_done || last < end_ || count <= 0) return;
   const auto added = runs_.emplace(end_, Run{.last = end_ + (count - 1)}).first;
   end_ = added->second.last.next();
   acquire_run(added, added->second.last);
 }
 
-std::vector<Acquired> SharePartition::acquire(const Taker& taker, Offset from, std::span<const LogBatch> batches,
+std::vector<Acquired> SharePartition::acquire(const AcquireParams& acquire_params, Offset from, std::span<const LogBatch> batches,
                                               const Limits& limits, MonoTime now) {
-  WEIR_ASSERT(taker.holder != kNobody && from <= end_, from, end_);
-  Taking taking{.taker = taker, .limits = limits, .lock_end = now + limits.lock};
+  WEIR_ASSERT(acquire_params.holder != kNoHolder && from <= end_, from, end_);
+  Acquisition acquisition{.acquire_params = acquire_params, .limits = limits, .lock_end = now + limits.lock};
   Offset next = std::max(from, start_);
   const Offset first = next;
   for (const LogBatch& batch : batches) {
     if (batch.last < next) continue;
     const bool is_full = next >= end_ && end_ - start_ >= limits.records;
-    if (taking.is_over || taking.taken >= taker.records_max || is_full) break;
+    if (acquisition.is_done || acquisition.taken >= acquire_params.records_max || is_full) break;
     const Offset begin = std::max(batch.first, next);
     settle_available(next, begin.prev());
     if (batch.is_delivered)
-      take(taking, begin, batch.last);
+      acquire_range(acquisition, begin, batch.last);
     else
       settle_available(begin, batch.last);
     next = batch.last.next();
   }
-  join(first, next);
+  coalesce(first, next);
   move_start();
-  return std::move(taking.ranges);
+  return std::move(acquisition.ranges);
 }
 
 Result<void> SharePartition::check(Holder holder, const Acknowledgement& batch) const {
-  const auto is_known = [](int8_t verdict) { return verdict >= 0 && verdict <= static_cast<int8_t>(Verdict::kRenew); };
-  const bool fits = batch.verdicts.size() == 1 || std::cmp_equal(batch.verdicts.size(), records_in(batch.first, batch.last));
-  if (batch.last < batch.first || !fits || !std::ranges::all_of(batch.verdicts, is_known))
+  const auto is_known = [](int8_t ack_type) { return ack_type >= 0 && ack_type <= static_cast<int8_t>(AckType::kRenew); };
+  const bool fits = batch.ack_types.size() == 1 || std::cmp_equal(batch.ack_types.size(), records_in(batch.first, batch.last));
+  if (batch.last < batch.first || !fits || !std::ranges::all_of(batch.ack_types, is_known))
     return fail(ErrorCode::kInvalidRequest);
   if (batch.last < start_) return {};
   if (batch.last >= end_) return fail(ErrorCode::kInvalidRequest, "records were acknowledged that nobody has acquired");
@@ -197,19 +197,19 @@ RecordState SharePartition::released(const Run& run, const Limits& limits) const
   return run.deliveries >= limits.deliveries ? RecordState::kArchived : RecordState::kAvailable;
 }
 
-void SharePartition::acknowledge_one(Holder holder, Offset first, Offset last, Verdict verdict, const Limits& limits,
+void SharePartition::acknowledge_one(Holder holder, Offset first, Offset last, AckType ack_type, const Limits& limits,
                                      MonoTime now) {
-  cut(last.next());
-  for (auto it = cut(first); it != runs_.end() && it->first <= last; ++it) {
+  split(last.next());
+  for (auto it = split(first); it != runs_.end() && it->first <= last; ++it) {
     Run& run = it->second;
     WEIR_ASSERT(run.holder == holder && is_undecided(run), it->first);
-    if (verdict == Verdict::kRenew) {
+    if (ack_type == AckType::kRenew) {
       run.lock_end = now + limits.lock;
       continue;
     }
-    run.verdict = verdict == Verdict::kAccept    ? RecordState::kAcknowledged
-                  : verdict == Verdict::kRelease ? released(run, limits)
-                                                 : RecordState::kArchived;
+    run.pending_state = ack_type == AckType::kAccept    ? RecordState::kAcknowledged
+                        : ack_type == AckType::kRelease ? released(run, limits)
+                                                        : RecordState::kArchived;
     run.save = next_save_;
     has_changed_ = true;
   }
@@ -226,23 +226,23 @@ Result<uint64_t> SharePartition::acknowledge(Holder holder, std::span<const Ackn
   bool must_wait = false;
   for (const Acknowledgement& batch : batches) {
     if (batch.last < start_) continue;
-    const auto verdict_at = [&](Offset at) {
-      return batch.verdicts[batch.verdicts.size() == 1 ? 0 : static_cast<size_t>(at - batch.first)];
+    const auto ack_type_at = [&](Offset at) {
+      return batch.ack_types[batch.ack_types.size() == 1 ? 0 : static_cast<size_t>(at - batch.first)];
     };
     for (Offset first = std::max(batch.first, start_); first <= batch.last;) {
-      Offset last = batch.verdicts.size() == 1 ? batch.last : first;
-      while (last < batch.last && verdict_at(last.next()) == verdict_at(first)) last = last.next();
-      const auto verdict = static_cast<Verdict>(verdict_at(first));
-      acknowledge_one(holder, first, last, verdict, limits, now);
-      must_wait |= verdict != Verdict::kRenew;
+      Offset last = batch.ack_types.size() == 1 ? batch.last : first;
+      while (last < batch.last && ack_type_at(last.next()) == ack_type_at(first)) last = last.next();
+      const auto ack_type = static_cast<AckType>(ack_type_at(first));
+      acknowledge_one(holder, first, last, ack_type, limits, now);
+      must_wait |= ack_type != AckType::kRenew;
       first = last.next();
     }
-    join(batch.first, batch.last);
+    coalesce(batch.first, batch.last);
   }
   return must_wait ? next_save_ : 0;
 }
 
-void SharePartition::give_up(Offset first, Run& run, const Limits& limits) {
+void SharePartition::release_run(Offset first, Run& run, const Limits& limits) {
   change(run, released(run, limits));
   run.save = next_save_;
   has_changed_ = true;
@@ -253,20 +253,20 @@ void SharePartition::release(Holder holder, const Limits& limits, MonoTime now) 
   for (auto& [first, run] : runs_) {
     if (run.holder != holder || run.state != RecordState::kAcquired) continue;
     if (is_undecided(run)) {
-      give_up(first, run, limits);
+      release_run(first, run, limits);
     } else {
       run.lock_end = now;  // if its save fails
-      run.holder = kNobody;
+      run.holder = kNoHolder;
     }
   }
-  join(start_, end_);
+  coalesce(start_, end_);
 }
 
 void SharePartition::expire(const Limits& limits, MonoTime now) {
   for (auto& [first, run] : runs_) {
-    if (is_undecided(run) && run.lock_end <= now) give_up(first, run, limits);
+    if (is_undecided(run) && run.lock_end <= now) release_run(first, run, limits);
   }
-  join(start_, end_);
+  coalesce(start_, end_);
 }
 
 MonoTime SharePartition::next_expiry() const {
@@ -279,7 +279,7 @@ MonoTime SharePartition::next_expiry() const {
 
 void SharePartition::log_starts_at(Offset offset) {
   if (offset <= start_) return;
-  runs_.erase(runs_.begin(), cut(offset));
+  runs_.erase(runs_.begin(), split(offset));
   start_ = offset;
   end_ = std::max(end_, offset);
   available_from_ = std::max(available_from_, offset);
@@ -297,7 +297,7 @@ void SharePartition::move_start() {
 }
 
 RecordState SharePartition::state_after(const Run& run, uint64_t number) {
-  return !is_undecided(run) && run.state == RecordState::kAcquired && run.save == number ? run.verdict : run.state;
+  return !is_undecided(run) && run.state == RecordState::kAcquired && run.save == number ? run.pending_state : run.state;
 }
 
 StateUpdate SharePartition::begin_save() {
@@ -316,9 +316,9 @@ StateUpdate SharePartition::begin_save() {
     if (is_settled(after)) update.settled += static_cast<int32_t>(records_in(first, run.last));
     if (!must_save_all_ && run.save != number) continue;
     const RecordState state = is_settled(after) ? after : RecordState::kAvailable;
-    const bool goes_on = !update.batches.empty() && update.batches.back().last.next() == first &&
-                         update.batches.back().state == state && update.batches.back().deliveries == run.deliveries;
-    if (goes_on)
+    const bool is_contiguous = !update.batches.empty() && update.batches.back().last.next() == first &&
+                               update.batches.back().state == state && update.batches.back().deliveries == run.deliveries;
+    if (is_contiguous)
       update.batches.back().last = run.last;
     else
       update.batches.push_back({first, run.last, state, run.deliveries});
@@ -333,13 +333,13 @@ uint64_t SharePartition::end_save(bool is_saved) {
   for (auto& [first, run] : runs_) {
     if (run.save != number) continue;
     run.save = 0;
-    if (run.verdict == RecordState::kAcquired) continue;
-    if (is_saved) change(run, run.verdict);
-    run.verdict = RecordState::kAcquired;  // else it keeps its lock
+    if (run.pending_state == RecordState::kAcquired) continue;
+    if (is_saved) change(run, run.pending_state);
+    run.pending_state = RecordState::kAcquired;  // else it keeps its lock
     if (run.state == RecordState::kAvailable) available_from_ = std::min(available_from_, first);
   }
   must_save_all_ = !is_saved;
-  join(start_, end_);
+  coalesce(start_, end_);
   move_start();
   return number;
 }

@@ -32,12 +32,12 @@ namespace weir::coordinator::share {
 
 // Who has records; the numbers are the caller's.
 using Holder = uint64_t;
-inline constexpr Holder kNobody = 0;
+inline constexpr Holder kNoHolder = 0;
 
 // The numbers are those of the state topic.
 enum class RecordState : int8_t { kAvailable = 0, kAcquired = 1, kAcknowledged = 2, kArchived = 4 };
 // The numbers are those of ShareAcknowledge.
-enum class Verdict : int8_t { kGap = 0, kAccept = 1, kRelease = 2, kReject = 3, kRenew = 4 };
+enum class AckType : int8_t { kGap = 0, kAccept = 1, kRelease = 2, kReject = 3, kRenew = 4 };
 
 struct Limits {
   int32_t deliveries = 5;   // of one record
@@ -80,7 +80,7 @@ struct Acquired {
 struct Acknowledgement {
   Offset first;
   Offset last;
-  std::span<const int8_t> verdicts;
+  std::span<const int8_t> ack_types;
 };
 
 // Tests of the tests: bugs that the model must find. No configuration sets them.
@@ -92,8 +92,8 @@ struct PlantedBugs {
 class SharePartition {
  public:
   // How a request takes records: `records_max` exactly, or up to the end of the batch that reaches it.
-  struct Taker {
-    Holder holder = kNobody;
+  struct AcquireParams {
+    Holder holder = kNoHolder;
     int32_t records_max = 500;
     bool is_exact = false;
   };
@@ -110,8 +110,8 @@ class SharePartition {
   std::optional<Offset> next_read(const Limits& limits);
   // The log was read from `from` on and gave `batches`, in order. Takes what is available there; what is in no batch is settled,
   // for it is no more. A record that failed often comes with fewer others, at last alone.
-  std::vector<Acquired> acquire(const Taker& taker, Offset from, std::span<const LogBatch> batches, const Limits& limits,
-                                MonoTime now);
+  std::vector<Acquired> acquire(const AcquireParams& acquire_params, Offset from, std::span<const LogBatch> batches,
+                                const Limits& limits, MonoTime now);
 
   // All or nothing. Returns the number of the save that the caller has to wait for, 0 for none. What lies below start() is passed
   // over. Errors: kInvalidRequest (never acquired, batches that overlap, unknown verdicts), kInvalidRecordState (not acquired
@@ -137,8 +137,8 @@ class SharePartition {
     Offset last;
     RecordState state = RecordState::kAvailable;
     int16_t deliveries = 0;
-    RecordState verdict = RecordState::kAcquired;  // what it becomes when it is saved; kAcquired: nothing
-    Holder holder = kNobody;
+    RecordState pending_state = RecordState::kAcquired;  // what it becomes when it is saved; kAcquired: nothing
+    Holder holder = kNoHolder;
     MonoTime lock_end = kFarFuture;
     uint64_t save = 0;  // the one that it waits for
     friend bool operator==(const Run&, const Run&) = default;
@@ -147,23 +147,23 @@ class SharePartition {
 
   static bool is_settled(RecordState state) { return state == RecordState::kAcknowledged || state == RecordState::kArchived; }
   static bool is_undecided(const Run& run) {
-    return run.state == RecordState::kAcquired && run.verdict == RecordState::kAcquired;
+    return run.state == RecordState::kAcquired && run.pending_state == RecordState::kAcquired;
   }
   // What it is once the save `number` has succeeded.
   static RecordState state_after(const Run& run, uint64_t number);
 
-  Runs::iterator cut(Offset at);
-  void join(Offset first, Offset last);
+  Runs::iterator split(Offset at);
+  void coalesce(Offset first, Offset last);
   void change(Run& run, RecordState state);
   void settle_available(Offset first, Offset last);
   RecordState released(const Run& run, const Limits& limits) const;
-  void give_up(Offset first, Run& run, const Limits& limits);
-  void acknowledge_one(Holder holder, Offset first, Offset last, Verdict verdict, const Limits& limits, MonoTime now);
+  void release_run(Offset first, Run& run, const Limits& limits);
+  void acknowledge_one(Holder holder, Offset first, Offset last, AckType ack_type, const Limits& limits, MonoTime now);
   Result<void> check(Holder holder, const Acknowledgement& batch) const;
   void move_start();
 
-  struct Taking;
-  void take(Taking& taking, Offset first, Offset last);
+  struct Acquisition;
+  void acquire_range(Acquisition& acquisition, Offset first, Offset last);
 
   PlantedBugs planted_;
   Offset start_;

@@ -8,8 +8,8 @@ namespace {
 
 constexpr size_t kReadBytes = 1 << 20;  // at once; who wants more asks again
 constexpr int kReadsMax = 16;           // for one request, while what was read holds nothing to deliver
-constexpr Duration kLoadPatience = 10s;
-constexpr Duration kSavePatience = 5s;
+constexpr Duration kLoadTimeout = 10s;
+constexpr Duration kSaveTimeout = 5s;
 constexpr Duration kSavePause = 1s;  // after one that failed
 
 // Somebody else has changed the state, or it is gone.
@@ -20,23 +20,23 @@ bool is_fenced(ErrorCode code) {
 
 }  // namespace
 
-SharedPartition::SharedPartition(SharePlace place, runtime::TaskGroup& tasks, ShareKey key, LeaderEpoch epoch,
-                                 PlantedBugs planted)
-    : place_(place), tasks_(tasks), key_(std::move(key)), epoch_(epoch), planted_(planted) {}
+SharePartitionDriver::SharePartitionDriver(ShareServices services, runtime::TaskGroup& tasks, ShareKey key, LeaderEpoch epoch,
+                                           PlantedBugs planted)
+    : services_(services), tasks_(tasks), key_(std::move(key)), epoch_(epoch), planted_(planted) {}
 
-GroupSettings SharedPartition::settings() const {
-  const metadata::MetadataImage& image = *place_.metadata.image();
+GroupSettings SharePartitionDriver::settings() const {
+  const metadata::MetadataImage& image = *services_.metadata.image();
   if (settings_at_ != image.offset) {
     settings_at_ = image.offset;
-    settings_ = settings_of({image, place_.static_config, place_.self}, key_.group);
+    settings_ = settings_of({image, services_.static_config, services_.self}, key_.group);
   }
   return settings_;
 }
 
-Result<replication::PartitionRef> SharedPartition::led() {
+Result<replication::PartitionRef> SharePartitionDriver::leader_partition() {
   if (is_closed()) return fail(closed_for_);
-  replication::PartitionRef partition = place_.partitions.find(key_.topic, key_.partition);
-  if (!partition) return fail(place_.partitions.absence(key_.topic, key_.partition));
+  replication::PartitionRef partition = services_.partitions.find(key_.topic, key_.partition);
+  if (!partition) return fail(services_.partitions.absence(key_.topic, key_.partition));
   WEIR_CHECK(partition->check_leader(kNoLeaderEpoch));
   if (partition->leader_epoch() != epoch_) return fail(ErrorCode::kNotLeaderOrFollower);
   if (std::exchange(watched_, &*partition) != &*partition || !replication::PartitionWatch::is_linked()) {
@@ -46,32 +46,32 @@ Result<replication::PartitionRef> SharedPartition::led() {
   return partition;
 }
 
-Task<Result<void>> SharedPartition::ready(rpc::Patience patience) {
+Task<Result<void>> SharePartitionDriver::ready(rpc::Patience patience) {
   if (!loaded_.is_set() && !is_saving_) {
     is_saving_ = true;  // the state is being read: nothing is to be saved before
-    tasks_.spawn(&SharedPartition::load, shared_from_this());
+    tasks_.spawn(&SharePartitionDriver::load, shared_from_this());
   }
-  const Result<void> loaded = co_await loaded_.wait(place_.environment.executor, patience.deadline, patience.stop);
+  const Result<void> loaded = co_await loaded_.wait(services_.environment.executor, patience.deadline, patience.stop);
   if (is_closed()) co_return fail(closed_for_);
   if (!loaded) co_return fail(ErrorCode::kNotLeaderOrFollower, "the state of the share partition is still read");
   co_return Result<void>();
 }
 
-Task<void> SharedPartition::load(std::shared_ptr<SharedPartition> self) {
+Task<void> SharePartitionDriver::load(std::shared_ptr<SharePartitionDriver> self) {
   const Result<void> read = co_await self->read_state();
   self->is_saving_ = false;
   if (!read && !self->is_closed()) self->close(read.error().code());
   self->loaded_.set();
 }
 
-Task<Result<void>> SharedPartition::read_state() {
-  const rpc::Patience patience{Deadline::at(now() + kLoadPatience), {}};
-  WEIR_CO_TRY(SavedState saved, co_await place_.persister.read(key_, epoch_, patience));
+Task<Result<void>> SharePartitionDriver::read_state() {
+  const rpc::Patience patience{Deadline::at(now() + kLoadTimeout), {}};
+  WEIR_CO_TRY(SavedState saved, co_await services_.persister.read(key_, epoch_, patience));
   if (saved.start == kNoOffset) {
-    WEIR_CO_TRY(saved.start, co_await first_start());
+    WEIR_CO_TRY(saved.start, co_await initial_start());
     // At once: a later leader would begin at what is the end then.
     const Result<void> written =
-        co_await place_.persister.write(key_, saved.state_epoch, epoch_, {.start = saved.start, .batches = {}}, patience);
+        co_await services_.persister.write(key_, saved.state_epoch, epoch_, {.start = saved.start, .batches = {}}, patience);
     if (!written && written.error().code() == ErrorCode::kInvalidRequest) {
       co_return fail(ErrorCode::kGroupIdNotFound, "the group does not read this partition");
     }
@@ -83,89 +83,90 @@ Task<Result<void>> SharedPartition::read_state() {
   co_return Result<void>();
 }
 
-Task<Result<Offset>> SharedPartition::first_start() {
-  WEIR_CO_TRY(const replication::PartitionRef partition, led());
-  const Reset reset = parse_reset(settings().reset).value_or(Reset());
-  if (reset.where == Reset::Where::kEarliest) co_return partition->log_start_offset();
+Task<Result<Offset>> SharePartitionDriver::initial_start() {
+  WEIR_CO_TRY(const replication::PartitionRef partition, leader_partition());
+  const OffsetReset reset = parse_offset_reset(settings().reset).value_or(OffsetReset());
+  if (reset.strategy == OffsetReset::Strategy::kEarliest) co_return partition->log_start_offset();
   const Offset latest = partition->high_watermark();
-  if (reset.where == Reset::Where::kLatest) co_return latest;
-  const TimestampMs from = place_.environment.clock.wall_ms() - reset.back_ms;
-  WEIR_CO_TRY(const auto found, co_await partition->log().offset_for_timestamp(from, latest, place_.codecs));
+  if (reset.strategy == OffsetReset::Strategy::kLatest) co_return latest;
+  const TimestampMs from = services_.environment.clock.wall_ms() - reset.duration_ms;
+  WEIR_CO_TRY(const auto found, co_await partition->log().offset_for_timestamp(from, latest, services_.codecs));
   co_return found ? found->offset : latest;
 }
 
-Task<Result<SharedPartition::Taken>> SharedPartition::take(Wish wish) {
-  Taken taken;
+Task<Result<SharePartitionDriver::FetchResult>> SharePartitionDriver::fetch(FetchParams params) {
+  FetchResult result;
   if (is_closed()) co_return fail(closed_for_);
-  if (is_reading_ || !state_) co_return taken;
+  if (is_reading_ || !state_) co_return result;
   is_reading_ = true;
-  const Result<void> done = co_await take_some(wish, taken);
+  const Result<void> done = co_await read_and_acquire(params, result);
   is_reading_ = false;
   wake_next();
   if (!done) co_return fail(done.error());
-  co_return taken;
+  co_return result;
 }
 
-Task<Result<void>> SharedPartition::take_some(const Wish& wish, Taken& taken) {
-  for (int reads = 0; reads < kReadsMax && taken.acquired.empty(); ++reads) {
-    WEIR_CO_TRY(const replication::PartitionRef partition, led());
-    const GroupSettings with = settings();
+Task<Result<void>> SharePartitionDriver::read_and_acquire(const FetchParams& params, FetchResult& result) {
+  for (int reads = 0; reads < kReadsMax && result.acquired.empty(); ++reads) {
+    WEIR_CO_TRY(const replication::PartitionRef partition, leader_partition());
+    const GroupSettings current = settings();
     const auto isolation =
-        with.reads_committed ? replication::Isolation::kReadCommitted : replication::Isolation::kReadUncommitted;
+        current.reads_committed ? replication::Isolation::kReadCommitted : replication::Isolation::kReadUncommitted;
     state_->log_starts_at(partition->log_start_offset());
-    const std::optional<Offset> from = state_->next_read(with.limits);
+    const std::optional<Offset> from = state_->next_read(current.limits);
     if (!from || *from >= partition->readable_end(isolation)) break;
     const auto fetched =
-        co_await partition->fetch(*from, isolation, std::min(wish.bytes_max, kReadBytes), wish.at_least_one_batch);
+        co_await partition->fetch(*from, isolation, std::min(params.bytes_max, kReadBytes), params.at_least_one_batch);
     if (is_closed()) co_return fail(closed_for_);
     if (!fetched && fetched.error().code() == ErrorCode::kOffsetOutOfRange) continue;  // the log begins later now
     if (!fetched) co_return fail(fetched.error());
     if (fetched->slices.empty()) break;
     WEIR_CO_TRY(const FetchedBatches read, batches_in(*fetched));
-    const SharePartition::Taker taker{.holder = wish.holder, .records_max = wish.records_max, .is_exact = wish.is_exact};
-    taken.acquired = state_->acquire(taker, *from, read.batches, with.limits, now());
+    const SharePartition::AcquireParams acquire_params{
+        .holder = params.holder, .records_max = params.records_max, .is_exact = params.is_exact};
+    result.acquired = state_->acquire(acquire_params, *from, read.batches, current.limits, now());
     save_if_needed();  // what was given out too often is done with
-    taken.records = bytes_of(read, fetched->slices, taken.acquired);
-    for (const SharedBytes& slice : taken.records) taken.bytes += slice.size();
-    partition->traffic().bytes_out += taken.bytes;
-    if (!taken.acquired.empty()) arm_at(now() + with.limits.lock);
+    result.records = bytes_of(read, fetched->slices, result.acquired);
+    for (const SharedBytes& slice : result.records) result.bytes += slice.size();
+    partition->traffic().bytes_out += result.bytes;
+    if (!result.acquired.empty()) arm_at(now() + current.limits.lock);
   }
   co_return Result<void>();
 }
 
-Result<std::shared_ptr<SharedPartition::Save>> SharedPartition::acknowledge(Holder holder,
-                                                                            std::span<const Acknowledgement> batches) {
-  WEIR_CHECK(led());
+Result<std::shared_ptr<SharePartitionDriver::Save>> SharePartitionDriver::acknowledge(Holder holder,
+                                                                                      std::span<const Acknowledgement> batches) {
+  WEIR_CHECK(leader_partition());
   if (!state_) return fail(ErrorCode::kNotLeaderOrFollower);
-  const GroupSettings with = settings();
-  WEIR_TRY(const uint64_t save, state_->acknowledge(holder, batches, with.limits, now()));
+  const GroupSettings current = settings();
+  WEIR_TRY(const uint64_t save, state_->acknowledge(holder, batches, current.limits, now()));
   if (save == 0) return nullptr;
   std::shared_ptr<Save> outcome = next_save_;
   save_if_needed();
   return outcome;
 }
 
-void SharedPartition::release(Holder holder) {
+void SharePartitionDriver::release(Holder holder) {
   if (is_closed() || !state_) return;
   state_->release(holder, settings().limits, now());
   save_if_needed();
   wake_next();
 }
 
-void SharedPartition::save_if_needed() {
+void SharePartitionDriver::save_if_needed() {
   if (is_closed() || is_saving_ || !state_ || !state_->must_save()) return;
   is_saving_ = true;
-  tasks_.spawn(&SharedPartition::save, shared_from_this());
+  tasks_.spawn(&SharePartitionDriver::save, shared_from_this());
 }
 
-Task<void> SharedPartition::save(std::shared_ptr<SharedPartition> self) {
-  runtime::Executor& executor = self->place_.environment.executor;
+Task<void> SharePartitionDriver::save(std::shared_ptr<SharePartitionDriver> self) {
+  runtime::Executor& executor = self->services_.environment.executor;
   while (!self->is_closed() && self->state_->must_save()) {
     const std::shared_ptr<Save> outcome = std::exchange(self->next_save_, std::make_shared<Save>());
     StateUpdate update = self->state_->begin_save();
-    const rpc::Patience patience{Deadline::at(executor.now() + kSavePatience), {}};
+    const rpc::Patience patience{Deadline::at(executor.now() + kSaveTimeout), {}};
     const Result<void> written =
-        co_await self->place_.persister.write(self->key_, self->state_epoch_, self->epoch_, std::move(update), patience);
+        co_await self->services_.persister.write(self->key_, self->state_epoch_, self->epoch_, std::move(update), patience);
     if (!written) outcome->error = written.error().code();
     (void)self->state_->end_save(written.has_value());
     outcome->done.set();
@@ -182,13 +183,13 @@ Task<void> SharedPartition::save(std::shared_ptr<SharedPartition> self) {
   self->is_saving_ = false;
 }
 
-void SharedPartition::arm_at(MonoTime when) {
+void SharePartitionDriver::arm_at(MonoTime when) {
   if (when >= armed_for_ || is_closed()) return;
   armed_for_ = when;
-  place_.environment.executor.arm(*this, when);
+  services_.environment.executor.arm(*this, when);
 }
 
-void SharedPartition::on_fire() {
+void SharePartitionDriver::on_fire() {
   armed_for_ = kFarFuture;
   if (is_closed()) return;
   state_->expire(settings().limits, now());
@@ -197,33 +198,34 @@ void SharedPartition::on_fire() {
   wake_next();
 }
 
-bool SharedPartition::has_something() {
-  const Result<replication::PartitionRef> partition = led();
+bool SharePartitionDriver::has_available() {
+  const Result<replication::PartitionRef> partition = leader_partition();
   if (!partition) return true;  // to hear why
-  const GroupSettings with = settings();
-  const auto isolation = with.reads_committed ? replication::Isolation::kReadCommitted : replication::Isolation::kReadUncommitted;
-  const std::optional<Offset> from = state_ ? state_->next_read(with.limits) : std::nullopt;
+  const GroupSettings current = settings();
+  const auto isolation =
+      current.reads_committed ? replication::Isolation::kReadCommitted : replication::Isolation::kReadUncommitted;
+  const std::optional<Offset> from = state_ ? state_->next_read(current.limits) : std::nullopt;
   return from && *from < (*partition)->readable_end(isolation);
 }
 
-void SharedPartition::wake_next() {
-  if (interests_.empty() || is_reading_ || !has_something()) return;
-  Interest& first = interests_.pop_front();
+void SharePartitionDriver::wake_next() {
+  if (wait_entries_.empty() || is_reading_ || !has_available()) return;
+  WaitEntry& first = wait_entries_.pop_front();
   first.was_woken = true;
   first.waiter->progress.set();
 }
 
-void SharedPartition::on_progress() { wake_next(); }
+void SharePartitionDriver::on_progress() { wake_next(); }
 
-void SharedPartition::close(ErrorCode reason) {
+void SharePartitionDriver::close(ErrorCode reason) {
   if (is_closed()) return;
   closed_for_ = reason;
   runtime::Timer::disarm();
   next_save_->error = reason;
   next_save_->done.set();
   loaded_.set();
-  while (!interests_.empty()) {
-    Interest& one = interests_.pop_front();
+  while (!wait_entries_.empty()) {
+    WaitEntry& one = wait_entries_.pop_front();
     one.was_woken = true;
     one.waiter->progress.set();
   }

@@ -16,7 +16,7 @@
 
 namespace weir::coordinator::share {
 
-struct SharePlace {
+struct ShareServices {
   runtime::Environment& environment;
   metadata::MetadataService& metadata;
   const metadata::StaticConfig& static_config;
@@ -32,10 +32,12 @@ struct Waiter {
   runtime::Event progress;
 };
 
-class SharedPartition final : public std::enable_shared_from_this<SharedPartition>, replication::PartitionWatch, runtime::Timer {
+class SharePartitionDriver final : public std::enable_shared_from_this<SharePartitionDriver>,
+                                   replication::PartitionWatch,
+                                   runtime::Timer {
  public:
-  SharedPartition(SharePlace place, runtime::TaskGroup& tasks, ShareKey key, LeaderEpoch epoch, PlantedBugs planted);
-  ~SharedPartition() override = default;
+  SharePartitionDriver(ShareServices services, runtime::TaskGroup& tasks, ShareKey key, LeaderEpoch epoch, PlantedBugs planted);
+  ~SharePartitionDriver() override = default;
 
   const ShareKey& key() const { return key_; }
   LeaderEpoch epoch() const { return epoch_; }
@@ -45,20 +47,20 @@ class SharedPartition final : public std::enable_shared_from_this<SharedPartitio
   // Resolves when its state is known. Errors: kGroupIdNotFound (the group reads no such partition).
   Task<Result<void>> ready(rpc::Patience patience);
 
-  struct Wish {
-    Holder holder = kNobody;
+  struct FetchParams {
+    Holder holder = kNoHolder;
     int32_t records_max = 500;
     bool is_exact = false;
     size_t bytes_max = 0;
     bool at_least_one_batch = false;
   };
-  struct Taken {
+  struct FetchResult {
     std::vector<SharedBytes> records;  // the batches that hold what was acquired, whole
     size_t bytes = 0;
     std::vector<Acquired> acquired;
   };
   // Nothing when there is nothing now, or another request reads.
-  Task<Result<Taken>> take(Wish wish);
+  Task<Result<FetchResult>> fetch(FetchParams params);
 
   // How a save ended, for those who wait for it.
   struct Save {
@@ -71,11 +73,11 @@ class SharedPartition final : public std::enable_shared_from_this<SharedPartitio
   // Nothing is acquired, and everything is saved.
   bool is_idle() const { return !is_saving_ && (!state_ || (!state_->must_save() && state_->next_expiry() == kFarFuture)); }
 
-  struct Interest : ListHook {
+  struct WaitEntry : ListHook {
     Waiter* waiter = nullptr;
     bool was_woken = false;
   };
-  void wait(Interest& interest) { interests_.push_back(interest); }
+  void wait(WaitEntry& wait_entry) { wait_entries_.push_back(wait_entry); }
   // One of those who wait, if there is something for it.
   void wake_next();
 
@@ -84,20 +86,20 @@ class SharedPartition final : public std::enable_shared_from_this<SharedPartitio
 
  private:
   // Watches: before the log is read. Errors: see above.
-  Result<replication::PartitionRef> led();
-  static Task<void> load(std::shared_ptr<SharedPartition> self);
+  Result<replication::PartitionRef> leader_partition();
+  static Task<void> load(std::shared_ptr<SharePartitionDriver> self);
   Task<Result<void>> read_state();
-  Task<Result<Offset>> first_start();
-  Task<Result<void>> take_some(const Wish& wish, Taken& taken);
-  static Task<void> save(std::shared_ptr<SharedPartition> self);
+  Task<Result<Offset>> initial_start();
+  Task<Result<void>> read_and_acquire(const FetchParams& params, FetchResult& result);
+  static Task<void> save(std::shared_ptr<SharePartitionDriver> self);
   void save_if_needed();
   void arm_at(MonoTime when);
-  bool has_something();
+  bool has_available();
   void on_progress() override;
   void on_fire() override;
-  MonoTime now() const { return place_.environment.executor.now(); }
+  MonoTime now() const { return services_.environment.executor.now(); }
 
-  SharePlace place_;
+  ShareServices services_;
   runtime::TaskGroup& tasks_;
   const ShareKey key_;
   const LeaderEpoch epoch_;
@@ -111,7 +113,7 @@ class SharedPartition final : public std::enable_shared_from_this<SharedPartitio
   bool is_saving_ = false;
   std::shared_ptr<Save> next_save_ = std::make_shared<Save>();
   MonoTime armed_for_ = kFarFuture;
-  IntrusiveList<Interest> interests_;
+  IntrusiveList<WaitEntry> wait_entries_;
   mutable Offset settings_at_ = kNoOffset;  // of the metadata
   mutable GroupSettings settings_;
 };

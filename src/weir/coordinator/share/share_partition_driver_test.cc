@@ -11,10 +11,10 @@ namespace weir::coordinator::share {
 namespace {
 
 // The only row of an answer.
-template <typename Answer>
+template <typename Response>
 auto& row_of(const rpc::Call& call) {
-  auto& answer = *static_cast<Answer*>(call.answer);
-  auto& topic = answer.results.emplace_back();
+  auto& response = *static_cast<Response*>(call.answer);
+  auto& topic = response.results.emplace_back();
   return topic.partitions.emplace_back();
 }
 
@@ -22,18 +22,18 @@ auto& row_of(const rpc::Call& call) {
 class FlakyPeers final : public Peers {
  public:
   ErrorCode failure = ErrorCode::kNone;
-  bool writes_all_the_same = false;
+  bool writes_despite_failure = false;
   int writes = 0;
   SavedState state;
 
  protected:
-  Task<Result<void>> put(BrokerId, rpc::Call call, rpc::Patience) override {
-    answer(call);
+  Task<Result<void>> send(BrokerId, rpc::Call call, rpc::Patience) override {
+    respond(call);
     co_return Result<void>();
   }
 
  private:
-  void answer(const rpc::Call& call) {
+  void respond(const rpc::Call& call) {
     if (call.request_type.key == protocol::ReadShareGroupStateRequest::kMessage.key) {
       auto& row = row_of<protocol::ReadShareGroupStateResponse>(call);
       row.start_offset = state.start;
@@ -48,7 +48,7 @@ class FlakyPeers final : public Peers {
             {one.first_offset, one.last_offset, static_cast<RecordState>(one.delivery_state), one.delivery_count});
       }
       ++writes;
-      if (failure == ErrorCode::kNone || writes_all_the_same) state.apply(update);
+      if (failure == ErrorCode::kNone || writes_despite_failure) state.apply(update);
       row_of<protocol::WriteShareGroupStateResponse>(call).error_code = failure;
     }
   }
@@ -69,37 +69,37 @@ Task<void> produce_ten(CoordinatorKit& kit, std::string topic) {
 // Property: what was acquired is free again when its lock ends, also when its acknowledgement could not be saved, whether the
 // keeper had written it or not; and who acknowledged hears that it was not. Fails when such records have no lock any more, or
 // two.
-TEST(SharedPartition, a_save_that_fails_leaves_nothing_acquired_beyond_its_lock) {
+TEST(SharePartitionDriver, a_save_that_fails_leaves_nothing_acquired_beyond_its_lock) {
   with_coordinator([](CoordinatorKit& kit, runtime::SimNode&) -> Task<void> {
     const Uuid topic = co_await kit.create_topic("t");
     co_await kit.pause(1s);
     co_await produce_ten(kit, "t");
     const metadata::StaticConfig fixed;
-    const KeeperPlace place{kit.environment, *kit.metadata, *kit.partitions, kit.codecs, kSelf};
-    ShareStates states(place, *kit.logs, {.topic_partitions = 1});
+    const RuntimeServices services{kit.environment, *kit.metadata, *kit.partitions, kit.codecs, kSelf};
+    ShareCoordinator states(services, *kit.logs, {.topic_partitions = 1});
     co_await kit.metadata->subscribe(states);
     for (const bool writes : {false, true}) {
       FlakyPeers peers;
       peers.state.start = Offset(0);
       Persister persister(kit.environment, states, peers);
-      SharedPartitions shares({kit.environment, *kit.metadata, fixed, *kit.partitions, kit.codecs, persister, kSelf}, {});
+      SharePartitionManager shares({kit.environment, *kit.metadata, fixed, *kit.partitions, kit.codecs, persister, kSelf}, {});
       const auto shared = shares.find({writes ? "g" : "h", topic, PartitionIndex(0)});
       EXPECT_TRUE(shared && co_await (*shared)->ready({Deadline::at(kit.now() + 5s), {}}));
-      const SharedPartition::Wish wish{.holder = 1, .bytes_max = 1 << 20, .at_least_one_batch = true};
-      const auto taken = co_await (*shared)->take(wish);
+      const SharePartitionDriver::FetchParams params{.holder = 1, .bytes_max = 1 << 20, .at_least_one_batch = true};
+      const auto taken = co_await (*shared)->fetch(params);
       EXPECT_TRUE(taken.has_value() && taken->acquired == (std::vector<Acquired>{{Offset(0), Offset(9), 1}}));
       peers.failure = ErrorCode::kUnknownServerError;
-      peers.writes_all_the_same = writes;
-      const auto accept = static_cast<int8_t>(Verdict::kAccept);
+      peers.writes_despite_failure = writes;
+      const auto accept = static_cast<int8_t>(AckType::kAccept);
       const Acknowledgement all{Offset(0), Offset(9), {&accept, 1}};
       const auto save = (*shared)->acknowledge(1, {&all, 1});
       EXPECT_TRUE(save.has_value() && *save != nullptr);
       EXPECT_TRUE(co_await (*save)->done.wait(kit.environment.executor, Deadline::at(kit.now() + 10s)));
       EXPECT_EQ((*save)->error, ErrorCode::kUnknownServerError);
-      const auto others = co_await (*shared)->take({.holder = 2, .bytes_max = 1 << 20});
+      const auto others = co_await (*shared)->fetch({.holder = 2, .bytes_max = 1 << 20});
       EXPECT_TRUE(others.has_value() && others->acquired.empty());
       co_await kit.pause(31s);  // a lock
-      const auto again = co_await (*shared)->take({.holder = 2, .bytes_max = 1 << 20});
+      const auto again = co_await (*shared)->fetch({.holder = 2, .bytes_max = 1 << 20});
       EXPECT_TRUE(again.has_value() && again->acquired == (std::vector<Acquired>{{Offset(0), Offset(9), 2}}));
       peers.failure = ErrorCode::kNone;
       const auto last = (*shared)->acknowledge(2, {&all, 1});
@@ -118,22 +118,23 @@ TEST(SharedPartition, a_save_that_fails_leaves_nothing_acquired_beyond_its_lock)
 
 // Property: records that were given out too often, by a limit that was lowered meanwhile, are done with by the next one who asks.
 // Fails when nobody saves that, and the partition stands still as soon as its whole window is of such.
-TEST(SharedPartition, a_lowered_limit_stops_nothing) {
+TEST(SharePartitionDriver, a_lowered_limit_stops_nothing) {
   with_coordinator([](CoordinatorKit& kit, runtime::SimNode&) -> Task<void> {
     const Uuid topic = co_await kit.create_topic("t");
     co_await kit.pause(1s);
     co_await produce_ten(kit, "t");
     const metadata::StaticConfig fixed;
-    ShareStates states({kit.environment, *kit.metadata, *kit.partitions, kit.codecs, kSelf}, *kit.logs, {.topic_partitions = 1});
+    ShareCoordinator states({kit.environment, *kit.metadata, *kit.partitions, kit.codecs, kSelf}, *kit.logs,
+                            {.topic_partitions = 1});
     co_await kit.metadata->subscribe(states);
     FlakyPeers peers;
     peers.state.start = Offset(0);
     peers.state.batches = {{Offset(0), Offset(9), RecordState::kAvailable, 5}};
     Persister persister(kit.environment, states, peers);
-    SharedPartitions shares({kit.environment, *kit.metadata, fixed, *kit.partitions, kit.codecs, persister, kSelf}, {});
+    SharePartitionManager shares({kit.environment, *kit.metadata, fixed, *kit.partitions, kit.codecs, persister, kSelf}, {});
     const auto shared = shares.find({"g", topic, PartitionIndex(0)});
     EXPECT_TRUE(shared && co_await (*shared)->ready({Deadline::at(kit.now() + 5s), {}}));
-    const auto taken = co_await (*shared)->take({.holder = 1, .bytes_max = 1 << 20, .at_least_one_batch = true});
+    const auto taken = co_await (*shared)->fetch({.holder = 1, .bytes_max = 1 << 20, .at_least_one_batch = true});
     EXPECT_TRUE(taken.has_value() && taken->acquired.empty());
     co_await kit.pause(1s);
     EXPECT_EQ(peers.state.start, Offset(10));
@@ -145,10 +146,10 @@ TEST(SharedPartition, a_lowered_limit_stops_nothing) {
   });
 }
 
-Task<std::shared_ptr<StateBook>> opened_book(CoordinatorKit& kit, ShareStates& states, ShareKey key) {
+Task<std::shared_ptr<ShareStatePartition>> loaded_partition(CoordinatorKit& kit, ShareCoordinator& states, ShareKey key) {
   for (int i = 0; i < 100; ++i) {
-    const Result<std::shared_ptr<StateBook>> book = states.book_of(key);
-    if (book) co_return *book;
+    const Result<std::shared_ptr<ShareStatePartition>> state_partition = states.partition_for(key);
+    if (state_partition) co_return *state_partition;
     (void)co_await states.coordinator_of(key.text());
     co_await kit.pause(100ms);
   }
@@ -158,25 +159,25 @@ Task<std::shared_ptr<StateBook>> opened_book(CoordinatorKit& kit, ShareStates& s
 // Property: of a state that was set to an offset it is known that nothing beyond is done, and of one without, nothing is; and
 // what was loaded again is committed. Fails when the lag of a group is unknown after an administrator has set its positions, or
 // when nobody can read a partition after a restart until something else is written.
-TEST(ShareStates, say_what_they_know_also_after_a_restart) {
+TEST(ShareCoordinator, say_what_they_know_also_after_a_restart) {
   with_coordinator([](CoordinatorKit& kit, runtime::SimNode&) -> Task<void> {
-    const KeeperPlace place{kit.environment, *kit.metadata, *kit.partitions, kit.codecs, kSelf};
+    const RuntimeServices services{kit.environment, *kit.metadata, *kit.partitions, kit.codecs, kSelf};
     const ShareKey key{"g", Uuid{1, 2}, PartitionIndex(0)};
     for (const bool is_restart : {false, true}) {
-      ShareStates states(place, *kit.logs, {.topic_partitions = 1, .topic_replicas = 1, .topic_min_isr = 1});
+      ShareCoordinator states(services, *kit.logs, {.topic_partitions = 1, .topic_replicas = 1, .topic_min_isr = 1});
       co_await kit.metadata->subscribe(states);
-      const std::shared_ptr<StateBook> book = co_await opened_book(kit, states, key);
-      EXPECT_NE(book, nullptr);
-      if (book != nullptr && !is_restart) {
-        EXPECT_TRUE(book->initialize(key, 0, kNoOffset));
-        EXPECT_EQ(book->find(key)->settled, -1);
-        EXPECT_TRUE(book->initialize(key, 1, Offset(3)));
-        EXPECT_EQ(book->find(key)->settled, 0);
+      const std::shared_ptr<ShareStatePartition> state_partition = co_await loaded_partition(kit, states, key);
+      EXPECT_NE(state_partition, nullptr);
+      if (state_partition != nullptr && !is_restart) {
+        EXPECT_TRUE(state_partition->initialize(key, 0, kNoOffset));
+        EXPECT_EQ(state_partition->find(key)->settled, -1);
+        EXPECT_TRUE(state_partition->initialize(key, 1, Offset(3)));
+        EXPECT_EQ(state_partition->find(key)->settled, 0);
       }
-      if (book != nullptr) {
-        const Result<Offset> read = book->begin_reading(key, LeaderEpoch(0));
+      if (state_partition != nullptr) {
+        const Result<Offset> read = state_partition->begin_reading(key, LeaderEpoch(0));
         EXPECT_TRUE(read.has_value() && *read == Offset(2));
-        EXPECT_TRUE(co_await book->committed(Offset(2)));
+        EXPECT_TRUE(co_await state_partition->committed(Offset(2)));
       }
       kit.metadata->unsubscribe(states);
       states.resign();
@@ -187,12 +188,12 @@ TEST(ShareStates, say_what_they_know_also_after_a_restart) {
 
 // Property: records are counted by verdict, whether a batch has one for all or one for each. Fails when /metrics hides that
 // members reject what they get.
-TEST(VerdictCounts, count_records) {
-  const std::vector<int8_t> all = {static_cast<int8_t>(Verdict::kAccept)};
-  const std::vector<int8_t> each = {static_cast<int8_t>(Verdict::kRelease), static_cast<int8_t>(Verdict::kReject),
-                                    static_cast<int8_t>(Verdict::kReject), static_cast<int8_t>(Verdict::kGap)};
+TEST(AckCounts, count_records) {
+  const std::vector<int8_t> all = {static_cast<int8_t>(AckType::kAccept)};
+  const std::vector<int8_t> each = {static_cast<int8_t>(AckType::kRelease), static_cast<int8_t>(AckType::kReject),
+                                    static_cast<int8_t>(AckType::kReject), static_cast<int8_t>(AckType::kGap)};
   const std::vector<Acknowledgement> batches = {{Offset(0), Offset(9), all}, {Offset(10), Offset(13), each}};
-  VerdictCounts counts;
+  AckCounts counts;
   counts.add(batches);
   EXPECT_EQ(counts.accepted, 10);
   EXPECT_EQ(counts.released, 1);

@@ -11,16 +11,16 @@
 namespace weir::coordinator::share {
 
 // Records by what members said of them, since the start.
-struct VerdictCounts {
+struct AckCounts {
   int64_t accepted = 0;
   int64_t released = 0;
   int64_t rejected = 0;
   void add(std::span<const Acknowledgement> batches);
 };
 
-class SharedPartitions final : Sessions::Owner {
+class SharePartitionManager final : Sessions::Owner {
  public:
-  SharedPartitions(SharePlace place, const Options& options);
+  SharePartitionManager(ShareServices services, const Options& options);
 
   // See Sessions::begin().
   Result<SessionRef> begin(const MemberKey& key, int32_t epoch, const runtime::StopToken& connection) {
@@ -29,15 +29,15 @@ class SharedPartitions final : Sessions::Owner {
   // What it has goes back.
   void close(SessionRef session);
   // A request of a session that is over took records all the same: they go back, unless its member has another one.
-  void let_go(const Session& session);
+  void release_records(const Session& session);
 
-  using Ref = std::shared_ptr<SharedPartition>;
+  using Ref = std::shared_ptr<SharePartitionDriver>;
   // Errors: those of the partition, when this broker does not lead it.
   Result<Ref> find(const ShareKey& key);
 
   size_t sessions() const { return sessions_.size(); }
-  VerdictCounts& verdicts() { return verdicts_; }
-  const VerdictCounts& verdicts() const { return verdicts_; }
+  AckCounts& ack_counts() { return ack_counts_; }
+  const AckCounts& ack_counts() const { return ack_counts_; }
 
   void resign();
   // Resolves when no task of ours is left; after resign().
@@ -47,13 +47,13 @@ class SharedPartitions final : Sessions::Owner {
   void on_lost(SessionRef session) override { close(std::move(session)); }
   template <typename Visit>
   void for_each_of(std::string_view group, Visit visit);
-  static Task<void> forget_group(SharedPartitions* self, std::string group);
+  static Task<void> evict_group(SharePartitionManager* self, std::string group);
 
-  SharePlace place_;
+  ShareServices services_;
   PlantedBugs planted_;
   bool resigned_ = false;
   Sessions sessions_;
-  VerdictCounts verdicts_;
+  AckCounts ack_counts_;
   std::map<ShareKey, Ref> partitions_;
   runtime::StopSource stop_;
   runtime::TaskGroup tasks_;

@@ -13,7 +13,7 @@ namespace {
 
 constexpr int64_t kRecords = 120;
 
-struct Fate {
+struct RecordHistory {
   int deliveries = 0;  // that the present leader knows of
   bool is_settled = false;
   bool is_exhausted = false;
@@ -60,15 +60,15 @@ class Model {
   }
 
   // What became of a record that it should not; empty when all is well.
-  std::string complaint() const {
+  std::string violation() const {
     for (const LogBatch& batch : log_) {
       for (Offset at = batch.first; batch.is_delivered && at <= batch.last; at = at.next()) {
-        const Fate& fate = fates_[static_cast<size_t>(at.value())];
-        if (!fate.is_settled && !fate.is_exhausted) return fmt::format("{} is lost", at);
+        const RecordHistory& history = histories_[static_cast<size_t>(at.value())];
+        if (!history.is_settled && !history.is_exhausted) return fmt::format("{} is lost", at);
       }
     }
     if (partition_->next_expiry() != kFarFuture) return "something stays locked";
-    return complaint_;
+    return violation_;
   }
 
  private:
@@ -80,26 +80,26 @@ class Model {
     uint64_t save;
     Holder holder;
     Held held;
-    Verdict verdict;
+    AckType ack_type;
   };
 
   template <typename Visit>
   void each(Offset first, Offset last, Visit visit) {
-    for (Offset at = first; at <= last; at = at.next()) visit(fates_[static_cast<size_t>(at.value())]);
+    for (Offset at = first; at <= last; at = at.next()) visit(histories_[static_cast<size_t>(at.value())]);
   }
   // Another leader knows what was saved.
   void load() {
     held_.clear();
     waiting_.clear();
-    each(Offset(0), Offset(kRecords - 1), [](Fate& fate) { fate.deliveries = 0; });
+    each(Offset(0), Offset(kRecords - 1), [](RecordHistory& history) { history.deliveries = 0; });
     for (const StateBatch& batch : saved_.batches) {
-      each(batch.first, batch.last, [&](Fate& fate) { fate.deliveries = batch.deliveries; });
+      each(batch.first, batch.last, [&](RecordHistory& history) { history.deliveries = batch.deliveries; });
     }
     partition_ = std::make_unique<SharePartition>(std::max(saved_.start, Offset(0)), saved_.batches, planted_);
   }
   void release(Holder holder) {
     partition_->release(holder, limits_, now_);
-    for (Waiting& one : waiting_) one.holder = one.holder == holder ? kNobody : one.holder;
+    for (Waiting& one : waiting_) one.holder = one.holder == holder ? kNoHolder : one.holder;
     held_.erase(holder);
   }
   void fetch(Holder holder) {
@@ -109,31 +109,31 @@ class Model {
     for (const LogBatch& batch : log_) {
       if (batch.last >= *from && read.size() < 4) read.push_back(batch);
     }
-    const SharePartition::Taker taker{
+    const SharePartition::AcquireParams acquire_params{
         .holder = holder, .records_max = static_cast<int32_t>(1 + random_.below(20)), .is_exact = random_.below(2) == 0};
-    const int64_t room = taker.is_exact ? taker.records_max : taker.records_max + 9;
+    const int64_t room = acquire_params.is_exact ? acquire_params.records_max : acquire_params.records_max + 9;
     int64_t taken = 0;
     std::erase_if(held_[holder], [&](const Held& held) { return held.until <= now_; });  // it may get the same again
-    for (const Acquired& range : partition_->acquire(taker, *from, read, limits_, now_)) {
+    for (const Acquired& range : partition_->acquire(acquire_params, *from, read, limits_, now_)) {
       held_[holder].push_back({range, now_ + limits_.lock});
       taken += range.last - range.first + 1;
-      each(range.first, range.last, [&](Fate& fate) {
-        ++fate.deliveries;
-        fate.is_exhausted |= fate.deliveries == limits_.deliveries;
-        if (fate.deliveries > limits_.deliveries)
-          complaint_ = fmt::format("one of {}..{} was delivered too often", range.first, range.last);
-        if (fate.deliveries != range.deliveries) complaint_ = fmt::format("a wrong count of {}..{}", range.first, range.last);
+      each(range.first, range.last, [&](RecordHistory& history) {
+        ++history.deliveries;
+        history.is_exhausted |= history.deliveries == limits_.deliveries;
+        if (history.deliveries > limits_.deliveries)
+          violation_ = fmt::format("one of {}..{} was delivered too often", range.first, range.last);
+        if (history.deliveries != range.deliveries) violation_ = fmt::format("a wrong count of {}..{}", range.first, range.last);
       });
     }
     EXPECT_LE(taken, room);
   }
   void acknowledge(Holder holder, bool is_honest) {
     for (const Held& held : std::exchange(held_[holder], {})) {
-      const auto verdict = is_honest ? Verdict::kAccept : static_cast<Verdict>(1 + random_.below(3));
-      const auto number = static_cast<int8_t>(verdict);
+      const auto ack_type = is_honest ? AckType::kAccept : static_cast<AckType>(1 + random_.below(3));
+      const auto number = static_cast<int8_t>(ack_type);
       const Acknowledgement batch{held.range.first, held.range.last, {&number, 1}};
       const Result<uint64_t> wait = partition_->acknowledge(holder, {&batch, 1}, limits_, now_);
-      if (wait && *wait != 0) waiting_.push_back({*wait, holder, held, verdict});
+      if (wait && *wait != 0) waiting_.push_back({*wait, holder, held, ack_type});
     }
   }
   // What fails may have been written all the same.
@@ -146,9 +146,9 @@ class Model {
     for (const Waiting& one : std::exchange(waiting_, {})) {
       if (one.save > number) waiting_.push_back(one);
       if (one.save != number) continue;
-      if (fails && one.holder != kNobody) held_[one.holder].push_back(one.held);  // it may try again
-      if (!is_written || one.verdict == Verdict::kRelease) continue;
-      each(one.held.range.first, one.held.range.last, [](Fate& fate) { fate.is_settled = true; });
+      if (fails && one.holder != kNoHolder) held_[one.holder].push_back(one.held);  // it may try again
+      if (!is_written || one.ack_type == AckType::kRelease) continue;
+      each(one.held.range.first, one.held.range.last, [](RecordHistory& history) { history.is_settled = true; });
     }
   }
 
@@ -161,23 +161,23 @@ class Model {
   std::unique_ptr<SharePartition> partition_;
   std::map<Holder, std::vector<Held>> held_;
   std::vector<Waiting> waiting_;
-  std::string complaint_;
-  std::vector<Fate> fates_ = std::vector<Fate>(kRecords);
+  std::string violation_;
+  std::vector<RecordHistory> histories_ = std::vector<RecordHistory>(kRecords);
 };
 
 std::string run(uint64_t seed, PlantedBugs planted = {}) {
   Model model(seed, planted);
   for (int i = 0; i < 300; ++i) model.step();
   model.drain();
-  return model.complaint();
+  return model.violation();
 }
 
 // Property: each record is accepted, rejected or delivered again, never above the limit, whatever consumers, the state topic and
 // leaders do. Fails when a record gets lost between two states, or keeps its lock.
 TEST(SharePartition, every_record_finds_its_end) {
   for (uint64_t seed = 1; seed <= 300; ++seed) {
-    const std::string complaint = run(seed);
-    ASSERT_TRUE(complaint.empty()) << "seed " << seed << ": " << complaint;
+    const std::string violation = run(seed);
+    ASSERT_TRUE(violation.empty()) << "seed " << seed << ": " << violation;
   }
 }
 

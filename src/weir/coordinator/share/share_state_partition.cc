@@ -12,7 +12,7 @@ namespace {
 
 constexpr int16_t kStateValueVersion = 0;
 // States are written anew when there are so many records that nobody needs, and four for each state.
-constexpr int64_t kNeedlessRecords = 1'000;
+constexpr int64_t kObsoleteRecordsMax = 1'000;
 
 template <typename Rows>
 std::vector<StateBatch> batches_of(const Rows& rows) {
@@ -49,30 +49,31 @@ Result<SharedBytes> encoded_key(const ShareKey& key) {
 
 std::string ShareKey::text() const { return fmt::format("{}:{}:{}", group, topic, partition); }
 
-StateBook::StateBook(WriterPlace place, codec::Codecs& codecs, int32_t updates_per_snapshot, GiveUp on_lost)
+ShareStatePartition::ShareStatePartition(WriterPlace place, codec::Codecs& codecs, int32_t updates_per_snapshot,
+                                         UnloadPartition on_lost)
     : clock_(place.environment.clock),
       codecs_(codecs),
       log_(place.environment.log),
       updates_per_snapshot_(updates_per_snapshot),
       name_(place.partition),
       epoch_(place.epoch),
-      ledger_(std::move(place), on_lost) {}
+      writer_(std::move(place), on_lost) {}
 
-const SavedState* StateBook::find(const ShareKey& key) const {
+const SavedState* ShareStatePartition::find(const ShareKey& key) const {
   const auto found = entries_.find(key);
   return found == entries_.end() ? nullptr : &found->second.state;
 }
 
-Result<Offset> StateBook::write(SharedBytes key, const std::optional<SharedBytes>& value) {
+Result<Offset> ShareStatePartition::write(SharedBytes key, const std::optional<SharedBytes>& value) {
   record::BatchBuilder builder(record::BatchOptions{});
   builder.add(clock_.wall_ms(), key.view(), value ? std::optional(value->view()) : std::nullopt);
   WEIR_TRY(const Bytes batch, std::move(builder).build(codecs_));
-  WEIR_TRY(const Offset offset, ledger_.write(SharedBytes::copy_of(batch)));
+  WEIR_TRY(const Offset offset, writer_.write(SharedBytes::copy_of(batch)));
   end_ = offset.next();
   return offset;
 }
 
-Result<Offset> StateBook::write_snapshot(const ShareKey& key, Entry& entry) {
+Result<Offset> ShareStatePartition::write_snapshot(const ShareKey& key, Entry& entry) {
   const SavedState& state = entry.state;
   protocol::ShareSnapshotValue value;
   value.snapshot_epoch = entry.snapshot_epoch;
@@ -92,7 +93,8 @@ Result<Offset> StateBook::write_snapshot(const ShareKey& key, Entry& entry) {
   return offset;
 }
 
-Result<Offset> StateBook::write_change(const ShareKey& key, Entry& entry, const StateUpdate& update, LeaderEpoch leader_epoch) {
+Result<Offset> ShareStatePartition::write_change(const ShareKey& key, Entry& entry, const StateUpdate& update,
+                                                 LeaderEpoch leader_epoch) {
   if (entry.updates >= updates_per_snapshot_) {
     Entry next = entry;
     next.state.leader_epoch = leader_epoch;
@@ -118,7 +120,7 @@ Result<Offset> StateBook::write_change(const ShareKey& key, Entry& entry, const 
   return offset;
 }
 
-Result<Offset> StateBook::initialize(const ShareKey& key, int32_t state_epoch, Offset start) {
+Result<Offset> ShareStatePartition::initialize(const ShareKey& key, int32_t state_epoch, Offset start) {
   const auto found = entries_.find(key);
   Entry next;
   if (found != entries_.end()) {
@@ -137,7 +139,7 @@ Result<Offset> StateBook::initialize(const ShareKey& key, int32_t state_epoch, O
   return offset;
 }
 
-Result<Offset> StateBook::begin_reading(const ShareKey& key, LeaderEpoch leader_epoch) {
+Result<Offset> ShareStatePartition::begin_reading(const ShareKey& key, LeaderEpoch leader_epoch) {
   const auto found = entries_.find(key);
   if (found == entries_.end()) return kNoOffset;
   Entry& entry = found->second;
@@ -146,7 +148,8 @@ Result<Offset> StateBook::begin_reading(const ShareKey& key, LeaderEpoch leader_
   return write_change(key, entry, {.start = entry.state.start, .settled = entry.state.settled, .batches = {}}, leader_epoch);
 }
 
-Result<Offset> StateBook::update(const ShareKey& key, int32_t state_epoch, LeaderEpoch leader_epoch, const StateUpdate& update) {
+Result<Offset> ShareStatePartition::update(const ShareKey& key, int32_t state_epoch, LeaderEpoch leader_epoch,
+                                           const StateUpdate& update) {
   const auto found = entries_.find(key);
   if (found == entries_.end()) return fail(ErrorCode::kInvalidRequest, "the state of this share partition was never initialised");
   const SavedState& state = found->second.state;
@@ -155,7 +158,7 @@ Result<Offset> StateBook::update(const ShareKey& key, int32_t state_epoch, Leade
   return write_change(key, found->second, update, leader_epoch);
 }
 
-Result<Offset> StateBook::remove(const ShareKey& key) {
+Result<Offset> ShareStatePartition::remove(const ShareKey& key) {
   const auto found = entries_.find(key);
   if (found == entries_.end()) return end_.prev();
   WEIR_TRY(SharedBytes key_bytes, encoded_key<protocol::ShareSnapshotKey>(key));
@@ -164,8 +167,8 @@ Result<Offset> StateBook::remove(const ShareKey& key) {
   return offset;
 }
 
-void StateBook::forget(Uuid topic) {
-  if (!is_open_) return forgotten_.push_back(topic);
+void ShareStatePartition::delete_topic(Uuid topic) {
+  if (!is_open_) return deleted_topics_.push_back(topic);
   std::vector<ShareKey> gone;
   for (const auto& [key, entry] : entries_) {
     if (key.topic == topic) gone.push_back(key);
@@ -176,14 +179,14 @@ void StateBook::forget(Uuid topic) {
   }
 }
 
-Offset StateBook::needed_from() {
+Offset ShareStatePartition::needed_from() {
   const auto oldest = [&] {
     Offset first = end_;
     for (const auto& [key, entry] : entries_) first = std::min(first, entry.snapshot);
     return first;
   };
   const int64_t kept = end_ - oldest();
-  if (kept > kNeedlessRecords + 4 * static_cast<int64_t>(entries_.size())) {
+  if (kept > kObsoleteRecordsMax + 4 * static_cast<int64_t>(entries_.size())) {
     const Offset old = end_ + (-kept / 2);
     for (auto& [key, entry] : entries_) {
       if (entry.snapshot >= old) continue;
@@ -194,7 +197,7 @@ Offset StateBook::needed_from() {
   return oldest();
 }
 
-Result<void> StateBook::read(const record::Record& one) {
+Result<void> ShareStatePartition::read(const record::Record& one) {
   if (!one.key) return {};
   WEIR_TRY(const int16_t type, protocol::leading_number(*one.key));
   if (type == protocol::ShareSnapshotKey::kType) {
@@ -229,21 +232,21 @@ Result<void> StateBook::read(const record::Record& one) {
   return {};
 }
 
-void StateBook::on_record(const record::BatchView& batch, const record::Record& one) {
+void ShareStatePartition::on_record(const record::BatchView& batch, const record::Record& one) {
   end_ = one.offset.next();
   if (batch.is_control()) return;
   const Result<void> done = read(one);
   if (!done) log_.error("{}-{}: record {}: {}", name_.topic, name_.partition, one.offset, done.error().describe());
 }
 
-void StateBook::closed() {
+void ShareStatePartition::closed() {
   is_open_ = false;
-  ledger_.close();
+  writer_.close();
 }
 
-void StateBook::opened() {
+void ShareStatePartition::opened() {
   is_open_ = true;
-  for (const Uuid& topic : std::exchange(forgotten_, {})) forget(topic);
+  for (const Uuid& topic : std::exchange(deleted_topics_, {})) delete_topic(topic);
 }
 
 }  // namespace weir::coordinator::share

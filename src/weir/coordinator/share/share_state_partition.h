@@ -26,10 +26,10 @@ struct ShareKey {
   std::string text() const;
 };
 
-class StateBook final : public Book {
+class ShareStatePartition final : public CoordinatorPartition {
  public:
   // `on_lost` must close the book (Keeper::give_up).
-  StateBook(WriterPlace place, codec::Codecs& codecs, int32_t updates_per_snapshot, GiveUp on_lost);
+  ShareStatePartition(WriterPlace place, codec::Codecs& codecs, int32_t updates_per_snapshot, UnloadPartition on_lost);
 
   // Each returns an offset: the answer waits until that is committed. Errors: those of Ledger::write(), and
   //   kFencedStateEpoch  the state has another epoch (initialize: a later one)
@@ -43,10 +43,10 @@ class StateBook final : public Book {
   const SavedState* find(const ShareKey& key) const;
   size_t size() const { return entries_.size(); }
 
-  Task<Result<void>> committed(Offset offset) { return ledger_.committed(offset); }
+  Task<Result<void>> committed(Offset offset) { return writer_.committed(offset); }
 
   // The topic is gone; its states go, at once or when they are loaded.
-  void forget(Uuid topic);
+  void delete_topic(Uuid topic);
   // The first record that is needed. States that hold back many records that are not are written anew.
   Offset needed_from();
   Offset end() const { return end_; }
@@ -80,11 +80,11 @@ class StateBook final : public Book {
   int32_t updates_per_snapshot_;
   const storage::TopicPartition name_;
   const LeaderEpoch epoch_;
-  Ledger ledger_;
+  RecordWriter writer_;
   bool is_open_ = false;
   Offset end_{0};
   std::map<ShareKey, Entry> entries_;
-  std::vector<Uuid> forgotten_;  // while it was loaded
+  std::vector<Uuid> deleted_topics_;  // while it was loaded
 };
 
 }  // namespace weir::coordinator::share

@@ -8,10 +8,10 @@
 namespace weir::coordinator::txn {
 namespace {
 
-constexpr Duration kIdPatience = 10s;
-constexpr size_t kForgottenAtOnce = 500;  // then others are served
+constexpr Duration kProducerIdTimeout = 10s;
+constexpr size_t kExpireBatchSize = 500;  // then others are served
 
-KeptTopic topic_of(const Options& options) {
+InternalTopicSpec topic_of(const Options& options) {
   return {.name = std::string(kTransactionsTopic),
           .partitions = options.topic_partitions,
           .replicas = options.topic_replicas,
@@ -25,21 +25,21 @@ KeptTopic topic_of(const Options& options) {
 
 }  // namespace
 
-Coordinator::Coordinator(KeeperPlace place, Peers& peers, ProducerIds& producer_ids, Options options)
-    : place_(place),
+Coordinator::Coordinator(RuntimeServices services, Peers& peers, ProducerIds& producer_ids, Options options)
+    : services_(services),
       producer_ids_(producer_ids),
       options_(options),
-      tasks_(place.environment.executor),
-      markers_(place.environment, peers),
-      keeper_(place, topic_of(options), [this](WriterPlace where) -> std::shared_ptr<Book> {
+      tasks_(services.environment.executor),
+      markers_(services.environment, peers),
+      runtime_(services, topic_of(options), [this](WriterPlace where) -> std::shared_ptr<CoordinatorPartition> {
         const PartitionIndex index = where.partition.partition;
-        const BookServices services{.metadata = place_.metadata,
-                                    .codecs = place_.codecs,
-                                    .markers = markers_,
-                                    .planted_marker_before_prepare = options_.planted.marker_before_prepare};
-        return std::make_shared<TxnBook>(std::move(where), services, GiveUp{keeper_, index});
+        const TxnPartitionServices partition_services{.metadata = services_.metadata,
+                                                      .codecs = services_.codecs,
+                                                      .markers = markers_,
+                                                      .planted_marker_before_prepare = options_.planted.marker_before_prepare};
+        return std::make_shared<TxnPartition>(std::move(where), partition_services, UnloadPartition{runtime_, index});
       }) {
-  keeper_.be_guest_of(peers);
+  runtime_.create_topic_through(peers);
 }
 
 void Coordinator::start() {
@@ -50,41 +50,41 @@ void Coordinator::start() {
 void Coordinator::resign() {
   resigned_ = true;
   stop_.request_stop();
-  keeper_.resign();
+  runtime_.resign();
 }
 
 Task<void> Coordinator::stop() {
   (void)co_await tasks_.join();
   co_await markers_.stop();
-  co_await keeper_.stop();
+  co_await runtime_.stop();
 }
 
 Task<void> Coordinator::on_metadata(const metadata::MetadataDelta& delta, metadata::ImageRef image) {
   image_ = std::move(image);
-  keeper_.on_metadata(*image_);
+  runtime_.on_metadata(*image_);
   co_return;
 }
 
-Rules Coordinator::finalized() const {
-  const int16_t level = place_.metadata.image()->feature_level(metadata::kTransactionFeature);
-  return level >= static_cast<int16_t>(Rules::kVersion2) ? Rules::kVersion2 : Rules::kVersion1;
+TxnVersion Coordinator::finalized() const {
+  const int16_t level = services_.metadata.image()->feature_level(metadata::kTransactionFeature);
+  return level >= static_cast<int16_t>(TxnVersion::kVersion2) ? TxnVersion::kVersion2 : TxnVersion::kVersion1;
 }
 
-Result<std::shared_ptr<TxnBook>> Coordinator::book_of(std::string_view id) const {
-  WEIR_TRY(std::shared_ptr<Book> book, keeper_.book_of(id));
-  return std::static_pointer_cast<TxnBook>(std::move(book));
+Result<std::shared_ptr<TxnPartition>> Coordinator::partition_for(std::string_view id) const {
+  WEIR_TRY(std::shared_ptr<CoordinatorPartition> txn_partition, runtime_.partition_for(id));
+  return std::static_pointer_cast<TxnPartition>(std::move(txn_partition));
 }
 
 template <typename Decide>
-Task<Result<Producer>> Coordinator::carry_out(std::string id, Decide decide) {
+Task<Result<Producer>> Coordinator::execute(std::string id, Decide decide) {
   Now now;
   for (;;) {
-    WEIR_CO_TRY(const std::shared_ptr<TxnBook> book, book_of(id));
-    now.time = place_.environment.clock.wall_ms();
-    Decision decision = decide(book->find(id), now);
+    WEIR_CO_TRY(const std::shared_ptr<TxnPartition> txn_partition, partition_for(id));
+    now.time = services_.environment.clock.wall_ms();
+    Decision decision = decide(txn_partition->find(id), now);
     if (decision.needs_id) {
       WEIR_ASSERT(now.fresh_id == kNoProducerId, id);
-      const Deadline deadline = Deadline::at(place_.environment.executor.now() + kIdPatience);
+      const Deadline deadline = Deadline::at(services_.environment.executor.now() + kProducerIdTimeout);
       const Result<ProducerId> fresh = co_await producer_ids_.next({deadline, stop_.token()});
       if (!fresh) co_return fail(ErrorCode::kCoordinatorNotAvailable);
       now.fresh_id = *fresh;
@@ -92,8 +92,8 @@ Task<Result<Producer>> Coordinator::carry_out(std::string id, Decide decide) {
     }
     // Who has to come again need not wait to hear it.
     if (decision.error == ErrorCode::kConcurrentTransactions && !decision.next) co_return fail(decision.error);
-    WEIR_CO_TRY(const Offset last, book->write(id, std::move(decision.next)));
-    WEIR_CO_CHECK(co_await book->committed(last));
+    WEIR_CO_TRY(const Offset last, txn_partition->write(id, std::move(decision.next)));
+    WEIR_CO_CHECK(co_await txn_partition->committed(last));
     if (decision.error != ErrorCode::kNone) co_return fail(decision.error);
     co_return decision.producer;
   }
@@ -105,7 +105,7 @@ Task<Result<Producer>> Coordinator::init(std::string id, Init request) {
   }
   request.fencing = finalized();
   const bool keeps_epoch = options_.planted.zombie_epoch;
-  co_return co_await carry_out(std::move(id), [request, keeps_epoch](const TxnState* state, const Now& now) {
+  co_return co_await execute(std::move(id), [request, keeps_epoch](const TxnState* state, const Now& now) {
     Decision decision = txn::init(state, request, now);
     if (keeps_epoch && state != nullptr && decision.next) decision.next->producer = decision.producer = state->producer;
     return decision;
@@ -113,7 +113,7 @@ Task<Result<Producer>> Coordinator::init(std::string id, Init request) {
 }
 
 Task<Result<void>> Coordinator::add(std::string id, Add request) {
-  const Result<Producer> added = co_await carry_out(
+  const Result<Producer> added = co_await execute(
       std::move(id),
       [request = std::move(request)](const TxnState* state, const Now& now) { return txn::add(state, request, now); });
   if (!added) co_return fail(added.error());
@@ -122,7 +122,7 @@ Task<Result<void>> Coordinator::add(std::string id, Add request) {
 
 Task<Result<Producer>> Coordinator::end(std::string id, End request) {
   const bool takes_any = options_.planted.late_end_hits_next;
-  co_return co_await carry_out(std::move(id), [request, takes_any](const TxnState* state, const Now& now) {
+  co_return co_await execute(std::move(id), [request, takes_any](const TxnState* state, const Now& now) {
     End believed = request;
     if (takes_any && state != nullptr) believed.who = state->producer;
     return txn::end(state, believed, now);
@@ -130,27 +130,27 @@ Task<Result<Producer>> Coordinator::end(std::string id, End request) {
 }
 
 Task<Result<std::vector<ErrorCode>>> Coordinator::verify(std::string id, Producer who, std::vector<TopicPartition> partitions) {
-  WEIR_CO_TRY(const std::shared_ptr<TxnBook> book, book_of(id));
+  WEIR_CO_TRY(const std::shared_ptr<TxnPartition> txn_partition, partition_for(id));
   std::vector<ErrorCode> codes;
-  for (const TopicPartition& one : partitions) codes.push_back(txn::verify(book->find(id), who, one));
-  WEIR_CO_TRY(const Offset last, book->write(id, std::nullopt));
-  WEIR_CO_CHECK(co_await book->committed(last));
+  for (const TopicPartition& one : partitions) codes.push_back(txn::verify(txn_partition->find(id), who, one));
+  WEIR_CO_TRY(const Offset last, txn_partition->write(id, std::nullopt));
+  WEIR_CO_CHECK(co_await txn_partition->committed(last));
   co_return codes;
 }
 
 Result<const TxnState*> Coordinator::find(std::string_view id) const {
-  WEIR_TRY(const std::shared_ptr<TxnBook> book, book_of(id));
-  return book->find(id);
+  WEIR_TRY(const std::shared_ptr<TxnPartition> txn_partition, partition_for(id));
+  return txn_partition->find(id);
 }
 
 // A transaction whose time is up: its producer is fenced, so that nothing it still sends counts.
-Task<void> Coordinator::end_overdue(Coordinator* self, std::string id, Producer who) {
-  const Rules rules = self->finalized();
-  const Result<Producer> ended = co_await self->carry_out(id, [rules, who](const TxnState* state, const Now& now) {
+Task<void> Coordinator::abort_timed_out(Coordinator* self, std::string id, Producer who) {
+  const TxnVersion txn_version = self->finalized();
+  const Result<Producer> ended = co_await self->execute(id, [txn_version, who](const TxnState* state, const Now& now) {
     const bool is_still_open = state != nullptr && has_timeout(*state) && state->producer == who;
-    return is_still_open ? fence(*state, rules, now) : Decision();
+    return is_still_open ? fence(*state, txn_version, now) : Decision();
   });
-  const Logger& log = self->place_.environment.log;
+  const Logger& log = self->services_.environment.log;
   if (ended) {
     log.info("the transaction of {} was open for too long: it is aborted", id);
   } else {
@@ -159,28 +159,30 @@ Task<void> Coordinator::end_overdue(Coordinator* self, std::string id, Producer 
 }
 
 Task<void> Coordinator::watch_timeouts(Coordinator* self) {
-  runtime::Executor& executor = self->place_.environment.executor;
+  runtime::Executor& executor = self->services_.environment.executor;
   const Duration pause = std::chrono::milliseconds(self->options_.timeout_check_ms);
   while (co_await runtime::sleep_until(executor, executor.now() + pause, self->stop_.token())) {
     // What was given up may have transactions that end, and nobody else asks for it.
-    self->keeper_.on_metadata(*self->image_);
-    const TimestampMs time = self->place_.environment.clock.wall_ms();
-    self->overdue_.begin_round();
+    self->runtime_.on_metadata(*self->image_);
+    const TimestampMs time = self->services_.environment.clock.wall_ms();
+    self->timeouts_.begin_round();
     self->for_each([&](const std::string& id, const TxnState& state) {
-      if (!self->overdue_.is_due(id, state, time, executor.now())) return;
-      self->tasks_.spawn(&Coordinator::end_overdue, self, id, state.producer);
+      if (!self->timeouts_.is_due(id, state, time, executor.now())) return;
+      self->tasks_.spawn(&Coordinator::abort_timed_out, self, id, state.producer);
     });
   }
 }
 
 Task<void> Coordinator::watch_retention(Coordinator* self) {
-  runtime::Executor& executor = self->place_.environment.executor;
+  runtime::Executor& executor = self->services_.environment.executor;
   const Duration pause = std::chrono::milliseconds(self->options_.retention_check_ms);
   while (co_await runtime::sleep_until(executor, executor.now() + pause, self->stop_.token())) {
-    std::vector<std::shared_ptr<TxnBook>> open;
-    self->keeper_.for_each([&](PartitionIndex, Book& book) { open.push_back(static_cast<TxnBook&>(book).shared_from_this()); });
-    for (const std::shared_ptr<TxnBook>& book : open) {
-      while (book->forget(self->options_.retention_ms, kForgottenAtOnce) == kForgottenAtOnce) {
+    std::vector<std::shared_ptr<TxnPartition>> open;
+    self->runtime_.for_each([&](PartitionIndex, CoordinatorPartition& txn_partition) {
+      open.push_back(static_cast<TxnPartition&>(txn_partition).shared_from_this());
+    });
+    for (const std::shared_ptr<TxnPartition>& txn_partition : open) {
+      while (txn_partition->expire_ids(self->options_.retention_ms, kExpireBatchSize) == kExpireBatchSize) {
         if (!co_await runtime::sleep_until(executor, executor.now() + 1ms, self->stop_.token())) co_return;
       }
     }

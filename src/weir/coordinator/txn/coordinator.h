@@ -23,7 +23,7 @@ namespace weir::coordinator::txn {
 
 class Coordinator final : public metadata::MetadataSubscriber {
  public:
-  Coordinator(KeeperPlace place, Peers& peers, ProducerIds& producer_ids, Options options);
+  Coordinator(RuntimeServices services, Peers& peers, ProducerIds& producer_ids, Options options);
 
   // Begins to end transactions whose time is up, and to forget ids.
   void start();
@@ -35,7 +35,7 @@ class Coordinator final : public metadata::MetadataSubscriber {
   Task<void> on_metadata(const metadata::MetadataDelta& delta, metadata::ImageRef image) override;
 
   // The broker that coordinates `id`; makes __transaction_state when it is missing. Errors: kCoordinatorNotAvailable.
-  Task<Result<BrokerId>> coordinator_of(std::string id) { return keeper_.coordinator_of(std::move(id)); }
+  Task<Result<BrokerId>> coordinator_of(std::string id) { return runtime_.coordinator_of(std::move(id)); }
 
   // The producer as it is from here on. Errors: also kInvalidTransactionTimeout.
   Task<Result<Producer>> init(std::string id, Init request);
@@ -50,31 +50,33 @@ class Coordinator final : public metadata::MetadataSubscriber {
   // Calls `visit(const std::string& id, const TxnState&)` for each. False when some are not loaded yet.
   template <typename Visit>
   bool for_each(Visit visit) const {
-    return keeper_.for_each([&](PartitionIndex, const Book& book) { static_cast<const TxnBook&>(book).for_each(visit); });
+    return runtime_.for_each([&](PartitionIndex, const CoordinatorPartition& txn_partition) {
+      static_cast<const TxnPartition&>(txn_partition).for_each(visit);
+    });
   }
   bool is_resigned() const { return resigned_; }
 
  private:
   // transaction.version as finalized: for what no client asked for.
-  Rules finalized() const;
-  Result<std::shared_ptr<TxnBook>> book_of(std::string_view id) const;
+  TxnVersion finalized() const;
+  Result<std::shared_ptr<TxnPartition>> partition_for(std::string_view id) const;
   // `decide(const TxnState*, const Now&)` may be asked twice.
   template <typename Decide>
-  Task<Result<Producer>> carry_out(std::string id, Decide decide);
-  static Task<void> end_overdue(Coordinator* self, std::string id, Producer who);
+  Task<Result<Producer>> execute(std::string id, Decide decide);
+  static Task<void> abort_timed_out(Coordinator* self, std::string id, Producer who);
   static Task<void> watch_timeouts(Coordinator* self);
   static Task<void> watch_retention(Coordinator* self);
 
-  KeeperPlace place_;
+  RuntimeServices services_;
   ProducerIds& producer_ids_;
   Options options_;
   metadata::ImageRef image_;  // the newest that we were shown
   bool resigned_ = false;
   runtime::StopSource stop_;
-  Overdue overdue_;
+  TimeoutTracker timeouts_;
   runtime::TaskGroup tasks_;
   MarkerQueue markers_;
-  Keeper keeper_;
+  CoordinatorRuntime runtime_;
 };
 
 }  // namespace weir::coordinator::txn

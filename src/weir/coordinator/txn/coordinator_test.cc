@@ -27,7 +27,7 @@ class ScriptedLeaders final : public Peers {
   bool is_down = false;
 
  protected:
-  Task<Result<void>> put(BrokerId, rpc::Call call, rpc::Patience) override {
+  Task<Result<void>> send(BrokerId, rpc::Call call, rpc::Patience) override {
     if (is_down) co_return fail(ErrorCode::kConnectionClosed);
     const auto& request = *static_cast<const WriteTxnMarkersRequest*>(call.request);
     auto& response = *static_cast<WriteTxnMarkersResponse*>(call.answer);
@@ -35,17 +35,17 @@ class ScriptedLeaders final : public Peers {
       auto& result = response.markers.emplace_back();
       result.producer_id = marker.producer_id;
       for (const auto& topic : marker.topics) {
-        auto& answered = result.topics.emplace_back();
-        answered.name = topic.name;
+        auto& topic_result = result.topics.emplace_back();
+        topic_result.name = topic.name;
         for (const PartitionIndex index : topic.partition_indexes)
-          answered.partitions.push_back({index, answer(marker, topic.name)});
+          topic_result.partitions.push_back({index, next_result(marker, topic.name)});
       }
     }
     co_return Result<void>();
   }
 
  private:
-  ErrorCode answer(const WriteTxnMarkersRequest::WritableTxnMarker& marker, const std::string& topic) {
+  ErrorCode next_result(const WriteTxnMarkersRequest::WritableTxnMarker& marker, const std::string& topic) {
     const ErrorCode code = script.empty() ? ErrorCode::kNone : script.front();
     if (!script.empty()) script.erase(script.begin());
     if (code == ErrorCode::kNone)
@@ -60,8 +60,8 @@ struct TxnKit {
       : kit(kit), node(node), options(options), ids(kit.environment, *kit.metadata, kSelf) {}
 
   Task<void> start() {
-    const KeeperPlace place{kit.environment, *kit.metadata, *kit.partitions, kit.codecs, kSelf};
-    coordinator = std::make_unique<Coordinator>(place, leaders, ids, options);
+    const RuntimeServices services{kit.environment, *kit.metadata, *kit.partitions, kit.codecs, kSelf};
+    coordinator = std::make_unique<Coordinator>(services, leaders, ids, options);
     co_await kit.metadata->subscribe(*coordinator);
     coordinator->start();
     EXPECT_TRUE((co_await coordinator->coordinator_of("x")).has_value());
@@ -82,7 +82,7 @@ struct TxnKit {
   Task<Producer> begin(std::string id, int32_t timeout_ms = 60'000) {
     const Result<Producer> producer = co_await coordinator->init(id, {.timeout_ms = timeout_ms});
     EXPECT_TRUE(producer.has_value());
-    const Result<void> added = co_await coordinator->add(id, {*producer, {{"t", PartitionIndex(0)}}, Rules::kVersion2});
+    const Result<void> added = co_await coordinator->add(id, {*producer, {{"t", PartitionIndex(0)}}, TxnVersion::kVersion2});
     EXPECT_TRUE(added.has_value());
     co_return *producer;
   }
@@ -116,32 +116,32 @@ TEST(TxnCoordinator, commits) {
   with_transactions([](TxnKit& kit) -> Task<void> {
     kit.leaders.script = {ErrorCode::kNotLeaderOrFollower, ErrorCode::kRequestTimedOut};
     const Producer producer = co_await kit.begin("a");
-    const Result<Producer> ended = co_await kit.coordinator->end("a", {producer, true, Rules::kVersion2});
+    const Result<Producer> ended = co_await kit.coordinator->end("a", {producer, true, TxnVersion::kVersion2});
     EXPECT_TRUE(ended && ended->epoch == producer.epoch.next());
-    const Result<void> early = co_await kit.coordinator->add("a", {*ended, {{"t", PartitionIndex(0)}}, Rules::kVersion2});
+    const Result<void> early = co_await kit.coordinator->add("a", {*ended, {{"t", PartitionIndex(0)}}, TxnVersion::kVersion2});
     EXPECT_EQ(early.error().code(), ErrorCode::kConcurrentTransactions);
     co_await kit.kit.pause(5s);
     EXPECT_EQ(kit.status("a"), Status::kCompleteCommit);
     EXPECT_THAT(kit.leaders.written, testing::ElementsAre(ScriptedLeaders::Written{producer.id, ended->epoch, true, "t"}));
-    const Result<void> next = co_await kit.coordinator->add("a", {*ended, {{"t", PartitionIndex(0)}}, Rules::kVersion2});
+    const Result<void> next = co_await kit.coordinator->add("a", {*ended, {{"t", PartitionIndex(0)}}, TxnVersion::kVersion2});
     EXPECT_TRUE(next.has_value());
   });
 }
 
-Task<void> commit_and_tell(Coordinator* coordinator, Producer producer, bool* answered) {
-  EXPECT_TRUE((co_await coordinator->end("a", {producer, true, Rules::kVersion2})).has_value());
-  *answered = true;
+Task<void> commit_and_record(Coordinator* coordinator, Producer producer, bool* done) {
+  EXPECT_TRUE((co_await coordinator->end("a", {producer, true, TxnVersion::kVersion2})).has_value());
+  *done = true;
 }
 
 // While the disk takes its time with the record that decides, is a marker asked for?
 Task<void> commit_on_a_slow_disk(TxnKit& kit) {
   const Producer producer = co_await kit.begin("a");
   kit.node.disk().options().sync_min = 4s;
-  bool answered = false;
+  bool done = false;
   runtime::TaskGroup client(kit.kit.environment.executor);
-  client.spawn(&commit_and_tell, kit.coordinator.get(), producer, &answered);
+  client.spawn(&commit_and_record, kit.coordinator.get(), producer, &done);
   co_await kit.kit.pause(2s);
-  EXPECT_FALSE(answered);
+  EXPECT_FALSE(done);
   EXPECT_EQ(kit.leaders.written.empty(), !kit.options.planted.marker_before_prepare);
   kit.node.disk().options().sync_min = 100us;
   (void)co_await client.join();
@@ -160,7 +160,7 @@ TEST(TxnCoordinator, ends_what_was_decided_before_a_restart) {
   with_transactions([](TxnKit& kit) -> Task<void> {
     kit.leaders.is_down = true;
     const Producer producer = co_await kit.begin("a");
-    EXPECT_TRUE((co_await kit.coordinator->end("a", {producer, true, Rules::kVersion1})).has_value());
+    EXPECT_TRUE((co_await kit.coordinator->end("a", {producer, true, TxnVersion::kVersion1})).has_value());
     co_await kit.kit.pause(3s);
     EXPECT_EQ(kit.status("a"), Status::kPrepareCommit);
     co_await kit.stop();
@@ -177,7 +177,7 @@ TEST(TxnCoordinator, deleted_topics_need_no_marker) {
   with_transactions([](TxnKit& kit) -> Task<void> {
     kit.leaders.is_down = true;
     const Producer producer = co_await kit.begin("a");
-    EXPECT_TRUE((co_await kit.coordinator->end("a", {producer, true, Rules::kVersion2})).has_value());
+    EXPECT_TRUE((co_await kit.coordinator->end("a", {producer, true, TxnVersion::kVersion2})).has_value());
     co_await kit.kit.pause(1s);
     EXPECT_EQ(kit.status("a"), Status::kPrepareCommit);
     co_await kit.kit.delete_topic("t");
@@ -214,8 +214,8 @@ TEST(TxnCoordinator, time_goes_by) {
 TEST(TxnCoordinator, bounds_timeouts) {
   with_transactions([](TxnKit& kit) -> Task<void> {
     for (const int32_t timeout_ms : {-1, 0, 900'001}) {
-      const Result<Producer> refused = co_await kit.coordinator->init("a", {.timeout_ms = timeout_ms});
-      EXPECT_EQ(refused.error().code(), ErrorCode::kInvalidTransactionTimeout) << timeout_ms;
+      const Result<Producer> rejected = co_await kit.coordinator->init("a", {.timeout_ms = timeout_ms});
+      EXPECT_EQ(rejected.error().code(), ErrorCode::kInvalidTransactionTimeout) << timeout_ms;
     }
   });
 }

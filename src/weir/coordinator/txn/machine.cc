@@ -5,8 +5,8 @@
 namespace weir::coordinator::txn {
 namespace {
 
-Decision refuse(ErrorCode code) { return {.error = code}; }
-Decision answer(const Producer& producer) { return {.producer = producer}; }
+Decision reject(ErrorCode code) { return {.error = code}; }
+Decision succeed(const Producer& producer) { return {.producer = producer}; }
 constexpr Decision kNeedsId{.needs_id = true};
 
 ProducerEpoch epoch_after(ProducerEpoch epoch) { return epoch.value() == INT16_MAX ? epoch : epoch.next(); }
@@ -19,7 +19,7 @@ TxnState changed(const TxnState& state, TimestampMs time) {
   return next;
 }
 
-Decision newcomer(const Init& request, const Now& now) {
+Decision new_producer(const Init& request, const Now& now) {
   if (now.fresh_id == kNoProducerId) return kNeedsId;
   TxnState next;
   next.producer = {now.fresh_id, ProducerEpoch(0)};
@@ -46,27 +46,27 @@ TxnState begun(const TxnState& state, const Init& request, TimestampMs time) {
 }
 
 Decision next_epoch(const TxnState& state, const Init& request, const Now& now) {
-  const bool goes_on = !request.expected || request.expected->epoch == state.producer.epoch;
+  const bool resumes = !request.expected || request.expected->epoch == state.producer.epoch;
   TxnState next = begun(state, request, now.time);
-  if (!goes_on) {
-    if (request.expected->epoch != state.previous_epoch) return refuse(ErrorCode::kProducerFenced);
+  if (!resumes) {
+    if (request.expected->epoch != state.previous_epoch) return reject(ErrorCode::kProducerFenced);
     next.previous_id = state.previous_id;  // it did not hear the answer, and may miss this one too
     return {.producer = state.producer, .next = next};
   }
-  const bool is_used_up = state.producer.epoch >= kLastEpoch;
-  if (is_used_up && now.fresh_id == kNoProducerId) return kNeedsId;
+  const bool is_exhausted = state.producer.epoch >= kLastEpoch;
+  if (is_exhausted && now.fresh_id == kNoProducerId) return kNeedsId;
   next.previous_epoch = request.expected ? state.producer.epoch : kNoProducerEpoch;
   next.producer =
-      is_used_up ? Producer{now.fresh_id, ProducerEpoch(0)} : Producer{state.producer.id, state.producer.epoch.next()};
+      is_exhausted ? Producer{now.fresh_id, ProducerEpoch(0)} : Producer{state.producer.id, state.producer.epoch.next()};
   return {.producer = next.producer, .next = next};
 }
 
 // The transaction's fate is decided. Version 2: with a new epoch, which its markers and all that follows have.
-Decision prepare(const TxnState& state, Status status, Rules rules, const Now& now) {
+Decision prepare(const TxnState& state, Status status, TxnVersion txn_version, const Now& now) {
   TxnState next = changed(state, now.time);
   next.status = status;
-  next.rules = rules;
-  if (rules == Rules::kVersion1) return {.next = next};
+  next.txn_version = txn_version;
+  if (txn_version == TxnVersion::kVersion1) return {.next = next};
   if (state.producer.epoch >= kLastEpoch) {
     if (now.fresh_id == kNoProducerId) return kNeedsId;
     next.next_id = now.fresh_id;
@@ -83,15 +83,15 @@ bool has_ended(const TxnState& state, bool commit) {
 }
 
 Decision end_version_1(const TxnState& state, const End& request, const Now& now) {
-  if (request.who.id != state.producer.id) return refuse(ErrorCode::kInvalidProducerIdMapping);
-  if (request.who.epoch != state.producer.epoch) return refuse(ErrorCode::kProducerFenced);
-  if (is_ending(state.status)) return refuse(ErrorCode::kConcurrentTransactions);
-  if (state.status == Status::kOngoing) return prepare(state, decided(request.commit), Rules::kVersion1, now);
-  return has_ended(state, request.commit) ? answer({}) : refuse(ErrorCode::kInvalidTxnState);
+  if (request.who.id != state.producer.id) return reject(ErrorCode::kInvalidProducerIdMapping);
+  if (request.who.epoch != state.producer.epoch) return reject(ErrorCode::kProducerFenced);
+  if (is_ending(state.status)) return reject(ErrorCode::kConcurrentTransactions);
+  if (state.status == Status::kOngoing) return prepare(state, decided(request.commit), TxnVersion::kVersion1, now);
+  return has_ended(state, request.commit) ? succeed({}) : reject(ErrorCode::kInvalidTxnState);
 }
 
 // Whether the producer has the epoch before: the request was answered already, and the answer was lost.
-bool is_asked_again(const TxnState& state, const Producer& who) {
+bool is_retry(const TxnState& state, const Producer& who) {
   if (who.id == state.producer.id) return who.epoch.value() + 1 == state.producer.epoch.value();
   return who.id == state.previous_id && who.epoch == kLastEpoch && state.producer.epoch == ProducerEpoch(0);
 }
@@ -99,15 +99,15 @@ bool is_asked_again(const TxnState& state, const Producer& who) {
 // An abort is good for whoever does not know whether a transaction is open. A commit without one has lost something.
 Decision end_version_2(const TxnState& state, const End& request, const Now& now) {
   // The producer has its next epoch already, perhaps of an id that the state does not have yet.
-  if (is_ending(state.status)) return refuse(ErrorCode::kConcurrentTransactions);
+  if (is_ending(state.status)) return reject(ErrorCode::kConcurrentTransactions);
   const bool has_completed = state.status == Status::kCompleteCommit || state.status == Status::kCompleteAbort;
-  if (has_completed && is_asked_again(state, request.who)) {
-    return has_ended(state, request.commit) ? answer(state.producer) : refuse(ErrorCode::kInvalidTxnState);
+  if (has_completed && is_retry(state, request.who)) {
+    return has_ended(state, request.commit) ? succeed(state.producer) : reject(ErrorCode::kInvalidTxnState);
   }
-  if (request.who.id != state.producer.id) return refuse(ErrorCode::kInvalidProducerIdMapping);
-  if (request.who.epoch != state.producer.epoch) return refuse(ErrorCode::kProducerFenced);
-  if (request.commit && state.status != Status::kOngoing) return refuse(ErrorCode::kInvalidTxnState);
-  return prepare(state, decided(request.commit), Rules::kVersion2, now);
+  if (request.who.id != state.producer.id) return reject(ErrorCode::kInvalidProducerIdMapping);
+  if (request.who.epoch != state.producer.epoch) return reject(ErrorCode::kProducerFenced);
+  if (request.commit && state.status != Status::kOngoing) return reject(ErrorCode::kInvalidTxnState);
+  return prepare(state, decided(request.commit), TxnVersion::kVersion2, now);
 }
 
 }  // namespace
@@ -120,35 +120,35 @@ std::string_view name_of(Status status) {
 }
 
 Decision init(const TxnState* state, const Init& request, const Now& now) {
-  if (state == nullptr) return newcomer(request, now);
-  if (is_ending(state->status)) return refuse(ErrorCode::kConcurrentTransactions);
-  if (request.expected && !is_expected(*state, *request.expected)) return refuse(ErrorCode::kProducerFenced);
+  if (state == nullptr) return new_producer(request, now);
+  if (is_ending(state->status)) return reject(ErrorCode::kConcurrentTransactions);
+  if (request.expected && !is_expected(*state, *request.expected)) return reject(ErrorCode::kProducerFenced);
   if (state->status != Status::kOngoing) return next_epoch(*state, request, now);
   // Only who is fenced itself would come with another epoch: it must not end what its successor has begun.
-  if (request.expected && request.expected->epoch != state->producer.epoch) return refuse(ErrorCode::kProducerFenced);
+  if (request.expected && request.expected->epoch != state->producer.epoch) return reject(ErrorCode::kProducerFenced);
   Decision fenced = fence(*state, request.fencing, now);
   fenced.error = ErrorCode::kConcurrentTransactions;
   return fenced;
 }
 
 Decision add(const TxnState* state, const Add& request, const Now& now) {
-  if (state == nullptr) return refuse(ErrorCode::kInvalidProducerIdMapping);
-  if (is_ending(state->status)) return refuse(ErrorCode::kConcurrentTransactions);
-  if (request.who.id != state->producer.id) return refuse(ErrorCode::kInvalidProducerIdMapping);
-  if (request.who.epoch != state->producer.epoch) return refuse(ErrorCode::kProducerFenced);
+  if (state == nullptr) return reject(ErrorCode::kInvalidProducerIdMapping);
+  if (is_ending(state->status)) return reject(ErrorCode::kConcurrentTransactions);
+  if (request.who.id != state->producer.id) return reject(ErrorCode::kInvalidProducerIdMapping);
+  if (request.who.epoch != state->producer.epoch) return reject(ErrorCode::kProducerFenced);
   const bool is_open = state->status == Status::kOngoing;
-  if (is_open && std::ranges::includes(state->partitions, request.partitions)) return answer(state->producer);
+  if (is_open && std::ranges::includes(state->partitions, request.partitions)) return succeed(state->producer);
   TxnState next = changed(*state, now.time);
   next.status = Status::kOngoing;
-  next.rules = request.rules;
+  next.txn_version = request.txn_version;
   if (!is_open) next.started = now.time;
   next.partitions.insert(request.partitions.begin(), request.partitions.end());
   return {.producer = next.producer, .next = next};
 }
 
 Decision end(const TxnState* state, const End& request, const Now& now) {
-  if (state == nullptr) return refuse(ErrorCode::kInvalidProducerIdMapping);
-  return request.rules == Rules::kVersion1 ? end_version_1(*state, request, now) : end_version_2(*state, request, now);
+  if (state == nullptr) return reject(ErrorCode::kInvalidProducerIdMapping);
+  return request.txn_version == TxnVersion::kVersion1 ? end_version_1(*state, request, now) : end_version_2(*state, request, now);
 }
 
 ErrorCode verify(const TxnState* state, const Producer& who, const TopicPartition& partition) {
@@ -163,12 +163,14 @@ bool has_timeout(const TxnState& state) {
   return state.status == Status::kOngoing && state.timeout_ms != INT32_MAX;
 }
 
-bool is_overdue(const TxnState& state, TimestampMs time) { return has_timeout(state) && state.started + state.timeout_ms < time; }
+bool is_timed_out(const TxnState& state, TimestampMs time) {
+  return has_timeout(state) && state.started + state.timeout_ms < time;
+}
 
-Decision fence(const TxnState& state, Rules rules, const Now& now) {
+Decision fence(const TxnState& state, TxnVersion txn_version, const Now& now) {
   WEIR_ASSERT(state.status == Status::kOngoing, name_of(state.status));
-  Decision decision = prepare(state, Status::kPrepareAbort, rules, now);
-  if (rules == Rules::kVersion2) return decision;
+  Decision decision = prepare(state, Status::kPrepareAbort, txn_version, now);
+  if (txn_version == TxnVersion::kVersion2) return decision;
   decision.next->producer.epoch = epoch_after(state.producer.epoch);
   decision.next->previous_epoch = kNoProducerEpoch;
   return decision;
@@ -184,7 +186,7 @@ TxnState completed(const TxnState& state, TimestampMs time) {
   return next;
 }
 
-bool is_forgotten(const TxnState& state, TimestampMs time, int64_t retention_ms) {
+bool is_expired(const TxnState& state, TimestampMs time, int64_t retention_ms) {
   return state.status != Status::kOngoing && !is_ending(state.status) && state.updated <= time - retention_ms;
 }
 

@@ -35,7 +35,7 @@ struct Decision {
 struct Init {
   int32_t timeout_ms = 0;
   std::optional<Producer> expected;
-  Rules fencing = Rules::kVersion1;
+  TxnVersion fencing = TxnVersion::kVersion1;
 };
 // Errors: kConcurrentTransactions (a transaction of its predecessor ends first: it asks again), kProducerFenced.
 Decision init(const TxnState* state, const Init& request, const Now& now);
@@ -43,7 +43,7 @@ Decision init(const TxnState* state, const Init& request, const Now& now);
 struct Add {
   Producer who;
   std::set<TopicPartition> partitions;
-  Rules rules = Rules::kVersion1;
+  TxnVersion txn_version = TxnVersion::kVersion1;
 };
 // Errors: kInvalidProducerIdMapping, kProducerFenced, kConcurrentTransactions.
 Decision add(const TxnState* state, const Add& request, const Now& now);
@@ -51,7 +51,7 @@ Decision add(const TxnState* state, const Add& request, const Now& now);
 struct End {
   Producer who;
   bool commit = false;
-  Rules rules = Rules::kVersion1;
+  TxnVersion txn_version = TxnVersion::kVersion1;
 };
 // Errors: kInvalidProducerIdMapping, kProducerFenced, kConcurrentTransactions, kInvalidTxnState.
 Decision end(const TxnState* state, const End& request, const Now& now);
@@ -62,13 +62,13 @@ ErrorCode verify(const TxnState* state, const Producer& who, const TopicPartitio
 // It is open, and ends by itself when it takes too long.
 bool has_timeout(const TxnState& state);
 // It is open for longer than its producer wanted.
-bool is_overdue(const TxnState& state, TimestampMs time);
+bool is_timed_out(const TxnState& state, TimestampMs time);
 // Ends the open transaction, and whoever wrote in it may not go on with its epoch.
-Decision fence(const TxnState& state, Rules rules, const Now& now);
+Decision fence(const TxnState& state, TxnVersion txn_version, const Now& now);
 
 // What follows when each partition has its marker.
 TxnState completed(const TxnState& state, TimestampMs time);
 // Nobody has used the id for `retention_ms`.
-bool is_forgotten(const TxnState& state, TimestampMs time, int64_t retention_ms);
+bool is_expired(const TxnState& state, TimestampMs time, int64_t retention_ms);
 
 }  // namespace weir::coordinator::txn

@@ -18,13 +18,13 @@ Producer producer(int epoch, ProducerId id = kId) { return {id, ProducerEpoch(st
 Now now(ProducerId fresh = kNoProducerId) { return {kNow, fresh}; }
 
 // A producer of epoch 5 in that state, which it reached by `rules`.
-TxnState in(Status status, Rules rules = Rules::kVersion2) {
+TxnState in(Status status, TxnVersion txn_version = TxnVersion::kVersion2) {
   TxnState state;
   state.producer = producer(5);
   state.previous_id = kId;
   state.timeout_ms = 60'000;
   state.status = status;
-  state.rules = rules;
+  state.txn_version = txn_version;
   if (status != Status::kEmpty) state.started = kNow - 10;
   if (status == Status::kOngoing || is_ending(status)) state.partitions = {kPlace};
   state.updated = kNow - 10;
@@ -39,9 +39,9 @@ struct EndRow {
 };
 
 // The answer to an end; kNone for a new transaction's fate or for the same answer again.
-ErrorCode answer_to(const EndRow& row, bool commit, Rules rules) {
+ErrorCode end_result(const EndRow& row, bool commit, TxnVersion txn_version) {
   const TxnState state = in(row.status);
-  return end(&state, {producer(row.epoch), commit, rules}, now()).error;
+  return end(&state, {producer(row.epoch), commit, txn_version}, now()).error;
 }
 
 // Property: EndTxn 5+ answers as section EndTxn of Kafka's table.
@@ -67,8 +67,8 @@ TEST(TxnMachine, ends_of_version_2) {
       {Status::kCompleteAbort, 3, kFenced, kFenced},
   };
   for (const EndRow& row : kRows) {
-    EXPECT_EQ(answer_to(row, false, Rules::kVersion2), row.abort) << name_of(row.status) << " " << row.epoch;
-    EXPECT_EQ(answer_to(row, true, Rules::kVersion2), row.commit) << name_of(row.status) << " " << row.epoch;
+    EXPECT_EQ(end_result(row, false, TxnVersion::kVersion2), row.abort) << name_of(row.status) << " " << row.epoch;
+    EXPECT_EQ(end_result(row, true, TxnVersion::kVersion2), row.commit) << name_of(row.status) << " " << row.epoch;
   }
 }
 
@@ -89,11 +89,11 @@ TEST(TxnMachine, ends_of_version_1) {
       {Status::kCompleteAbort, 4, kFenced, kFenced},
   };
   for (const EndRow& row : kRows) {
-    EXPECT_EQ(answer_to(row, false, Rules::kVersion1), row.abort) << name_of(row.status) << " " << row.epoch;
-    EXPECT_EQ(answer_to(row, true, Rules::kVersion1), row.commit) << name_of(row.status) << " " << row.epoch;
+    EXPECT_EQ(end_result(row, false, TxnVersion::kVersion1), row.abort) << name_of(row.status) << " " << row.epoch;
+    EXPECT_EQ(end_result(row, true, TxnVersion::kVersion1), row.commit) << name_of(row.status) << " " << row.epoch;
   }
   const TxnState open = in(Status::kOngoing);
-  const Decision ended = end(&open, {producer(5), true, Rules::kVersion1}, now());
+  const Decision ended = end(&open, {producer(5), true, TxnVersion::kVersion1}, now());
   ASSERT_TRUE(ended.next);
   EXPECT_EQ(ended.next->status, Status::kPrepareCommit);
   EXPECT_EQ(ended.next->producer, producer(5));
@@ -103,11 +103,11 @@ TEST(TxnMachine, ends_of_version_1) {
 // Property: in version 2 the record that decides has the new epoch already, the answer names it, and so do markers and end.
 // Fails when a late append of the old epoch could follow the marker.
 TEST(TxnMachine, the_new_epoch_comes_with_the_decision) {
-  const TxnState open = in(Status::kOngoing, Rules::kVersion1);
-  const Decision ended = end(&open, {producer(5), true, Rules::kVersion2}, now());
+  const TxnState open = in(Status::kOngoing, TxnVersion::kVersion1);
+  const Decision ended = end(&open, {producer(5), true, TxnVersion::kVersion2}, now());
   ASSERT_TRUE(ended.next);
   EXPECT_EQ(ended.next->producer, producer(6));
-  EXPECT_EQ(ended.next->rules, Rules::kVersion2);
+  EXPECT_EQ(ended.next->txn_version, TxnVersion::kVersion2);
   EXPECT_EQ(ended.next->partitions, open.partitions);
   EXPECT_EQ(ended.next->started, open.started);
   EXPECT_EQ(ended.producer, producer(6));
@@ -115,33 +115,33 @@ TEST(TxnMachine, the_new_epoch_comes_with_the_decision) {
   EXPECT_EQ(done.producer, producer(6));
   EXPECT_EQ(done.status, Status::kCompleteCommit);
   EXPECT_TRUE(done.partitions.empty());
-  EXPECT_EQ(end(&done, {producer(5), true, Rules::kVersion2}, now()).producer, producer(6)) << "asked again";
+  EXPECT_EQ(end(&done, {producer(5), true, TxnVersion::kVersion2}, now()).producer, producer(6)) << "asked again";
 }
 
 // Property: no client gets epoch 32767: an end at 32766 gives a new id with epoch 0, and whoever asks again hears the same.
 TEST(TxnMachine, used_up_epochs_give_a_new_id) {
   TxnState open = in(Status::kOngoing);
   open.producer = producer(INT16_MAX - 1);
-  EXPECT_TRUE(end(&open, {open.producer, true, Rules::kVersion2}, now()).needs_id);
-  EXPECT_TRUE(fence(open, Rules::kVersion2, now()).needs_id);
-  const Decision ended = end(&open, {open.producer, true, Rules::kVersion2}, now(kFresh));
+  EXPECT_TRUE(end(&open, {open.producer, true, TxnVersion::kVersion2}, now()).needs_id);
+  EXPECT_TRUE(fence(open, TxnVersion::kVersion2, now()).needs_id);
+  const Decision ended = end(&open, {open.producer, true, TxnVersion::kVersion2}, now(kFresh));
   ASSERT_TRUE(ended.next);
   EXPECT_EQ(ended.next->producer, producer(INT16_MAX)) << "of the markers";
   EXPECT_EQ(ended.producer, producer(0, kFresh));
   const TxnState done = completed(*ended.next, kNow);
   EXPECT_EQ(done.producer, producer(0, kFresh));
-  const Decision again = end(&done, {open.producer, true, Rules::kVersion2}, now());
+  const Decision again = end(&done, {open.producer, true, TxnVersion::kVersion2}, now());
   EXPECT_EQ(again.error, ErrorCode::kNone);
   EXPECT_EQ(again.producer, producer(0, kFresh));
-  EXPECT_EQ(end(&done, {open.producer, false, Rules::kVersion2}, now()).error, ErrorCode::kInvalidTxnState);
+  EXPECT_EQ(end(&done, {open.producer, false, TxnVersion::kVersion2}, now()).error, ErrorCode::kInvalidTxnState);
 
   TxnState empty = in(Status::kEmpty);
   empty.producer = producer(INT16_MAX - 1);
   EXPECT_TRUE(init(&empty, {.timeout_ms = 1}, now()).needs_id);
   EXPECT_EQ(init(&empty, {.timeout_ms = 1}, now(kFresh)).producer, producer(0, kFresh));
-  const Decision goes_on = init(&empty, {.timeout_ms = 1, .expected = empty.producer}, now(kFresh));
-  ASSERT_TRUE(goes_on.next);
-  EXPECT_EQ(init(&*goes_on.next, {.timeout_ms = 1, .expected = empty.producer}, now()).producer, producer(0, kFresh))
+  const Decision resumes = init(&empty, {.timeout_ms = 1, .expected = empty.producer}, now(kFresh));
+  ASSERT_TRUE(resumes.next);
+  EXPECT_EQ(init(&*resumes.next, {.timeout_ms = 1, .expected = empty.producer}, now()).producer, producer(0, kFresh))
       << "asked again";
 }
 
@@ -163,9 +163,9 @@ TEST(TxnMachine, producers_come) {
 
 // Property: who comes into an open transaction ends it, hears 51, and then gets the epoch after the one that fenced: two more.
 TEST(TxnMachine, a_newcomer_ends_the_open_transaction) {
-  for (const Rules rules : {Rules::kVersion1, Rules::kVersion2}) {
+  for (const TxnVersion txn_version : {TxnVersion::kVersion1, TxnVersion::kVersion2}) {
     const TxnState open = in(Status::kOngoing);
-    const Decision fenced = init(&open, {.timeout_ms = 9, .expected = {}, .fencing = rules}, now());
+    const Decision fenced = init(&open, {.timeout_ms = 9, .expected = {}, .fencing = txn_version}, now());
     EXPECT_EQ(fenced.error, ErrorCode::kConcurrentTransactions);
     ASSERT_TRUE(fenced.next);
     EXPECT_EQ(fenced.next->status, Status::kPrepareAbort);
@@ -179,9 +179,9 @@ TEST(TxnMachine, a_newcomer_ends_the_open_transaction) {
 // Property: a producer that is fenced itself cannot end what its successor has begun.
 TEST(TxnMachine, a_fenced_producer_ends_nothing) {
   const TxnState open = in(Status::kOngoing);
-  const Decision refused = init(&open, {.timeout_ms = 9, .expected = producer(4)}, now());
-  EXPECT_EQ(refused.error, ErrorCode::kProducerFenced);
-  EXPECT_FALSE(refused.next);
+  const Decision rejected = init(&open, {.timeout_ms = 9, .expected = producer(4)}, now());
+  EXPECT_EQ(rejected.error, ErrorCode::kProducerFenced);
+  EXPECT_FALSE(rejected.next);
 }
 
 // Property: a transaction is due after its time, whatever became of the wall clock meanwhile. Fails when only the wall clock
@@ -189,11 +189,11 @@ TEST(TxnMachine, a_fenced_producer_ends_nothing) {
 TEST(TxnMachine, time_passes_while_the_clock_is_set_back) {
   TxnState open = in(Status::kOngoing);
   open.started = kNow;
-  Overdue overdue;
+  TimeoutTracker tracker;
   const TimestampMs an_hour_ago = kNow - 3'600'000;
   const auto is_due_at = [&](Duration time) {
-    overdue.begin_round();
-    return overdue.is_due("a", open, an_hour_ago, MonoTime{} + time);
+    tracker.begin_round();
+    return tracker.is_due("a", open, an_hour_ago, MonoTime{} + time);
   };
   const Duration timeout = std::chrono::milliseconds(open.timeout_ms);
   EXPECT_FALSE(is_due_at(0s));
@@ -208,43 +208,44 @@ TEST(TxnMachine, time_passes_while_the_clock_is_set_back) {
 TEST(TxnMachine, time_is_up) {
   TxnState open = in(Status::kOngoing);
   open.started = kNow - open.timeout_ms;
-  EXPECT_FALSE(is_overdue(open, kNow));
-  EXPECT_TRUE(is_overdue(open, kNow + 1));
+  EXPECT_FALSE(is_timed_out(open, kNow));
+  EXPECT_TRUE(is_timed_out(open, kNow + 1));
   open.timeout_ms = INT32_MAX;
-  EXPECT_FALSE(is_overdue(open, INT64_MAX)) << "two-phase commit";
+  EXPECT_FALSE(is_timed_out(open, INT64_MAX)) << "two-phase commit";
 
-  const TxnState by_2 = completed(*fence(open, Rules::kVersion2, now()).next, kNow);
+  const TxnState by_2 = completed(*fence(open, TxnVersion::kVersion2, now()).next, kNow);
   EXPECT_EQ(by_2.producer, producer(6));
-  EXPECT_EQ(end(&by_2, {producer(5), true, Rules::kVersion2}, now()).error, ErrorCode::kInvalidTxnState);
-  EXPECT_EQ(end(&by_2, {producer(5), false, Rules::kVersion2}, now()).producer, producer(6));
+  EXPECT_EQ(end(&by_2, {producer(5), true, TxnVersion::kVersion2}, now()).error, ErrorCode::kInvalidTxnState);
+  EXPECT_EQ(end(&by_2, {producer(5), false, TxnVersion::kVersion2}, now()).producer, producer(6));
   EXPECT_EQ(init(&by_2, {.timeout_ms = 9, .expected = producer(5)}, now()).producer, producer(6));
 
-  const TxnState by_1 = completed(*fence(open, Rules::kVersion1, now()).next, kNow);
+  const TxnState by_1 = completed(*fence(open, TxnVersion::kVersion1, now()).next, kNow);
   EXPECT_EQ(by_1.producer, producer(6));
-  EXPECT_EQ(end(&by_1, {producer(5), false, Rules::kVersion1}, now()).error, ErrorCode::kProducerFenced);
+  EXPECT_EQ(end(&by_1, {producer(5), false, TxnVersion::kVersion1}, now()).error, ErrorCode::kProducerFenced);
   EXPECT_EQ(init(&by_1, {.timeout_ms = 9, .expected = producer(5)}, now()).error, ErrorCode::kProducerFenced);
 }
 
 // Property: the first partition opens a transaction and starts its clock; one that is in it already costs no record.
 TEST(TxnMachine, partitions_come) {
   const TxnState before = in(Status::kCompleteCommit);
-  const Decision first = add(&before, {producer(5), {kPlace}, Rules::kVersion2}, now());
+  const Decision first = add(&before, {producer(5), {kPlace}, TxnVersion::kVersion2}, now());
   ASSERT_TRUE(first.next);
   EXPECT_EQ(first.next->status, Status::kOngoing);
   EXPECT_EQ(first.next->started, kNow);
-  const Decision second = add(&*first.next, {producer(5), {kPlace, kOther}, Rules::kVersion2}, {.time = kNow + 5});
+  const Decision second = add(&*first.next, {producer(5), {kPlace, kOther}, TxnVersion::kVersion2}, {.time = kNow + 5});
   ASSERT_TRUE(second.next);
   EXPECT_EQ(second.next->started, kNow);
   EXPECT_EQ(second.next->partitions.size(), 2u);
-  const Decision again = add(&*second.next, {producer(5), {kPlace}, Rules::kVersion2}, now());
+  const Decision again = add(&*second.next, {producer(5), {kPlace}, TxnVersion::kVersion2}, now());
   EXPECT_EQ(again.error, ErrorCode::kNone);
   EXPECT_FALSE(again.next);
 
-  EXPECT_EQ(add(nullptr, {producer(5), {kPlace}, Rules::kVersion1}, now()).error, ErrorCode::kInvalidProducerIdMapping);
-  EXPECT_EQ(add(&before, {producer(5, kFresh), {kPlace}, Rules::kVersion1}, now()).error, ErrorCode::kInvalidProducerIdMapping);
-  EXPECT_EQ(add(&before, {producer(4), {kPlace}, Rules::kVersion1}, now()).error, ErrorCode::kProducerFenced);
+  EXPECT_EQ(add(nullptr, {producer(5), {kPlace}, TxnVersion::kVersion1}, now()).error, ErrorCode::kInvalidProducerIdMapping);
+  EXPECT_EQ(add(&before, {producer(5, kFresh), {kPlace}, TxnVersion::kVersion1}, now()).error,
+            ErrorCode::kInvalidProducerIdMapping);
+  EXPECT_EQ(add(&before, {producer(4), {kPlace}, TxnVersion::kVersion1}, now()).error, ErrorCode::kProducerFenced);
   const TxnState ending = in(Status::kPrepareCommit);
-  EXPECT_EQ(add(&ending, {producer(0, kFresh), {kPlace}, Rules::kVersion2}, now()).error, ErrorCode::kConcurrentTransactions)
+  EXPECT_EQ(add(&ending, {producer(0, kFresh), {kPlace}, TxnVersion::kVersion2}, now()).error, ErrorCode::kConcurrentTransactions)
       << "the state does not have the next id yet";
 }
 
@@ -265,11 +266,11 @@ TEST(TxnMachine, verifies) {
 // Property: only an id without a transaction is forgotten: who holds up readers stays known.
 TEST(TxnMachine, forgets) {
   for (const Status status : {Status::kEmpty, Status::kCompleteCommit, Status::kCompleteAbort}) {
-    EXPECT_TRUE(is_forgotten(in(status), kNow, 10)) << name_of(status);
-    EXPECT_FALSE(is_forgotten(in(status), kNow, 11)) << name_of(status);
+    EXPECT_TRUE(is_expired(in(status), kNow, 10)) << name_of(status);
+    EXPECT_FALSE(is_expired(in(status), kNow, 11)) << name_of(status);
   }
   for (const Status status : {Status::kOngoing, Status::kPrepareCommit, Status::kPrepareAbort}) {
-    EXPECT_FALSE(is_forgotten(in(status), INT64_MAX, 10)) << name_of(status);
+    EXPECT_FALSE(is_expired(in(status), INT64_MAX, 10)) << name_of(status);
   }
 }
 

@@ -3,15 +3,15 @@
 namespace weir::coordinator::txn {
 namespace {
 
-constexpr Duration kMarkersPatience = 30s;
+constexpr Duration kMarkersTimeout = 30s;
 
-protocol::WriteTxnMarkersRequest::WritableTxnMarker on_the_wire(const Marker& marker) {
+protocol::WriteTxnMarkersRequest::WritableTxnMarker to_wire(const Marker& marker) {
   protocol::WriteTxnMarkersRequest::WritableTxnMarker out;
   out.producer_id = marker.producer.id;
   out.producer_epoch = marker.producer.epoch;
   out.transaction_result = marker.commit;
   out.coordinator_epoch = marker.coordinator_epoch.value();
-  out.transaction_version = static_cast<int8_t>(marker.rules);
+  out.transaction_version = static_cast<int8_t>(marker.txn_version);
   for (const TopicPartition& one : marker.partitions) {  // those of a topic lie together
     if (out.topics.empty() || out.topics.back().name != one.topic) out.topics.push_back({.name = one.topic});
     out.topics.back().partition_indexes.push_back(one.partition);
@@ -19,62 +19,62 @@ protocol::WriteTxnMarkersRequest::WritableTxnMarker on_the_wire(const Marker& ma
   return out;
 }
 
-using Answers = std::map<std::pair<ProducerId, TopicPartition>, ErrorCode>;
+using Results = std::map<std::pair<ProducerId, TopicPartition>, ErrorCode>;
 
-Answers answers_in(const protocol::WriteTxnMarkersResponse& response) {
-  Answers answers;
+Results results_of(const protocol::WriteTxnMarkersResponse& response) {
+  Results results;
   for (const auto& marker : response.markers) {
     for (const auto& topic : marker.topics) {
-      for (const auto& one : topic.partitions) answers[{marker.producer_id, {topic.name, one.partition_index}}] = one.error_code;
+      for (const auto& one : topic.partitions) results[{marker.producer_id, {topic.name, one.partition_index}}] = one.error_code;
     }
   }
-  return answers;
+  return results;
 }
 
 }  // namespace
 
 Task<std::vector<ErrorCode>> MarkerQueue::write(BrokerId leader, Marker marker, runtime::StopToken stop) {
-  const auto mine = std::make_shared<Waiting>();
-  const std::vector<ErrorCode> unanswered(marker.partitions.size(), ErrorCode::kUnavailable);
-  if (stop_.stop_requested()) co_return unanswered;
-  mine->marker = std::move(marker);
-  Line& line = lines_[leader];
-  line.waiting.push_back(mine);
-  if (line.requests < kRequestsMax) {
-    ++line.requests;
+  const auto pending = std::make_shared<Waiting>();
+  const std::vector<ErrorCode> unavailable(marker.partitions.size(), ErrorCode::kUnavailable);
+  if (stop_.stop_requested()) co_return unavailable;
+  pending->marker = std::move(marker);
+  BrokerQueue& queue = queues_[leader];
+  queue.waiting.push_back(pending);
+  if (queue.requests < kRequestsMax) {
+    ++queue.requests;
     senders_.spawn(&MarkerQueue::send, this, leader);
   }
-  const Result<void> answered = co_await mine->answered.wait(environment_.executor, Deadline::never(), stop);
-  if (!answered) co_return unanswered;
-  co_return mine->answers;
+  const Result<void> done = co_await pending->done.wait(environment_.executor, Deadline::never(), stop);
+  if (!done) co_return unavailable;
+  co_return pending->results;
 }
 
 // Until nothing waits for this broker.
 Task<void> MarkerQueue::send(MarkerQueue* self, BrokerId leader) {
-  Line& line = self->lines_.at(leader);  // stays: lines are never removed
-  while (!line.waiting.empty()) {
+  BrokerQueue& queue = self->queues_.at(leader);  // stays: lines are never removed
+  while (!queue.waiting.empty()) {
     Batch batch;
-    while (!line.waiting.empty() && batch.size() < kMarkersMax) {
-      batch.push_back(std::move(line.waiting.front()));
-      line.waiting.pop_front();
+    while (!queue.waiting.empty() && batch.size() < kMarkersMax) {
+      batch.push_back(std::move(queue.waiting.front()));
+      queue.waiting.pop_front();
     }
-    co_await self->ask(leader, std::move(batch));
+    co_await self->send_batch(leader, std::move(batch));
   }
-  --line.requests;
+  --queue.requests;
 }
 
-Task<void> MarkerQueue::ask(BrokerId leader, Batch batch) {
+Task<void> MarkerQueue::send_batch(BrokerId leader, Batch batch) {
   protocol::WriteTxnMarkersRequest request;
-  for (const auto& one : batch) request.markers.push_back(on_the_wire(one->marker));
-  const Deadline deadline = Deadline::at(environment_.executor.now() + kMarkersPatience);
-  const auto response = co_await peers_.ask(leader, std::move(request), {deadline, stop_.token()});
-  const Answers answers = response ? answers_in(*response) : Answers();
+  for (const auto& one : batch) request.markers.push_back(to_wire(one->marker));
+  const Deadline deadline = Deadline::at(environment_.executor.now() + kMarkersTimeout);
+  const auto response = co_await peers_.send_request(leader, std::move(request), {deadline, stop_.token()});
+  const Results results = response ? results_of(*response) : Results();
   for (const auto& one : batch) {
     for (const TopicPartition& partition : one->marker.partitions) {
-      const auto found = answers.find({one->marker.producer.id, partition});
-      one->answers.push_back(found == answers.end() ? ErrorCode::kUnavailable : found->second);
+      const auto found = results.find({one->marker.producer.id, partition});
+      one->results.push_back(found == results.end() ? ErrorCode::kUnavailable : found->second);
     }
-    one->answered.set();
+    one->done.set();
   }
 }
 

@@ -24,7 +24,7 @@ using runtime::Task;
 struct Marker {
   Producer producer;
   bool commit = false;
-  Rules rules = Rules::kVersion1;
+  TxnVersion txn_version = TxnVersion::kVersion1;
   LeaderEpoch coordinator_epoch;  // of the partition of __transaction_state: the newer coordinator wins
   std::vector<TopicPartition> partitions;
 };
@@ -45,21 +45,21 @@ class MarkerQueue {
  private:
   struct Waiting {
     Marker marker;
-    std::vector<ErrorCode> answers;
-    runtime::Event answered;
+    std::vector<ErrorCode> results;
+    runtime::Event done;
   };
   using Batch = std::vector<std::shared_ptr<Waiting>>;
-  struct Line {
+  struct BrokerQueue {
     std::deque<std::shared_ptr<Waiting>> waiting;
     size_t requests = 0;
   };
 
   static Task<void> send(MarkerQueue* self, BrokerId leader);
-  Task<void> ask(BrokerId leader, Batch batch);
+  Task<void> send_batch(BrokerId leader, Batch batch);
 
   runtime::Environment& environment_;
   Peers& peers_;
-  std::map<BrokerId, Line> lines_;
+  std::map<BrokerId, BrokerQueue> queues_;
   runtime::StopSource stop_;
   runtime::TaskGroup senders_;
 };

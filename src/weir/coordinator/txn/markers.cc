@@ -10,18 +10,18 @@ MarkerRound next_round(const std::set<TopicPartition>& missing, const metadata::
     if (partition == nullptr) {
       round.gone.push_back(one);
     } else if (image.is_alive(partition->leader)) {
-      round.to_ask[partition->leader].push_back(one);
+      round.by_leader[partition->leader].push_back(one);
     }
   }
   return round;
 }
 
-MarkerOutcome outcome_of(ErrorCode answer) {
-  switch (answer) {
+MarkerOutcome outcome_of(ErrorCode code) {
+  switch (code) {
     case ErrorCode::kNone: return MarkerOutcome::kWritten;
     case ErrorCode::kInvalidProducerEpoch:
-    case ErrorCode::kTransactionCoordinatorFenced: return MarkerOutcome::kOvertaken;
-    default: return MarkerOutcome::kLater;
+    case ErrorCode::kTransactionCoordinatorFenced: return MarkerOutcome::kFenced;
+    default: return MarkerOutcome::kRetry;
   }
 }
 

@@ -28,11 +28,11 @@ TEST(Markers, rounds) {
   const TopicPartition there{"clicks", PartitionIndex(0)};
   const std::set<TopicPartition> missing{there, {"clicks", PartitionIndex(1)}, {"gone", PartitionIndex(0)}};
   const MarkerRound led = next_round(missing, image_with(BrokerId(1), false));
-  EXPECT_EQ(led.to_ask.at(BrokerId(1)), std::vector{there});
+  EXPECT_EQ(led.by_leader.at(BrokerId(1)), std::vector{there});
   EXPECT_EQ(led.gone.size(), 2u);
   for (const metadata::MetadataImage& image : {image_with(kNoBroker, false), image_with(BrokerId(1), true)}) {
     const MarkerRound leaderless = next_round(missing, image);
-    EXPECT_TRUE(leaderless.to_ask.empty());
+    EXPECT_TRUE(leaderless.by_leader.empty());
     EXPECT_EQ(leaderless.gone.size(), 2u);
   }
 }
@@ -40,12 +40,12 @@ TEST(Markers, rounds) {
 // Property: whatever may pass is asked again, so that no transaction stays without its end.
 TEST(Markers, outcomes) {
   EXPECT_EQ(outcome_of(ErrorCode::kNone), MarkerOutcome::kWritten);
-  EXPECT_EQ(outcome_of(ErrorCode::kInvalidProducerEpoch), MarkerOutcome::kOvertaken);
-  EXPECT_EQ(outcome_of(ErrorCode::kTransactionCoordinatorFenced), MarkerOutcome::kOvertaken);
+  EXPECT_EQ(outcome_of(ErrorCode::kInvalidProducerEpoch), MarkerOutcome::kFenced);
+  EXPECT_EQ(outcome_of(ErrorCode::kTransactionCoordinatorFenced), MarkerOutcome::kFenced);
   for (const ErrorCode code : {ErrorCode::kUnknownTopicOrPartition, ErrorCode::kNotLeaderOrFollower, ErrorCode::kRequestTimedOut,
                                ErrorCode::kNotEnoughReplicas, ErrorCode::kNotEnoughReplicasAfterAppend,
                                ErrorCode::kKafkaStorageError, ErrorCode::kUnavailable}) {
-    EXPECT_EQ(outcome_of(code), MarkerOutcome::kLater) << name_of(code);
+    EXPECT_EQ(outcome_of(code), MarkerOutcome::kRetry) << name_of(code);
   }
 }
 

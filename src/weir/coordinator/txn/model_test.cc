@@ -28,10 +28,11 @@ struct ModelPartition {
     open[who.id] = transaction;
     return true;
   }
-  ErrorCode take_marker(const Producer& who, bool commit, Rules rules) {
+  ErrorCode take_marker(const Producer& who, bool commit, TxnVersion txn_version) {
     const auto known = epochs.find(who.id);
-    const bool is_late = rules == Rules::kVersion2 ? known != epochs.end() && known->second >= who.epoch && open.contains(who.id)
-                                                   : known != epochs.end() && known->second > who.epoch;
+    const bool is_late = txn_version == TxnVersion::kVersion2
+                             ? known != epochs.end() && known->second >= who.epoch && open.contains(who.id)
+                             : known != epochs.end() && known->second > who.epoch;
     if (is_late) return ErrorCode::kInvalidProducerEpoch;
     epochs[who.id] = who.epoch;
     if (const auto found = open.find(who.id); found != open.end()) {
@@ -44,8 +45,9 @@ struct ModelPartition {
 
 class Model {
  public:
-  Model(uint64_t seed, Rules rules, bool doubles_ends) : prng_(seed), rules_(rules), doubles_ends_(doubles_ends) {
-    decide([&] { return init(nullptr, {.timeout_ms = 9, .expected = std::nullopt, .fencing = rules_}, now_); });
+  Model(uint64_t seed, TxnVersion txn_version, bool doubles_ends)
+      : prng_(seed), txn_version_(txn_version), doubles_ends_(doubles_ends) {
+    decide([&] { return init(nullptr, {.timeout_ms = 9, .expected = std::nullopt, .fencing = txn_version_}, now_); });
     state_->producer.epoch = ProducerEpoch(32'764);
   }
 
@@ -62,15 +64,15 @@ class Model {
       else if (what < 38)
         deliver_late();
       else if (what < 39 && state_ && state_->status == Status::kOngoing)
-        decide([&] { return fence(*state_, rules_, now_); });
+        decide([&] { return fence(*state_, txn_version_, now_); });
       else
         live();
     }
     for (int step = 0; step < 10 * kPartitions; ++step) coordinate();
-    if (state_ && is_ending(state_->status)) complain("a transaction did not end");
+    if (state_ && is_ending(state_->status)) fail_check("a transaction did not end");
     check_data();
   }
-  const std::vector<std::string>& complaints() const { return complaints_; }
+  const std::vector<std::string>& violations() const { return violations_; }
   int commits() const { return commits_; }
   int ids() const { return static_cast<int>(next_id_.value()); }
 
@@ -85,7 +87,7 @@ class Model {
     bool commit = false;
   };
 
-  void complain(std::string what) { complaints_.push_back(std::move(what)); }
+  void fail_check(std::string what) { violations_.push_back(std::move(what)); }
   bool lost() { return prng_.chance(20); }
 
   template <typename Decide>
@@ -111,8 +113,8 @@ class Model {
     if (missing_.empty()) return write(completed(*state_, now_.time));
     const TopicPartition one = *missing_.begin();
     const bool commit = state_->status == Status::kPrepareCommit;
-    const ErrorCode answer = partitions_[one].take_marker(state_->producer, commit, state_->rules);
-    if (!lost() && outcome_of(answer) != MarkerOutcome::kLater) missing_.erase(one);
+    const ErrorCode code = partitions_[one].take_marker(state_->producer, commit, state_->txn_version);
+    if (!lost() && outcome_of(code) != MarkerOutcome::kRetry) missing_.erase(one);
   }
   void restart() {
     if (!state_) return;
@@ -130,11 +132,11 @@ class Model {
     switch (client_.phase) {
       case Phase::kNew: return come();
       case Phase::kOpen: return prng_.chance(60) ? write_somewhere() : finish();
-      case Phase::kEnding: return ask_for_end();
+      case Phase::kEnding: return send_end();
     }
   }
   void come() {
-    Init request{.timeout_ms = 9, .expected = std::nullopt, .fencing = rules_};
+    Init request{.timeout_ms = 9, .expected = std::nullopt, .fencing = txn_version_};
     if (client_.producer.id != kNoProducerId) request.expected = client_.producer;
     const Decision decision = decide([&] { return init(state(), request, now_); });
     if (decision.error == ErrorCode::kProducerFenced) client_ = {.number = client_.number + 1};
@@ -145,8 +147,8 @@ class Model {
   // Nobody else may have it, and one epoch must be left.
   void take(const Producer& given) {
     const auto [owner, is_new] = owners_.try_emplace({given.id, given.epoch}, client_.number);
-    if (!is_new && owner->second != client_.number) complain("two producers have one epoch");
-    if (given.epoch > kLastEpoch) complain("a client has the last epoch");
+    if (!is_new && owner->second != client_.number) fail_check("two producers have one epoch");
+    if (given.epoch > kLastEpoch) fail_check("a client has the last epoch");
     client_.producer = given;
   }
   void begin() {
@@ -156,7 +158,7 @@ class Model {
   }
   void write_somewhere() {
     const TopicPartition one = place(prng_.below(kPartitions));
-    const Decision decision = decide([&] { return add(state(), {client_.producer, {one}, rules_}, now_); });
+    const Decision decision = decide([&] { return add(state(), {client_.producer, {one}, txn_version_}, now_); });
     if (decision.error == ErrorCode::kConcurrentTransactions || lost()) return;
     if (decision.error != ErrorCode::kNone || !partitions_[one].append(client_.producer, client_.transaction)) return give_up();
     written_[client_.transaction].insert(one);
@@ -169,15 +171,15 @@ class Model {
     client_.commit = prng_.chance(70);
     if (client_.commit) wanted_.insert(client_.transaction);
   }
-  void ask_for_end() {
-    const End request{client_.producer, client_.commit, rules_};
+  void send_end() {
+    const End request{client_.producer, client_.commit, txn_version_};
     if (doubles_ends_ && prng_.chance(30)) late_.push_back(request);
     if (lost()) return;
     const Decision decision = decide([&] { return end(state(), request, now_); });
     if (decision.error == ErrorCode::kConcurrentTransactions || lost()) return;
     if (decision.error != ErrorCode::kNone) return give_up();
     if (client_.commit) promised_.insert(client_.transaction);
-    if (rules_ == Rules::kVersion2) take(decision.producer);
+    if (txn_version_ == TxnVersion::kVersion2) take(decision.producer);
     begin();
   }
 
@@ -191,14 +193,14 @@ class Model {
         committed += found != ended.end() && found->second ? 1 : 0;
       }
       commits_ += committed > 0 ? 1 : 0;
-      if (committed != 0 && committed != places.size()) complain("torn");
-      if (committed != 0 && !wanted_.contains(transaction)) complain("committed what was to be aborted");
-      if (committed == 0 && promised_.contains(transaction)) complain("lost what was committed");
+      if (committed != 0 && committed != places.size()) fail_check("torn");
+      if (committed != 0 && !wanted_.contains(transaction)) fail_check("committed what was to be aborted");
+      if (committed == 0 && promised_.contains(transaction)) fail_check("lost what was committed");
     }
   }
 
   Prng prng_;
-  Rules rules_;
+  TxnVersion txn_version_;
   bool doubles_ends_;
   Now now_{.time = 1};
   ProducerId next_id_{0};
@@ -213,7 +215,7 @@ class Model {
   std::map<int, std::set<TopicPartition>> written_;
   std::set<int> wanted_;
   std::set<int> promised_;
-  std::vector<std::string> complaints_;
+  std::vector<std::string> violations_;
 };
 
 // Property: a transaction is committed in all its partitions or in none, by who asked for it, and stays so when it was promised;
@@ -223,10 +225,10 @@ TEST(TxnModel, producers_crash_and_ask_twice) {
   int commits = 0;
   int ids = 0;
   for (uint64_t seed = 1; seed <= 40; ++seed) {
-    for (const Rules rules : {Rules::kVersion1, Rules::kVersion2}) {
-      Model model(seed, rules, rules == Rules::kVersion2);
+    for (const TxnVersion txn_version : {TxnVersion::kVersion1, TxnVersion::kVersion2}) {
+      Model model(seed, txn_version, txn_version == TxnVersion::kVersion2);
       model.run();
-      ASSERT_TRUE(model.complaints().empty()) << "seed " << seed << ": " << model.complaints().front();
+      ASSERT_TRUE(model.violations().empty()) << "seed " << seed << ": " << model.violations().front();
       commits += model.commits();
       ids += model.ids();
     }
@@ -237,13 +239,13 @@ TEST(TxnModel, producers_crash_and_ask_twice) {
 
 // Property: the model sees what version 1 cannot prevent: an end that comes late counts for the next transaction.
 TEST(TxnModel, finds_late_ends_of_version_1) {
-  size_t complaints = 0;
+  size_t violations = 0;
   for (uint64_t seed = 1; seed <= 40; ++seed) {
-    Model model(seed, Rules::kVersion1, true);
+    Model model(seed, TxnVersion::kVersion1, true);
     model.run();
-    complaints += model.complaints().size();
+    violations += model.violations().size();
   }
-  EXPECT_GT(complaints, 0u);
+  EXPECT_GT(violations, 0u);
 }
 
 }  // namespace

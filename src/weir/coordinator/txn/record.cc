@@ -12,8 +12,8 @@ namespace {
 using protocol::TransactionLogKey;
 using protocol::TransactionLogValue;
 
-std::unexpected<Error> corrupt(const record::Record& record, std::string_view why) {
-  return fail(ErrorCode::kCorruptMessage, fmt::format("record {}: {}", record.offset, why));
+std::unexpected<Error> corrupt(const record::Record& record, std::string_view reason) {
+  return fail(ErrorCode::kCorruptMessage, fmt::format("record {}: {}", record.offset, reason));
 }
 
 std::vector<TransactionLogValue::PartitionsSchema> by_topic(const std::set<TopicPartition>& partitions) {
@@ -38,7 +38,7 @@ TransactionLogValue value_of(const TxnState& state, int16_t version) {
   if (version == 0) return value;
   value.previous_producer_id = state.previous_id;
   value.next_producer_id = state.next_id;
-  value.client_transaction_version = static_cast<int16_t>(state.rules);
+  value.client_transaction_version = static_cast<int16_t>(state.txn_version);
   return value;
 }
 
@@ -49,7 +49,8 @@ TxnState state_of(const TransactionLogValue& value) {
   state.next_id = value.next_producer_id;
   state.timeout_ms = value.transaction_timeout_ms;
   state.status = static_cast<Status>(value.transaction_status);
-  state.rules = value.client_transaction_version >= static_cast<int16_t>(Rules::kVersion2) ? Rules::kVersion2 : Rules::kVersion1;
+  state.txn_version = value.client_transaction_version >= static_cast<int16_t>(TxnVersion::kVersion2) ? TxnVersion::kVersion2
+                                                                                                      : TxnVersion::kVersion1;
   state.started = value.transaction_start_timestamp_ms;
   state.updated = value.transaction_last_update_timestamp_ms;
   if (!value.transaction_partitions) return state;

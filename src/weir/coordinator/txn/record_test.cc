@@ -49,7 +49,7 @@ TEST(TxnRecord, of_kafka) {
   EXPECT_EQ(state.producer, (Producer{ProducerId(1), ProducerEpoch(1)}));
   EXPECT_EQ(state.previous_id, ProducerId(1));
   EXPECT_EQ(state.status, Status::kPrepareCommit);
-  EXPECT_EQ(state.rules, Rules::kVersion2);
+  EXPECT_EQ(state.txn_version, TxnVersion::kVersion2);
   EXPECT_EQ(state.timeout_ms, 60'000);
   EXPECT_EQ(state.partitions,
             (std::set<TopicPartition>{{"golden-copy", PartitionIndex(0)}, {"__consumer_offsets", PartitionIndex(31)}}));

@@ -34,7 +34,7 @@ constexpr bool is_ending(Status status) { return status == Status::kPrepareCommi
 
 // How transactions end; Kafka's numbers. In version 2 (KIP-890) each end gives the producer a new epoch, so that nothing that
 // comes late can count for the next transaction.
-enum class Rules : int16_t { kVersion1 = 0, kVersion2 = 2 };
+enum class TxnVersion : int16_t { kVersion1 = 0, kVersion2 = 2 };
 
 // No client gets a higher epoch: one is left to fence with.
 inline constexpr ProducerEpoch kLastEpoch{INT16_MAX - 1};
@@ -46,9 +46,9 @@ struct TxnState {
   ProducerEpoch previous_epoch = kNoProducerEpoch;  // who has it may ask again; in no record
   int32_t timeout_ms = 0;
   Status status = Status::kEmpty;
-  Rules rules = Rules::kVersion1;       // of the last change that a client asked for
-  std::set<TopicPartition> partitions;  // of the open transaction; while it ends, too
-  TimestampMs started = kNoTimestamp;   // with the first partition
+  TxnVersion txn_version = TxnVersion::kVersion1;  // of the last change that a client asked for
+  std::set<TopicPartition> partitions;             // of the open transaction; while it ends, too
+  TimestampMs started = kNoTimestamp;              // with the first partition
   TimestampMs updated = kNoTimestamp;
 
   friend bool operator==(const TxnState&, const TxnState&) = default;

@@ -4,7 +4,7 @@
 
 namespace weir::coordinator::txn {
 
-bool Overdue::is_due(const std::string& id, const TxnState& state, TimestampMs wall, MonoTime now) {
+bool TimeoutTracker::is_due(const std::string& id, const TxnState& state, TimestampMs wall, MonoTime now) {
   if (!has_timeout(state)) return false;
   Seen seen{state.producer.epoch, state.started, now};
   const auto known = before_.find(id);
@@ -12,7 +12,7 @@ bool Overdue::is_due(const std::string& id, const TxnState& state, TimestampMs w
     seen.since = known->second.since;
   }
   open_[id] = seen;
-  return is_overdue(state, wall) || now - seen.since > std::chrono::milliseconds(state.timeout_ms);
+  return is_timed_out(state, wall) || now - seen.since > std::chrono::milliseconds(state.timeout_ms);
 }
 
 }  // namespace weir::coordinator::txn

@@ -13,7 +13,7 @@
 
 namespace weir::coordinator::txn {
 
-class Overdue {
+class TimeoutTracker {
  public:
   // Before each round over all transactions: what is not asked about in a round is forgotten with the next.
   void begin_round() { before_ = std::exchange(open_, {}); }

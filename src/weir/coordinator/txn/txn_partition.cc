@@ -12,10 +12,10 @@ constexpr rpc::Backoff kMarkerBackoff{.first = 10ms, .max = 1s};
 
 }  // namespace
 
-TxnBook::TxnBook(WriterPlace place, BookServices services, GiveUp on_lost)
-    : place_(place), services_(services), ledger_(std::move(place), on_lost) {}
+TxnPartition::TxnPartition(WriterPlace place, TxnPartitionServices services, UnloadPartition on_lost)
+    : place_(place), services_(services), writer_(std::move(place), on_lost) {}
 
-void TxnBook::on_record(const record::BatchView& batch, const record::Record& one) {
+void TxnPartition::on_record(const record::BatchView& batch, const record::Record& one) {
   Result<std::optional<TxnRecord>> read = read_record(one);
   if (!read) {
     place_.environment.log.error("{}-{}: {}", place_.partition.topic, place_.partition.partition, read.error().describe());
@@ -30,29 +30,29 @@ void TxnBook::on_record(const record::BatchView& batch, const record::Record& on
   }
 }
 
-void TxnBook::opened() {
+void TxnPartition::opened() {
   for (const auto& [id, entry] : entries_) {
-    if (is_ending(entry.state.status)) place_.tasks.spawn(&TxnBook::finish, shared_from_this(), id);
+    if (is_ending(entry.state.status)) place_.tasks.spawn(&TxnPartition::finish, shared_from_this(), id);
   }
 }
 
-void TxnBook::closed() {
+void TxnPartition::closed() {
   stop_.request_stop();
-  ledger_.close();
+  writer_.close();
 }
 
-const TxnState* TxnBook::find(std::string_view id) const {
+const TxnState* TxnPartition::find(std::string_view id) const {
   const auto found = entries_.find(id);
   return found == entries_.end() ? nullptr : &found->second.state;
 }
 
-Result<Offset> TxnBook::append(const TxnRecord& record) {
+Result<Offset> TxnPartition::append(const TxnRecord& record) {
   const int16_t level = services_.metadata.image()->feature_level(metadata::kTransactionFeature);
   WEIR_TRY(SharedBytes batch, write_record(record, level, place_.environment.clock.wall_ms(), services_.codecs));
-  return ledger_.write(std::move(batch));
+  return writer_.write(std::move(batch));
 }
 
-Result<Offset> TxnBook::write(const std::string& id, std::optional<TxnState> next) {
+Result<Offset> TxnPartition::write(const std::string& id, std::optional<TxnState> next) {
   const auto known = entries_.find(id);
   if (!next) return known == entries_.end() ? kNoOffset : known->second.last;
   TxnRecord record{.id = id, .state = std::move(next)};
@@ -60,23 +60,23 @@ Result<Offset> TxnBook::write(const std::string& id, std::optional<TxnState> nex
   const Entry& entry = entries_[id] = {std::move(*record.state), last};
   place_.environment.log.debug("{}: {}, producer {} epoch {}, {} partitions", id, name_of(entry.state.status),
                                entry.state.producer.id, entry.state.producer.epoch, entry.state.partitions.size());
-  if (is_ending(entry.state.status)) place_.tasks.spawn(&TxnBook::finish, shared_from_this(), id);
+  if (is_ending(entry.state.status)) place_.tasks.spawn(&TxnPartition::finish, shared_from_this(), id);
   return last;
 }
 
-size_t TxnBook::forget(int64_t retention_ms, size_t count) {
+size_t TxnPartition::expire_ids(int64_t retention_ms, size_t count) {
   const TimestampMs time = place_.environment.clock.wall_ms();
-  size_t forgotten = 0;
-  for (auto it = entries_.begin(); it != entries_.end() && forgotten < count;) {
-    const bool goes = is_forgotten(it->second.state, time, retention_ms);
-    if (goes && !append({.id = it->first, .state = std::nullopt})) break;
-    forgotten += goes ? 1 : 0;
-    it = goes ? entries_.erase(it) : std::next(it);
+  size_t expired = 0;
+  for (auto it = entries_.begin(); it != entries_.end() && expired < count;) {
+    const bool expires = is_expired(it->second.state, time, retention_ms);
+    if (expires && !append({.id = it->first, .state = std::nullopt})) break;
+    expired += expires ? 1 : 0;
+    it = expires ? entries_.erase(it) : std::next(it);
   }
-  return forgotten;
+  return expired;
 }
 
-Task<bool> TxnBook::pause(int failures) {
+Task<bool> TxnPartition::pause(int failures) {
   runtime::Executor& executor = place_.environment.executor;
   const Duration time = rpc::jittered(kMarkerBackoff.after(failures), place_.environment.random);
   const Result<void> over = co_await runtime::sleep_until(executor, executor.now() + time, stop_.token());
@@ -84,11 +84,11 @@ Task<bool> TxnBook::pause(int failures) {
 }
 
 // From the record that decides the transaction's fate to the one that says that all know it.
-Task<void> TxnBook::finish(std::shared_ptr<TxnBook> self, std::string id) {
+Task<void> TxnPartition::finish(std::shared_ptr<TxnPartition> self, std::string id) {
   const Entry& entry = self->entries_.at(id);  // stays as it is until we change it
   // A marker of what is not decided for good would let readers see what is taken back.
-  while (!self->services_.planted_marker_before_prepare && !self->ledger_.is_committed(entry.last)) {
-    const Result<void> committed = co_await self->ledger_.committed(entry.last, self->stop_.token());
+  while (!self->services_.planted_marker_before_prepare && !self->writer_.is_committed(entry.last)) {
+    const Result<void> committed = co_await self->writer_.committed(entry.last, self->stop_.token());
     if (self->stop_.stop_requested()) co_return;
   }
   co_await self->write_markers(entry.state);
@@ -100,19 +100,19 @@ Task<void> TxnBook::finish(std::shared_ptr<TxnBook> self, std::string id) {
 }
 
 // Until each partition that the cluster still has has its marker, or the leadership is over.
-Task<void> TxnBook::write_markers(TxnState ended) {
+Task<void> TxnPartition::write_markers(TxnState ended) {
   std::set<TopicPartition> missing = std::move(ended.partitions);
   for (int failures = 1; !missing.empty(); ++failures) {
     const MarkerRound round = next_round(missing, *services_.metadata.image());
     for (const TopicPartition& gone : round.gone) missing.erase(gone);
     runtime::TaskGroup leaders(place_.environment.executor);
-    for (const auto& [leader, partitions] : round.to_ask) {
+    for (const auto& [leader, partitions] : round.by_leader) {
       Marker marker{.producer = ended.producer,
                     .commit = ended.status == Status::kPrepareCommit,
-                    .rules = ended.rules,
+                    .txn_version = ended.txn_version,
                     .coordinator_epoch = place_.epoch,
                     .partitions = partitions};
-      leaders.spawn(&TxnBook::ask_leader, this, leader, std::move(marker), &missing);
+      leaders.spawn(&TxnPartition::send_marker, this, leader, std::move(marker), &missing);
     }
     (void)co_await leaders.join();
     if (missing.empty() || stop_.stop_requested()) co_return;
@@ -120,17 +120,17 @@ Task<void> TxnBook::write_markers(TxnState ended) {
   }
 }
 
-Task<void> TxnBook::ask_leader(TxnBook* self, BrokerId leader, Marker marker, std::set<TopicPartition>* missing) {
+Task<void> TxnPartition::send_marker(TxnPartition* self, BrokerId leader, Marker marker, std::set<TopicPartition>* missing) {
   const std::vector<TopicPartition> partitions = marker.partitions;
   const ProducerId producer = marker.producer.id;
-  const std::vector<ErrorCode> answers = co_await self->services_.markers.write(leader, std::move(marker), self->stop_.token());
+  const std::vector<ErrorCode> results = co_await self->services_.markers.write(leader, std::move(marker), self->stop_.token());
   for (size_t i = 0; i < partitions.size(); ++i) {
-    const MarkerOutcome outcome = outcome_of(answers[i]);
-    if (outcome == MarkerOutcome::kLater) continue;
+    const MarkerOutcome outcome = outcome_of(results[i]);
+    if (outcome == MarkerOutcome::kRetry) continue;
     missing->erase(partitions[i]);
     if (outcome == MarkerOutcome::kWritten) continue;
     self->place_.environment.log.warning("{}-{} takes no marker of producer {}: {}", partitions[i].topic, partitions[i].partition,
-                                         producer, name_of(answers[i]));
+                                         producer, name_of(results[i]));
   }
 }
 

@@ -19,16 +19,16 @@
 
 namespace weir::coordinator::txn {
 
-struct BookServices {
+struct TxnPartitionServices {
   metadata::MetadataService& metadata;
   codec::Codecs& codecs;
   MarkerQueue& markers;
   bool planted_marker_before_prepare = false;
 };
 
-class TxnBook final : public Book, public std::enable_shared_from_this<TxnBook> {
+class TxnPartition final : public CoordinatorPartition, public std::enable_shared_from_this<TxnPartition> {
  public:
-  TxnBook(WriterPlace place, BookServices services, GiveUp on_lost);
+  TxnPartition(WriterPlace place, TxnPartitionServices services, UnloadPartition on_lost);
 
   void on_record(const record::BatchView& batch, const record::Record& one) override;
   void opened() override;
@@ -44,10 +44,10 @@ class TxnBook final : public Book, public std::enable_shared_from_this<TxnBook> 
   // Queues `next`, if there is one, and what follows from it begins. The offset that an answer about `id` waits for. Errors:
   // those of Ledger::write; nothing has changed then.
   Result<Offset> write(const std::string& id, std::optional<TxnState> next);
-  Task<Result<void>> committed(Offset offset) { return ledger_.committed(offset, stop_.token()); }
+  Task<Result<void>> committed(Offset offset) { return writer_.committed(offset, stop_.token()); }
 
   // Forgets at most `count` ids that nobody has used for `retention_ms`; how many it were.
-  size_t forget(int64_t retention_ms, size_t count);
+  size_t expire_ids(int64_t retention_ms, size_t count);
 
  private:
   struct Entry {
@@ -56,17 +56,17 @@ class TxnBook final : public Book, public std::enable_shared_from_this<TxnBook> 
   };
 
   Result<Offset> append(const TxnRecord& record);
-  static Task<void> finish(std::shared_ptr<TxnBook> self, std::string id);
+  static Task<void> finish(std::shared_ptr<TxnPartition> self, std::string id);
   Task<void> write_markers(TxnState ended);
-  static Task<void> ask_leader(TxnBook* self, BrokerId leader, Marker marker, std::set<TopicPartition>* missing);
+  static Task<void> send_marker(TxnPartition* self, BrokerId leader, Marker marker, std::set<TopicPartition>* missing);
   // False when the leadership is over.
   Task<bool> pause(int failures);
 
   WriterPlace place_;
-  BookServices services_;
+  TxnPartitionServices services_;
   std::map<std::string, Entry, std::less<>> entries_;
   runtime::StopSource stop_;
-  Ledger ledger_;
+  RecordWriter writer_;
 };
 
 }  // namespace weir::coordinator::txn

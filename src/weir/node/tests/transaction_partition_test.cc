@@ -38,7 +38,7 @@ class ScriptedCoordinator final : public coordinator::Peers {
   std::vector<AddPartitionsToTxnRequest> asked;
 
  protected:
-  Task<Result<void>> put(BrokerId, rpc::Call call, rpc::Patience patience) override {
+  Task<Result<void>> send(BrokerId, rpc::Call call, rpc::Patience patience) override {
     const auto& request = *static_cast<const AddPartitionsToTxnRequest*>(call.request);
     asked.push_back(request);
     const ErrorCode code = say(request);

@@ -64,7 +64,7 @@ Task<protocol::CreateTopicsResponse> ask_to_create(HandlerContext& context, cons
 // The name is legal and the topic does not exist: have it made, as one of the broker's defaults. An internal one is its
 // coordinator's alone to make.
 Task<ErrorCode> create_automatically(HandlerContext& context, std::string name) {
-  if (name == kOffsetsTopic) co_await context.services().groups.make_topic();
+  if (name == kOffsetsTopic) co_await context.services().groups.ensure_topic();
   if (is_internal_topic(name)) co_return ErrorCode::kUnknownTopicOrPartition;
   protocol::CreateTopicsRequest create;
   auto& topic = create.topics.emplace_back();

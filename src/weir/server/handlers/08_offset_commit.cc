@@ -73,9 +73,9 @@ Task<OffsetCommitResponse> offset_commit(HandlerContext& context, const OffsetCo
   coordinator::Commit commit{.group = request.group_id,
                              .who = {request.member_id, request.group_instance_id},
                              .generation = request.generation_id_or_member_epoch,
-                             .knows_epochs = context.version() >= kFirstCommitWithMemberEpoch};
+                             .has_member_epoch = context.version() >= kFirstCommitWithMemberEpoch};
   std::map<coordinator::OffsetPlace, ErrorCode> single;  // what the group has against one partition
-  commit.refused = &single;
+  commit.rejected = &single;
   const std::vector<CommitSlot> slots = gather(context, request, commit, response);
   if (slots.empty()) co_return response;
   const Result<void> stored = co_await context.services().groups.commit(std::move(commit));

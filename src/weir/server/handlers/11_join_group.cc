@@ -28,8 +28,8 @@ Task<protocol::JoinGroupResponse> join_group(HandlerContext& context, const prot
   for (const auto& protocol : request.protocols) event.protocols.push_back({protocol.name, SharedBytes::copy_of(protocol.metadata)});
   event.requires_known_id = context.version() >= kFirstVersionWithKnownIds;
   event.can_skip_assignment = context.version() >= kFirstVersionWithSkip;
-  const MemberTopicVisibility sight(context);
-  event.sight = &sight;
+  const MemberTopicVisibility visibility(context);
+  event.visibility = &visibility;
   coordinator::group::JoinReply reply =
       co_await context.services().groups.join(request.group_id, std::move(event), context.request().stop);
   protocol::JoinGroupResponse response;

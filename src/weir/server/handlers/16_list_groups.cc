@@ -29,7 +29,7 @@ Task<protocol::ListGroupsResponse> list_groups(HandlerContext& context, const pr
   const bool sees_all = context.may(security::Operation::kDescribe, security::kCluster);
   const bool complete = groups.for_each([&](const coordinator::GroupEntry& entry) {
     if (!sees_all && !context.may(security::Operation::kDescribe, security::group(entry.state.id))) return;
-    const coordinator::modern::KeptGroup* modern = entry.modern.get();
+    const coordinator::modern::ModernGroup* modern = entry.modern.get();
     const std::string_view type = modern == nullptr ? kClassicType : name_of(modern->kind());
     const std::string_view phase = modern == nullptr ? name_of(entry.state.phase) : modern->state();
     if (!passes(request.states_filter, phase) || !passes(request.types_filter, type)) return;

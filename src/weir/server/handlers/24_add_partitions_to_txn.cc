@@ -71,9 +71,10 @@ Task<Results> verify_partitions(HandlerContext& context,
 }
 
 Task<Results> add_partitions(HandlerContext& context, const AddPartitionsToTxnRequest::AddPartitionsToTxnTransaction& requested) {
-  txn::Add request{.who = {requested.producer_id, requested.producer_epoch},
-                   .partitions = partitions_of(requested.topics),
-                   .rules = context.version() < kFirstAddByBrokers ? txn::Rules::kVersion1 : txn::Rules::kVersion2};
+  txn::Add request{
+      .who = {requested.producer_id, requested.producer_epoch},
+      .partitions = partitions_of(requested.topics),
+      .txn_version = context.version() < kFirstAddByBrokers ? txn::TxnVersion::kVersion1 : txn::TxnVersion::kVersion2};
   const Result<void> added = co_await context.services().transactions.add(requested.transactional_id, std::move(request));
   const ErrorCode code = added ? ErrorCode::kNone : fenced_for(context.version(), kFirstAddWithFenced, added.error().code());
   co_return results_for(requested.topics, [code](const std::string&, PartitionIndex) { return code; });

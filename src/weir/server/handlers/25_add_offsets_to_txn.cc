@@ -18,7 +18,7 @@ constexpr int16_t kFirstAddOffsetsWithFenced = 2;
 
 Task<Result<void>> add_offsets(HandlerContext& context, const protocol::AddOffsetsToTxnRequest& request) {
   if (request.transactional_id.empty()) co_return fail(ErrorCode::kInvalidRequest);
-  co_await context.services().groups.make_topic();
+  co_await context.services().groups.ensure_topic();
   const metadata::Topic* const offsets = context.image().topic(kOffsetsTopic);
   if (offsets == nullptr) co_return fail(ErrorCode::kCoordinatorNotAvailable);
   const PartitionIndex index = coordinator::partition_of(request.group_id, offsets->partition_count());

@@ -25,12 +25,14 @@ Task<protocol::EndTxnResponse> end_txn(HandlerContext& context, const protocol::
     response.error_code = ErrorCode::kInvalidRequest;
     co_return response;
   }
-  const txn::Rules rules = context.version() < kFirstEndWithNewEpoch ? txn::Rules::kVersion1 : txn::Rules::kVersion2;
-  const txn::End end{.who = {request.producer_id, request.producer_epoch}, .commit = request.committed, .rules = rules};
+  const txn::TxnVersion txn_version =
+      context.version() < kFirstEndWithNewEpoch ? txn::TxnVersion::kVersion1 : txn::TxnVersion::kVersion2;
+  const txn::End end{
+      .who = {request.producer_id, request.producer_epoch}, .commit = request.committed, .txn_version = txn_version};
   const Result<txn::Producer> ended = co_await context.services().transactions.end(request.transactional_id, end);
   if (!ended) {
     response.error_code = fenced_for(context.version(), kFirstEndWithFenced, ended.error().code());
-  } else if (rules == txn::Rules::kVersion2) {
+  } else if (txn_version == txn::TxnVersion::kVersion2) {
     response.producer_id = ended->id;
     response.producer_epoch = ended->epoch;
   }

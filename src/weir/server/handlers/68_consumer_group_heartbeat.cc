@@ -65,7 +65,7 @@ Task<ConsumerGroupHeartbeatResponse> consumer_group_heartbeat(HandlerContext& co
     if (!error_text.empty()) response.error_message = std::move(error_text);
   };
   coordinator::GroupCoordinator& groups = context.services().groups;
-  if (!groups.site().is_enabled()) {
+  if (!groups.group_context().is_enabled()) {
     reject(ErrorCode::kUnsupportedVersion,
            "The consumer group protocol is not enabled: the cluster needs the feature group.version 1.");
     co_return response;
@@ -74,14 +74,14 @@ Task<ConsumerGroupHeartbeatResponse> consumer_group_heartbeat(HandlerContext& co
     reject(ErrorCode::kInvalidRequest, std::string(fault));
     co_return response;
   }
-  if (request.server_assignor && !groups.site().has_assignor(*request.server_assignor)) {
+  if (request.server_assignor && !groups.group_context().has_assignor(*request.server_assignor)) {
     reject(ErrorCode::kUnsupportedAssignor, fmt::format("ServerAssignor {} is not supported.", *request.server_assignor));
     co_return response;
   }
-  const MemberTopicVisibility sight(context);
+  const MemberTopicVisibility visibility(context);
   coordinator::consumer::Heartbeat event = event_of(context, request);
-  event.sight = &sight;
-  coordinator::consumer::HeartbeatAnswer result = co_await groups.consumer_heartbeat(request.group_id, std::move(event));
+  event.visibility = &visibility;
+  coordinator::consumer::HeartbeatResponse result = co_await groups.consumer_heartbeat(request.group_id, std::move(event));
   if (result.error != ErrorCode::kNone) {
     reject(result.error, std::move(result.why));
     co_return response;

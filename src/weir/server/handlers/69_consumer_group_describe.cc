@@ -10,7 +10,7 @@ namespace weir::server {
 namespace {
 
 using Response = protocol::ConsumerGroupDescribeResponse;
-using coordinator::consumer::Kept;
+using coordinator::consumer::ConsumerGroup;
 using coordinator::modern::Partitions;
 
 // Topics that are gone have no name and are left out.
@@ -26,16 +26,16 @@ Response::Assignment named(const Partitions& partitions, const metadata::Metadat
 }
 
 // A member answers for what it still has to give up.
-Partitions all_held(const coordinator::consumer::Holding& holding) {
+Partitions all_held(const coordinator::consumer::MemberAssignment& assignment) {
   Partitions partitions;
-  for (const auto* list : {&holding.owned, &holding.revoking}) {
+  for (const auto* list : {&assignment.owned, &assignment.revoking}) {
     for (const auto& held : *list) partitions.push_back(held.unit);
   }
   std::ranges::sort(partitions);
   return partitions;
 }
 
-void describe(const HandlerContext& context, const Kept& kept, Response::DescribedGroup& result) {
+void describe(const HandlerContext& context, const ConsumerGroup& kept, Response::DescribedGroup& result) {
   const coordinator::consumer::State& group = kept.group();
   result.group_state = kept.state();
   result.group_epoch = group.epoch;
@@ -46,12 +46,12 @@ void describe(const HandlerContext& context, const Kept& kept, Response::Describ
     row.member_id = id;
     row.instance_id = member.instance_id;
     row.rack_id = member.rack_id;
-    row.member_epoch = member.holding.epoch;
+    row.member_epoch = member.assignment.epoch;
     row.client_id = member.client_id;
     row.client_host = member.client_host;
     row.subscribed_topic_names = member.topics;
     row.subscribed_topic_regex = member.pattern;
-    row.assignment = named(all_held(member.holding), context.image());
+    row.assignment = named(all_held(member.assignment), context.image());
     row.target_assignment = named(group.target(id), context.image());
     row.member_type = member.classic ? 0 : 1;
   }
@@ -65,12 +65,12 @@ Task<Response> consumer_group_describe(HandlerContext& context, const protocol::
   for (const std::string& id : request.group_ids) {
     Response::DescribedGroup& result = response.groups.emplace_back();
     result.group_id = id;
-    if (id.empty() || !groups.site().is_enabled()) {
+    if (id.empty() || !groups.group_context().is_enabled()) {
       result.error_code = id.empty() ? ErrorCode::kInvalidGroupId : ErrorCode::kUnsupportedVersion;
       continue;
     }
     const Result<void> settled = co_await groups.settled(id);
-    const Result<const Kept*> kept = settled ? groups.find_consumer_group(id) : fail(settled.error());
+    const Result<const ConsumerGroup*> kept = settled ? groups.find_consumer_group(id) : fail(settled.error());
     if (!kept) {
       result.error_code = kept.error().code();
       result.error_message = error_message_of(kept.error());

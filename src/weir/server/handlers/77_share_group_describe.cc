@@ -12,7 +12,7 @@ namespace {
 
 using ShareDescribed = protocol::ShareGroupDescribeResponse;
 
-void describe_share_group(const HandlerContext& context, const coordinator::share::KeptShareGroup& kept,
+void describe_share_group(const HandlerContext& context, const coordinator::share::ShareGroup& kept,
                           ShareDescribed::DescribedGroup& result) {
   const coordinator::share::GroupState& group = kept.group();
   result.group_state = kept.state();

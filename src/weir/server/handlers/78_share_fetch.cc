@@ -34,15 +34,15 @@ struct FetchedShare {
   FetchedShare(const FetchedShare&) = delete;
   FetchedShare& operator=(const FetchedShare&) = delete;
   ~FetchedShare() {
-    interest.unlink();
-    if (interest.was_woken && shared) shared->wake_next();
+    wait_entry.unlink();
+    if (wait_entry.was_woken && shared) shared->wake_next();
   }
 
   const SharedTopicPartition at;
-  share::SharedPartitions::Ref shared;
-  share::SharedPartition::Interest interest;
+  share::SharePartitionManager::Ref shared;
+  share::SharePartitionDriver::WaitEntry wait_entry;
   Error error{ErrorCode::kNone};
-  share::SharedPartition::Taken taken;
+  share::SharePartitionDriver::FetchResult taken;
   std::optional<Error> acknowledged;
 };
 
@@ -60,7 +60,7 @@ class ShareFetchPass {
       waiter_.progress.reset();
       if (is_watching) watch();  // before it looks: what comes meanwhile is told
       co_await acquire_once();
-      if (is_last || records_ > 0 || has_error_ || rows_.empty() || session_.is_over()) co_return;
+      if (is_last || records_ > 0 || has_error_ || rows_.empty() || session_.is_closed()) co_return;
       if (!std::exchange(is_watching, true)) continue;
       const Result<void> woken = co_await waiter_.progress.wait(context_.executor(), deadline, context_.request().stop);
       is_last = !woken;
@@ -76,8 +76,8 @@ class ShareFetchPass {
  private:
   void watch() {
     for (FetchedShare& row : rows_) {
-      row.interest.waiter = &waiter_;
-      if (row.shared && !row.interest.is_linked()) row.shared->wait(row.interest);
+      row.wait_entry.waiter = &waiter_;
+      if (row.shared && !row.wait_entry.is_linked()) row.shared->wait(row.wait_entry);
     }
   }
 
@@ -86,8 +86,8 @@ class ShareFetchPass {
     const auto bytes_asked = static_cast<size_t>(std::max(0, std::min(request_.max_bytes, services.options.fetch_max_bytes)));
     const size_t bytes_max = std::min(bytes_asked, services.bytes.answers.room());
     for (FetchedShare& row : rows_) {
-      if (session_.is_over() || records_ >= request_.max_records || (bytes_ > 0 && bytes_ >= bytes_max)) co_return;
-      row.interest.was_woken = false;
+      if (session_.is_closed() || records_ >= request_.max_records || (bytes_ > 0 && bytes_ >= bytes_max)) co_return;
+      row.wait_entry.was_woken = false;
       const Result<void> acquired = co_await take(row, bytes_max > bytes_ ? bytes_max - bytes_ : 0);
       if (acquired) continue;
       row.error = acquired.error();
@@ -101,14 +101,14 @@ class ShareFetchPass {
     WEIR_CO_TRY(row.shared, context_.services().shares.find({session_.key.group, row.at.topic, row.at.partition}));
     const rpc::Patience patience{Deadline::at(context_.now() + kStateReadTimeout), context_.request().stop};
     WEIR_CO_CHECK(co_await row.shared->ready(patience));
-    const share::SharedPartition::Wish limits{.holder = session_.holder,
-                                              .records_max = request_.max_records - records_,
-                                              .is_exact = request_.share_acquire_mode == kExactRecords,
-                                              .bytes_max = room,
-                                              .at_least_one_batch = bytes_ == 0};
-    WEIR_CO_TRY(row.taken, co_await row.shared->take(limits));
-    if (session_.is_over()) {
-      context_.services().shares.let_go(session_);
+    const share::SharePartitionDriver::FetchParams limits{.holder = session_.holder,
+                                                          .records_max = request_.max_records - records_,
+                                                          .is_exact = request_.share_acquire_mode == kExactRecords,
+                                                          .bytes_max = room,
+                                                          .at_least_one_batch = bytes_ == 0};
+    WEIR_CO_TRY(row.taken, co_await row.shared->fetch(limits));
+    if (session_.is_closed()) {
+      context_.services().shares.release_records(session_);
       row.taken = {};
     }
     bytes_ += row.taken.bytes;
@@ -184,7 +184,7 @@ Task<ShareFetchResponse> share_fetch(HandlerContext& context, const ShareFetchRe
     co_return share_fetch_error(Error(ErrorCode::kUnsupportedVersion, std::string(kShareGroupsDisabled)));
   const Result<share::MemberKey> member = check_share_fetch(request);
   if (!member) co_return share_fetch_error(member.error());
-  share::SharedPartitions& shares = context.services().shares;
+  share::SharePartitionManager& shares = context.services().shares;
   const Result<share::SessionRef> session = shares.begin(*member, request.share_session_epoch, context.request().stop);
   if (!session) co_return share_fetch_error(session.error());
 

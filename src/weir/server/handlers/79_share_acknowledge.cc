@@ -29,7 +29,7 @@ Task<ShareAcknowledgeResponse> share_acknowledge(HandlerContext& context, const 
   if (!member) co_return share_acknowledge_error(member.error());
   if (request.share_session_epoch == share::kOpensSession)
     co_return share_acknowledge_error(Error(ErrorCode::kInvalidShareSessionEpoch));
-  share::SharedPartitions& shares = context.services().shares;
+  share::SharePartitionManager& shares = context.services().shares;
   const Result<share::SessionRef> session = shares.begin(*member, request.share_session_epoch, context.request().stop);
   if (!session) co_return share_acknowledge_error(session.error());
 

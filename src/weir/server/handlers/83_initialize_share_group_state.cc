@@ -9,8 +9,8 @@ namespace weir::server {
 Task<protocol::InitializeShareGroupStateResponse> initialize_share_group_state(
     HandlerContext& context, const protocol::InitializeShareGroupStateRequest& request) {
   return change_states<protocol::InitializeShareGroupStateResponse>(
-      context, request, [](StateBook& book, const ShareKey& key, const auto& requested, auto&) {
-        return book.initialize(key, requested.state_epoch, requested.start_offset);
+      context, request, [](ShareStatePartition& state_partition, const ShareKey& key, const auto& requested, auto&) {
+        return state_partition.initialize(key, requested.state_epoch, requested.start_offset);
       });
 }
 

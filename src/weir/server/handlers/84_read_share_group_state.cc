@@ -10,9 +10,9 @@ namespace weir::server {
 Task<protocol::ReadShareGroupStateResponse> read_share_group_state(HandlerContext& context,
                                                                    const protocol::ReadShareGroupStateRequest& request) {
   return change_states<protocol::ReadShareGroupStateResponse>(
-      context, request, [](StateBook& book, const ShareKey& key, const auto& requested, auto& response) {
-        const Result<Offset> written = book.begin_reading(key, requested.leader_epoch);
-        const coordinator::share::SavedState* const state = book.find(key);
+      context, request, [](ShareStatePartition& state_partition, const ShareKey& key, const auto& requested, auto& response) {
+        const Result<Offset> written = state_partition.begin_reading(key, requested.leader_epoch);
+        const coordinator::share::SavedState* const state = state_partition.find(key);
         response.start_offset = kNoOffset;
         if (!written || state == nullptr) return written;
         response.state_epoch = state->state_epoch;

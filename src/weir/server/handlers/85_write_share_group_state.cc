@@ -9,14 +9,14 @@ namespace weir::server {
 Task<protocol::WriteShareGroupStateResponse> write_share_group_state(HandlerContext& context,
                                                                      const protocol::WriteShareGroupStateRequest& request) {
   return change_states<protocol::WriteShareGroupStateResponse>(
-      context, request, [](StateBook& book, const ShareKey& key, const auto& requested, auto&) {
+      context, request, [](ShareStatePartition& state_partition, const ShareKey& key, const auto& requested, auto&) {
         coordinator::share::StateUpdate update{
             .start = requested.start_offset, .settled = requested.delivery_complete_count, .batches = {}};
         for (const auto& batch : requested.state_batches) {
           const auto state = static_cast<coordinator::share::RecordState>(batch.delivery_state);
           update.batches.push_back({batch.first_offset, batch.last_offset, state, batch.delivery_count});
         }
-        return book.update(key, requested.state_epoch, requested.leader_epoch, update);
+        return state_partition.update(key, requested.state_epoch, requested.leader_epoch, update);
       });
 }
 

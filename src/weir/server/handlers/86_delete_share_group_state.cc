@@ -8,7 +8,8 @@ namespace weir::server {
 Task<protocol::DeleteShareGroupStateResponse> delete_share_group_state(HandlerContext& context,
                                                                        const protocol::DeleteShareGroupStateRequest& request) {
   return change_states<protocol::DeleteShareGroupStateResponse>(
-      context, request, [](StateBook& book, const ShareKey& key, const auto&, auto&) { return book.remove(key); });
+      context, request,
+      [](ShareStatePartition& state_partition, const ShareKey& key, const auto&, auto&) { return state_partition.remove(key); });
 }
 
 }  // namespace weir::server

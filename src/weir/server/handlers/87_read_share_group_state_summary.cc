@@ -9,8 +9,9 @@ namespace weir::server {
 Task<protocol::ReadShareGroupStateSummaryResponse> read_share_group_state_summary(
     HandlerContext& context, const protocol::ReadShareGroupStateSummaryRequest& request) {
   return change_states<protocol::ReadShareGroupStateSummaryResponse>(
-      context, request, [](StateBook& book, const ShareKey& key, const auto&, auto& response) -> Result<Offset> {
-        const coordinator::share::SavedState* const state = book.find(key);
+      context, request,
+      [](ShareStatePartition& state_partition, const ShareKey& key, const auto&, auto& response) -> Result<Offset> {
+        const coordinator::share::SavedState* const state = state_partition.find(key);
         response.start_offset = kNoOffset;
         if (state == nullptr) return kNoOffset;
         response.state_epoch = state->state_epoch;

@@ -90,7 +90,7 @@ void report_creation_errors(StreamsResponse& response, std::vector<std::string> 
 Task<StreamsResponse> streams_group_heartbeat(HandlerContext& context, const protocol::StreamsGroupHeartbeatRequest& request) {
   StreamsResponse rejected;
   coordinator::GroupCoordinator& groups = context.services().groups;
-  if (!groups.site().has_streams()) {
+  if (!groups.group_context().has_streams()) {
     rejected.error_code = ErrorCode::kUnsupportedVersion;
     co_return rejected;
   }
@@ -104,11 +104,11 @@ Task<StreamsResponse> streams_group_heartbeat(HandlerContext& context, const pro
                                          .client_id = context.request().client_id.value_or(""),
                                          .client_host = "/" + context.request().session->peer->host});
   if (const std::vector<std::string> forbidden = unauthorized_topics(context, decision.missing); !forbidden.empty()) {
-    report_unauthorized_topics(decision.answer, forbidden);
+    report_unauthorized_topics(decision.response, forbidden);
   } else if (!decision.missing.empty()) {
-    report_creation_errors(decision.answer, co_await create_internal_topics(context, decision.missing));
+    report_creation_errors(decision.response, co_await create_internal_topics(context, decision.missing));
   }
-  co_return std::move(decision.answer);
+  co_return std::move(decision.response);
 }
 
 }  // namespace weir::server

@@ -34,13 +34,14 @@ Task<protocol::StreamsGroupDescribeResponse> streams_group_describe(HandlerConte
     Error why(ErrorCode::kNone);
     if (id.empty())
       why = Error(ErrorCode::kInvalidGroupId);
-    else if (!groups.site().has_streams())
+    else if (!groups.group_context().has_streams())
       why = Error(ErrorCode::kUnsupportedVersion);
     if (why.code() == ErrorCode::kNone) {
       const Result<void> settled = co_await groups.settled(id);
-      const Result<const coordinator::streams::Kept*> kept = settled ? groups.find_streams_group(id) : fail(settled.error());
+      const Result<const coordinator::streams::StreamsGroup*> kept =
+          settled ? groups.find_streams_group(id) : fail(settled.error());
       if (kept)
-        result = coordinator::streams::describe((*kept)->group(), (*kept)->soft());
+        result = coordinator::streams::describe((*kept)->group(), (*kept)->volatile_state());
       else
         why = kept.error();
     }

@@ -32,7 +32,7 @@ Task<Result<Offset>> end_of(HandlerContext* context, std::string topic, Partitio
   auto& row = request.topics.emplace_back();
   row.name = std::move(topic);
   row.partitions.push_back({.partition_index = index, .timestamp = kLatestOffset});
-  const auto result = co_await context->services().peers.ask(leader, std::move(request), patience);
+  const auto result = co_await context->services().peers.send_request(leader, std::move(request), patience);
   if (!result) co_return fail(result.error());
   if (result->topics.empty() || result->topics[0].partitions.empty()) co_return fail(ErrorCode::kUnknownServerError);
   const auto& found = result->topics[0].partitions[0];

@@ -5,7 +5,7 @@ namespace weir::coordinator::consumer {
 namespace {
 
 void disown(State& group, const Member& member) {
-  for (const auto* list : {&member.holding.owned, &member.holding.revoking}) {
+  for (const auto* list : {&member.assignment.owned, &member.assignment.revoking}) {
     for (const Held<TopicPartition>& held : *list) {
       const auto found = group.owners.find(held.unit);
       if (found != group.owners.end() && found->second == member.id) group.owners.erase(found);
@@ -14,7 +14,7 @@ void disown(State& group, const Member& member) {
 }
 
 void own(State& group, const Member& member) {
-  for (const auto* list : {&member.holding.owned, &member.holding.revoking}) {
+  for (const auto* list : {&member.assignment.owned, &member.assignment.revoking}) {
     for (const Held<TopicPartition>& held : *list) group.owners.insert_or_assign(held.unit, member.id);
   }
 }
@@ -70,7 +70,7 @@ struct Applier {
     }
     const auto& value = *change.value;
     Member member;
-    if (const Member* known = group.member(id)) member.holding = known->holding;
+    if (const Member* known = group.member(id)) member.assignment = known->assignment;
     member.id = id;
     member.instance_id = value.instance_id;
     member.rack_id = value.rack_id;
@@ -78,13 +78,13 @@ struct Applier {
     member.client_host = value.client_host;
     member.topics = value.subscribed_topic_names;
     std::ranges::sort(member.topics);
-    const auto doubled = std::ranges::unique(member.topics);
-    member.topics.erase(doubled.begin(), doubled.end());
+    const auto duplicates = std::ranges::unique(member.topics);
+    member.topics.erase(duplicates.begin(), duplicates.end());
     member.pattern = value.subscribed_topic_regex.value_or("");
     member.rebalance_timeout_ms = value.rebalance_timeout_ms;
     member.assignor = value.server_assignor;
     if (value.classic_member_metadata) {
-      ClassicSide& classic = member.classic.emplace();
+      ClassicMetadata& classic = member.classic.emplace();
       classic.session_timeout_ms = value.classic_member_metadata->session_timeout_ms;
       for (const auto& one : value.classic_member_metadata->supported_protocols) {
         classic.protocols.push_back({one.name, SharedBytes::copy_of(one.metadata)});
@@ -110,14 +110,14 @@ struct Applier {
     if (!change.value && group.member(change.key.member_id) == nullptr) return;
     Member& member = group.at(change.key.member_id);
     disown(group, member);
-    member.holding = {};
+    member.assignment = {};
     if (!change.value) return;
     const auto& value = *change.value;
-    member.holding.epoch = value.member_epoch;
-    member.holding.previous_epoch = value.previous_member_epoch;
-    member.holding.state = static_cast<MemberState>(value.state);
-    member.holding.owned = held_of(value.assigned_partitions, value.member_epoch);
-    member.holding.revoking = held_of(value.partitions_pending_revocation, value.member_epoch);
+    member.assignment.epoch = value.member_epoch;
+    member.assignment.previous_epoch = value.previous_member_epoch;
+    member.assignment.state = static_cast<MemberState>(value.state);
+    member.assignment.owned = held_of(value.assigned_partitions, value.member_epoch);
+    member.assignment.revoking = held_of(value.partitions_pending_revocation, value.member_epoch);
     own(group, member);
   }
   void operator()(const modern::Change<protocol::ConsumerGroupRegularExpressionKey,
@@ -126,7 +126,7 @@ struct Applier {
       group.patterns.erase(change.key.regular_expression);
       return;
     }
-    Matched matched{change.value->topics, change.value->version, change.value->timestamp};
+    ResolvedPattern matched{change.value->topics, change.value->version, change.value->timestamp};
     std::ranges::sort(matched.topics);
     group.patterns.insert_or_assign(change.key.regular_expression, std::move(matched));
   }
@@ -134,7 +134,7 @@ struct Applier {
 
 // The tombstone of a record with this key.
 template <typename Key, typename Value>
-Record end_of(Key key) {
+Record tombstone_of(Key key) {
   return modern::Change<Key, Value>{std::move(key), std::nullopt};
 }
 
@@ -147,7 +147,7 @@ Record epoch_record(const std::string& group, int32_t epoch, int64_t metadata_ha
       {.group_id = group}, protocol::ConsumerGroupMetadataValue{.epoch = epoch, .metadata_hash = metadata_hash}};
 }
 
-Record profile_record(const std::string& group, const Profile& member) {
+Record member_metadata_record(const std::string& group, const MemberMetadata& member) {
   protocol::ConsumerGroupMemberMetadataValue value;
   value.instance_id = member.instance_id;
   value.rack_id = member.rack_id;
@@ -180,48 +180,50 @@ Record target_epoch_record(const std::string& group, int32_t epoch, TimestampMs 
       protocol::ConsumerGroupTargetAssignmentMetadataValue{.assignment_epoch = epoch, .assignment_timestamp = made}};
 }
 
-Record holding_record(const std::string& group, const std::string& member, const Holding& holding) {
+Record assignment_record(const std::string& group, const std::string& member, const MemberAssignment& assignment) {
   protocol::ConsumerGroupCurrentMemberAssignmentValue value;
-  value.member_epoch = holding.epoch;
-  value.previous_member_epoch = holding.previous_epoch;
-  value.state = static_cast<int8_t>(holding.state);
-  write_held(value.assigned_partitions, holding.owned);
-  write_held(value.partitions_pending_revocation, holding.revoking);
+  value.member_epoch = assignment.epoch;
+  value.previous_member_epoch = assignment.previous_epoch;
+  value.state = static_cast<int8_t>(assignment.state);
+  write_held(value.assigned_partitions, assignment.owned);
+  write_held(value.partitions_pending_revocation, assignment.revoking);
   return modern::Change<protocol::ConsumerGroupCurrentMemberAssignmentKey, protocol::ConsumerGroupCurrentMemberAssignmentValue>{
       {.group_id = group, .member_id = member}, std::move(value)};
 }
 
-Record pattern_record(const std::string& group, const std::string& pattern, const Matched& matched) {
+Record pattern_record(const std::string& group, const std::string& pattern, const ResolvedPattern& matched) {
   return modern::Change<protocol::ConsumerGroupRegularExpressionKey, protocol::ConsumerGroupRegularExpressionValue>{
       {.group_id = group, .regular_expression = pattern},
       protocol::ConsumerGroupRegularExpressionValue{
-          .topics = matched.topics, .version = matched.version, .timestamp = matched.looked_up}};
+          .topics = matched.topics, .version = matched.version, .timestamp = matched.resolved_at}};
 }
 
-void forget_member(Records& records, const std::string& group, const std::string& member) {
+void add_member_tombstones(Records& records, const std::string& group, const std::string& member) {
   records.push_back(
-      end_of<protocol::ConsumerGroupCurrentMemberAssignmentKey, protocol::ConsumerGroupCurrentMemberAssignmentValue>(
+      tombstone_of<protocol::ConsumerGroupCurrentMemberAssignmentKey, protocol::ConsumerGroupCurrentMemberAssignmentValue>(
           {.group_id = group, .member_id = member}));
-  records.push_back(end_of<protocol::ConsumerGroupTargetAssignmentMemberKey, protocol::ConsumerGroupTargetAssignmentMemberValue>(
-      {.group_id = group, .member_id = member}));
-  records.push_back(end_of<protocol::ConsumerGroupMemberMetadataKey, protocol::ConsumerGroupMemberMetadataValue>(
+  records.push_back(
+      tombstone_of<protocol::ConsumerGroupTargetAssignmentMemberKey, protocol::ConsumerGroupTargetAssignmentMemberValue>(
+          {.group_id = group, .member_id = member}));
+  records.push_back(tombstone_of<protocol::ConsumerGroupMemberMetadataKey, protocol::ConsumerGroupMemberMetadataValue>(
       {.group_id = group, .member_id = member}));
 }
 
-void forget_pattern(Records& records, const std::string& group, const std::string& pattern) {
-  records.push_back(end_of<protocol::ConsumerGroupRegularExpressionKey, protocol::ConsumerGroupRegularExpressionValue>(
+void add_pattern_tombstone(Records& records, const std::string& group, const std::string& pattern) {
+  records.push_back(tombstone_of<protocol::ConsumerGroupRegularExpressionKey, protocol::ConsumerGroupRegularExpressionValue>(
       {.group_id = group, .regular_expression = pattern}));
 }
 
-void forget_group(Records& records, const State& group) {
-  for (const auto& [id, member] : group.members) forget_member(records, group.id, id);
+void add_group_tombstones(Records& records, const State& group) {
+  for (const auto& [id, member] : group.members) add_member_tombstones(records, group.id, id);
   records.push_back(
-      end_of<protocol::ConsumerGroupTargetAssignmentMetadataKey, protocol::ConsumerGroupTargetAssignmentMetadataValue>(
+      tombstone_of<protocol::ConsumerGroupTargetAssignmentMetadataKey, protocol::ConsumerGroupTargetAssignmentMetadataValue>(
           {.group_id = group.id}));
-  for (const auto& [pattern, matched] : group.patterns) forget_pattern(records, group.id, pattern);
+  for (const auto& [pattern, matched] : group.patterns) add_pattern_tombstone(records, group.id, pattern);
+  records.push_back(tombstone_of<protocol::ConsumerGroupPartitionMetadataKey, protocol::ConsumerGroupPartitionMetadataValue>(
+      {.group_id = group.id}));
   records.push_back(
-      end_of<protocol::ConsumerGroupPartitionMetadataKey, protocol::ConsumerGroupPartitionMetadataValue>({.group_id = group.id}));
-  records.push_back(end_of<protocol::ConsumerGroupMetadataKey, protocol::ConsumerGroupMetadataValue>({.group_id = group.id}));
+      tombstone_of<protocol::ConsumerGroupMetadataKey, protocol::ConsumerGroupMetadataValue>({.group_id = group.id}));
 }
 
 }  // namespace weir::coordinator::consumer

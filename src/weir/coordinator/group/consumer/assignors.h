@@ -13,13 +13,13 @@ namespace weir::coordinator::consumer {
 class UniformAssignor final : public modern::Assignor {
  public:
   std::string_view name() const override { return "uniform"; }
-  std::vector<modern::Partitions> assign(const modern::AssignmentQuestion& question) const override;
+  std::vector<modern::Partitions> assign(const modern::AssignmentSpec& spec) const override;
 };
 
 class RangeAssignor final : public modern::Assignor {
  public:
   std::string_view name() const override { return "range"; }
-  std::vector<modern::Partitions> assign(const modern::AssignmentQuestion& question) const override;
+  std::vector<modern::Partitions> assign(const modern::AssignmentSpec& spec) const override;
 };
 
 }  // namespace weir::coordinator::consumer

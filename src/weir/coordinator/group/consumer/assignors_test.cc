@@ -7,52 +7,52 @@
 namespace weir::coordinator::consumer {
 namespace {
 
-using modern::AssignmentQuestion;
+using modern::AssignmentSpec;
 using modern::Partitions;
 
-struct Question {
+struct Scenario {
   std::vector<std::string> ids;
   std::vector<Partitions> now;
-  AssignmentQuestion asked;
+  AssignmentSpec spec;
 };
 
-Question random_question(Prng& random) {
-  Question question;
+Scenario random_scenario(Prng& random) {
+  Scenario scenario;
   const size_t members = 1 + random.below(8);
   const size_t topics = 1 + random.below(5);
-  question.asked.is_homogeneous = random.below(2) == 0;
-  for (size_t at = 0; at < members; ++at) question.ids.push_back(fmt::format("m{}", at));
-  question.now.resize(members);
+  scenario.spec.is_homogeneous = random.below(2) == 0;
+  for (size_t at = 0; at < members; ++at) scenario.ids.push_back(fmt::format("m{}", at));
+  scenario.now.resize(members);
   for (size_t at = 0; at < members; ++at) {
-    modern::Candidate& member = question.asked.members.emplace_back();
-    member.id = question.ids[at];
+    modern::MemberSpec& member = scenario.spec.members.emplace_back();
+    member.id = scenario.ids[at];
     for (size_t topic = 0; topic < topics; ++topic) {
-      if (question.asked.is_homogeneous || random.below(3) > 0) member.topics.push_back({0, topic});
+      if (scenario.spec.is_homogeneous || random.below(3) > 0) member.topics.push_back({0, topic});
     }
     for (const Uuid& topic : member.topics)
-      question.asked.partitions.try_emplace(topic, 1 + static_cast<int32_t>(random.below(12)));
+      scenario.spec.partitions.try_emplace(topic, 1 + static_cast<int32_t>(random.below(12)));
   }
-  for (const auto& [topic, count] : question.asked.partitions) {
+  for (const auto& [topic, count] : scenario.spec.partitions) {
     for (int32_t index = 0; index < count; ++index) {
       const size_t owner = random.below(members + 2);  // some are new
-      if (owner < members) question.now[owner].push_back({topic, PartitionIndex(index)});
+      if (owner < members) scenario.now[owner].push_back({topic, PartitionIndex(index)});
     }
   }
-  for (size_t at = 0; at < members; ++at) question.asked.members[at].now = &question.now[at];
-  return question;
+  for (size_t at = 0; at < members; ++at) scenario.spec.members[at].now = &scenario.now[at];
+  return scenario;
 }
 
-void expect_each_has_one_reader(const AssignmentQuestion& question, const std::vector<Partitions>& targets) {
+void expect_each_has_one_reader(const AssignmentSpec& scenario, const std::vector<Partitions>& targets) {
   std::map<modern::TopicPartition, int> owners;
   for (size_t at = 0; at < targets.size(); ++at) {
     EXPECT_TRUE(std::ranges::is_sorted(targets[at]));
     for (const modern::TopicPartition& one : targets[at]) {
       ++owners[one];
-      EXPECT_TRUE(std::ranges::binary_search(question.members[at].topics, one.topic));
+      EXPECT_TRUE(std::ranges::binary_search(scenario.members[at].topics, one.topic));
     }
   }
   size_t total = 0;
-  for (const auto& [topic, count] : question.partitions) total += static_cast<size_t>(count);
+  for (const auto& [topic, count] : scenario.partitions) total += static_cast<size_t>(count);
   EXPECT_EQ(owners.size(), total);
   for (const auto& [one, count] : owners) EXPECT_EQ(count, 1);
 }
@@ -62,12 +62,12 @@ void expect_each_has_one_reader(const AssignmentQuestion& question, const std::v
 TEST(Assignors, deal_each_partition_once) {
   for (uint64_t seed = 0; seed < 300; ++seed) {
     Prng random(seed);
-    const Question question = random_question(random);
+    const Scenario scenario = random_scenario(random);
     SCOPED_TRACE(seed);
-    expect_each_has_one_reader(question.asked, RangeAssignor().assign(question.asked));
-    const std::vector<Partitions> targets = UniformAssignor().assign(question.asked);
-    expect_each_has_one_reader(question.asked, targets);
-    if (!question.asked.is_homogeneous) continue;
+    expect_each_has_one_reader(scenario.spec, RangeAssignor().assign(scenario.spec));
+    const std::vector<Partitions> targets = UniformAssignor().assign(scenario.spec);
+    expect_each_has_one_reader(scenario.spec, targets);
+    if (!scenario.spec.is_homogeneous) continue;
     const auto [least, most] = std::ranges::minmax(targets, {}, &Partitions::size);
     EXPECT_LE(most.size() - least.size(), 1u);
   }
@@ -77,10 +77,10 @@ TEST(Assignors, deal_each_partition_once) {
 TEST(Assignors, uniform_is_sticky) {
   for (uint64_t seed = 0; seed < 100; ++seed) {
     Prng random(seed);
-    Question question = random_question(random);
-    const std::vector<Partitions> first = UniformAssignor().assign(question.asked);
-    for (size_t at = 0; at < first.size(); ++at) question.asked.members[at].now = &first[at];
-    EXPECT_EQ(UniformAssignor().assign(question.asked), first) << seed;
+    Scenario scenario = random_scenario(random);
+    const std::vector<Partitions> first = UniformAssignor().assign(scenario.spec);
+    for (size_t at = 0; at < first.size(); ++at) scenario.spec.members[at].now = &first[at];
+    EXPECT_EQ(UniformAssignor().assign(scenario.spec), first) << seed;
   }
 }
 
@@ -88,12 +88,12 @@ TEST(Assignors, uniform_is_sticky) {
 // Fails when a join reads two halves of one key.
 TEST(Assignors, range_keeps_topics_side_by_side) {
   const Partitions none;
-  AssignmentQuestion question{.partitions = {{{0, 1}, 3}, {{0, 2}, 3}}, .is_homogeneous = true};
+  AssignmentSpec scenario{.partitions = {{{0, 1}, 3}, {{0, 2}, 3}}, .is_homogeneous = true};
   for (const auto& [id, instance] :
        {std::pair<std::string_view, std::optional<std::string_view>>{"a", std::nullopt}, {"b", "i"}}) {
-    question.members.push_back({.id = id, .instance_id = instance, .topics = {{0, 1}, {0, 2}}, .now = &none});
+    scenario.members.push_back({.id = id, .instance_id = instance, .topics = {{0, 1}, {0, 2}}, .now = &none});
   }
-  const std::vector<Partitions> targets = RangeAssignor().assign(question);
+  const std::vector<Partitions> targets = RangeAssignor().assign(scenario);
   EXPECT_EQ(targets[0], Partitions({{{0, 1}, PartitionIndex(2)}, {{0, 2}, PartitionIndex(2)}}));
   EXPECT_EQ(targets[1].size(), 4u);
 }

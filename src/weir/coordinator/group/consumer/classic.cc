@@ -10,7 +10,7 @@
 namespace weir::coordinator::consumer {
 namespace {
 
-using modern::Duty;
+using modern::DeadlineKind;
 using Subscription = protocol::ConsumerProtocolSubscription;
 
 Result<Subscription> subscription_of(const std::vector<group::Protocol>& protocols) {
@@ -29,33 +29,33 @@ bool fits(const State& group, const group::Join& event) {
   });
 }
 
-Result<Speaker> classic_speaker(const State& group, const group::Join& event, const std::string& id) {
+Result<Requester> classic_requester(const State& group, const group::Join& event, const std::string& id) {
   Member fresh;
   fresh.id = id;
   const Member* known = group.member(id);
   const Member* holder = event.instance_id ? group.static_member(*event.instance_id) : nullptr;
-  if (holder == nullptr) return Speaker{known == nullptr ? fresh : *known, ""};
+  if (holder == nullptr) return Requester{known == nullptr ? fresh : *known, ""};
   if (!event.member_id.empty()) {
     if (holder->id != event.member_id) return fail(ErrorCode::kFencedInstanceId);
-    return Speaker{*holder, ""};
+    return Requester{*holder, ""};
   }
-  return heir_of(*holder, id);
+  return replacement_for(*holder, id);
 }
 
-Profile told(const Member& before, const group::Join& event, const Subscription& subscription) {
-  Profile profile = static_cast<const Profile&>(before);
-  if (event.instance_id) profile.instance_id = event.instance_id;
-  if (subscription.rack_id && !subscription.rack_id->empty()) profile.rack_id = subscription.rack_id;
-  if (event.rebalance_timeout_ms != -1) profile.rebalance_timeout_ms = event.rebalance_timeout_ms;
-  profile.topics = subscription.topics;
-  std::ranges::sort(profile.topics);
-  const auto doubled = std::ranges::unique(profile.topics);
-  profile.topics.erase(doubled.begin(), doubled.end());
-  profile.pattern.clear();  // the client resolves its own
-  profile.client_id = event.client_id;
-  profile.client_host = event.client_host;
-  profile.classic = ClassicSide{event.session_timeout_ms, event.protocols};
-  return profile;
+MemberMetadata updated_metadata(const Member& before, const group::Join& event, const Subscription& subscription) {
+  MemberMetadata member_metadata = static_cast<const MemberMetadata&>(before);
+  if (event.instance_id) member_metadata.instance_id = event.instance_id;
+  if (subscription.rack_id && !subscription.rack_id->empty()) member_metadata.rack_id = subscription.rack_id;
+  if (event.rebalance_timeout_ms != -1) member_metadata.rebalance_timeout_ms = event.rebalance_timeout_ms;
+  member_metadata.topics = subscription.topics;
+  std::ranges::sort(member_metadata.topics);
+  const auto duplicates = std::ranges::unique(member_metadata.topics);
+  member_metadata.topics.erase(duplicates.begin(), duplicates.end());
+  member_metadata.pattern.clear();  // the client resolves its own
+  member_metadata.client_id = event.client_id;
+  member_metadata.client_host = event.client_host;
+  member_metadata.classic = ClassicMetadata{event.session_timeout_ms, event.protocols};
+  return member_metadata;
 }
 
 Partitions owned_by(const Subscription& subscription, const metadata::MetadataImage& image) {
@@ -69,11 +69,12 @@ Partitions owned_by(const Subscription& subscription, const metadata::MetadataIm
   return owned;
 }
 
-Result<JoinDecision> try_join(const State& group, Soft& soft, const World& world, const group::Join& event) {
-  const Rules& rules = world.rules;
+Result<JoinDecision> try_join(const State& group, VolatileState& volatile_state, const HeartbeatContext& context,
+                              const group::Join& event) {
+  const GroupConfig& config = context.config;
   const std::string& id = event.member_id.empty() ? event.fresh_id : event.member_id;
-  if (!rules.may_upgrade && !rules.may_downgrade) return fail(ErrorCode::kInconsistentGroupProtocol);
-  if (group.members.size() >= static_cast<size_t>(rules.members_max) && group.member(id) == nullptr) {
+  if (!config.may_upgrade && !config.may_downgrade) return fail(ErrorCode::kInconsistentGroupProtocol);
+  if (group.members.size() >= static_cast<size_t>(config.members_max) && group.member(id) == nullptr) {
     return fail(ErrorCode::kGroupMaxSizeReached);
   }
   if (!fits(group, event)) return fail(ErrorCode::kInconsistentGroupProtocol);
@@ -84,39 +85,40 @@ Result<JoinDecision> try_join(const State& group, Soft& soft, const World& world
   }
   const Result<Subscription> subscription = subscription_of(event.protocols);
   if (!subscription) return fail(ErrorCode::kInconsistentGroupProtocol);
-  WEIR_TRY(const Speaker speaker, classic_speaker(group, event, id));
-  if (!speaker.replaces.empty()) {
-    take_place(decision.records, group, speaker);
-    soft.deadlines.forget(speaker.replaces);
+  WEIR_TRY(const Requester requester, classic_requester(group, event, id));
+  if (!requester.replaces.empty()) {
+    replace_static_member(decision.records, group, requester);
+    volatile_state.deadlines.remove(requester.replaces);
   }
-  Turn turn(group, world, speaker);
-  WEIR_CHECK(turn.update(told(speaker.member, event, *subscription), soft.topics_seen));
-  turn.retarget();
-  const Partitions owned = owned_by(*subscription, world.image);
-  turn.settle(&owned);
+  MemberUpdate member_update(group, context, requester);
+  WEIR_CHECK(member_update.update(updated_metadata(requester.member, event, *subscription), volatile_state.topics_seen));
+  member_update.update_target();
+  const Partitions owned = owned_by(*subscription, context.image);
+  member_update.reconcile_member(&owned);
   decision.reply = {.member_id = id,
-                    .generation = turn.member().holding.epoch,
+                    .generation = member_update.member().assignment.epoch,
                     .protocol_type = "consumer",
                     .protocol = event.protocols.front().name};
-  soft.deadlines.cancel(id, Duty::kJoin);
-  soft.deadlines.set(id, Duty::kHeartbeat, group::after(world.now.mono, event.session_timeout_ms));
-  soft.deadlines.set(id, Duty::kSync, group::after(world.now.mono, event.rebalance_timeout_ms));
-  const Member& member = turn.member();
-  if (!turn.cause().empty())
-    soft.cause = {std::string(turn.cause()), group::who_is(member.client_id, member.client_host, member.id)};
-  Records more = std::move(turn).take_records();
+  volatile_state.deadlines.cancel(id, DeadlineKind::kJoin);
+  volatile_state.deadlines.set(id, DeadlineKind::kHeartbeat, group::after(context.now.mono, event.session_timeout_ms));
+  volatile_state.deadlines.set(id, DeadlineKind::kSync, group::after(context.now.mono, event.rebalance_timeout_ms));
+  const Member& member = member_update.member();
+  if (!member_update.cause().empty())
+    volatile_state.cause = {std::string(member_update.cause()),
+                            group::describe_member(member.client_id, member.client_host, member.id)};
+  Records more = std::move(member_update).take_records();
   std::ranges::move(more, std::back_inserter(decision.records));
-  decision.topics_seen = world.topics_changed;
+  decision.topics_seen = context.topics_changed;
   return decision;
 }
 
 // The member of the classic protocol that speaks. Errors: kUnknownMemberId, kFencedInstanceId, kIllegalGeneration.
-Result<const Member*> speaker_of(const State& group, const group::Identity& who, int32_t generation) {
+Result<const Member*> requester_of(const State& group, const group::Identity& who, int32_t generation) {
   const Member* member = who.instance_id ? group.static_member(*who.instance_id) : group.member(who.member_id);
   if (member == nullptr) return fail(ErrorCode::kUnknownMemberId);
   if (member->id != who.member_id) return fail(ErrorCode::kFencedInstanceId);
   if (!member->classic) return fail(ErrorCode::kUnknownMemberId);
-  if (member->holding.epoch != generation) return fail(ErrorCode::kIllegalGeneration);
+  if (member->assignment.epoch != generation) return fail(ErrorCode::kIllegalGeneration);
   return member;
 }
 
@@ -136,9 +138,9 @@ SharedBytes assignment_for(const Partitions& partitions, const group::Protocol& 
 }
 
 // Something of its target is free that another held.
-bool can_go_on(const State& group, const Member& member) {
+bool can_proceed(const State& group, const Member& member) {
   return std::ranges::none_of(group.target(member.id), [&](const TopicPartition& one) {
-    return member.holding.find(one) == nullptr && group.is_taken(one, member.id);
+    return member.assignment.find(one) == nullptr && group.is_taken(one, member.id);
   });
 }
 
@@ -159,62 +161,69 @@ Result<Partitions> assigned(const group::Member& member, const metadata::Metadat
 
 }  // namespace
 
-JoinDecision join(const State& group, Soft& soft, const World& world, const group::Join& event) {
-  Result<JoinDecision> decision = try_join(group, soft, world, event);
+JoinDecision join(const State& group, VolatileState& volatile_state, const HeartbeatContext& context, const group::Join& event) {
+  Result<JoinDecision> decision = try_join(group, volatile_state, context, event);
   if (decision) return std::move(*decision);
-  return {
-      .reply = {.error = decision.error().code(), .member_id = event.member_id}, .records = {}, .topics_seen = soft.topics_seen};
+  return {.reply = {.error = decision.error().code(), .member_id = event.member_id},
+          .records = {},
+          .topics_seen = volatile_state.topics_seen};
 }
 
-group::SyncReply sync(const State& group, Soft& soft, const World& world, const group::Sync& event) {
-  const Result<const Member*> speaker = speaker_of(group, {event.member_id, event.instance_id}, event.generation);
-  if (!speaker) return {.error = speaker.error().code()};
-  const Member& member = **speaker;
+group::SyncReply sync(const State& group, VolatileState& volatile_state, const HeartbeatContext& context,
+                      const group::Sync& event) {
+  const Result<const Member*> requester = requester_of(group, {event.member_id, event.instance_id}, event.generation);
+  if (!requester) return {.error = requester.error().code()};
+  const Member& member = **requester;
   const group::Protocol& protocol = member.classic->protocols.front();
   if ((event.protocol_type && event.protocol_type != "consumer") || (event.protocol && event.protocol != protocol.name)) {
     return {.error = ErrorCode::kInconsistentGroupProtocol};
   }
-  if (group.target_epoch > member.holding.epoch && member.holding.state != MemberState::kUnrevoked) {
-    soft.deadlines.set_if_none(member.id, Duty::kJoin, group::after(world.now.mono, member.rebalance_timeout_ms));
+  if (group.target_epoch > member.assignment.epoch && member.assignment.state != MemberState::kUnrevoked) {
+    volatile_state.deadlines.set_if_none(member.id, DeadlineKind::kJoin,
+                                         group::after(context.now.mono, member.rebalance_timeout_ms));
     return {.error = ErrorCode::kRebalanceInProgress};
   }
-  soft.deadlines.cancel(member.id, Duty::kSync);
-  soft.deadlines.set(member.id, Duty::kHeartbeat, group::after(world.now.mono, member.classic->session_timeout_ms));
+  volatile_state.deadlines.cancel(member.id, DeadlineKind::kSync);
+  volatile_state.deadlines.set(member.id, DeadlineKind::kHeartbeat,
+                               group::after(context.now.mono, member.classic->session_timeout_ms));
   Partitions owned;
-  for (const Held<TopicPartition>& held : member.holding.owned) owned.push_back(held.unit);
+  for (const Held<TopicPartition>& held : member.assignment.owned) owned.push_back(held.unit);
   return {.protocol_type = event.protocol_type,
           .protocol = event.protocol,
-          .assignment = assignment_for(owned, protocol, world.image)};
+          .assignment = assignment_for(owned, protocol, context.image)};
 }
 
-ErrorCode heartbeat(const State& group, Soft& soft, const World& world, const group::Identity& who, int32_t generation) {
-  const Result<const Member*> speaker = speaker_of(group, who, generation);
-  if (!speaker) return speaker.error().code();
-  const Member& member = **speaker;
-  soft.deadlines.set(member.id, Duty::kHeartbeat, group::after(world.now.mono, member.classic->session_timeout_ms));
-  const Holding& holding = member.holding;
-  const bool waits = holding.state == MemberState::kUnreleased && !can_go_on(group, member);
-  if (holding.epoch >= group.target_epoch && (holding.state == MemberState::kStable || waits)) return ErrorCode::kNone;
-  soft.deadlines.set_if_none(member.id, Duty::kJoin, group::after(world.now.mono, member.rebalance_timeout_ms));
+ErrorCode heartbeat(const State& group, VolatileState& volatile_state, const HeartbeatContext& context,
+                    const group::Identity& who, int32_t generation) {
+  const Result<const Member*> requester = requester_of(group, who, generation);
+  if (!requester) return requester.error().code();
+  const Member& member = **requester;
+  volatile_state.deadlines.set(member.id, DeadlineKind::kHeartbeat,
+                               group::after(context.now.mono, member.classic->session_timeout_ms));
+  const MemberAssignment& assignment = member.assignment;
+  const bool waits = assignment.state == MemberState::kUnreleased && !can_proceed(group, member);
+  if (assignment.epoch >= group.target_epoch && (assignment.state == MemberState::kStable || waits)) return ErrorCode::kNone;
+  volatile_state.deadlines.set_if_none(member.id, DeadlineKind::kJoin,
+                                       group::after(context.now.mono, member.rebalance_timeout_ms));
   return ErrorCode::kRebalanceInProgress;
 }
 
-Result<std::string> leaver(const State& group, const group::Identity& who) {
+Result<std::string> leaving_member(const State& group, const group::Identity& who) {
   const Member* member = who.instance_id ? group.static_member(*who.instance_id) : group.member(who.member_id);
   if (member == nullptr) return fail(ErrorCode::kUnknownMemberId);
   if (who.instance_id && !who.member_id.empty() && who.member_id != member->id) return fail(ErrorCode::kFencedInstanceId);
   return member->id;
 }
 
-Result<State> upgraded(const group::GroupState& group, const World& world) {
-  const auto refuse = [&](std::string_view why) {
+Result<State> upgraded(const group::GroupState& group, const HeartbeatContext& context) {
+  const auto reject = [&](std::string_view reason) {
     return fail(ErrorCode::kGroupIdNotFound,
-                fmt::format("Cannot upgrade classic group {} to consumer group because {}.", group.id, why));
+                fmt::format("Cannot upgrade classic group {} to consumer group because {}.", group.id, reason));
   };
-  if (!world.rules.may_upgrade) return refuse("online upgrade is disabled");
-  if (!group.uses_consumer_protocol()) return refuse("the group does not use the consumer embedded protocol");
-  if (group.members.size() > static_cast<size_t>(world.rules.members_max)) {
-    return refuse("the group size exceeds the consumer group maximum size");
+  if (!context.config.may_upgrade) return reject("online upgrade is disabled");
+  if (!group.uses_consumer_protocol()) return reject("the group does not use the consumer embedded protocol");
+  if (group.members.size() > static_cast<size_t>(context.config.members_max)) {
+    return reject("the group size exceeds the consumer group maximum size");
   }
   State next;
   next.id = group.id;
@@ -224,21 +233,21 @@ Result<State> upgraded(const group::GroupState& group, const World& world) {
     const group::Protocol* chosen = classic.protocol(group.protocol.value_or(""));
     const group::Protocol& protocol = chosen == nullptr ? classic.protocols.front() : *chosen;
     const auto subscription = protocol::decode_growing_value<Subscription>(protocol.metadata.view());
-    Result<Partitions> partitions = assigned(classic, world.image);
-    if (!subscription || !partitions) return refuse("the embedded consumer protocol is malformed or of a custom assignor");
+    Result<Partitions> partitions = assigned(classic, context.image);
+    if (!subscription || !partitions) return reject("the embedded consumer protocol is malformed or of a custom assignor");
     Member before;
     before.id = id;
     Member member;
-    static_cast<Profile&>(member) = told(before,
-                                         {.instance_id = classic.instance_id,
-                                          .client_id = classic.client_id,
-                                          .client_host = classic.client_host,
-                                          .session_timeout_ms = classic.session_timeout_ms,
-                                          .rebalance_timeout_ms = classic.rebalance_timeout_ms,
-                                          .protocols = classic.protocols},
-                                         *subscription);
-    member.holding = {.epoch = group.generation, .previous_epoch = group.generation};
-    for (const TopicPartition& one : *partitions) member.holding.owned.push_back({one, group.generation});
+    static_cast<MemberMetadata&>(member) = updated_metadata(before,
+                                                            {.instance_id = classic.instance_id,
+                                                             .client_id = classic.client_id,
+                                                             .client_host = classic.client_host,
+                                                             .session_timeout_ms = classic.session_timeout_ms,
+                                                             .rebalance_timeout_ms = classic.rebalance_timeout_ms,
+                                                             .protocols = classic.protocols},
+                                                            *subscription);
+    member.assignment = {.epoch = group.generation, .previous_epoch = group.generation};
+    for (const TopicPartition& one : *partitions) member.assignment.owned.push_back({one, group.generation});
     next.targets.emplace(id, std::move(*partitions));
     next.put(std::move(member));
   }
@@ -247,25 +256,25 @@ Result<State> upgraded(const group::GroupState& group, const World& world) {
 
 Records records_of(const State& group) {
   Records records;
-  for (const auto& [id, member] : group.members) records.push_back(profile_record(group.id, member));
+  for (const auto& [id, member] : group.members) records.push_back(member_metadata_record(group.id, member));
   records.push_back(epoch_record(group.id, group.epoch, group.metadata_hash));
   for (const auto& [id, member] : group.members) records.push_back(target_record(group.id, id, group.target(id)));
   records.push_back(target_epoch_record(group.id, group.target_epoch, group.target_time));
-  for (const auto& [id, member] : group.members) records.push_back(holding_record(group.id, id, member.holding));
+  for (const auto& [id, member] : group.members) records.push_back(assignment_record(group.id, id, member.assignment));
   return records;
 }
 
-bool should_downgrade(const State& group, const Rules& rules) {
+bool should_downgrade(const State& group, const GroupConfig& config) {
   const size_t count = group.members.size();
-  return count > 0 && rules.may_downgrade && count <= static_cast<size_t>(rules.classic_members_max) &&
+  return count > 0 && config.may_downgrade && count <= static_cast<size_t>(config.classic_members_max) &&
          group.classic_count() == count;
 }
 
-group::GroupState downgraded(const State& group, const World& world) {
+group::GroupState downgraded(const State& group, const HeartbeatContext& context) {
   group::GroupState next;
   next.id = group.id;
   next.phase = group::Phase::kStable;
-  next.phase_since_ms = world.now.wall;
+  next.phase_since_ms = context.now.wall;
   next.generation = group.epoch;
   next.protocol_type = "consumer";
   for (const auto& [id, from] : group.members) {
@@ -278,8 +287,8 @@ group::GroupState downgraded(const State& group, const World& world) {
     member.rebalance_timeout_ms = from.rebalance_timeout_ms;
     member.session_timeout_ms = from.classic->session_timeout_ms;
     member.protocols = from.classic->protocols;
-    member.assignment = assignment_for(group.target(id), member.protocols.front(), world.image);
-    member.deadline = group::after(world.now.mono, member.session_timeout_ms);
+    member.assignment = assignment_for(group.target(id), member.protocols.front(), context.image);
+    member.deadline = group::after(context.now.mono, member.session_timeout_ms);
     next.wake_at = std::min(next.wake_at, member.deadline);
     if (member.instance_id) next.static_members.insert_or_assign(*member.instance_id, id);
     std::set<std::string_view> names;

@@ -17,21 +17,23 @@ struct JoinDecision {
   Offset topics_seen = kNoOffset;
 };
 // Errors in the reply: kMemberIdRequired, kInconsistentGroupProtocol, kUnknownMemberId, kFencedInstanceId, kGroupMaxSizeReached.
-JoinDecision join(const State& group, Soft& soft, const World& world, const group::Join& event);
-group::SyncReply sync(const State& group, Soft& soft, const World& world, const group::Sync& event);
-ErrorCode heartbeat(const State& group, Soft& soft, const World& world, const group::Identity& who, int32_t generation);
+JoinDecision join(const State& group, VolatileState& volatile_state, const HeartbeatContext& context, const group::Join& event);
+group::SyncReply sync(const State& group, VolatileState& volatile_state, const HeartbeatContext& context,
+                      const group::Sync& event);
+ErrorCode heartbeat(const State& group, VolatileState& volatile_state, const HeartbeatContext& context,
+                    const group::Identity& who, int32_t generation);
 // The id of the member that LeaveGroup means; an administrator names a static one by its instance id alone.
-Result<std::string> leaver(const State& group, const group::Identity& who);
+Result<std::string> leaving_member(const State& group, const group::Identity& who);
 
 // A classic group as the first new member finds it: generation is epoch, and everybody has what it had. Errors: kGroupIdNotFound
 // (not of consumers, too large, not allowed, or its members' words cannot be read).
-Result<State> upgraded(const group::GroupState& group, const World& world);
+Result<State> upgraded(const group::GroupState& group, const HeartbeatContext& context);
 // All its records, as Kafka writes them for a group that was just made out of another.
 Records records_of(const State& group);
 
 // Only members of the classic protocol are left, and the group may go back to it.
-bool should_downgrade(const State& group, const Rules& rules);
+bool should_downgrade(const State& group, const GroupConfig& config);
 // As a classic group with the epoch for its generation, everybody with its target; it has to rebalance.
-group::GroupState downgraded(const State& group, const World& world);
+group::GroupState downgraded(const State& group, const HeartbeatContext& context);
 
 }  // namespace weir::coordinator::consumer

@@ -17,7 +17,7 @@ bool topics_differ(const metadata::MetadataDelta& delta) {
 }
 
 // Of a list with commas; they lie in `text`.
-std::vector<std::string_view> words(std::string_view text) {
+std::vector<std::string_view> split_list(std::string_view text) {
   std::vector<std::string_view> found;
   for (size_t at = 0; at < text.size();) {
     const size_t begin = text.find_first_not_of(", ", at);
@@ -38,53 +38,53 @@ constexpr GroupOption kAssignmentInterval{"consumer.assignment.interval.ms", "gr
 
 }  // namespace
 
-Site::Site(metadata::StaticConfig fixed, BrokerId self, Planted planted)
+GroupContext::GroupContext(metadata::StaticConfig fixed, BrokerId self, Planted planted)
     : fixed_(std::move(fixed)), self_(self), planted_(planted), image_(std::make_shared<const metadata::MetadataImage>()) {
   const metadata::ConfigContext context{*image_, fixed_, self_};
   const std::string names = metadata::effective_broker_value(context, "group.consumer.assignors").value_or("");
-  for (const std::string_view name : words(names)) {
+  for (const std::string_view name : split_list(names)) {
     if (name == uniform_.name()) assignors_.push_back(&uniform_);
     if (name == range_.name()) assignors_.push_back(&range_);
   }
   if (assignors_.empty()) assignors_ = {&uniform_, &range_};
   const std::string protocols = metadata::effective_broker_value(context, "group.coordinator.rebalance.protocols").value_or("");
-  is_configured_ = std::ranges::count(words(protocols), "consumer") > 0;
-  has_streams_ = std::ranges::count(words(protocols), "streams") > 0;
+  is_configured_ = std::ranges::count(split_list(protocols), "consumer") > 0;
+  has_streams_ = std::ranges::count(split_list(protocols), "streams") > 0;
   std::string policy = metadata::effective_broker_value(context, "group.consumer.migration.policy").value_or("");
   std::ranges::transform(policy, policy.begin(), [](char c) { return static_cast<char>(c | 0x20); });
-  rules_.may_upgrade = policy == "bidirectional" || policy == "upgrade";
-  rules_.may_downgrade = policy == "bidirectional" || policy == "downgrade";
-  rules_.members_max = static_cast<int32_t>(number("group.consumer.max.size"));
-  rules_.classic_members_max = static_cast<int32_t>(number("group.max.size"));
-  rules_.pattern_refresh_ms = number("group.consumer.regex.refresh.interval.ms");
-  rules_.assignors = assignors_;
-  rules_.planted_given_before_released = planted.given_before_released;
+  config_.may_upgrade = policy == "bidirectional" || policy == "upgrade";
+  config_.may_downgrade = policy == "bidirectional" || policy == "downgrade";
+  config_.members_max = static_cast<int32_t>(number("group.consumer.max.size"));
+  config_.classic_members_max = static_cast<int32_t>(number("group.max.size"));
+  config_.pattern_refresh_ms = number("group.consumer.regex.refresh.interval.ms");
+  config_.assignors = assignors_;
+  config_.planted_given_before_released = planted.given_before_released;
 }
 
-void Site::on_metadata(const metadata::MetadataDelta& delta, metadata::ImageRef image) {
+void GroupContext::on_metadata(const metadata::MetadataDelta& delta, metadata::ImageRef image) {
   if (topics_differ(delta)) return on_topics(std::move(image));
   image_ = std::move(image);
 }
 
-void Site::on_topics(metadata::ImageRef image) {
+void GroupContext::on_topics(metadata::ImageRef image) {
   topics_changed_ = image->offset;
   image_ = std::move(image);
 }
 
-int64_t Site::number(std::string_view option) const {
+int64_t GroupContext::number(std::string_view option) const {
   return metadata::effective_broker_number({*image_, fixed_, self_}, option);
 }
 
-World Site::world(std::string_view group, group::Now now) const {
-  const metadata::ConfigContext around = context();
-  const group::GroupValues values(around, group);
-  World world{*image_, topics_changed_, rules_, now};
-  world.rules.heartbeat_interval_ms = static_cast<int32_t>(values.number(kHeartbeatInterval));
-  world.rules.session_timeout_ms = values.number(kSessionTimeout);
-  world.rules.assignment_interval_ms = values.number(kAssignmentInterval);
-  return world;
+HeartbeatContext GroupContext::heartbeat_context(std::string_view group, group::Now now) const {
+  const metadata::ConfigContext configs = config_context();
+  const group::GroupValues values(configs, group);
+  HeartbeatContext context{*image_, topics_changed_, config_, now};
+  context.config.heartbeat_interval_ms = static_cast<int32_t>(values.number(kHeartbeatInterval));
+  context.config.session_timeout_ms = values.number(kSessionTimeout);
+  context.config.assignment_interval_ms = values.number(kAssignmentInterval);
+  return context;
 }
 
-bool Site::has_assignor(std::string_view name) const { return rules_.assignor(name) != nullptr; }
+bool GroupContext::has_assignor(std::string_view name) const { return config_.assignor(name) != nullptr; }
 
 }  // namespace weir::coordinator::consumer

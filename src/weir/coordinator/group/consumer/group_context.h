@@ -17,17 +17,17 @@ struct Planted {
   bool epoch_forgotten = false;
 };
 
-class Site {
+class GroupContext {
  public:
-  Site(metadata::StaticConfig fixed, BrokerId self, Planted planted = {});
+  GroupContext(metadata::StaticConfig fixed, BrokerId self, Planted planted = {});
 
   void on_metadata(const metadata::MetadataDelta& delta, metadata::ImageRef image);
   // The same for an image that has other topics, or other partitions of them.
   void on_topics(metadata::ImageRef image);
   // Group options (kafka-configs --entity-type groups) go before those of the broker, within the broker's limits.
-  World world(std::string_view group, group::Now now) const;
+  HeartbeatContext heartbeat_context(std::string_view group, group::Now now) const;
   const metadata::MetadataImage& image() const { return *image_; }
-  metadata::ConfigContext context() const { return {*image_, fixed_, self_}; }
+  metadata::ConfigContext config_context() const { return {*image_, fixed_, self_}; }
   Offset topics_changed() const { return topics_changed_; }
   // The same of streams.version, for streams groups.
   bool has_streams() const { return has_streams_ && image_->feature_level("streams.version") > 0; }
@@ -50,7 +50,7 @@ class Site {
   std::vector<const modern::Assignor*> assignors_;
   metadata::ImageRef image_;
   Offset topics_changed_{0};
-  Rules rules_;  // what does not change while the broker runs
+  GroupConfig config_;  // what does not change while the broker runs
 };
 
 }  // namespace weir::coordinator::consumer

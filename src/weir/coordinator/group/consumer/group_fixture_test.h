@@ -11,8 +11,9 @@ namespace weir::coordinator::consumer {
 inline constexpr Uuid kOrders{0, 100};
 inline constexpr Uuid kPayments{0, 200};
 
-struct Lab {
-  explicit Lab(Planted planted = {}) : site({}, BrokerId(1), planted), kept(std::make_unique<Kept>("g", site)) {
+struct GroupFixture {
+  explicit GroupFixture(Planted planted = {})
+      : group_context({}, BrokerId(1), planted), consumer_group(std::make_unique<ConsumerGroup>("g", group_context)) {
     now.mono = MonoTime() + 1'000s;
     now.wall = 1'000'000;
     add_topic("orders", kOrders, 6);
@@ -30,7 +31,7 @@ struct Lab {
     next->topics_by_name.set(name, topic);
     next->topics_by_id.set(id, topic);
     image = std::move(next);
-    site.on_topics(image);
+    group_context.on_topics(image);
   }
   void pass(Duration time) {
     now.mono = now.mono + time;
@@ -39,7 +40,7 @@ struct Lab {
 
   void log(const modern::Rows& rows) {
     for (const modern::Row& row : rows) {
-      ASSERT_TRUE(kept->apply(row).has_value());
+      ASSERT_TRUE(consumer_group->apply(row).has_value());
       written.push_back(row);
     }
   }
@@ -48,22 +49,22 @@ struct Lab {
     for (size_t at = from; at < written.size(); ++at) types.push_back(*protocol::leading_number(written[at].key.view()));
     return types;
   }
-  HeartbeatAnswer say(const Heartbeat& event) {
-    World world = kept->world(now);
-    world.sight = event.sight;
-    Decision decision = consumer::heartbeat(kept->group(), kept->soft(), world, event);
-    if (decision.answer.error == ErrorCode::kNone) {
+  HeartbeatResponse send(const Heartbeat& event) {
+    HeartbeatContext context = consumer_group->heartbeat_context(now);
+    context.visibility = event.visibility;
+    Decision decision = consumer::heartbeat(consumer_group->group(), consumer_group->volatile_state(), context, event);
+    if (decision.response.error == ErrorCode::kNone) {
       log(modern::write(decision.records).value());
-      kept->soft().topics_seen = decision.topics_seen;
+      consumer_group->volatile_state().topics_seen = decision.topics_seen;
     }
-    return std::move(decision.answer);
+    return std::move(decision.response);
   }
-  void tick() { log(kept->tick(now)); }
+  void tick() { log(consumer_group->tick(now)); }
   // The broker starts again and reads the log.
   void reload() {
-    kept = std::make_unique<Kept>("g", site);
-    for (const modern::Row& row : written) ASSERT_TRUE(kept->apply(row).has_value());
-    kept->opened(now);
+    consumer_group = std::make_unique<ConsumerGroup>("g", group_context);
+    for (const modern::Row& row : written) ASSERT_TRUE(consumer_group->apply(row).has_value());
+    consumer_group->opened(now);
   }
 
   static Heartbeat join(std::string member, std::vector<std::string> topics = {"orders"}) {
@@ -77,16 +78,16 @@ struct Lab {
   }
   // It has what it was given.
   Heartbeat report(const std::string& member) const {
-    const Holding& holding = kept->group().members.at(member).holding;
+    const MemberAssignment& assignment = consumer_group->group().members.at(member).assignment;
     Partitions owned;
-    for (const auto& held : holding.owned) owned.push_back(held.unit);
-    return {.member_id = member, .epoch = holding.epoch, .owned = std::move(owned), .client_id = "c", .client_host = "/h"};
+    for (const auto& held : assignment.owned) owned.push_back(held.unit);
+    return {.member_id = member, .epoch = assignment.epoch, .owned = std::move(owned), .client_id = "c", .client_host = "/h"};
   }
 
   metadata::ImageRef image = std::make_shared<const metadata::MetadataImage>();
-  Site site;
+  GroupContext group_context;
   group::Now now;
-  std::unique_ptr<Kept> kept;
+  std::unique_ptr<ConsumerGroup> consumer_group;
   modern::Rows written;
 };
 

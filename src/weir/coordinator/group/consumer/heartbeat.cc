@@ -8,33 +8,34 @@
 namespace weir::coordinator::consumer {
 namespace {
 
-using modern::Duty;
+using modern::DeadlineKind;
 
-constexpr int32_t kSoonestMs = 500;
+constexpr int32_t kMinIntervalMs = 500;
 
-bool owns_nothing_else(const std::optional<Partitions>& owned, const Holding& holding) {
+bool owns_nothing_else(const std::optional<Partitions>& owned, const MemberAssignment& assignment) {
   if (!owned) return false;
   return std::ranges::all_of(*owned, [&](const TopicPartition& one) {
-    return std::ranges::binary_search(holding.owned, one, {}, &Held<TopicPartition>::unit);
+    return std::ranges::binary_search(assignment.owned, one, {}, &Held<TopicPartition>::unit);
   });
 }
 
 Result<void> check_epoch(const Member& member, const Heartbeat& event) {
-  const Holding& holding = member.holding;
-  if (event.epoch == modern::kJoinEpoch || event.epoch == holding.epoch) return {};
-  if (event.epoch == holding.previous_epoch && event.epoch < holding.epoch && owns_nothing_else(event.owned, holding)) return {};
+  const MemberAssignment& assignment = member.assignment;
+  if (event.epoch == modern::kJoinEpoch || event.epoch == assignment.epoch) return {};
+  if (event.epoch == assignment.previous_epoch && event.epoch < assignment.epoch && owns_nothing_else(event.owned, assignment))
+    return {};
   return fail(
       ErrorCode::kFencedMemberEpoch,
       fmt::format("The consumer group member has a {} member epoch ({}) than the one known by the group coordinator ({}). "
                   "The member must abandon all its partitions and rejoin.",
-                  event.epoch > holding.epoch ? "greater" : "smaller", event.epoch, holding.epoch));
+                  event.epoch > assignment.epoch ? "greater" : "smaller", event.epoch, assignment.epoch));
 }
 
 std::unexpected<Error> unknown(std::string_view member, const State& group) {
   return fail(ErrorCode::kUnknownMemberId, fmt::format("Member {} is not a member of group {}.", member, group.id));
 }
 
-Result<const Member*> static_speaker(const State& group, const Heartbeat& event) {
+Result<const Member*> static_requester(const State& group, const Heartbeat& event) {
   const Member* holder = group.static_member(*event.instance_id);
   if (holder == nullptr) return fail(ErrorCode::kUnknownMemberId, fmt::format("Instance id {} is unknown.", *event.instance_id));
   if (holder->id == event.member_id) return holder;
@@ -42,184 +43,191 @@ Result<const Member*> static_speaker(const State& group, const Heartbeat& event)
                                                         event.member_id, *event.instance_id, holder->id));
 }
 
-Result<Speaker> speaker_of(const State& group, const Heartbeat& event) {
+Result<Requester> requester_of(const State& group, const Heartbeat& event) {
   const bool joins = event.epoch == modern::kJoinEpoch;
   Member fresh;
   fresh.id = event.member_id;
   if (event.instance_id) {
     const Member* holder = group.static_member(*event.instance_id);
     if (!joins) {
-      WEIR_TRY(holder, static_speaker(group, event));
+      WEIR_TRY(holder, static_requester(group, event));
     } else if (holder == nullptr) {
       const Member* known = group.member(event.member_id);
-      return Speaker{known == nullptr ? fresh : *known, ""};
-    } else if (holder->holding.epoch != modern::kStaticLeaveEpoch && !holder->classic) {
+      return Requester{known == nullptr ? fresh : *known, ""};
+    } else if (holder->assignment.epoch != modern::kStaticLeaveEpoch && !holder->classic) {
       return fail(
           ErrorCode::kUnreleasedInstanceId,
           fmt::format("Static member {} with instance id {} cannot join the group because the instance id is owned by {} member.",
                       event.member_id, *event.instance_id, holder->id));
     } else {
-      return heir_of(*holder, event.member_id);
+      return replacement_for(*holder, event.member_id);
     }
     WEIR_CHECK(check_epoch(*holder, event));
-    return Speaker{*holder, ""};
+    return Requester{*holder, ""};
   }
   const Member* known = group.member(event.member_id);
   if (known == nullptr && !joins) return unknown(event.member_id, group);
-  if (known == nullptr) return Speaker{std::move(fresh), ""};
+  if (known == nullptr) return Requester{std::move(fresh), ""};
   WEIR_CHECK(check_epoch(*known, event));
-  return Speaker{*known, ""};
+  return Requester{*known, ""};
 }
 
-Profile told(const Member& before, const Heartbeat& event) {
-  Profile profile = static_cast<const Profile&>(before);
-  if (event.instance_id) profile.instance_id = event.instance_id;
-  if (event.rack_id) profile.rack_id = event.rack_id;
-  if (event.rebalance_timeout_ms != -1) profile.rebalance_timeout_ms = event.rebalance_timeout_ms;
-  if (event.assignor) profile.assignor = event.assignor;
-  if (event.pattern) profile.pattern = *event.pattern;
+MemberMetadata updated_metadata(const Member& before, const Heartbeat& event) {
+  MemberMetadata member_metadata = static_cast<const MemberMetadata&>(before);
+  if (event.instance_id) member_metadata.instance_id = event.instance_id;
+  if (event.rack_id) member_metadata.rack_id = event.rack_id;
+  if (event.rebalance_timeout_ms != -1) member_metadata.rebalance_timeout_ms = event.rebalance_timeout_ms;
+  if (event.assignor) member_metadata.assignor = event.assignor;
+  if (event.pattern) member_metadata.pattern = *event.pattern;
   if (event.topics) {
-    profile.topics = *event.topics;
-    std::ranges::sort(profile.topics);
-    const auto doubled = std::ranges::unique(profile.topics);
-    profile.topics.erase(doubled.begin(), doubled.end());
+    member_metadata.topics = *event.topics;
+    std::ranges::sort(member_metadata.topics);
+    const auto duplicates = std::ranges::unique(member_metadata.topics);
+    member_metadata.topics.erase(duplicates.begin(), duplicates.end());
   }
-  profile.client_id = event.client_id;
-  profile.client_host = event.client_host;
-  profile.classic.reset();
-  return profile;
+  member_metadata.client_id = event.client_id;
+  member_metadata.client_host = event.client_host;
+  member_metadata.classic.reset();
+  return member_metadata;
 }
 
-Partitions owned_by(const Holding& holding) {
+Partitions owned_by(const MemberAssignment& assignment) {
   Partitions owned;
-  for (const Held<TopicPartition>& held : holding.owned) owned.push_back(held.unit);
+  for (const Held<TopicPartition>& held : assignment.owned) owned.push_back(held.unit);
   return owned;
 }
 
-Decision refuse(const Error& why) {
-  Decision refused;
-  refused.answer.error = why.code();
-  refused.answer.why = why.message();
-  return refused;
+Decision reject(const Error& reason) {
+  Decision rejected;
+  rejected.response.error = reason.code();
+  rejected.response.error_message = reason.message();
+  return rejected;
 }
 
-Result<Decision> leave(const State& group, Soft& soft, const World& world, const Heartbeat& event) {
+Result<Decision> leave(const State& group, VolatileState& volatile_state, const HeartbeatContext& context,
+                       const Heartbeat& event) {
   Decision left;
-  left.answer.member_id = event.member_id;
-  left.answer.epoch = event.epoch;
-  left.topics_seen = soft.topics_seen;
+  left.response.member_id = event.member_id;
+  left.response.epoch = event.epoch;
+  left.topics_seen = volatile_state.topics_seen;
   const Member* member = group.member(event.member_id);
   if (event.instance_id) {
-    WEIR_TRY(member, static_speaker(group, event));
+    WEIR_TRY(member, static_requester(group, event));
   }
   if (member == nullptr) return unknown(event.member_id, group);
   if (event.epoch != modern::kStaticLeaveEpoch) {
-    soft.cause = {"left", group::who_is(member->client_id, member->client_host, member->id)};
-    left.records = remove(group, soft, world, {member->id});
+    volatile_state.cause = {"left", group::describe_member(member->client_id, member->client_host, member->id)};
+    left.records = remove(group, volatile_state, context, {member->id});
     return left;
   }
   // Its place is kept for the next one with its instance id, to whom everything counts as given from the start.
-  Holding kept = member->holding;
+  MemberAssignment kept = member->assignment;
   kept.epoch = modern::kStaticLeaveEpoch;
   kept.revoking.clear();
   for (Held<TopicPartition>& held : kept.owned) held.since = 0;
-  left.records.push_back(holding_record(group.id, member->id, kept));
+  left.records.push_back(assignment_record(group.id, member->id, kept));
   return left;
 }
 
 // A rebalance would take several whole intervals if each member came but once in one. So members ask again soon while the group
 // moves, and for an interval after its last target: what one gives up, others wait for.
-int32_t next_beat_ms(const State& group, const World& world, const Turn& turn) {
-  const int32_t interval_ms = world.rules.heartbeat_interval_ms;
-  const bool is_target_new = turn.target_epoch() != group.target_epoch || world.now.wall - group.target_time < interval_ms;
-  if (turn.member().holding.is_at(turn.epoch()) && !is_target_new) return interval_ms;
+int32_t next_interval_ms(const State& group, const HeartbeatContext& context, const MemberUpdate& member_update) {
+  const int32_t interval_ms = context.config.heartbeat_interval_ms;
+  const bool is_target_new =
+      member_update.target_epoch() != group.target_epoch || context.now.wall - group.target_time < interval_ms;
+  if (member_update.member().assignment.is_at(member_update.epoch()) && !is_target_new) return interval_ms;
   const auto members = static_cast<int32_t>(std::min<size_t>(group.members.size(), INT32_MAX));  // 1,000 a second at most
-  return std::min(std::max(members, kSoonestMs), interval_ms);
+  return std::min(std::max(members, kMinIntervalMs), interval_ms);
 }
 
-Result<Decision> report(const State& group, Soft& soft, const World& world, const Heartbeat& event) {
-  const Rules& rules = world.rules;
-  if (group.members.size() >= static_cast<size_t>(rules.members_max) && group.member(event.member_id) == nullptr) {
+Result<Decision> report(const State& group, VolatileState& volatile_state, const HeartbeatContext& context,
+                        const Heartbeat& event) {
+  const GroupConfig& config = context.config;
+  if (group.members.size() >= static_cast<size_t>(config.members_max) && group.member(event.member_id) == nullptr) {
     return fail(ErrorCode::kGroupMaxSizeReached,
-                fmt::format("The consumer group has reached its maximum capacity of {} members.", rules.members_max));
+                fmt::format("The consumer group has reached its maximum capacity of {} members.", config.members_max));
   }
-  WEIR_TRY(const Speaker speaker, speaker_of(group, event));
+  WEIR_TRY(const Requester requester, requester_of(group, event));
   Decision decision;
-  if (!speaker.replaces.empty()) take_place(decision.records, group, speaker);
-  Turn turn(group, world, speaker);
-  WEIR_CHECK(turn.update(told(speaker.member, event), soft.topics_seen));
-  turn.retarget();
-  turn.settle(event.owned ? &*event.owned : nullptr);
-  const Member& member = turn.member();
+  if (!requester.replaces.empty()) replace_static_member(decision.records, group, requester);
+  MemberUpdate member_update(group, context, requester);
+  WEIR_CHECK(member_update.update(updated_metadata(requester.member, event), volatile_state.topics_seen));
+  member_update.update_target();
+  member_update.reconcile_member(event.owned ? &*event.owned : nullptr);
+  const Member& member = member_update.member();
 
-  HeartbeatAnswer& answer = decision.answer;
-  answer.member_id = member.id;
-  answer.epoch = member.holding.epoch;
-  answer.interval_ms = next_beat_ms(group, world, turn);
-  const bool says_all = event.rebalance_timeout_ms != -1 && (event.topics || event.pattern) && event.owned;
-  Partitions owned = owned_by(member.holding);
-  if (event.epoch == modern::kJoinEpoch || says_all || owned != owned_by(speaker.member.holding))
-    answer.assignment = std::move(owned);
+  HeartbeatResponse& response = decision.response;
+  response.member_id = member.id;
+  response.epoch = member.assignment.epoch;
+  response.interval_ms = next_interval_ms(group, context, member_update);
+  const bool is_full_request = event.rebalance_timeout_ms != -1 && (event.topics || event.pattern) && event.owned;
+  Partitions owned = owned_by(member.assignment);
+  if (event.epoch == modern::kJoinEpoch || is_full_request || owned != owned_by(requester.member.assignment))
+    response.assignment = std::move(owned);
 
-  soft.deadlines.set(member.id, Duty::kHeartbeat, group::after(world.now.mono, rules.session_timeout_ms));
-  if (member.holding.state != MemberState::kUnrevoked) {
-    soft.deadlines.cancel(member.id, Duty::kRevoke);
-  } else if (member.holding != speaker.member.holding) {
-    soft.deadlines.set(member.id, Duty::kRevoke, group::after(world.now.mono, member.rebalance_timeout_ms));
+  volatile_state.deadlines.set(member.id, DeadlineKind::kHeartbeat, group::after(context.now.mono, config.session_timeout_ms));
+  if (member.assignment.state != MemberState::kUnrevoked) {
+    volatile_state.deadlines.cancel(member.id, DeadlineKind::kRevoke);
+  } else if (member.assignment != requester.member.assignment) {
+    volatile_state.deadlines.set(member.id, DeadlineKind::kRevoke, group::after(context.now.mono, member.rebalance_timeout_ms));
   }
-  if (!turn.cause().empty())
-    soft.cause = {std::string(turn.cause()), group::who_is(member.client_id, member.client_host, member.id)};
-  Records more = std::move(turn).take_records();
+  if (!member_update.cause().empty())
+    volatile_state.cause = {std::string(member_update.cause()),
+                            group::describe_member(member.client_id, member.client_host, member.id)};
+  Records more = std::move(member_update).take_records();
   std::ranges::move(more, std::back_inserter(decision.records));
-  decision.topics_seen = world.topics_changed;
+  decision.topics_seen = context.topics_changed;
   return decision;
 }
 
 }  // namespace
 
-Decision heartbeat(const State& group, Soft& soft, const World& world, const Heartbeat& event) {
+Decision heartbeat(const State& group, VolatileState& volatile_state, const HeartbeatContext& context, const Heartbeat& event) {
   const bool leaves = event.epoch == modern::kLeaveEpoch || event.epoch == modern::kStaticLeaveEpoch;
-  Result<Decision> decision = leaves ? leave(group, soft, world, event) : report(group, soft, world, event);
-  return decision ? std::move(*decision) : refuse(decision.error());
+  Result<Decision> decision =
+      leaves ? leave(group, volatile_state, context, event) : report(group, volatile_state, context, event);
+  return decision ? std::move(*decision) : reject(decision.error());
 }
 
-Records remove(const State& group, Soft& soft, const World& world, const std::vector<std::string>& members) {
+Records remove(const State& group, VolatileState& volatile_state, const HeartbeatContext& context,
+               const std::vector<std::string>& members) {
   Records records;
   if (members.empty()) return records;
   const std::set<std::string_view> leavers(members.begin(), members.end());
   std::map<std::string_view, int32_t> topics(group.readers.begin(), group.readers.end());
   for (const std::string& id : members) {
-    forget_member(records, group.id, id);
-    soft.deadlines.forget(id);
+    add_member_tombstones(records, group.id, id);
+    volatile_state.deadlines.remove(id);
     for (const std::string& topic : group.members.at(id).topics) --topics[topic];
   }
   for (const auto& [pattern, matched] : group.patterns) {
     const bool is_used = std::ranges::any_of(
         group.members, [&](const auto& row) { return row.second.pattern == pattern && !leavers.contains(row.first); });
-    if (!is_used) forget_pattern(records, group.id, pattern);
+    if (!is_used) add_pattern_tombstone(records, group.id, pattern);
     for (const std::string& topic : matched.topics) topics[topic] += is_used ? 1 : 0;
   }
   std::vector<std::string_view> read;
   for (const auto& [topic, count] : topics) {
     if (count > 0) read.push_back(topic);
   }
-  records.push_back(epoch_record(group.id, group.epoch + 1, modern::metadata_hash(read, world.image)));
+  records.push_back(epoch_record(group.id, group.epoch + 1, modern::metadata_hash(read, context.image)));
   return records;
 }
 
-CommitCheck check_commit(const State& group, std::string_view member_id, int32_t epoch, bool knows_epochs, bool in_transaction) {
+CommitCheck check_commit(const State& group, std::string_view member_id, int32_t epoch, bool has_member_epoch,
+                         bool in_transaction) {
   if (in_transaction && epoch < 0 && member_id.empty()) return {};
   if (epoch < 0 && group.members.empty()) return {};  // who assigns partitions to itself, or an administrator
   const Member* member = group.member(member_id);
   if (member == nullptr) return {ErrorCode::kUnknownMemberId};
-  if (!member->classic && !knows_epochs && !in_transaction) return {ErrorCode::kUnsupportedVersion};
-  if (epoch == member->holding.epoch) return {};
-  if (epoch > member->holding.epoch) return {member->classic ? ErrorCode::kIllegalGeneration : ErrorCode::kStaleMemberEpoch};
+  if (!member->classic && !has_member_epoch && !in_transaction) return {ErrorCode::kUnsupportedVersion};
+  if (epoch == member->assignment.epoch) return {};
+  if (epoch > member->assignment.epoch) return {member->classic ? ErrorCode::kIllegalGeneration : ErrorCode::kStaleMemberEpoch};
   return {ErrorCode::kNone, member};
 }
 
 ErrorCode may_commit(const Member& member, int32_t epoch, const TopicPartition& partition) {
-  const Held<TopicPartition>* held = member.holding.find(partition);
+  const Held<TopicPartition>* held = member.assignment.find(partition);
   if (held != nullptr && epoch >= held->since) return ErrorCode::kNone;
   return member.classic ? ErrorCode::kIllegalGeneration : ErrorCode::kStaleMemberEpoch;
 }
@@ -227,7 +235,7 @@ ErrorCode may_commit(const Member& member, int32_t epoch, const TopicPartition& 
 ErrorCode check_fetch(const State& group, std::string_view member_id, int32_t epoch) {
   const Member* member = group.member(member_id);
   if (member == nullptr) return ErrorCode::kUnknownMemberId;
-  if (epoch == member->holding.epoch) return ErrorCode::kNone;
+  if (epoch == member->assignment.epoch) return ErrorCode::kNone;
   return member->classic ? ErrorCode::kIllegalGeneration : ErrorCode::kStaleMemberEpoch;
 }
 
@@ -235,7 +243,7 @@ std::string_view state_of(const State& group) {
   if (group.members.empty()) return "Empty";
   if (group.epoch > group.target_epoch) return "Assigning";
   const bool done =
-      std::ranges::all_of(group.members, [&](const auto& row) { return row.second.holding.is_at(group.target_epoch); });
+      std::ranges::all_of(group.members, [&](const auto& row) { return row.second.assignment.is_at(group.target_epoch); });
   return done ? "Stable" : "Reconciling";
 }
 

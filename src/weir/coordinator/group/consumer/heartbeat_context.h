@@ -10,7 +10,7 @@
 
 namespace weir::coordinator::consumer {
 
-struct Rules {
+struct GroupConfig {
   int32_t heartbeat_interval_ms = 5'000;
   int64_t session_timeout_ms = 45'000;
   int64_t assignment_interval_ms = 1'000;  // between targets
@@ -32,16 +32,16 @@ struct Rules {
 };
 
 // Not to be kept across an await.
-struct World {
+struct HeartbeatContext {
   const metadata::MetadataImage& image;
   Offset topics_changed;  // of the image in which topics last came, went, grew or moved
-  Rules rules;
+  GroupConfig config;
   group::Now now;
-  const group::TopicSight* sight = nullptr;  // of the member whose turn it is; none: all topics
+  const group::TopicVisibility* visibility = nullptr;  // of the member whose turn it is; none: all topics
 };
 
 // What no record tells of a group.
-struct Soft {
+struct VolatileState {
   modern::Deadlines deadlines;
   Offset topics_seen = kNoOffset;  // the change of topics that the group's epoch knows of
   group::Cause cause;              // of the last rise of the epoch

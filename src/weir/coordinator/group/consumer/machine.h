@@ -25,12 +25,12 @@ struct Heartbeat {
   std::optional<Partitions> owned;  // none: as before
   std::string client_id;
   std::string client_host;
-  const group::TopicSight* sight = nullptr;  // none: all topics
+  const group::TopicVisibility* visibility = nullptr;  // none: all topics
 };
 
-struct HeartbeatAnswer {
+struct HeartbeatResponse {
   ErrorCode error = ErrorCode::kNone;
-  std::string why;  // of the error
+  std::string error_message;  // of the error
   std::string member_id;
   int32_t epoch = 0;
   int32_t interval_ms = 0;
@@ -38,17 +38,18 @@ struct HeartbeatAnswer {
 };
 
 struct Decision {
-  HeartbeatAnswer answer;
+  HeartbeatResponse response;
   Records records;
   Offset topics_seen = kNoOffset;  // for Soft, when the records are queued
 };
 
 // `group` may be new and empty when the epoch is 0. Errors in the answer: kUnknownMemberId, kFencedMemberEpoch,
 // kUnreleasedInstanceId, kFencedInstanceId, kGroupMaxSizeReached, kInvalidRegularExpression.
-Decision heartbeat(const State& group, Soft& soft, const World& world, const Heartbeat& event);
+Decision heartbeat(const State& group, VolatileState& volatile_state, const HeartbeatContext& context, const Heartbeat& event);
 
 // These members are gone: with the others the epoch rises.
-Records remove(const State& group, Soft& soft, const World& world, const std::vector<std::string>& members);
+Records remove(const State& group, VolatileState& volatile_state, const HeartbeatContext& context,
+               const std::vector<std::string>& members);
 
 // Who may commit positions, and where: an older epoch is good for partitions that were the member's then. Errors:
 // kUnknownMemberId, kStaleMemberEpoch, kIllegalGeneration (members of the classic protocol), kUnsupportedVersion.
@@ -57,7 +58,7 @@ struct CommitCheck {
   const Member* by_partition = nullptr;  // then each partition has to pass may_commit()
 };
 // A transaction need not say who commits in it.
-CommitCheck check_commit(const State& group, std::string_view member_id, int32_t epoch, bool knows_epochs,
+CommitCheck check_commit(const State& group, std::string_view member_id, int32_t epoch, bool has_member_epoch,
                          bool in_transaction = false);
 ErrorCode may_commit(const Member& member, int32_t epoch, const TopicPartition& partition);
 ErrorCode check_fetch(const State& group, std::string_view member_id, int32_t epoch);

@@ -11,25 +11,25 @@
 namespace weir::coordinator::consumer {
 
 // Who speaks: the member as the group knows it, or a new one.
-struct Speaker {
+struct Requester {
   Member member;
   std::string replaces;  // the static member whose place it takes; "": none
 };
 // The next one with the instance id of `holder`, which owns what that one owned.
-Speaker heir_of(const Member& holder, std::string id);
-void take_place(Records& records, const State& group, const Speaker& heir);
+Requester replacement_for(const Member& holder, std::string id);
+void replace_static_member(Records& records, const State& group, const Requester& replacement);
 
-class Turn {
+class MemberUpdate {
  public:
-  Turn(const State& group, const World& world, const Speaker& speaker);
+  MemberUpdate(const State& group, const HeartbeatContext& context, const Requester& requester);
 
   // Notes what the member is from now on; the group's epoch rises when that, or its topics since `topics_seen`, ask for it.
   // Errors: kInvalidRegularExpression.
-  Result<void> update(Profile profile, Offset topics_seen);
+  Result<void> update(MemberMetadata member_metadata, Offset topics_seen);
   // Makes a new target when the epoch asks for one and it is time.
-  void retarget();
+  void update_target();
   // Brings the member nearer to its target; `owned` is what it says that it owns.
-  void settle(const Partitions* owned);
+  void reconcile_member(const Partitions* owned);
 
   const Member& member() const { return after_; }
   const Member& before() const { return before_; }
@@ -43,20 +43,20 @@ class Turn {
   bool is_other(const Member& member) const { return member.id != after_.id && member.id != replaces_; }
   bool others_use(const std::string& pattern) const;
   bool drop_pattern();
-  Result<bool> look_up(const std::string& pattern);
+  Result<bool> resolve_pattern(const std::string& pattern);
   Result<bool> refresh_patterns();
-  void raise_epoch(int64_t metadata_hash);
+  void bump_epoch(int64_t metadata_hash);
   std::vector<std::string_view> topics_of_group() const;
-  std::vector<Uuid> topics_of(const Profile& member) const;
+  std::vector<Uuid> topics_of(const MemberMetadata& member) const;
   std::string_view preferred_assignor() const;
-  const std::string& place() const { return replaces_.empty() ? after_.id : replaces_; }  // where the group has it until now
+  const std::string& current_id() const { return replaces_.empty() ? after_.id : replaces_; }  // where the group has it until now
 
   const State& group_;
-  const World& world_;
+  const HeartbeatContext& context_;
   std::string replaces_;
   Member before_;
   Member after_;
-  std::map<std::string, Matched, std::less<>> patterns_;
+  std::map<std::string, ResolvedPattern, std::less<>> patterns_;
   int32_t epoch_;
   int32_t target_epoch_;
   Partitions target_;

@@ -20,7 +20,7 @@ struct Reader {
 
 class Model {
  public:
-  Model(uint64_t seed, Planted planted) : random_(seed), lab_(planted) { lab_.add_topic("payments", kPayments, 3); }
+  Model(uint64_t seed, Planted planted) : random_(seed), fixture_(planted) { fixture_.add_topic("payments", kPayments, 3); }
 
   // What went wrong; "" when nothing did.
   std::string run() {
@@ -28,7 +28,7 @@ class Model {
       act();
       check();
     }
-    if (fault_.empty()) calm_down();
+    if (fault_.empty()) converge();
     return fault_;
   }
 
@@ -36,14 +36,14 @@ class Model {
   Reader& any() { return readers_[random_.below(readers_.size())]; }
 
   void act() {
-    lab_.pass(std::chrono::milliseconds(random_.below(2'000)));
+    fixture_.pass(std::chrono::milliseconds(random_.below(2'000)));
     const uint64_t what = random_.below(100);
     if (readers_.size() < 2 || (what < 8 && readers_.size() < 7)) return arrive();
     if (what < 11) return leave(any());
     if (what < 13) return (void)(any().is_gone = true);  // without a word
     if (what < 15) return restart();
-    if (what < 16) return lab_.add_topic("payments", kPayments, ++payments_);
-    if (what < 20) return lab_.tick();
+    if (what < 16) return fixture_.add_topic("payments", kPayments, ++payments_);
+    if (what < 20) return fixture_.tick();
     if (what < 40) return carry_out(any());
     beat(any());
   }
@@ -58,54 +58,55 @@ class Model {
     if (reader.is_gone || reader.epoch <= 0) return;
     const int32_t epoch = reader.instance_id && random_.below(2) == 0 ? modern::kStaticLeaveEpoch : modern::kLeaveEpoch;
     reader.owned.clear();
-    lab_.say({.member_id = reader.id, .epoch = epoch, .instance_id = reader.instance_id});
+    fixture_.send({.member_id = reader.id, .epoch = epoch, .instance_id = reader.instance_id});
     reader.is_gone = true;
   }
   void restart() {
     if (random_.below(2) == 0) compact();
-    lab_.reload();
+    fixture_.reload();
   }
   // Of each key the last record stays.
   void compact() {
     std::set<std::string> seen;
     modern::Rows kept;
-    for (auto row = lab_.written.rbegin(); row != lab_.written.rend(); ++row) {
+    for (auto row = fixture_.written.rbegin(); row != fixture_.written.rend(); ++row) {
       if (seen.insert(std::string(as_text(row->key.view()))).second) kept.push_back(*row);
     }
-    lab_.written.assign(kept.rbegin(), kept.rend());
+    fixture_.written.assign(kept.rbegin(), kept.rend());
   }
   static void carry_out(Reader& reader) {
     if (reader.given) reader.owned = *std::exchange(reader.given, std::nullopt);
   }
 
-  void beat(Reader& reader, bool is_calm = false) {
+  void beat(Reader& reader, bool is_reliable = false) {
     if (reader.is_gone) return;
     std::vector<std::string> topics = {"orders"};
-    if (is_calm || random_.below(8) > 0) topics.emplace_back("payments");
-    Heartbeat event = Lab::join(reader.id, std::move(topics));
+    if (is_reliable || random_.below(8) > 0) topics.emplace_back("payments");
+    Heartbeat event = GroupFixture::join(reader.id, std::move(topics));
     event.instance_id = reader.instance_id;
     event.epoch = reader.epoch;
     event.owned = reader.owned;
-    const uint64_t fate = is_calm ? 99 : random_.below(100);
+    const uint64_t fate = is_reliable ? 99 : random_.below(100);
     if (fate < 10) return;  // lost on the way
-    HeartbeatAnswer answer = lab_.say(event);
-    if (fate < 20) answer = lab_.say(event);  // sent twice
-    if (fate < 30) return;                    // the answer is lost
-    if (answer.error != ErrorCode::kNone) {
+    HeartbeatResponse response = fixture_.send(event);
+    if (fate < 20) response = fixture_.send(event);  // sent twice
+    if (fate < 30) return;                           // the answer is lost
+    if (response.error != ErrorCode::kNone) {
       reader.given.reset();
       reader.owned.clear();
       reader.epoch = 0;
-      if (answer.error == ErrorCode::kFencedInstanceId || answer.error == ErrorCode::kUnreleasedInstanceId) reader.is_gone = true;
+      if (response.error == ErrorCode::kFencedInstanceId || response.error == ErrorCode::kUnreleasedInstanceId)
+        reader.is_gone = true;
       return;
     }
-    reader.epoch = answer.epoch;
-    if (answer.assignment) reader.given = std::move(answer.assignment);
+    reader.epoch = response.epoch;
+    if (response.assignment) reader.given = std::move(response.assignment);
   }
 
   bool can_commit(const Reader& reader, const TopicPartition& one) const {
-    const CommitCheck check = check_commit(lab_.kept->group(), reader.id, reader.epoch, true);
+    const CommitCheck check = check_commit(fixture_.consumer_group->group(), reader.id, reader.epoch, true);
     if (check.error != ErrorCode::kNone) return false;
-    const Member* member = lab_.kept->group().member(reader.id);
+    const Member* member = fixture_.consumer_group->group().member(reader.id);
     return member != nullptr && may_commit(*member, reader.epoch, one) == ErrorCode::kNone;
   }
 
@@ -115,8 +116,8 @@ class Model {
       const auto [row, is_first] = owners.emplace(one, who);
       if (!is_first && row->second != who) fault_ = fmt::format("{} of {} and {} {}", one.partition, row->second, who, where);
     };
-    for (const auto& [id, member] : lab_.kept->group().members) {
-      for (const auto* list : {&member.holding.owned, &member.holding.revoking}) {
+    for (const auto& [id, member] : fixture_.consumer_group->group().members) {
+      for (const auto* list : {&member.assignment.owned, &member.assignment.revoking}) {
         for (const auto& held : *list) claim(held.unit, id, "in the records");
       }
     }
@@ -130,27 +131,27 @@ class Model {
   }
 
   // Without faults the group comes to rest, and every partition is read.
-  void calm_down() {
+  void converge() {
     for (int round = 0; round < 60; ++round) {
-      lab_.pass(2s);
+      fixture_.pass(2s);
       for (Reader& reader : readers_) {
         beat(reader, true);
         carry_out(reader);
       }
-      lab_.tick();
+      fixture_.tick();
       check();
     }
     std::set<TopicPartition> read;
     for (const Reader& reader : readers_) {
       if (!reader.is_gone) read.insert(reader.owned.begin(), reader.owned.end());
     }
-    const bool somebody = std::ranges::any_of(readers_, [](const Reader& reader) { return !reader.is_gone; });
-    if (somebody && fault_.empty() && read.size() != 6 + static_cast<size_t>(payments_))
+    const bool has_members = std::ranges::any_of(readers_, [](const Reader& reader) { return !reader.is_gone; });
+    if (has_members && fault_.empty() && read.size() != 6 + static_cast<size_t>(payments_))
       fault_ = fmt::format("only {} partitions are read", read.size());
   }
 
   Prng random_;
-  Lab lab_;
+  GroupFixture fixture_;
   std::vector<Reader> readers_;
   int last_id_ = 0;
   int32_t payments_ = 3;

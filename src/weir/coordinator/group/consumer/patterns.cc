@@ -7,7 +7,7 @@
 namespace weir::coordinator::consumer {
 
 Result<std::vector<std::string>> topics_matching(const std::string& pattern, const metadata::MetadataImage& image,
-                                                 const group::TopicSight* sight) {
+                                                 const group::TopicVisibility* visibility) {
   RE2::Options options;
   options.set_log_errors(false);
   const RE2 expression(pattern, options);
@@ -17,7 +17,7 @@ Result<std::vector<std::string>> topics_matching(const std::string& pattern, con
   }
   std::vector<std::string> names;
   for (const auto& [name, topic] : image.topics_by_name) {
-    if (RE2::FullMatch(name, expression) && (sight == nullptr || sight->sees(name))) names.push_back(name);
+    if (RE2::FullMatch(name, expression) && (visibility == nullptr || visibility->is_visible(name))) names.push_back(name);
   }
   return names;
 }

@@ -14,6 +14,6 @@ namespace weir::coordinator::consumer {
 
 // The names of topics that match it whole and that `sight` sees, sorted. Errors: kInvalidRegularExpression, with what is wrong.
 Result<std::vector<std::string>> topics_matching(const std::string& pattern, const metadata::MetadataImage& image,
-                                                 const group::TopicSight* sight);
+                                                 const group::TopicVisibility* visibility);
 
 }  // namespace weir::coordinator::consumer

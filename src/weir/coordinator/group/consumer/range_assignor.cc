@@ -4,30 +4,30 @@
 
 namespace weir::coordinator::consumer {
 
-using modern::Candidate;
+using modern::MemberSpec;
 using modern::Partitions;
 
-std::vector<Partitions> RangeAssignor::assign(const modern::AssignmentQuestion& question) const {
-  std::vector<size_t> order(question.members.size());
+std::vector<Partitions> RangeAssignor::assign(const modern::AssignmentSpec& spec) const {
+  std::vector<size_t> order(spec.members.size());
   std::iota(order.begin(), order.end(), 0);
   // Static members first: their places outlive them.
   std::ranges::sort(order, {}, [&](size_t at) {
-    const Candidate& member = question.members[at];
+    const MemberSpec& member = spec.members[at];
     return std::tuple(!member.instance_id.has_value(), member.instance_id.value_or(member.id));
   });
   std::map<Uuid, std::vector<size_t>> readers;
   for (const size_t at : order) {
-    for (const Uuid& topic : question.members[at].topics) readers[topic].push_back(at);
+    for (const Uuid& topic : spec.members[at].topics) readers[topic].push_back(at);
   }
-  std::vector<Partitions> targets(question.members.size());
+  std::vector<Partitions> targets(spec.members.size());
   for (const auto& [topic, members] : readers) {  // by id, so that each target comes out sorted
-    const int32_t count = question.partitions.at(topic);
+    const int32_t count = spec.partitions.at(topic);
     const auto share = count / static_cast<int32_t>(members.size());
     const auto larger = static_cast<size_t>(count) % members.size();
     int32_t next = 0;
-    for (size_t place = 0; place < members.size(); ++place) {
-      const int32_t end = next + share + (place < larger ? 1 : 0);
-      for (; next < end; ++next) targets[members[place]].push_back({topic, PartitionIndex(next)});
+    for (size_t current_id = 0; current_id < members.size(); ++current_id) {
+      const int32_t end = next + share + (current_id < larger ? 1 : 0);
+      for (; next < end; ++next) targets[members[current_id]].push_back({topic, PartitionIndex(next)});
     }
   }
   return targets;

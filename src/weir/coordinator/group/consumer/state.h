@@ -24,37 +24,37 @@ using modern::Held;
 using modern::MemberState;
 using modern::Partitions;
 using modern::TopicPartition;
-using Holding = modern::Holding<TopicPartition>;
+using MemberAssignment = modern::MemberAssignment<TopicPartition>;
 
 // What a member that speaks the classic protocol said when it joined.
-struct ClassicSide {
+struct ClassicMetadata {
   int32_t session_timeout_ms = 0;
   std::vector<group::Protocol> protocols;  // in its order of preference
-  friend bool operator==(const ClassicSide&, const ClassicSide&) = default;
+  friend bool operator==(const ClassicMetadata&, const ClassicMetadata&) = default;
 };
 
 // What a member tells of itself (record 5).
-struct Profile : modern::Subscriber {
+struct MemberMetadata : modern::Subscriber {
   std::string pattern;  // of topic names; "": none
   int32_t rebalance_timeout_ms = -1;
   std::optional<std::string> assignor;
-  std::optional<ClassicSide> classic;  // only of members of the classic protocol
-  friend bool operator==(const Profile&, const Profile&) = default;
+  std::optional<ClassicMetadata> classic;  // only of members of the classic protocol
+  friend bool operator==(const MemberMetadata&, const MemberMetadata&) = default;
 };
 
-struct Member : Profile {
-  Holding holding;  // what it owns, in which epoch (record 8)
+struct Member : MemberMetadata {
+  MemberAssignment assignment;  // what it owns, in which epoch (record 8)
 };
 
 // What a pattern matched (record 16).
-struct Matched {
+struct ResolvedPattern {
   std::vector<std::string> topics;  // sorted
   int64_t version = 0;              // offset of the metadata that it was looked up in
-  TimestampMs looked_up = 0;
+  TimestampMs resolved_at = 0;
 };
 
 struct State : modern::Group<Member> {
-  std::map<std::string, Matched, std::less<>> patterns;
+  std::map<std::string, ResolvedPattern, std::less<>> patterns;
   std::map<TopicPartition, std::string> owners;
   bool is_recorded = false;     // its epoch is in the log
   bool has_topic_list = false;  // record 4, which Kafka 4.0 wrote: gone with the next epoch
@@ -83,15 +83,15 @@ void apply(State& group, const Record& record);
 
 // Records of one fact each; without the second argument, or with null, its tombstone.
 Record epoch_record(const std::string& group, int32_t epoch, int64_t metadata_hash);
-Record profile_record(const std::string& group, const Profile& member);
+Record member_metadata_record(const std::string& group, const MemberMetadata& member);
 Record target_record(const std::string& group, const std::string& member, const Partitions& target);
 Record target_epoch_record(const std::string& group, int32_t epoch, TimestampMs made);
-Record holding_record(const std::string& group, const std::string& member, const Holding& holding);
-Record pattern_record(const std::string& group, const std::string& pattern, const Matched& matched);
+Record assignment_record(const std::string& group, const std::string& member, const MemberAssignment& assignment);
+Record pattern_record(const std::string& group, const std::string& pattern, const ResolvedPattern& matched);
 
-void forget_member(Records& records, const std::string& group, const std::string& member);
-void forget_pattern(Records& records, const std::string& group, const std::string& pattern);
+void add_member_tombstones(Records& records, const std::string& group, const std::string& member);
+void add_pattern_tombstone(Records& records, const std::string& group, const std::string& pattern);
 // Every record that the group can have in the log, as Kafka ends one.
-void forget_group(Records& records, const State& group);
+void add_group_tombstones(Records& records, const State& group);
 
 }  // namespace weir::coordinator::consumer

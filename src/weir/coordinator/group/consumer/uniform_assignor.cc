@@ -5,18 +5,18 @@
 namespace weir::coordinator::consumer {
 namespace {
 
-using modern::AssignmentQuestion;
+using modern::AssignmentSpec;
 using modern::Partitions;
 using modern::TopicPartition;
 
 constexpr int kBalanceRoundsMax = 16;
-constexpr size_t kNobody = SIZE_MAX;
+constexpr size_t kUnassigned = SIZE_MAX;
 
 // Who owns each partition while the targets are made.
-class Deal {
+class AssignmentBuilder {
  public:
-  explicit Deal(const AssignmentQuestion& question) : question_(question), loads_(question.members.size(), 0) {
-    for (const auto& [topic, count] : question.partitions) owners_[topic].assign(static_cast<size_t>(count), kNobody);
+  explicit AssignmentBuilder(const AssignmentSpec& spec) : spec_(spec), loads_(spec.members.size(), 0) {
+    for (const auto& [topic, count] : spec.partitions) owners_[topic].assign(static_cast<size_t>(count), kUnassigned);
   }
 
   size_t members() const { return loads_.size(); }
@@ -24,9 +24,9 @@ class Deal {
   size_t& owner(const TopicPartition& one) { return owners_.find(one.topic)->second[static_cast<size_t>(one.partition.value())]; }
   std::map<Uuid, std::vector<size_t>>& topics() { return owners_; }
 
-  void give(const TopicPartition& one, size_t member) {
+  void assign_to(const TopicPartition& one, size_t member) {
     size_t& owner_now = owner(one);
-    if (owner_now != kNobody) --loads_[owner_now];
+    if (owner_now != kUnassigned) --loads_[owner_now];
     owner_now = member;
     ++loads_[member];
   }
@@ -34,11 +34,11 @@ class Deal {
   template <typename Most>
   void keep(Most most) {
     for (size_t member = 0; member < members(); ++member) {
-      const auto& topics = question_.members[member].topics;
-      for (const TopicPartition& one : *question_.members[member].now) {
+      const auto& topics = spec_.members[member].topics;
+      for (const TopicPartition& one : *spec_.members[member].now) {
         if (loads_[member] >= most(member)) break;
         if (!std::ranges::binary_search(topics, one.topic)) continue;
-        if (one.partition.value() < question_.partitions.at(one.topic) && owner(one) == kNobody) give(one, member);
+        if (one.partition.value() < spec_.partitions.at(one.topic) && owner(one) == kUnassigned) assign_to(one, member);
       }
     }
   }
@@ -46,60 +46,60 @@ class Deal {
     std::vector<Partitions> targets(members());
     for (const auto& [topic, owners] : owners_) {
       for (size_t at = 0; at < owners.size(); ++at) {
-        if (owners[at] != kNobody) targets[owners[at]].push_back({topic, PartitionIndex(static_cast<int32_t>(at))});
+        if (owners[at] != kUnassigned) targets[owners[at]].push_back({topic, PartitionIndex(static_cast<int32_t>(at))});
       }
     }
     return targets;
   }
 
  private:
-  const AssignmentQuestion& question_;
+  const AssignmentSpec& spec_;
   std::map<Uuid, std::vector<size_t>> owners_;
   std::vector<size_t> loads_;
 };
 
 // All read the same: each gets total / members, the first few one more, those that have it already before others.
-std::vector<Partitions> deal_evenly(const AssignmentQuestion& question) {
-  Deal deal(question);
+std::vector<Partitions> assign_homogeneous(const AssignmentSpec& spec) {
+  AssignmentBuilder builder(spec);
   size_t total = 0;
-  for (const auto& [topic, count] : question.partitions) total += static_cast<size_t>(count);
-  const size_t share = total / deal.members();
-  size_t extra = total % deal.members();
-  std::vector<size_t> quotas(deal.members(), share);
+  for (const auto& [topic, count] : spec.partitions) total += static_cast<size_t>(count);
+  const size_t share = total / builder.members();
+  size_t extra = total % builder.members();
+  std::vector<size_t> quotas(builder.members(), share);
   for (const bool only_owners : {true, false}) {
-    for (size_t member = 0; member < deal.members() && extra > 0; ++member) {
-      if (quotas[member] > share || (only_owners && question.members[member].now->size() <= share)) continue;
+    for (size_t member = 0; member < builder.members() && extra > 0; ++member) {
+      if (quotas[member] > share || (only_owners && spec.members[member].now->size() <= share)) continue;
       ++quotas[member];
       --extra;
     }
   }
-  deal.keep([&](size_t member) { return quotas[member]; });
+  builder.keep([&](size_t member) { return quotas[member]; });
   size_t next = 0;
-  for (auto& [topic, owners] : deal.topics()) {
+  for (auto& [topic, owners] : builder.topics()) {
     for (size_t at = 0; at < owners.size(); ++at) {
-      if (owners[at] != kNobody) continue;
-      while (deal.load(next) >= quotas[next]) ++next;
-      deal.give({topic, PartitionIndex(static_cast<int32_t>(at))}, next);
+      if (owners[at] != kUnassigned) continue;
+      while (builder.load(next) >= quotas[next]) ++next;
+      builder.assign_to({topic, PartitionIndex(static_cast<int32_t>(at))}, next);
     }
   }
-  return deal.targets();
+  return builder.targets();
 }
 
 using Readers = std::map<Uuid, std::vector<size_t>>;
 using ByLoad = std::set<std::pair<size_t, size_t>>;  // load, member
 
-ByLoad by_load(const Deal& deal, const std::vector<size_t>& members) {
+ByLoad by_load(const AssignmentBuilder& builder, const std::vector<size_t>& members) {
   ByLoad sorted;
-  for (const size_t member : members) sorted.emplace(deal.load(member), member);
+  for (const size_t member : members) sorted.emplace(builder.load(member), member);
   return sorted;
 }
 
 // Moves partitions of one topic from the fullest of its readers to the emptiest, while that makes a difference.
-bool balance(Deal& deal, const Uuid& topic, const std::vector<size_t>& members) {
+bool balance(AssignmentBuilder& builder, const Uuid& topic, const std::vector<size_t>& members) {
   std::map<size_t, std::vector<int32_t>> held;
-  const std::vector<size_t>& owners = deal.topics().at(topic);
+  const std::vector<size_t>& owners = builder.topics().at(topic);
   for (size_t at = 0; at < owners.size(); ++at) held[owners[at]].push_back(static_cast<int32_t>(at));
-  ByLoad sorted = by_load(deal, members);
+  ByLoad sorted = by_load(builder, members);
   ByLoad givers = sorted;
   std::erase_if(givers, [&](const auto& row) { return !held.contains(row.second); });
   bool moved = false;
@@ -107,7 +107,7 @@ bool balance(Deal& deal, const Uuid& topic, const std::vector<size_t>& members) 
     const auto [most, giver] = *givers.rbegin();
     const auto [least, taker] = *sorted.begin();
     if (most <= least + 1) break;
-    deal.give({topic, PartitionIndex(held[giver].back())}, taker);
+    builder.assign_to({topic, PartitionIndex(held[giver].back())}, taker);
     held[giver].pop_back();
     moved = true;
     givers.erase({most, giver});
@@ -122,40 +122,40 @@ bool balance(Deal& deal, const Uuid& topic, const std::vector<size_t>& members) 
 }
 
 // Members read different topics: the topics with the fewest readers first, each partition to the emptiest reader.
-std::vector<Partitions> deal_by_topic(const AssignmentQuestion& question) {
-  Deal deal(question);
-  deal.keep([](size_t) { return SIZE_MAX; });
+std::vector<Partitions> assign_heterogeneous(const AssignmentSpec& spec) {
+  AssignmentBuilder builder(spec);
+  builder.keep([](size_t) { return SIZE_MAX; });
   Readers readers;
-  for (size_t member = 0; member < deal.members(); ++member) {
-    for (const Uuid& topic : question.members[member].topics) readers[topic].push_back(member);
+  for (size_t member = 0; member < builder.members(); ++member) {
+    for (const Uuid& topic : spec.members[member].topics) readers[topic].push_back(member);
   }
   std::vector<Uuid> order;
   for (const auto& [topic, members] : readers) order.push_back(topic);
   std::ranges::sort(order, {}, [&](const Uuid& topic) { return std::pair(readers.at(topic).size(), topic); });
   for (const Uuid& topic : order) {
-    ByLoad sorted = by_load(deal, readers.at(topic));
-    std::vector<size_t>& owners = deal.topics().at(topic);
+    ByLoad sorted = by_load(builder, readers.at(topic));
+    std::vector<size_t>& owners = builder.topics().at(topic);
     for (size_t at = 0; at < owners.size(); ++at) {
-      if (owners[at] != kNobody) continue;
+      if (owners[at] != kUnassigned) continue;
       const auto [load, member] = *sorted.begin();
       sorted.erase(sorted.begin());
-      deal.give({topic, PartitionIndex(static_cast<int32_t>(at))}, member);
+      builder.assign_to({topic, PartitionIndex(static_cast<int32_t>(at))}, member);
       sorted.emplace(load + 1, member);
     }
   }
   for (int round = 0; round < kBalanceRoundsMax; ++round) {
     bool moved = false;
-    for (const Uuid& topic : order) moved = balance(deal, topic, readers.at(topic)) || moved;
+    for (const Uuid& topic : order) moved = balance(builder, topic, readers.at(topic)) || moved;
     if (!moved) break;
   }
-  return deal.targets();
+  return builder.targets();
 }
 
 }  // namespace
 
-std::vector<Partitions> UniformAssignor::assign(const AssignmentQuestion& question) const {
-  if (question.members.empty() || question.partitions.empty()) return std::vector<Partitions>(question.members.size());
-  return question.is_homogeneous ? deal_evenly(question) : deal_by_topic(question);
+std::vector<Partitions> UniformAssignor::assign(const AssignmentSpec& spec) const {
+  if (spec.members.empty() || spec.partitions.empty()) return std::vector<Partitions>(spec.members.size());
+  return spec.is_homogeneous ? assign_homogeneous(spec) : assign_heterogeneous(spec);
 }
 
 }  // namespace weir::coordinator::consumer

@@ -16,28 +16,28 @@
 namespace weir::coordinator::modern {
 
 // What a member is removed for.
-enum class Duty : uint8_t {
+enum class DeadlineKind : uint8_t {
   kHeartbeat,  // its session
   kRevoke,     // to give up partitions, within its rebalance timeout
   kJoin,       // a member of the classic protocol heard that there is a rebalance
   kSync,       // and has joined, but did not ask for its assignment
 };
-inline constexpr size_t kDuties = 4;
+inline constexpr size_t kDeadlineKinds = 4;
 
 class Deadlines {
  public:
-  void set(std::string_view member, Duty duty, MonoTime at) {
-    entry(member)[static_cast<size_t>(duty)] = at;
+  void set(std::string_view member, DeadlineKind kind, MonoTime at) {
+    entry(member)[static_cast<size_t>(kind)] = at;
     next_ = std::min(next_, at);
   }
-  void set_if_none(std::string_view member, Duty duty, MonoTime at) {
-    if (entry(member)[static_cast<size_t>(duty)] == kFarFuture) set(member, duty, at);
+  void set_if_none(std::string_view member, DeadlineKind kind, MonoTime at) {
+    if (entry(member)[static_cast<size_t>(kind)] == kFarFuture) set(member, kind, at);
   }
-  void cancel(std::string_view member, Duty duty) {
+  void cancel(std::string_view member, DeadlineKind kind) {
     const auto found = members_.find(member);
-    if (found != members_.end()) found->second[static_cast<size_t>(duty)] = kFarFuture;
+    if (found != members_.end()) found->second[static_cast<size_t>(kind)] = kFarFuture;
   }
-  void forget(std::string_view member) {
+  void remove(std::string_view member) {
     const auto found = members_.find(member);
     if (found != members_.end()) members_.erase(found);
   }
@@ -46,7 +46,7 @@ class Deadlines {
 
   struct Due {
     std::string member;
-    Duty duty;
+    DeadlineKind kind;
   };
   // Each member that failed in something, once; they stay until they are forgotten.
   std::vector<Due> due(MonoTime now) {
@@ -55,7 +55,7 @@ class Deadlines {
     for (const auto& [member, times] : members_) {
       const auto first = std::ranges::min_element(times);
       if (*first <= now) {
-        late.push_back({member, static_cast<Duty>(first - times.begin())});
+        late.push_back({member, static_cast<DeadlineKind>(first - times.begin())});
       } else {
         next_ = std::min(next_, *first);
       }
@@ -64,7 +64,7 @@ class Deadlines {
   }
 
  private:
-  using Times = std::array<MonoTime, kDuties>;
+  using Times = std::array<MonoTime, kDeadlineKinds>;
   Times& entry(std::string_view member) {
     const auto found = members_.find(member);
     if (found != members_.end()) return found->second;
@@ -83,7 +83,7 @@ std::vector<Deadlines::Due> late_members(Deadlines& deadlines, const Group& grou
   std::vector<Deadlines::Due> late = deadlines.due(now);
   std::erase_if(late, [&](const Deadlines::Due& due) {
     const bool is_gone = group.member(due.member) == nullptr;
-    if (is_gone) deadlines.forget(due.member);
+    if (is_gone) deadlines.remove(due.member);
     return is_gone;
   });
   return late;

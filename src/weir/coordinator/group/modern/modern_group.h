@@ -6,7 +6,7 @@
 //
 // Owner    GroupEntry. Shard    the broker shard.
 // Holds    - apply() alone changes what records tell; it is the same live and on replay
-//          - once is_gone() nothing of it is in the log, and the coordinator forgets it
+//          - once is_deleted() nothing of it is in the log, and the coordinator forgets it
 #pragma once
 
 #include <string_view>
@@ -28,20 +28,20 @@ constexpr std::string_view name_of(Kind kind) {
   return "unknown";
 }
 
-class KeptGroup {
+class ModernGroup {
  public:
-  virtual ~KeptGroup() = default;
+  virtual ~ModernGroup() = default;
 
   virtual Kind kind() const = 0;
   virtual std::string_view state() const = 0;          // Kafka's word for it
   virtual std::string_view protocol_type() const = 0;  // of ListGroups: "consumer", "share", "streams"
   virtual size_t member_count() const = 0;
   virtual bool reads(std::string_view topic) const = 0;  // positions of what nobody reads expire
-  virtual bool is_gone() const = 0;
+  virtual bool is_deleted() const = 0;
   virtual int32_t epoch() const = 0;                       // a rebalance is a new one
   virtual group::Cause cause() const { return {"", ""}; }  // of the last
   // Everybody has what it is to have.
-  virtual bool is_at_rest() const { return state() == "Stable" || state() == "Empty"; }
+  virtual bool is_stable() const { return state() == "Stable" || state() == "Empty"; }
 
   // Errors: those of read(); the group is as it was.
   virtual Result<void> apply(const Row& row) = 0;

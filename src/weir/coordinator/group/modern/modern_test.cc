@@ -9,7 +9,7 @@ namespace weir::coordinator::modern {
 namespace {
 
 using Units = std::vector<int>;
-using Hold = Holding<int>;
+using Hold = MemberAssignment<int>;
 
 struct Step {
   Units target;
@@ -89,19 +89,19 @@ TEST(Reconcile, drops_what_is_not_read_any_more) {
 TEST(Deadlines, find_who_is_late) {
   Deadlines deadlines;
   const MonoTime start{};
-  deadlines.set("a", Duty::kHeartbeat, start + 10s);
-  deadlines.set("b", Duty::kHeartbeat, start + 20s);
-  deadlines.set("b", Duty::kRevoke, start + 5s);
+  deadlines.set("a", DeadlineKind::kHeartbeat, start + 10s);
+  deadlines.set("b", DeadlineKind::kHeartbeat, start + 20s);
+  deadlines.set("b", DeadlineKind::kRevoke, start + 5s);
   EXPECT_EQ(deadlines.next(), start + 5s);
-  deadlines.cancel("b", Duty::kRevoke);
-  deadlines.set("a", Duty::kHeartbeat, start + 15s);
+  deadlines.cancel("b", DeadlineKind::kRevoke);
+  deadlines.set("a", DeadlineKind::kHeartbeat, start + 15s);
   EXPECT_TRUE(deadlines.due(start + 10s).empty());
   EXPECT_EQ(deadlines.next(), start + 15s);
   const auto late = deadlines.due(start + 30s);
   ASSERT_EQ(late.size(), 2u);
   EXPECT_EQ(late[0].member, "a");
-  deadlines.forget("a");
-  deadlines.forget("b");
+  deadlines.remove("a");
+  deadlines.remove("b");
   EXPECT_TRUE(deadlines.due(start + 99s).empty());
   EXPECT_EQ(deadlines.next(), kFarFuture);
 }

@@ -29,8 +29,8 @@ Partitions flat(const Rows& rows) {
     for (const PartitionIndex partition : row.partitions) all.push_back({row.topic_id, partition});
   }
   std::ranges::sort(all);
-  const auto doubled = std::ranges::unique(all);
-  all.erase(doubled.begin(), doubled.end());
+  const auto duplicates = std::ranges::unique(all);
+  all.erase(duplicates.begin(), duplicates.end());
   return all;
 }
 

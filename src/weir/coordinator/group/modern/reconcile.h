@@ -22,7 +22,7 @@ struct Held {
 };
 
 template <typename Unit>
-struct Holding {
+struct MemberAssignment {
   int32_t epoch = 0;
   int32_t previous_epoch = -1;
   MemberState state = MemberState::kStable;
@@ -37,11 +37,11 @@ struct Holding {
     return nullptr;
   }
   bool is_at(int32_t target_epoch) const { return state == MemberState::kStable && epoch == target_epoch; }
-  friend bool operator==(const Holding&, const Holding&) = default;
+  friend bool operator==(const MemberAssignment&, const MemberAssignment&) = default;
 };
 
 template <typename Unit>
-struct Course {
+struct ReconcileInput {
   int32_t epoch = 0;                            // of the target
   const std::vector<Unit>& target;              // sorted
   const std::vector<Unit>* reported = nullptr;  // what the member says that it owns, sorted; null when it did not say
@@ -53,16 +53,16 @@ struct Course {
 namespace detail {
 
 template <typename Unit>
-bool still_has(const Course<Unit>& course, const std::vector<Held<Unit>>& revoking) {
+bool still_has(const ReconcileInput<Unit>& input, const std::vector<Held<Unit>>& revoking) {
   if (revoking.empty()) return false;
-  if (course.reported == nullptr) return true;
+  if (input.reported == nullptr) return true;
   return std::ranges::any_of(revoking,
-                             [&](const Held<Unit>& held) { return std::ranges::binary_search(*course.reported, held.unit); });
+                             [&](const Held<Unit>& held) { return std::ranges::binary_search(*input.reported, held.unit); });
 }
 
 template <typename Unit>
-Holding<Unit> enter(const Holding<Unit>& member, int32_t epoch, MemberState state) {
-  Holding<Unit> next;
+MemberAssignment<Unit> enter(const MemberAssignment<Unit>& member, int32_t epoch, MemberState state) {
+  MemberAssignment<Unit> next;
   next.previous_epoch = member.epoch;
   next.epoch = epoch;
   next.state = state;
@@ -71,43 +71,43 @@ Holding<Unit> enter(const Holding<Unit>& member, int32_t epoch, MemberState stat
 
 // The target did not change, but what the member reads did.
 template <typename Unit>
-Holding<Unit> drop_unsubscribed(const Holding<Unit>& member, const Course<Unit>& course) {
+MemberAssignment<Unit> drop_unsubscribed(const MemberAssignment<Unit>& member, const ReconcileInput<Unit>& input) {
   std::vector<Held<Unit>> kept;
   std::vector<Held<Unit>> revoking = member.revoking;
-  for (const Held<Unit>& held : member.owned) (course.is_subscribed(held.unit) ? kept : revoking).push_back(held);
+  for (const Held<Unit>& held : member.owned) (input.is_subscribed(held.unit) ? kept : revoking).push_back(held);
   if (kept.size() == member.owned.size()) return member;
   std::ranges::sort(revoking, {}, &Held<Unit>::unit);
-  const bool must_revoke = still_has(course, revoking);
-  Holding<Unit> next = enter(member, member.epoch, must_revoke ? MemberState::kUnrevoked : member.state);
+  const bool must_revoke = still_has(input, revoking);
+  MemberAssignment<Unit> next = enter(member, member.epoch, must_revoke ? MemberState::kUnrevoked : member.state);
   next.owned = std::move(kept);
   next.revoking = must_revoke ? std::move(revoking) : member.revoking;
   return next;
 }
 
 template <typename Unit>
-Holding<Unit> approach(const Holding<Unit>& member, const Course<Unit>& course) {
+MemberAssignment<Unit> approach(const MemberAssignment<Unit>& member, const ReconcileInput<Unit>& input) {
   std::vector<Held<Unit>> owned;
   std::vector<Held<Unit>> revoking;
   for (const Held<Unit>& held : member.owned) {
-    const bool stays = std::ranges::binary_search(course.target, held.unit) && course.is_subscribed(held.unit);
+    const bool stays = std::ranges::binary_search(input.target, held.unit) && input.is_subscribed(held.unit);
     (stays ? owned : revoking).push_back(held);
   }
-  if (still_has(course, revoking)) {
-    Holding<Unit> next = enter(member, member.epoch, MemberState::kUnrevoked);
+  if (still_has(input, revoking)) {
+    MemberAssignment<Unit> next = enter(member, member.epoch, MemberState::kUnrevoked);
     next.owned = std::move(owned);
     next.revoking = std::move(revoking);
     return next;
   }
-  Holding<Unit> next = enter(member, course.epoch, MemberState::kStable);
+  MemberAssignment<Unit> next = enter(member, input.epoch, MemberState::kStable);
   const size_t kept = owned.size();
-  for (const Unit& unit : course.target) {
+  for (const Unit& unit : input.target) {
     const auto end = owned.begin() + static_cast<std::ptrdiff_t>(kept);
     const auto known = std::ranges::lower_bound(owned.begin(), end, unit, {}, &Held<Unit>::unit);
-    if ((known != end && known->unit == unit) || !course.is_subscribed(unit)) continue;
-    if (course.is_taken(unit)) {
+    if ((known != end && known->unit == unit) || !input.is_subscribed(unit)) continue;
+    if (input.is_taken(unit)) {
       next.state = MemberState::kUnreleased;
     } else {
-      owned.push_back({unit, course.epoch});
+      owned.push_back({unit, input.epoch});
     }
   }
   std::ranges::sort(owned, {}, &Held<Unit>::unit);
@@ -119,13 +119,13 @@ Holding<Unit> approach(const Holding<Unit>& member, const Course<Unit>& course) 
 
 // The member after this heartbeat; equal to `member` when it cannot go on yet.
 template <typename Unit>
-Holding<Unit> reconcile(const Holding<Unit>& member, const Course<Unit>& course) {
-  if (member.is_at(course.epoch) && !course.subscription_changed) return member;
-  if (member.is_at(course.epoch)) return detail::drop_unsubscribed(member, course);
-  if (member.state == MemberState::kUnrevoked && detail::still_has(course, member.revoking)) {
-    return course.subscription_changed ? detail::drop_unsubscribed(member, course) : member;
+MemberAssignment<Unit> reconcile(const MemberAssignment<Unit>& member, const ReconcileInput<Unit>& input) {
+  if (member.is_at(input.epoch) && !input.subscription_changed) return member;
+  if (member.is_at(input.epoch)) return detail::drop_unsubscribed(member, input);
+  if (member.state == MemberState::kUnrevoked && detail::still_has(input, member.revoking)) {
+    return input.subscription_changed ? detail::drop_unsubscribed(member, input) : member;
   }
-  return detail::approach(member, course);
+  return detail::approach(member, input);
 }
 
 }  // namespace weir::coordinator::modern

@@ -15,15 +15,15 @@
 
 namespace weir::coordinator::modern {
 
-struct Candidate {
+struct MemberSpec {
   std::string_view id;
   std::optional<std::string_view> instance_id;
   std::vector<Uuid> topics;         // that it reads and that exist; sorted
   const Partitions* now = nullptr;  // what it is to have until now; never null
 };
 
-struct AssignmentQuestion {
-  std::vector<Candidate> members;      // sorted by id
+struct AssignmentSpec {
+  std::vector<MemberSpec> members;     // sorted by id
   std::map<Uuid, int32_t> partitions;  // of each topic that somebody reads
   bool is_homogeneous = false;         // all read the same topics
 };
@@ -32,7 +32,7 @@ class Assignor {
  public:
   virtual ~Assignor() = default;
   virtual std::string_view name() const = 0;
-  virtual std::vector<Partitions> assign(const AssignmentQuestion& question) const = 0;
+  virtual std::vector<Partitions> assign(const AssignmentSpec& spec) const = 0;
 };
 
 // Whether a new target may be made: targets are at least `interval_ms` apart, so that 1,000 members who join at once cost a few

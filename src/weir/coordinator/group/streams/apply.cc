@@ -4,19 +4,19 @@
 namespace weir::coordinator::streams {
 namespace {
 
-void let_go(State& group, const Member& member) {
+void release_tasks(State& group, const Member& member) {
   std::erase_if(group.holders, [&](const auto& row) { return row.second.member == member.id; });
 }
 
-void take(State& group, const Member& member) {
-  for (const auto* list : {&member.holding.owned, &member.holding.revoking}) {
-    for (const Held<Duty>& held : *list) {
+void claim_tasks(State& group, const Member& member) {
+  for (const auto* list : {&member.assignment.owned, &member.assignment.revoking}) {
+    for (const Held<AssignedTask>& held : *list) {
       group.holders.emplace(held.unit.task, Holder{member.id, member.process_id, held.unit.role});
     }
   }
 }
 
-void read_held(std::vector<Held<Duty>>& held, Role role, const auto& rows, int32_t epoch) {
+void read_held(std::vector<Held<AssignedTask>>& held, Role role, const auto& rows, int32_t epoch) {
   for (const auto& row : rows) {
     const bool has_epochs = row.assignment_epochs && row.assignment_epochs->size() == row.partitions.size();
     for (size_t at = 0; at < row.partitions.size(); ++at) {
@@ -28,8 +28,8 @@ void read_held(std::vector<Held<Duty>>& held, Role role, const auto& rows, int32
 
 // Only active tasks have epochs: positions are committed for them.
 template <typename Rows>
-void write_held(Rows& rows, Role role, const std::vector<Held<Duty>>& held) {
-  for (const Held<Duty>& one : held) {
+void write_held(Rows& rows, Role role, const std::vector<Held<AssignedTask>>& held) {
+  for (const Held<AssignedTask>& one : held) {
     if (one.unit.role != role) continue;
     if (rows.empty() || rows.back().subtopology_id != one.unit.task.subtopology) {
       rows.emplace_back().subtopology_id = one.unit.task.subtopology;
@@ -65,11 +65,11 @@ struct Applier {
       const Change<protocol::StreamsGroupMemberMetadataKey, protocol::StreamsGroupMemberMetadataValue>& change) const {
     const std::string& id = change.key.member_id;
     const Member* const known = group.member(id);
-    if (known != nullptr) let_go(group, *known);
+    if (known != nullptr) release_tasks(group, *known);
     if (!change.value) return group.remove(id);
     const auto& value = *change.value;
     Member member;
-    if (known != nullptr) member.holding = known->holding;
+    if (known != nullptr) member.assignment = known->assignment;
     member.id = id;
     member.instance_id = value.instance_id;
     member.rack_id = value.rack_id;
@@ -80,7 +80,7 @@ struct Applier {
     member.process_id = value.process_id;
     if (value.user_endpoint) member.endpoint = Endpoint{value.user_endpoint->host, value.user_endpoint->port};
     for (const auto& tag : value.client_tags) member.tags.insert_or_assign(tag.key, tag.value);
-    take(group, member);
+    claim_tasks(group, member);
     group.put(std::move(member));
   }
   void operator()(const Change<protocol::StreamsGroupTargetAssignmentMetadataKey,
@@ -94,32 +94,32 @@ struct Applier {
       group.targets.erase(change.key.member_id);
       return;
     }
-    Duties target;
-    add_duties(target, Role::kActive, change.value->active_tasks);
-    add_duties(target, Role::kStandby, change.value->standby_tasks);
-    add_duties(target, Role::kWarmup, change.value->warmup_tasks);
+    AssignedTasks target;
+    add_tasks(target, Role::kActive, change.value->active_tasks);
+    add_tasks(target, Role::kStandby, change.value->standby_tasks);
+    add_tasks(target, Role::kWarmup, change.value->warmup_tasks);
     group.targets.insert_or_assign(change.key.member_id, sorted(std::move(target)));
   }
   void operator()(const Change<protocol::StreamsGroupCurrentMemberAssignmentKey,
                                protocol::StreamsGroupCurrentMemberAssignmentValue>& change) const {
     if (!change.value && group.member(change.key.member_id) == nullptr) return;
     Member& member = group.at(change.key.member_id);
-    let_go(group, member);
-    member.holding = {};
+    release_tasks(group, member);
+    member.assignment = {};
     if (!change.value) return;
     const auto& value = *change.value;
-    member.holding.epoch = value.member_epoch;
-    member.holding.previous_epoch = value.previous_member_epoch;
-    member.holding.state = static_cast<MemberState>(value.state);
-    read_held(member.holding.owned, Role::kActive, value.active_tasks, value.member_epoch);
-    read_held(member.holding.owned, Role::kStandby, value.standby_tasks, value.member_epoch);
-    read_held(member.holding.owned, Role::kWarmup, value.warmup_tasks, value.member_epoch);
-    read_held(member.holding.revoking, Role::kActive, value.active_tasks_pending_revocation, value.member_epoch);
-    read_held(member.holding.revoking, Role::kStandby, value.standby_tasks_pending_revocation, value.member_epoch);
-    read_held(member.holding.revoking, Role::kWarmup, value.warmup_tasks_pending_revocation, value.member_epoch);
-    std::ranges::sort(member.holding.owned, {}, &Held<Duty>::unit);
-    std::ranges::sort(member.holding.revoking, {}, &Held<Duty>::unit);
-    take(group, member);
+    member.assignment.epoch = value.member_epoch;
+    member.assignment.previous_epoch = value.previous_member_epoch;
+    member.assignment.state = static_cast<MemberState>(value.state);
+    read_held(member.assignment.owned, Role::kActive, value.active_tasks, value.member_epoch);
+    read_held(member.assignment.owned, Role::kStandby, value.standby_tasks, value.member_epoch);
+    read_held(member.assignment.owned, Role::kWarmup, value.warmup_tasks, value.member_epoch);
+    read_held(member.assignment.revoking, Role::kActive, value.active_tasks_pending_revocation, value.member_epoch);
+    read_held(member.assignment.revoking, Role::kStandby, value.standby_tasks_pending_revocation, value.member_epoch);
+    read_held(member.assignment.revoking, Role::kWarmup, value.warmup_tasks_pending_revocation, value.member_epoch);
+    std::ranges::sort(member.assignment.owned, {}, &Held<AssignedTask>::unit);
+    std::ranges::sort(member.assignment.revoking, {}, &Held<AssignedTask>::unit);
+    claim_tasks(group, member);
   }
   void operator()(const Change<protocol::StreamsGroupTopologyKey, protocol::StreamsGroupTopologyValue>& change) const {
     group.topology = change.value;
@@ -127,34 +127,34 @@ struct Applier {
 };
 
 template <typename Key, typename Value>
-Record ended(Key key) {
+Record tombstone_of(Key key) {
   return Change<Key, Value>{std::move(key), std::nullopt};
 }
 
 }  // namespace
 
-bool State::is_taken(const Duty& duty, const Profile& member) const {
-  const auto [first, last] = holders.equal_range(duty.task);
+bool State::is_taken(const AssignedTask& assigned, const MemberMetadata& member) const {
+  const auto [first, last] = holders.equal_range(assigned.task);
   return std::any_of(first, last, [&](const auto& row) {
     const Holder& holder = row.second;
     if (holder.member == member.id) return false;
-    return (duty.role == Role::kActive && holder.role == Role::kActive) || holder.process == member.process_id;
+    return (assigned.role == Role::kActive && holder.role == Role::kActive) || holder.process == member.process_id;
   });
 }
 
 void apply(State& group, const Record& record) { std::visit(Applier{group}, record); }
 
-Record epoch_record(const std::string& group, const EpochFacts& facts) {
+Record epoch_record(const std::string& group, const EpochFields& fields) {
   protocol::StreamsGroupMetadataValue value;
-  value.epoch = facts.epoch;
-  value.metadata_hash = facts.metadata_hash;
-  value.validated_topology_epoch = facts.validated_epoch;
+  value.epoch = fields.epoch;
+  value.metadata_hash = fields.metadata_hash;
+  value.validated_topology_epoch = fields.validated_epoch;
   value.last_assignment_configs.emplace();
-  for (const auto& [key, option] : facts.assignor_options) value.last_assignment_configs->push_back({key, option});
+  for (const auto& [key, option] : fields.assignor_options) value.last_assignment_configs->push_back({key, option});
   return Change<protocol::StreamsGroupMetadataKey, protocol::StreamsGroupMetadataValue>{{.group_id = group}, std::move(value)};
 }
 
-Record profile_record(const std::string& group, const Profile& member) {
+Record member_metadata_record(const std::string& group, const MemberMetadata& member) {
   protocol::StreamsGroupMemberMetadataValue value;
   value.instance_id = member.instance_id;
   value.rack_id = member.rack_id;
@@ -169,7 +169,7 @@ Record profile_record(const std::string& group, const Profile& member) {
       {.group_id = group, .member_id = member.id}, std::move(value)};
 }
 
-Record target_record(const std::string& group, const std::string& member, const Duties& target) {
+Record target_record(const std::string& group, const std::string& member, const AssignedTasks& target) {
   using Value = protocol::StreamsGroupTargetAssignmentMemberValue;
   Value value;
   value.active_tasks = by_subtopology<Value::TaskIds>(target, Role::kActive);
@@ -185,17 +185,17 @@ Record target_epoch_record(const std::string& group, int32_t epoch, TimestampMs 
       protocol::StreamsGroupTargetAssignmentMetadataValue{.assignment_epoch = epoch, .assignment_timestamp = made}};
 }
 
-Record holding_record(const std::string& group, const std::string& member, const Holding& holding) {
+Record assignment_record(const std::string& group, const std::string& member, const MemberAssignment& assignment) {
   protocol::StreamsGroupCurrentMemberAssignmentValue value;
-  value.member_epoch = holding.epoch;
-  value.previous_member_epoch = holding.previous_epoch;
-  value.state = static_cast<int8_t>(holding.state);
-  write_held(value.active_tasks, Role::kActive, holding.owned);
-  write_held(value.standby_tasks, Role::kStandby, holding.owned);
-  write_held(value.warmup_tasks, Role::kWarmup, holding.owned);
-  write_held(value.active_tasks_pending_revocation, Role::kActive, holding.revoking);
-  write_held(value.standby_tasks_pending_revocation, Role::kStandby, holding.revoking);
-  write_held(value.warmup_tasks_pending_revocation, Role::kWarmup, holding.revoking);
+  value.member_epoch = assignment.epoch;
+  value.previous_member_epoch = assignment.previous_epoch;
+  value.state = static_cast<int8_t>(assignment.state);
+  write_held(value.active_tasks, Role::kActive, assignment.owned);
+  write_held(value.standby_tasks, Role::kStandby, assignment.owned);
+  write_held(value.warmup_tasks, Role::kWarmup, assignment.owned);
+  write_held(value.active_tasks_pending_revocation, Role::kActive, assignment.revoking);
+  write_held(value.standby_tasks_pending_revocation, Role::kStandby, assignment.revoking);
+  write_held(value.warmup_tasks_pending_revocation, Role::kWarmup, assignment.revoking);
   return Change<protocol::StreamsGroupCurrentMemberAssignmentKey, protocol::StreamsGroupCurrentMemberAssignmentValue>{
       {.group_id = group, .member_id = member}, std::move(value)};
 }
@@ -204,21 +204,24 @@ Record topology_record(const std::string& group, Topology topology) {
   return Change<protocol::StreamsGroupTopologyKey, protocol::StreamsGroupTopologyValue>{{.group_id = group}, std::move(topology)};
 }
 
-void forget_member(Records& records, const std::string& group, const std::string& member) {
-  records.push_back(ended<protocol::StreamsGroupCurrentMemberAssignmentKey, protocol::StreamsGroupCurrentMemberAssignmentValue>(
-      {.group_id = group, .member_id = member}));
-  records.push_back(ended<protocol::StreamsGroupTargetAssignmentMemberKey, protocol::StreamsGroupTargetAssignmentMemberValue>(
-      {.group_id = group, .member_id = member}));
-  records.push_back(ended<protocol::StreamsGroupMemberMetadataKey, protocol::StreamsGroupMemberMetadataValue>(
+void add_member_tombstones(Records& records, const std::string& group, const std::string& member) {
+  records.push_back(
+      tombstone_of<protocol::StreamsGroupCurrentMemberAssignmentKey, protocol::StreamsGroupCurrentMemberAssignmentValue>(
+          {.group_id = group, .member_id = member}));
+  records.push_back(
+      tombstone_of<protocol::StreamsGroupTargetAssignmentMemberKey, protocol::StreamsGroupTargetAssignmentMemberValue>(
+          {.group_id = group, .member_id = member}));
+  records.push_back(tombstone_of<protocol::StreamsGroupMemberMetadataKey, protocol::StreamsGroupMemberMetadataValue>(
       {.group_id = group, .member_id = member}));
 }
 
-void forget_group(Records& records, const State& group) {
-  for (const auto& [id, member] : group.members) forget_member(records, group.id, id);
-  records.push_back(ended<protocol::StreamsGroupTargetAssignmentMetadataKey, protocol::StreamsGroupTargetAssignmentMetadataValue>(
-      {.group_id = group.id}));
-  records.push_back(ended<protocol::StreamsGroupMetadataKey, protocol::StreamsGroupMetadataValue>({.group_id = group.id}));
-  records.push_back(ended<protocol::StreamsGroupTopologyKey, protocol::StreamsGroupTopologyValue>({.group_id = group.id}));
+void add_group_tombstones(Records& records, const State& group) {
+  for (const auto& [id, member] : group.members) add_member_tombstones(records, group.id, id);
+  records.push_back(
+      tombstone_of<protocol::StreamsGroupTargetAssignmentMetadataKey, protocol::StreamsGroupTargetAssignmentMetadataValue>(
+          {.group_id = group.id}));
+  records.push_back(tombstone_of<protocol::StreamsGroupMetadataKey, protocol::StreamsGroupMetadataValue>({.group_id = group.id}));
+  records.push_back(tombstone_of<protocol::StreamsGroupTopologyKey, protocol::StreamsGroupTopologyValue>({.group_id = group.id}));
 }
 
 }  // namespace weir::coordinator::streams

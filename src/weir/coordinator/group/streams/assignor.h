@@ -14,19 +14,19 @@
 
 namespace weir::coordinator::streams {
 
-struct Candidate {
+struct MemberSpec {
   std::string_view id;
   std::string_view process;
-  const Duties* now = nullptr;  // what it is to have until now; never null
+  const AssignedTasks* now = nullptr;  // what it is to have until now; never null
 };
 
-struct AssignmentQuestion {
-  std::vector<Candidate> members;
+struct AssignmentSpec {
+  std::vector<MemberSpec> members;
   const std::map<std::string, Subtopology>& subtopologies;
   int32_t standbys = 0;  // copies of each task's state
 };
 
 // For each member, in their order.
-std::vector<Duties> assign(const AssignmentQuestion& question);
+std::vector<AssignedTasks> assign(const AssignmentSpec& spec);
 
 }  // namespace weir::coordinator::streams

@@ -11,31 +11,33 @@ namespace {
 
 using Request = protocol::StreamsGroupHeartbeatRequest;
 
-std::unexpected<Error> refused(std::string why) { return fail(ErrorCode::kInvalidRequest, std::move(why)); }
-std::unexpected<Error> wrong_topology(std::string why) { return fail(ErrorCode::kStreamsInvalidTopology, std::move(why)); }
+std::unexpected<Error> invalid_request(std::string reason) { return fail(ErrorCode::kInvalidRequest, std::move(reason)); }
+std::unexpected<Error> invalid_topology(std::string reason) {
+  return fail(ErrorCode::kStreamsInvalidTopology, std::move(reason));
+}
 
 // What Kafka 4.3 has no support for either.
 Result<void> check_features(const Request& request) {
-  if (request.instance_id) return refused("Static membership is not yet supported.");
-  if (request.task_offsets) return refused("TaskOffsets are not supported yet.");
-  if (request.task_end_offsets) return refused("TaskEndOffsets are not supported yet.");
-  if (request.warmup_tasks && !request.warmup_tasks->empty()) return refused("WarmupTasks are not supported yet.");
+  if (request.instance_id) return invalid_request("Static membership is not yet supported.");
+  if (request.task_offsets) return invalid_request("TaskOffsets are not supported yet.");
+  if (request.task_end_offsets) return invalid_request("TaskEndOffsets are not supported yet.");
+  if (request.warmup_tasks && !request.warmup_tasks->empty()) return invalid_request("WarmupTasks are not supported yet.");
   if (!request.topology) return {};
   for (const Request::Subtopology& part : request.topology->subtopologies) {
-    if (!part.source_topic_regex.empty()) return refused("Regular expressions for source topics are not supported yet.");
+    if (!part.source_topic_regex.empty()) return invalid_request("Regular expressions for source topics are not supported yet.");
   }
   return {};
 }
 
 Result<void> check_topic(const std::string& name) {
   if (is_internal_topic(name))
-    return wrong_topology("Use of Kafka internal topics " + name + " in a Kafka Streams topology is prohibited.");
-  if (!is_topic_name(name)) return wrong_topology("Topic names " + name + " are not valid topic names.");
+    return invalid_topology("Use of Kafka internal topics " + name + " in a Kafka Streams topology is prohibited.");
+  if (!is_topic_name(name)) return invalid_topology("Topic names " + name + " are not valid topic names.");
   return {};
 }
 
 Result<void> check_topology(const Request::Topology& topology) {
-  if (topology.epoch < 0) return refused("Topology epoch must be non-negative.");
+  if (topology.epoch < 0) return invalid_request("Topology epoch must be non-negative.");
   for (const Request::Subtopology& part : topology.subtopologies) {
     for (const std::string& topic : part.source_topics) WEIR_CHECK(check_topic(topic));
     for (const std::string& topic : part.repartition_sink_topics) WEIR_CHECK(check_topic(topic));
@@ -43,8 +45,8 @@ Result<void> check_topology(const Request::Topology& topology) {
     for (const Request::TopicInfo& topic : part.state_changelog_topics) {
       WEIR_CHECK(check_topic(topic.name));
       if (topic.partitions == 0) continue;
-      return wrong_topology(fmt::format("Changelog topic {} must have an undefined partition count, but it is set to {}.",
-                                        topic.name, topic.partitions));
+      return invalid_topology(fmt::format("Changelog topic {} must have an undefined partition count, but it is set to {}.",
+                                          topic.name, topic.partitions));
     }
   }
   return {};
@@ -54,26 +56,26 @@ Result<void> check_topology(const Request::Topology& topology) {
 
 Result<void> check(const Request& request) {
   WEIR_CHECK(check_features(request));
-  if (request.member_id.empty()) return refused("MemberId can't be empty.");
-  if (request.group_id.empty()) return refused("GroupId can't be empty.");
-  if (request.rack_id && request.rack_id->empty()) return refused("RackId can't be empty.");
+  if (request.member_id.empty()) return invalid_request("MemberId can't be empty.");
+  if (request.group_id.empty()) return invalid_request("GroupId can't be empty.");
+  if (request.rack_id && request.rack_id->empty()) return invalid_request("RackId can't be empty.");
   const auto has_tasks = [](const auto& tasks) { return tasks && !tasks->empty(); };
   if (request.member_epoch == modern::kJoinEpoch) {
-    if (request.rebalance_timeout_ms == -1) return refused("RebalanceTimeoutMs must be provided in first request.");
-    if (has_tasks(request.active_tasks)) return refused("ActiveTasks must be empty when (re-)joining.");
-    if (has_tasks(request.standby_tasks)) return refused("StandbyTasks must be empty when (re-)joining.");
-    if (!request.topology) return refused("Topology must be non-null when (re-)joining.");
+    if (request.rebalance_timeout_ms == -1) return invalid_request("RebalanceTimeoutMs must be provided in first request.");
+    if (has_tasks(request.active_tasks)) return invalid_request("ActiveTasks must be empty when (re-)joining.");
+    if (has_tasks(request.standby_tasks)) return invalid_request("StandbyTasks must be empty when (re-)joining.");
+    if (!request.topology) return invalid_request("Topology must be non-null when (re-)joining.");
     WEIR_CHECK(check_topology(*request.topology));
   } else if (request.member_epoch == modern::kStaticLeaveEpoch) {
-    return refused("InstanceId can't be null.");
+    return invalid_request("InstanceId can't be null.");
   } else if (request.member_epoch < modern::kStaticLeaveEpoch) {
-    return refused(fmt::format("MemberEpoch is {}, but must be greater than or equal to -2.", request.member_epoch));
+    return invalid_request(fmt::format("MemberEpoch is {}, but must be greater than or equal to -2.", request.member_epoch));
   } else if (request.topology) {
-    return refused("Topology can only be provided when (re-)joining.");
+    return invalid_request("Topology can only be provided when (re-)joining.");
   }
-  const bool says_some = request.active_tasks || request.standby_tasks || request.warmup_tasks;
-  const bool says_all = request.active_tasks && request.standby_tasks && request.warmup_tasks;
-  if (says_some && !says_all) return refused("If one task-type is non-null, all must be non-null.");
+  const bool has_some = request.active_tasks || request.standby_tasks || request.warmup_tasks;
+  const bool has_all = request.active_tasks && request.standby_tasks && request.warmup_tasks;
+  if (has_some && !has_all) return invalid_request("If one task-type is non-null, all must be non-null.");
   return {};
 }
 

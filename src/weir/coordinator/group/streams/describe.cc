@@ -44,19 +44,19 @@ DescribedTopology topology_in(const Topology& topology, const Plan* plan) {
   return described;
 }
 
-DescribedTasks tasks_in(const Duties& duties) {
+DescribedTasks tasks_in(const AssignedTasks& assigned_tasks) {
   using TaskIds = decltype(DescribedTasks::active_tasks)::value_type;
   DescribedTasks tasks;
-  tasks.active_tasks = by_subtopology<TaskIds>(duties, Role::kActive);
-  tasks.standby_tasks = by_subtopology<TaskIds>(duties, Role::kStandby);
-  tasks.warmup_tasks = by_subtopology<TaskIds>(duties, Role::kWarmup);
+  tasks.active_tasks = by_subtopology<TaskIds>(assigned_tasks, Role::kActive);
+  tasks.standby_tasks = by_subtopology<TaskIds>(assigned_tasks, Role::kStandby);
+  tasks.warmup_tasks = by_subtopology<TaskIds>(assigned_tasks, Role::kWarmup);
   return tasks;
 }
 
-DescribedMember member_in(const Member& member, const Duties& target) {
+DescribedMember member_in(const Member& member, const AssignedTasks& target) {
   DescribedMember row;
   row.member_id = member.id;
-  row.member_epoch = member.holding.epoch;
+  row.member_epoch = member.assignment.epoch;
   row.instance_id = member.instance_id;
   row.rack_id = member.rack_id;
   row.client_id = member.client_id;
@@ -65,8 +65,8 @@ DescribedMember member_in(const Member& member, const Duties& target) {
   row.process_id = member.process_id;
   if (member.endpoint) row.user_endpoint = {.host = member.endpoint->host, .port = member.endpoint->port};
   for (const auto& [key, tag] : member.tags) row.client_tags.push_back({key, tag});
-  Duties owned;
-  for (const Held<Duty>& held : member.holding.owned) owned.push_back(held.unit);
+  AssignedTasks owned;
+  for (const Held<AssignedTask>& held : member.assignment.owned) owned.push_back(held.unit);
   row.assignment = tasks_in(owned);
   row.target_assignment = tasks_in(target);
   return row;
@@ -74,13 +74,13 @@ DescribedMember member_in(const Member& member, const Duties& target) {
 
 }  // namespace
 
-Described describe(const State& group, const Soft& soft) {
+Described describe(const State& group, const VolatileState& volatile_state) {
   Described described;
   described.group_id = group.id;
   described.group_state = state_of(group);
   described.group_epoch = group.epoch;
   described.assignment_epoch = group.target_epoch;
-  const Plan* const plan = soft.plan && soft.plan->is_ready() ? &*soft.plan : nullptr;
+  const Plan* const plan = volatile_state.plan && volatile_state.plan->is_ready() ? &*volatile_state.plan : nullptr;
   if (group.topology) described.topology = topology_in(*group.topology, plan);
   for (const auto& [id, member] : group.members) described.members.push_back(member_in(member, group.target(id)));
   return described;

@@ -15,54 +15,55 @@ using Response = protocol::StreamsGroupHeartbeatResponse;
 constexpr std::string_view kStandbysOption = "num.standby.replicas";
 
 // The tasks that a member says it runs; null when it did not say.
-std::optional<Duties> reported(const Request& request) {
+std::optional<AssignedTasks> reported(const Request& request) {
   if (!request.active_tasks) return std::nullopt;
-  Duties duties;
-  add_duties(duties, Role::kActive, *request.active_tasks);
-  add_duties(duties, Role::kStandby, *request.standby_tasks);
-  add_duties(duties, Role::kWarmup, *request.warmup_tasks);
-  return sorted(std::move(duties));
+  AssignedTasks assigned_tasks;
+  add_tasks(assigned_tasks, Role::kActive, *request.active_tasks);
+  add_tasks(assigned_tasks, Role::kStandby, *request.standby_tasks);
+  add_tasks(assigned_tasks, Role::kWarmup, *request.warmup_tasks);
+  return sorted(std::move(assigned_tasks));
 }
 
-bool owns_nothing_else(const std::optional<Duties>& owned, const Holding& holding) {
+bool owns_nothing_else(const std::optional<AssignedTasks>& owned, const MemberAssignment& assignment) {
   if (!owned) return false;
-  return std::ranges::all_of(
-      *owned, [&](const Duty& duty) { return std::ranges::binary_search(holding.owned, duty, {}, &Held<Duty>::unit); });
+  return std::ranges::all_of(*owned, [&](const AssignedTask& assigned) {
+    return std::ranges::binary_search(assignment.owned, assigned, {}, &Held<AssignedTask>::unit);
+  });
 }
 
-Result<void> check_epoch(const Member& member, int32_t epoch, const std::optional<Duties>& owned) {
-  const Holding& holding = member.holding;
-  if (epoch == modern::kJoinEpoch || epoch == holding.epoch) return {};
+Result<void> check_epoch(const Member& member, int32_t epoch, const std::optional<AssignedTasks>& owned) {
+  const MemberAssignment& assignment = member.assignment;
+  if (epoch == modern::kJoinEpoch || epoch == assignment.epoch) return {};
   // The answer with the later epoch was lost.
-  if (epoch == holding.previous_epoch && epoch < holding.epoch && owns_nothing_else(owned, holding)) return {};
+  if (epoch == assignment.previous_epoch && epoch < assignment.epoch && owns_nothing_else(owned, assignment)) return {};
   return fail(ErrorCode::kFencedMemberEpoch,
               fmt::format("The streams group member has a {} member epoch ({}) than the one known by the group coordinator ({}). "
                           "The member must abandon all its partitions and rejoin.",
-                          epoch > holding.epoch ? "greater" : "smaller", epoch, holding.epoch));
+                          epoch > assignment.epoch ? "greater" : "smaller", epoch, assignment.epoch));
 }
 
-std::unexpected<Error> no_member(const State& group, std::string_view member) {
+std::unexpected<Error> unknown_member(const State& group, std::string_view member) {
   return fail(ErrorCode::kUnknownMemberId, fmt::format("Member {} is not a member of group {}.", member, group.id));
 }
 
-Profile told(const Member& before, const Heartbeat& event) {
+MemberMetadata updated_metadata(const Member& before, const Heartbeat& event) {
   const Request& request = event.request;
-  Profile profile = static_cast<const Profile&>(before);
-  if (request.rack_id) profile.rack_id = request.rack_id;
-  if (request.rebalance_timeout_ms != -1) profile.rebalance_timeout_ms = request.rebalance_timeout_ms;
-  if (request.topology) profile.topology_epoch = request.topology->epoch;
-  if (request.process_id) profile.process_id = *request.process_id;
-  if (request.user_endpoint) profile.endpoint = Endpoint{request.user_endpoint->host, request.user_endpoint->port};
+  MemberMetadata member_metadata = static_cast<const MemberMetadata&>(before);
+  if (request.rack_id) member_metadata.rack_id = request.rack_id;
+  if (request.rebalance_timeout_ms != -1) member_metadata.rebalance_timeout_ms = request.rebalance_timeout_ms;
+  if (request.topology) member_metadata.topology_epoch = request.topology->epoch;
+  if (request.process_id) member_metadata.process_id = *request.process_id;
+  if (request.user_endpoint) member_metadata.endpoint = Endpoint{request.user_endpoint->host, request.user_endpoint->port};
   if (request.client_tags) {
-    profile.tags.clear();
-    for (const auto& tag : *request.client_tags) profile.tags.insert_or_assign(tag.key, tag.value);
+    member_metadata.tags.clear();
+    for (const auto& tag : *request.client_tags) member_metadata.tags.insert_or_assign(tag.key, tag.value);
   }
-  profile.client_id = event.client_id;
-  profile.client_host = event.client_host;
-  return profile;
+  member_metadata.client_id = event.client_id;
+  member_metadata.client_host = event.client_host;
+  return member_metadata;
 }
 
-Topology recorded(const Request::Topology& told) {
+Topology recorded(const Request::Topology& sent) {
   const auto topics_of = [](const std::vector<Request::TopicInfo>& infos) {
     std::vector<Topology::TopicInfo> topics;
     for (const Request::TopicInfo& info : infos) {
@@ -75,8 +76,8 @@ Topology recorded(const Request::Topology& told) {
     return topics;
   };
   Topology topology;
-  topology.epoch = told.epoch;
-  for (const Request::Subtopology& part : told.subtopologies) {
+  topology.epoch = sent.epoch;
+  for (const Request::Subtopology& part : sent.subtopologies) {
     Topology::Subtopology& made = topology.subtopologies.emplace_back();
     made.subtopology_id = part.subtopology_id;
     made.source_topics = part.source_topics;
@@ -100,20 +101,21 @@ bool is_same(Topology a, Topology b) {
   return first && second && std::ranges::equal(first->view(), second->view());
 }
 
-Duties owned_by(const Holding& holding) {
-  Duties owned;
-  for (const Held<Duty>& held : holding.owned) owned.push_back(held.unit);
+AssignedTasks owned_by(const MemberAssignment& assignment) {
+  AssignedTasks owned;
+  for (const Held<AssignedTask>& held : assignment.owned) owned.push_back(held.unit);
   return owned;
 }
 
 // One member's turn: it says what it wants, the group's epoch and target follow, and it goes on towards its target. Nothing
 // changes here but what no record tells: until the records are applied the group is seen with this one member as it will be.
-class Turn {
+class MemberUpdate {
  public:
-  Turn(const State& group, Soft& soft, const World& world, const Heartbeat& event, Member member)
+  MemberUpdate(const State& group, VolatileState& volatile_state, const HeartbeatContext& context, const Heartbeat& event,
+               Member member)
       : group_(group),
-        soft_(soft),
-        world_(world),
+        volatile_state_(volatile_state),
+        context_(context),
         event_(event),
         before_(std::move(member)),
         after_(before_),
@@ -121,25 +123,25 @@ class Turn {
         target_epoch_(group.target_epoch),
         target_(group.target(before_.id)) {}
 
-  Result<Decision> run(const std::optional<Duties>& owned) {
-    static_cast<Profile&>(after_) = told(before_, event_);
+  Result<Decision> run(const std::optional<AssignedTasks>& owned) {
+    static_cast<MemberMetadata&>(after_) = updated_metadata(before_, event_);
     const bool is_new = group_.member(after_.id) == nullptr;
-    const bool has_news = is_new || static_cast<const Profile&>(after_) != before_;
-    if (has_news) records_.push_back(profile_record(group_.id, after_));
-    WEIR_TRY(const Topology* const topology, settle_topology());
+    const bool member_changed = is_new || static_cast<const MemberMetadata&>(after_) != before_;
+    if (member_changed) records_.push_back(member_metadata_record(group_.id, after_));
+    WEIR_TRY(const Topology* const topology, resolve_topology());
     plan(*topology);
     if (owned) WEIR_CHECK(check_tasks(*owned));
-    raise_epoch(has_news, *topology);
-    retarget();
-    const Duties* const reported = owned ? &*owned : nullptr;
-    settle(reported);
+    bump_epoch(member_changed, *topology);
+    update_target();
+    const AssignedTasks* const reported = owned ? &*owned : nullptr;
+    reconcile_member(reported);
     return decide(reported);
   }
 
  private:
-  void say(Status status, std::string detail) { status_.push_back({static_cast<int8_t>(status), std::move(detail)}); }
+  void add_status(Status status, std::string detail) { status_.push_back({static_cast<int8_t>(status), std::move(detail)}); }
 
-  Result<const Topology*> settle_topology() {
+  Result<const Topology*> resolve_topology() {
     const auto& sent = event_.request.topology;
     if (!group_.topology) {
       if (!sent) return fail(ErrorCode::kInvalidRequest, "The group has no topology: the member must join again.");
@@ -151,83 +153,83 @@ class Turn {
     if (sent && sent->epoch >= known.epoch && !is_same(known, recorded(*sent)))
       return fail(ErrorCode::kInvalidRequest, "Topology updates are not supported yet.");
     if (after_.topology_epoch < known.epoch) {
-      say(Status::kStaleTopology, fmt::format("The member's topology epoch {} is behind the group's topology epoch {}.",
-                                              after_.topology_epoch, known.epoch));
+      add_status(Status::kStaleTopology, fmt::format("The member's topology epoch {} is behind the group's topology epoch {}.",
+                                                     after_.topology_epoch, known.epoch));
     }
     return &known;
   }
 
   void plan(const Topology& topology) {
-    if (soft_.plan && group_.topology && soft_.topics_seen == world_.topics_changed) return;
+    if (volatile_state_.plan && group_.topology && volatile_state_.topics_seen == context_.topics_changed) return;
     const std::set<std::string> topics = topics_of(topology);
-    soft_.metadata_hash = modern::metadata_hash({topics.begin(), topics.end()}, world_.image);
-    soft_.plan = plan_of(topology, [&](const std::string& name) -> std::optional<int32_t> {
-      const metadata::Topic* const topic = world_.image.topic(name);
+    volatile_state_.metadata_hash = modern::metadata_hash({topics.begin(), topics.end()}, context_.image);
+    volatile_state_.plan = plan_of(topology, [&](const std::string& name) -> std::optional<int32_t> {
+      const metadata::Topic* const topic = context_.image.topic(name);
       return topic == nullptr ? std::nullopt : std::optional(topic->partition_count());
     });
-    soft_.topics_seen = world_.topics_changed;
+    volatile_state_.topics_seen = context_.topics_changed;
   }
 
-  Result<void> check_tasks(const Duties& owned) const {
-    if (!soft_.plan->is_ready()) return {};
-    for (const Duty& duty : owned) {
-      const auto part = soft_.plan->subtopologies.find(duty.task.subtopology);
-      if (part == soft_.plan->subtopologies.end()) {
+  Result<void> check_tasks(const AssignedTasks& owned) const {
+    if (!volatile_state_.plan->is_ready()) return {};
+    for (const AssignedTask& assigned : owned) {
+      const auto part = volatile_state_.plan->subtopologies.find(assigned.task.subtopology);
+      if (part == volatile_state_.plan->subtopologies.end()) {
         return fail(ErrorCode::kInvalidRequest,
-                    fmt::format("Subtopology {} does not exist in the topology.", duty.task.subtopology));
+                    fmt::format("Subtopology {} does not exist in the topology.", assigned.task.subtopology));
       }
-      const int32_t number = duty.task.partition.value();
+      const int32_t number = assigned.task.partition.value();
       if (number >= 0 && number < part->second.tasks) continue;
       return fail(ErrorCode::kInvalidRequest,
                   fmt::format("Task {} for subtopology {} is invalid. Number of tasks for this subtopology: {}", number,
-                              duty.task.subtopology, part->second.tasks));
+                              assigned.task.subtopology, part->second.tasks));
     }
     return {};
   }
 
-  void raise_epoch(bool has_news, const Topology& topology) {
-    EpochFacts facts{.epoch = epoch_ + 1,
-                     .metadata_hash = soft_.metadata_hash,
-                     .validated_epoch = soft_.plan->is_ready() ? topology.epoch : -1,
-                     .assignor_options = {{std::string(kStandbysOption), fmt::format("{}", world_.rules.standbys)}}};
-    const bool is_known = facts.metadata_hash == group_.metadata_hash && facts.validated_epoch == group_.validated_epoch &&
-                          facts.assignor_options == group_.assignor_options;
-    if (!has_news && is_known) return;
+  void bump_epoch(bool member_changed, const Topology& topology) {
+    EpochFields fields{.epoch = epoch_ + 1,
+                       .metadata_hash = volatile_state_.metadata_hash,
+                       .validated_epoch = volatile_state_.plan->is_ready() ? topology.epoch : -1,
+                       .assignor_options = {{std::string(kStandbysOption), fmt::format("{}", context_.config.standbys)}}};
+    const bool is_known = fields.metadata_hash == group_.metadata_hash && fields.validated_epoch == group_.validated_epoch &&
+                          fields.assignor_options == group_.assignor_options;
+    if (!member_changed && is_known) return;
     const bool is_new = group_.member(after_.id) == nullptr;
-    soft_.cause = {is_new     ? "joined"
-                   : has_news ? "changed what it says of itself"
-                              : "found other topics or options",
-                   group::who_is(after_.client_id, after_.client_host, after_.id)};
+    volatile_state_.cause = {is_new           ? "joined"
+                             : member_changed ? "changed what it says of itself"
+                                              : "found other topics or options",
+                             group::describe_member(after_.client_id, after_.client_host, after_.id)};
     ++epoch_;
-    records_.push_back(epoch_record(group_.id, facts));
+    records_.push_back(epoch_record(group_.id, fields));
   }
 
-  void retarget() {
-    if (group_.members.empty() && soft_.first_target_at <= world_.now.mono) {
-      soft_.first_target_at = group::after(world_.now.mono, world_.rules.initial_delay_ms);
+  void update_target() {
+    if (group_.members.empty() && volatile_state_.first_target_at <= context_.now.mono) {
+      volatile_state_.first_target_at = group::after(context_.now.mono, context_.config.initial_delay_ms);
     }
-    if (world_.now.mono < soft_.first_target_at) {
-      say(Status::kDelayed, "Assignment delayed due to the configured initial rebalance delay.");
+    if (context_.now.mono < volatile_state_.first_target_at) {
+      add_status(Status::kDelayed, "Assignment delayed due to the configured initial rebalance delay.");
       return target_.clear();
     }
     if (target_epoch_ >= epoch_) return;
-    if (!modern::may_assign(group_.target_time, world_.rules.assignment_interval_ms, world_.now.wall))
-      return say(Status::kDelayed, "Assignment delayed due to the configured assignment interval.");
+    if (!modern::may_assign(group_.target_time, context_.config.assignment_interval_ms, context_.now.wall))
+      return add_status(Status::kDelayed, "Assignment delayed due to the configured assignment interval.");
     std::vector<const Member*> members = {&after_};
     for (const auto& [id, member] : group_.members) {
       if (id != after_.id) members.push_back(&member);
     }
     std::ranges::sort(members, {}, [](const Member* member) -> const std::string& { return member->id; });
-    deal(members);
-    records_.push_back(target_epoch_record(group_.id, epoch_, world_.now.wall));
+    assign_targets(members);
+    records_.push_back(target_epoch_record(group_.id, epoch_, context_.now.wall));
     target_epoch_ = epoch_;
   }
 
-  void deal(const std::vector<const Member*>& members) {
-    AssignmentQuestion question{.subtopologies = soft_.plan->subtopologies, .standbys = world_.rules.standbys};
-    for (const Member* member : members) question.members.push_back({member->id, member->process_id, &group_.target(member->id)});
-    std::vector<Duties> targets(members.size());
-    if (soft_.plan->is_ready()) targets = assign(question);
+  void assign_targets(const std::vector<const Member*>& members) {
+    AssignmentSpec spec{.subtopologies = volatile_state_.plan->subtopologies, .standbys = context_.config.standbys};
+    for (const Member* member : members) spec.members.push_back({member->id, member->process_id, &group_.target(member->id)});
+    std::vector<AssignedTasks> targets(members.size());
+    if (volatile_state_.plan->is_ready()) targets = assign(spec);
     WEIR_ASSERT(targets.size() == members.size(), targets.size(), members.size());
     for (size_t at = 0; at < members.size(); ++at) {
       const std::string& id = members[at]->id;
@@ -237,53 +239,59 @@ class Turn {
     }
   }
 
-  void settle(const Duties* owned) {
-    const auto is_taken = [&](const Duty& duty) { return group_.is_taken(duty, after_); };
-    Holding next = modern::reconcile<Duty>(after_.holding, {.epoch = target_epoch_,
+  void reconcile_member(const AssignedTasks* owned) {
+    const auto is_taken = [&](const AssignedTask& assigned) { return group_.is_taken(assigned, after_); };
+    MemberAssignment next =
+        modern::reconcile<AssignedTask>(after_.assignment, {.epoch = target_epoch_,
                                                             .target = target_,
                                                             .reported = owned,
                                                             .subscription_changed = false,
-                                                            .is_subscribed = [](const Duty&) { return true; },
+                                                            .is_subscribed = [](const AssignedTask&) { return true; },
                                                             .is_taken = is_taken});
-    const Rules& rules = world_.rules;
-    soft_.deadlines.set(after_.id, modern::Duty::kHeartbeat, group::after(world_.now.mono, rules.session_timeout_ms));
+    const GroupConfig& config = context_.config;
+    volatile_state_.deadlines.set(after_.id, modern::DeadlineKind::kHeartbeat,
+                                  group::after(context_.now.mono, config.session_timeout_ms));
     if (next.state != MemberState::kUnrevoked) {
-      soft_.deadlines.cancel(after_.id, modern::Duty::kRevoke);
-    } else if (next != after_.holding) {
-      soft_.deadlines.set(after_.id, modern::Duty::kRevoke, group::after(world_.now.mono, after_.rebalance_timeout_ms));
+      volatile_state_.deadlines.cancel(after_.id, modern::DeadlineKind::kRevoke);
+    } else if (next != after_.assignment) {
+      volatile_state_.deadlines.set(after_.id, modern::DeadlineKind::kRevoke,
+                                    group::after(context_.now.mono, after_.rebalance_timeout_ms));
     }
-    if (next == after_.holding) return;
-    after_.holding = std::move(next);
-    records_.push_back(holding_record(group_.id, after_.id, after_.holding));
+    if (next == after_.assignment) return;
+    after_.assignment = std::move(next);
+    records_.push_back(assignment_record(group_.id, after_.id, after_.assignment));
   }
 
-  Decision decide(const Duties* reported) {
+  Decision decide(const AssignedTasks* reported) {
     Decision decision;
-    Response& answer = decision.answer;
-    answer.member_id = after_.id;
-    answer.member_epoch = after_.holding.epoch;
-    answer.heartbeat_interval_ms = world_.rules.heartbeat_interval_ms;
-    const Duties owned = owned_by(after_.holding);
-    const bool has_changed = owned != owned_by(before_.holding);
+    Response& response = decision.response;
+    response.member_id = after_.id;
+    response.member_epoch = after_.assignment.epoch;
+    response.heartbeat_interval_ms = context_.config.heartbeat_interval_ms;
+    const AssignedTasks owned = owned_by(after_.assignment);
+    const bool has_changed = owned != owned_by(before_.assignment);
     // Who is behind, or runs something else, has missed an answer.
-    const bool has_missed = event_.request.member_epoch != before_.holding.epoch || (reported != nullptr && *reported != owned);
+    const bool has_missed =
+        event_.request.member_epoch != before_.assignment.epoch || (reported != nullptr && *reported != owned);
     if (event_.request.member_epoch == modern::kJoinEpoch || has_changed || has_missed) {
-      answer.active_tasks = by_subtopology<Response::TaskIds>(owned, Role::kActive);
-      answer.standby_tasks = by_subtopology<Response::TaskIds>(owned, Role::kStandby);
-      answer.warmup_tasks = by_subtopology<Response::TaskIds>(owned, Role::kWarmup);
-      if (after_.endpoint && has_changed) ++soft_.endpoint_epoch;
+      response.active_tasks = by_subtopology<Response::TaskIds>(owned, Role::kActive);
+      response.standby_tasks = by_subtopology<Response::TaskIds>(owned, Role::kStandby);
+      response.warmup_tasks = by_subtopology<Response::TaskIds>(owned, Role::kWarmup);
+      if (after_.endpoint && has_changed) ++volatile_state_.endpoint_epoch;
     }
-    answer.endpoint_information_epoch = soft_.endpoint_epoch;
-    if (soft_.endpoint_epoch != event_.request.endpoint_information_epoch) answer.partitions_by_user_endpoint = endpoints();
-    if (soft_.plan->trouble) say(soft_.plan->trouble->status, soft_.plan->trouble->detail);
-    if (event_.request.shutdown_application && soft_.shutdown_by.empty()) soft_.shutdown_by = after_.id;
-    if (!soft_.shutdown_by.empty()) {
-      say(Status::kShutdown,
+    response.endpoint_information_epoch = volatile_state_.endpoint_epoch;
+    if (volatile_state_.endpoint_epoch != event_.request.endpoint_information_epoch)
+      response.partitions_by_user_endpoint = endpoints();
+    if (volatile_state_.plan->error) add_status(volatile_state_.plan->error->status, volatile_state_.plan->error->detail);
+    if (event_.request.shutdown_application && volatile_state_.shutdown_by.empty()) volatile_state_.shutdown_by = after_.id;
+    if (!volatile_state_.shutdown_by.empty()) {
+      add_status(
+          Status::kShutdown,
           fmt::format("Streams group member {} encountered a fatal error and requested a shutdown for the entire application.",
-                      soft_.shutdown_by));
+                      volatile_state_.shutdown_by));
     }
-    answer.status = std::move(status_);
-    decision.missing = soft_.plan->missing;
+    response.status = std::move(status_);
+    decision.missing = volatile_state_.plan->missing;
     decision.records = std::move(records_);
     return decision;
   }
@@ -306,11 +314,11 @@ class Turn {
   }
   std::vector<Response::TopicPartition> read_by(const Member& member, Role role) const {
     std::map<std::string, std::vector<PartitionIndex>> read;
-    for (const Held<Duty>& held : member.holding.owned) {
-      const auto part = soft_.plan->subtopologies.find(held.unit.task.subtopology);
-      if (held.unit.role != role || part == soft_.plan->subtopologies.end()) continue;
+    for (const Held<AssignedTask>& held : member.assignment.owned) {
+      const auto part = volatile_state_.plan->subtopologies.find(held.unit.task.subtopology);
+      if (held.unit.role != role || part == volatile_state_.plan->subtopologies.end()) continue;
       for (const std::string& name : part->second.topics) {
-        const metadata::Topic* const topic = world_.image.topic(name);
+        const metadata::Topic* const topic = context_.image.topic(name);
         if (topic != nullptr && held.unit.task.partition.value() < topic->partition_count())
           read[name].push_back(held.unit.task.partition);
       }
@@ -321,67 +329,69 @@ class Turn {
   }
 
   const State& group_;
-  Soft& soft_;
-  const World& world_;
+  VolatileState& volatile_state_;
+  const HeartbeatContext& context_;
   const Heartbeat& event_;
   Member before_;
   Member after_;
   std::optional<Topology> fresh_topology_;
   int32_t epoch_;
   int32_t target_epoch_;
-  Duties target_;
+  AssignedTasks target_;
   Records records_;
   std::vector<Response::Status> status_;
 };
 
-Result<Decision> leave(const State& group, Soft& soft, const Request& request) {
+Result<Decision> leave(const State& group, VolatileState& volatile_state, const Request& request) {
   const Member* const member = group.member(request.member_id);
-  if (member == nullptr) return no_member(group, request.member_id);
-  soft.cause = {"left", group::who_is(member->client_id, member->client_host, member->id)};
-  if (request.shutdown_application && soft.shutdown_by.empty()) soft.shutdown_by = request.member_id;
+  if (member == nullptr) return unknown_member(group, request.member_id);
+  volatile_state.cause = {"left", group::describe_member(member->client_id, member->client_host, member->id)};
+  if (request.shutdown_application && volatile_state.shutdown_by.empty()) volatile_state.shutdown_by = request.member_id;
   Decision left;
-  left.answer.member_id = request.member_id;
-  left.answer.member_epoch = request.member_epoch;
-  left.records = remove(group, soft, {request.member_id});
+  left.response.member_id = request.member_id;
+  left.response.member_epoch = request.member_epoch;
+  left.records = remove(group, volatile_state, {request.member_id});
   return left;
 }
 
-Result<Decision> report(const State& group, Soft& soft, const World& world, const Heartbeat& event) {
+Result<Decision> report(const State& group, VolatileState& volatile_state, const HeartbeatContext& context,
+                        const Heartbeat& event) {
   const Request& request = event.request;
   const Member* const known = group.member(request.member_id);
   const bool joins = request.member_epoch == modern::kJoinEpoch;
-  if (known == nullptr && !joins) return no_member(group, request.member_id);
-  if (known == nullptr && group.members.size() >= static_cast<size_t>(world.rules.members_max)) {
+  if (known == nullptr && !joins) return unknown_member(group, request.member_id);
+  if (known == nullptr && group.members.size() >= static_cast<size_t>(context.config.members_max)) {
     return fail(ErrorCode::kGroupMaxSizeReached,
-                fmt::format("The streams group has reached its maximum capacity of {} members.", world.rules.members_max));
+                fmt::format("The streams group has reached its maximum capacity of {} members.", context.config.members_max));
   }
-  const std::optional<Duties> owned = reported(request);
+  const std::optional<AssignedTasks> owned = reported(request);
   if (known != nullptr) WEIR_CHECK(check_epoch(*known, request.member_epoch, owned));
   Member member;
   if (known != nullptr) member = *known;
   member.id = request.member_id;
-  return Turn(group, soft, world, event, std::move(member)).run(owned);
+  return MemberUpdate(group, volatile_state, context, event, std::move(member)).run(owned);
 }
 
 }  // namespace
 
-Decision heartbeat(const State& group, Soft& soft, const World& world, const Heartbeat& event) {
-  if (group.members.empty()) soft.shutdown_by.clear();
+Decision heartbeat(const State& group, VolatileState& volatile_state, const HeartbeatContext& context, const Heartbeat& event) {
+  if (group.members.empty()) volatile_state.shutdown_by.clear();
   const bool leaves = event.request.member_epoch == modern::kLeaveEpoch;
-  Result<Decision> decision = leaves ? leave(group, soft, event.request) : report(group, soft, world, event);
+  Result<Decision> decision =
+      leaves ? leave(group, volatile_state, event.request) : report(group, volatile_state, context, event);
   if (decision) return std::move(*decision);
-  Decision refused;
-  refused.answer.error_code = decision.error().code();
-  refused.answer.error_message = decision.error().message();
-  return refused;
+  Decision rejected;
+  rejected.response.error_code = decision.error().code();
+  rejected.response.error_message = decision.error().message();
+  return rejected;
 }
 
-Records remove(const State& group, Soft& soft, const std::vector<std::string>& members) {
+Records remove(const State& group, VolatileState& volatile_state, const std::vector<std::string>& members) {
   Records records;
   if (members.empty()) return records;
   for (const std::string& id : members) {
-    forget_member(records, group.id, id);
-    soft.deadlines.forget(id);
+    add_member_tombstones(records, group.id, id);
+    volatile_state.deadlines.remove(id);
   }
   records.push_back(epoch_record(group.id, {.epoch = group.epoch + 1,
                                             .metadata_hash = group.metadata_hash,
@@ -390,13 +400,13 @@ Records remove(const State& group, Soft& soft, const std::vector<std::string>& m
   return records;
 }
 
-CommitCheck check_commit(const State& group, std::string_view member_id, int32_t epoch, bool knows_epochs) {
+CommitCheck check_commit(const State& group, std::string_view member_id, int32_t epoch, bool has_member_epoch) {
   if (epoch < 0 && group.members.empty()) return {};  // who assigns partitions to itself, or an administrator
   const Member* const member = group.member(member_id);
   if (member == nullptr) return {ErrorCode::kUnknownMemberId};
-  if (!knows_epochs) return {ErrorCode::kUnsupportedVersion};
-  if (epoch == member->holding.epoch) return {};
-  if (epoch > member->holding.epoch) return {ErrorCode::kStaleMemberEpoch};
+  if (!has_member_epoch) return {ErrorCode::kUnsupportedVersion};
+  if (epoch == member->assignment.epoch) return {};
+  if (epoch > member->assignment.epoch) return {ErrorCode::kStaleMemberEpoch};
   return {ErrorCode::kNone, member};
 }
 
@@ -404,14 +414,14 @@ ErrorCode may_commit(const State& group, const Member& member, int32_t epoch, co
                      PartitionIndex partition) {
   const std::string* const reader = group.topology ? reader_of(*group.topology, topic) : nullptr;
   if (reader == nullptr) return ErrorCode::kStaleMemberEpoch;
-  const Held<Duty>* const held = member.holding.find({Role::kActive, {*reader, partition}});
+  const Held<AssignedTask>* const held = member.assignment.find({Role::kActive, {*reader, partition}});
   return held != nullptr && epoch >= held->since ? ErrorCode::kNone : ErrorCode::kStaleMemberEpoch;
 }
 
 ErrorCode check_fetch(const State& group, std::string_view member_id, int32_t epoch) {
   const Member* const member = group.member(member_id);
   if (member == nullptr) return ErrorCode::kUnknownMemberId;
-  return epoch == member->holding.epoch ? ErrorCode::kNone : ErrorCode::kStaleMemberEpoch;
+  return epoch == member->assignment.epoch ? ErrorCode::kNone : ErrorCode::kStaleMemberEpoch;
 }
 
 std::string_view state_of(const State& group) {
@@ -419,7 +429,7 @@ std::string_view state_of(const State& group) {
   if (!group.topology || group.topology->epoch != group.validated_epoch) return "NotReady";
   if (group.epoch > group.target_epoch) return "Assigning";
   const bool done =
-      std::ranges::all_of(group.members, [&](const auto& row) { return row.second.holding.is_at(group.target_epoch); });
+      std::ranges::all_of(group.members, [&](const auto& row) { return row.second.assignment.is_at(group.target_epoch); });
   return done ? "Stable" : "Reconciling";
 }
 

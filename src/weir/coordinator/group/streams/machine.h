@@ -16,7 +16,7 @@
 namespace weir::coordinator::streams {
 
 // What the configuration says about one group.
-struct Rules {
+struct GroupConfig {
   int32_t heartbeat_interval_ms = 5'000;
   int64_t session_timeout_ms = 45'000;
   int64_t assignment_interval_ms = 1'000;  // between targets
@@ -25,15 +25,15 @@ struct Rules {
   int32_t members_max = INT32_MAX;
 };
 
-struct World {
+struct HeartbeatContext {
   const metadata::MetadataImage& image;
   Offset topics_changed;  // of the image in which topics last came, went or grew
-  const Rules& rules;
+  const GroupConfig& config;
   group::Now now;
 };
 
 // What no record tells of a group.
-struct Soft {
+struct VolatileState {
   modern::Deadlines deadlines;
   Offset topics_seen = kNoOffset;  // the change of topics that plan and hash know of
   std::optional<Plan> plan;
@@ -51,7 +51,7 @@ struct Heartbeat {
 };
 
 struct Decision {
-  protocol::StreamsGroupHeartbeatResponse answer;
+  protocol::StreamsGroupHeartbeatResponse response;
   Records records;
   std::vector<InternalTopic> missing;  // to be made, whether or not the records are written
 };
@@ -61,10 +61,10 @@ Result<void> check(const protocol::StreamsGroupHeartbeatRequest& request);
 
 // `group` may be new and empty when the epoch is 0. Errors in the answer: kUnknownMemberId, kFencedMemberEpoch,
 // kGroupMaxSizeReached, kInvalidRequest.
-Decision heartbeat(const State& group, Soft& soft, const World& world, const Heartbeat& event);
+Decision heartbeat(const State& group, VolatileState& volatile_state, const HeartbeatContext& context, const Heartbeat& event);
 
 // These members are gone: with the others the epoch rises.
-Records remove(const State& group, Soft& soft, const std::vector<std::string>& members);
+Records remove(const State& group, VolatileState& volatile_state, const std::vector<std::string>& members);
 
 // Whether a member may commit positions, and of which partitions. Errors: kUnknownMemberId, kStaleMemberEpoch,
 // kUnsupportedVersion.
@@ -72,12 +72,12 @@ struct CommitCheck {
   ErrorCode error = ErrorCode::kNone;
   const Member* by_partition = nullptr;  // then each partition has to pass may_commit()
 };
-CommitCheck check_commit(const State& group, std::string_view member_id, int32_t epoch, bool knows_epochs);
+CommitCheck check_commit(const State& group, std::string_view member_id, int32_t epoch, bool has_member_epoch);
 ErrorCode check_fetch(const State& group, std::string_view member_id, int32_t epoch);
 ErrorCode may_commit(const State& group, const Member& member, int32_t epoch, const std::string& topic, PartitionIndex partition);
 
 // Kafka's word: Empty, NotReady, Assigning, Reconciling, Stable.
 std::string_view state_of(const State& group);
-protocol::StreamsGroupDescribeResponse::DescribedGroup describe(const State& group, const Soft& soft);
+protocol::StreamsGroupDescribeResponse::DescribedGroup describe(const State& group, const VolatileState& volatile_state);
 
 }  // namespace weir::coordinator::streams

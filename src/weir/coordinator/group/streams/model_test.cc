@@ -39,7 +39,7 @@ Request::Topology app() {
 struct Instance {
   std::string id;
   int32_t epoch = 0;
-  Duties runs;
+  AssignedTasks runs;
   bool is_silent = false;
 };
 
@@ -50,7 +50,7 @@ class Model {
   void run(int steps) {
     for (int i = 0; i < steps; ++i) step();
     for (Instance& one : instances_) one.is_silent = false;
-    rules_.initial_delay_ms = 0;
+    config_.initial_delay_ms = 0;
     for (int i = 0; i < 40; ++i) {
       pass(2s);
       for (size_t at = 0; at < instances_.size(); ++at) beat(at, false);
@@ -62,7 +62,7 @@ class Model {
     EXPECT_EQ(state_of(group_), "Stable");
     size_t active = 0;
     for (const Instance& one : instances_)
-      active += static_cast<size_t>(std::ranges::count(one.runs, Role::kActive, &Duty::role));
+      active += static_cast<size_t>(std::ranges::count(one.runs, Role::kActive, &AssignedTask::role));
     EXPECT_EQ(active, static_cast<size_t>(kTasks));
   }
 
@@ -81,13 +81,13 @@ class Model {
     else if (what == 3)
       reload();
     else if (what == 4)
-      rules_.standbys = static_cast<int32_t>(below(3));
+      config_.standbys = static_cast<int32_t>(below(3));
     else if (!instances_[at].is_silent)
       beat(at, below(5) == 0);
     pass(std::chrono::milliseconds(below(3'000)));
   }
 
-  World world() const { return {image_, Offset(1), rules_, now_}; }
+  HeartbeatContext heartbeat_context() const { return {image_, Offset(1), config_, now_}; }
 
   void beat(size_t at, bool is_lost) {
     Instance& one = instances_[at];
@@ -104,21 +104,21 @@ class Model {
       request.topology = app();
     }
     ASSERT_TRUE(check(request));
-    const Decision decision = heartbeat(group_, soft_, world(), {request, "client", "/127.0.0.1"});
+    const Decision decision = heartbeat(group_, volatile_state_, heartbeat_context(), {request, "client", "/127.0.0.1"});
     write(decision.records);
     if (is_lost) return;
-    const Response& answer = decision.answer;
-    if (answer.error_code != ErrorCode::kNone) {
+    const Response& response = decision.response;
+    if (response.error_code != ErrorCode::kNone) {
       one.runs.clear();
       one.epoch = 0;
       return;
     }
-    EXPECT_GT(answer.member_epoch, modern::kJoinEpoch);
-    one.epoch = answer.member_epoch;
-    if (!answer.active_tasks) return;
+    EXPECT_GT(response.member_epoch, modern::kJoinEpoch);
+    one.epoch = response.member_epoch;
+    if (!response.active_tasks) return;
     one.runs.clear();
-    add_duties(one.runs, Role::kActive, *answer.active_tasks);
-    add_duties(one.runs, Role::kStandby, *answer.standby_tasks);
+    add_tasks(one.runs, Role::kActive, *response.active_tasks);
+    add_tasks(one.runs, Role::kStandby, *response.standby_tasks);
     one.runs = sorted(std::move(one.runs));
     expect_one_owner();
   }
@@ -128,7 +128,7 @@ class Model {
     request.group_id = group_.id;
     request.member_id = instances_[at].id;
     request.member_epoch = modern::kLeaveEpoch;
-    write(heartbeat(group_, soft_, world(), {request, "client", "/127.0.0.1"}).records);
+    write(heartbeat(group_, volatile_state_, heartbeat_context(), {request, "client", "/127.0.0.1"}).records);
     instances_.erase(instances_.begin() + static_cast<std::ptrdiff_t>(at));
   }
 
@@ -137,9 +137,9 @@ class Model {
     now_.mono = now_.mono + time;
     now_.wall += time / 1ms;
     std::vector<std::string> late;
-    for (const modern::Deadlines::Due& due : soft_.deadlines.due(now_.mono)) late.push_back(due.member);
+    for (const modern::Deadlines::Due& due : volatile_state_.deadlines.due(now_.mono)) late.push_back(due.member);
     for (const std::string& id : late) std::erase_if(instances_, [&](const Instance& one) { return one.id == id; });
-    write(remove(group_, soft_, late));
+    write(remove(group_, volatile_state_, late));
   }
 
   void write(const Records& records) {
@@ -157,27 +157,28 @@ class Model {
     EXPECT_EQ(other.epoch, group_.epoch);
     EXPECT_EQ(other.targets, group_.targets);
     group_ = std::move(other);
-    soft_ = {};
-    for (const auto& [id, member] : group_.members) soft_.deadlines.set(id, modern::Duty::kHeartbeat, now_.mono + 45s);
+    volatile_state_ = {};
+    for (const auto& [id, member] : group_.members)
+      volatile_state_.deadlines.set(id, modern::DeadlineKind::kHeartbeat, now_.mono + 45s);
   }
 
   void expect_one_owner() const {
     std::map<TaskId, std::string> owners;
     for (const Instance& one : instances_) {
-      for (const Duty& duty : one.runs) {
-        if (duty.role != Role::kActive) continue;
-        const auto [owner, is_first] = owners.emplace(duty.task, one.id);
-        EXPECT_TRUE(is_first) << duty.task.partition.value() << " runs at " << owner->second << " and " << one.id;
+      for (const AssignedTask& assigned : one.runs) {
+        if (assigned.role != Role::kActive) continue;
+        const auto [owner, is_first] = owners.emplace(assigned.task, one.id);
+        EXPECT_TRUE(is_first) << assigned.task.partition.value() << " runs at " << owner->second << " and " << one.id;
       }
     }
   }
 
   std::mt19937_64 random_;
   metadata::MetadataImage image_ = image_with({"lines", "app-changelog"});
-  Rules rules_;
+  GroupConfig config_;
   group::Now now_{MonoTime{} + 3600s, 1'000'000};
   State group_;
-  Soft soft_;
+  VolatileState volatile_state_;
   Records log_;
   std::vector<Instance> instances_;
   int last_id_ = 0;
@@ -200,12 +201,12 @@ TEST(StreamsGroup, runs_each_task_once) {
 // move reads a whole state again.
 TEST(StreamsAssignor, moves_little) {
   const std::map<std::string, Subtopology> parts = {{"0", {.tasks = 6, .has_state = true, .topics = {"lines"}}}};
-  const Duties none;
-  const std::vector<Duties> first = assign({{{"a", "p1", &none}, {"b", "p2", &none}}, parts});
+  const AssignedTasks none;
+  const std::vector<AssignedTasks> first = assign({{{"a", "p1", &none}, {"b", "p2", &none}}, parts});
   ASSERT_EQ(first.size(), 2u);
   EXPECT_EQ(first[0].size(), 3u);
   EXPECT_EQ(first[1].size(), 3u);
-  const std::vector<Duties> second = assign({{{"a", "p1", &first[0]}, {"b", "p2", &first[1]}, {"c", "p3", &none}}, parts});
+  const std::vector<AssignedTasks> second = assign({{{"a", "p1", &first[0]}, {"b", "p2", &first[1]}, {"c", "p3", &none}}, parts});
   EXPECT_EQ(second[2].size(), 2u);
   EXPECT_TRUE(std::ranges::includes(first[0], second[0]));
   EXPECT_TRUE(std::ranges::includes(first[1], second[1]));
@@ -214,15 +215,15 @@ TEST(StreamsAssignor, moves_little) {
 // Property: a copy of the state lies in another process, and takes over when the active one goes. Fails when both die together.
 TEST(StreamsAssignor, keeps_copies_elsewhere) {
   const std::map<std::string, Subtopology> parts = {{"0", {.tasks = 4, .has_state = true, .topics = {"lines"}}}};
-  const Duties none;
-  const std::vector<Duties> both = assign({{{"a", "p1", &none}, {"b", "p2", &none}}, parts, 1});
+  const AssignedTasks none;
+  const std::vector<AssignedTasks> both = assign({{{"a", "p1", &none}, {"b", "p2", &none}}, parts, 1});
   for (int32_t i = 0; i < 4; ++i) {
     const TaskId task{"0", PartitionIndex(i)};
-    const bool active_first = std::ranges::binary_search(both[0], Duty{Role::kActive, task});
-    EXPECT_TRUE(std::ranges::binary_search(both[active_first ? 1 : 0], Duty{Role::kStandby, task})) << i;
+    const bool active_first = std::ranges::binary_search(both[0], AssignedTask{Role::kActive, task});
+    EXPECT_TRUE(std::ranges::binary_search(both[active_first ? 1 : 0], AssignedTask{Role::kStandby, task})) << i;
   }
-  const std::vector<Duties> left = assign({{{"b", "p2", &both[1]}}, parts, 1});
-  EXPECT_EQ(std::ranges::count(left[0], Role::kActive, &Duty::role), 4);
+  const std::vector<AssignedTasks> left = assign({{{"b", "p2", &both[1]}}, parts, 1});
+  EXPECT_EQ(std::ranges::count(left[0], Role::kActive, &AssignedTask::role), 4);
   EXPECT_EQ(left[0].size(), 4u);
 }
 

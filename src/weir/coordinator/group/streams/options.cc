@@ -16,17 +16,18 @@ constexpr GroupOption kAssignmentInterval{"streams.assignment.interval.ms", "gro
 
 }  // namespace
 
-Rules rules_of(const metadata::ConfigContext& context, std::string_view group) {
+GroupConfig config_of(const metadata::ConfigContext& context, std::string_view group) {
   const group::GroupValues values(context, group);
-  Rules rules;
-  rules.heartbeat_interval_ms = static_cast<int32_t>(values.number(kHeartbeatInterval));
-  rules.session_timeout_ms = values.number(kSessionTimeout);
-  rules.assignment_interval_ms = values.number(kAssignmentInterval);
-  rules.initial_delay_ms = values.own_or_broker("streams.initial.rebalance.delay.ms", "group.streams.initial.rebalance.delay.ms");
+  GroupConfig config;
+  config.heartbeat_interval_ms = static_cast<int32_t>(values.number(kHeartbeatInterval));
+  config.session_timeout_ms = values.number(kSessionTimeout);
+  config.assignment_interval_ms = values.number(kAssignmentInterval);
+  config.initial_delay_ms =
+      values.own_or_broker("streams.initial.rebalance.delay.ms", "group.streams.initial.rebalance.delay.ms");
   const int64_t standbys = values.own_or_broker("streams.num.standby.replicas", "group.streams.num.standby.replicas");
-  rules.standbys = static_cast<int32_t>(std::min(standbys, values.broker("group.streams.max.standby.replicas")));
-  rules.members_max = static_cast<int32_t>(values.broker("group.streams.max.size"));
-  return rules;
+  config.standbys = static_cast<int32_t>(std::min(standbys, values.broker("group.streams.max.standby.replicas")));
+  config.members_max = static_cast<int32_t>(values.broker("group.streams.max.size"));
+  return config;
 }
 
 }  // namespace weir::coordinator::streams

@@ -9,6 +9,6 @@
 
 namespace weir::coordinator::streams {
 
-Rules rules_of(const metadata::ConfigContext& context, std::string_view group);
+GroupConfig config_of(const metadata::ConfigContext& context, std::string_view group);
 
 }  // namespace weir::coordinator::streams

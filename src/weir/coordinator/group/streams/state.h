@@ -20,7 +20,7 @@ namespace weir::coordinator::streams {
 
 using modern::Held;
 using modern::MemberState;
-using Holding = modern::Holding<Duty>;
+using MemberAssignment = modern::MemberAssignment<AssignedTask>;
 
 // Where an instance answers queries of its state.
 struct Endpoint {
@@ -30,17 +30,17 @@ struct Endpoint {
 };
 
 // What a member tells of itself (record 19): a thread of an instance of the application.
-struct Profile : modern::Subscriber {
+struct MemberMetadata : modern::Subscriber {
   int32_t rebalance_timeout_ms = -1;
   int32_t topology_epoch = 0;
   std::string process_id;  // of the instance: its threads share a state directory
   std::optional<Endpoint> endpoint;
   std::map<std::string, std::string> tags;
-  friend bool operator==(const Profile&, const Profile&) = default;
+  friend bool operator==(const MemberMetadata&, const MemberMetadata&) = default;
 };
 
-struct Member : Profile {
-  Holding holding;  // record 22
+struct Member : MemberMetadata {
+  MemberAssignment assignment;  // record 22
 };
 
 struct Holder {
@@ -49,7 +49,7 @@ struct Holder {
   Role role;
 };
 
-struct State : modern::Group<Member, Duties> {
+struct State : modern::Group<Member, AssignedTasks> {
   std::optional<Topology> topology;                     // of the application, as the first member told it
   int32_t validated_epoch = -1;                         // of the topology, when the topics fitted it
   std::map<std::string, std::string> assignor_options;  // that the last target was made with
@@ -57,7 +57,7 @@ struct State : modern::Group<Member, Duties> {
   bool is_recorded = false;  // its epoch is in the log
 
   // Whether somebody else has what `member` is to do: an active task, or anything of that task in its own state directory.
-  bool is_taken(const Duty& duty, const Profile& member) const;
+  bool is_taken(const AssignedTask& assigned, const MemberMetadata& member) const;
 };
 
 using Record = std::variant<
@@ -72,21 +72,21 @@ using Records = std::vector<Record>;
 // The one way in which a group changes.
 void apply(State& group, const Record& record);
 
-struct EpochFacts {
+struct EpochFields {
   int32_t epoch = 0;
   int64_t metadata_hash = 0;
   int32_t validated_epoch = -1;
   std::map<std::string, std::string> assignor_options;
 };
-Record epoch_record(const std::string& group, const EpochFacts& facts);
-Record profile_record(const std::string& group, const Profile& member);
-Record target_record(const std::string& group, const std::string& member, const Duties& target);
+Record epoch_record(const std::string& group, const EpochFields& fields);
+Record member_metadata_record(const std::string& group, const MemberMetadata& member);
+Record target_record(const std::string& group, const std::string& member, const AssignedTasks& target);
 Record target_epoch_record(const std::string& group, int32_t epoch, TimestampMs made);
-Record holding_record(const std::string& group, const std::string& member, const Holding& holding);
+Record assignment_record(const std::string& group, const std::string& member, const MemberAssignment& assignment);
 Record topology_record(const std::string& group, Topology topology);
 
-void forget_member(Records& records, const std::string& group, const std::string& member);
+void add_member_tombstones(Records& records, const std::string& group, const std::string& member);
 // Every record that the group can have in the log, as Kafka ends one.
-void forget_group(Records& records, const State& group);
+void add_group_tombstones(Records& records, const State& group);
 
 }  // namespace weir::coordinator::streams

@@ -6,45 +6,45 @@
 namespace weir::coordinator::streams {
 
 // A compacted log has its records in any order: what came first may be any of them.
-bool Kept::is_gone() const {
+bool StreamsGroup::is_deleted() const {
   return !state_.is_recorded && state_.members.empty() && state_.targets.empty() && !state_.topology &&
          state_.target_epoch == modern::kFirstEpoch;
 }
 
-bool Kept::reads(std::string_view topic) const {
+bool StreamsGroup::reads(std::string_view topic) const {
   return !state_.members.empty() && state_.topology && reader_of(*state_.topology, std::string(topic)) != nullptr;
 }
 
-Result<void> Kept::apply(const modern::Row& row) {
+Result<void> StreamsGroup::apply(const modern::Row& row) {
   WEIR_TRY(const std::optional<Record> record, modern::read<Record>(row));
   if (record) streams::apply(state_, *record);
   return {};
 }
 
-void Kept::opened(group::Now now) {
-  const int64_t session_ms = rules_of(site_.context(), state_.id).session_timeout_ms;
+void StreamsGroup::opened(group::Now now) {
+  const int64_t session_ms = config_of(group_context_.config_context(), state_.id).session_timeout_ms;
   for (const auto& [id, member] : state_.members) {
-    soft_.deadlines.set(id, modern::Duty::kHeartbeat, group::after(now.mono, session_ms));
-    if (member.holding.state != MemberState::kUnrevoked) continue;
-    soft_.deadlines.set(id, modern::Duty::kRevoke, group::after(now.mono, member.rebalance_timeout_ms));
+    volatile_state_.deadlines.set(id, modern::DeadlineKind::kHeartbeat, group::after(now.mono, session_ms));
+    if (member.assignment.state != MemberState::kUnrevoked) continue;
+    volatile_state_.deadlines.set(id, modern::DeadlineKind::kRevoke, group::after(now.mono, member.rebalance_timeout_ms));
   }
 }
 
-modern::Rows Kept::tick(group::Now now) {
+modern::Rows StreamsGroup::tick(group::Now now) {
   std::vector<std::string> late;
-  for (const auto& due : modern::late_members(soft_.deadlines, state_, now.mono)) {
+  for (const auto& due : modern::late_members(volatile_state_.deadlines, state_, now.mono)) {
     const Member* const member = state_.member(due.member);
     late.push_back(due.member);
-    const bool was_silent = due.duty == modern::Duty::kHeartbeat;
-    soft_.cause = {was_silent ? "was silent for its session" : "did not give up tasks in time",
-                   group::who_is(member->client_id, member->client_host, member->id)};
+    const bool was_silent = due.kind == modern::DeadlineKind::kHeartbeat;
+    volatile_state_.cause = {was_silent ? "was silent for its session" : "did not give up tasks in time",
+                             group::describe_member(member->client_id, member->client_host, member->id)};
   }
-  return modern::write(remove(state_, soft_, late)).value_or(modern::Rows());
+  return modern::write(remove(state_, volatile_state_, late)).value_or(modern::Rows());
 }
 
-modern::Rows Kept::tombstones() const {
+modern::Rows StreamsGroup::tombstones() const {
   Records records;
-  forget_group(records, state_);
+  add_group_tombstones(records, state_);
   return modern::write(records).value_or(modern::Rows());
 }
 

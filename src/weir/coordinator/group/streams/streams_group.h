@@ -7,33 +7,35 @@
 
 namespace weir::coordinator::streams {
 
-class Kept final : public modern::KeptGroup {
+class StreamsGroup final : public modern::ModernGroup {
  public:
   // `site` outlives it.
-  Kept(std::string id, const consumer::Site& site) : site_(site) { state_.id = std::move(id); }
+  StreamsGroup(std::string id, const consumer::GroupContext& group_context) : group_context_(group_context) {
+    state_.id = std::move(id);
+  }
 
   modern::Kind kind() const override { return modern::Kind::kStreams; }
   std::string_view state() const override { return state_of(state_); }
   std::string_view protocol_type() const override { return "streams"; }
   size_t member_count() const override { return state_.members.size(); }
   bool reads(std::string_view topic) const override;
-  bool is_gone() const override;
+  bool is_deleted() const override;
   int32_t epoch() const override { return state_.epoch; }
-  group::Cause cause() const override { return soft_.cause; }
+  group::Cause cause() const override { return volatile_state_.cause; }
   Result<void> apply(const modern::Row& row) override;
   void opened(group::Now now) override;
   modern::Rows tick(group::Now now) override;
-  MonoTime wake_at() const override { return soft_.deadlines.next(); }
+  MonoTime wake_at() const override { return volatile_state_.deadlines.next(); }
   modern::Rows tombstones() const override;
 
   const State& group() const { return state_; }
-  Soft& soft() { return soft_; }
-  const Soft& soft() const { return soft_; }
+  VolatileState& volatile_state() { return volatile_state_; }
+  const VolatileState& volatile_state() const { return volatile_state_; }
 
  private:
-  const consumer::Site& site_;
+  const consumer::GroupContext& group_context_;
   State state_;
-  Soft soft_;
+  VolatileState volatile_state_;
 };
 
 }  // namespace weir::coordinator::streams

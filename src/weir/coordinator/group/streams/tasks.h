@@ -23,39 +23,39 @@ enum class Role : uint8_t {
 };
 
 // One thing that a member does or is to do.
-struct Duty {
+struct AssignedTask {
   Role role = Role::kActive;
   TaskId task;
-  friend auto operator<=>(const Duty&, const Duty&) = default;
+  friend auto operator<=>(const AssignedTask&, const AssignedTask&) = default;
 };
 
 // Sorted, each once.
-using Duties = std::vector<Duty>;
+using AssignedTasks = std::vector<AssignedTask>;
 
 // From rows {subtopology_id, partitions} of a message or record.
 template <typename Rows>
-void add_duties(Duties& duties, Role role, const Rows& rows) {
+void add_tasks(AssignedTasks& assigned_tasks, Role role, const Rows& rows) {
   for (const auto& row : rows) {
-    for (const PartitionIndex partition : row.partitions) duties.push_back({role, {row.subtopology_id, partition}});
+    for (const PartitionIndex partition : row.partitions) assigned_tasks.push_back({role, {row.subtopology_id, partition}});
   }
 }
 
-inline Duties sorted(Duties duties) {
-  std::ranges::sort(duties);
-  const auto doubled = std::ranges::unique(duties);
-  duties.erase(doubled.begin(), doubled.end());
-  return duties;
+inline AssignedTasks sorted(AssignedTasks assigned_tasks) {
+  std::ranges::sort(assigned_tasks);
+  const auto duplicates = std::ranges::unique(assigned_tasks);
+  assigned_tasks.erase(duplicates.begin(), duplicates.end());
+  return assigned_tasks;
 }
 
 // Into such rows, one for each subtopology.
 template <typename Row>
-std::vector<Row> by_subtopology(const Duties& duties, Role role) {
+std::vector<Row> by_subtopology(const AssignedTasks& assigned_tasks, Role role) {
   std::vector<Row> rows;
-  for (const Duty& duty : duties) {
-    if (duty.role != role) continue;
-    if (rows.empty() || rows.back().subtopology_id != duty.task.subtopology)
-      rows.emplace_back().subtopology_id = duty.task.subtopology;
-    rows.back().partitions.push_back(duty.task.partition);
+  for (const AssignedTask& assigned : assigned_tasks) {
+    if (assigned.role != role) continue;
+    if (rows.empty() || rows.back().subtopology_id != assigned.task.subtopology)
+      rows.emplace_back().subtopology_id = assigned.task.subtopology;
+    rows.back().partitions.push_back(assigned.task.partition);
   }
   return rows;
 }

@@ -13,7 +13,7 @@ namespace {
 
 constexpr size_t kNamesShown = 3;
 
-std::string shown(const std::set<std::string>& names) {
+std::string list_names(const std::set<std::string>& names) {
   std::vector<std::string> first;
   for (const std::string& name : names) {
     if (first.size() < kNamesShown) first.push_back(name);
@@ -29,8 +29,8 @@ class Planner {
 
   Plan run() {
     Plan plan;
-    plan.trouble = settle();
-    if (plan.trouble) return plan;
+    plan.error = resolve();
+    if (plan.error) return plan;
     for (const auto& part : topology_.subtopologies) {
       Subtopology& made = plan.subtopologies[part.subtopology_id];
       made.tasks = tasks_of(part);
@@ -39,16 +39,16 @@ class Planner {
       for (const auto& topic : part.repartition_source_topics) made.topics.push_back(topic.name);
       std::ranges::sort(made.topics);
       for (const auto* topics : {&part.repartition_source_topics, &part.state_changelog_topics}) {
-        for (const auto& topic : *topics) expect(plan, topic);
+        for (const auto& topic : *topics) check_internal_topic(plan, topic);
       }
     }
     plan.partitions = decided_;
-    if (!plan.trouble && !plan.missing.empty()) {
+    if (!plan.error && !plan.missing.empty()) {
       std::set<std::string> names;
       for (const InternalTopic& topic : plan.missing) names.insert(topic.name);
-      plan.trouble = Trouble{Status::kMissingInternalTopics, "Internal topics are missing: " + shown(names)};
+      plan.error = TopologyError{Status::kMissingInternalTopics, "Internal topics are missing: " + list_names(names)};
     }
-    if (plan.trouble && plan.trouble->status == Status::kWrongPartitions) return {.trouble = std::move(plan.trouble)};
+    if (plan.error && plan.error->status == Status::kWrongPartitions) return {.error = std::move(plan.error)};
     return plan;
   }
 
@@ -56,11 +56,11 @@ class Planner {
   using Part = decltype(Topology::subtopologies)::value_type;
   using TopicInfo = decltype(Part::repartition_source_topics)::value_type;
 
-  static Trouble wrong(std::string detail) { return {Status::kWrongPartitions, std::move(detail)}; }
+  static TopologyError wrong_partitions(std::string detail) { return {Status::kWrongPartitions, std::move(detail)}; }
 
   static bool is_index(int16_t at, const auto& list) { return at >= 0 && static_cast<size_t>(at) < list.size(); }
-  static Trouble unknown_topic(const Part& part) {
-    return wrong(fmt::format("Subtopology {} joins a topic that it does not read.", part.subtopology_id));
+  static TopologyError unknown_topic(const Part& part) {
+    return wrong_partitions(fmt::format("Subtopology {} joins a topic that it does not read.", part.subtopology_id));
   }
 
   std::optional<int32_t> count(const std::string& topic) const {
@@ -75,7 +75,7 @@ class Planner {
     return most;
   }
 
-  std::optional<Trouble> settle() {
+  std::optional<TopologyError> resolve() {
     std::set<std::string> missing;
     for (const Part& part : topology_.subtopologies) {
       for (const std::string& topic : part.source_topics) {
@@ -86,17 +86,17 @@ class Planner {
       }
     }
     if (!missing.empty())
-      return Trouble{Status::kMissingSourceTopics, fmt::format("Source topics {} are missing.", shown(missing))};
+      return TopologyError{Status::kMissingSourceTopics, fmt::format("Source topics {} are missing.", list_names(missing))};
     decided_ = fixed_;
-    if (std::optional<Trouble> trouble = settle_repartition()) return trouble;
+    if (std::optional<TopologyError> error = resolve_repartition()) return error;
     for (const Part& part : topology_.subtopologies) {
       for (const auto& group : part.copartition_groups) {
-        if (std::optional<Trouble> trouble = settle_copartition(part, group)) return trouble;
+        if (std::optional<TopologyError> error = resolve_copartition(part, group)) return error;
       }
     }
     for (const Part& part : topology_.subtopologies) {
       const int32_t tasks = tasks_of(part);
-      if (tasks == 0) return wrong(fmt::format("Subtopology {} has no source topics.", part.subtopology_id));
+      if (tasks == 0) return wrong_partitions(fmt::format("Subtopology {} has no source topics.", part.subtopology_id));
       for (const TopicInfo& topic : part.state_changelog_topics) decided_.insert_or_assign(topic.name, tasks);
     }
     return std::nullopt;
@@ -104,7 +104,7 @@ class Planner {
 
   // A topic between two subtopologies gets as many partitions as the one that writes it has tasks, which may follow from another
   // such topic.
-  std::optional<Trouble> settle_repartition() {
+  std::optional<TopologyError> resolve_repartition() {
     for (bool is_moving = true; is_moving;) {
       is_moving = false;
       for (const Part& part : topology_.subtopologies) {
@@ -117,7 +117,7 @@ class Planner {
     for (const Part& part : topology_.subtopologies) {
       for (const TopicInfo& topic : part.repartition_source_topics) {
         if (!decided_.contains(topic.name))
-          return wrong(fmt::format("The number of partitions of {} follows from no source topic.", topic.name));
+          return wrong_partitions(fmt::format("The number of partitions of {} follows from no source topic.", topic.name));
       }
     }
     return std::nullopt;
@@ -125,7 +125,7 @@ class Planner {
 
   // Topics that are joined have the same number of partitions: that of the source topics among them.
   template <typename Group>
-  std::optional<Trouble> settle_copartition(const Part& part, const Group& group) {
+  std::optional<TopologyError> resolve_copartition(const Part& part, const Group& group) {
     std::map<std::string, int32_t> given;   // that nobody may change
     std::map<std::string, int32_t> follow;  // that follow
     for (const int16_t at : group.source_topics) {
@@ -143,20 +143,20 @@ class Planner {
     const int32_t most = std::ranges::max(leading | std::views::values);
     const int32_t least = std::ranges::min(leading | std::views::values);
     if (!given.empty() && most != least)
-      return wrong(fmt::format("Topics that are joined have different numbers of partitions: {}", given));
+      return wrong_partitions(fmt::format("Topics that are joined have different numbers of partitions: {}", given));
     for (const auto& [topic, partitions] : follow) decided_.insert_or_assign(topic, most);
     return std::nullopt;
   }
 
-  void expect(Plan& plan, const TopicInfo& topic) const {
+  void check_internal_topic(Plan& plan, const TopicInfo& topic) const {
     const int32_t wanted = decided_.at(topic.name);
-    const std::optional<int32_t> there = partitions_of_(topic.name);
-    if (there && *there != wanted) {
-      plan.trouble =
-          wrong(fmt::format("Existing topic {} has {} partitions, and not {} as is needed.", topic.name, *there, wanted));
+    const std::optional<int32_t> existing = partitions_of_(topic.name);
+    if (existing && *existing != wanted) {
+      plan.error = wrong_partitions(
+          fmt::format("Existing topic {} has {} partitions, and not {} as is needed.", topic.name, *existing, wanted));
     }
     const bool is_known = std::ranges::find(plan.missing, topic.name, &InternalTopic::name) != plan.missing.end();
-    if (there || is_known) return;
+    if (existing || is_known) return;
     InternalTopic& made =
         plan.missing.emplace_back(InternalTopic{.name = topic.name, .partitions = wanted, .replicas = topic.replication_factor});
     for (const auto& config : topic.topic_configs) made.configs.insert_or_assign(config.key, config.value);

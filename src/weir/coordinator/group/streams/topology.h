@@ -26,7 +26,7 @@ enum class Status : int8_t {
   kDelayed = 5,
 };
 
-struct Trouble {
+struct TopologyError {
   Status status;
   std::string detail;
 };
@@ -49,8 +49,8 @@ struct Plan {
   std::map<std::string, Subtopology> subtopologies;  // empty when the topics do not fit
   std::map<std::string, int32_t> partitions;         // of the topics that are made for the application
   std::vector<InternalTopic> missing;                // to be made
-  std::optional<Trouble> trouble;
-  bool is_ready() const { return !trouble; }
+  std::optional<TopologyError> error;
+  bool is_ready() const { return !error; }
 };
 
 using PartitionsOf = FunctionRef<std::optional<int32_t>(const std::string& topic)>;

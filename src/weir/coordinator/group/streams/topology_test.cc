@@ -33,8 +33,8 @@ Topology word_count() {
 // between subtopologies has another number: tasks would find no place for their state.
 TEST(Topology, sizes_the_topics_that_are_to_be_made) {
   const Plan plan = plan_with(word_count(), {{"lines", 6}, {"weights", 3}});
-  ASSERT_TRUE(plan.trouble);
-  EXPECT_EQ(plan.trouble->status, Status::kMissingInternalTopics);
+  ASSERT_TRUE(plan.error);
+  EXPECT_EQ(plan.error->status, Status::kMissingInternalTopics);
   ASSERT_EQ(plan.missing.size(), 2u);
   EXPECT_EQ(plan.partitions.at("app-words-repartition"), 6);
   EXPECT_EQ(plan.partitions.at("app-counts-changelog"), 6);
@@ -55,27 +55,27 @@ TEST(Topology, joined_topics_have_the_same_number_of_partitions) {
   EXPECT_EQ(plan_with(topology, {{"lines", 6}, {"weights", 3}}).partitions.at("app-words-repartition"), 3);
   topology.subtopologies[1].repartition_source_topics[0].partitions = 4;
   const Plan fixed = plan_with(topology, {{"lines", 6}, {"weights", 3}});
-  ASSERT_TRUE(fixed.trouble);
-  EXPECT_EQ(fixed.trouble->status, Status::kWrongPartitions);
+  ASSERT_TRUE(fixed.error);
+  EXPECT_EQ(fixed.error->status, Status::kWrongPartitions);
   EXPECT_TRUE(fixed.missing.empty());
 }
 
 // Property: what does not fit is named, and nothing is made. Fails when the members get tasks all the same.
 TEST(Topology, names_what_does_not_fit) {
   const Plan without = plan_with(word_count(), {{"weights", 3}});
-  ASSERT_TRUE(without.trouble);
-  EXPECT_EQ(without.trouble->status, Status::kMissingSourceTopics);
-  EXPECT_EQ(without.trouble->detail, "Source topics lines are missing.");
+  ASSERT_TRUE(without.error);
+  EXPECT_EQ(without.error->status, Status::kMissingSourceTopics);
+  EXPECT_EQ(without.error->detail, "Source topics lines are missing.");
   const Plan other = plan_with(word_count(), {{"lines", 6}, {"weights", 3}, {"app-counts-changelog", 5}});
-  ASSERT_TRUE(other.trouble);
-  EXPECT_EQ(other.trouble->status, Status::kWrongPartitions);
+  ASSERT_TRUE(other.error);
+  EXPECT_EQ(other.error->status, Status::kWrongPartitions);
   Topology loop;
   loop.subtopologies.push_back(
       {.subtopology_id = "0", .repartition_sink_topics = {"around"}, .repartition_source_topics = {{.name = "around"}}});
-  EXPECT_EQ(plan_with(loop, {}).trouble->status, Status::kWrongPartitions);
+  EXPECT_EQ(plan_with(loop, {}).error->status, Status::kWrongPartitions);
   Topology far = word_count();
   far.subtopologies[1].copartition_groups = {{.source_topics = {7}}};
-  EXPECT_EQ(plan_with(far, {{"lines", 6}, {"weights", 3}}).trouble->status, Status::kWrongPartitions);
+  EXPECT_EQ(plan_with(far, {{"lines", 6}, {"weights", 3}}).error->status, Status::kWrongPartitions);
 }
 
 }  // namespace
