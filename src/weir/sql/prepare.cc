@@ -81,20 +81,19 @@ Result<void> apply(const StatementContext& context, const Prepared& prepared, Ca
 Outline outline_of(std::string_view text) {
   std::vector<columnar::Type> parameters;
   const SourceText source(text, &parameters);
-  Parser parser(source);
+  TokenStream in(source);
   Outline outline;
   for (;;) {
-    const Result<std::optional<Statement>> statement = parser.next();
+    const Result<std::optional<Statement>> statement = parse_statement(in, &outline.topics);
     if (!statement || !*statement) break;
     if (const Identifier* const name = created_name(**statement)) outline.creates.push_back(name->text);
     const auto* const shown = std::get_if<ShowStatement>(&(*statement)->what);
     outline.has_query = outline.has_query || std::holds_alternative<SelectStatement>((*statement)->what) ||
                         std::holds_alternative<InsertStatement>((*statement)->what) ||
                         std::holds_alternative<UpdateStatement>((*statement)->what) ||
-                        ((*statement)->is_explained && !parser.topics().empty()) ||
+                        ((*statement)->is_explained && !outline.topics.empty()) ||
                         (shown != nullptr && shown->name.text.starts_with(kTopicsSchema));
   }
-  outline.topics = parser.topics();
   return outline;
 }
 
@@ -143,12 +142,12 @@ Result<std::vector<Prepared>> prepare(std::string_view text, Catalog& catalog, s
   if (is_bounded) source.set_budget(&budget);
   const columnar::ValueLimitScope values(is_bounded ? columnar::ValueLimit{kConstantBytesMax, kConstantBytesMax}
                                                     : columnar::ValueLimit{});
-  Parser parser(source);
+  TokenStream in(source);
   Catalog after = catalog;
   std::vector<Prepared> all;
   size_t result_bytes = 0;
   while (true) {
-    WEIR_TRY(std::optional<Statement> statement, parser.next());
+    WEIR_TRY(std::optional<Statement> statement, parse_statement(in));
     if (!statement) break;
     budget.begin_statement(statement->at.end - statement->at.begin);
     const columnar::FoldingScope folding(is_bounded ? std::optional(kFoldedBytesMax) : std::nullopt);

@@ -39,7 +39,7 @@ std::string plan_of(std::string_view text) {
 void check_printed(const sql::Select& query) {
   const std::string text = "CREATE VIEW printed AS " + sql::print(query);
   const sql::SourceText source(text);
-  const auto again = sql::Parser(source).next();
+  const auto again = sql::parse_first_statement(source);
   // Parentheses that are written out may nest deeper than the text that they come from.
   if (!again && again.error().sql_state() == SqlState::kStatementTooComplex) return;
   WEIR_ASSERT(again.has_value(), text);
@@ -59,9 +59,9 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
                 prepared.error().message());
   }
   const sql::SourceText source(text);
-  sql::Parser parser(source);
+  sql::TokenStream in(source);
   while (true) {
-    const auto statement = parser.next();
+    const auto statement = sql::parse_statement(in);
     if (!statement || !*statement) break;
     const auto* view = std::get_if<sql::CreateViewStatement>(&(*statement)->what);
     if (view == nullptr) continue;

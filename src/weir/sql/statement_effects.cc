@@ -48,9 +48,9 @@ bool is_shared_declaration(const Statement& statement) {
 Result<void> require_read_only(std::string_view text) {
   std::vector<columnar::Type> parameters;
   const SourceText source(text, &parameters);
-  Parser parser(source);
+  TokenStream in(source);
   for (;;) {
-    WEIR_TRY(const std::optional<Statement> statement, parser.next());
+    WEIR_TRY(const std::optional<Statement> statement, parse_statement(in));
     if (!statement) break;
     if (only_reads(*statement)) continue;
     return source.error_at(statement->at, SqlState::kReadOnlySqlTransaction,
@@ -66,10 +66,10 @@ Result<void> require_read_only(std::string_view text) {
 std::vector<std::string> defined_names(std::string_view text) {
   std::vector<columnar::Type> parameters;
   const SourceText source(text, &parameters);
-  Parser parser(source);
+  TokenStream in(source);
   std::vector<std::string> names;
   for (;;) {
-    const Result<std::optional<Statement>> next = parser.next();
+    const Result<std::optional<Statement>> next = parse_statement(in);
     if (!next || !*next) return names;
     const Statement& statement = **next;
     const Identifier* const name = name_created_by(statement);

@@ -127,7 +127,7 @@ Result<columnar::Value> default_value(const std::string& default_text, const col
   const std::string query = "SELECT " + default_text;
   SourceText text(query, nullptr, inner.now(), inner.user());
   text.set_budget(inner.budget());
-  WEIR_TRY(const std::optional<Statement> statement, Parser(text).next());
+  WEIR_TRY(const std::optional<Statement> statement, parse_first_statement(text));
   const Expr& expr = *std::get<SelectStatement>(statement->what).query.items.at(0).value;
   const Scope no_columns = Scope::empty();
   WEIR_TRY(ExpressionPtr value, Binder(text, no_columns, "DEFAULT").value(expr));

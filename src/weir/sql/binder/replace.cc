@@ -41,7 +41,7 @@ Result<void> replace(const StatementContext& context, const ObjectPtr& object, C
     text.set_budget(context.text.budget());
     if (text.budget() != nullptr) text.budget()->begin_statement(texts[i].size());
     const columnar::FoldingScope folding(text.budget() != nullptr ? std::optional(kFoldedBytesMax) : std::nullopt);
-    WEIR_TRY(const std::optional<Statement> statement, Parser(text).next());
+    WEIR_TRY(const std::optional<Statement> statement, parse_first_statement(text));
     const StatementContext again{text, catalog, statement->at};
     const Result<Prepared> bound = std::visit([&](const auto& what) { return bind_statement(again, what); }, statement->what);
     if (!bound) {

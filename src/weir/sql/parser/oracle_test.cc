@@ -44,7 +44,7 @@ std::string oracle_tree(const std::string& text) {
 std::string printed(std::string_view query) {
   const std::string text = fmt::format("CREATE VIEW v AS {}", query);
   const SourceText source(text);
-  auto statement = Parser(source).next();
+  auto statement = parse_first_statement(source);
   if (!statement) return fmt::format("error: {}", statement.error().message());
   return print(std::get<CreateViewStatement>((*statement)->what).query);
 }

@@ -1,61 +1,65 @@
-#include "weir/sql/parser/parser.h"
+#include "weir/sql/parser/grammar.h"
 
 namespace weir::sql {
+namespace {
+
+Result<NotificationCall> parse_notification(TokenStream& in) {
+  NotificationCall call;
+  WEIR_TRY(call.channel, in.expect_name("email(...) or webhook(...)"));
+  WEIR_CHECK(in.expect_symbol("("));
+  do {
+    Option argument;
+    if (in.peek().kind == TokenKind::kString)
+      return in.error_at(in.peek(), SqlState::kSyntaxError, "the argument has no name",
+                         "write name => 'text': to => 'sales@shop.example'");
+    if (in.peek().kind != TokenKind::kName && in.peek().kind != TokenKind::kQuotedName)
+      return in.unexpected("a name and => 'text'");
+    argument.name = identifier_of(in.take());  // `to` is a reserved word
+    if (!in.take_symbol("=>") && !in.take_symbol(":=")) return in.unexpected("=> and a text in single quotes");
+    WEIR_TRY(argument.value, in.expect_string("a text in single quotes"));
+    call.arguments.push_back(std::move(argument));
+  } while (in.take_symbol(","));
+  WEIR_CHECK(in.expect_list_end());
+  return call;
+}
+
+}  // namespace
 
 // The clauses behind the query may come in any order, each once.
-Result<CreateAlertStatement> Parser::alert(CreateMode creation) {
+Result<CreateAlertStatement> parse_create_alert(TokenStream& in, ParseState& state, CreateMode creation) {
   CreateAlertStatement alert;
-  WEIR_CHECK(if_not_exists(creation));
+  WEIR_CHECK(parse_if_not_exists(in, creation));
   alert.creation = creation;
-  WEIR_TRY(alert.name, name("a name for the alert"));
-  WEIR_CHECK(expect_words("as"));
-  WEIR_TRY(alert.query, query());
+  WEIR_TRY(alert.name, in.expect_name("a name for the alert"));
+  WEIR_CHECK(in.expect_words("as"));
+  WEIR_TRY(alert.query, parse_query(in, state));
   while (true) {
-    if (!alert.key && take_words("key")) {
-      WEIR_CHECK(expect_symbol("("));
+    if (!alert.key && in.take_words("key")) {
+      WEIR_CHECK(in.expect_symbol("("));
       alert.key.emplace();
       do {
-        WEIR_TRY(Identifier column, name("a column of the query"));
+        WEIR_TRY(Identifier column, in.expect_name("a column of the query"));
         alert.key->push_back(std::move(column));
-      } while (take_symbol(","));
-      WEIR_CHECK(expect_list_end());
-    } else if (!alert.delay && take_words("delay")) {
-      take_words("interval");
-      WEIR_TRY(alert.delay, string("a time in single quotes: '20 seconds'"));
-    } else if (!alert.cooldown && take_words("cooldown")) {
-      take_words("interval");
-      WEIR_TRY(alert.cooldown, string("a time in single quotes: '1 day'"));
-    } else if (alert.notifications.empty() && take_words("notify")) {
+      } while (in.take_symbol(","));
+      WEIR_CHECK(in.expect_list_end());
+    } else if (!alert.delay && in.take_words("delay")) {
+      in.take_words("interval");
+      WEIR_TRY(alert.delay, in.expect_string("a time in single quotes: '20 seconds'"));
+    } else if (!alert.cooldown && in.take_words("cooldown")) {
+      in.take_words("interval");
+      WEIR_TRY(alert.cooldown, in.expect_string("a time in single quotes: '1 day'"));
+    } else if (alert.notifications.empty() && in.take_words("notify")) {
       do {
-        WEIR_TRY(NotificationCall call, notification());
+        WEIR_TRY(NotificationCall call, parse_notification(in));
         alert.notifications.push_back(std::move(call));
-      } while (take_symbol(","));
+      } while (in.take_symbol(","));
     } else {
       break;
     }
   }
-  if (peek().kind != TokenKind::kEnd && !is_at_symbol(";"))
-    return unexpected("KEY, DELAY, COOLDOWN, NOTIFY (each once) or the end");
+  if (in.peek().kind != TokenKind::kEnd && !in.is_at_symbol(";"))
+    return in.unexpected("KEY, DELAY, COOLDOWN, NOTIFY (each once) or the end");
   return alert;
-}
-
-Result<NotificationCall> Parser::notification() {
-  NotificationCall call;
-  WEIR_TRY(call.channel, name("email(...) or webhook(...)"));
-  WEIR_CHECK(expect_symbol("("));
-  do {
-    Option argument;
-    if (peek().kind == TokenKind::kString)
-      return error_at(peek(), SqlState::kSyntaxError, "the argument has no name",
-                      "write name => 'text': to => 'sales@shop.example'");
-    if (peek().kind != TokenKind::kName && peek().kind != TokenKind::kQuotedName) return unexpected("a name and => 'text'");
-    argument.name = identifier_of(take());  // `to` is a reserved word
-    if (!take_symbol("=>") && !take_symbol(":=")) return unexpected("=> and a text in single quotes");
-    WEIR_TRY(argument.value, string("a text in single quotes"));
-    call.arguments.push_back(std::move(argument));
-  } while (take_symbol(","));
-  WEIR_CHECK(expect_list_end());
-  return call;
 }
 
 }  // namespace weir::sql

@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "weir/sql/parser/parser.h"
+#include "weir/sql/parser/grammar.h"
 
 namespace weir::sql {
 
@@ -53,48 +53,49 @@ Result<void> set_explain_option(const SourceText& text, const Token& name, const
   return {};
 }
 
-}  // namespace
-
-Result<ExplainOptions> Parser::explain_options() {
+Result<ExplainOptions> parse_explain_options(TokenStream& in) {
   ExplainOptions options;
-  if (is_at("analyze") || is_at("analyse")) WEIR_CHECK(set_explain_option(text_, take(), nullptr, options));
-  if (is_at("verbose")) {
-    WEIR_CHECK(set_explain_option(text_, take(), nullptr, options));
+  if (in.is_at("analyze") || in.is_at("analyse")) WEIR_CHECK(set_explain_option(in.text(), in.take(), nullptr, options));
+  if (in.is_at("verbose")) {
+    WEIR_CHECK(set_explain_option(in.text(), in.take(), nullptr, options));
     return options;
   }
-  const Token& first = peek(1);
+  const Token& first = in.peek(1);
   const bool is_query = first.is_word("select") || first.is_word("with") || first.is_word("values") || first.is_symbol("(");
-  if (is_query || !take_symbol("(")) return options;
+  if (is_query || !in.take_symbol("(")) return options;
   do {
-    if (peek().kind != TokenKind::kName && peek().kind != TokenKind::kQuotedName) return unexpected("an option of EXPLAIN");
-    const Token& option = take();
-    const TokenKind kind = peek().kind;
+    if (in.peek().kind != TokenKind::kName && in.peek().kind != TokenKind::kQuotedName)
+      return in.unexpected("an option of EXPLAIN");
+    const Token& option = in.take();
+    const TokenKind kind = in.peek().kind;
     const bool has_value =
         kind == TokenKind::kName || kind == TokenKind::kQuotedName || kind == TokenKind::kString || kind == TokenKind::kNumber;
-    WEIR_CHECK(set_explain_option(text_, option, has_value ? &take() : nullptr, options));
-  } while (take_symbol(","));
-  WEIR_CHECK(expect_list_end());
+    WEIR_CHECK(set_explain_option(in.text(), option, has_value ? &in.take() : nullptr, options));
+  } while (in.take_symbol(","));
+  WEIR_CHECK(in.expect_list_end());
   return options;
 }
 
-Result<Statement> Parser::explain() {
-  WEIR_TRY(const ExplainOptions options, explain_options());
+}  // namespace
+
+Result<Statement> parse_explain(TokenStream& in, ParseState& state) {
+  WEIR_TRY(const ExplainOptions options, parse_explain_options(in));
   Statement explained;
   explained.is_explained = true;
   explained.explain = options;
-  if (is_at_query() || is_at_symbol("(")) {
+  if (is_at_query(in) || in.is_at_symbol("(")) {
     CreateViewStatement view;
     view.is_materialized = true;
-    needs_from_ = false;
-    Result<Select> asked = query();
-    needs_from_ = true;
+    state.is_stored_query = false;
+    Result<Select> asked = parse_query(in, state);
+    state.is_stored_query = true;
     if (!asked) return fail(asked.error());
     view.query = std::move(*asked);
     explained.what = std::move(view);
     return explained;
   }
-  if (!is_at("create")) return unexpected("SELECT or CREATE");
-  WEIR_TRY(explained, create());
+  if (!in.is_at("create")) return in.unexpected("SELECT or CREATE");
+  WEIR_TRY(explained, parse_create(in, state));
   explained.is_explained = true;
   explained.explain = options;
   // What is there already can be explained, too.

@@ -4,8 +4,8 @@
 
 #include <fmt/format.h>
 
+#include "weir/sql/parser/grammar.h"
 #include "weir/sql/parser/keywords.h"
-#include "weir/sql/parser/parser.h"
 #include "weir/sql/parser/unsupported_syntax.h"
 
 namespace weir::sql {
@@ -20,425 +20,430 @@ bool is_unit(const Token& token) {
   return false;
 }
 
+// Those by which text sorts as it does here anyway.
+Result<void> parse_collation(TokenStream& in) {
+  const Token& first = in.take();
+  if (in.take_words("pg_catalog")) WEIR_CHECK(in.expect_symbol("."));
+  const Token& collation = in.take();
+  constexpr std::string_view kSame[] = {"default", "c", "C", "posix", "POSIX", "ucs_basic", "C.UTF-8", "c.utf8"};
+  if (std::ranges::find(kSame, collation.text) != std::end(kSame)) return {};
+  return in.error_at(first, SqlState::kUndefinedObject, "there is no COLLATE but \"C\"", "text sorts by its bytes");
+}
+
+// EXISTS, ARRAY and what stands in parentheses: at the first word of the query.
+Result<ExprPtr> parse_subquery_expr(TokenStream& in, ParseState& state, Expr::Kind kind, Span begin) {
+  ExprPtr expr = make_expr(kind, begin);
+  const uint32_t outer = std::exchange(state.exists_depth, kind == Expr::Kind::kExists ? state.depth + 1 : 0);
+  Result<Select> parsed = parse_subquery(in, state);
+  state.exists_depth = outer;
+  WEIR_TRY(Select inner, std::move(parsed));
+  expr->query = std::make_shared<Select>(std::move(inner));
+  return finish_expr(in, std::move(expr));
+}
+
+// ARRAY[a, b], ARRAY(SELECT ...).
+Result<ExprPtr> parse_array(TokenStream& in, ParseState& state) {
+  const Token& word = in.take();
+  if (in.is_at_symbol("(")) return parse_subquery_expr(in, state, Expr::Kind::kArrayQuery, word.at);
+  ExprPtr expr = make_expr(Expr::Kind::kCall, word.at);
+  expr->words.push_back(identifier_of(word));
+  if (!in.take_symbol("[")) return in.unexpected("[ or (SELECT ...)");
+  if (in.take_symbol("]")) return finish_expr(in, std::move(expr));
+  do {
+    WEIR_TRY(ExprPtr element, parse_expression(in, state));
+    expr->operands.push_back(std::move(element));
+  } while (in.take_symbol(","));
+  if (!in.take_symbol("]")) return in.unexpected("\",\" or ]");
+  return finish_expr(in, std::move(expr));
+}
+
+// now() and similar functions, which a stored query cannot use.
+bool is_at_current_time(const TokenStream& in, const ParseState& state) {
+  constexpr std::string_view kWords[] = {"current_timestamp", "current_date", "localtimestamp"};
+  constexpr std::string_view kCalls[] = {"now", "transaction_timestamp", "statement_timestamp", "clock_timestamp"};
+  const auto is_here = [&](std::string_view word) { return in.is_at(word); };
+  return !state.is_stored_query &&
+         (std::ranges::any_of(kWords, is_here) ||
+          (std::ranges::any_of(kCalls, is_here) && in.peek(1).is_symbol("(") && in.peek(2).is_symbol(")")));
+}
+
+Result<ExprPtr> parse_current_time(TokenStream& in) {
+  ExprPtr expr = make_expr(Expr::Kind::kCall, in.peek().at);
+  expr->words.push_back(identifier_of(in.take()));
+  if (in.take_symbol("(")) {
+    if (in.peek().kind == TokenKind::kNumber) in.take();  // digits of the seconds: all are shown
+    WEIR_CHECK(in.expect_symbol(")"));
+  }
+  return finish_expr(in, std::move(expr));
+}
+
+Result<ExprPtr> parse_parenthesized(TokenStream& in, ParseState& state) {
+  const Span begin = in.take().at;
+  Result<ExprPtr> inner = parse_expression(in, state);
+  if (!inner) return inner;
+  if (!in.is_at_symbol(",")) {
+    WEIR_CHECK(in.expect_symbol(")"));
+    return inner;
+  }
+  ExprPtr row = make_expr(Expr::Kind::kRow, begin);
+  row->operands.push_back(std::move(*inner));
+  while (in.take_symbol(",")) {
+    WEIR_TRY(ExprPtr next, parse_expression(in, state));
+    row->operands.push_back(std::move(next));
+  }
+  WEIR_CHECK(in.expect_list_end());
+  return finish_expr(in, std::move(row));
+}
+
+Result<ExprPtr> parse_literal(TokenStream& in) {
+  const Token& token = in.take();
+  const bool is_boolean = token.kind == TokenKind::kName && token.text != "null";
+  ExprPtr expr = make_expr(token.kind == TokenKind::kNumber   ? Expr::Kind::kNumber
+                           : token.kind == TokenKind::kString ? Expr::Kind::kString
+                           : is_boolean                       ? Expr::Kind::kBoolean
+                                                              : Expr::Kind::kNull,
+                           token.at);
+  expr->words.push_back(identifier_of(token));
+  return expr;
+}
+
+Result<ExprPtr> parse_case(TokenStream& in, ParseState& state) {
+  ExprPtr expr = make_expr(Expr::Kind::kCase, in.take().at);
+  if (!in.is_at("when")) {
+    expr->has_first = true;
+    WEIR_TRY(ExprPtr value, parse_expression(in, state));
+    expr->operands.push_back(std::move(value));
+  }
+  WEIR_CHECK(in.expect_words("when"));
+  do {
+    WEIR_TRY(ExprPtr condition, parse_expression(in, state));
+    expr->operands.push_back(std::move(condition));
+    WEIR_CHECK(in.expect_words("then"));
+    WEIR_TRY(ExprPtr result, parse_expression(in, state));
+    expr->operands.push_back(std::move(result));
+  } while (in.take_words("when"));
+  if (in.take_words("else")) {
+    expr->has_last = true;
+    WEIR_TRY(ExprPtr otherwise, parse_expression(in, state));
+    expr->operands.push_back(std::move(otherwise));
+  }
+  if (!in.take_words("end")) return in.unexpected(expr->has_last ? "END" : "WHEN, ELSE or END");
+  return finish_expr(in, std::move(expr));
+}
+
+// Functions with words between their arguments: has_last says that they were used.
+Result<ExprPtr> parse_special_call(TokenStream& in, ParseState& state) {
+  ExprPtr expr = make_expr(Expr::Kind::kCall, in.peek().at);
+  expr->words.push_back(identifier_of(in.take()));
+  const std::string function = expr->words[0].text;
+  in.take();
+  if (function == "extract") {
+    const Token& field = in.take();
+    if (field.kind != TokenKind::kName && field.kind != TokenKind::kString) {
+      in.put_back();
+      return in.unexpected("what to take: year, month, day, hour, epoch");
+    }
+    ExprPtr name = make_expr(Expr::Kind::kString, field.at);
+    name->words.push_back(identifier_of(field));
+    expr->operands.push_back(std::move(name));
+    WEIR_CHECK(in.expect_words("from"));
+    expr->has_last = true;
+  } else if (function == "trim" && (in.is_at("both") || in.is_at("leading") || in.is_at("trailing"))) {
+    expr->words.push_back(identifier_of(in.take()));
+    expr->has_last = true;
+    if (in.is_at("from")) in.take();
+  }
+  WEIR_TRY(ExprPtr first, parse_expression(in, state, function == "position" ? kOperatorLevel : kAnyLevel));
+  expr->operands.push_back(std::move(first));
+  if (function == "position") {
+    WEIR_CHECK(in.expect_words("in"));
+    expr->has_last = true;
+    WEIR_TRY(ExprPtr second, parse_expression(in, state, kOperatorLevel));
+    expr->operands.push_back(std::move(second));
+  } else if (function == "overlay" && in.take_words("placing")) {
+    expr->has_last = true;
+    WEIR_TRY(ExprPtr part, parse_expression(in, state));
+    expr->operands.push_back(std::move(part));
+    WEIR_CHECK(in.expect_words("from"));
+    do {
+      WEIR_TRY(ExprPtr number, parse_expression(in, state));
+      expr->operands.push_back(std::move(number));
+    } while (expr->operands.size() < 4 && in.take_words("for"));
+  } else if (function == "substring" && in.take_words("for")) {  // from the first character on
+    expr->has_last = true;
+    expr->operands.push_back(make_expr(Expr::Kind::kNumber, expr->at));
+    expr->operands.back()->words.push_back({"1", expr->at});
+    WEIR_TRY(ExprPtr count, parse_expression(in, state));
+    expr->operands.push_back(std::move(count));
+  } else if (function != "extract" && in.take_words("from")) {
+    expr->has_last = true;
+    WEIR_TRY(ExprPtr second, parse_expression(in, state));
+    expr->operands.push_back(std::move(second));
+    if (function == "substring" && in.take_words("for")) {
+      WEIR_TRY(ExprPtr third, parse_expression(in, state));
+      expr->operands.push_back(std::move(third));
+    }
+  } else {
+    while (!expr->has_last && in.take_symbol(",")) {
+      WEIR_TRY(ExprPtr next, parse_expression(in, state));
+      expr->operands.push_back(std::move(next));
+    }
+  }
+  WEIR_CHECK(in.expect_symbol(")"));
+  return finish_expr(in, std::move(expr));
+}
+
+// What an aggregate or a window function has behind its parentheses.
+Result<void> parse_call_suffix(TokenStream& in, ParseState& state, Expr& expr) {
+  if (in.take_words("within")) {
+    WEIR_CHECK(in.expect_words("group"));
+    WEIR_CHECK(in.expect_symbol("("));
+    WEIR_CHECK(in.expect_words("order"));
+    WEIR_CHECK(parse_order_by(in, state, expr.order));
+    WEIR_CHECK(in.expect_symbol(")"));
+  }
+  if (in.take_words("filter")) {
+    WEIR_CHECK(in.expect_symbol("("));
+    WEIR_CHECK(in.expect_words("where"));
+    WEIR_TRY(expr.filter, parse_expression(in, state));
+    WEIR_CHECK(in.expect_symbol(")"));
+  }
+  if (in.take_words("over")) {
+    if (in.is_at_symbol("(")) {
+      WEIR_TRY(expr.over, parse_window_spec(in, state));
+    } else {
+      WEIR_TRY(Identifier window, in.expect_name("(PARTITION BY ... ORDER BY ...) or the name of a window"));
+      state.window_references.emplace_back(&expr, std::move(window));
+    }
+  }
+  return {};
+}
+
+Result<ExprPtr> parse_call(TokenStream& in, ParseState& state) {
+  const Token& name = in.peek();
+  if (name.is_word("extract") || name.is_word("substring") || name.is_word("position") || name.is_word("trim") ||
+      name.is_word("overlay"))
+    return parse_special_call(in, state);
+  ExprPtr expr = make_expr(Expr::Kind::kCall, name.at);
+  expr->words.push_back(identifier_of(in.take()));
+  in.take();
+  if (in.take_symbol("*")) {
+    expr->has_first = true;
+  } else if (!in.is_at_symbol(")")) {
+    expr->is_distinct = in.take_words("distinct");
+    if (!expr->is_distinct) in.take_words("all");
+    do {
+      WEIR_TRY(ExprPtr argument, parse_expression(in, state));
+      expr->operands.push_back(std::move(argument));
+    } while (in.take_symbol(","));
+    if (in.take_words("order")) WEIR_CHECK(parse_order_by(in, state, expr->order));
+  }
+  WEIR_CHECK(in.expect_list_end());
+  WEIR_CHECK(parse_call_suffix(in, state, *expr));
+  return finish_expr(in, std::move(expr));
+}
+
+Result<ExprPtr> parse_column_reference(TokenStream& in, ParseState& state) {
+  ExprPtr expr = make_expr(Expr::Kind::kName, in.peek().at);
+  expr->words.push_back(identifier_of(in.take()));
+  while (in.take_symbol(".")) {
+    if (in.take_symbol("*")) {
+      expr->kind = Expr::Kind::kStar;
+      break;
+    }
+    if (in.peek().kind != TokenKind::kName && in.peek().kind != TokenKind::kQuotedName) return in.unexpected("a column or *");
+    expr->words.push_back(identifier_of(in.take()));
+  }
+  if (in.is_at_symbol("(")) {
+    // As drivers write it.
+    const std::string& schema = expr->words[0].text;
+    const bool is_ours = expr->words.size() == 2 && (schema == "pg_catalog" || schema == "information_schema");
+    if (!is_ours)
+      return in.error_at(in.peek(), SqlState::kInvalidSchemaName, "functions have no schema",
+                         "write the name of the function alone");
+    in.put_back();
+    return parse_call(in, state);
+  }
+  return finish_expr(in, std::move(expr));
+}
+
+Result<ExprPtr> parse_cast(TokenStream& in, ParseState& state) {
+  ExprPtr expr = make_expr(Expr::Kind::kCast, in.peek().at);
+  expr->words.push_back(identifier_of(in.take()));
+  WEIR_CHECK(in.expect_symbol("("));
+  WEIR_TRY(ExprPtr value, parse_expression(in, state));
+  expr->operands.push_back(std::move(value));
+  WEIR_CHECK(in.expect_words("as"));
+  WEIR_TRY(expr->type, parse_type_name(in));
+  WEIR_CHECK(in.expect_symbol(")"));
+  return finish_expr(in, std::move(expr));
+}
+
+bool is_at_typed_literal(const TokenStream& in) {
+  const Token& first = in.peek();
+  if (first.kind != TokenKind::kName || keyword_category(first.text) == KeywordCategory::kReserved) return false;
+  const Token& next = in.peek(1);
+  return next.kind == TokenKind::kString || (first.text == "timestamp" && (next.is_word("with") || next.is_word("without"))) ||
+         (first.text == "double" && next.is_word("precision"));
+}
+
+// INTERVAL '5 minutes', INTERVAL '5' MINUTE, DATE '2026-01-01'.
+Result<ExprPtr> parse_typed_literal(TokenStream& in) {
+  ExprPtr expr = make_expr(Expr::Kind::kCast, in.peek().at);
+  expr->words.push_back(identifier_of(in.peek()));
+  WEIR_TRY(expr->type, parse_type_name(in));
+  if (in.peek().kind != TokenKind::kString) return in.unexpected("the value in single quotes");
+  WEIR_TRY(ExprPtr value, parse_literal(in));
+  expr->operands.push_back(std::move(value));
+  if (expr->type.name == "interval" && is_unit(in.peek())) expr->type.parameters.push_back(in.take().text);
+  return finish_expr(in, std::move(expr));
+}
+
 }  // namespace
 
-Result<ExprPtr> Parser::operand() {
-  const Token& first = peek();
+Result<ExprPtr> parse_operand(TokenStream& in, ParseState& state) {
+  const Token& first = in.peek();
   ExprPtr expr;
   if (first.is_word("not")) {
-    expr = make(Expr::Kind::kNot, take().at);
-    WEIR_TRY(ExprPtr inner, expression(kNotLevel));
+    expr = make_expr(Expr::Kind::kNot, in.take().at);
+    WEIR_TRY(ExprPtr inner, parse_expression(in, state, kNotLevel));
     expr->operands.push_back(std::move(inner));
-    return finish(std::move(expr));
+    return finish_expr(in, std::move(expr));
   }
   if (first.kind == TokenKind::kSymbol && std::string_view("+-~!@#^&|`?/%<>=").contains(first.text[0]) && first.text != "=>") {
-    if (first.text != "+" && first.text != "-" && first.text != "~" && first.text != "@") return unexpected("a value");
-    expr = make(Expr::Kind::kPrefix, first.at);
-    expr->words.push_back(identifier_of(take()));
-    WEIR_TRY(ExprPtr inner, expression(expr->words[0].text == "+" || expr->words[0].text == "-" ? kSignLevel : kSumLevel));
+    if (first.text != "+" && first.text != "-" && first.text != "~" && first.text != "@") return in.unexpected("a value");
+    expr = make_expr(Expr::Kind::kPrefix, first.at);
+    expr->words.push_back(identifier_of(in.take()));
+    WEIR_TRY(ExprPtr inner,
+             parse_expression(in, state, expr->words[0].text == "+" || expr->words[0].text == "-" ? kSignLevel : kSumLevel));
     expr->operands.push_back(std::move(inner));
-    return finish(std::move(expr));
+    return finish_expr(in, std::move(expr));
   }
   const bool is_in_parentheses = first.is_symbol("(");
-  WEIR_TRY(expr, primary());
-  if (is_in_parentheses && is_at_symbol(".")) {
-    take();
-    ExprPtr field = make(Expr::Kind::kField, expr->at);
-    WEIR_TRY(Identifier word, name("a field"));
+  WEIR_TRY(expr, parse_primary(in, state));
+  if (is_in_parentheses && in.is_at_symbol(".")) {
+    in.take();
+    ExprPtr field = make_expr(Expr::Kind::kField, expr->at);
+    WEIR_TRY(Identifier word, in.expect_name("a field"));
     field->words.push_back(std::move(word));
     field->operands.push_back(std::move(expr));
-    WEIR_TRY(expr, finish(std::move(field)));
+    WEIR_TRY(expr, finish_expr(in, std::move(field)));
   }
-  return suffixes(std::move(expr));
+  return parse_suffixes(in, state, std::move(expr));
 }
 
 // Over ::type, [number] and COLLATE, as often as they stand there.
-Result<ExprPtr> Parser::suffixes(ExprPtr expr) {
+Result<ExprPtr> parse_suffixes(TokenStream& in, ParseState& state, ExprPtr expr) {
   for (;;) {
-    if (is_at_symbol("::")) {
-      ExprPtr cast = make(Expr::Kind::kCast, expr->at);
-      cast->words.push_back(identifier_of(take()));
-      WEIR_TRY(cast->type, type_name());
+    if (in.is_at_symbol("::")) {
+      ExprPtr cast = make_expr(Expr::Kind::kCast, expr->at);
+      cast->words.push_back(identifier_of(in.take()));
+      WEIR_TRY(cast->type, parse_type_name(in));
       cast->operands.push_back(std::move(expr));
-      WEIR_TRY(expr, finish(std::move(cast)));
-    } else if (is_at_symbol("[")) {
-      ExprPtr element = make(Expr::Kind::kCall, expr->at);
-      element->words.push_back({"[]", take().at});
+      WEIR_TRY(expr, finish_expr(in, std::move(cast)));
+    } else if (in.is_at_symbol("[")) {
+      ExprPtr element = make_expr(Expr::Kind::kCall, expr->at);
+      element->words.push_back({"[]", in.take().at});
       element->operands.push_back(std::move(expr));
-      WEIR_TRY(ExprPtr index, expression());
+      WEIR_TRY(ExprPtr index, parse_expression(in, state));
       element->operands.push_back(std::move(index));
-      if (take_symbol(":")) {
-        WEIR_TRY(ExprPtr last, expression());
+      if (in.take_symbol(":")) {
+        WEIR_TRY(ExprPtr last, parse_expression(in, state));
         element->operands.push_back(std::move(last));
       }
-      if (!take_symbol("]")) return unexpected("]");
-      WEIR_TRY(expr, finish(std::move(element)));
-    } else if (is_at("collate")) {
-      WEIR_CHECK(collation());
+      if (!in.take_symbol("]")) return in.unexpected("]");
+      WEIR_TRY(expr, finish_expr(in, std::move(element)));
+    } else if (in.is_at("collate")) {
+      WEIR_CHECK(parse_collation(in));
     } else {
       return expr;
     }
   }
 }
 
-// Those by which text sorts as it does here anyway.
-Result<void> Parser::collation() {
-  const Token& first = take();
-  if (take_words("pg_catalog")) WEIR_CHECK(expect_symbol("."));
-  const Token& collation = take();
-  constexpr std::string_view kSame[] = {"default", "c", "C", "posix", "POSIX", "ucs_basic", "C.UTF-8", "c.utf8"};
-  if (std::ranges::find(kSame, collation.text) != std::end(kSame)) return {};
-  return error_at(first, SqlState::kUndefinedObject, "there is no COLLATE but \"C\"", "text sorts by its bytes");
-}
-
-// EXISTS, ARRAY and what stands in parentheses: at the first word of the query.
-Result<ExprPtr> Parser::subquery_expr(Expr::Kind kind, Span begin) {
-  ExprPtr expr = make(kind, begin);
-  const uint32_t outer = std::exchange(depth_of_exists_, kind == Expr::Kind::kExists ? depth_ + 1 : 0);
-  Result<Select> parsed = nested_query();
-  depth_of_exists_ = outer;
-  WEIR_TRY(Select inner, std::move(parsed));
-  expr->query = std::make_shared<Select>(std::move(inner));
-  return finish(std::move(expr));
-}
-
-// ARRAY[a, b], ARRAY(SELECT ...).
-Result<ExprPtr> Parser::array() {
-  const Token& word = take();
-  if (is_at_symbol("(")) return subquery_expr(Expr::Kind::kArrayQuery, word.at);
-  ExprPtr expr = make(Expr::Kind::kCall, word.at);
-  expr->words.push_back(identifier_of(word));
-  if (!take_symbol("[")) return unexpected("[ or (SELECT ...)");
-  if (take_symbol("]")) return finish(std::move(expr));
-  do {
-    WEIR_TRY(ExprPtr element, expression());
-    expr->operands.push_back(std::move(element));
-  } while (take_symbol(","));
-  if (!take_symbol("]")) return unexpected("\",\" or ]");
-  return finish(std::move(expr));
-}
-
-bool Parser::is_at_clock() const {
-  constexpr std::string_view kWords[] = {"current_timestamp", "current_date", "localtimestamp"};
-  constexpr std::string_view kCalls[] = {"now", "transaction_timestamp", "statement_timestamp", "clock_timestamp"};
-  const auto is_here = [&](std::string_view word) { return is_at(word); };
-  return !needs_from_ && (std::ranges::any_of(kWords, is_here) ||
-                          (std::ranges::any_of(kCalls, is_here) && peek(1).is_symbol("(") && peek(2).is_symbol(")")));
-}
-
-Result<ExprPtr> Parser::clock() {
-  ExprPtr expr = make(Expr::Kind::kCall, peek().at);
-  expr->words.push_back(identifier_of(take()));
-  if (take_symbol("(")) {
-    if (peek().kind == TokenKind::kNumber) take();  // digits of the seconds: all are shown
-    WEIR_CHECK(expect_symbol(")"));
-  }
-  return finish(std::move(expr));
-}
-
-Result<ExprPtr> Parser::primary() {
-  const Token& here = peek();
-  if (is_at_clock()) return clock();
-  if (const UnsupportedSyntax* known = unsupported_expression(rest()))
-    return error_at(here, known->state, known->summary, known->hint);
+Result<ExprPtr> parse_primary(TokenStream& in, ParseState& state) {
+  const Token& here = in.peek();
+  if (is_at_current_time(in, state)) return parse_current_time(in);
+  if (const UnsupportedSyntax* known = unsupported_expression(in.rest()))
+    return in.error_at(here, known->state, known->summary, known->hint);
   if (here.kind == TokenKind::kParameter) {
-    if (text_.parameters() == nullptr)
-      return error_at(here, SqlState::kUndefinedParameter, "there are no parameters", "write the value");
-    ExprPtr expr = make(Expr::Kind::kParameter, here.at);
-    expr->words.push_back({std::string(text_.at(here.at).substr(1)), here.at});
-    take();
-    return finish(std::move(expr));
+    if (in.text().parameters() == nullptr)
+      return in.error_at(here, SqlState::kUndefinedParameter, "there are no parameters", "write the value");
+    ExprPtr expr = make_expr(Expr::Kind::kParameter, here.at);
+    expr->words.push_back({std::string(in.text().at(here.at).substr(1)), here.at});
+    in.take();
+    return finish_expr(in, std::move(expr));
   }
-  if (here.is_word("exists") && peek(1).is_symbol("(")) {
-    take();
-    return subquery_expr(Expr::Kind::kExists, here.at);
+  if (here.is_word("exists") && in.peek(1).is_symbol("(")) {
+    in.take();
+    return parse_subquery_expr(in, state, Expr::Kind::kExists, here.at);
   }
-  if (here.is_word("array")) return array();
+  if (here.is_word("array")) return parse_array(in, state);
   if (here.is_symbol("(")) {
-    const bool is_query = peek(1).is_word("select") || peek(1).is_word("with") || peek(1).is_word("values");
-    return is_query ? subquery_expr(Expr::Kind::kQuery, here.at) : parenthesised();
+    const bool is_query = in.peek(1).is_word("select") || in.peek(1).is_word("with") || in.peek(1).is_word("values");
+    return is_query ? parse_subquery_expr(in, state, Expr::Kind::kQuery, here.at) : parse_parenthesized(in, state);
   }
   if (here.kind == TokenKind::kNumber || here.kind == TokenKind::kString || here.is_word("null") || here.is_word("true") ||
       here.is_word("false")) {
-    return literal();
+    return parse_literal(in);
   }
-  if (here.is_word("case")) return case_expr();
+  if (here.is_word("case")) return parse_case(in, state);
   constexpr std::string_view kSelf[] = {"current_user", "session_user",    "user",
                                         "current_role", "current_catalog", "current_schema"};
   const bool is_self = std::ranges::any_of(kSelf, [&](std::string_view word) { return here.is_word(word); });
-  if (is_self && !peek(1).is_symbol("(")) {  // functions without parentheses
-    ExprPtr expr = make(Expr::Kind::kCall, here.at);
-    expr->words.push_back(identifier_of(take()));
-    return finish(std::move(expr));
+  if (is_self && !in.peek(1).is_symbol("(")) {  // functions without parentheses
+    ExprPtr expr = make_expr(Expr::Kind::kCall, here.at);
+    expr->words.push_back(identifier_of(in.take()));
+    return finish_expr(in, std::move(expr));
   }
-  if (here.is_word("cast")) return cast_call();
-  if (is_at_typed_literal()) return typed_literal();
+  if (here.is_word("cast")) return parse_cast(in, state);
+  if (is_at_typed_literal(in)) return parse_typed_literal(in);
   if (here.kind == TokenKind::kName || here.kind == TokenKind::kQuotedName) {
     const KeywordCategory kind = here.kind == TokenKind::kName ? keyword_category(here.text) : KeywordCategory::kUnreserved;
-    if (peek(1).is_symbol("(") && kind != KeywordCategory::kReserved) return call();
-    if (kind == KeywordCategory::kUnreserved || kind == KeywordCategory::kColumnName) return column();
+    if (in.peek(1).is_symbol("(") && kind != KeywordCategory::kReserved) return parse_call(in, state);
+    if (kind == KeywordCategory::kUnreserved || kind == KeywordCategory::kColumnName) return parse_column_reference(in, state);
   }
-  if (place_ > 0 && tokens_[place_ - 1].is_symbol(",") && here.kind != TokenKind::kError) {
-    return error_at(
-        tokens_[place_ - 1], SqlState::kSyntaxError,
-        fmt::format("nothing stands between this comma and {}", here.kind == TokenKind::kEnd ? "the end" : text_.at(here.at)),
+  if (in.previous() != nullptr && in.previous()->is_symbol(",") && here.kind != TokenKind::kError) {
+    return in.error_at(
+        *in.previous(), SqlState::kSyntaxError,
+        fmt::format("nothing stands between this comma and {}", here.kind == TokenKind::kEnd ? "the end" : in.text().at(here.at)),
         "leave the comma out");
   }
-  return unexpected("a value or a column");
+  return in.unexpected("a value or a column");
 }
 
-Result<ExprPtr> Parser::parenthesised() {
-  const Span begin = take().at;
-  Result<ExprPtr> inner = expression();
-  if (!inner) return inner;
-  if (!is_at_symbol(",")) {
-    WEIR_CHECK(expect_symbol(")"));
-    return inner;
-  }
-  ExprPtr row = make(Expr::Kind::kRow, begin);
-  row->operands.push_back(std::move(*inner));
-  while (take_symbol(",")) {
-    WEIR_TRY(ExprPtr next, expression());
-    row->operands.push_back(std::move(next));
-  }
-  WEIR_CHECK(expect_list_end());
-  return finish(std::move(row));
-}
-
-Result<ExprPtr> Parser::literal() {
-  const Token& token = take();
-  const bool is_boolean = token.kind == TokenKind::kName && token.text != "null";
-  ExprPtr expr = make(token.kind == TokenKind::kNumber   ? Expr::Kind::kNumber
-                      : token.kind == TokenKind::kString ? Expr::Kind::kString
-                      : is_boolean                       ? Expr::Kind::kBoolean
-                                                         : Expr::Kind::kNull,
-                      token.at);
-  expr->words.push_back(identifier_of(token));
-  return expr;
-}
-
-Result<ExprPtr> Parser::case_expr() {
-  ExprPtr expr = make(Expr::Kind::kCase, take().at);
-  if (!is_at("when")) {
-    expr->has_first = true;
-    WEIR_TRY(ExprPtr value, expression());
-    expr->operands.push_back(std::move(value));
-  }
-  WEIR_CHECK(expect_words("when"));
-  do {
-    WEIR_TRY(ExprPtr condition, expression());
-    expr->operands.push_back(std::move(condition));
-    WEIR_CHECK(expect_words("then"));
-    WEIR_TRY(ExprPtr result, expression());
-    expr->operands.push_back(std::move(result));
-  } while (take_words("when"));
-  if (take_words("else")) {
-    expr->has_last = true;
-    WEIR_TRY(ExprPtr otherwise, expression());
-    expr->operands.push_back(std::move(otherwise));
-  }
-  if (!take_words("end")) return unexpected(expr->has_last ? "END" : "WHEN, ELSE or END");
-  return finish(std::move(expr));
-}
-
-Result<ExprPtr> Parser::column() {
-  ExprPtr expr = make(Expr::Kind::kName, peek().at);
-  expr->words.push_back(identifier_of(take()));
-  while (take_symbol(".")) {
-    if (take_symbol("*")) {
-      expr->kind = Expr::Kind::kStar;
-      break;
-    }
-    if (peek().kind != TokenKind::kName && peek().kind != TokenKind::kQuotedName) return unexpected("a column or *");
-    expr->words.push_back(identifier_of(take()));
-  }
-  if (is_at_symbol("(")) {
-    // As drivers write it.
-    const std::string& schema = expr->words[0].text;
-    const bool is_ours = expr->words.size() == 2 && (schema == "pg_catalog" || schema == "information_schema");
-    if (!is_ours)
-      return error_at(peek(), SqlState::kInvalidSchemaName, "functions have no schema", "write the name of the function alone");
-    --place_;
-    return call();
-  }
-  return finish(std::move(expr));
-}
-
-Result<ExprPtr> Parser::call() {
-  const Token& name = peek();
-  if (name.is_word("extract") || name.is_word("substring") || name.is_word("position") || name.is_word("trim") ||
-      name.is_word("overlay"))
-    return special_call();
-  ExprPtr expr = make(Expr::Kind::kCall, name.at);
-  expr->words.push_back(identifier_of(take()));
-  take();
-  if (take_symbol("*")) {
-    expr->has_first = true;
-  } else if (!is_at_symbol(")")) {
-    expr->is_distinct = take_words("distinct");
-    if (!expr->is_distinct) take_words("all");
-    do {
-      WEIR_TRY(ExprPtr argument, expression());
-      expr->operands.push_back(std::move(argument));
-    } while (take_symbol(","));
-    if (take_words("order")) WEIR_CHECK(order_by(expr->order));
-  }
-  WEIR_CHECK(expect_list_end());
-  WEIR_CHECK(after_call(*expr));
-  return finish(std::move(expr));
-}
-
-// What an aggregate or a window function has behind its parentheses.
-Result<void> Parser::after_call(Expr& expr) {
-  if (take_words("within")) {
-    WEIR_CHECK(expect_words("group"));
-    WEIR_CHECK(expect_symbol("("));
-    WEIR_CHECK(expect_words("order"));
-    WEIR_CHECK(order_by(expr.order));
-    WEIR_CHECK(expect_symbol(")"));
-  }
-  if (take_words("filter")) {
-    WEIR_CHECK(expect_symbol("("));
-    WEIR_CHECK(expect_words("where"));
-    WEIR_TRY(expr.filter, expression());
-    WEIR_CHECK(expect_symbol(")"));
-  }
-  if (take_words("over")) {
-    if (is_at_symbol("(")) {
-      WEIR_TRY(expr.over, window_spec());
-    } else {
-      WEIR_TRY(Identifier window, name("(PARTITION BY ... ORDER BY ...) or the name of a window"));
-      named_windows_.emplace_back(&expr, std::move(window));
-    }
-  }
-  return {};
-}
-
-// Functions with words between their arguments: has_last says that they were used.
-Result<ExprPtr> Parser::special_call() {
-  ExprPtr expr = make(Expr::Kind::kCall, peek().at);
-  expr->words.push_back(identifier_of(take()));
-  const std::string function = expr->words[0].text;
-  take();
-  if (function == "extract") {
-    const Token& field = take();
-    if (field.kind != TokenKind::kName && field.kind != TokenKind::kString) {
-      --place_;
-      return unexpected("what to take: year, month, day, hour, epoch");
-    }
-    ExprPtr name = make(Expr::Kind::kString, field.at);
-    name->words.push_back(identifier_of(field));
-    expr->operands.push_back(std::move(name));
-    WEIR_CHECK(expect_words("from"));
-    expr->has_last = true;
-  } else if (function == "trim" && (is_at("both") || is_at("leading") || is_at("trailing"))) {
-    expr->words.push_back(identifier_of(take()));
-    expr->has_last = true;
-    if (is_at("from")) take();
-  }
-  WEIR_TRY(ExprPtr first, expression(function == "position" ? kOperatorLevel : kAnyLevel));
-  expr->operands.push_back(std::move(first));
-  if (function == "position") {
-    WEIR_CHECK(expect_words("in"));
-    expr->has_last = true;
-    WEIR_TRY(ExprPtr second, expression(kOperatorLevel));
-    expr->operands.push_back(std::move(second));
-  } else if (function == "overlay" && take_words("placing")) {
-    expr->has_last = true;
-    WEIR_TRY(ExprPtr part, expression());
-    expr->operands.push_back(std::move(part));
-    WEIR_CHECK(expect_words("from"));
-    do {
-      WEIR_TRY(ExprPtr number, expression());
-      expr->operands.push_back(std::move(number));
-    } while (expr->operands.size() < 4 && take_words("for"));
-  } else if (function == "substring" && take_words("for")) {  // from the first character on
-    expr->has_last = true;
-    expr->operands.push_back(make(Expr::Kind::kNumber, expr->at));
-    expr->operands.back()->words.push_back({"1", expr->at});
-    WEIR_TRY(ExprPtr count, expression());
-    expr->operands.push_back(std::move(count));
-  } else if (function != "extract" && take_words("from")) {
-    expr->has_last = true;
-    WEIR_TRY(ExprPtr second, expression());
-    expr->operands.push_back(std::move(second));
-    if (function == "substring" && take_words("for")) {
-      WEIR_TRY(ExprPtr third, expression());
-      expr->operands.push_back(std::move(third));
-    }
-  } else {
-    while (!expr->has_last && take_symbol(",")) {
-      WEIR_TRY(ExprPtr next, expression());
-      expr->operands.push_back(std::move(next));
-    }
-  }
-  WEIR_CHECK(expect_symbol(")"));
-  return finish(std::move(expr));
-}
-
-Result<ExprPtr> Parser::cast_call() {
-  ExprPtr expr = make(Expr::Kind::kCast, peek().at);
-  expr->words.push_back(identifier_of(take()));
-  WEIR_CHECK(expect_symbol("("));
-  WEIR_TRY(ExprPtr value, expression());
-  expr->operands.push_back(std::move(value));
-  WEIR_CHECK(expect_words("as"));
-  WEIR_TRY(expr->type, type_name());
-  WEIR_CHECK(expect_symbol(")"));
-  return finish(std::move(expr));
-}
-
-bool Parser::is_at_typed_literal() const {
-  const Token& first = peek();
-  if (first.kind != TokenKind::kName || keyword_category(first.text) == KeywordCategory::kReserved) return false;
-  const Token& next = peek(1);
-  return next.kind == TokenKind::kString || (first.text == "timestamp" && (next.is_word("with") || next.is_word("without"))) ||
-         (first.text == "double" && next.is_word("precision"));
-}
-
-// INTERVAL '5 minutes', INTERVAL '5' MINUTE, DATE '2026-01-01'.
-Result<ExprPtr> Parser::typed_literal() {
-  ExprPtr expr = make(Expr::Kind::kCast, peek().at);
-  expr->words.push_back(identifier_of(peek()));
-  WEIR_TRY(expr->type, type_name());
-  if (peek().kind != TokenKind::kString) return unexpected("the value in single quotes");
-  WEIR_TRY(ExprPtr value, literal());
-  expr->operands.push_back(std::move(value));
-  if (expr->type.name == "interval" && is_unit(peek())) expr->type.parameters.push_back(take().text);
-  return finish(std::move(expr));
-}
-
-Result<TypeName> Parser::type_name() {
+Result<TypeName> parse_type_name(TokenStream& in) {
   TypeName type;
-  if (is_at("pg_catalog") && peek(1).is_symbol(".")) place_ += 2;
-  const Token& first = peek();
-  if (first.kind != TokenKind::kName && first.kind != TokenKind::kQuotedName) return unexpected("a type");
-  if (first.kind == TokenKind::kName && keyword_category(first.text) == KeywordCategory::kReserved) return unexpected("a type");
-  type.name = take().text;
-  if (type.name == "double" && take_words("precision")) type.name = "double precision";
-  if ((type.name == "character" || type.name == "char") && take_words("varying")) type.name = "character varying";
-  if (take_symbol("(")) {
+  if (in.is_at("pg_catalog") && in.peek(1).is_symbol(".")) in.skip(2);
+  const Token& first = in.peek();
+  if (first.kind != TokenKind::kName && first.kind != TokenKind::kQuotedName) return in.unexpected("a type");
+  if (first.kind == TokenKind::kName && keyword_category(first.text) == KeywordCategory::kReserved)
+    return in.unexpected("a type");
+  type.name = in.take().text;
+  if (type.name == "double" && in.take_words("precision")) type.name = "double precision";
+  if ((type.name == "character" || type.name == "char") && in.take_words("varying")) type.name = "character varying";
+  if (in.take_symbol("(")) {
     do {
-      if (peek().kind != TokenKind::kNumber) return unexpected("a number");
-      type.parameters.push_back(take().text);
-    } while (take_symbol(","));
-    WEIR_CHECK(expect_list_end());
+      if (in.peek().kind != TokenKind::kNumber) return in.unexpected("a number");
+      type.parameters.push_back(in.take().text);
+    } while (in.take_symbol(","));
+    WEIR_CHECK(in.expect_list_end());
   }
   if (type.name == "timestamp" || type.name == "time") {
-    if (take_words("with time zone"))
+    if (in.take_words("with time zone"))
       type.name += " with time zone";
-    else if (take_words("without time zone"))
+    else if (in.take_words("without time zone"))
       type.name += " without time zone";
   }
-  while (take_symbol("[")) {
+  while (in.take_symbol("[")) {
     if (type.is_array)
-      return error_at(peek(), SqlState::kFeatureNotSupported, "arrays have one dimension", "take jsonb for lists of lists");
-    if (peek().kind == TokenKind::kNumber) take();  // the length is not checked, in PostgreSQL neither
-    if (!take_symbol("]")) return unexpected("]");
+      return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "arrays have one dimension", "take jsonb for lists of lists");
+    if (in.peek().kind == TokenKind::kNumber) in.take();  // the length is not checked, in PostgreSQL neither
+    if (!in.take_symbol("]")) return in.unexpected("]");
     type.is_array = true;
   }
-  type.is_array = take_words("array") || type.is_array;
-  type.at = since(first.at);
+  type.is_array = in.take_words("array") || type.is_array;
+  type.at = in.since(first.at);
   return type;
 }
 

@@ -4,8 +4,8 @@
 #include <fmt/format.h>
 
 #include "weir/base/is_among.h"
+#include "weir/sql/parser/grammar.h"
 #include "weir/sql/parser/keywords.h"
-#include "weir/sql/parser/parser.h"
 #include "weir/sql/parser/unsupported_syntax.h"
 
 namespace weir::sql {
@@ -42,181 +42,214 @@ bool begins_subquery(std::span<const Token> tokens) {
   return true;
 }
 
-}  // namespace
-
-Result<Relation> Parser::relations() {
-  WEIR_TRY(Relation all, joined());
-  for (size_t count = 1; is_at_symbol(","); ++count) {
-    if (count == kRelationsMax)
-      return error_at(peek(), SqlState::kStatementTooComplex, fmt::format("more than {} relations are joined", kRelationsMax));
-    Join pairs;
-    pairs.at = take().at;
-    pairs.is_comma_join = true;
-    WEIR_TRY(Relation next, joined());
-    all = join_of(std::move(all), std::move(next), std::move(pairs));
-  }
-  return all;
-}
-
-Result<Relation> Parser::joined() {
-  WEIR_TRY(Relation all, relation());
-  for (size_t count = 1;; ++count) {
-    Join join;
-    join.at = peek().at;
-    join.is_natural = take_words("natural");
-    const bool is_cross = !join.is_natural && take_words("cross");
-    if (!is_cross) {
-      constexpr std::pair<std::string_view, JoinKind> kKinds[] = {
-          {"left", JoinKind::kLeft}, {"right", JoinKind::kRight}, {"full", JoinKind::kFull}};
-      for (const auto& [word, kind] : kKinds) {
-        if (!is_at(word)) continue;
-        take();
-        take_words("outer");
-        join.kind = kind;
-        if (!is_at("join")) return unexpected("JOIN");
-      }
-      if (join.kind == JoinKind::kInner) take_words("inner");
-    }
-    if (!is_at("join")) {
-      if (join.is_natural || is_cross) return unexpected("JOIN");
-      return all;
-    }
-    if (count == kRelationsMax)
-      return error_at(peek(), SqlState::kStatementTooComplex, fmt::format("more than {} relations are joined", kRelationsMax));
-    join.at = take().at;
-    WEIR_TRY(Relation next, relation());
-    WEIR_CHECK(join_condition(join, is_cross));
-    all = join_of(std::move(all), std::move(next), std::move(join));
-  }
-}
-
-Result<void> Parser::join_condition(Join& join, bool is_cross) {
-  if (is_cross || join.is_natural) return {};
-  if (take_words("using")) {
-    WEIR_CHECK(expect_symbol("("));
-    do {
-      WEIR_TRY(Identifier column, name("a column that both relations have"));
-      join.using_columns.push_back(std::move(column));
-    } while (take_symbol(","));
-    return expect_list_end();
-  }
-  if (!take_words("on")) return unexpected("ON condition, or USING (column, ...)");
-  WEIR_TRY(join.condition, expression());
-  return {};
-}
-
-Result<Relation> Parser::relation() {
-  const Span begin = peek().at;
-  Relation relation;
-  take_words("lateral");
-  if (is_at_symbol("(")) {
-    if (!begins_subquery(rest())) {
-      WEIR_TRY(relation, deeper_relation());
-      return relation;
-    }
-    WEIR_TRY(Select query, nested_query());
-    relation.query = std::make_unique<Select>(std::move(query));
-  } else if ((is_at("tumble") || is_at("hop")) && peek(1).is_symbol("(")) {
-    WEIR_TRY(relation, windows());
-  } else {
-    if (is_at("table") && peek(1).is_symbol("(")) {
-      return error_at(peek(), SqlState::kSyntaxError, "TABLE(...) is Flink's",
-                      "write FROM TUMBLE(relation, time_column, INTERVAL '1 hour')");
-    }
-    take_words("only");
-    const bool is_function = peek(1).is_symbol("(") || (is_at("pg_catalog") && peek(1).is_symbol(".") && peek(3).is_symbol("("));
-    if (is_function && (is_at("session") || is_at("cumulate"))) {
-      return error_at(peek(1), SqlState::kUndefinedFunction, fmt::format("there is no table function {} yet", peek().text),
-                      "write FROM TUMBLE(relation, time_column, INTERVAL '1 hour')");
-    }
-    if (is_function) {
-      WEIR_TRY(relation, function_relation());
-    } else {
-      WEIR_TRY(relation.name, relation_name("a source, a view, topics.NAME, TUMBLE(...) or (SELECT ...)"));
-    }
-  }
-  WEIR_TRY(relation.alias, alias());
-  if (relation.alias) {
-    WEIR_TRY(relation.column_names, column_names());
-  }
-  relation.at = since(begin);
-  return relation;
-}
+Result<Relation> parse_joined_relation(TokenStream& in, ParseState& state);
 
 // Joins in parentheses.
-Result<Relation> Parser::deeper_relation() {
-  if (depth_ >= kDepthMax)
-    return error_at(peek(), SqlState::kStatementTooComplex, fmt::format("queries are nested more than {} deep", kDepthMax));
-  ++depth_;
-  take();
-  Result<Relation> inner = joined();
-  --depth_;
-  if (inner) WEIR_CHECK(expect_symbol(")"));
+Result<Relation> parse_parenthesized_join(TokenStream& in, ParseState& state) {
+  if (state.depth >= kDepthMax)
+    return in.error_at(in.peek(), SqlState::kStatementTooComplex, fmt::format("queries are nested more than {} deep", kDepthMax));
+  ++state.depth;
+  in.take();
+  Result<Relation> inner = parse_joined_relation(in, state);
+  --state.depth;
+  if (inner) WEIR_CHECK(in.expect_symbol(")"));
   return inner;
 }
 
-Result<Relation> Parser::function_relation() {
+// TUMBLE(relation, time_column, length), HOP(relation, time_column, slide, length).
+Result<Relation> parse_time_window(TokenStream& in, ParseState& state) {
+  const bool is_hop = in.take().text == "hop";
+  in.take();
+  const std::string_view example = is_hop ? "write HOP(relation, time_column, INTERVAL '5 minutes', INTERVAL '1 hour')"
+                                          : "write TUMBLE(relation, time_column, INTERVAL '1 hour')";
   Relation relation;
-  WEIR_TRY(relation.function, primary());
+  if (in.is_at("table")) return in.error_at(in.peek(), SqlState::kSyntaxError, "TABLE and DESCRIPTOR are Flink's", example);
+  WEIR_TRY(relation.name, parse_relation_name(in, state, "a source or a view"));
+  WEIR_CHECK(in.expect_symbol(","));
+  if (in.is_at("descriptor"))
+    return in.error_at(in.peek(), SqlState::kSyntaxError, "DESCRIPTOR is Flink's", "write the column alone");
+  if (in.peek(1).kind == TokenKind::kString)
+    return in.error_at(in.peek(), SqlState::kSyntaxError, "the column of event time is missing", example);
+  WEIR_TRY(relation.time_column, in.expect_name("the column of event time"));
+  WEIR_CHECK(in.expect_symbol(","));
+  if (is_hop) {
+    WEIR_TRY(relation.slide, parse_expression(in, state));
+    WEIR_CHECK(in.expect_symbol(","));
+  }
+  WEIR_TRY(relation.window, parse_expression(in, state));
+  if (in.is_at_symbol(","))
+    return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "windows cannot be shifted yet",
+                       "they begin at full hours, in UTC");
+  WEIR_CHECK(in.expect_symbol(")"));
+  return relation;
+}
+
+Result<Relation> parse_function_relation(TokenStream& in, ParseState& state) {
+  Relation relation;
+  WEIR_TRY(relation.function, parse_primary(in, state));
   if (relation.function->kind != Expr::Kind::kCall)
-    return text_.error_at(relation.function->at, SqlState::kSyntaxError, "this is no function that gives rows");
-  if (take_words("with")) {
-    WEIR_CHECK(expect_words("ordinality"));
+    return in.text().error_at(relation.function->at, SqlState::kSyntaxError, "this is no function that gives rows");
+  if (in.take_words("with")) {
+    WEIR_CHECK(in.expect_words("ordinality"));
     relation.has_ordinal = true;
   }
   return relation;
 }
 
-// TUMBLE(relation, time_column, length), HOP(relation, time_column, slide, length).
-Result<Relation> Parser::windows() {
-  const bool is_hop = take().text == "hop";
-  take();
-  const std::string_view example = is_hop ? "write HOP(relation, time_column, INTERVAL '5 minutes', INTERVAL '1 hour')"
-                                          : "write TUMBLE(relation, time_column, INTERVAL '1 hour')";
+Result<Relation> parse_relation(TokenStream& in, ParseState& state) {
+  const Span begin = in.peek().at;
   Relation relation;
-  if (is_at("table")) return error_at(peek(), SqlState::kSyntaxError, "TABLE and DESCRIPTOR are Flink's", example);
-  WEIR_TRY(relation.name, relation_name("a source or a view"));
-  WEIR_CHECK(expect_symbol(","));
-  if (is_at("descriptor")) return error_at(peek(), SqlState::kSyntaxError, "DESCRIPTOR is Flink's", "write the column alone");
-  if (peek(1).kind == TokenKind::kString)
-    return error_at(peek(), SqlState::kSyntaxError, "the column of event time is missing", example);
-  WEIR_TRY(relation.time_column, name("the column of event time"));
-  WEIR_CHECK(expect_symbol(","));
-  if (is_hop) {
-    WEIR_TRY(relation.slide, expression());
-    WEIR_CHECK(expect_symbol(","));
+  in.take_words("lateral");
+  if (in.is_at_symbol("(")) {
+    if (!begins_subquery(in.rest())) {
+      WEIR_TRY(relation, parse_parenthesized_join(in, state));
+      return relation;
+    }
+    WEIR_TRY(Select query, parse_subquery(in, state));
+    relation.query = std::make_unique<Select>(std::move(query));
+  } else if ((in.is_at("tumble") || in.is_at("hop")) && in.peek(1).is_symbol("(")) {
+    WEIR_TRY(relation, parse_time_window(in, state));
+  } else {
+    if (in.is_at("table") && in.peek(1).is_symbol("(")) {
+      return in.error_at(in.peek(), SqlState::kSyntaxError, "TABLE(...) is Flink's",
+                         "write FROM TUMBLE(relation, time_column, INTERVAL '1 hour')");
+    }
+    in.take_words("only");
+    const bool is_function =
+        in.peek(1).is_symbol("(") || (in.is_at("pg_catalog") && in.peek(1).is_symbol(".") && in.peek(3).is_symbol("("));
+    if (is_function && (in.is_at("session") || in.is_at("cumulate"))) {
+      return in.error_at(in.peek(1), SqlState::kUndefinedFunction,
+                         fmt::format("there is no table function {} yet", in.peek().text),
+                         "write FROM TUMBLE(relation, time_column, INTERVAL '1 hour')");
+    }
+    if (is_function) {
+      WEIR_TRY(relation, parse_function_relation(in, state));
+    } else {
+      WEIR_TRY(relation.name, parse_relation_name(in, state, "a source, a view, topics.NAME, TUMBLE(...) or (SELECT ...)"));
+    }
   }
-  WEIR_TRY(relation.window, expression());
-  if (is_at_symbol(","))
-    return error_at(peek(), SqlState::kFeatureNotSupported, "windows cannot be shifted yet", "they begin at full hours, in UTC");
-  WEIR_CHECK(expect_symbol(")"));
+  WEIR_TRY(relation.alias, parse_alias(in));
+  if (relation.alias) {
+    WEIR_TRY(relation.column_names, parse_column_names(in));
+  }
+  relation.at = in.since(begin);
   return relation;
 }
 
-Result<std::vector<Identifier>> Parser::column_names() {
+Result<void> parse_join_condition(TokenStream& in, ParseState& state, Join& join, bool is_cross) {
+  if (is_cross || join.is_natural) return {};
+  if (in.take_words("using")) {
+    WEIR_CHECK(in.expect_symbol("("));
+    do {
+      WEIR_TRY(Identifier column, in.expect_name("a column that both relations have"));
+      join.using_columns.push_back(std::move(column));
+    } while (in.take_symbol(","));
+    return in.expect_list_end();
+  }
+  if (!in.take_words("on")) return in.unexpected("ON condition, or USING (column, ...)");
+  WEIR_TRY(join.condition, parse_expression(in, state));
+  return {};
+}
+
+Result<Relation> parse_joined_relation(TokenStream& in, ParseState& state) {
+  WEIR_TRY(Relation all, parse_relation(in, state));
+  for (size_t count = 1;; ++count) {
+    Join join;
+    join.at = in.peek().at;
+    join.is_natural = in.take_words("natural");
+    const bool is_cross = !join.is_natural && in.take_words("cross");
+    if (!is_cross) {
+      constexpr std::pair<std::string_view, JoinKind> kKinds[] = {
+          {"left", JoinKind::kLeft}, {"right", JoinKind::kRight}, {"full", JoinKind::kFull}};
+      for (const auto& [word, kind] : kKinds) {
+        if (!in.is_at(word)) continue;
+        in.take();
+        in.take_words("outer");
+        join.kind = kind;
+        if (!in.is_at("join")) return in.unexpected("JOIN");
+      }
+      if (join.kind == JoinKind::kInner) in.take_words("inner");
+    }
+    if (!in.is_at("join")) {
+      if (join.is_natural || is_cross) return in.unexpected("JOIN");
+      return all;
+    }
+    if (count == kRelationsMax)
+      return in.error_at(in.peek(), SqlState::kStatementTooComplex,
+                         fmt::format("more than {} relations are joined", kRelationsMax));
+    join.at = in.take().at;
+    WEIR_TRY(Relation next, parse_relation(in, state));
+    WEIR_CHECK(parse_join_condition(in, state, join, is_cross));
+    all = join_of(std::move(all), std::move(next), std::move(join));
+  }
+}
+
+}  // namespace
+
+Result<Relation> parse_from_list(TokenStream& in, ParseState& state) {
+  WEIR_TRY(Relation all, parse_joined_relation(in, state));
+  for (size_t count = 1; in.is_at_symbol(","); ++count) {
+    if (count == kRelationsMax)
+      return in.error_at(in.peek(), SqlState::kStatementTooComplex,
+                         fmt::format("more than {} relations are joined", kRelationsMax));
+    Join pairs;
+    pairs.at = in.take().at;
+    pairs.is_comma_join = true;
+    WEIR_TRY(Relation next, parse_joined_relation(in, state));
+    all = join_of(std::move(all), std::move(next), std::move(pairs));
+  }
+  return all;
+}
+
+Result<std::vector<Identifier>> parse_column_names(TokenStream& in) {
   std::vector<Identifier> names;
-  if (!take_symbol("(")) return names;
+  if (!in.take_symbol("(")) return names;
   do {
-    WEIR_TRY(Identifier column, name("a name for the column"));
+    WEIR_TRY(Identifier column, in.expect_name("a name for the column"));
     names.push_back(std::move(column));
-  } while (take_symbol(","));
-  WEIR_CHECK(expect_list_end());
+  } while (in.take_symbol(","));
+  WEIR_CHECK(in.expect_list_end());
   return names;
 }
 
-Result<std::optional<Identifier>> Parser::alias() {
-  if (take_words("as")) {
-    WEIR_TRY(Identifier word, name("a name"));
+Result<std::optional<Identifier>> parse_alias(TokenStream& in) {
+  if (in.take_words("as")) {
+    WEIR_TRY(Identifier word, in.expect_name("a name"));
     return word;
   }
-  const Token& next = peek();
-  if (next.kind == TokenKind::kQuotedName) return identifier_of(take());
-  if (next.kind != TokenKind::kName || begins_clause(next.text) || unsupported_clause(rest()) != nullptr) return std::nullopt;
+  const Token& next = in.peek();
+  if (next.kind == TokenKind::kQuotedName) return identifier_of(in.take());
+  if (next.kind != TokenKind::kName || begins_clause(next.text) || unsupported_clause(in.rest()) != nullptr) return std::nullopt;
   if (const KeywordCategory kind = keyword_category(next.text);
       kind != KeywordCategory::kUnreserved && kind != KeywordCategory::kColumnName)
     return std::nullopt;
-  bare_alias_ = place_;
-  return identifier_of(take());
+  in.mark_bare_alias();
+  return identifier_of(in.take());
+}
+
+Result<Identifier> parse_relation_name(TokenStream& in, ParseState& state, std::string_view expected) {
+  const Span begin = in.peek().at;
+  WEIR_TRY(Identifier word, in.expect_name(expected));
+  if (!in.is_at_symbol(".") || word.is_quoted) return word;
+  const bool is_topic = word.text + "." == kTopicsSchema;
+  if (word.text == "pg_catalog" || word.text == "information_schema") {
+    in.take();
+    WEIR_TRY(const Identifier table, in.expect_name("a name"));
+    return Identifier{word.text + "." + table.text, in.since(begin), word.is_quoted};
+  }
+  if (!is_topic && word.text != "public")
+    return in.error_at(in.peek(), SqlState::kUndefinedTable, fmt::format("there is no schema {}", word.text),
+                       "write the name alone, or topics.NAME for a topic");
+  std::string text = is_topic ? std::string(kTopicsSchema) : "";
+  // Names of topics have dots themselves.
+  for (bool is_first = true; (is_first || is_topic) && in.take_symbol("."); is_first = false) {
+    WEIR_TRY(const Identifier part, in.expect_name("a name"));
+    text += (is_first ? "" : ".") + part.text;
+  }
+  if (is_topic && in.is_at_symbol("-"))
+    return in.error_at(in.peek(), SqlState::kSyntaxError, "a name with this sign stands in quotes", "write topics.\"my-topic\"");
+  if (is_topic && state.topics != nullptr) state.topics->push_back(text);
+  return Identifier{std::move(text), in.since(begin), word.is_quoted};
 }
 
 }  // namespace weir::sql

@@ -1,33 +1,33 @@
-#include "weir/sql/parser/parser.h"
+#include "weir/sql/parser/grammar.h"
 
 namespace weir::sql {
 
 // CREATE SINK name {FROM relation | AS SELECT ...} WITH (topic = '...').
-Result<CreateSinkStatement> Parser::sink(CreateMode creation) {
+Result<CreateSinkStatement> parse_create_sink(TokenStream& in, ParseState& state, CreateMode creation) {
   CreateSinkStatement sink;
-  WEIR_CHECK(if_not_exists(creation));
+  WEIR_CHECK(parse_if_not_exists(in, creation));
   sink.creation = creation;
-  WEIR_TRY(sink.name, name("a name for the sink"));
-  if (take_words("from")) {
-    const Span begin = peek().at;
-    WEIR_TRY(sink.query.from.name, relation_name("a view, a table or a source"));
-    sink.query.from.at = sink.query.at = since(begin);
+  WEIR_TRY(sink.name, in.expect_name("a name for the sink"));
+  if (in.take_words("from")) {
+    const Span begin = in.peek().at;
+    WEIR_TRY(sink.query.from.name, parse_relation_name(in, state, "a view, a table or a source"));
+    sink.query.from.at = sink.query.at = in.since(begin);
     SelectItem all;
-    all.value = make(Expr::Kind::kStar, sink.query.at);
+    all.value = make_expr(Expr::Kind::kStar, sink.query.at);
     sink.query.items.push_back(std::move(all));
-  } else if (take_words("as")) {
-    WEIR_TRY(sink.query, query());
-  } else if (is_at("into")) {
-    return error_at(peek(), SqlState::kSyntaxError, "a sink writes to a topic",
-                    "write CREATE SINK name FROM view WITH (topic = '...')");
+  } else if (in.take_words("as")) {
+    WEIR_TRY(sink.query, parse_query(in, state));
+  } else if (in.is_at("into")) {
+    return in.error_at(in.peek(), SqlState::kSyntaxError, "a sink writes to a topic",
+                       "write CREATE SINK name FROM view WITH (topic = '...')");
   } else {
-    return unexpected("FROM and a view, or AS SELECT ...");
+    return in.unexpected("FROM and a view, or AS SELECT ...");
   }
-  sink.options_at = peek().at;
-  may_follow_ = "WITH (topic = '...') or the end";
-  if (!take_words("with")) return sink;
-  WEIR_TRY(sink.options, options("topic, format, partitions, transactional"));
-  may_follow_ = "; or the end";
+  sink.options_at = in.peek().at;
+  state.expected_next = "WITH (topic = '...') or the end";
+  if (!in.take_words("with")) return sink;
+  WEIR_TRY(sink.options, parse_options(in, "topic, format, partitions, transactional"));
+  state.expected_next = "; or the end";
   return sink;
 }
 

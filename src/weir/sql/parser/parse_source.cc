@@ -1,77 +1,80 @@
 #include <fmt/format.h>
 
-#include "weir/sql/parser/parser.h"
+#include "weir/sql/parser/grammar.h"
 
 namespace weir::sql {
+namespace {
 
-Result<CreateSourceStatement> Parser::source(CreateMode creation) {
+Result<Identifier> parse_option_value(TokenStream& in) {
+  const TokenKind kind = in.peek().kind;
+  if (kind != TokenKind::kString && kind != TokenKind::kNumber && kind != TokenKind::kName)
+    return in.unexpected("a value in single quotes");
+  return identifier_of(in.take());
+}
+
+}  // namespace
+
+Result<CreateSourceStatement> parse_create_source(TokenStream& in, ParseState& state, CreateMode creation) {
   CreateSourceStatement source;
-  WEIR_CHECK(if_not_exists(creation));
+  WEIR_CHECK(parse_if_not_exists(in, creation));
   source.creation = creation;
-  WEIR_TRY(source.name, name("a name for the source"));
-  if (is_at("with"))
-    return error_at(peek(), SqlState::kSyntaxError, "the columns are missing", "write (column type, ...) before WITH");
-  WEIR_CHECK(expect_symbol("("));
+  WEIR_TRY(source.name, in.expect_name("a name for the source"));
+  if (in.is_at("with"))
+    return in.error_at(in.peek(), SqlState::kSyntaxError, "the columns are missing", "write (column type, ...) before WITH");
+  WEIR_CHECK(in.expect_symbol("("));
   do {
-    if (take_words("watermark")) {
-      WEIR_CHECK(expect_words("for"));
+    if (in.take_words("watermark")) {
+      WEIR_CHECK(in.expect_words("for"));
       if (source.watermark)
-        return error_at(peek(), SqlState::kInvalidTableDefinition, "a source has one WATERMARK", "leave one out");
-      WEIR_TRY(source.watermark, name("a column"));
-      WEIR_CHECK(expect_words("as"));
-      WEIR_TRY(source.watermark_value, expression());
+        return in.error_at(in.peek(), SqlState::kInvalidTableDefinition, "a source has one WATERMARK", "leave one out");
+      WEIR_TRY(source.watermark, in.expect_name("a column"));
+      WEIR_CHECK(in.expect_words("as"));
+      WEIR_TRY(source.watermark_value, parse_expression(in, state));
       continue;
     }
     ColumnDeclaration column;
-    WEIR_TRY(column.name, name("a column"));
-    if (is_at_symbol(",") || is_at_symbol(")"))
-      return error_at(peek(), SqlState::kSyntaxError, fmt::format("column \"{}\" has no type", column.name.text),
-                      "expected a type: text, bigint, numeric, timestamptz");
-    WEIR_TRY(column.type, type_name());
-    if (is_at("primary") || is_at("key") || is_at("not") || is_at("null") || is_at("unique") || is_at("default") ||
-        is_at("check")) {
-      return error_at(peek(), SqlState::kFeatureNotSupported, "a source has no constraints: its records are as they are",
-                      "leave it out; a field that is missing is NULL");
+    WEIR_TRY(column.name, in.expect_name("a column"));
+    if (in.is_at_symbol(",") || in.is_at_symbol(")"))
+      return in.error_at(in.peek(), SqlState::kSyntaxError, fmt::format("column \"{}\" has no type", column.name.text),
+                         "expected a type: text, bigint, numeric, timestamptz");
+    WEIR_TRY(column.type, parse_type_name(in));
+    if (in.is_at("primary") || in.is_at("key") || in.is_at("not") || in.is_at("null") || in.is_at("unique") ||
+        in.is_at("default") || in.is_at("check")) {
+      return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "a source has no constraints: its records are as they are",
+                         "leave it out; a field that is missing is NULL");
     }
-    if (is_at("as") || is_at("generated"))
-      return error_at(peek(), SqlState::kFeatureNotSupported, "a source has no computed columns", "compute it in a view");
+    if (in.is_at("as") || in.is_at("generated"))
+      return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "a source has no computed columns", "compute it in a view");
     source.columns.push_back(std::move(column));
-  } while (take_symbol(","));
-  WEIR_CHECK(expect_list_end());
-  source.options_at = peek().at;
-  if (!take_words("with")) return unexpected("WITH (topic = '...', format = 'json')");
-  WEIR_TRY(source.options, options("topic, format, time_unit"));
+  } while (in.take_symbol(","));
+  WEIR_CHECK(in.expect_list_end());
+  source.options_at = in.peek().at;
+  if (!in.take_words("with")) return in.unexpected("WITH (topic = '...', format = 'json')");
+  WEIR_TRY(source.options, parse_options(in, "topic, format, time_unit"));
   return source;
 }
 
-Result<std::vector<Option>> Parser::options(std::string_view examples) {
+Result<std::vector<Option>> parse_options(TokenStream& in, std::string_view examples) {
   std::vector<Option> options;
-  WEIR_CHECK(expect_symbol("("));
+  WEIR_CHECK(in.expect_symbol("("));
   do {
     Option option;
     // RisingWave and Flink write properties.bootstrap.server = '...' and 'connector' = '...'.
-    if (peek().kind == TokenKind::kString) {
-      option.name = identifier_of(take());
+    if (in.peek().kind == TokenKind::kString) {
+      option.name = identifier_of(in.take());
     } else {
-      WEIR_TRY(option.name, name(fmt::format("an option: {}", examples)));
-      while (take_symbol(".")) {
-        WEIR_TRY(const Identifier part, name("the rest of the option's name"));
+      WEIR_TRY(option.name, in.expect_name(fmt::format("an option: {}", examples)));
+      while (in.take_symbol(".")) {
+        WEIR_TRY(const Identifier part, in.expect_name("the rest of the option's name"));
         option.name.text += "." + part.text;
       }
     }
-    WEIR_CHECK(expect_symbol("="));
-    WEIR_TRY(option.value, option_value());
+    WEIR_CHECK(in.expect_symbol("="));
+    WEIR_TRY(option.value, parse_option_value(in));
     options.push_back(std::move(option));
-  } while (take_symbol(","));
-  WEIR_CHECK(expect_list_end());
+  } while (in.take_symbol(","));
+  WEIR_CHECK(in.expect_list_end());
   return options;
-}
-
-Result<Identifier> Parser::option_value() {
-  const TokenKind kind = peek().kind;
-  if (kind != TokenKind::kString && kind != TokenKind::kNumber && kind != TokenKind::kName)
-    return unexpected("a value in single quotes");
-  return identifier_of(take());
 }
 
 }  // namespace weir::sql

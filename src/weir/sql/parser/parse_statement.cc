@@ -3,8 +3,8 @@
 
 #include <fmt/format.h>
 
+#include "weir/sql/parser/grammar.h"
 #include "weir/sql/parser/nearest.h"
-#include "weir/sql/parser/parser.h"
 #include "weir/sql/parser/unsupported_syntax.h"
 
 namespace weir::sql {
@@ -19,34 +19,156 @@ constexpr KindWords kKinds[] = {{"source", "sources"}, {"table", "tables"},
                                 {"view", "views"},     {"materialized view", "materialized views"},
                                 {"alert", "alerts"},   {"sink", "sinks"}};
 
+// "materialized view", also from MATERIALIZED VIEWS.
+Result<std::string> parse_object_kind(TokenStream& in, bool is_plural) {
+  for (const KindWords& kind : kKinds) {
+    if (in.take_words(is_plural ? kind.many : kind.one)) return std::string(kind.one);
+  }
+  constexpr std::string_view kOne = "SOURCE, TABLE, VIEW, MATERIALIZED VIEW, SINK or ALERT";
+  constexpr std::string_view kMany = "SOURCES, TABLES, VIEWS, MATERIALIZED VIEWS, SINKS, ALERTS or CREATE and a name";
+  constexpr std::string_view kWords[] = {"source",  "table",  "view",  "sink",  "materialized", "alert",
+                                         "sources", "tables", "views", "sinks", "alerts"};
+  const auto words = std::span(kWords).subspan(is_plural ? 4 : 0, is_plural ? 7 : 6);
+  const std::string_view meant = in.peek().kind == TokenKind::kName ? nearest(in.peek().text, words) : "";
+  return in.unexpected(fmt::format("{}{}{}", is_plural ? kMany : kOne, meant.empty() ? "" : "; nearest: ", meant));
+}
+
+Result<Statement> parse_drop(TokenStream& in) {
+  in.take();
+  DropStatement drop;
+  WEIR_TRY(drop.kind, parse_object_kind(in, false));
+  if (in.take_words("if")) {
+    WEIR_CHECK(in.expect_words("exists"));
+    drop.if_exists = true;
+  }
+  do {
+    WEIR_TRY(Identifier word, in.expect_name("a name"));
+    drop.names.push_back(std::move(word));
+  } while (in.take_symbol(","));
+  drop.is_cascade = in.take_words("cascade");
+  if (!drop.is_cascade) in.take_words("restrict");
+  Statement statement;
+  statement.what = std::move(drop);
+  return statement;
+}
+
+bool is_at_pause(const TokenStream& in) {
+  if (!in.is_at("alter")) return false;
+  const std::span<const Token> ahead = in.rest();
+  const auto end =
+      std::ranges::find_if(ahead, [](const Token& token) { return token.is_symbol(";") || token.kind == TokenKind::kEnd; });
+  // "OWNER TO pause" names a user.
+  return end - ahead.begin() > 2 && (end[-1].is_word("pause") || end[-1].is_word("resume")) && !end[-2].is_word("to");
+}
+
+Result<Statement> parse_pause(TokenStream& in) {
+  in.take();
+  PauseStatement change;
+  WEIR_TRY(change.kind, parse_object_kind(in, false));
+  change.if_exists = in.take_words("if exists");
+  WEIR_TRY(change.name, in.expect_name("a name"));
+  change.is_resume = in.take_words("resume");
+  if (!change.is_resume) WEIR_CHECK(in.expect_words("pause"));
+  Statement statement;
+  statement.what = std::move(change);
+  return statement;
+}
+
+bool is_at_owner_change(const TokenStream& in) {
+  if (in.is_at("reassign")) return true;
+  if (!in.is_at("alter")) return false;
+  const std::span<const Token> ahead = in.rest();
+  const auto end = std::ranges::find_if(ahead, [](const Token& token) { return token.is_symbol(";"); });
+  return std::any_of(ahead.begin(), end, [](const Token& token) { return token.is_word("owner"); });
+}
+
+Result<std::string> parse_user_name(TokenStream& in) {
+  for (const std::string_view self : {"current_user", "session_user", "current_role", "user"}) {
+    if (in.take_words(self)) return std::string();
+  }
+  WEIR_TRY(Identifier user, in.expect_name("the name of a user"));
+  return std::move(user.text);
+}
+
+Result<Statement> parse_owner_change(TokenStream& in) {
+  OwnerStatement change;
+  if (in.take_words("alter")) {
+    WEIR_TRY(change.kind, parse_object_kind(in, false));
+    if (in.take_words("if")) {
+      WEIR_CHECK(in.expect_words("exists"));
+      change.if_exists = true;
+    }
+    WEIR_TRY(Identifier word, in.expect_name("a name"));
+    change.names.push_back(std::move(word));
+    WEIR_CHECK(in.expect_words("owner to"));
+  } else {
+    WEIR_CHECK(in.expect_words("reassign owned by"));
+    do {
+      WEIR_TRY(std::string user, parse_user_name(in));
+      change.from.push_back(std::move(user));
+    } while (in.take_symbol(","));
+    WEIR_CHECK(in.expect_words("to"));
+  }
+  WEIR_TRY(change.to, parse_user_name(in));
+  Statement statement;
+  statement.what = std::move(change);
+  return statement;
+}
+
+Result<Statement> parse_show(TokenStream& in, ParseState& state) {
+  in.take();
+  ShowStatement show;
+  if (in.take_words("create")) {
+    for (const KindWords& kind : kKinds) {
+      if (in.take_words(kind.one)) break;
+    }
+    WEIR_TRY(show.name, parse_relation_name(in, state, "a name"));
+  } else {
+    WEIR_TRY(show.kind, parse_object_kind(in, true));
+  }
+  Statement statement;
+  statement.what = std::move(show);
+  return statement;
+}
+
+Result<Statement> parse_describe(TokenStream& in, ParseState& state) {
+  in.take();
+  ShowStatement show;
+  show.is_description = true;
+  WEIR_TRY(show.name, parse_relation_name(in, state, "a name"));
+  Statement statement;
+  statement.what = std::move(show);
+  return statement;
+}
+
 }  // namespace
 
-Result<Statement> Parser::statement() {
-  if (take_words("explain")) return explain();
-  if (is_at_query() || is_at_symbol("(")) return ad_hoc_query();
-  if (is_at_pause()) return pause();
-  if (is_at_owner_change()) return change_owner();
-  if (const UnsupportedSyntax* known = unsupported_statement(rest()))
-    return error_at(peek(), known->state, known->summary, known->hint);
-  if (is_at("create")) return create();
-  if (is_at("insert")) return insert();
-  if (is_at("update") || is_at("delete")) return update();
-  if (is_at("drop")) return drop();
-  if (is_at("show")) return show();
-  if (is_at("describe") || is_at("desc")) return describe();
+Result<Statement> parse_statement_body(TokenStream& in, ParseState& state) {
+  if (in.take_words("explain")) return parse_explain(in, state);
+  if (is_at_query(in) || in.is_at_symbol("(")) return parse_ad_hoc_query(in, state);
+  if (is_at_pause(in)) return parse_pause(in);
+  if (is_at_owner_change(in)) return parse_owner_change(in);
+  if (const UnsupportedSyntax* known = unsupported_statement(in.rest()))
+    return in.error_at(in.peek(), known->state, known->summary, known->hint);
+  if (in.is_at("create")) return parse_create(in, state);
+  if (in.is_at("insert")) return parse_insert(in, state);
+  if (in.is_at("update") || in.is_at("delete")) return parse_update(in, state);
+  if (in.is_at("drop")) return parse_drop(in);
+  if (in.is_at("show")) return parse_show(in, state);
+  if (in.is_at("describe") || in.is_at("desc")) return parse_describe(in, state);
   constexpr std::string_view kBeginnings[] = {"create", "drop",   "explain", "show",  "describe",
                                               "select", "insert", "update",  "delete"};
-  const std::string_view meant = peek().kind == TokenKind::kName ? nearest(peek().text, kBeginnings) : "";
-  return unexpected(fmt::format("SELECT, INSERT, UPDATE, DELETE, CREATE, DROP, SHOW or EXPLAIN{}{}",
-                                meant.empty() ? "" : "; nearest: ", meant));
+  const std::string_view meant = in.peek().kind == TokenKind::kName ? nearest(in.peek().text, kBeginnings) : "";
+  return in.unexpected(fmt::format("SELECT, INSERT, UPDATE, DELETE, CREATE, DROP, SHOW or EXPLAIN{}{}",
+                                   meant.empty() ? "" : "; nearest: ", meant));
 }
 
 // A query that is asked once, with what only such a one may have behind it.
-Result<Statement> Parser::ad_hoc_query() {
+Result<Statement> parse_ad_hoc_query(TokenStream& in, ParseState& state) {
   SelectStatement ad_hoc_query;
-  needs_from_ = false;
-  Result<Select> asked = query();
-  needs_from_ = true;
+  state.is_stored_query = false;
+  Result<Select> asked = parse_query(in, state);
+  state.is_stored_query = true;
   if (!asked) return fail(asked.error());
   ad_hoc_query.query = std::move(*asked);
   Statement statement;
@@ -54,165 +176,44 @@ Result<Statement> Parser::ad_hoc_query() {
   return statement;
 }
 
-// "materialized view", also from MATERIALIZED VIEWS.
-Result<std::string> Parser::object_kind(bool is_plural) {
-  for (const KindWords& kind : kKinds) {
-    if (take_words(is_plural ? kind.many : kind.one)) return std::string(kind.one);
-  }
-  constexpr std::string_view kOne = "SOURCE, TABLE, VIEW, MATERIALIZED VIEW, SINK or ALERT";
-  constexpr std::string_view kMany = "SOURCES, TABLES, VIEWS, MATERIALIZED VIEWS, SINKS, ALERTS or CREATE and a name";
-  constexpr std::string_view kWords[] = {"source",  "table",  "view",  "sink",  "materialized", "alert",
-                                         "sources", "tables", "views", "sinks", "alerts"};
-  const auto words = std::span(kWords).subspan(is_plural ? 4 : 0, is_plural ? 7 : 6);
-  const std::string_view meant = peek().kind == TokenKind::kName ? nearest(peek().text, words) : "";
-  return unexpected(fmt::format("{}{}{}", is_plural ? kMany : kOne, meant.empty() ? "" : "; nearest: ", meant));
-}
-
-Result<void> Parser::if_not_exists(CreateMode& creation) {
-  if (!is_at("if")) return {};
+Result<void> parse_if_not_exists(TokenStream& in, CreateMode& creation) {
+  if (!in.is_at("if")) return {};
   if (creation == CreateMode::kOrReplace)
-    return error_at(peek(), SqlState::kSyntaxError, "OR REPLACE and IF NOT EXISTS exclude each other", "leave one out");
-  take();
+    return in.error_at(in.peek(), SqlState::kSyntaxError, "OR REPLACE and IF NOT EXISTS exclude each other", "leave one out");
+  in.take();
   creation = CreateMode::kIfNotExists;
-  return expect_words("not exists");
+  return in.expect_words("not exists");
 }
 
-Result<Statement> Parser::create() {
-  take();
+Result<Statement> parse_create(TokenStream& in, ParseState& state) {
+  in.take();
   Statement statement;
-  CreateMode creation = take_words("or replace") ? CreateMode::kOrReplace : CreateMode::kPlain;
-  if (const UnsupportedSyntax* known = unsupported_object_kind(rest()))
-    return error_at(peek(), known->state, known->summary, known->hint);
-  WEIR_TRY(const std::string kind, object_kind(false));
+  CreateMode creation = in.take_words("or replace") ? CreateMode::kOrReplace : CreateMode::kPlain;
+  if (const UnsupportedSyntax* known = unsupported_object_kind(in.rest()))
+    return in.error_at(in.peek(), known->state, known->summary, known->hint);
+  WEIR_TRY(const std::string kind, parse_object_kind(in, false));
   if (kind == "source") {
-    WEIR_TRY(statement.what, source(creation));
+    WEIR_TRY(statement.what, parse_create_source(in, state, creation));
   } else if (kind == "table") {
-    WEIR_TRY(statement.what, table(creation));
+    WEIR_TRY(statement.what, parse_create_table(in, state, creation));
   } else if (kind == "sink") {
-    WEIR_TRY(statement.what, sink(creation));
+    WEIR_TRY(statement.what, parse_create_sink(in, state, creation));
   } else if (kind == "alert") {
-    WEIR_TRY(statement.what, alert(creation));
+    WEIR_TRY(statement.what, parse_create_alert(in, state, creation));
   } else {
     CreateViewStatement view;
     view.is_materialized = kind != "view";
-    WEIR_CHECK(if_not_exists(creation));
+    WEIR_CHECK(parse_if_not_exists(in, creation));
     view.creation = creation;
-    WEIR_TRY(view.name, name("a name for the view"));
-    if (is_at_symbol("("))
-      return error_at(peek(), SqlState::kFeatureNotSupported, "columns are named in the query", "write SELECT ... AS name");
-    if (is_at("with")) return error_at(peek(), SqlState::kFeatureNotSupported, "a view has no options", "write AS SELECT");
-    WEIR_CHECK(expect_words("as"));
-    WEIR_TRY(view.query, query());
+    WEIR_TRY(view.name, in.expect_name("a name for the view"));
+    if (in.is_at_symbol("("))
+      return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "columns are named in the query", "write SELECT ... AS name");
+    if (in.is_at("with"))
+      return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "a view has no options", "write AS SELECT");
+    WEIR_CHECK(in.expect_words("as"));
+    WEIR_TRY(view.query, parse_query(in, state));
     statement.what = std::move(view);
   }
-  return statement;
-}
-
-Result<Statement> Parser::drop() {
-  take();
-  DropStatement drop;
-  WEIR_TRY(drop.kind, object_kind(false));
-  if (take_words("if")) {
-    WEIR_CHECK(expect_words("exists"));
-    drop.if_exists = true;
-  }
-  do {
-    WEIR_TRY(Identifier word, name("a name"));
-    drop.names.push_back(std::move(word));
-  } while (take_symbol(","));
-  drop.is_cascade = take_words("cascade");
-  if (!drop.is_cascade) take_words("restrict");
-  Statement statement;
-  statement.what = std::move(drop);
-  return statement;
-}
-
-bool Parser::is_at_pause() const {
-  if (!is_at("alter")) return false;
-  const std::span<const Token> ahead = rest();
-  const auto end =
-      std::ranges::find_if(ahead, [](const Token& token) { return token.is_symbol(";") || token.kind == TokenKind::kEnd; });
-  // "OWNER TO pause" names a user.
-  return end - ahead.begin() > 2 && (end[-1].is_word("pause") || end[-1].is_word("resume")) && !end[-2].is_word("to");
-}
-
-Result<Statement> Parser::pause() {
-  take();
-  PauseStatement change;
-  WEIR_TRY(change.kind, object_kind(false));
-  change.if_exists = take_words("if exists");
-  WEIR_TRY(change.name, name("a name"));
-  change.is_resume = take_words("resume");
-  if (!change.is_resume) WEIR_CHECK(expect_words("pause"));
-  Statement statement;
-  statement.what = std::move(change);
-  return statement;
-}
-
-bool Parser::is_at_owner_change() const {
-  if (is_at("reassign")) return true;
-  if (!is_at("alter")) return false;
-  const std::span<const Token> ahead = rest();
-  const auto end = std::ranges::find_if(ahead, [](const Token& token) { return token.is_symbol(";"); });
-  return std::any_of(ahead.begin(), end, [](const Token& token) { return token.is_word("owner"); });
-}
-
-Result<Statement> Parser::change_owner() {
-  OwnerStatement change;
-  if (take_words("alter")) {
-    WEIR_TRY(change.kind, object_kind(false));
-    if (take_words("if")) {
-      WEIR_CHECK(expect_words("exists"));
-      change.if_exists = true;
-    }
-    WEIR_TRY(Identifier word, name("a name"));
-    change.names.push_back(std::move(word));
-    WEIR_CHECK(expect_words("owner to"));
-  } else {
-    WEIR_CHECK(expect_words("reassign owned by"));
-    do {
-      WEIR_TRY(std::string user, user_name());
-      change.from.push_back(std::move(user));
-    } while (take_symbol(","));
-    WEIR_CHECK(expect_words("to"));
-  }
-  WEIR_TRY(change.to, user_name());
-  Statement statement;
-  statement.what = std::move(change);
-  return statement;
-}
-
-Result<std::string> Parser::user_name() {
-  for (const std::string_view self : {"current_user", "session_user", "current_role", "user"}) {
-    if (take_words(self)) return std::string();
-  }
-  WEIR_TRY(Identifier user, name("the name of a user"));
-  return std::move(user.text);
-}
-
-Result<Statement> Parser::show() {
-  take();
-  ShowStatement show;
-  if (take_words("create")) {
-    for (const KindWords& kind : kKinds) {
-      if (take_words(kind.one)) break;
-    }
-    WEIR_TRY(show.name, relation_name("a name"));
-  } else {
-    WEIR_TRY(show.kind, object_kind(true));
-  }
-  Statement statement;
-  statement.what = std::move(show);
-  return statement;
-}
-
-Result<Statement> Parser::describe() {
-  take();
-  ShowStatement show;
-  show.is_description = true;
-  WEIR_TRY(show.name, relation_name("a name"));
-  Statement statement;
-  statement.what = std::move(show);
   return statement;
 }
 

@@ -1,7 +1,7 @@
 // CREATE TABLE, and what writes to one: INSERT, UPDATE, DELETE.
 #include <fmt/format.h>
 
-#include "weir/sql/parser/parser.h"
+#include "weir/sql/parser/grammar.h"
 
 namespace weir::sql {
 
@@ -9,193 +9,196 @@ namespace {
 
 constexpr std::string_view kRowHint = "write INSERT INTO table (column, ...) VALUES (value, ...)";
 
-}  // namespace
-
-Result<CreateTableStatement> Parser::table(CreateMode creation) {
-  CreateTableStatement table;
-  WEIR_CHECK(if_not_exists(creation));
-  table.creation = creation;
-  WEIR_TRY(table.name, name("a name for the table"));
-  if (is_at("as"))
-    return error_at(peek(), SqlState::kFeatureNotSupported, "a table is not made of a query",
-                    "write CREATE MATERIALIZED VIEW name AS SELECT ..., which stays up to date");
-  WEIR_CHECK(expect_symbol("("));
-  do {
-    if (is_at("watermark")) {
-      return error_at(peek(), SqlState::kSyntaxError, "a table has no WATERMARK: the time of its records counts",
-                      "leave it out, or write CREATE SOURCE for records that others send");
-    }
-    const bool is_key = is_at("primary") || (is_at("constraint") && peek(2).is_word("primary"));
-    if (is_key) {
-      if (!is_at("primary")) place_ += 2;
-      WEIR_CHECK(primary_key(table));
-      continue;
-    }
-    if (is_at("unique") || is_at("foreign") || is_at("check") || is_at("constraint"))
-      return error_at(peek(), SqlState::kFeatureNotSupported, fmt::format("there is no {} here", text_.at(peek().at)),
-                      "a table has PRIMARY KEY, NOT NULL and DEFAULT");
-    WEIR_TRY(ColumnDeclaration column, table_column(table));
-    table.columns.push_back(std::move(column));
-  } while (take_symbol(","));
-  WEIR_CHECK(expect_list_end());
-  table.options_at = peek().at;
-  may_follow_ = "WITH (topic = '...') or the end";
-  if (!take_words("with")) return table;
-  WEIR_TRY(table.options, options("topic, format, partitions"));
-  may_follow_ = "; or the end";
-  return table;
-}
-
-Result<void> Parser::primary_key(CreateTableStatement& table) {
+Result<void> parse_primary_key(TokenStream& in, CreateTableStatement& table) {
   if (!table.key.empty())
-    return error_at(peek(), SqlState::kInvalidTableDefinition, "a table has one PRIMARY KEY",
-                    "name all of its columns in one: PRIMARY KEY (a, b)");
-  take();
-  WEIR_CHECK(expect_words("key"));
-  WEIR_CHECK(expect_symbol("("));
+    return in.error_at(in.peek(), SqlState::kInvalidTableDefinition, "a table has one PRIMARY KEY",
+                       "name all of its columns in one: PRIMARY KEY (a, b)");
+  in.take();
+  WEIR_CHECK(in.expect_words("key"));
+  WEIR_CHECK(in.expect_symbol("("));
   do {
-    WEIR_TRY(Identifier column, name("a column"));
+    WEIR_TRY(Identifier column, in.expect_name("a column"));
     table.key.push_back(std::move(column));
-  } while (take_symbol(","));
-  return expect_list_end();
+  } while (in.take_symbol(","));
+  return in.expect_list_end();
 }
 
-Result<ColumnDeclaration> Parser::table_column(CreateTableStatement& table) {
+Result<ColumnDeclaration> parse_table_column(TokenStream& in, ParseState& state, CreateTableStatement& table) {
   ColumnDeclaration column;
-  WEIR_TRY(column.name, name("a column"));
-  if (is_at_symbol(",") || is_at_symbol(")"))
-    return error_at(peek(), SqlState::kSyntaxError, fmt::format("column \"{}\" has no type", column.name.text),
-                    "expected a type: text, bigint, numeric, timestamptz");
-  if (is_at("serial") || is_at("bigserial"))
-    return error_at(peek(), SqlState::kFeatureNotSupported, "there are no sequences",
-                    "write bigint, and give the number with each row");
-  WEIR_TRY(column.type, type_name());
-  while (!is_at_symbol(",") && !is_at_symbol(")")) {
-    if (take_words("not null")) {
+  WEIR_TRY(column.name, in.expect_name("a column"));
+  if (in.is_at_symbol(",") || in.is_at_symbol(")"))
+    return in.error_at(in.peek(), SqlState::kSyntaxError, fmt::format("column \"{}\" has no type", column.name.text),
+                       "expected a type: text, bigint, numeric, timestamptz");
+  if (in.is_at("serial") || in.is_at("bigserial"))
+    return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "there are no sequences",
+                       "write bigint, and give the number with each row");
+  WEIR_TRY(column.type, parse_type_name(in));
+  while (!in.is_at_symbol(",") && !in.is_at_symbol(")")) {
+    if (in.take_words("not null")) {
       column.is_required = true;
-    } else if (is_at("default")) {
-      take();
-      const Span begin = peek().at;
-      needs_from_ = false;  // now() is that of the INSERT
-      const Result<ExprPtr> value = expression();
-      needs_from_ = true;
+    } else if (in.is_at("default")) {
+      in.take();
+      const Span begin = in.peek().at;
+      state.is_stored_query = false;  // now() is that of the INSERT
+      const Result<ExprPtr> value = parse_expression(in, state);
+      state.is_stored_query = true;
       if (!value) return fail(value.error());
-      column.default_text = text_.at(since(begin));
-    } else if (is_at("primary")) {
+      column.default_text = in.text().at(in.since(begin));
+    } else if (in.is_at("primary")) {
       if (!table.key.empty())
-        return error_at(peek(), SqlState::kInvalidTableDefinition, "a table has one PRIMARY KEY",
-                        "name all of its columns in one, behind them: PRIMARY KEY (a, b)");
-      take();
-      WEIR_CHECK(expect_words("key"));
+        return in.error_at(in.peek(), SqlState::kInvalidTableDefinition, "a table has one PRIMARY KEY",
+                           "name all of its columns in one, behind them: PRIMARY KEY (a, b)");
+      in.take();
+      WEIR_CHECK(in.expect_words("key"));
       table.key.push_back(column.name);
-    } else if (!take_words("null")) {
-      if (is_at("unique") || is_at("references") || is_at("check") || is_at("generated") || is_at("collate"))
-        return error_at(peek(), SqlState::kFeatureNotSupported, fmt::format("there is no {} here", text_.at(peek().at)),
-                        "a column has PRIMARY KEY, NOT NULL and DEFAULT");
-      return unexpected("\",\", ), NOT NULL, DEFAULT or PRIMARY KEY");
+    } else if (!in.take_words("null")) {
+      if (in.is_at("unique") || in.is_at("references") || in.is_at("check") || in.is_at("generated") || in.is_at("collate"))
+        return in.error_at(in.peek(), SqlState::kFeatureNotSupported,
+                           fmt::format("there is no {} here", in.text().at(in.peek().at)),
+                           "a column has PRIMARY KEY, NOT NULL and DEFAULT");
+      return in.unexpected("\",\", ), NOT NULL, DEFAULT or PRIMARY KEY");
     }
   }
   return column;
 }
 
-Result<Statement> Parser::insert() {
-  take();
+Result<std::vector<ExprPtr>> parse_insert_row(TokenStream& in, ParseState& state) {
+  std::vector<ExprPtr> values;
+  WEIR_CHECK(in.expect_symbol("("));
+  do {
+    if (in.take_words("default")) {
+      values.push_back(nullptr);
+      continue;
+    }
+    WEIR_TRY(ExprPtr value, parse_expression(in, state));
+    values.push_back(std::move(value));
+  } while (in.take_symbol(","));
+  WEIR_CHECK(in.expect_list_end());
+  return values;
+}
+
+}  // namespace
+
+Result<CreateTableStatement> parse_create_table(TokenStream& in, ParseState& state, CreateMode creation) {
+  CreateTableStatement table;
+  WEIR_CHECK(parse_if_not_exists(in, creation));
+  table.creation = creation;
+  WEIR_TRY(table.name, in.expect_name("a name for the table"));
+  if (in.is_at("as"))
+    return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "a table is not made of a query",
+                       "write CREATE MATERIALIZED VIEW name AS SELECT ..., which stays up to date");
+  WEIR_CHECK(in.expect_symbol("("));
+  do {
+    if (in.is_at("watermark")) {
+      return in.error_at(in.peek(), SqlState::kSyntaxError, "a table has no WATERMARK: the time of its records counts",
+                         "leave it out, or write CREATE SOURCE for records that others send");
+    }
+    const bool is_key = in.is_at("primary") || (in.is_at("constraint") && in.peek(2).is_word("primary"));
+    if (is_key) {
+      if (!in.is_at("primary")) in.skip(2);
+      WEIR_CHECK(parse_primary_key(in, table));
+      continue;
+    }
+    if (in.is_at("unique") || in.is_at("foreign") || in.is_at("check") || in.is_at("constraint"))
+      return in.error_at(in.peek(), SqlState::kFeatureNotSupported,
+                         fmt::format("there is no {} here", in.text().at(in.peek().at)),
+                         "a table has PRIMARY KEY, NOT NULL and DEFAULT");
+    WEIR_TRY(ColumnDeclaration column, parse_table_column(in, state, table));
+    table.columns.push_back(std::move(column));
+  } while (in.take_symbol(","));
+  WEIR_CHECK(in.expect_list_end());
+  table.options_at = in.peek().at;
+  state.expected_next = "WITH (topic = '...') or the end";
+  if (!in.take_words("with")) return table;
+  WEIR_TRY(table.options, parse_options(in, "topic, format, partitions"));
+  state.expected_next = "; or the end";
+  return table;
+}
+
+Result<Statement> parse_insert(TokenStream& in, ParseState& state) {
+  in.take();
   InsertStatement insert;
-  WEIR_CHECK(expect_words("into"));
-  WEIR_TRY(insert.table, relation_name("a table"));
-  if (is_at_symbol("(") && !peek(1).is_word("select") && !peek(1).is_word("with")) {
-    take();
+  WEIR_CHECK(in.expect_words("into"));
+  WEIR_TRY(insert.table, parse_relation_name(in, state, "a table"));
+  if (in.is_at_symbol("(") && !in.peek(1).is_word("select") && !in.peek(1).is_word("with")) {
+    in.take();
     do {
-      WEIR_TRY(Identifier column, name("a column"));
+      WEIR_TRY(Identifier column, in.expect_name("a column"));
       insert.columns.push_back(std::move(column));
-    } while (take_symbol(","));
-    WEIR_CHECK(expect_list_end());
+    } while (in.take_symbol(","));
+    WEIR_CHECK(in.expect_list_end());
   }
-  if (is_at("default")) return error_at(peek(), SqlState::kSyntaxError, "a row needs a value", kRowHint);
-  if (take_words("values")) {
-    needs_from_ = false;
+  if (in.is_at("default")) return in.error_at(in.peek(), SqlState::kSyntaxError, "a row needs a value", kRowHint);
+  if (in.take_words("values")) {
+    state.is_stored_query = false;
     do {
-      Result<std::vector<ExprPtr>> values = row();
+      Result<std::vector<ExprPtr>> values = parse_insert_row(in, state);
       if (!values) return fail(values.error());
       insert.rows.push_back(std::move(*values));
-    } while (take_symbol(","));
-    needs_from_ = true;
-    may_follow_ = "\",\" and a row, or the end";
-  } else if (is_at("select") || is_at("with") || is_at_symbol("(")) {
-    WEIR_TRY(Statement query, ad_hoc_query());
+    } while (in.take_symbol(","));
+    state.is_stored_query = true;
+    state.expected_next = "\",\" and a row, or the end";
+  } else if (in.is_at("select") || in.is_at("with") || in.is_at_symbol("(")) {
+    WEIR_TRY(Statement query, parse_ad_hoc_query(in, state));
     insert.query = std::move(std::get<SelectStatement>(query.what));
   } else {
-    return unexpected("VALUES (...) or SELECT");
+    return in.unexpected("VALUES (...) or SELECT");
   }
-  if (is_at("on"))
-    return error_at(peek(), SqlState::kFeatureNotSupported,
-                    "ON CONFLICT is not needed: a row with a key that is there takes the place of the old one", "leave it out");
-  if (is_at("returning"))
-    return error_at(peek(), SqlState::kFeatureNotSupported, "RETURNING is not there", "ask for the rows with SELECT");
+  if (in.is_at("on"))
+    return in.error_at(in.peek(), SqlState::kFeatureNotSupported,
+                       "ON CONFLICT is not needed: a row with a key that is there takes the place of the old one",
+                       "leave it out");
+  if (in.is_at("returning"))
+    return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "RETURNING is not there", "ask for the rows with SELECT");
   Statement statement;
   statement.what = std::move(insert);
   return statement;
 }
 
-Result<std::vector<ExprPtr>> Parser::row() {
-  std::vector<ExprPtr> values;
-  WEIR_CHECK(expect_symbol("("));
-  do {
-    if (take_words("default")) {
-      values.push_back(nullptr);
-      continue;
-    }
-    WEIR_TRY(ExprPtr value, expression());
-    values.push_back(std::move(value));
-  } while (take_symbol(","));
-  WEIR_CHECK(expect_list_end());
-  return values;
-}
-
 // UPDATE table SET column = value, ... [WHERE ...] or DELETE FROM table [WHERE ...].
-Result<Statement> Parser::update() {
+Result<Statement> parse_update(TokenStream& in, ParseState& state) {
   UpdateStatement update;
-  const Span begin = peek().at;
+  const Span begin = in.peek().at;
   Select& query = update.query.query;
-  update.is_deletion = take_words("delete");
+  update.is_deletion = in.take_words("delete");
   if (update.is_deletion) {
-    WEIR_CHECK(expect_words("from"));
+    WEIR_CHECK(in.expect_words("from"));
   } else {
-    take();
+    in.take();
   }
-  WEIR_TRY(update.table, relation_name("a table"));
+  WEIR_TRY(update.table, parse_relation_name(in, state, "a table"));
   query.from.name = update.table;
   query.from.at = update.table.at;
-  if (!is_at("set")) {  // which could be a name, too
-    WEIR_TRY(query.from.alias, alias());
+  if (!in.is_at("set")) {  // which could be a name, too
+    WEIR_TRY(query.from.alias, parse_alias(in));
   }
-  needs_from_ = false;  // now() is that of the statement
+  state.is_stored_query = false;  // now() is that of the statement
   if (!update.is_deletion) {
-    WEIR_CHECK(expect_words("set"));
+    WEIR_CHECK(in.expect_words("set"));
     do {
-      if (is_at_symbol("("))
-        return error_at(peek(), SqlState::kFeatureNotSupported, "columns are set one by one", "write SET a = 1, b = 2");
-      WEIR_TRY(Identifier column, name("a column"));
-      WEIR_CHECK(expect_symbol("="));
+      if (in.is_at_symbol("("))
+        return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "columns are set one by one", "write SET a = 1, b = 2");
+      WEIR_TRY(Identifier column, in.expect_name("a column"));
+      WEIR_CHECK(in.expect_symbol("="));
       SelectItem item;
-      WEIR_TRY(item.value, expression());
+      WEIR_TRY(item.value, parse_expression(in, state));
       query.items.push_back(std::move(item));
       update.columns.push_back(std::move(column));
-    } while (take_symbol(","));
+    } while (in.take_symbol(","));
   }
-  may_follow_ = update.is_deletion ? "WHERE or the end" : "\",\", WHERE or the end";
-  if (is_at("from") || is_at("using"))
-    return error_at(peek(), SqlState::kFeatureNotSupported, "one table is changed by its own rows",
-                    "leave the other relation out");
-  if (take_words("where")) {
-    WEIR_TRY(query.where, expression());
-    may_follow_ = "AND, OR or the end";
+  state.expected_next = update.is_deletion ? "WHERE or the end" : "\",\", WHERE or the end";
+  if (in.is_at("from") || in.is_at("using"))
+    return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "one table is changed by its own rows",
+                       "leave the other relation out");
+  if (in.take_words("where")) {
+    WEIR_TRY(query.where, parse_expression(in, state));
+    state.expected_next = "AND, OR or the end";
   }
-  needs_from_ = true;
+  state.is_stored_query = true;
   SelectItem all;
-  all.value = make(Expr::Kind::kStar, update.table.at);
+  all.value = make_expr(Expr::Kind::kStar, update.table.at);
   query.items.push_back(std::move(all));
-  query.at = since(begin);
+  query.at = in.since(begin);
   Statement statement;
   statement.what = std::move(update);
   return statement;

@@ -2,94 +2,98 @@
 #include <algorithm>
 #include <charconv>
 
-#include "weir/sql/parser/parser.h"
+#include "weir/sql/parser/grammar.h"
 
 namespace weir::sql {
+namespace {
 
-Result<std::shared_ptr<WindowSpec>> Parser::window_spec() {
-  const Span begin = peek().at;
-  if (!is_at_symbol("(")) return unexpected("(PARTITION BY ... ORDER BY ...) or the name of a window");
-  take();
-  auto window = std::make_shared<WindowSpec>();
-  if (take_words("partition")) {
-    WEIR_CHECK(expect_words("by"));
-    do {
-      WEIR_TRY(ExprPtr by, expression());
-      window->partition.push_back(std::move(by));
-    } while (take_symbol(","));
+// Nothing for UNBOUNDED.
+Result<std::optional<int64_t>> parse_frame_bound(TokenStream& in, bool is_begin) {
+  if (in.take_words("current row")) return std::optional<int64_t>(0);
+  if (in.take_words("unbounded")) {
+    WEIR_CHECK(in.expect_words(is_begin ? "preceding" : "following"));
+    return std::optional<int64_t>();
   }
-  if (take_words("order")) WEIR_CHECK(order_by(window->order));
-  if (is_at("rows") || is_at("range") || is_at("groups")) WEIR_CHECK(frame(*window));
-  if (!take_symbol(")")) return unexpected("PARTITION BY, ORDER BY, ROWS or )");
-  window->at = since(begin);
+  if (in.is_at_symbol("-") && in.peek(1).kind == TokenKind::kNumber) {
+    return in.error_at(in.peek(), SqlState::kInvalidPrecedingOrFollowingSize, "frame offset must not be negative");
+  }
+  if (in.is_at("null")) return in.error_at(in.peek(), SqlState::kNullValueNotAllowed, "frame offset must not be null");
+  const Token& number = in.peek();
+  int64_t rows = 0;
+  const auto [end, problem] = std::from_chars(number.text.data(), number.text.data() + number.text.size(), rows);
+  if (number.kind != TokenKind::kNumber || problem != std::errc() || end != number.text.data() + number.text.size()) {
+    return in.unexpected("UNBOUNDED, CURRENT ROW or a number of rows");
+  }
+  in.take();
+  if (in.take_words("following")) return std::optional(rows);
+  if (!in.take_words("preceding")) return in.unexpected("PRECEDING or FOLLOWING");
+  return std::optional(-rows);
+}
+
+Result<void> parse_frame(TokenStream& in, WindowSpec& window) {
+  const Token& kind = in.take();
+  window.has_frame = true;
+  window.counts_rows = kind.text == "rows";
+  window.end = 0;
+  if (!in.take_words("between")) {
+    WEIR_TRY(window.begin, parse_frame_bound(in, true));
+  } else {
+    WEIR_TRY(window.begin, parse_frame_bound(in, true));
+    WEIR_CHECK(in.expect_words("and"));
+    WEIR_TRY(window.end, parse_frame_bound(in, false));
+  }
+  const bool has_distance = window.begin.value_or(0) != 0 || window.end.value_or(0) != 0;
+  if (!window.counts_rows && has_distance)
+    return in.error_at(kind, SqlState::kFeatureNotSupported, "RANGE and GROUPS with a distance are not there yet",
+                       "write ROWS BETWEEN 5 PRECEDING AND CURRENT ROW");
+  if (in.is_at("exclude"))
+    return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "EXCLUDE is not there yet", "leave it out");
+  return {};
+}
+
+}  // namespace
+
+Result<std::shared_ptr<WindowSpec>> parse_window_spec(TokenStream& in, ParseState& state) {
+  const Span begin = in.peek().at;
+  if (!in.is_at_symbol("(")) return in.unexpected("(PARTITION BY ... ORDER BY ...) or the name of a window");
+  in.take();
+  auto window = std::make_shared<WindowSpec>();
+  if (in.take_words("partition")) {
+    WEIR_CHECK(in.expect_words("by"));
+    do {
+      WEIR_TRY(ExprPtr by, parse_expression(in, state));
+      window->partition.push_back(std::move(by));
+    } while (in.take_symbol(","));
+  }
+  if (in.take_words("order")) WEIR_CHECK(parse_order_by(in, state, window->order));
+  if (in.is_at("rows") || in.is_at("range") || in.is_at("groups")) WEIR_CHECK(parse_frame(in, *window));
+  if (!in.take_symbol(")")) return in.unexpected("PARTITION BY, ORDER BY, ROWS or )");
+  window->at = in.since(begin);
   return window;
 }
 
 // WINDOW name AS (...), ...: gives them to the terms from number `first` on that name them.
-Result<void> Parser::named_windows(size_t first) {
+Result<void> parse_window_clause(TokenStream& in, ParseState& state, size_t first) {
   std::vector<std::pair<std::string, std::shared_ptr<WindowSpec>>> known;
-  if (is_at("window") && peek(2).is_word("as")) {
-    take();
+  if (in.is_at("window") && in.peek(2).is_word("as")) {
+    in.take();
     do {
-      WEIR_TRY(const Identifier word, name("a name for the window"));
-      WEIR_CHECK(expect_words("as"));
-      WEIR_TRY(std::shared_ptr<WindowSpec> window, window_spec());
+      WEIR_TRY(const Identifier word, in.expect_name("a name for the window"));
+      WEIR_CHECK(in.expect_words("as"));
+      WEIR_TRY(std::shared_ptr<WindowSpec> window, parse_window_spec(in, state));
       known.emplace_back(word.text, std::move(window));
-    } while (take_symbol(","));
+    } while (in.take_symbol(","));
   }
-  for (size_t i = first; i < named_windows_.size(); ++i) {
-    const auto& [expr, word] = named_windows_[i];
+  for (size_t i = first; i < state.window_references.size(); ++i) {
+    const auto& [expr, word] = state.window_references[i];
     const auto found = std::ranges::find(known, word.text, &std::pair<std::string, std::shared_ptr<WindowSpec>>::first);
     if (found == known.end())
-      return text_.error_at(word.at, SqlState::kUndefinedObject, "window \"" + word.text + "\" does not exist",
-                            "write WINDOW " + word.text + " AS (PARTITION BY ... ORDER BY ...)");
+      return in.text().error_at(word.at, SqlState::kUndefinedObject, "window \"" + word.text + "\" does not exist",
+                                "write WINDOW " + word.text + " AS (PARTITION BY ... ORDER BY ...)");
     expr->over = found->second;
   }
-  named_windows_.resize(first);
+  state.window_references.resize(first);
   return {};
-}
-
-Result<void> Parser::frame(WindowSpec& window) {
-  const Token& kind = take();
-  window.has_frame = true;
-  window.counts_rows = kind.text == "rows";
-  window.end = 0;
-  if (!take_words("between")) {
-    WEIR_TRY(window.begin, frame_edge(true));
-  } else {
-    WEIR_TRY(window.begin, frame_edge(true));
-    WEIR_CHECK(expect_words("and"));
-    WEIR_TRY(window.end, frame_edge(false));
-  }
-  const bool has_distance = window.begin.value_or(0) != 0 || window.end.value_or(0) != 0;
-  if (!window.counts_rows && has_distance)
-    return error_at(kind, SqlState::kFeatureNotSupported, "RANGE and GROUPS with a distance are not there yet",
-                    "write ROWS BETWEEN 5 PRECEDING AND CURRENT ROW");
-  if (is_at("exclude")) return error_at(peek(), SqlState::kFeatureNotSupported, "EXCLUDE is not there yet", "leave it out");
-  return {};
-}
-
-// Nothing for UNBOUNDED.
-Result<std::optional<int64_t>> Parser::frame_edge(bool is_begin) {
-  if (take_words("current row")) return std::optional<int64_t>(0);
-  if (take_words("unbounded")) {
-    WEIR_CHECK(expect_words(is_begin ? "preceding" : "following"));
-    return std::optional<int64_t>();
-  }
-  if (is_at_symbol("-") && peek(1).kind == TokenKind::kNumber) {
-    return error_at(peek(), SqlState::kInvalidPrecedingOrFollowingSize, "frame offset must not be negative");
-  }
-  if (is_at("null")) return error_at(peek(), SqlState::kNullValueNotAllowed, "frame offset must not be null");
-  const Token& number = peek();
-  int64_t rows = 0;
-  const auto [end, problem] = std::from_chars(number.text.data(), number.text.data() + number.text.size(), rows);
-  if (number.kind != TokenKind::kNumber || problem != std::errc() || end != number.text.data() + number.text.size()) {
-    return unexpected("UNBOUNDED, CURRENT ROW or a number of rows");
-  }
-  take();
-  if (take_words("following")) return std::optional(rows);
-  if (!take_words("preceding")) return unexpected("PRECEDING or FOLLOWING");
-  return std::optional(-rows);
 }
 
 }  // namespace weir::sql

@@ -1,0 +1,81 @@
+// The grammar rules that the files of the parser share. Other code calls parser.h.
+//
+// Each parse function consumes one construct from `in`. After an error, the position of `in` and the `state` are unspecified.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "weir/sql/parser/precedence.h"
+#include "weir/sql/parser/syntax.h"
+#include "weir/sql/parser/token_stream.h"
+
+namespace weir::sql {
+
+// The context of one statement.
+struct ParseState {
+  uint32_t depth = 0;              // the current nesting of expressions and queries; at most kDepthMax
+  uint32_t exists_depth = 0;       // the depth of the enclosing EXISTS subquery, whose select list may be empty
+  bool is_stored_query = true;     // a stored query needs FROM and cannot read the current time
+  std::string_view expected_next;  // the tokens that could continue the statement, for a syntax error at its end
+  std::vector<std::pair<Expr*, Identifier>> window_references;  // each OVER name, until a WINDOW clause resolves it
+  std::vector<std::string>* topics = nullptr;                   // see `parse_statement`
+};
+
+// parse_statement.cc
+Result<Statement> parse_statement_body(TokenStream& in, ParseState& state);
+Result<Statement> parse_ad_hoc_query(TokenStream& in, ParseState& state);
+Result<Statement> parse_create(TokenStream& in, ParseState& state);
+Result<void> parse_if_not_exists(TokenStream& in, CreateMode& creation);
+
+// parse_explain.cc, after EXPLAIN
+Result<Statement> parse_explain(TokenStream& in, ParseState& state);
+
+// parse_source.cc, parse_table.cc, parse_sink.cc and parse_alert.cc, after CREATE and the kind of object
+Result<CreateSourceStatement> parse_create_source(TokenStream& in, ParseState& state, CreateMode creation);
+Result<CreateTableStatement> parse_create_table(TokenStream& in, ParseState& state, CreateMode creation);
+Result<CreateSinkStatement> parse_create_sink(TokenStream& in, ParseState& state, CreateMode creation);
+Result<CreateAlertStatement> parse_create_alert(TokenStream& in, ParseState& state, CreateMode creation);
+// (name = value, ...) after WITH. A syntax error lists `examples` as option names.
+Result<std::vector<Option>> parse_options(TokenStream& in, std::string_view examples);
+
+// parse_table.cc
+Result<Statement> parse_insert(TokenStream& in, ParseState& state);
+Result<Statement> parse_update(TokenStream& in, ParseState& state);
+
+// parse_select.cc
+bool is_at_query(const TokenStream& in);
+Result<Select> parse_query(TokenStream& in, ParseState& state);
+Result<Select> parse_subquery(TokenStream& in, ParseState& state);
+Result<void> parse_order_by(TokenStream& in, ParseState& state, std::vector<OrderItem>& order);
+
+// parse_relation.cc
+Result<Relation> parse_from_list(TokenStream& in, ParseState& state);
+// A relation name, optionally qualified by public, topics, pg_catalog or information_schema.
+Result<Identifier> parse_relation_name(TokenStream& in, ParseState& state, std::string_view expected);
+Result<std::optional<Identifier>> parse_alias(TokenStream& in);
+Result<std::vector<Identifier>> parse_column_names(TokenStream& in);
+
+// parse_expression.cc
+// Stops at the first operator whose precedence is lower than `least`.
+Result<ExprPtr> parse_expression(TokenStream& in, ParseState& state, Level least = kAnyLevel);
+ExprPtr make_expr(Expr::Kind kind, Span begin);
+// Sets the span and the depth of `expr`. Fails if the depth exceeds kDepthMax.
+Result<ExprPtr> finish_expr(const TokenStream& in, ExprPtr expr);
+
+// parse_operand.cc
+Result<ExprPtr> parse_operand(TokenStream& in, ParseState& state);
+Result<ExprPtr> parse_primary(TokenStream& in, ParseState& state);
+Result<ExprPtr> parse_suffixes(TokenStream& in, ParseState& state, ExprPtr expr);
+Result<TypeName> parse_type_name(TokenStream& in);
+
+// parse_window.cc
+Result<std::shared_ptr<WindowSpec>> parse_window_spec(TokenStream& in, ParseState& state);
+Result<void> parse_window_clause(TokenStream& in, ParseState& state, size_t first);
+
+}  // namespace weir::sql
