@@ -199,7 +199,7 @@ Result<Found> has_privilege(const CatalogCall& call) { return is_allowed(call.te
 constexpr Type kTextResult{TypeKind::kText}, kBigintResult{TypeKind::kBigint}, kIntegerResult{TypeKind::kInteger},
     kBooleanResult{TypeKind::kBoolean};
 constexpr Type kTextArrayResult{.kind = TypeKind::kArray, .element = TypeKind::kText};
-constexpr Type numbered(Numbered what) { return {.kind = TypeKind::kBigint, .numbered = what}; }
+constexpr Type oid_alias(Numbered what) { return {.kind = TypeKind::kBigint, .numbered = what}; }
 
 struct CatalogFunction {
   std::string_view name;
@@ -259,12 +259,12 @@ constexpr CatalogFunction kCatalogFunctions[] = {
     {"pg_get_function_arg_default", "fi", kTextResult, always_null},
     {"pg_get_functiondef", "f", kTextResult, always_null},
 
-    {"to_regclass", "s", numbered(Numbered::kRelation), oid_or_null<Numbered::kRelation>},
-    {"to_regtype", "s", numbered(Numbered::kType), oid_or_null<Numbered::kType>},
-    {"to_regproc", "s", numbered(Numbered::kFunction), oid_or_null<Numbered::kFunction>},
-    {"to_regprocedure", "s", numbered(Numbered::kSignature), oid_or_null<Numbered::kSignature>},
-    {"to_regnamespace", "s", numbered(Numbered::kSchema), oid_or_null<Numbered::kSchema>},
-    {"to_regrole", "s", numbered(Numbered::kRole), oid_or_null<Numbered::kRole>},
+    {"to_regclass", "s", oid_alias(Numbered::kRelation), oid_or_null<Numbered::kRelation>},
+    {"to_regtype", "s", oid_alias(Numbered::kType), oid_or_null<Numbered::kType>},
+    {"to_regproc", "s", oid_alias(Numbered::kFunction), oid_or_null<Numbered::kFunction>},
+    {"to_regprocedure", "s", oid_alias(Numbered::kSignature), oid_or_null<Numbered::kSignature>},
+    {"to_regnamespace", "s", oid_alias(Numbered::kSchema), oid_or_null<Numbered::kSchema>},
+    {"to_regrole", "s", oid_alias(Numbered::kRole), oid_or_null<Numbered::kRole>},
 
     {"pg_get_userbyid", "o", kTextResult, owner_name},
     {"pg_encoding_to_char", "i", kTextResult, encoding_name},
@@ -352,7 +352,7 @@ Result<ExpressionPtr> call_catalog(const Catalog& catalog, std::string_view name
   if (name == "pg_typeof" && arguments.size() == 1) {
     const Type type = arguments[0]->type();
     constexpr int64_t kUnknownOid = 705;
-    return columnar::make_literal({numbered(Numbered::kType), type.kind == TypeKind::kUnknown ? kUnknownOid : oid_of(type)});
+    return columnar::make_literal({oid_alias(Numbered::kType), type.kind == TypeKind::kUnknown ? kUnknownOid : oid_of(type)});
   }
   WEIR_TRY(ExpressionPtr of_session, call_session(catalog, name, arguments));
   if (of_session != nullptr) return of_session;

@@ -7,7 +7,7 @@
 namespace weir::sql {
 namespace {
 
-constexpr int64_t kTextBytesMax = 1 << 30;
+constexpr int64_t kTextOctetLength = 1 << 30;
 
 void fill_schemata(const OidMap&, SystemRows& rows) {
   for (const SystemSchema& schema : system_schemas()) {
@@ -49,7 +49,7 @@ void set_size(const Attribute& attribute, const SystemType& type, SystemRows& ro
   }
   const bool is_time = type.traits[1] == 'D' || type.traits[1] == 'T';
   if (is_time) rows.set("datetime_precision", type.name == "date" ? 0 : 6);
-  if (type.name == "text" || type.name == "varchar") rows.set("character_octet_length", kTextBytesMax);
+  if (type.name == "text" || type.name == "varchar") rows.set("character_octet_length", kTextOctetLength);
 }
 
 void fill_columns(const OidMap& oids, SystemRows& rows) {

@@ -22,7 +22,7 @@ std::string_view keyword_of(SetOperation operation) {
   return operation == SetOperation::kUnion ? "UNION" : operation == SetOperation::kExcept ? "EXCEPT" : "INTERSECT";
 }
 
-std::vector<std::string> names_of(const columnar::Schema& schema) {
+std::vector<std::string> field_names(const columnar::Schema& schema) {
   std::vector<std::string> names;
   for (const columnar::Field& field : schema.fields) names.push_back(field.name);
   return names;
@@ -30,7 +30,7 @@ std::vector<std::string> names_of(const columnar::Schema& schema) {
 
 PlanPtr distinct(PlanPtr plan) {
   const columnar::SchemaPtr schema = plan->schema;
-  return grouped(std::move(plan), columns_of(*schema), {}, names_of(*schema));
+  return grouped(std::move(plan), columns_of(*schema), {}, field_names(*schema));
 }
 
 // The rows of `left` that `right` has too, or has not: both counted together by all of their columns.
@@ -38,7 +38,7 @@ PlanPtr intersect_or_except(const PlanPtr& left, const PlanPtr& right, bool is_w
   const auto marked = [](const PlanPtr& plan, bool is_right) {
     std::vector<ExpressionPtr> columns = columns_of(*plan->schema);
     columns.push_back(columnar::make_literal({{TypeKind::kBoolean}, is_right}));
-    std::vector<std::string> names = names_of(*plan->schema);
+    std::vector<std::string> names = field_names(*plan->schema);
     names.emplace_back("?right?");
     return mapped(plan, std::move(columns), std::move(names));
   };
@@ -57,7 +57,7 @@ PlanPtr intersect_or_except(const PlanPtr& left, const PlanPtr& right, bool is_w
   };
   std::vector<ExpressionPtr> keys = columns_of(*all->schema);
   keys.resize(count);
-  std::vector<std::string> names = names_of(*left->schema);
+  std::vector<std::string> names = field_names(*left->schema);
   names.emplace_back("?in right?");
   names.emplace_back("?in left?");
   const PlanPtr group = grouped(all, std::move(keys), {any(is_right), any(call("not", {is_right}))}, std::move(names));
@@ -66,7 +66,7 @@ PlanPtr intersect_or_except(const PlanPtr& left, const PlanPtr& right, bool is_w
   const PlanPtr kept = filtered(group, {in_left, is_wanted_in_both ? in_right : call("not", {in_right})});
   std::vector<ExpressionPtr> columns = columns_of(*kept->schema);
   columns.resize(count);
-  return mapped(kept, std::move(columns), names_of(*left->schema));
+  return mapped(kept, std::move(columns), field_names(*left->schema));
 }
 
 }  // namespace
@@ -103,7 +103,7 @@ Result<Query> QueryPlanner::plan_set_operation(const Select& query) {
     wanted_ = &types;
     WEIR_TRY(parts[i], plan_select(*query.parts[i].query, QueryRole::kNested));
   }
-  const std::vector<std::string> names = names_of(*parts[0].plan->schema);
+  const std::vector<std::string> names = field_names(*parts[0].plan->schema);
   const auto aligned = [&](const Query& part) -> Result<PlanPtr> {
     std::vector<ExpressionPtr> columns;
     std::vector<std::string> visible(names.begin(), names.begin() + static_cast<ptrdiff_t>(types.size()));
