@@ -7,7 +7,7 @@
 
 #include "weir/runtime/task_group.h"
 #include "weir/streams/job/job.h"
-#include "weir/streams/sink/sink_sender.h"
+#include "weir/streams/sink/idempotent_sink_writer.h"
 #include "weir/streams/view/view.h"
 
 namespace weir::sim {
@@ -56,7 +56,7 @@ streams::SinkDefinition copies_of(const streams::SourceDefinition& source, const
 }
 
 // Counts all records, and tells the outside of each epoch that changed the number: what a mail would do.
-class Teller final : public streams::Part {
+class Teller final : public streams::Dataflow {
  public:
   explicit Teller(ViewsUnderTest& outside) : outside_(outside) {}
 
@@ -125,7 +125,7 @@ Task<Result<void>> run_job(Environment* env, client::Cluster* cluster, ViewsUnde
   auto teller = std::make_unique<Teller>(*views);
   const streams::View* const made = view.get();
   const Teller* const told = teller.get();
-  std::vector<std::unique_ptr<streams::Part>> parts;
+  std::vector<std::unique_ptr<streams::Dataflow>> parts;
   parts.push_back(std::move(view));
   parts.push_back(std::move(teller));
   auto sink = std::make_unique<streams::TopicSink>(copies_of(source, views->copies));
@@ -141,11 +141,11 @@ Task<Result<void>> run_job(Environment* env, client::Cluster* cluster, ViewsUnde
                    fmt::format("{} records were told of, {} are there after a restart", views->told, told->total()));
   }
   if (writes->outbox().unsent() > 0) views->reached("views: came back with records that were under way");
-  streams::SinkSender sender(*env, *cluster, *writes, job, views->planted_resend_blindly);
+  streams::IdempotentSinkWriter sender(*env, *cluster, *writes, job, views->planted_resend_blindly);
   runtime::StopSource stop_sending;
   runtime::TaskGroup sending(env->executor);
-  sending.spawn([](streams::SinkSender* sender, runtime::StopToken stop) -> Task<void> { co_await sender->run(stop); }, &sender,
-                stop_sending.token());
+  sending.spawn([](streams::IdempotentSinkWriter* sender, runtime::StopToken stop) -> Task<void> { co_await sender->run(stop); },
+                &sender, stop_sending.token());
   views->view = made;
   views->sink = writes;
   const Result<void> ended = co_await job.run(stop);

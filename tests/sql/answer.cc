@@ -11,9 +11,9 @@ int main(int count, char** arguments) {
     std::cerr << "usage: weir_answer TABLES < QUERIES\n";
     return 2;
   }
-  weir::engine::LocalQueries questions(arguments[1]);
+  weir::engine::LocalQueries queries(arguments[1]);
   for (std::string query; std::getline(std::cin, query, '\0');) {
-    std::cout << questions.answer(query) << '\0' << std::flush;
+    std::cout << queries.execute(query) << '\0' << std::flush;
   }
   return 0;
 }

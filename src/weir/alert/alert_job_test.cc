@@ -23,7 +23,7 @@ struct ShopWorld {
     source.delay_us = 2 * kSecondUs;
     auto made = std::make_unique<AlertPart>(hesitant_shopper(), std::vector{source});
     alert = made.get();
-    std::vector<std::unique_ptr<streams::Part>> parts;
+    std::vector<std::unique_ptr<streams::Dataflow>> parts;
     parts.push_back(std::move(made));
     at.start({source}, std::move(parts));
     ASSERT_TRUE(at.life->is_open) << at.life->outcome->error().describe();

@@ -26,11 +26,11 @@
 #include "weir/alert/tick_rows.h"
 #include "weir/alert/view_rows.h"
 #include "weir/streams/graph.h"
-#include "weir/streams/job/part.h"
+#include "weir/streams/job/dataflow.h"
 
 namespace weir::alert {
 
-class AlertPart final : public streams::Part {
+class AlertPart final : public streams::Dataflow {
  public:
   static constexpr int64_t kLateMaxUs = int64_t{3600} * 1'000'000;
 

@@ -50,7 +50,7 @@ void KeyWatch::change(const columnar::Batch& delta) {
       continue;
     }
     const std::string place = key + row;
-    const Table::Place kept = rows_.edit(place, sizeof(int64_t));
+    const Table::RowRef kept = rows_.edit(place, sizeof(int64_t));
     int64_t count = 0;
     std::memcpy(&count, kept.row.data(), sizeof count);
     count += delta.weight(i);

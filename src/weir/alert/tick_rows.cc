@@ -5,7 +5,7 @@
 
 #include "weir/base/assert.h"
 #include "weir/columnar/row.h"
-#include "weir/streams/source/partition_clock.h"
+#include "weir/streams/source/partition_watermark.h"
 
 namespace weir::alert {
 namespace {
@@ -62,7 +62,7 @@ void TickRows::begin(TimestampUs done, TimestampUs until) {
     const columnar::Column& stamps = *piece.rows.columns[hidden_column(sources_[piece.input], HiddenColumn::kTimestamp)];
     for (uint32_t row = 0; row < piece.rows.rows; ++row) {
       TimestampUs time = times.is_null(row) ? done : times.get<TimestampUs>(row);
-      if (!stamps.is_null(row) && time > stamps.get<TimestampUs>(row) + streams::PartitionClock::kAheadToleranceUs)
+      if (!stamps.is_null(row) && time > stamps.get<TimestampUs>(row) + streams::PartitionWatermark::kAheadToleranceUs)
         time = stamps.get<TimestampUs>(row);
       time = std::max(time, done);
       if (time < until) {

@@ -10,23 +10,23 @@ namespace {
 constexpr size_t kInlinedStepsMax = 100'000;
 
 // The result signature that the current planner gives these statements; that of `part` if it rejects them.
-std::string current_signature(const PartDefinition& part, PlanRecipe recipe) {
+std::string current_signature(const DataflowDefinition& dataflow, PlanRecipe recipe) {
   for (StoredStatement& statement : recipe.statements) statement.planner = sql::kPlannerVersion;
-  const Result<PartDefinition> planned = plan_recipe(part.name, recipe);
-  return result_signature(planned ? *planned : part);
+  const Result<DataflowDefinition> planned = plan_recipe(dataflow.name, recipe);
+  return result_signature(planned ? *planned : dataflow);
 }
 
 class ChangePlanner {
  public:
   ChangePlanner(const Objects& before, ObjectsFile file, const Names& stated, int64_t now_us)
-      : before_(before), stated_(stated), now_us_(now_us), plan_{Objects::without_parts(std::move(file)), {}, {}} {}
+      : before_(before), stated_(stated), now_us_(now_us), plan_{Objects::without_dataflows(std::move(file)), {}, {}} {}
 
   Result<ChangePlan> plan() && {
     for (const auto& [name, error] : plan_.next.invalid) {
       if (stated_.contains(name) || !before_.invalid.contains(name)) return fail(error);
     }
     for (ObjectEntry& entry : plan_.next.file.objects) {
-      if (plan_.next.definitions.has_part(entry.name)) place(entry);
+      if (plan_.next.definitions.has_dataflow(entry.name)) place(entry);
       note_change(entry);
     }
     for (const ObjectEntry& entry : before_.file.objects) {
@@ -34,7 +34,7 @@ class ChangePlanner {
       if (now == nullptr || now->kind != entry.kind)
         plan_.changes.push_back({entry.name, entry.kind, ObjectChange::Action::kDropped});
     }
-    plan_.next.plan_parts();
+    plan_.next.plan_dataflows();
     return std::move(plan_);
   }
 
@@ -58,13 +58,13 @@ class ChangePlanner {
 
   // None: the part must be rebuilt.
   std::optional<PlanRecipe> recipe_that_keeps_state(const ObjectEntry& old, const ObjectEntry& entry) const {
-    const PartDefinition* const running = before_.part(old.name);
+    const DataflowDefinition* const running = before_.dataflow(old.name);
     // An invalid part that can be planned again continues from its state, unless its statement changes.
     if (running == nullptr) return old.sql == entry.sql ? std::optional(old.recipe) : std::nullopt;
     if (reads_rebuilt_view_of_own_job(old)) return std::nullopt;
     if (old.recipe.not_inlined && is_too_large(entry.name, *old.recipe.not_inlined)) return std::nullopt;
     const PlanRecipe unpinned{.not_inlined = old.recipe.not_inlined};
-    const PartDefinition wanted = plan_.next.definitions.for_job(entry.name, unpinned.not_inlined);
+    const DataflowDefinition wanted = plan_.next.definitions.for_job(entry.name, unpinned.not_inlined);
     if (state_signature(wanted) == state_signature(*running)) return unpinned;
     // Queries are planned against the current statement's columns.
     if (*wanted.plan()->schema != *running->plan()->schema) return std::nullopt;
@@ -79,7 +79,7 @@ class ChangePlanner {
   }
 
   bool reads_rebuilt_view_of_own_job(const ObjectEntry& old) const {
-    return std::ranges::any_of(before_.part(old.name)->views, [&](const streams::ViewLayout& view) {
+    return std::ranges::any_of(before_.dataflow(old.name)->views, [&](const streams::ViewLayout& view) {
       return plan_.fresh.contains(view.name) && before_.entry(view.name)->job == old.job;
     });
   }
@@ -102,7 +102,7 @@ class ChangePlanner {
     entry.pause.reset();
     plan_.fresh.insert(entry.name);
     if (old != nullptr && old->pause && old->pause->cause == Pause::Cause::kUser) entry.pause = old->pause;
-    const PartDefinition* const running = old == nullptr ? nullptr : before_.part(old->name);
+    const DataflowDefinition* const running = old == nullptr ? nullptr : before_.dataflow(old->name);
     if (running != nullptr && running->is_view())
       entry.previous = old->previous.value_or(PreviousVersion{old->job, {before_.statements_of(*old), old->recipe.not_inlined}});
     if (entry.kind != sql::name_of(sql::ObjectKind::kAlert)) return;

@@ -10,7 +10,7 @@
 
 #include "weir/engine/object_change.h"
 #include "weir/engine/objects.h"
-#include "weir/engine/sight.h"
+#include "weir/engine/visible_objects.h"
 
 namespace weir::engine {
 

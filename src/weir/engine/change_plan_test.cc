@@ -19,7 +19,7 @@ class ChangePlanTest : public testing::Test {
     Remainder rest = without_unit(objects_, unit, user, sql::outline_of(sql).creates);
     const auto prepared = sql::prepare(sql, rest.catalog);
     EXPECT_TRUE(prepared) << prepared.error().message();
-    const Owners owners{.author = {.name = user, .host = "", .user = {}}, .heirs = {}};
+    const Owners owners{.author = {.name = user, .host = "", .user = {}}, .new_owners = {}};
     const Names stated = apply_statements(prepared.value(), {.unit = unit}, owners, rest);
     ChangePlan plan = plan_change(objects_, std::move(rest.file), stated, 1).value();
     apply_pauses(*prepared, plan.next.file);
@@ -44,9 +44,9 @@ constexpr const char* kSums = "CREATE MATERIALIZED VIEW sums AS SELECT k, sum(v)
 TEST_F(ChangePlanTest, a_new_column_rebuilds_only_its_readers) {
   const std::string views = std::string(kSums) + "CREATE MATERIALIZED VIEW everything AS SELECT * FROM s";
   execute(sales_source() + views, "file");
-  const std::string signature = state_signature(*objects_.part("sums"));
+  const std::string signature = state_signature(*objects_.dataflow("sums"));
   EXPECT_THAT(execute(sales_source("note text, ") + views, "file"), ElementsAre("everything"));
-  EXPECT_EQ(state_signature(*objects_.part("sums")), signature);
+  EXPECT_EQ(state_signature(*objects_.dataflow("sums")), signature);
   EXPECT_THAT(execute("CREATE OR REPLACE SOURCE s (note text, k text, v bigint) WITH (topic = 's')"),
               ElementsAre("everything", "sums"));
 }
@@ -56,7 +56,7 @@ TEST_F(ChangePlanTest, a_new_column_rebuilds_only_its_readers) {
 TEST_F(ChangePlanTest, followers_survive_a_replacement) {
   execute(sales_source() + kSums + "CREATE MATERIALIZED VIEW beside AS SELECT max(v) FROM sums");
   execute("CREATE ALERT later AS SELECT k FROM sums WHERE v > 5");
-  EXPECT_THAT(objects_.part("later")->sources, IsEmpty());
+  EXPECT_THAT(objects_.dataflow("later")->sources, IsEmpty());
   EXPECT_THAT(execute("CREATE OR REPLACE MATERIALIZED VIEW sums AS SELECT k, sum(v + 1) AS v FROM s GROUP BY k"),
               ElementsAre("beside", "sums"));
   EXPECT_EQ(job("beside"), job("sums"));
@@ -64,15 +64,15 @@ TEST_F(ChangePlanTest, followers_survive_a_replacement) {
   EXPECT_THAT(execute("CREATE OR REPLACE MATERIALIZED VIEW sums AS SELECT k, sum(v) AS v, count(*) FROM s GROUP BY k"),
               ElementsAre("beside", "later", "sums"));
   EXPECT_NE(job("later"), job("sums"));
-  EXPECT_THAT(objects_.part("later")->sources, IsEmpty());
+  EXPECT_THAT(objects_.dataflow("later")->sources, IsEmpty());
   EXPECT_EQ(objects_.entry("sums")->serving_job(), 1U);
 }
 
 // Property: an alert that is created with its view reads the source.
 TEST_F(ChangePlanTest, an_alert_recomputes_the_view_of_its_text) {
   execute(sales_source() + kSums + "CREATE ALERT high AS SELECT k FROM sums WHERE v > 5");
-  EXPECT_THAT(objects_.part("high")->views, IsEmpty());
-  EXPECT_EQ(objects_.part("high")->sources.size(), 1U);
+  EXPECT_THAT(objects_.dataflow("high")->views, IsEmpty());
+  EXPECT_EQ(objects_.dataflow("high")->sources.size(), 1U);
 }
 
 // Property: a paused view leaves its job with its readers, and the new job gets the state of the old one.

@@ -21,12 +21,12 @@ bool is_dropped_by_name(const std::string& name, const std::vector<sql::Prepared
 // Empty unless the statement creates an alert that follows views of other jobs.
 std::string followed_views_notice(const sql::Prepared& statement, const ChangePlan& plan) {
   const auto* const alert = std::get_if<sql::CreateAlert>(&statement.what);
-  const PartDefinition* const part = alert == nullptr ? nullptr : plan.next.part(alert->object->name);
-  if (part == nullptr || part->views.empty() || !plan.fresh.contains(part->name)) return "";
+  const DataflowDefinition* const dataflow = alert == nullptr ? nullptr : plan.next.dataflow(alert->object->name);
+  if (dataflow == nullptr || dataflow->views.empty() || !plan.fresh.contains(dataflow->name)) return "";
   return fmt::format(
       "alert \"{}\" reads a view that exists already: it starts from the view's current rows and sees its successive states, "
       "not each record. To evaluate each record, create the alert and the view together, or read the source",
-      part->name);
+      dataflow->name);
 }
 
 }  // namespace

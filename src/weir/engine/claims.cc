@@ -84,7 +84,8 @@ const Claim* Claims::elsewhere(std::string_view name, BrokerId self, const std::
   return first;
 }
 
-const Claim* Claims::rival(std::string_view name, std::string_view kind, BrokerId self, const std::set<BrokerId>& nodes) const {
+const Claim* Claims::conflict(std::string_view name, std::string_view kind, BrokerId self,
+                              const std::set<BrokerId>& nodes) const {
   const auto claims = by_name_.find(name);
   if (claims == by_name_.end()) return nullptr;
   const Claim* const own = find(self, name);
@@ -98,27 +99,27 @@ const Claim* Claims::rival(std::string_view name, std::string_view kind, BrokerI
   return first;
 }
 
-std::map<std::string, std::string, std::less<>> Claims::directions(BrokerId self, const std::set<BrokerId>& nodes) const {
+std::map<std::string, std::string, std::less<>> Claims::redirects(BrokerId self, const std::set<BrokerId>& nodes) const {
   std::map<std::string, std::string, std::less<>> found;
   for (const auto& [name, claims] : by_name_) {
     const Claim* const claim = claims.contains(self) ? nullptr : elsewhere(name, self, nodes);
-    if (claim != nullptr) found.emplace(name, directions_to(*claim));
+    if (claim != nullptr) found.emplace(name, redirect_message(*claim));
   }
   return found;
 }
 
-std::string directions_to(const Claim& claim) {
+std::string redirect_message(const Claim& claim) {
   const ClaimedObject& object = claim.object;
   return fmt::format("the {} \"{}\" belongs to node {}: ask there{}{}{}", object.kind, object.name, claim.node.value(),
                      object.address.empty() ? "" : ", ", object.address,
                      is_declaration(object.kind) ? fmt::format(", or make the {} here too", object.kind) : "");
 }
 
-Error redirected(const Error& error, const std::map<std::string, std::string, std::less<>>& directions) {
+Error redirected(const Error& error, const std::map<std::string, std::string, std::less<>>& redirects) {
   const SqlDetail* const detail = error.sql_detail();
   if (detail == nullptr || error.sql_state() != SqlState::kUndefinedTable) return error;
-  const auto found = directions.find(detail->object);
-  if (found == directions.end()) return error;
+  const auto found = redirects.find(detail->object);
+  if (found == redirects.end()) return error;
   // The message is the summary, the quoted line with its caret, then a space and the hint.
   std::string_view line = std::string_view(error.message()).substr(detail->summary.size());
   if (!detail->hint.empty()) line.remove_suffix(std::min(detail->hint.size() + 1, line.size()));

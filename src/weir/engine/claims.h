@@ -48,19 +48,19 @@ class Claims {
   // The first claim to `name` by another than `self` of `nodes`. Null: nobody has it.
   const Claim* elsewhere(std::string_view name, BrokerId self, const std::set<BrokerId>& nodes) const;
   // What keeps `self` from having an object of this name and kind.
-  const Claim* rival(std::string_view name, std::string_view kind, BrokerId self, const std::set<BrokerId>& nodes) const;
+  const Claim* conflict(std::string_view name, std::string_view kind, BrokerId self, const std::set<BrokerId>& nodes) const;
   // The names that `self` lacks and others have, each with the sentence for who asks for it here.
-  std::map<std::string, std::string, std::less<>> directions(BrokerId self, const std::set<BrokerId>& nodes) const;
+  std::map<std::string, std::string, std::less<>> redirects(BrokerId self, const std::set<BrokerId>& nodes) const;
 
  private:
   std::map<std::string, std::map<BrokerId, Claim>, std::less<>> by_name_;
 };
 
 // `the materialized view "sales" belongs to node 2: ask there, localhost:9195`
-std::string directions_to(const Claim& claim);
+std::string redirect_message(const Claim& claim);
 
 // `error` of SQL that names what does not exist here, with the directions in the place of that sentence and of its hint; the line
 // and the caret stay. Any other error as it is.
-Error redirected(const Error& error, const std::map<std::string, std::string, std::less<>>& directions);
+Error redirected(const Error& error, const std::map<std::string, std::string, std::less<>>& redirects);
 
 }  // namespace weir::engine

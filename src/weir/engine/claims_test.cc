@@ -21,10 +21,10 @@ class ClaimsTest : public testing::Test {
   void has(BrokerId node, const std::string& name, const std::string& kind) {
     claims_.apply(next(), Claims::key_of(node, name), Claims::value_of({name, kind, "localhost:9095"}));
   }
-  void lets_go(BrokerId node, const std::string& name) { claims_.apply(next(), Claims::key_of(node, name), std::nullopt); }
+  void release(BrokerId node, const std::string& name) { claims_.apply(next(), Claims::key_of(node, name), std::nullopt); }
   // Who keeps `self` from having it: a node's number, 0 for nobody.
-  int32_t rival(BrokerId self, const std::string& name, const std::string& kind = "materialized view") const {
-    const Claim* const claim = claims_.rival(name, kind, self, kAll);
+  int32_t conflict(BrokerId self, const std::string& name, const std::string& kind = "materialized view") const {
+    const Claim* const claim = claims_.conflict(name, kind, self, kAll);
     return claim == nullptr ? 0 : claim->node.value();
   }
 
@@ -40,24 +40,24 @@ TEST_F(ClaimsTest, the_first_has_the_name) {
   has(kTwo, "sales", "materialized view");
   has(kOne, "sales", "materialized view");
   has(kTwo, "sales", "materialized view");
-  EXPECT_EQ(rival(kOne, "sales"), 2);
-  EXPECT_EQ(rival(kTwo, "sales"), 0);
-  EXPECT_EQ(rival(kThree, "sales"), 2);
-  lets_go(kTwo, "sales");
-  EXPECT_EQ(rival(kOne, "sales"), 0);
-  EXPECT_EQ(rival(kThree, "sales"), 1);
+  EXPECT_EQ(conflict(kOne, "sales"), 2);
+  EXPECT_EQ(conflict(kTwo, "sales"), 0);
+  EXPECT_EQ(conflict(kThree, "sales"), 2);
+  release(kTwo, "sales");
+  EXPECT_EQ(conflict(kOne, "sales"), 0);
+  EXPECT_EQ(conflict(kThree, "sales"), 1);
 }
 
 // Property: declarations may be made at each node; what keeps state has its name alone. Fails when a table that is declared twice
 // is refused, or when a view comes to stand beside a table of its name.
 TEST_F(ClaimsTest, declarations_share_a_name) {
   has(kOne, "notes", "table");
-  EXPECT_EQ(rival(kTwo, "notes", "table"), 0);
-  EXPECT_EQ(rival(kTwo, "notes", "source"), 0);
-  EXPECT_EQ(rival(kTwo, "notes", "alert"), 1);
+  EXPECT_EQ(conflict(kTwo, "notes", "table"), 0);
+  EXPECT_EQ(conflict(kTwo, "notes", "source"), 0);
+  EXPECT_EQ(conflict(kTwo, "notes", "alert"), 1);
   has(kTwo, "notes", "table");
   has(kOne, "notes", "sink");  // it is another object now, and came later
-  EXPECT_EQ(rival(kOne, "notes", "sink"), 2);
+  EXPECT_EQ(conflict(kOne, "notes", "sink"), 2);
 }
 
 // Property: a node that was removed from the cluster keeps no name from the others. Fails when its views block theirs for ever.
@@ -65,8 +65,8 @@ TEST_F(ClaimsTest, a_removed_node_has_nothing) {
   has(kThree, "sales", "sink");
   EXPECT_NE(claims_.elsewhere("sales", kOne, kAll), nullptr);
   EXPECT_EQ(claims_.elsewhere("sales", kOne, {kOne, kTwo}), nullptr);
-  EXPECT_EQ(claims_.rival("sales", "sink", kOne, {kOne, kTwo}), nullptr);
-  EXPECT_TRUE(claims_.directions(kOne, {kOne, kTwo}).empty());
+  EXPECT_EQ(claims_.conflict("sales", "sink", kOne, {kOne, kTwo}), nullptr);
+  EXPECT_TRUE(claims_.redirects(kOne, {kOne, kTwo}).empty());
 }
 
 // Property: names may hold anything, and records that are no claims change nothing. Fails when a slash in a name cuts it.
@@ -81,22 +81,22 @@ TEST_F(ClaimsTest, any_name_and_any_record) {
 }
 
 // Property: who asks the wrong node hears which is the right one. Fails when the sentence lacks the node or its address.
-TEST_F(ClaimsTest, directions) {
+TEST_F(ClaimsTest, redirects) {
   has(kTwo, "sales", "materialized view");
   has(kTwo, "notes", "table");
   has(kOne, "notes", "table");
-  const auto directions = claims_.directions(kOne, kAll);
-  EXPECT_EQ(directions.size(), 1U);
-  EXPECT_EQ(directions.at("sales"), "the materialized view \"sales\" belongs to node 2: ask there, localhost:9095");
-  EXPECT_THAT(claims_.directions(kThree, kAll).at("notes"), testing::HasSubstr("or make the table here too"));
+  const auto redirects = claims_.redirects(kOne, kAll);
+  EXPECT_EQ(redirects.size(), 1U);
+  EXPECT_EQ(redirects.at("sales"), "the materialized view \"sales\" belongs to node 2: ask there, localhost:9095");
+  EXPECT_THAT(claims_.redirects(kThree, kAll).at("notes"), testing::HasSubstr("or make the table here too"));
 }
 
 // Property: an error of SQL keeps its place in the text, and loses the advice that was meant for a mistyped name.
 TEST(ClaimsErrors, redirected) {
-  const std::map<std::string, std::string, std::less<>> directions{{"sales", "it belongs to node 2"}};
+  const std::map<std::string, std::string, std::less<>> redirects{{"sales", "it belongs to node 2"}};
   const auto error_of = [&](std::string_view text) {
     sql::Catalog catalog;
-    return redirected(sql::prepare(text, catalog).error(), directions);
+    return redirected(sql::prepare(text, catalog).error(), redirects);
   };
   const Error elsewhere = error_of("SELECT * FROM sales");
   EXPECT_EQ(elsewhere.message(), "it belongs to node 2\nline 1: SELECT * FROM sales\n                      ^");

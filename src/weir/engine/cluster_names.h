@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "weir/engine/neighbours.h"
+#include "weir/engine/cluster_catalog.h"
 #include "weir/engine/privileges.h"
 
 namespace weir::engine {
@@ -15,28 +15,30 @@ namespace weir::engine {
 class ClusterNames {
  public:
   // Name -> the message that says which node has it.
-  using Directions = std::map<std::string, std::string, std::less<>>;
+  using Redirects = std::map<std::string, std::string, std::less<>>;
 
   ClusterNames(EngineContext& context, const ObjectStore& store, Privileges& privileges)
       : context_(context),
         store_(store),
         privileges_(privileges),
-        neighbours_(context.env, context.cluster, context.options.home) {}
+        cluster_catalog_(context.env, context.cluster, context.options.membership) {}
 
-  void set_nodes(std::set<BrokerId> nodes) { neighbours_.set_nodes(std::move(nodes)); }
-  bool has_other_nodes() const { return neighbours_.has_any(); }
+  void set_nodes(std::set<BrokerId> nodes) { cluster_catalog_.set_nodes(std::move(nodes)); }
+  bool has_other_nodes() const { return cluster_catalog_.has_any(); }
 
   // sql::prepare. If it fails on a name that another node has, the error names that node.
-  Task<Result<std::vector<sql::Prepared>>> prepare(std::string_view sql, sql::Catalog* catalog, const auth::Caller* who,
+  Task<Result<std::vector<sql::Prepared>>> prepare(std::string_view sql, sql::Catalog* catalog, const auth::Caller* caller,
                                                    std::vector<columnar::Type>* parameters = nullptr,
                                                    columnar::TimestampUs now = 0);
   // The names that only other nodes have and that the caller may describe. Empty if the cluster does not respond in time.
-  Task<Directions> directions_for(const auth::Caller* who);
+  Task<Redirects> redirects_for(const auth::Caller* caller);
 
   // Claims the names that `next` adds to the current objects.
   Task<Result<void>> claim(const ObjectsFile* next);
-  void note_change() { neighbours_.unsettle(); }
-  bool is_announcement_due() const { return !neighbours_.is_settled() && context_.env.executor.now() >= next_announcement_; }
+  void note_change() { cluster_catalog_.mark_stale(); }
+  bool is_announcement_due() const {
+    return !cluster_catalog_.is_published() && context_.env.executor.now() >= next_announcement_;
+  }
   // Tells the other nodes which objects exist here, unless they know already.
   Task<Result<void>> announce(Duration time_max, runtime::StopToken stopping);
 
@@ -44,7 +46,7 @@ class ClusterNames {
   EngineContext& context_;
   const ObjectStore& store_;
   Privileges& privileges_;
-  Neighbours neighbours_;
+  ClusterCatalog cluster_catalog_;
   MonoTime next_announcement_;
 };
 

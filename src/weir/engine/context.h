@@ -1,8 +1,8 @@
 // The services that all parts of the engine share. Owned by Engine; used on the engine's shard only.
 #pragma once
 
+#include "weir/engine/change_notifier.h"
 #include "weir/engine/engine.h"
-#include "weir/engine/news.h"
 
 namespace weir::engine {
 
@@ -14,7 +14,7 @@ struct EngineContext {
   client::Cluster& cluster;
   EngineOptions options;
   streams::MemoryBudget budget{options.budget_bytes};
-  News news = {};
+  ChangeNotifier notifier = {};
   runtime::StopSource stop = {};
 };
 

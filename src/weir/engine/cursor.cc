@@ -15,29 +15,29 @@ constexpr uint64_t kReadyShare = 8;
 
 }  // namespace
 
-Cursor::Cursor(runtime::Environment& env, Questions questions, streams::MemoryLimits limits, bool is_tidy)
+Cursor::Cursor(runtime::Environment& env, PreparedQueries queries, streams::MemoryLimits limits, bool prefers_log_order)
     : env_(env),
-      questions_(std::move(questions)),
-      control_(env, limits, questions_.text, [this] { on_stop(); }),
-      run_(env, std::get<sql::SelectRows>(questions_.asked.front().what), control_,
-           {.ready_max = questions_.request->session.has_effect_call()
+      queries_(std::move(queries)),
+      control_(env, limits, queries_.text, [this] { on_stop(); }),
+      run_(env, std::get<sql::SelectRows>(queries_.statements.front().what), control_,
+           {.ready_max = queries_.request->session.has_effect_call()
                              ? 0
                              : std::clamp<uint64_t>(limits.effective() / kReadyShare, 1, kReadyBytesMax),
-            .is_tidy = is_tidy}) {
-  control_.cancel_on(questions_.request->stop.token());
+            .prefers_log_order = prefers_log_order}) {
+  control_.cancel_on(queries_.request->stop.token());
 }
 
 // A cursor that is stopped for the budget frees its memory without waiting for its client. One that still runs does so in end().
 void Cursor::on_stop() {
   if (has_ended_.is_set()) run_.discard();
-  run_.tell();
+  run_.notify();
 }
 
 void Cursor::end(Result<void> ended) {
   ended_ = std::move(ended);
   if (!ended_ || control_.is_stopped()) run_.discard();
   has_ended_.set();
-  run_.tell();
+  run_.notify();
 }
 
 Task<void> Cursor::close() {
@@ -64,7 +64,7 @@ Task<Result<FoundRows>> Cursor::fetch(Duration patience) {
   }
   WEIR_CO_CHECK(control_.check());
   WEIR_CO_TRY(found.memory, control_.hand_over(bytes));
-  run_.tell();
+  run_.notify();
   found.is_over = has_ended_.is_set() && !run_.rows().has_ready();
   if (found.is_over) found.warning = run_.warning();
   co_return found;

@@ -6,8 +6,8 @@
 #pragma once
 
 #include "weir/engine/found_rows.h"
+#include "weir/engine/prepared_queries.h"
 #include "weir/engine/query_run.h"
-#include "weir/engine/questions.h"
 #include "weir/runtime/event.h"
 
 namespace weir::engine {
@@ -15,9 +15,9 @@ namespace weir::engine {
 class Cursor {
  public:
   // `questions` are of one query.
-  Cursor(runtime::Environment& env, Questions questions, streams::MemoryLimits limits, bool is_tidy);
+  Cursor(runtime::Environment& env, PreparedQueries queries, streams::MemoryLimits limits, bool prefers_log_order);
 
-  const Questions& questions() const { return questions_; }
+  const PreparedQueries& queries() const { return queries_; }
   QueryRun& query() { return run_; }
   QueryControl& control() { return control_; }
   // Whether fetch() has been called at most once.
@@ -31,10 +31,10 @@ class Cursor {
  private:
   void on_stop();
   // A query with effects, such as pg_sleep, returns its rows only when it has ended.
-  bool withholds_rows() const { return questions_.request->session.has_effect_call() && !has_ended_.is_set(); }
+  bool withholds_rows() const { return queries_.request->session.has_effect_call() && !has_ended_.is_set(); }
 
   runtime::Environment& env_;
-  Questions questions_;
+  PreparedQueries queries_;
   QueryControl control_;
   QueryRun run_;
   runtime::Event has_ended_;

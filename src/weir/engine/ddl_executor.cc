@@ -22,7 +22,7 @@ constexpr Duration kTopicTimeMax = 30s;  // for a topic to be made
 constexpr Duration kAnnounceTimeMax = 5s;
 constexpr Duration kOffsetsTimeMax = 10s;
 constexpr Duration kOwnerCheck = 1s;
-constexpr std::string_view kSilentPause = "paused: its owner lacks a right";  // for users who may not see what it reads
+constexpr std::string_view kRedactedPause = "paused: its owner lacks a right";  // for users caller may not see what it reads
 
 // What a statement writes rows to.
 std::optional<RowTopic> topic_of(const sql::Prepared& prepared) {
@@ -39,10 +39,11 @@ std::optional<RowTopic> topic_of(const sql::Prepared& prepared) {
 // An alert that is stored already stays valid, even if a later release would reject its notifications.
 Result<void> check_new_alerts(const ChangePlan& plan, const Objects& before) {
   for (const ObjectChange& change : plan.changes) {
-    const PartDefinition* const part = plan.next.part(change.name);
+    const DataflowDefinition* const dataflow = plan.next.dataflow(change.name);
     const ObjectEntry* const old = before.entry(change.name);
-    if (part == nullptr || !part->is_alert() || (old != nullptr && old->sql == plan.next.entry(change.name)->sql)) continue;
-    WEIR_CHECK(alert::check_notifications(std::get<alert::Definition>(part->what)));
+    if (dataflow == nullptr || !dataflow->is_alert() || (old != nullptr && old->sql == plan.next.entry(change.name)->sql))
+      continue;
+    WEIR_CHECK(alert::check_notifications(std::get<alert::Definition>(dataflow->what)));
   }
   return {};
 }
@@ -82,14 +83,14 @@ Error without_names(const Error& error) {
 
 }  // namespace
 
-Task<Result<void>> DdlExecutor::make_topics(CheckedText* text) {
+Task<Result<void>> DdlExecutor::create_topics(CheckedText* text) {
   for (size_t i = 0; i < text->prepared.size(); ++i) {
     const sql::Prepared& one = text->prepared[i];
     std::optional<RowTopic> topic = one.is_skipped ? std::nullopt : topic_of(one);
     if (!topic) continue;
     const client::Patience patience = context_.patience(kTopicTimeMax);
-    const Result<void> there = co_await ensure_topic(&context_.cluster, *topic, patience);
-    if (!there) co_return fail(there.error().within(fmt::format("\"{}\"", sql::object_of(one)->name)));
+    const Result<void> existing = co_await ensure_topic(&context_.cluster, *topic, patience);
+    if (!existing) co_return fail(existing.error().within(fmt::format("\"{}\"", sql::object_of(one)->name)));
     const std::string warning = co_await retention_warning(&context_.cluster, std::move(*topic), patience);
     append_warning(text->results[i].warning, warning);
   }
@@ -98,72 +99,73 @@ Task<Result<void>> DdlExecutor::make_topics(CheckedText* text) {
 
 // All that can be said against the text, and of it, without telling of what `who` may not see.
 Task<Result<std::vector<sql::Prepared>>> DdlExecutor::check_change(const std::string* sql, const Remainder* rest,
-                                                                   const auth::Caller* who) {
-  sql::Catalog known = co_await privileges_.catalog_for(who);
-  for (const ObjectEntry& entry : rest->gone) known.remove(entry.name);
-  WEIR_CO_TRY(const std::vector<sql::Prepared> prepared, co_await names_.prepare(*sql, &known, who));
-  std::vector<Need> needs = needs_of(prepared, rest->catalog);
-  for (const ObjectEntry& entry : rest->gone) {
+                                                                   const auth::Caller* caller) {
+  sql::Catalog known = co_await privileges_.catalog_for(caller);
+  for (const ObjectEntry& entry : rest->removed) known.remove(entry.name);
+  WEIR_CO_TRY(const std::vector<sql::Prepared> prepared, co_await names_.prepare(*sql, &known, caller));
+  std::vector<RequiredPrivilege> required = required_privileges(prepared, rest->catalog);
+  for (const ObjectEntry& entry : rest->removed) {
     const sql::ObjectPtr again = known.find(entry.name);
-    if (again == nullptr || again->text != entry.sql) needs.push_back({auth::Permission::kDelete, entry.name});
+    if (again == nullptr || again->text != entry.sql) required.push_back({auth::Permission::kDelete, entry.name});
   }
-  WEIR_CO_CHECK(co_await privileges_.require(who, std::move(needs)));
-  WEIR_CO_CHECK(co_await privileges_.check_topics(&prepared, who));
+  WEIR_CO_CHECK(co_await privileges_.require(caller, std::move(required)));
+  WEIR_CO_CHECK(co_await privileges_.check_topics(&prepared, caller));
   co_return prepared;
 }
 
-Task<Result<DdlExecutor::CheckedText>> DdlExecutor::check_text(const std::string* sql, Remainder* rest, const auth::Caller* who) {
-  const bool is_limited = privileges_.is_limited(*who);
+Task<Result<DdlExecutor::CheckedText>> DdlExecutor::check_text(const std::string* sql, Remainder* rest,
+                                                               const auth::Caller* caller) {
+  const bool is_restricted = privileges_.is_restricted(*caller);
   std::vector<sql::Prepared> seen;
-  if (is_limited) {
-    WEIR_CO_TRY(seen, co_await check_change(sql, rest, who));
+  if (is_restricted) {
+    WEIR_CO_TRY(seen, co_await check_change(sql, rest, caller));
   }
-  const sql::Catalog whole = is_limited ? rest->catalog : sql::Catalog();
-  Result<std::vector<sql::Prepared>> prepared = co_await names_.prepare(*sql, &rest->catalog, who);
-  if (!prepared) co_return fail(is_limited ? without_names(prepared.error()) : prepared.error());
+  const sql::Catalog whole = is_restricted ? rest->catalog : sql::Catalog();
+  Result<std::vector<sql::Prepared>> prepared = co_await names_.prepare(*sql, &rest->catalog, caller);
+  if (!prepared) co_return fail(is_restricted ? without_names(prepared.error()) : prepared.error());
   // CASCADE may drop more than the caller sees.
-  if (is_limited) {
-    const Result<void> allowed = co_await privileges_.require(who, needs_of(*prepared, whole));
+  if (is_restricted) {
+    const Result<void> allowed = co_await privileges_.require(caller, required_privileges(*prepared, whole));
     if (!allowed) co_return fail(without_names(allowed.error()));
   }
   CheckedText checked{.prepared = std::move(*prepared), .results = {}};
-  for (const sql::Prepared& one : is_limited ? seen : checked.prepared) {
-    StatementResult& result = checked.results.emplace_back(StatementResult{.tag = one.tag, .text = ""});
-    if (const auto* const answer = std::get_if<sql::TextResult>(&one.what)) {
+  for (const sql::Prepared& one : is_restricted ? seen : checked.prepared) {
+    StatementResult& added = checked.results.emplace_back(StatementResult{.tag = one.tag, .text = ""});
+    if (const auto* const result = std::get_if<sql::TextResult>(&one.what)) {
       const ObjectWarnings warnings(store_, privileges_, jobs_);
-      result.text = co_await told(answer, who);
-      result.warning = co_await warnings.text_for(answer, who);
+      added.text = co_await text_result(result, caller);
+      added.warning = co_await warnings.text_for(result, caller);
     }
     const auto* const change = std::get_if<sql::ChangeOwner>(&one.what);
     if (change != nullptr && !change->from.empty() && names_.has_other_nodes())
-      result.warning = "this was done at this node alone: ask the others of the cluster, too";
+      added.warning = "this was done at this node alone: ask the others of the cluster, too";
   }
   co_return checked;
 }
 
 Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_locked(std::string sql, ExecuteOptions options,
-                                                                       const auth::Caller* who) {
-  const std::string owner = who->is_owner ? "" : who->who.text();
+                                                                       const auth::Caller* caller) {
+  const std::string owner = caller->is_owner ? "" : caller->who.text();
   const UnitChoice unit = choose_unit(store_.objects().file.objects, {owner, options.unit, options.origin, sql});
   options.unit = unit.name;
   const std::vector<std::string> creates = options.unit.empty() ? std::vector<std::string>() : sql::outline_of(sql).creates;
   Remainder rest = without_unit(store_.objects(), options.unit, owner, creates);
-  WEIR_CO_TRY(CheckedText text, co_await check_text(&sql, &rest, who));
-  const auto only_tells = [](const sql::Prepared& one) { return std::holds_alternative<sql::TextResult>(one.what); };
-  if (rest.gone.empty() && std::ranges::all_of(text.prepared, only_tells)) co_return std::move(text.results);
+  WEIR_CO_TRY(CheckedText text, co_await check_text(&sql, &rest, caller));
+  const auto is_text_only = [](const sql::Prepared& one) { return std::holds_alternative<sql::TextResult>(one.what); };
+  if (rest.removed.empty() && std::ranges::all_of(text.prepared, is_text_only)) co_return std::move(text.results);
 
-  WEIR_CO_TRY(const Owners owners, co_await privileges_.owners_after(&text.prepared, who));
+  WEIR_CO_TRY(const Owners owners, co_await privileges_.owners_after(&text.prepared, caller));
   const Names stated = apply_statements(text.prepared, options, owners, rest);
   apply_pauses(text.prepared, rest.file);  // RESUME lets an invalid object be planned again
   Result<ChangePlan> plan = plan_change(store_.objects(), std::move(rest.file), stated, context_.env.clock.wall_ms() * 1000);
-  if (!plan) co_return fail(privileges_.is_limited(*who) ? without_names(plan.error()) : plan.error());
+  if (!plan) co_return fail(privileges_.is_restricted(*caller) ? without_names(plan.error()) : plan.error());
   WEIR_CO_CHECK(check_new_alerts(*plan, store_.objects()));
   if (!stated.empty()) WEIR_CO_CHECK(store_.check_size(plan->next.file));
   apply_pauses(text.prepared, plan->next.file);
   if (plan->next.file.objects.empty() && store_.objects().file.objects.empty()) co_return std::move(text.results);
 
   co_await mark_lost_records(&*plan);
-  co_await hide_changes(&plan->changes, who);
+  co_await hide_changes(&plan->changes, caller);
   report_change(*plan, text.prepared, options, text.results);
   append_warning(text.results.back().warning, unit.warning);
   for (size_t i = 0; i < text.prepared.size(); ++i)
@@ -171,8 +173,8 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_locked(std::stri
   if (options.dry_run) co_return std::move(text.results);
   WEIR_CO_CHECK(co_await names_.claim(&plan->next.file));
   names_.note_change();
-  WEIR_CO_CHECK(co_await store_.take_directory());
-  WEIR_CO_CHECK(co_await make_topics(&text));
+  WEIR_CO_CHECK(co_await store_.lock_directory());
+  WEIR_CO_CHECK(co_await create_topics(&text));
   WEIR_CO_CHECK(co_await jobs_.commit(std::move(plan->next), std::move(plan->fresh)));
   co_await restart_resumed(&text.prepared);
   co_return std::move(text.results);
@@ -181,11 +183,11 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_locked(std::stri
 Task<void> DdlExecutor::mark_lost_records(ChangePlan* plan) {
   std::map<std::string, bool> has_lost;  // by topic
   for (ObjectChange& change : plan->changes) {
-    const PartDefinition* const part = plan->next.part(change.name);
-    if (change.action != ObjectChange::Action::kRebuilt || part == nullptr) continue;
+    const DataflowDefinition* const dataflow = plan->next.dataflow(change.name);
+    if (change.action != ObjectChange::Action::kRebuilt || dataflow == nullptr) continue;
     // An alert or a sink that only passes records on needs no history.
-    if (!part->is_view() && streams::is_append_only(*part->plan())) continue;
-    for (const streams::SourceDefinition& source : part->sources) {
+    if (!dataflow->is_view() && streams::is_append_only(*dataflow->plan())) continue;
+    for (const streams::SourceDefinition& source : dataflow->sources) {
       if (!has_lost.contains(source.topic))
         has_lost[source.topic] = co_await has_lost_records(&context_.cluster, source.topic, context_.patience(kOffsetsTimeMax));
       const RunningJob* const old = jobs_.serving(change.name);
@@ -195,10 +197,10 @@ Task<void> DdlExecutor::mark_lost_records(ChangePlan* plan) {
   }
 }
 
-Task<void> DdlExecutor::hide_changes(std::vector<ObjectChange>* changes, const auth::Caller* who) {
+Task<void> DdlExecutor::hide_changes(std::vector<ObjectChange>* changes, const auth::Caller* caller) {
   std::vector<std::string> names;
   for (const ObjectChange& change : *changes) names.push_back(change.name);
-  const Names known = co_await privileges_.allowed(who, auth::Permission::kDescribe, std::move(names));
+  const Names known = co_await privileges_.allowed(caller, auth::Permission::kDescribe, std::move(names));
   std::erase_if(*changes, [&](const ObjectChange& change) { return !known.contains(change.name); });
 }
 
@@ -212,23 +214,23 @@ Task<void> DdlExecutor::restart_resumed(const std::vector<sql::Prepared>* prepar
   }
 }
 
-Task<std::string> DdlExecutor::told(const sql::TextResult* answer, const auth::Caller* who) {
-  const RunningJob* const job = answer->about.empty() ? nullptr : jobs_.serving(answer->about);
-  if (job == nullptr || (!job->is_paused() && job->is_open())) co_return answer->text;
-  const Error failure = jobs_.status(answer->about).failure.value_or(Error(ErrorCode::kUnavailable));
+Task<std::string> DdlExecutor::text_result(const sql::TextResult* result, const auth::Caller* caller) {
+  const RunningJob* const job = result->about.empty() ? nullptr : jobs_.serving(result->about);
+  if (job == nullptr || (!job->is_paused() && job->is_open())) co_return result->text;
+  const Error failure = jobs_.status(result->about).failure.value_or(Error(ErrorCode::kUnavailable));
   const bool is_unauthorized = failure.code() == ErrorCode::kTopicAuthorizationFailed;
   std::string why = failure.message().substr(0, failure.message().find_first_of("\r\n"));
-  const Sight sight = co_await privileges_.sight_of(who);
-  const sql::ObjectPtr object = store_.objects().catalog.find(answer->about);
-  const bool may_know = object != nullptr && sight.reaches_below(*object, store_.objects().catalog);
-  if (!may_know) why = is_unauthorized ? kSilentPause : "paused: its owner can see why";
-  co_return fmt::format("-- {}\n{}", why, answer->text);
+  const VisibleObjects visible = co_await privileges_.visible_objects(caller);
+  const sql::ObjectPtr object = store_.objects().catalog.find(result->about);
+  const bool may_know = object != nullptr && visible.can_see_dependencies(*object, store_.objects().catalog);
+  if (!may_know) why = is_unauthorized ? kRedactedPause : "paused: its owner can see why";
+  co_return fmt::format("-- {}\n{}", why, result->text);
 }
 
 Task<Result<std::vector<StatementResult>>> DdlExecutor::execute(std::string sql, ExecuteOptions options,
-                                                                const auth::Caller* who) {
+                                                                const auth::Caller* caller) {
   WEIR_CO_CHECK(co_await lock_.acquire(context_.env.executor, 1, Deadline::never(), context_.stop.token()));
-  auto results = co_await execute_locked(std::move(sql), std::move(options), who);
+  auto results = co_await execute_locked(std::move(sql), std::move(options), caller);
   // Dropped names are released before the response. If the other nodes cannot be told now, maintain() retries.
   (void)co_await names_.announce(kAnnounceTimeMax, context_.stop.token());
   lock_.release();
@@ -244,7 +246,7 @@ Task<void> DdlExecutor::maintain(runtime::StopToken stopping) {
     if (!announced && announced.error().code() != ErrorCode::kCancelled)
       context_.env.log.warning("{}", announced.error().message());
   }
-  if (context_.options.rules != nullptr && context_.env.executor.now() >= next_owner_check_) {
+  if (context_.options.authorizer != nullptr && context_.env.executor.now() >= next_owner_check_) {
     Unauthorized unauthorized = co_await privileges_.unauthorized_objects();
     const Result<void> split = co_await jobs_.set_unauthorized(std::move(unauthorized));
     if (!split) context_.env.log.error("cannot separate paused objects from their jobs: {}", split.error().describe());

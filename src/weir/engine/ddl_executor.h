@@ -21,7 +21,7 @@ class DdlExecutor {
   DdlExecutor(EngineContext& context, ObjectStore& store, Privileges& privileges, ClusterNames& names, JobManager& jobs)
       : context_(context), store_(store), privileges_(privileges), names_(names), jobs_(jobs) {}
 
-  Task<Result<std::vector<StatementResult>>> execute(std::string sql, ExecuteOptions options, const auth::Caller* who);
+  Task<Result<std::vector<StatementResult>>> execute(std::string sql, ExecuteOptions options, const auth::Caller* caller);
   // Periodic work under the DDL lock: supervision of jobs, announcements, the owners' permissions. Skipped while the lock is
   // held.
   Task<void> maintain(runtime::StopToken stopping);
@@ -34,18 +34,19 @@ class DdlExecutor {
     std::vector<StatementResult> results;  // one for each statement
   };
 
-  Task<Result<std::vector<StatementResult>>> execute_locked(std::string sql, ExecuteOptions options, const auth::Caller* who);
+  Task<Result<std::vector<StatementResult>>> execute_locked(std::string sql, ExecuteOptions options, const auth::Caller* caller);
   // Prepares the text against `rest`, whose catalog it updates, and checks the caller's permissions.
-  Task<Result<CheckedText>> check_text(const std::string* sql, Remainder* rest, const auth::Caller* who);
-  Task<Result<std::vector<sql::Prepared>>> check_change(const std::string* sql, const Remainder* rest, const auth::Caller* who);
+  Task<Result<CheckedText>> check_text(const std::string* sql, Remainder* rest, const auth::Caller* caller);
+  Task<Result<std::vector<sql::Prepared>>> check_change(const std::string* sql, const Remainder* rest,
+                                                        const auth::Caller* caller);
   Task<void> mark_lost_records(ChangePlan* plan);
   // Removes the objects that the caller may not describe.
-  Task<void> hide_changes(std::vector<ObjectChange>* changes, const auth::Caller* who);
+  Task<void> hide_changes(std::vector<ObjectChange>* changes, const auth::Caller* caller);
   Task<void> restart_resumed(const std::vector<sql::Prepared>* prepared);
   // The text of SHOW or EXPLAIN, after a comment if the object is paused.
-  Task<std::string> told(const sql::TextResult* answer, const auth::Caller* who);
+  Task<std::string> text_result(const sql::TextResult* result, const auth::Caller* caller);
   // Creates the missing topics of new tables and sinks.
-  Task<Result<void>> make_topics(CheckedText* text);
+  Task<Result<void>> create_topics(CheckedText* text);
 
   EngineContext& context_;
   ObjectStore& store_;

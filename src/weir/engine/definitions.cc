@@ -64,41 +64,42 @@ std::string source_options_text(const streams::SourceDefinition& source) {
 }
 
 // Everything that determines a part's rows, except its sources.
-std::string part_text(const PartDefinition& part) {
-  std::string text = streams::text_of(*part.plan()) + schema_text(*part.plan()->schema);
-  if (const auto* const alert = std::get_if<alert::Definition>(&part.what)) {
+std::string dataflow_text(const DataflowDefinition& dataflow) {
+  std::string text = streams::text_of(*dataflow.plan()) + schema_text(*dataflow.plan()->schema);
+  if (const auto* const alert = std::get_if<alert::Definition>(&dataflow.what)) {
     text += fmt::format("\nalert delay {} cooldown {} key {}", alert->delay_us, alert->cooldown_us, fmt::join(alert->key, " "));
-  } else if (const auto* const sink = std::get_if<streams::SinkDefinition>(&part.what)) {
+  } else if (const auto* const sink = std::get_if<streams::SinkDefinition>(&dataflow.what)) {
     text += fmt::format("\nsink to {}{}{}", sink->topic, sink->text ? " as text" : "",
                         sink->is_transactional ? " in transactions" : "");
     if (sink->key) text += fmt::format(" key {}", fmt::join(*sink->key, " "));
   } else {
-    text += fmt::format("\nview key {}", fmt::join(std::get<streams::ViewDefinition>(part.what).key, " "));
+    text += fmt::format("\nview key {}", fmt::join(std::get<streams::ViewDefinition>(dataflow.what).key, " "));
   }
-  for (const streams::ViewLayout& view : part.views)
+  for (const streams::ViewLayout& view : dataflow.views)
     text += fmt::format("\nfollows {} key {}:{}", view.name, fmt::join(view.key, " "), schema_text(*view.schema));
   return text;
 }
 
 }  // namespace
 
-const streams::PlanPtr& PartDefinition::plan() const {
+const streams::PlanPtr& DataflowDefinition::plan() const {
   if (const auto* const view = std::get_if<streams::ViewDefinition>(&what)) return view->plan;
   if (const auto* const sink = std::get_if<streams::SinkDefinition>(&what)) return sink->plan;
   return std::get<alert::Definition>(what).plan;
 }
 
-std::string state_signature(const PartDefinition& part) {
-  std::string text = part_text(part) + "\n" + streams::state_text_of(*part.plan());
-  for (const streams::SourceDefinition& source : part.sources) text += source_options_text(source) + schema_text(*source.schema);
+std::string state_signature(const DataflowDefinition& dataflow) {
+  std::string text = dataflow_text(dataflow) + "\n" + streams::state_text_of(*dataflow.plan());
+  for (const streams::SourceDefinition& source : dataflow.sources)
+    text += source_options_text(source) + schema_text(*source.schema);
   return text;
 }
 
-std::string result_signature(const PartDefinition& part) {
-  std::string text = part_text(part);
-  for (const streams::SourceDefinition& source : part.sources) {
+std::string result_signature(const DataflowDefinition& dataflow) {
+  std::string text = dataflow_text(dataflow);
+  for (const streams::SourceDefinition& source : dataflow.sources) {
     std::set<std::string> read;
-    for (const size_t column : streams::columns_read(*part.plan(), source.name))
+    for (const size_t column : streams::columns_read(*dataflow.plan(), source.name))
       read.insert(field_text(source.schema->fields[column]));
     text += fmt::format("{} reads {}", source_options_text(source), fmt::join(read, " "));
   }
@@ -109,11 +110,11 @@ void Definitions::add(const sql::Prepared& prepared) {
   if (const auto* const source = std::get_if<sql::CreateSource>(&prepared.what)) {
     sources_[source->object->name] = source->source;
   } else if (const auto* const view = std::get_if<sql::CreateMaterializedView>(&prepared.what)) {
-    parts_[view->object->name] = {view->object->name, view->view};
+    dataflows_[view->object->name] = {view->object->name, view->view};
   } else if (const auto* const made = std::get_if<sql::CreateAlert>(&prepared.what)) {
-    parts_[made->object->name] = {made->object->name, alert_of(*made)};
+    dataflows_[made->object->name] = {made->object->name, alert_of(*made)};
   } else if (const auto* const sink = std::get_if<sql::CreateSink>(&prepared.what)) {
-    parts_[sink->object->name] = {sink->object->name, sink->sink};
+    dataflows_[sink->object->name] = {sink->object->name, sink->sink};
   }
 }
 
@@ -130,7 +131,7 @@ const streams::SourceDefinition* Definitions::source_of_topic(std::string_view t
 }
 
 streams::PlanPtr Definitions::inlined(const streams::PlanPtr& plan, const std::vector<std::string>& except) const {
-  if (is_inlined_view(*plan, except)) return inlined(parts_.at(plan->name).plan(), except);
+  if (is_inlined_view(*plan, except)) return inlined(dataflows_.at(plan->name).plan(), except);
   auto copy = std::make_shared<PlanNode>(*plan);
   for (streams::PlanPtr& input : copy->inputs) input = inlined(input, except);
   return copy;
@@ -138,23 +139,24 @@ streams::PlanPtr Definitions::inlined(const streams::PlanPtr& plan, const std::v
 
 size_t Definitions::inlined_steps(std::string_view name, const std::vector<std::string>& not_inlined, size_t steps_max) const {
   size_t steps = 0;
-  for (std::vector<const PlanNode*> open{parts_.find(name)->second.plan().get()}; !open.empty() && steps < steps_max; ++steps) {
+  for (std::vector<const PlanNode*> open{dataflows_.find(name)->second.plan().get()}; !open.empty() && steps < steps_max;
+       ++steps) {
     const PlanNode& step = *open.back();
     open.pop_back();
-    if (is_inlined_view(step, not_inlined)) open.push_back(parts_.at(step.name).plan().get());
+    if (is_inlined_view(step, not_inlined)) open.push_back(dataflows_.at(step.name).plan().get());
     for (const streams::PlanPtr& input : step.inputs) open.push_back(input.get());
   }
   return steps;
 }
 
-PartDefinition Definitions::for_job(std::string_view name, const std::optional<std::vector<std::string>>& not_inlined) const {
-  const auto found = parts_.find(name);
-  WEIR_ASSERT(found != parts_.end(), name);
-  PartDefinition made = found->second;
+DataflowDefinition Definitions::for_job(std::string_view name, const std::optional<std::vector<std::string>>& not_inlined) const {
+  const auto found = dataflows_.find(name);
+  WEIR_ASSERT(found != dataflows_.end(), name);
+  DataflowDefinition made = found->second;
   if (not_inlined) std::visit([&](auto& what) { what.plan = inlined(what.plan, *not_inlined); }, made.what);
   for (const std::string& source : leaves_of(*made.plan(), PlanNode::Kind::kSource)) made.sources.push_back(sources_.at(source));
   for (const std::string& followed : leaves_of(*made.plan(), PlanNode::Kind::kView)) {
-    const auto& view = std::get<streams::ViewDefinition>(parts_.at(followed).what);
+    const auto& view = std::get<streams::ViewDefinition>(dataflows_.at(followed).what);
     made.views.push_back({view.name, view.plan->schema, view.key});
   }
   return made;

@@ -17,7 +17,7 @@
 namespace weir::engine {
 
 // A materialized view, an alert or a sink, as a job runs it.
-struct PartDefinition {
+struct DataflowDefinition {
   std::string name;
   std::variant<streams::ViewDefinition, alert::Definition, streams::SinkDefinition> what;
   std::vector<streams::SourceDefinition> sources = {};  // that its plan reads, sorted by name
@@ -29,16 +29,16 @@ struct PartDefinition {
 };
 
 // Equal for two parts if either can continue from the stored state of the other.
-std::string state_signature(const PartDefinition& part);
+std::string state_signature(const DataflowDefinition& dataflow);
 // Equal for two parts that compute the same rows. Columns of a source that a part does not read are ignored.
-std::string result_signature(const PartDefinition& part);
+std::string result_signature(const DataflowDefinition& dataflow);
 
 // Everything that a list of statements defines.
 class Definitions {
  public:
   void add(const sql::Prepared& prepared);
 
-  bool has_part(std::string_view name) const { return parts_.contains(name); }
+  bool has_dataflow(std::string_view name) const { return dataflows_.contains(name); }
   const streams::SourceDefinition* source(std::string_view name) const;
   // The first source that reads `topic`.
   const streams::SourceDefinition* source_of_topic(std::string_view topic) const;
@@ -46,13 +46,13 @@ class Definitions {
   // The number of steps of the plan that for_job() would return, up to `steps_max`: inlining can grow exponentially.
   size_t inlined_steps(std::string_view name, const std::vector<std::string>& not_inlined, size_t steps_max) const;
   // `not_inlined`: as in PlanRecipe.
-  PartDefinition for_job(std::string_view name, const std::optional<std::vector<std::string>>& not_inlined) const;
+  DataflowDefinition for_job(std::string_view name, const std::optional<std::vector<std::string>>& not_inlined) const;
 
  private:
   streams::PlanPtr inlined(const streams::PlanPtr& plan, const std::vector<std::string>& except) const;
 
   std::map<std::string, streams::SourceDefinition, std::less<>> sources_;
-  std::map<std::string, PartDefinition, std::less<>> parts_;
+  std::map<std::string, DataflowDefinition, std::less<>> dataflows_;
 };
 
 }  // namespace weir::engine

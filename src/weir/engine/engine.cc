@@ -16,8 +16,8 @@ namespace {
 // How often it looks whether what was built beside older objects has caught up with them.
 constexpr Duration kReplacementCheck = 200ms;
 
-void redact(alert::Firing& firing, const Sight& sight) {
-  if (!sight.own.contains(firing.alert) && !sight.trusted.contains(firing.alert)) alert::hide_keys(firing);
+void redact(alert::Firing& firing, const VisibleObjects& visible) {
+  if (!visible.own.contains(firing.alert) && !visible.alterable_alerts.contains(firing.alert)) alert::hide_keys(firing);
 }
 
 size_t value_rows_bytes(const std::vector<std::vector<columnar::Value>>& rows) {
@@ -69,26 +69,27 @@ Task<Result<void>> Engine::run(runtime::StopToken stop) {
   co_return Result<void>();
 }
 
-Task<Result<std::vector<StatementResult>>> Engine::execute(std::string sql, ExecuteOptions options, auth::Caller who) {
-  WEIR_CO_TRY(const Questions questions, co_await state_->queries.questions_of(sql, &who, std::move(options.request)));
-  if (questions.request->stop.stop_requested()) co_return fail(ErrorCode::kCancelled, "canceling statement due to user request");
-  if (questions.request->is_read_only) WEIR_CO_CHECK(co_await state_->queries.check_read_only(sql, &questions));
-  if (!questions.asked.empty() && options.dry_run)
+Task<Result<std::vector<StatementResult>>> Engine::execute(std::string sql, ExecuteOptions options, auth::Caller caller) {
+  WEIR_CO_TRY(const PreparedQueries queries, co_await state_->queries.prepare_queries(sql, &caller, std::move(options.request)));
+  if (queries.request->stop.stop_requested()) co_return fail(ErrorCode::kCancelled, "canceling statement due to user request");
+  if (queries.request->is_read_only) WEIR_CO_CHECK(co_await state_->queries.check_read_only(sql, &queries));
+  if (!queries.statements.empty() && options.dry_run)
     co_return fail(SqlState::kFeatureNotSupported, "a dry run applies only to statements that create, alter or drop objects");
-  if (!questions.asked.empty()) co_return co_await state_->queries.answer_all(&questions, questions.request->stop.token());
-  co_return co_await state_->ddl.execute(std::move(sql), std::move(options), &who);
+  if (!queries.statements.empty()) co_return co_await state_->queries.execute_all(&queries, queries.request->stop.token());
+  co_return co_await state_->ddl.execute(std::move(sql), std::move(options), &caller);
 }
 
-Task<Result<FetchedRows>> Engine::ask(std::string sql, bool is_tidy, Duration patience, auth::Caller who, RequestPtr request) {
-  return state_->queries.ask(std::move(sql), is_tidy, patience, std::move(who), std::move(request));
+Task<Result<FetchedRows>> Engine::open_cursor(std::string sql, bool prefers_log_order, Duration patience, auth::Caller caller,
+                                              RequestPtr request) {
+  return state_->queries.open_cursor(std::move(sql), prefers_log_order, patience, std::move(caller), std::move(request));
 }
 Task<Result<FetchedRows>> Engine::fetch(uint64_t cursor, Duration patience) { return state_->queries.fetch(cursor, patience); }
 Task<Result<void>> Engine::authorize(RequestPtr request) { return state_->queries.authorize(std::move(request)); }
 Task<void> Engine::close_cursor(uint64_t cursor) { return state_->queries.close_cursor(cursor); }
 
-Task<Result<Described>> Engine::describe(std::string sql, std::vector<columnar::Type> parameters, auth::Caller who,
+Task<Result<Described>> Engine::describe(std::string sql, std::vector<columnar::Type> parameters, auth::Caller caller,
                                          RequestPtr request) {
-  return state_->queries.describe(std::move(sql), std::move(parameters), std::move(who), std::move(request));
+  return state_->queries.describe(std::move(sql), std::move(parameters), std::move(caller), std::move(request));
 }
 
 streams::MemoryUsage Engine::memory_usage() const { return state_->context.budget.usage(); }
@@ -110,42 +111,43 @@ std::vector<ObjectStatus> Engine::objects() const {
   return found;
 }
 
-Task<std::vector<ObjectStatus>> Engine::objects_for(auth::Caller who) {
+Task<std::vector<ObjectStatus>> Engine::objects_for(auth::Caller caller) {
   State& state = *state_;
-  if (!state.privileges.is_limited(who)) co_return objects();
-  const Sight sight = co_await state.privileges.sight_of(&who);
-  const sql::Catalog part = sight.part_of(state.store.objects().catalog);
+  if (!state.privileges.is_restricted(caller)) co_return objects();
+  const VisibleObjects visible = co_await state.privileges.visible_objects(&caller);
+  const sql::Catalog filtered = visible.filter(state.store.objects().catalog);
   std::vector<ObjectStatus> found = objects();
-  std::erase_if(found, [&](const ObjectStatus& one) { return !part.all().contains(one.name); });
+  std::erase_if(found, [&](const ObjectStatus& one) { return !filtered.all().contains(one.name); });
   std::vector<WarningSubject> subjects;
   for (ObjectStatus& one : found) {
     subjects.push_back(state.warnings.subject(one.name));
-    one.sql = part.find(one.name)->text;
-    if (!sight.reaches_below(*state.store.objects().catalog.find(one.name), state.store.objects().catalog)) one.hide_sources();
+    one.sql = filtered.find(one.name)->text;
+    if (!visible.can_see_dependencies(*state.store.objects().catalog.find(one.name), state.store.objects().catalog))
+      one.hide_sources();
   }
-  std::vector<std::vector<std::string>> warnings = co_await state.warnings.lines(std::move(subjects), &who);
+  std::vector<std::vector<std::string>> warnings = co_await state.warnings.lines(std::move(subjects), &caller);
   for (size_t i = 0; i < found.size(); ++i) found[i].warnings = std::move(warnings[i]);
   co_return found;
 }
 
 void Engine::set_nodes(std::set<BrokerId> nodes) { state_->names.set_nodes(std::move(nodes)); }
 
-Task<Result<ViewRows>> Engine::read(ReadQuery query, auth::Caller who) {
+Task<Result<ViewRows>> Engine::read(ReadQuery query, auth::Caller caller) {
   std::vector<ReadQuery> one;
   one.push_back(std::move(query));
-  std::vector<Result<ViewRows>> found = co_await read_all(std::move(one), std::move(who));
+  std::vector<Result<ViewRows>> found = co_await read_all(std::move(one), std::move(caller));
   co_return std::move(found.front());
 }
 
-Task<std::vector<Result<ViewRows>>> Engine::read_all(std::vector<ReadQuery> queries, auth::Caller who) {
+Task<std::vector<Result<ViewRows>>> Engine::read_all(std::vector<ReadQuery> queries, auth::Caller caller) {
   State& state = *state_;
   std::optional<sql::Catalog> known;
   std::vector<Result<void>> allowed(queries.size());
-  if (state.privileges.is_limited(who)) {
-    known = co_await state.privileges.catalog_for(&who);
+  if (state.privileges.is_restricted(caller)) {
+    known = co_await state.privileges.catalog_for(&caller);
     for (size_t i = 0; i < queries.size(); ++i) {
       if (known->find(queries[i].view) != nullptr)
-        allowed[i] = co_await state.privileges.require(&who, reading_needs(queries[i].view, state.store.objects().catalog));
+        allowed[i] = co_await state.privileges.require(&caller, read_privileges(queries[i].view, state.store.objects().catalog));
     }
   }
   std::vector<Result<ViewRows>> found;
@@ -156,16 +158,16 @@ Task<std::vector<Result<ViewRows>>> Engine::read_all(std::vector<ReadQuery> quer
     subjects.push_back(found[i] ? state.warnings.subject(queries[i].view) : WarningSubject());
     if (found[i]) found[i]->frontier = subjects[i].status.frontier;
   }
-  const std::vector<std::vector<std::string>> warnings = co_await state.warnings.lines(std::move(subjects), &who);
+  const std::vector<std::vector<std::string>> warnings = co_await state.warnings.lines(std::move(subjects), &caller);
   for (size_t i = 0; i < queries.size(); ++i) {
     for (const std::string& line : warnings[i]) append_warning(found[i]->warning, line);
   }
   const auto is_missing = [](const Result<ViewRows>& rows) { return !rows && rows.error().code() == ErrorCode::kNotFound; };
   if (!state.names.has_other_nodes() || std::ranges::none_of(found, is_missing)) co_return found;
-  const auto directions = co_await state.names.directions_for(&who);
+  const auto redirects = co_await state.names.redirects_for(&caller);
   for (size_t i = 0; i < queries.size(); ++i) {
-    const auto elsewhere = directions.find(queries[i].view);
-    if (is_missing(found[i]) && elsewhere != directions.end()) found[i] = fail(ErrorCode::kNotFound, elsewhere->second);
+    const auto elsewhere = redirects.find(queries[i].view);
+    if (is_missing(found[i]) && elsewhere != redirects.end()) found[i] = fail(ErrorCode::kNotFound, elsewhere->second);
   }
   co_return found;
 }
@@ -217,19 +219,19 @@ Result<ViewRows> Engine::read_here(const ReadQuery& query, const sql::Catalog& k
 
 Task<Result<uint64_t>> Engine::changed(uint64_t change, Deadline deadline, runtime::StopToken stop) {
   State& state = *state_;
-  while (state.context.news.change <= change)
-    WEIR_CO_CHECK(co_await state.context.news.waiting.wait(state.context.env.executor, deadline, stop));
-  co_return state.context.news.change;
+  while (state.context.notifier.change <= change)
+    WEIR_CO_CHECK(co_await state.context.notifier.waiting.wait(state.context.env.executor, deadline, stop));
+  co_return state.context.notifier.change;
 }
 
-Task<std::vector<alert::Firing>> Engine::firings(std::string alert, size_t limit, auth::Caller who) {
+Task<std::vector<alert::Firing>> Engine::firings(std::string alert, size_t limit, auth::Caller caller) {
   State& state = *state_;
   std::vector<std::string> names;
   for (const ObjectEntry& entry : state.store.objects().file.objects) {
     if (entry.kind == "alert" && (alert.empty() || entry.name == alert)) names.push_back(entry.name);
   }
   std::vector<alert::Firing> found;
-  for (const std::string& name : co_await state.privileges.allowed(&who, auth::Permission::kRead, std::move(names))) {
+  for (const std::string& name : co_await state.privileges.allowed(&caller, auth::Permission::kRead, std::move(names))) {
     const RunningJob* const job = state.jobs.serving(name);
     const alert::AlertPart* const part = job == nullptr ? nullptr : job->alert(name);
     if (part == nullptr) continue;
@@ -240,14 +242,14 @@ Task<std::vector<alert::Firing>> Engine::firings(std::string alert, size_t limit
     return std::pair(b.appeared, b.id) < std::pair(a.appeared, a.id);
   });
   if (found.size() > limit) found.resize(limit);
-  if (state.privileges.is_limited(who)) {
-    const Sight sight = co_await state.privileges.sight_of(&who);
-    for (alert::Firing& firing : found) redact(firing, sight);
+  if (state.privileges.is_restricted(caller)) {
+    const VisibleObjects visible = co_await state.privileges.visible_objects(&caller);
+    for (alert::Firing& firing : found) redact(firing, visible);
   }
   co_return found;
 }
 
-Task<Result<alert::Firing>> Engine::firing(uint64_t id, auth::Caller who) {
+Task<Result<alert::Firing>> Engine::firing(uint64_t id, auth::Caller caller) {
   State& state = *state_;
   const auto missing = [&] {
     return fail(ErrorCode::kNotFound, fmt::format("there is no firing {:016x}: it may be older than what is kept", id));
@@ -261,16 +263,16 @@ Task<Result<alert::Firing>> Engine::firing(uint64_t id, auth::Caller who) {
     if (found && name.empty()) name = entry.name;
   }
   if (!found) co_return missing();
-  if (!state.privileges.is_limited(who)) co_return std::move(*found);
+  if (!state.privileges.is_restricted(caller)) co_return std::move(*found);
   std::vector<std::string> names = found->topics;
   names.push_back(name);
-  const Names readable = co_await state.privileges.allowed(&who, auth::Permission::kRead, std::move(names));
+  const Names readable = co_await state.privileges.allowed(&caller, auth::Permission::kRead, std::move(names));
   if (!readable.contains(name)) co_return missing();
   for (std::string& topic : found->topics) {
     if (!readable.contains(topic)) topic.clear();
   }
-  const Sight sight = co_await state.privileges.sight_of(&who);
-  redact(*found, sight);
+  const VisibleObjects visible = co_await state.privileges.visible_objects(&caller);
+  redact(*found, visible);
   co_return std::move(*found);
 }
 

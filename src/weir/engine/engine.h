@@ -20,10 +20,10 @@
 #include "weir/alert/firing.h"
 #include "weir/alert/sender.h"
 #include "weir/client/cluster.h"
+#include "weir/engine/authorizer.h"
+#include "weir/engine/cluster_membership.h"
 #include "weir/engine/found_rows.h"
-#include "weir/engine/home.h"
 #include "weir/engine/object_change.h"
-#include "weir/engine/rules.h"
 #include "weir/streams/job/job.h"
 #include "weir/streams/view/view.h"
 
@@ -41,9 +41,10 @@ struct EngineOptions {
   std::string dir;
   uint64_t memory_max = 0;  // weir.sql.memory.max
   alert::SenderOptions sender;
-  std::optional<Home> home = {};  // the node that it is part of; then names are those of the whole cluster (neighbours.h)
-  Rules* rules = nullptr;         // none: everybody may everything. Outlives the engine
-  uint64_t budget_bytes = 0;      // weir.sql.memory.budget, with its default resolved; 0: no limit
+  std::optional<ClusterMembership> membership =
+      {};                            // the node that it is part of; then names are those of the whole cluster (neighbours.h)
+  Authorizer* authorizer = nullptr;  // none: everybody may everything. Outlives the engine
+  uint64_t budget_bytes = 0;         // weir.sql.memory.budget, with its default resolved; 0: no limit
   std::map<std::string, std::string> crashed = {};  // object -> reason; open() pauses them
 };
 
@@ -113,14 +114,15 @@ class Engine {
   Task<Result<void>> run(runtime::StopToken stop);
 
   // Changes what there is, or answers queries: a text does one of both.
-  Task<Result<std::vector<StatementResult>>> execute(std::string sql, ExecuteOptions options, auth::Caller who = itself());
-  Task<Result<std::vector<StatementResult>>> execute(std::string sql, std::string unit, auth::Caller who = itself()) {
-    return execute(std::move(sql), ExecuteOptions{.unit = std::move(unit)}, std::move(who));
+  Task<Result<std::vector<StatementResult>>> execute(std::string sql, ExecuteOptions options,
+                                                     auth::Caller caller = internal_caller());
+  Task<Result<std::vector<StatementResult>>> execute(std::string sql, std::string unit, auth::Caller caller = internal_caller()) {
+    return execute(std::move(sql), ExecuteOptions{.unit = std::move(unit)}, std::move(caller));
   }
-  // A query whose rows are fetched piece by piece: the first of them. `is_tidy`: without ORDER BY, few records come as they lie
-  // in their topic; false: as soon as they are found. Errors: kInvalidArgument for what is no query.
-  Task<Result<FetchedRows>> ask(std::string sql, bool is_tidy, Duration patience = Duration::max(), auth::Caller who = itself(),
-                                std::shared_ptr<Request> request = {});
+  // A query whose rows are fetched piece by piece: the first of them. `prefers_log_order`: without ORDER BY, few records come as
+  // they lie in their topic; false: as soon as they are found. Errors: kInvalidArgument for what is no query.
+  Task<Result<FetchedRows>> open_cursor(std::string sql, bool prefers_log_order, Duration patience = Duration::max(),
+                                        auth::Caller caller = internal_caller(), std::shared_ptr<Request> request = {});
   // More of them, as soon as there are some, or nothing after `patience`. Errors: kNotFound once all have come;
   // kTopicAuthorizationFailed, which ends the query, once a permission has been revoked.
   Task<Result<FetchedRows>> fetch(uint64_t cursor, Duration patience = Duration::max());
@@ -129,11 +131,11 @@ class Engine {
   // The rest is not wanted.
   Task<void> close_cursor(uint64_t cursor);
   // What the last statement of `sql` would give. Nothing is done. `parameters`: types of $1, $2 ..., or unknown.
-  Task<Result<Described>> describe(std::string sql, std::vector<columnar::Type> parameters, auth::Caller who = itself(),
-                                   std::shared_ptr<Request> request = {});
+  Task<Result<Described>> describe(std::string sql, std::vector<columnar::Type> parameters,
+                                   auth::Caller caller = internal_caller(), std::shared_ptr<Request> request = {});
   std::vector<ObjectStatus> objects() const;
   streams::MemoryUsage memory_usage() const;
-  Task<std::vector<ObjectStatus>> objects_for(auth::Caller who);
+  Task<std::vector<ObjectStatus>> objects_for(auth::Caller caller);
   // Those that are registered with the cluster now.
   void set_nodes(std::set<BrokerId> nodes);
 
@@ -149,16 +151,16 @@ class Engine {
   };
   // Errors: kNotFound (no such view, with the node that has it or the nearest), kInvalidArgument (no such column, a value of
   // another type).
-  Task<Result<ViewRows>> read(ReadQuery query, auth::Caller who = itself());
+  Task<Result<ViewRows>> read(ReadQuery query, auth::Caller caller = internal_caller());
   // Each by itself, all in one step: views of one unit agree with each other.
-  Task<std::vector<Result<ViewRows>>> read_all(std::vector<ReadQuery> queries, auth::Caller who);
+  Task<std::vector<Result<ViewRows>>> read_all(std::vector<ReadQuery> queries, auth::Caller caller);
   // Resolves when something that readers see has changed since `change`, with its number. Errors: kDeadlineExceeded, kCancelled.
   Task<Result<uint64_t>> changed(uint64_t change, Deadline deadline, runtime::StopToken stop = {});
 
   // Newest first; `alert` empty: of all.
-  Task<std::vector<alert::Firing>> firings(std::string alert, size_t limit, auth::Caller who = itself());
+  Task<std::vector<alert::Firing>> firings(std::string alert, size_t limit, auth::Caller caller = internal_caller());
   // Errors: kNotFound.
-  Task<Result<alert::Firing>> firing(uint64_t id, auth::Caller who = itself());
+  Task<Result<alert::Firing>> firing(uint64_t id, auth::Caller caller = internal_caller());
 
  private:
   struct State;

@@ -9,26 +9,26 @@
 namespace weir::engine {
 namespace {
 
-void give(ObjectEntry& entry, const Owner& owner) {
+void set_owner(ObjectEntry& entry, const Owner& owner) {
   entry.owner = owner.name;
   entry.host = owner.host;
   entry.user = owner.user;
 }
 
 // Of what users of a name made who are gone, if there is any, else of what its user has.
-void take_from(const OldOwner& loser, const Owner& heir, ObjectsFile& file) {
-  const auto is_of_today = [&](const ObjectEntry& entry) { return is_same_user(entry.user, loser.today); };
+void reassign_owned(const OldOwner& old_owner, const Owner& new_owner, ObjectsFile& file) {
+  const auto is_of_current_user = [&](const ObjectEntry& entry) { return is_same_user(entry.user, old_owner.current_id); };
   const bool has_orphans = std::ranges::any_of(
-      file.objects, [&](const ObjectEntry& entry) { return entry.owner == loser.name && !is_of_today(entry); });
+      file.objects, [&](const ObjectEntry& entry) { return entry.owner == old_owner.name && !is_of_current_user(entry); });
   for (ObjectEntry& entry : file.objects) {
-    if (entry.owner == loser.name && !(has_orphans && is_of_today(entry))) give(entry, heir);
+    if (entry.owner == old_owner.name && !(has_orphans && is_of_current_user(entry))) set_owner(entry, new_owner);
   }
 }
 
-void give_all(const sql::ChangeOwner& change, const NewOwner& heir, ObjectsFile& file) {
-  for (const OldOwner& loser : heir.losers) take_from(loser, heir.owner, file);
+void change_owners(const sql::ChangeOwner& change, const NewOwner& new_owner, ObjectsFile& file) {
+  for (const OldOwner& old_owner : new_owner.old_owners) reassign_owned(old_owner, new_owner.owner, file);
   for (ObjectEntry& entry : file.objects) {
-    if (std::ranges::find(change.names, entry.name) != change.names.end()) give(entry, heir.owner);
+    if (std::ranges::find(change.names, entry.name) != change.names.end()) set_owner(entry, new_owner.owner);
   }
 }
 
@@ -74,12 +74,12 @@ std::string resume_statement(const ObjectEntry& entry) {
 
 Remainder without_unit(const Objects& objects, const std::string& unit, const std::string& owner,
                        const std::vector<std::string>& creates) {
-  Remainder rest{.file = objects.file, .catalog = objects.catalog, .place = objects.file.objects.size(), .gone = {}};
+  Remainder rest{.file = objects.file, .catalog = objects.catalog, .place = objects.file.objects.size(), .removed = {}};
   for (size_t i = unit.empty() ? 0 : rest.file.objects.size(); i-- > 0;) {
     const auto entry = rest.file.objects.begin() + static_cast<ptrdiff_t>(i);
     if (entry->unit != unit || (entry->owner != owner && std::ranges::find(creates, entry->name) == creates.end())) continue;
     rest.catalog.remove(entry->name);
-    rest.gone.push_back(std::move(*entry));
+    rest.removed.push_back(std::move(*entry));
     rest.file.objects.erase(entry);
     rest.place = i;
   }
@@ -90,9 +90,9 @@ Names apply_statements(const std::vector<sql::Prepared>& prepared, const Execute
                        Remainder& rest) {
   Names stated;
   std::vector<ObjectEntry>& entries = rest.file.objects;
-  auto heir = owners.heirs.begin();
+  auto new_owner = owners.new_owners.begin();
   for (const sql::Prepared& one : prepared) {
-    if (const auto* const change = std::get_if<sql::ChangeOwner>(&one.what)) give_all(*change, *heir++, rest.file);
+    if (const auto* const change = std::get_if<sql::ChangeOwner>(&one.what)) change_owners(*change, *new_owner++, rest.file);
     if (one.is_skipped) continue;
     if (const auto* const drop = std::get_if<sql::DropObjects>(&one.what)) {
       for (const std::string& name : drop->names) drop_entry(name, rest);
@@ -107,12 +107,12 @@ Names apply_statements(const std::vector<sql::Prepared>& prepared, const Execute
         entry = entries.insert(entries.begin() + static_cast<ptrdiff_t>(rest.place++), std::move(made));
       }
       // A statement that is repeated as it was keeps its planner version, and so its columns.
-      const auto gone = std::ranges::find(rest.gone, object->name, &ObjectEntry::name);
-      const ObjectEntry& old = gone == rest.gone.end() ? *entry : *gone;
+      const auto removed = std::ranges::find(rest.removed, object->name, &ObjectEntry::name);
+      const ObjectEntry& old = removed == rest.removed.end() ? *entry : *removed;
       entry->planner = old.sql == object->text ? old.planner : sql::kPlannerVersion;
       entry->sql = object->text;
       entry->pause.reset();
-      give(*entry, owners.author);
+      set_owner(*entry, owners.author);
       stated.insert(object->name);
     }
   }

@@ -7,7 +7,7 @@
 #include "weir/engine/engine.h"
 #include "weir/engine/objects.h"
 #include "weir/engine/owners.h"
-#include "weir/engine/sight.h"
+#include "weir/engine/visible_objects.h"
 
 namespace weir::engine {
 
@@ -16,7 +16,7 @@ struct Remainder {
   ObjectsFile file;
   sql::Catalog catalog;
   size_t place = 0;  // in the file, where the unit's objects were
-  std::vector<ObjectEntry> gone;
+  std::vector<ObjectEntry> removed;
 };
 
 // Takes out the objects of `unit` that belong to `owner`. Another user's objects of a unit of that name stay, unless the text

@@ -14,14 +14,14 @@ namespace {
 struct JobMember {
   size_t index;  // in the file
   const ObjectEntry* entry;
-  const PartDefinition* part;  // null: invalid
+  const DataflowDefinition* dataflow;  // null: invalid
   bool is_previous;
 
   uint64_t job() const { return is_previous ? entry->previous->job : entry->job; }
   // A limit or a crash of the new version does not stop the version that still serves.
   bool is_paused() const { return entry->pause && (!is_previous || entry->pause->cause == Pause::Cause::kUser); }
   bool reads(std::string_view view) const {
-    return part != nullptr && std::ranges::find(part->views, view, &streams::ViewLayout::name) != part->views.end();
+    return dataflow != nullptr && std::ranges::find(dataflow->views, view, &streams::ViewLayout::name) != dataflow->views.end();
   }
 };
 using JobMembers = std::vector<JobMember>;
@@ -30,7 +30,7 @@ using JobMembers = std::vector<JobMember>;
 void sort_by_dependencies(JobMembers& members) {
   for (auto next = members.begin(); next != members.end(); ++next) {
     const auto ready = std::find_if(next, members.end(), [&](const JobMember& member) {
-      if (member.part == nullptr || member.part->views.empty()) return true;
+      if (member.dataflow == nullptr || member.dataflow->views.empty()) return true;
       return std::none_of(next, members.end(), [&](const JobMember& other) { return member.reads(other.entry->name); });
     });
     WEIR_ASSERT(ready != members.end(), next->entry->name);
@@ -42,10 +42,11 @@ std::map<uint64_t, JobMembers> members_by_job(const Objects& objects) {
   std::map<uint64_t, JobMembers> jobs;
   for (size_t index = 0; index < objects.file.objects.size(); ++index) {
     const ObjectEntry& entry = objects.file.objects[index];
-    if (entry.job != 0) jobs[entry.job].push_back({index, &entry, objects.part(entry.name), false});
+    if (entry.job != 0) jobs[entry.job].push_back({index, &entry, objects.dataflow(entry.name), false});
     if (!entry.previous) continue;
-    const auto part = objects.previous_parts.find(entry.name);
-    jobs[entry.previous->job].push_back({index, &entry, part == objects.previous_parts.end() ? nullptr : &part->second, true});
+    const auto dataflow = objects.previous_dataflows.find(entry.name);
+    jobs[entry.previous->job].push_back(
+        {index, &entry, dataflow == objects.previous_dataflows.end() ? nullptr : &dataflow->second, true});
   }
   for (auto& [id, members] : jobs) sort_by_dependencies(members);
   return jobs;
@@ -92,10 +93,10 @@ void break_cycles(Objects& objects) {
   JobEdges edges;
   std::map<std::string_view, size_t> depths;
   for (const ObjectEntry& entry : objects.file.objects) {
-    const PartDefinition* const part = objects.part(entry.name);
-    if (part == nullptr) continue;
+    const DataflowDefinition* const dataflow = objects.dataflow(entry.name);
+    if (dataflow == nullptr) continue;
     size_t depth = 0;
-    for (const streams::ViewLayout& view : part->views) {
+    for (const streams::ViewLayout& view : dataflow->views) {
       const uint64_t job = objects.entry(view.name)->job;
       if (job != entry.job) edges[entry.job].insert(job);
       depth = std::max(depth, depths[view.name] + (job == entry.job ? 0 : 1));
@@ -121,14 +122,15 @@ void add_once(std::vector<Named>& list, const Named& item) {
 void add_member(JobSpec& spec, const JobMember& member) {
   const std::string& name = member.entry->name;
   if (member.is_paused()) spec.paused.emplace(name, Error(ErrorCode::kUnavailable, member.entry->pause->reason));
-  for (const streams::SourceDefinition& source : member.part->sources) add_once(spec.sources, source);
-  for (const streams::ViewLayout& view : member.part->views) {
-    if (std::ranges::find(spec.parts, view.name, &PartDefinition::name) == spec.parts.end()) add_once(spec.inputs, view);
+  for (const streams::SourceDefinition& source : member.dataflow->sources) add_once(spec.sources, source);
+  for (const streams::ViewLayout& view : member.dataflow->views) {
+    if (std::ranges::find(spec.dataflows, view.name, &DataflowDefinition::name) == spec.dataflows.end())
+      add_once(spec.inputs, view);
     if (spec.paused.contains(view.name))
       spec.paused.emplace(name,
                           Error(ErrorCode::kUnavailable, fmt::format("paused: it reads \"{}\", which is paused", view.name)));
   }
-  spec.parts.push_back(*member.part);
+  spec.dataflows.push_back(*member.dataflow);
 }
 
 }  // namespace
@@ -138,20 +140,20 @@ std::map<uint64_t, JobSpec> jobs_of(const Objects& objects) {
   for (const auto& [id, members] : members_by_job(objects)) {
     JobSpec& spec = jobs[id];
     // Only when a split could not be stored does a job mix valid and invalid parts. It must not run then.
-    if (std::ranges::any_of(members, [](const JobMember& member) { return member.part == nullptr; })) continue;
+    if (std::ranges::any_of(members, [](const JobMember& member) { return member.dataflow == nullptr; })) continue;
     for (const JobMember& member : members) add_member(spec, member);
     std::ranges::sort(spec.sources, {}, &streams::SourceDefinition::name);
   }
   return jobs;
 }
 
-void split_off(Objects& objects, FunctionRef<bool(uint64_t job, const PartDefinition& part)> is_chosen) {
-  split_off_where(objects,
-                  [&](const JobMember& member) { return member.part != nullptr && is_chosen(member.job(), *member.part); });
+void split_off(Objects& objects, FunctionRef<bool(uint64_t job, const DataflowDefinition& dataflow)> is_chosen) {
+  split_off_where(
+      objects, [&](const JobMember& member) { return member.dataflow != nullptr && is_chosen(member.job(), *member.dataflow); });
 }
 
 void normalize_jobs(Objects& objects) {
-  split_off_where(objects, [](const JobMember& member) { return member.part == nullptr; });
+  split_off_where(objects, [](const JobMember& member) { return member.dataflow == nullptr; });
   split_off_where(objects, [](const JobMember& member) { return member.is_paused(); });
   break_cycles(objects);
   // Breaking a cycle can separate a part from the paused view that it reads, and leave it beside another paused part.

@@ -12,12 +12,12 @@
 
 #include "weir/base/function_ref.h"
 #include "weir/engine/objects.h"
-#include "weir/engine/sight.h"
+#include "weir/engine/visible_objects.h"
 
 namespace weir::engine {
 
 struct JobSpec {
-  std::vector<PartDefinition> parts;  // each after the parts that it reads. Empty: its parts are invalid
+  std::vector<DataflowDefinition> dataflows;  // each after the parts that it reads. Empty: its parts are invalid
   std::vector<streams::SourceDefinition> sources;
   std::vector<streams::ViewLayout> inputs;           // views of other jobs
   std::map<std::string, Error, std::less<>> paused;  // why each part is stopped; empty: the job runs
@@ -26,7 +26,7 @@ struct JobSpec {
 std::map<uint64_t, JobSpec> jobs_of(const Objects& objects);
 
 // Moves the chosen parts, and the parts of the same job that read them, to a new job. No effect on a job that they make up whole.
-void split_off(Objects& objects, FunctionRef<bool(uint64_t job, const PartDefinition& part)> is_chosen);
+void split_off(Objects& objects, FunctionRef<bool(uint64_t job, const DataflowDefinition& dataflow)> is_chosen);
 void normalize_jobs(Objects& objects);
 
 // For each job that `next` adds by a split, the job of `before` that has its state. `fresh`: parts that have no state.

@@ -11,13 +11,13 @@ namespace weir::engine {
 namespace {
 
 // Two definitions of one name in one job have the same state, but an alert's notifications may differ.
-bool is_same_text(const PartDefinition& a, const PartDefinition& b) {
+bool is_same_text(const DataflowDefinition& a, const DataflowDefinition& b) {
   if (a.name != b.name || a.is_alert() != b.is_alert()) return false;
   return !a.is_alert() || std::get<alert::Definition>(a.what).text == std::get<alert::Definition>(b.what).text;
 }
 
 bool can_keep_running(const RunningJob& job, const JobSpec& wanted) {
-  if (!std::ranges::is_permutation(job.spec().parts, wanted.parts, is_same_text)) return false;
+  if (!std::ranges::is_permutation(job.spec().dataflows, wanted.dataflows, is_same_text)) return false;
   if (job.is_paused()) return !wanted.paused.empty();
   // A failed job may show rows that were never stored.
   return !job.is_stopped() && (wanted.paused.empty() || !job.has_failed());
@@ -66,11 +66,11 @@ std::unique_ptr<RunningJob> JobManager::make_job(uint64_t id, JobSpec spec) {
 std::map<uint64_t, JobSpec> JobManager::wanted_jobs() const {
   std::map<uint64_t, JobSpec> wanted = jobs_of(store_.objects());
   for (auto& [id, spec] : wanted) {
-    const auto first =
-        std::ranges::find_if(spec.parts, [&](const PartDefinition& part) { return unauthorized_.contains(part.name); });
-    if (first == spec.parts.end()) continue;
-    for (const PartDefinition& part : spec.parts)
-      spec.paused.emplace(part.name, unauthorized_.at(unauthorized_.contains(part.name) ? part.name : first->name));
+    const auto first = std::ranges::find_if(
+        spec.dataflows, [&](const DataflowDefinition& dataflow) { return unauthorized_.contains(dataflow.name); });
+    if (first == spec.dataflows.end()) continue;
+    for (const DataflowDefinition& dataflow : spec.dataflows)
+      spec.paused.emplace(dataflow.name, unauthorized_.at(unauthorized_.contains(dataflow.name) ? dataflow.name : first->name));
   }
   return wanted;
 }
@@ -81,7 +81,7 @@ Task<Result<void>> JobManager::start_stored(Unauthorized unauthorized) {
   // Objects may have been paused, or become invalid, since their jobs were stored.
   Objects next = store_.objects();
   unauthorized_ = std::move(unauthorized);
-  split_off(next, [&](uint64_t, const PartDefinition& part) { return unauthorized_.contains(part.name); });
+  split_off(next, [&](uint64_t, const DataflowDefinition& dataflow) { return unauthorized_.contains(dataflow.name); });
   normalize_jobs(next);
   if (next.file.next_job == store_.objects().file.next_job) {
     co_await reconcile();
@@ -127,7 +127,7 @@ Task<Result<void>> JobManager::set_unauthorized(Unauthorized unauthorized) {
   }
   unauthorized_ = std::move(unauthorized);
   Objects next = store_.objects();
-  split_off(next, [&](uint64_t, const PartDefinition& part) { return unauthorized_.contains(part.name); });
+  split_off(next, [&](uint64_t, const DataflowDefinition& dataflow) { return unauthorized_.contains(dataflow.name); });
   if (next.file.next_job != store_.objects().file.next_job) co_return co_await commit(std::move(next));
   co_await reconcile();
   co_return Result<void>();
@@ -165,9 +165,9 @@ Task<Result<void>> JobManager::write_new_jobs(const Objects* next, const Names* 
 // An alert or a sink that replaces another continues with its pending messages.
 Task<Result<void>> JobManager::write_inherited_state(uint64_t id, JobSpec spec) {
   std::vector<std::string> successors;
-  for (const PartDefinition& part : spec.parts) {
-    const RunningJob* const old = serving(part.name);
-    if (!part.is_view() && old != nullptr && old->view(part.name) == nullptr) successors.push_back(part.name);
+  for (const DataflowDefinition& dataflow : spec.dataflows) {
+    const RunningJob* const old = serving(dataflow.name);
+    if (!dataflow.is_view() && old != nullptr && old->view(dataflow.name) == nullptr) successors.push_back(dataflow.name);
   }
   if (successors.empty()) co_return Result<void>();
   spec.paused.clear();
@@ -212,12 +212,12 @@ Task<void> JobManager::reconcile() {
     if (!jobs_.contains(id)) co_await open_job(id, std::move(spec));
   }
   connect_inputs();
-  context_.news.note();
+  context_.notifier.note();
 }
 
 void JobManager::destroy_job(uint64_t id) {
-  const auto gone = jobs_.extract(id);
-  for (const auto& [other, job] : jobs_) job->unfollow(*gone.mapped());
+  const auto removed = jobs_.extract(id);
+  for (const auto& [other, job] : jobs_) job->unfollow(*removed.mapped());
 }
 
 Task<void> JobManager::open_job(uint64_t id, JobSpec spec) {
@@ -227,7 +227,7 @@ Task<void> JobManager::open_job(uint64_t id, JobSpec spec) {
   if (!opened) context_.env.log.error("the objects of job {} are not served: {}", id, opened.error().describe());
   job->start();
   jobs_.emplace(id, std::move(job));
-  context_.news.note();
+  context_.notifier.note();
 }
 
 void JobManager::connect_inputs() {

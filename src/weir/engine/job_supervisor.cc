@@ -11,16 +11,16 @@ constexpr Duration kStoreRetry = 5s;
 constexpr Duration kResumeDelayMin = 5s;
 constexpr Duration kResumeDelayMax = 600s;
 
-bool reads_topic(const PartDefinition& part, std::string_view topic) {
-  return std::ranges::find(part.sources, topic, &streams::SourceDefinition::topic) != part.sources.end();
+bool reads_topic(const DataflowDefinition& dataflow, std::string_view topic) {
+  return std::ranges::find(dataflow.sources, topic, &streams::SourceDefinition::topic) != dataflow.sources.end();
 }
 
 // `name` is the part itself, or the job's copy of a view that the part follows.
-bool uses_memory_of(const PartDefinition& part, const JobSpec& job, std::string_view name) {
+bool uses_memory_of(const DataflowDefinition& dataflow, const JobSpec& job, std::string_view name) {
   const auto has = [&](const std::vector<streams::ViewLayout>& views) {
     return std::ranges::find(views, name, &streams::ViewLayout::name) != views.end();
   };
-  return part.name == name || (has(job.inputs) && has(part.views));
+  return dataflow.name == name || (has(job.inputs) && has(dataflow.views));
 }
 
 }  // namespace
@@ -51,7 +51,7 @@ std::optional<Objects> JobSupervisor::next_objects() {
   for (const ObjectEntry& entry : store_.objects().file.objects) {
     if (entry.previous && is_replacement_ready(entry.job)) {
       changed().entry(entry.name)->previous.reset();
-      changed().previous_parts.erase(entry.name);
+      changed().previous_dataflows.erase(entry.name);
     }
     if (can_resume(entry)) {
       context_.env.log.info("{} \"{}\" resumes: the memory limits allow it", entry.kind, entry.name);
@@ -74,22 +74,24 @@ void JobSupervisor::isolate_failure(uint64_t id, const RunningJob& job, Objects&
   if (status.over_limit) return pause_for_memory(id, job, *status.over_limit, next);
   const uint64_t jobs_before = next.file.next_job;
   if (!status.failed_topic.empty())
-    split_off(next, [&](uint64_t of, const PartDefinition& part) { return of == id && reads_topic(part, status.failed_topic); });
+    split_off(next, [&](uint64_t of, const DataflowDefinition& dataflow) {
+      return of == id && reads_topic(dataflow, status.failed_topic);
+    });
   if (next.file.next_job != jobs_before) return;
-  for (const PartDefinition& part : job.spec().parts)
-    context_.env.log.error("\"{}\" has stopped: {}", part.name, status.failure->describe());
+  for (const DataflowDefinition& dataflow : job.spec().dataflows)
+    context_.env.log.error("\"{}\" has stopped: {}", dataflow.name, status.failure->describe());
 }
 
 void JobSupervisor::pause_for_memory(uint64_t id, const RunningJob& job, const streams::OverLimit& over, Objects& next) {
-  for (const PartDefinition& part : job.spec().parts) {
-    ObjectEntry* const entry = next.entry(part.name);
-    if (entry == nullptr || !uses_memory_of(part, job.spec(), over.part)) continue;
+  for (const DataflowDefinition& dataflow : job.spec().dataflows) {
+    ObjectEntry* const entry = next.entry(dataflow.name);
+    if (entry == nullptr || !uses_memory_of(dataflow, job.spec(), over.dataflow)) continue;
     if (entry->job != id) {  // a previous version: its replacement serves from now on
       entry->previous.reset();
-      next.previous_parts.erase(part.name);
+      next.previous_dataflows.erase(dataflow.name);
       continue;
     }
-    const std::string_view subject = part.name == over.part ? "" : "the copy of a view that it reads is too large: ";
+    const std::string_view subject = dataflow.name == over.dataflow ? "" : "the copy of a view that it reads is too large: ";
     entry->pause = Pause{Pause::Cause::kMemory, fmt::format("{}{}", subject, over.reason), over.bytes};
     context_.env.log.error("{} \"{}\" has stopped: {}", entry->kind, entry->name, entry->pause->reason);
     Backoff& backoff = resumptions_[entry->name];

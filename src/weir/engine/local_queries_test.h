@@ -23,12 +23,12 @@ class LocalQueries {
   }
 
   // The rows, a line each, as psql shows them with -At; or "error: " and the first sentence.
-  std::string answer(std::string query) {
-    std::string answered;
+  std::string execute(std::string query) {
+    std::string output;
     process_ = std::make_unique<runtime::RealProcess>(runtime::RealProcessOptions{.shards = 1, .log_level = LogLevel::kError});
-    process_->run(&ask, std::move(query), &catalog_, &answered);
+    process_->run(&run_query, std::move(query), &catalog_, &output);
     process_.reset();
-    return answered;
+    return output;
   }
 
  private:
@@ -50,10 +50,10 @@ class LocalQueries {
     return text;
   }
 
-  static runtime::Task<Result<std::string>> rows_of(runtime::Environment* env, const sql::SelectRows* question,
+  static runtime::Task<Result<std::string>> rows_of(runtime::Environment* env, const sql::SelectRows* statement,
                                                     const sql::Catalog* catalog) {
     QueryControl control(*env, {}, "");
-    QueryRun run(*env, *question, control, {});
+    QueryRun run(*env, *statement, control, {});
     for (size_t input = 0; input < run.inputs().size(); ++input) {
       for (const columnar::Batch& rows : sql::rows_of_system_table(run.inputs()[input], *catalog))
         WEIR_CO_CHECK(co_await run.feed(input, &rows));
@@ -62,17 +62,17 @@ class LocalQueries {
     co_return text_of_rows(run);
   }
 
-  static runtime::Task<int> ask(runtime::Environment& env, std::string query, sql::Catalog* catalog, std::string* answered) {
+  static runtime::Task<int> run_query(runtime::Environment& env, std::string query, sql::Catalog* catalog, std::string* output) {
     const auto prepared = sql::prepare(query, *catalog, nullptr, 1'700'000'000'000'000);
     if (!prepared) {
-      *answered = error_text(prepared.error());
+      *output = error_text(prepared.error());
       co_return 0;
     }
     for (const sql::Prepared& one : *prepared) {
-      const auto* const question = std::get_if<sql::SelectRows>(&one.what);
-      if (question == nullptr) continue;
-      const Result<std::string> rows = co_await rows_of(&env, question, catalog);
-      *answered += rows ? *rows : error_text(rows.error());
+      const auto* const statement = std::get_if<sql::SelectRows>(&one.what);
+      if (statement == nullptr) continue;
+      const Result<std::string> rows = co_await rows_of(&env, statement, catalog);
+      *output += rows ? *rows : error_text(rows.error());
     }
     co_return 0;
   }

@@ -16,9 +16,9 @@ constexpr size_t kObjectsReadBytesMax = size_t{1} << 30;
 
 Task<Result<bool>> ObjectStore::open() {
   runtime::Disk& disk = context_.env.disk;
-  const Result<runtime::DirEntry> there = co_await disk.stat(context_.options.dir);
-  if (!there && there.error().code() == ErrorCode::kNotFound) co_return false;
-  WEIR_CO_CHECK(co_await take_directory());
+  const Result<runtime::DirEntry> existing = co_await disk.stat(context_.options.dir);
+  if (!existing && existing.error().code() == ErrorCode::kNotFound) co_return false;
+  WEIR_CO_CHECK(co_await lock_directory());
   const Result<Bytes> bytes = co_await runtime::read_file(disk, path(), kObjectsReadBytesMax);
   if (!bytes && bytes.error().code() == ErrorCode::kNotFound) co_return true;
   if (!bytes) co_return fail(bytes.error());
@@ -33,7 +33,7 @@ Task<Result<bool>> ObjectStore::open() {
   co_return true;
 }
 
-Task<Result<void>> ObjectStore::take_directory() {
+Task<Result<void>> ObjectStore::lock_directory() {
   if (lock_ != nullptr) co_return Result<void>();
   WEIR_CO_CHECK(co_await context_.env.disk.create_directories(context_.options.dir));
   WEIR_CO_TRY(lock_, co_await context_.env.disk.lock(context_.options.dir + "/.lock"));

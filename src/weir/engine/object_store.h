@@ -21,7 +21,7 @@ class ObjectStore {
   // kLocked, kDiskError, kMalformedFile.
   Task<Result<bool>> open();
   // Creates the directory if necessary, and locks it. Errors: kLocked, those of the disk.
-  Task<Result<void>> take_directory();
+  Task<Result<void>> lock_directory();
   // Errors: 54000 if the file would grow beyond its limit.
   Result<void> check_size(const ObjectsFile& next) const;
   // Stores `next` and makes it current. After an error the objects are unchanged.

@@ -13,25 +13,26 @@ WarningSubject ObjectWarnings::subject(std::string_view name) const {
 }
 
 Task<std::vector<std::vector<std::string>>> ObjectWarnings::lines(std::vector<WarningSubject> subjects,
-                                                                  const auth::Caller* who) const {
+                                                                  const auth::Caller* caller) const {
   std::vector<std::vector<std::string>> found;
   found.reserve(subjects.size());
   for (const WarningSubject& one : subjects) found.push_back(view_warnings(one, true));
-  if (!privileges_.is_limited(*who) || std::ranges::all_of(found, [](const auto& some) { return some.empty(); })) co_return found;
+  if (!privileges_.is_restricted(*caller) || std::ranges::all_of(found, [](const auto& some) { return some.empty(); }))
+    co_return found;
   // Owning an object is not enough: it may inherit warnings from a view whose source the owner may not read.
-  Sight readable;
-  readable.known = co_await privileges_.allowed(who, auth::Permission::kRead, names_in(store_.objects().catalog));
+  VisibleObjects readable;
+  readable.known = co_await privileges_.allowed(caller, auth::Permission::kRead, names_in(store_.objects().catalog));
   const sql::Catalog& catalog = store_.objects().catalog;
   for (size_t i = 0; i < subjects.size(); ++i) {
     if (found[i].empty()) continue;
     const sql::ObjectPtr object = catalog.find(subjects[i].name);
-    if (object == nullptr || !readable.reaches_below(*object, catalog)) found[i] = view_warnings(subjects[i], false);
+    if (object == nullptr || !readable.can_see_dependencies(*object, catalog)) found[i] = view_warnings(subjects[i], false);
   }
   co_return found;
 }
 
-Task<std::string> ObjectWarnings::text(std::vector<WarningSubject> subjects, const auth::Caller* who) const {
-  const std::vector<std::vector<std::string>> found = co_await lines(std::move(subjects), who);
+Task<std::string> ObjectWarnings::text(std::vector<WarningSubject> subjects, const auth::Caller* caller) const {
+  const std::vector<std::vector<std::string>> found = co_await lines(std::move(subjects), caller);
   std::string warning;
   for (const std::vector<std::string>& of_one : found) {
     for (const std::string& line : of_one) append_warning(warning, line);
@@ -39,11 +40,11 @@ Task<std::string> ObjectWarnings::text(std::vector<WarningSubject> subjects, con
   co_return warning;
 }
 
-Task<std::string> ObjectWarnings::text_for(const sql::TextResult* shown, const auth::Caller* who) const {
+Task<std::string> ObjectWarnings::text_for(const sql::TextResult* shown, const auth::Caller* caller) const {
   std::vector<WarningSubject> subjects;
   if (!shown->about.empty()) subjects.push_back(subject(shown->about));
   for (const std::string& name : shown->listed) subjects.push_back(subject(name));
-  co_return co_await text(std::move(subjects), who);
+  co_return co_await text(std::move(subjects), caller);
 }
 
 }  // namespace weir::engine

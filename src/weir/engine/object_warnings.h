@@ -22,11 +22,11 @@ class ObjectWarnings {
   // The object's state now. Take it in the same step as the rows that it is about.
   WarningSubject subject(std::string_view name) const;
   // The warnings about each of `subjects`.
-  Task<std::vector<std::vector<std::string>>> lines(std::vector<WarningSubject> subjects, const auth::Caller* who) const;
+  Task<std::vector<std::vector<std::string>>> lines(std::vector<WarningSubject> subjects, const auth::Caller* caller) const;
   // All of them, one per line.
-  Task<std::string> text(std::vector<WarningSubject> subjects, const auth::Caller* who) const;
+  Task<std::string> text(std::vector<WarningSubject> subjects, const auth::Caller* caller) const;
   // For the objects that a SHOW statement shows or lists.
-  Task<std::string> text_for(const sql::TextResult* shown, const auth::Caller* who) const;
+  Task<std::string> text_for(const sql::TextResult* shown, const auth::Caller* caller) const;
 
  private:
   const ObjectStore& store_;

@@ -32,47 +32,47 @@ sql::ObjectPtr object_without_plan(const ObjectEntry& entry) {
   return object;
 }
 
-Result<PartDefinition> plan_part(const Definitions& definitions, const ObjectEntry& entry) {
-  PartDefinition part = definitions.for_job(entry.name, entry.recipe.not_inlined);
+Result<DataflowDefinition> plan_dataflow(const Definitions& definitions, const ObjectEntry& entry) {
+  DataflowDefinition dataflow = definitions.for_job(entry.name, entry.recipe.not_inlined);
   if (!entry.recipe.statements.empty()) {
-    WEIR_TRY(PartDefinition pinned, plan_recipe(entry.name, entry.recipe));
+    WEIR_TRY(DataflowDefinition pinned, plan_recipe(entry.name, entry.recipe));
     // Notifications have no state: the current statement's apply.
-    if (auto* const alert = std::get_if<alert::Definition>(&pinned.what); alert != nullptr && part.is_alert()) {
-      alert->notifications = std::get<alert::Definition>(part.what).notifications;
-      alert->text = std::get<alert::Definition>(part.what).text;
+    if (auto* const alert = std::get_if<alert::Definition>(&pinned.what); alert != nullptr && dataflow.is_alert()) {
+      alert->notifications = std::get<alert::Definition>(dataflow.what).notifications;
+      alert->text = std::get<alert::Definition>(dataflow.what).text;
     }
-    part = std::move(pinned);
+    dataflow = std::move(pinned);
   }
-  if (auto* const alert = std::get_if<alert::Definition>(&part.what); alert != nullptr && entry.since_us > 0)
+  if (auto* const alert = std::get_if<alert::Definition>(&dataflow.what); alert != nullptr && entry.since_us > 0)
     alert->sends_from_us = entry.since_us;
-  return part;
+  return dataflow;
 }
 
 // Keeps only the names that the plan still reads.
-void trim_not_inlined(PlanRecipe& recipe, const PartDefinition& part) {
+void trim_not_inlined(PlanRecipe& recipe, const DataflowDefinition& dataflow) {
   if (!recipe.not_inlined) return;
   recipe.not_inlined->clear();
-  for (const streams::ViewLayout& view : part.views) recipe.not_inlined->push_back(view.name);
+  for (const streams::ViewLayout& view : dataflow.views) recipe.not_inlined->push_back(view.name);
 }
 
 }  // namespace
 
-Result<PartDefinition> plan_recipe(std::string_view name, const PlanRecipe& recipe) {
+Result<DataflowDefinition> plan_recipe(std::string_view name, const PlanRecipe& recipe) {
   sql::Catalog catalog;
   Definitions definitions;
   for (const StoredStatement& statement : recipe.statements)
     WEIR_CHECK(plan_statement(statement.sql, statement.planner, catalog, definitions));
-  if (!definitions.has_part(name)) return fail(ErrorCode::kMalformedFile, "its stored statements do not define it");
+  if (!definitions.has_dataflow(name)) return fail(ErrorCode::kMalformedFile, "its stored statements do not define it");
   return definitions.for_job(name, recipe.not_inlined);
 }
 
 Objects Objects::of(ObjectsFile file) {
-  Objects objects = without_parts(std::move(file));
-  objects.plan_parts();
+  Objects objects = without_dataflows(std::move(file));
+  objects.plan_dataflows();
   return objects;
 }
 
-Objects Objects::without_parts(ObjectsFile file) {
+Objects Objects::without_dataflows(ObjectsFile file) {
   Objects objects;
   for (const ObjectEntry& entry : file.objects) {
     const ActivityScope activity(Activity::Kind::kObject, entry.name);
@@ -87,21 +87,21 @@ Objects Objects::without_parts(ObjectsFile file) {
   return objects;
 }
 
-void Objects::plan_parts() {
+void Objects::plan_dataflows() {
   for (ObjectEntry& entry : file.objects) {
-    if (!definitions.has_part(entry.name)) continue;
+    if (!definitions.has_dataflow(entry.name)) continue;
     const ActivityScope activity(Activity::Kind::kObject, entry.name);
-    Result<PartDefinition> planned = plan_part(definitions, entry);
+    Result<DataflowDefinition> planned = plan_dataflow(definitions, entry);
     if (!planned) {
       invalid.emplace(entry.name, planned.error().within(fmt::format("{} \"{}\"", entry.kind, entry.name)));
       continue;
     }
     trim_not_inlined(entry.recipe, *planned);
-    parts.emplace(entry.name, std::move(*planned));
+    dataflows.emplace(entry.name, std::move(*planned));
     if (!entry.previous) continue;
-    Result<PartDefinition> previous = plan_recipe(entry.name, entry.previous->recipe);
+    Result<DataflowDefinition> previous = plan_recipe(entry.name, entry.previous->recipe);
     if (previous)
-      previous_parts.emplace(entry.name, std::move(*previous));
+      previous_dataflows.emplace(entry.name, std::move(*previous));
     else
       entry.previous.reset();
   }
@@ -117,9 +117,9 @@ ObjectEntry* Objects::entry(std::string_view name) {
   return found == file.objects.end() ? nullptr : &*found;
 }
 
-const PartDefinition* Objects::part(std::string_view name) const {
-  const auto found = parts.find(name);
-  return found == parts.end() ? nullptr : &found->second;
+const DataflowDefinition* Objects::dataflow(std::string_view name) const {
+  const auto found = dataflows.find(name);
+  return found == dataflows.end() ? nullptr : &found->second;
 }
 
 std::vector<StoredStatement> Objects::statements_of(const ObjectEntry& entry) const {

@@ -19,24 +19,24 @@ struct Objects {
   sql::Catalog catalog;
   Definitions definitions;  // of the current statements
   std::map<std::string, Error, std::less<>> invalid;
-  std::map<std::string, PartDefinition, std::less<>> parts;           // by ObjectEntry::recipe
-  std::map<std::string, PartDefinition, std::less<>> previous_parts;  // by ObjectEntry::previous
+  std::map<std::string, DataflowDefinition, std::less<>> dataflows;           // by ObjectEntry::recipe
+  std::map<std::string, DataflowDefinition, std::less<>> previous_dataflows;  // by ObjectEntry::previous
 
   // Plans the statements and the parts.
   static Objects of(ObjectsFile file);
   // Plans the statements only.
-  static Objects without_parts(ObjectsFile file);
-  // Plans `parts` and `previous_parts` from the recipes in `file`.
-  void plan_parts();
+  static Objects without_dataflows(ObjectsFile file);
+  // Plans `parts` and `previous_dataflows` from the recipes in `file`.
+  void plan_dataflows();
 
   const ObjectEntry* entry(std::string_view name) const;
   ObjectEntry* entry(std::string_view name);
-  const PartDefinition* part(std::string_view name) const;
+  const DataflowDefinition* dataflow(std::string_view name) const;
   // The statements that give the plan of `entry`'s part, whether or not its recipe lists them.
   std::vector<StoredStatement> statements_of(const ObjectEntry& entry) const;
 };
 
 // The part `name` as `recipe.statements` define it. Errors: those of sql::prepare; kMalformedFile if they do not define it.
-Result<PartDefinition> plan_recipe(std::string_view name, const PlanRecipe& recipe);
+Result<DataflowDefinition> plan_recipe(std::string_view name, const PlanRecipe& recipe);
 
 }  // namespace weir::engine

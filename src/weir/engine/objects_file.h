@@ -53,7 +53,7 @@ struct ObjectEntry {
   std::string sql;
   uint64_t job = 0;         // 0: none (sources, tables and plain views)
   int64_t since_us = 0;     // of an alert that replaced another: when; else 0
-  std::string owner = {};   // "User:alice", who created or replaced it; empty: this process or its owner
+  std::string owner = {};   // "User:alice", caller created or replaced it; empty: this process or its owner
   std::string host = {};    // the owner's address, for ACLs
   Uuid user = {};           // the owner's user id (auth/access_control.h)
   std::string origin = {};  // the path of the unit's file on the client; empty: unknown

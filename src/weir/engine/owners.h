@@ -18,15 +18,15 @@ struct Owner {
 };
 struct OldOwner {
   std::string name;
-  std::optional<Uuid> today;  // the current user of that name, if any
+  std::optional<Uuid> current_id;  // the current user of that name, if any
 };
 struct NewOwner {
   Owner owner;
-  std::vector<OldOwner> losers;
+  std::vector<OldOwner> old_owners;
 };
 struct Owners {
-  Owner author;                 // of the objects that are created
-  std::vector<NewOwner> heirs;  // one for each sql::ChangeOwner, in order
+  Owner author;                      // of the objects that are created
+  std::vector<NewOwner> new_owners;  // one for each sql::ChangeOwner, in order
 };
 
 // Whether the user id stored with an object is that of the current user of the same name.

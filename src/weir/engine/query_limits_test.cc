@@ -24,7 +24,8 @@ class TestCursors {
     Result<std::vector<sql::Prepared>> prepared = sql::prepare(text, catalog, nullptr, 1);
     WEIR_ASSERT(prepared, prepared.error().message());
     cursors_.push_back(std::make_unique<Cursor>(
-        env_, Questions{.asked = std::move(*prepared), .topics = {}, .text = text, .request = std::make_shared<Request>()},
+        env_,
+        PreparedQueries{.statements = std::move(*prepared), .topics = {}, .text = text, .request = std::make_shared<Request>()},
         limits_, true));
     tasks_.spawn([](Cursor* cursor) -> Task<void> { cursor->end(co_await cursor->query().finish()); }, cursors_.back().get());
     return cursors_.back().get();

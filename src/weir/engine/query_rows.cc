@@ -28,15 +28,15 @@ size_t heap_bytes_of_key(const std::string& key) { return key.capacity() > std::
 
 }  // namespace
 
-QueryRows::QueryRows(const sql::SelectRows& question, size_t tidy_bytes_max)
-    : order_(question.is_ordered || tidy_bytes_max > 0 ? question.order : std::vector<sql::SelectRows::Order>()),
-      is_ordered_(question.is_ordered),
-      tidy_bytes_max_(tidy_bytes_max),
-      left_(question.limit),
-      skipped_(question.offset) {
+QueryRows::QueryRows(const sql::SelectRows& statement, size_t log_order_bytes_max)
+    : order_(statement.is_ordered || log_order_bytes_max > 0 ? statement.order : std::vector<sql::SelectRows::Order>()),
+      is_ordered_(statement.is_ordered),
+      log_order_bytes_max_(log_order_bytes_max),
+      left_(statement.limit),
+      skipped_(statement.offset) {
   columnar::Schema schema;
-  for (size_t i = 0; i < question.names.size(); ++i)
-    schema.fields.push_back({question.names[i], question.plan->schema->fields[i].type});
+  for (size_t i = 0; i < statement.names.size(); ++i)
+    schema.fields.push_back({statement.names[i], statement.plan->schema->fields[i].type});
   shown_ = std::make_shared<const columnar::Schema>(std::move(schema));
 }
 
@@ -48,17 +48,17 @@ bool QueryRows::has_enough() const {
 
 void QueryRows::add(const Batch& found) {
   if (found.rows == 0 || (left_ && *left_ == 0)) return;
-  if (order_.empty()) return give(found);
+  if (order_.empty()) return emit(found);
   collect(found);
   const uint64_t wanted = add_row_counts(left_.value_or(0), skipped_);
-  if (!is_ordered_ && (collected_rows_ > std::max<uint64_t>(kTidyRowsMax, wanted) || bytes() > tidy_bytes_max_)) {
+  if (!is_ordered_ && (collected_rows_ > std::max<uint64_t>(kLogOrderRowsMax, wanted) || bytes() > log_order_bytes_max_)) {
     order_.clear();
-    for (const Batch& batch : batches_) give(batch);
+    for (const Batch& batch : batches_) emit(batch);
     drop_collected();
     return;
   }
-  if (!left_ || places_.size() / 2 <= wanted) return;
-  if (places_.size() > 2 * wanted + kSpareRows || collected_bytes_ > 2 * pruned_bytes_ + kStepBytesMax) prune(wanted);
+  if (!left_ || entries_.size() / 2 <= wanted) return;
+  if (entries_.size() > 2 * wanted + kSpareRows || collected_bytes_ > 2 * pruned_bytes_ + kStepBytesMax) prune(wanted);
 }
 
 void QueryRows::collect(const Batch& found) {
@@ -71,7 +71,7 @@ void QueryRows::collect(const Batch& found) {
     collected_bytes_ += heap_bytes_of_key(key);
     collected_rows_ = add_row_counts(collected_rows_, static_cast<uint64_t>(weight));
     const bool is_allowed = charge_memory(key.size());  // a wide column may be in the order many times
-    places_.push_back({std::move(key), batch, row});
+    entries_.push_back({std::move(key), batch, row});
     if (!is_allowed) break;
   }
   collected_bytes_ += memory_bytes(found);
@@ -80,19 +80,19 @@ void QueryRows::collect(const Batch& found) {
 
 // Each place is at least one row, so the first `wanted` places hold all wanted rows.
 void QueryRows::prune(size_t wanted) {
-  std::ranges::nth_element(places_, places_.begin() + static_cast<ptrdiff_t>(wanted));
-  places_.resize(wanted);
-  std::ranges::sort(places_, {}, [](const Place& place) { return std::pair(place.batch, place.row); });
+  std::ranges::nth_element(entries_, entries_.begin() + static_cast<ptrdiff_t>(wanted));
+  entries_.resize(wanted);
+  std::ranges::sort(entries_, {}, [](const SortEntry& entry) { return std::pair(entry.batch, entry.row); });
   std::vector<Batch> kept;
   collected_bytes_ = 0;
-  for (size_t next = 0; next < places_.size();) {
-    const uint32_t batch = places_[next].batch;
+  for (size_t next = 0; next < entries_.size();) {
+    const uint32_t batch = entries_[next].batch;
     std::vector<uint32_t> rows;
-    for (; next < places_.size() && places_[next].batch == batch; ++next) {
-      rows.push_back(places_[next].row);
-      places_[next].batch = static_cast<uint32_t>(kept.size());
-      places_[next].row = static_cast<uint32_t>(rows.size() - 1);
-      collected_bytes_ += heap_bytes_of_key(places_[next].key);
+    for (; next < entries_.size() && entries_[next].batch == batch; ++next) {
+      rows.push_back(entries_[next].row);
+      entries_[next].batch = static_cast<uint32_t>(kept.size());
+      entries_[next].row = static_cast<uint32_t>(rows.size() - 1);
+      collected_bytes_ += heap_bytes_of_key(entries_[next].key);
     }
     kept.push_back(pick(std::exchange(batches_[batch], {}), rows));
     collected_bytes_ += memory_bytes(kept.back());
@@ -103,7 +103,7 @@ void QueryRows::prune(size_t wanted) {
 
 void QueryRows::drop_collected() {
   batches_ = std::vector<Batch>();
-  places_ = std::vector<Place>();
+  entries_ = std::vector<SortEntry>();
   runs_.clear();
   collected_bytes_ = 0;
   sorted_ = 0;
@@ -116,7 +116,7 @@ void QueryRows::discard() {
 }
 
 // Rows as they come, less those that OFFSET and LIMIT leave out.
-void QueryRows::give(const Batch& rows) {
+void QueryRows::emit(const Batch& rows) {
   std::vector<uint32_t> wanted;
   std::vector<int64_t> weights;
   bool has_copies = false;
@@ -132,47 +132,47 @@ void QueryRows::give(const Batch& rows) {
     has_copies = has_copies || copies > 1;
   }
   if (wanted.empty()) return;
-  Batch given{.schema = shown_, .columns = rows.columns, .weights = {}, .rows = rows.rows};
-  given.columns.resize(shown_->fields.size());
-  if (wanted.size() < rows.rows) given = pick(given, wanted);
-  if (has_copies) given.weights = std::move(weights);
-  ready_bytes_ += memory_bytes(given);
-  ready_.push_back(std::move(given));
+  Batch emitted{.schema = shown_, .columns = rows.columns, .weights = {}, .rows = rows.rows};
+  emitted.columns.resize(shown_->fields.size());
+  if (wanted.size() < rows.rows) emitted = pick(emitted, wanted);
+  if (has_copies) emitted.weights = std::move(weights);
+  ready_bytes_ += memory_bytes(emitted);
+  ready_.push_back(std::move(emitted));
 }
 
 // The next batch of the sorted rows.
-void QueryRows::give_merged() {
-  const auto is_later = [&](const Run& a, const Run& b) { return places_[a.next] > places_[b.next]; };
+void QueryRows::emit_merged() {
+  const auto is_later = [&](const Run& a, const Run& b) { return entries_[a.next] > entries_[b.next]; };
   std::ranges::make_heap(runs_, is_later);
   columnar::BatchBuilder rows(shown_);
   for (size_t bytes = 0; !runs_.empty() && !rows.is_full() && bytes < kStepBytesMax &&
                          rows.rows() < add_row_counts(skipped_, left_.value_or(UINT64_MAX));) {
     std::ranges::pop_heap(runs_, is_later);
-    const Place& place = places_[runs_.back().next++];
+    const SortEntry& entry = entries_[runs_.back().next++];
     if (runs_.back().next == runs_.back().end)
       runs_.pop_back();
     else
       std::ranges::push_heap(runs_, is_later);
-    const Batch& batch = batches_[place.batch];
+    const Batch& batch = batches_[entry.batch];
     bytes = 0;
     for (size_t column = 0; column < shown_->fields.size(); ++column) {
-      rows.column(column).add_from(*batch.columns[column], place.row);
+      rows.column(column).add_from(*batch.columns[column], entry.row);
       bytes += rows.column(column).heap_bytes();
     }
-    rows.end_row(batch.weight(place.row));
+    rows.end_row(batch.weight(entry.row));
   }
-  give(rows.finish());
+  emit(rows.finish());
 }
 
 Step QueryRows::finish() {
-  if (sorted_ < places_.size()) {
-    const Run run{sorted_, std::min(sorted_ + kSortedRunRows, places_.size())};
-    std::sort(places_.begin() + static_cast<ptrdiff_t>(run.next), places_.begin() + static_cast<ptrdiff_t>(run.end));
+  if (sorted_ < entries_.size()) {
+    const Run run{sorted_, std::min(sorted_ + kSortedRunRows, entries_.size())};
+    std::sort(entries_.begin() + static_cast<ptrdiff_t>(run.next), entries_.begin() + static_cast<ptrdiff_t>(run.end));
     runs_.push_back(run);
     sorted_ = run.end;
-    if (sorted_ < places_.size()) return Step::kFull;
+    if (sorted_ < entries_.size()) return Step::kFull;
   }
-  if (!runs_.empty()) give_merged();
+  if (!runs_.empty()) emit_merged();
   if (!runs_.empty() && left_ != 0) return Step::kFull;
   drop_collected();
   return Step::kDone;

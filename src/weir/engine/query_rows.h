@@ -19,10 +19,10 @@ namespace weir::engine {
 
 class QueryRows {
  public:
-  static constexpr size_t kTidyRowsMax = 10'000;
+  static constexpr size_t kLogOrderRowsMax = 10'000;
 
-  // `tidy_bytes_max`: without ORDER BY, rows come as they are found once they take more. 0: they always do.
-  QueryRows(const sql::SelectRows& question, size_t tidy_bytes_max);
+  // `log_order_bytes_max`: without ORDER BY, rows come as they are found once they take more. 0: they always do.
+  QueryRows(const sql::SelectRows& statement, size_t log_order_bytes_max);
 
   // Of the plan's schema; rows that only come.
   void add(const columnar::Batch& found);
@@ -36,16 +36,16 @@ class QueryRows {
   // Frees all rows.
   void discard();
 
-  size_t bytes() const { return ready_bytes_ + collected_bytes_ + places_.capacity() * sizeof(Place); }
+  size_t bytes() const { return ready_bytes_ + collected_bytes_ + entries_.capacity() * sizeof(SortEntry); }
   size_t ready_bytes() const { return ready_bytes_; }
   const columnar::SchemaPtr& schema() const { return shown_; }
 
  private:
-  struct Place {
+  struct SortEntry {
     std::string key;  // sorts as the rows shall come
     uint32_t batch;
     uint32_t row;
-    friend auto operator<=>(const Place&, const Place&) = default;
+    friend auto operator<=>(const SortEntry&, const SortEntry&) = default;
   };
   // A sorted range of places_.
   struct Run {
@@ -56,19 +56,19 @@ class QueryRows {
   // Forgets rows that come behind all that are wanted.
   void prune(size_t wanted);
   void drop_collected();
-  void give(const columnar::Batch& rows);
-  void give_merged();
+  void emit(const columnar::Batch& rows);
+  void emit_merged();
   columnar::Batch take_copies();
 
   columnar::SchemaPtr shown_;
   std::vector<sql::SelectRows::Order> order_;
   bool is_ordered_;
-  size_t tidy_bytes_max_;
+  size_t log_order_bytes_max_;
   std::optional<uint64_t> left_;  // that may still be given; none: all
   uint64_t skipped_;              // that are still to be left out
 
   std::vector<columnar::Batch> batches_;
-  std::vector<Place> places_;
+  std::vector<SortEntry> entries_;
   uint64_t collected_rows_ = 0;  // with their copies
   size_t collected_bytes_ = 0;   // of batches_ and the keys
   size_t pruned_bytes_ = 0;      // the same after the last pruning

@@ -17,8 +17,8 @@ using streams::Step;
 
 namespace {
 
-constexpr Duration kLookPause = 1ms;       // how often it is seen whether a topic has been read
-constexpr Duration kHeldUpLookPause = 1s;  // the same while the client does not fetch
+constexpr Duration kProgressPollInterval = 1ms;     // how often it is seen whether a topic has been read
+constexpr Duration kBackpressurePollInterval = 1s;  // the same while the client does not fetch
 
 size_t reads_of_topics(const streams::PlanNode& plan) {
   size_t reads = plan.kind == streams::PlanNode::Kind::kSource ? 1 : 0;
@@ -29,13 +29,13 @@ size_t reads_of_topics(const streams::PlanNode& plan) {
 }  // namespace
 
 // Feeds the graph and settles nothing: all records of the query are one epoch, which ends when they are read.
-class QueryRun::Reading final : public streams::Part {
+class QueryRun::Reading final : public streams::Dataflow {
  public:
   Reading(QueryRun& run, std::vector<std::string> sources) : run_(run), sources_(std::move(sources)) {
     for (const std::string& source : sources_) {
       const auto& inputs = run_.inputs();
       inputs_.push_back(static_cast<size_t>(std::ranges::find(inputs, source) - inputs.begin()));
-      columns_.push_back(streams::columns_read(*run_.question_.plan, source));
+      columns_.push_back(streams::columns_read(*run_.statement_.plan, source));
     }
   }
   const std::string& name() const override { return name_; }
@@ -46,14 +46,14 @@ class QueryRun::Reading final : public streams::Part {
     // Of a batch that makes endless pairs, nothing more is wanted either.
     return is_wanted() ? run_.change(inputs_[input], delta) : Step::kDone;
   }
-  runtime::WaitQueue* held_up() override { return run_.is_held_up() && is_wanted() ? &run_.changed_ : nullptr; }
+  runtime::WaitQueue* backpressure() override { return run_.is_backpressured() && is_wanted() ? &run_.changed_ : nullptr; }
   Step settle(const streams::Frontier&) override { return Step::kDone; }
   const std::vector<Batch>& changes() const override { return none_; }
   void publish(const streams::Frontier&) override {}
   std::vector<streams::Table*> tables() override { return run_.graph_.tables(); }
 
  private:
-  bool is_wanted() const { return !run_.is_given_up_ && !run_.control_.is_stopped() && !run_.rows_.has_enough(); }
+  bool is_wanted() const { return !run_.is_abandoned_ && !run_.control_.is_stopped() && !run_.rows_.has_enough(); }
 
   QueryRun& run_;
   std::string name_ = "the query";
@@ -63,14 +63,14 @@ class QueryRun::Reading final : public streams::Part {
   std::vector<Batch> none_;
 };
 
-QueryRun::QueryRun(runtime::Environment& env, const sql::SelectRows& question, QueryControl& control, QueryOptions options)
+QueryRun::QueryRun(runtime::Environment& env, const sql::SelectRows& statement, QueryControl& control, QueryOptions options)
     : env_(env),
-      question_(question),
+      statement_(statement),
       control_(control),
       options_(options),
-      graph_(*question.plan),
+      graph_(*statement.plan),
       tables_(graph_.tables()),
-      rows_(question, options.is_tidy ? control.bytes_max() / 2 : 0) {}
+      rows_(statement, options.prefers_log_order ? control.bytes_max() / 2 : 0) {}
 
 QueryRun::~QueryRun() { control_.set_working_bytes(0); }
 
@@ -112,12 +112,12 @@ Step QueryRun::change(size_t input, const Batch& rows) {
     return result;
   });
   measure();
-  if (rows_.has_ready()) tell();
+  if (rows_.has_ready()) notify();
   return step;
 }
 
 Task<Result<void>> QueryRun::pause() {
-  while (is_held_up() && !control_.is_stopped()) (void)co_await changed(Deadline::never());
+  while (is_backpressured() && !control_.is_stopped()) (void)co_await changed(Deadline::never());
   co_return co_await control_.pause();
 }
 
@@ -159,7 +159,7 @@ Task<Result<void>> QueryRun::finish() {
     WEIR_CO_CHECK(control_.check());
     // A row that cannot be computed is an error of a query, as in PostgreSQL.
     if (!output.faults.empty()) co_return fail(output.faults.front().state, output.faults.front().reason);
-    if (rows_.has_ready()) tell();
+    if (rows_.has_ready()) notify();
     WEIR_CO_CHECK(co_await pause());
   }
   release_graph();
@@ -167,24 +167,24 @@ Task<Result<void>> QueryRun::finish() {
     const Step step = control_.step([&] { return rows_.finish(); });
     measure();
     if (step == Step::kDone) co_return control_.check();
-    if (rows_.has_ready()) tell();
+    if (rows_.has_ready()) notify();
     WEIR_CO_CHECK(co_await pause());
   }
 }
 
 // A job that keeps nothing reads the topics until it has seen what was there when it began.
 Task<Result<void>> QueryRun::read(client::Cluster* cluster, std::vector<streams::SourceDefinition> sources) {
-  const bool is_read_once = reads_of_topics(*question_.plan) == 1;
+  const bool is_read_once = reads_of_topics(*statement_.plan) == 1;
   std::vector<std::string> names;
   for (streams::SourceDefinition& source : sources) {
     names.push_back(source.name);
     source.fails_on_missing_topic = true;
-    source.part = is_read_once ? question_.part : streams::LogPart();
-    source.part.ends_now = true;
+    source.range = is_read_once ? statement_.part : streams::ScanRange();
+    source.range.stops_at_log_end = true;
   }
-  std::vector<std::unique_ptr<streams::Part>> parts;
-  parts.push_back(std::make_unique<Reading>(*this, std::move(names)));
-  streams::Job job(env_, *cluster, std::move(sources), std::move(parts), {.dir = ""});
+  std::vector<std::unique_ptr<streams::Dataflow>> dataflows;
+  dataflows.push_back(std::make_unique<Reading>(*this, std::move(names)));
+  streams::Job job(env_, *cluster, std::move(sources), std::move(dataflows), {.dir = ""});
   WEIR_CO_CHECK(co_await job.open());
   runtime::StopSource enough;
   runtime::TaskGroup reading(env_.executor);
@@ -200,16 +200,16 @@ Task<Result<void>> QueryRun::read(client::Cluster* cluster, std::vector<streams:
     // Each partition has a fixed end (LogPart::ends_now). The job's last epoch delivers the records that it has already taken.
     has_all = status.behind_records == 0;
     if (status.failure || has_all || rows_.has_enough() || control_.is_stopped()) break;
-    control_.set_read_ahead_bytes(is_held_up() ? job.read_ahead_bytes() : 0);
-    if (is_held_up())
-      (void)co_await changed(Deadline::at(env_.executor.now() + kHeldUpLookPause));
+    control_.set_read_ahead_bytes(is_backpressured() ? job.read_ahead_bytes() : 0);
+    if (is_backpressured())
+      (void)co_await changed(Deadline::at(env_.executor.now() + kBackpressurePollInterval));
     else
-      (void)co_await runtime::sleep_until(env_.executor, env_.executor.now() + kLookPause);
+      (void)co_await runtime::sleep_until(env_.executor, env_.executor.now() + kProgressPollInterval);
   }
   const std::optional<Error> failure = job.status().failure;
-  is_given_up_ = !has_all;
+  is_abandoned_ = !has_all;
   enough.request_stop();
-  tell();
+  notify();
   (void)co_await reading.join();
   const streams::JobStatus status = job.status();
   records_ = status.records;

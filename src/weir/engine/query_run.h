@@ -22,14 +22,14 @@ namespace weir::engine {
 using runtime::Task;
 
 struct QueryOptions {
-  size_t ready_max = 0;  // bytes of rows that may wait to be taken before the query waits, too; 0: no bound
-  bool is_tidy = true;   // false: without ORDER BY, rows always come as they are found
+  size_t ready_max = 0;           // bytes of rows that may wait to be taken before the query waits, too; 0: no bound
+  bool prefers_log_order = true;  // false: without ORDER BY, rows always come as they are found
 };
 
 class QueryRun {
  public:
   // `question` and `control` outlive it.
-  QueryRun(runtime::Environment& env, const sql::SelectRows& question, QueryControl& control, QueryOptions options);
+  QueryRun(runtime::Environment& env, const sql::SelectRows& statement, QueryControl& control, QueryOptions options);
   ~QueryRun();
 
   // Names of what the plan reads.
@@ -54,7 +54,7 @@ class QueryRun {
   // Resolves when there may be more rows, or somebody tells.
   Task<Result<void>> changed(Deadline deadline);
   // Rows were taken, or it is over.
-  void tell() { changed_.notify_all(); }
+  void notify() { changed_.notify_all(); }
   // Read of topics so far, and how many there still are; -1: not known.
   uint64_t records() const { return records_; }
   int64_t behind() const { return behind_; }
@@ -77,10 +77,10 @@ class QueryRun {
   // Between two steps: waits until there is room for more rows.
   Task<Result<void>> pause();
   void release_graph();
-  bool is_held_up() const { return options_.ready_max > 0 && rows_.ready_bytes() > options_.ready_max; }
+  bool is_backpressured() const { return options_.ready_max > 0 && rows_.ready_bytes() > options_.ready_max; }
 
   runtime::Environment& env_;
-  const sql::SelectRows& question_;
+  const sql::SelectRows& statement_;
   QueryControl& control_;
   QueryOptions options_;
   streams::Graph graph_;
@@ -91,7 +91,7 @@ class QueryRun {
   runtime::WaitQueue changed_;
   uint64_t records_ = 0;
   int64_t behind_ = -1;
-  bool is_given_up_ = false;  // nothing that still comes of topics is wanted
+  bool is_abandoned_ = false;  // nothing that still comes of topics is wanted
   std::string warning_;
 };
 

@@ -19,10 +19,10 @@ constexpr Duration kTopicNamesMax = 30s;
 constexpr Duration kSuccessorMax = 10s;
 
 // The columns that a question asks for.
-columnar::Schema columns_of(const sql::SelectRows& question) {
+columnar::Schema columns_of(const sql::SelectRows& statement) {
   columnar::Schema schema;
-  for (size_t i = 0; i < question.names.size(); ++i)
-    schema.fields.push_back({question.names[i], question.plan->schema->fields[i].type});
+  for (size_t i = 0; i < statement.names.size(); ++i)
+    schema.fields.push_back({statement.names[i], statement.plan->schema->fields[i].type});
   return schema;
 }
 
@@ -77,20 +77,20 @@ columnar::Schema text_columns(std::string_view tag) {
   return {{{tag == "EXPLAIN" ? "QUERY PLAN" : "answer", {.kind = columnar::TypeKind::kText}}}};
 }
 
-Task<Result<Described>> QueryService::describe(std::string sql, std::vector<columnar::Type> parameters, auth::Caller who,
+Task<Result<Described>> QueryService::describe(std::string sql, std::vector<columnar::Type> parameters, auth::Caller caller,
                                                RequestPtr request) {
-  sql::Catalog catalog = co_await privileges_.catalog_for(&who);
+  sql::Catalog catalog = co_await privileges_.catalog_for(&caller);
   catalog.set_session(session_of(request != nullptr ? request : std::make_shared<Request>()));
-  WEIR_CO_CHECK(co_await add_topics(sql::outline_of(sql).topics, &catalog, &who));
+  WEIR_CO_CHECK(co_await add_topics(sql::outline_of(sql).topics, &catalog, &caller));
   Described described{.columns = std::nullopt, .parameters = std::move(parameters)};
-  WEIR_CO_TRY(const std::vector<sql::Prepared> prepared, co_await names_.prepare(sql, &catalog, &who, &described.parameters));
+  WEIR_CO_TRY(const std::vector<sql::Prepared> prepared, co_await names_.prepare(sql, &catalog, &caller, &described.parameters));
   for (columnar::Type& type : described.parameters) {
     if (type.kind == columnar::TypeKind::kUnknown) type.kind = columnar::TypeKind::kText;
   }
   if (prepared.empty()) co_return described;
   const sql::Prepared& last = prepared.back();
-  if (const auto* const question = std::get_if<sql::SelectRows>(&last.what)) {
-    described.columns = columns_of(*question);
+  if (const auto* const statement = std::get_if<sql::SelectRows>(&last.what)) {
+    described.columns = columns_of(*statement);
   } else if (std::holds_alternative<sql::TextResult>(last.what)) {
     described.columns = text_columns(last.tag);
   }
@@ -98,20 +98,20 @@ Task<Result<Described>> QueryService::describe(std::string sql, std::vector<colu
 }
 
 Task<Result<std::vector<streams::SourceDefinition>>> QueryService::add_topics(std::vector<std::string> relations,
-                                                                              sql::Catalog* catalog, const auth::Caller* who) {
+                                                                              sql::Catalog* catalog, const auth::Caller* caller) {
   std::vector<streams::SourceDefinition> topics;
   for (const std::string& relation : relations) {
     if (catalog->find(relation) != nullptr) continue;
     const std::string topic = relation.substr(sql::kTopicsSchema.size());
-    WEIR_CO_CHECK(co_await check_topic(topic, who));
+    WEIR_CO_CHECK(co_await check_topic(topic, caller));
     if (const streams::SourceDefinition* const declared = store_.objects().definitions.source_of_topic(topic)) {
       topics.push_back(*declared);
       topics.back().name = relation;
       topics.back().skips_tombstones = true;
     } else {
       Result<streams::SourceDefinition> found = co_await topic_columns_.find(topic);
-      if (!found && found.error().code() == ErrorCode::kUnknownTopicOrPartition && privileges_.is_limited(*who))
-        co_return fail(co_await no_such_topic(topic, who));
+      if (!found && found.error().code() == ErrorCode::kUnknownTopicOrPartition && privileges_.is_restricted(*caller))
+        co_return fail(co_await no_such_topic(topic, caller));
       if (!found) co_return fail(found.error());
       topics.push_back(std::move(*found));
     }
@@ -121,64 +121,64 @@ Task<Result<std::vector<streams::SourceDefinition>>> QueryService::add_topics(st
 }
 
 // Before anything of the topic is looked at. One that `who` may not see is answered as one that does not exist.
-Task<Result<void>> QueryService::check_topic(std::string topic, const auth::Caller* who) {
-  if (!privileges_.is_limited(*who)) co_return Result<void>();
-  const Names known = co_await privileges_.allowed(who, auth::Permission::kDescribe, {topic});
-  if (known.empty()) co_return fail(co_await no_such_topic(topic, who));
-  co_return co_await privileges_.require(who, {{auth::Permission::kRead, topic}});
+Task<Result<void>> QueryService::check_topic(std::string topic, const auth::Caller* caller) {
+  if (!privileges_.is_restricted(*caller)) co_return Result<void>();
+  const Names known = co_await privileges_.allowed(caller, auth::Permission::kDescribe, {topic});
+  if (known.empty()) co_return fail(co_await no_such_topic(topic, caller));
+  co_return co_await privileges_.require(caller, {{auth::Permission::kRead, topic}});
 }
 
-Task<Error> QueryService::no_such_topic(std::string topic, const auth::Caller* who) {
+Task<Error> QueryService::no_such_topic(std::string topic, const auth::Caller* caller) {
   const client::Patience patience = context_.patience(kTopicNamesMax);
   const Result<std::vector<client::TopicPtr>> topics = co_await context_.cluster.all_topics(patience);
   if (!topics) co_return topics.error();
   std::vector<std::string> names;
   for (const client::TopicPtr& one : *topics) names.push_back(one->name);
-  const Names known = co_await privileges_.allowed(who, auth::Permission::kDescribe, std::move(names));
+  const Names known = co_await privileges_.allowed(caller, auth::Permission::kDescribe, std::move(names));
   co_return TopicColumns::missing(topic, {known.begin(), known.end()});
 }
 
-Task<Result<Questions>> QueryService::questions_of(std::string sql, const auth::Caller* who, RequestPtr request) {
-  Questions questions;
-  questions.request = request != nullptr ? std::move(request) : std::make_shared<Request>();
-  questions.request->caller = *who;
+Task<Result<PreparedQueries>> QueryService::prepare_queries(std::string sql, const auth::Caller* caller, RequestPtr request) {
+  PreparedQueries queries;
+  queries.request = request != nullptr ? std::move(request) : std::make_shared<Request>();
+  queries.request->caller = *caller;
   const sql::Outline outline = sql::outline_of(sql);
-  if (!outline.has_query) co_return questions;
-  questions.text = sql;
-  questions.who = *who;
-  sql::Catalog catalog = co_await privileges_.catalog_for(who);
-  catalog.set_session(session_of(questions.request));
-  WEIR_CO_TRY(questions.topics, co_await add_topics(outline.topics, &catalog, who));
-  WEIR_CO_TRY(questions.asked, co_await names_.prepare(sql, &catalog, who, nullptr, context_.env.clock.wall_ms() * 1000));
-  if (privileges_.is_limited(*who)) {
+  if (!outline.has_query) co_return queries;
+  queries.text = sql;
+  queries.caller = *caller;
+  sql::Catalog catalog = co_await privileges_.catalog_for(caller);
+  catalog.set_session(session_of(queries.request));
+  WEIR_CO_TRY(queries.topics, co_await add_topics(outline.topics, &catalog, caller));
+  WEIR_CO_TRY(queries.statements, co_await names_.prepare(sql, &catalog, caller, nullptr, context_.env.clock.wall_ms() * 1000));
+  if (privileges_.is_restricted(*caller)) {
     sql::Catalog all = store_.objects().catalog;
-    for (const streams::SourceDefinition& topic : questions.topics) all.add(object_of(topic));
-    questions.request->needs = needs_of(questions.asked, all);
-    WEIR_CO_CHECK(co_await authorize(questions.request));
+    for (const streams::SourceDefinition& topic : queries.topics) all.add(object_of(topic));
+    queries.request->required = required_privileges(queries.statements, all);
+    WEIR_CO_CHECK(co_await authorize(queries.request));
   }
-  const auto asks = [](const sql::Prepared& one) {
+  const auto is_query = [](const sql::Prepared& one) {
     return std::holds_alternative<sql::SelectRows>(one.what) || std::holds_alternative<sql::InsertRows>(one.what) ||
            std::holds_alternative<sql::TextResult>(one.what);
   };
-  if (privileges_.is_limited(*who) || !who->who.is_anonymous())
-    questions.known = std::make_shared<const sql::Catalog>(std::move(catalog));
-  if (std::ranges::all_of(questions.asked, asks)) co_return questions;
+  if (privileges_.is_restricted(*caller) || !caller->who.is_anonymous())
+    queries.known = std::make_shared<const sql::Catalog>(std::move(catalog));
+  if (std::ranges::all_of(queries.statements, is_query)) co_return queries;
   co_return fail(SqlState::kFeatureNotSupported,
                  "a text either makes and drops objects, or reads and writes rows: send the two apart");
 }
 
 Task<Result<void>> QueryService::authorize(RequestPtr request) {
-  co_return co_await privileges_.require(&request->caller, request->needs);
+  co_return co_await privileges_.require(&request->caller, request->required);
 }
 
-Task<Result<void>> QueryService::check_read_only(std::string_view sql, const Questions* questions) {
+Task<Result<void>> QueryService::check_read_only(std::string_view sql, const PreparedQueries* queries) {
   std::vector<sql::Prepared> definitions;
-  if (questions->asked.empty()) {
-    const auth::Caller* const who = &questions->request->caller;
-    sql::Catalog catalog = co_await privileges_.catalog_for(who);
-    WEIR_CO_TRY(definitions, co_await names_.prepare(sql, &catalog, who));
+  if (queries->statements.empty()) {
+    const auth::Caller* const caller = &queries->request->caller;
+    sql::Catalog catalog = co_await privileges_.catalog_for(caller);
+    WEIR_CO_TRY(definitions, co_await names_.prepare(sql, &catalog, caller));
   }
-  for (const sql::Prepared& statement : questions->asked.empty() ? definitions : questions->asked) {
+  for (const sql::Prepared& statement : queries->statements.empty() ? definitions : queries->statements) {
     if (std::holds_alternative<sql::SelectRows>(statement.what) || std::holds_alternative<sql::TextResult>(statement.what))
       continue;
     co_return fail(SqlState::kReadOnlySqlTransaction, fmt::format("cannot execute {} in a read-only transaction", statement.tag));
@@ -186,40 +186,40 @@ Task<Result<void>> QueryService::check_read_only(std::string_view sql, const Que
   co_return Result<void>();
 }
 
-Task<Result<std::vector<StatementResult>>> QueryService::answer_all(const Questions* questions, runtime::StopToken cancel) {
-  QueryControl control(context_.env, limits(), questions->text);
+Task<Result<std::vector<StatementResult>>> QueryService::execute_all(const PreparedQueries* queries, runtime::StopToken cancel) {
+  QueryControl control(context_.env, limits(), queries->text);
   control.cancel_on(cancel);
   control.cancel_on(context_.stop.token());
-  std::vector<StatementResult> answers;
-  for (const sql::Prepared& asked : questions->asked) {
+  std::vector<StatementResult> results;
+  for (const sql::Prepared& prepared : queries->statements) {
     WEIR_CO_CHECK(control.check());
-    StatementResult& result = answers.emplace_back(StatementResult{.tag = asked.tag, .text = ""});
-    if (const auto* const text = std::get_if<sql::TextResult>(&asked.what)) {
+    StatementResult& result = results.emplace_back(StatementResult{.tag = prepared.tag, .text = ""});
+    if (const auto* const text = std::get_if<sql::TextResult>(&prepared.what)) {
       result.text = text->text;
-      result.warning = co_await warnings_.text_for(text, &questions->who);
+      result.warning = co_await warnings_.text_for(text, &queries->caller);
       continue;
     }
-    if (const auto* const rows = std::get_if<sql::InsertRows>(&asked.what)) {
-      WEIR_CO_TRY(result, co_await writer_.write_rows(rows, questions, &control));
+    if (const auto* const rows = std::get_if<sql::InsertRows>(&prepared.what)) {
+      WEIR_CO_TRY(result, co_await writer_.write_rows(rows, queries, &control));
       continue;
     }
-    WEIR_CO_TRY(ViewRows rows, co_await answer(&std::get<sql::SelectRows>(asked.what), questions, &control));
+    WEIR_CO_TRY(ViewRows rows, co_await run_select(&std::get<sql::SelectRows>(prepared.what), queries, &control));
     result.tag = fmt::format("SELECT {}", rows.rows.size());
     result.rows = std::move(rows);
   }
   const uint64_t bytes = control.result_bytes();
   control.set_result_bytes(0);
   WEIR_CO_TRY(const std::shared_ptr<const void> memory, control.hand_over(bytes));
-  for (StatementResult& result : answers) {
+  for (StatementResult& result : results) {
     if (result.rows) result.rows->memory = memory;
   }
-  co_return answers;
+  co_return results;
 }
 
-Task<Result<std::string>> QueryService::find_rows(const sql::SelectRows* question, const Questions* questions,
+Task<Result<std::string>> QueryService::find_rows(const sql::SelectRows* statement, const PreparedQueries* queries,
                                                   QueryControl* control, Consumer consume) {
-  QueryRun query(context_.env, *question, *control, {});
-  WEIR_CO_CHECK(co_await run(&query, question, questions, control));
+  QueryRun query(context_.env, *statement, *control, {});
+  WEIR_CO_CHECK(co_await run(&query, statement, queries, control));
   while (const std::optional<columnar::Batch> batch = query.take()) {
     const Result<size_t> bytes = control->step([&] { return consume(*batch); });
     WEIR_CO_CHECK(control->check());
@@ -230,59 +230,60 @@ Task<Result<std::string>> QueryService::find_rows(const sql::SelectRows* questio
   co_return query.warning();
 }
 
-Task<Result<ViewRows>> QueryService::answer(const sql::SelectRows* question, const Questions* questions, QueryControl* control) {
-  ViewRows found{.schema = columns_of(*question), .key = {}, .rows = {}, .frontier = {}};
+Task<Result<ViewRows>> QueryService::run_select(const sql::SelectRows* statement, const PreparedQueries* queries,
+                                                QueryControl* control) {
+  ViewRows found{.schema = columns_of(*statement), .key = {}, .rows = {}, .frontier = {}};
   const auto append = [&](const columnar::Batch& batch) -> Result<size_t> { return append_value_rows(batch, found.rows); };
-  WEIR_CO_TRY(found.warning, co_await find_rows(question, questions, control, append));
+  WEIR_CO_TRY(found.warning, co_await find_rows(statement, queries, control, append));
   co_return found;
 }
 
-Task<Result<void>> QueryService::run(QueryRun* query, const sql::SelectRows* question, const Questions* questions,
+Task<Result<void>> QueryService::run(QueryRun* query, const sql::SelectRows* statement, const PreparedQueries* queries,
                                      QueryControl* control) {
-  co_await enable_effects(query, questions);
+  co_await enable_effects(query, queries);
   std::vector<streams::SourceDefinition> sources;
   std::vector<size_t> system_tables;
   std::vector<WarningSubject> views;
   // Nothing is fed in this loop: all views are read at the same moment.
   for (size_t input = 0; input < query->inputs().size(); ++input) {
     const std::string& name = query->inputs()[input];
-    const auto topic = std::ranges::find(questions->topics, name, &streams::SourceDefinition::name);
-    if (topic != questions->topics.end()) {
+    const auto topic = std::ranges::find(queries->topics, name, &streams::SourceDefinition::name);
+    if (topic != queries->topics.end()) {
       sources.push_back(*topic);
     } else if (sql::system_table(name) != nullptr) {
       system_tables.push_back(input);
-    } else if (!is_as_planned(*question->plan, name, store_.objects().catalog)) {
+    } else if (!is_as_planned(*statement->plan, name, store_.objects().catalog)) {
       co_return fail(Error(ErrorCode::kNotFound, fmt::format("relation \"{}\" does not exist any more", name))
                          .with(SqlState::kUndefinedTable));
     } else if (const streams::SourceDefinition* const source = store_.objects().definitions.source(name)) {
       sources.push_back(*source);
     } else {
-      WEIR_CO_TRY(const streams::View* const view, co_await view_with(name, leaf_of(*question->plan, name)->schema, control));
+      WEIR_CO_TRY(const streams::View* const view, co_await view_with(name, leaf_of(*statement->plan, name)->schema, control));
       views.push_back(warnings_.subject(name));
-      WEIR_CO_CHECK(query->add_snapshot(input, *view, read_of(*question, name)));
+      WEIR_CO_CHECK(query->add_snapshot(input, *view, read_of(*statement, name)));
     }
   }
-  const std::string warning = co_await warnings_.text(std::move(views), &questions->who);
+  const std::string warning = co_await warnings_.text(std::move(views), &queries->caller);
   query->warn(warning);
   for (const size_t input : system_tables) {
-    sql::Catalog catalog = questions->known ? *questions->known : store_.objects().catalog;
-    catalog.set_session(session_of(questions->request));
+    sql::Catalog catalog = queries->known ? *queries->known : store_.objects().catalog;
+    catalog.set_session(session_of(queries->request));
     for (const columnar::Batch& rows : sql::rows_of_system_table(query->inputs()[input], catalog))
       WEIR_CO_CHECK(co_await query->feed(input, &rows));
   }
   WEIR_CO_CHECK(co_await query->feed_snapshots());
   if (!sources.empty()) WEIR_CO_CHECK(co_await query->read(&context_.cluster, std::move(sources)));
   WEIR_CO_CHECK(co_await query->finish());
-  co_return co_await finish_effects(&questions->request->session, control);
+  co_return co_await finish_effects(&queries->request->session, control);
 }
 
-Task<void> QueryService::enable_effects(const QueryRun* query, const Questions* questions) {
-  Request& request = *questions->request;
+Task<void> QueryService::enable_effects(const QueryRun* query, const PreparedQueries* queries) {
+  Request& request = *queries->request;
   request.session.is_running = true;
   if (!request.session.has_signal_call && !is_among(query->inputs(), "pg_catalog.pg_stat_activity")) co_return;
   request.session.is_superuser = true;
-  if (privileges_.is_limited(request.caller))
-    request.session.is_superuser = co_await context_.options.rules->may_alter_cluster(request.caller);
+  if (privileges_.is_restricted(request.caller))
+    request.session.is_superuser = co_await context_.options.authorizer->may_alter_cluster(request.caller);
 }
 
 Task<Result<void>> QueryService::finish_effects(sql::SessionContext* session, QueryControl* control) {
@@ -307,7 +308,7 @@ Task<Result<const streams::View*>> QueryService::view_with(std::string name, col
       co_return fail(SqlState::kObjectNotInPrerequisiteState,
                      fmt::format("view \"{}\" cannot be read: SHOW CREATE says why", name));
     const std::string_view state = view == nullptr ? "is starting" : "is being built with other columns: ask again soon";
-    if (!co_await context_.news.waiting.wait(context_.env.executor, patience, control->token())) {
+    if (!co_await context_.notifier.waiting.wait(context_.env.executor, patience, control->token())) {
       WEIR_CO_CHECK(control->check());
       co_return fail(ErrorCode::kUnavailable, fmt::format("view \"{}\" {}", name, state));
     }
@@ -315,8 +316,8 @@ Task<Result<const streams::View*>> QueryService::view_with(std::string name, col
 }
 
 Task<void> QueryService::run_cursor(QueryService* self, Cursor* cursor) {
-  const Questions& questions = cursor->questions();
-  cursor->end(co_await self->run(&cursor->query(), &std::get<sql::SelectRows>(questions.asked.front().what), &questions,
+  const PreparedQueries& queries = cursor->queries();
+  cursor->end(co_await self->run(&cursor->query(), &std::get<sql::SelectRows>(queries.statements.front().what), &queries,
                                  &cursor->control()));
 }
 
@@ -327,7 +328,7 @@ Task<Result<FetchedRows>> QueryService::fetch(uint64_t id, Duration patience) {
   const std::shared_ptr<Cursor> cursor = found->second;
   Result<FoundRows> rows = co_await cursor->fetch(patience);
   if (rows && !cursor->is_first_fetch()) {
-    const Result<void> allowed = co_await authorize(cursor->questions().request);
+    const Result<void> allowed = co_await authorize(cursor->queries().request);
     if (!allowed) rows = fail(allowed.error());
   }
   const bool is_over = !rows || rows->is_over;
@@ -344,30 +345,31 @@ Task<void> QueryService::close_cursor(uint64_t id) {
   co_await cursor->close();
 }
 
-Task<Result<FetchedRows>> QueryService::ask(std::string sql, bool is_tidy, Duration patience, auth::Caller who,
-                                            RequestPtr request) {
+Task<Result<FetchedRows>> QueryService::open_cursor(std::string sql, bool prefers_log_order, Duration patience,
+                                                    auth::Caller caller, RequestPtr request) {
   constexpr size_t kCursorsMax = 10'000;
   if (cursors_.size() >= kCursorsMax)
     co_return fail(Error(ErrorCode::kUnavailable, fmt::format("{} queries are open already", kCursorsMax))
                        .with(SqlState::kConfigurationLimitExceeded));
-  WEIR_CO_TRY(Questions questions, co_await questions_of(sql, &who, std::move(request)));
-  if (questions.asked.empty()) {  // it cannot be read, or changes something
-    sql::Catalog catalog = co_await privileges_.catalog_for(&who);
-    WEIR_CO_CHECK(co_await names_.prepare(sql, &catalog, &who));
+  WEIR_CO_TRY(PreparedQueries queries, co_await prepare_queries(sql, &caller, std::move(request)));
+  if (queries.statements.empty()) {  // it cannot be read, or changes something
+    sql::Catalog catalog = co_await privileges_.catalog_for(&caller);
+    WEIR_CO_CHECK(co_await names_.prepare(sql, &catalog, &caller));
   }
-  if (questions.asked.size() != 1 || !std::holds_alternative<sql::SelectRows>(questions.asked.front().what))
+  if (queries.statements.size() != 1 || !std::holds_alternative<sql::SelectRows>(queries.statements.front().what))
     co_return fail(ErrorCode::kInvalidArgument, "this is no query");
   uint64_t id = 0;                                                                 // nobody guesses that of another
   while (id == 0 || cursors_.contains(id)) id = context_.env.random.word() >> 11;  // whole in JSON, too
   Cursor* const cursor =
-      cursors_.emplace(id, std::make_shared<Cursor>(context_.env, std::move(questions), limits(), is_tidy)).first->second.get();
-  queries_.spawn(&QueryService::run_cursor, this, cursor);
+      cursors_.emplace(id, std::make_shared<Cursor>(context_.env, std::move(queries), limits(), prefers_log_order))
+          .first->second.get();
+  tasks_.spawn(&QueryService::run_cursor, this, cursor);
   co_return co_await fetch(id, patience);
 }
 
 Task<void> QueryService::close() {
   while (!cursors_.empty()) co_await close_cursor(cursors_.begin()->first);
-  (void)co_await queries_.join();
+  (void)co_await tasks_.join();
   co_await writer_.close();
 }
 

@@ -24,15 +24,17 @@ class QueryService final : private RowFinder {
       : context_(context), store_(store), privileges_(privileges), names_(names), jobs_(jobs) {}
 
   // No statements: the text is DDL. Errors: those of sql::prepare; the text mixes queries and DDL.
-  Task<Result<Questions>> questions_of(std::string sql, const auth::Caller* who, RequestPtr request);
+  Task<Result<PreparedQueries>> prepare_queries(std::string sql, const auth::Caller* caller, RequestPtr request);
   // Errors: 25006, if `sql`, of which `questions` were made, would change rows or objects; those of sql::prepare.
-  Task<Result<void>> check_read_only(std::string_view sql, const Questions* questions);
+  Task<Result<void>> check_read_only(std::string_view sql, const PreparedQueries* queries);
   // `cancel` ends it with kCancelled, except while it writes rows. Errors also: those of QueryControl.
-  Task<Result<std::vector<StatementResult>>> answer_all(const Questions* questions, runtime::StopToken cancel = {});
+  Task<Result<std::vector<StatementResult>>> execute_all(const PreparedQueries* queries, runtime::StopToken cancel = {});
 
   // These five are described in engine.h.
-  Task<Result<Described>> describe(std::string sql, std::vector<columnar::Type> parameters, auth::Caller who, RequestPtr request);
-  Task<Result<FetchedRows>> ask(std::string sql, bool is_tidy, Duration patience, auth::Caller who, RequestPtr request);
+  Task<Result<Described>> describe(std::string sql, std::vector<columnar::Type> parameters, auth::Caller caller,
+                                   RequestPtr request);
+  Task<Result<FetchedRows>> open_cursor(std::string sql, bool prefers_log_order, Duration patience, auth::Caller caller,
+                                        RequestPtr request);
   Task<Result<FetchedRows>> fetch(uint64_t id, Duration patience);
   Task<Result<void>> authorize(RequestPtr request);
   Task<void> close_cursor(uint64_t id);
@@ -43,18 +45,19 @@ class QueryService final : private RowFinder {
  private:
   // Adds the topics to `catalog`. Errors also: kTopicAuthorizationFailed.
   Task<Result<std::vector<streams::SourceDefinition>>> add_topics(std::vector<std::string> relations, sql::Catalog* catalog,
-                                                                  const auth::Caller* who);
-  Task<Result<void>> check_topic(std::string topic, const auth::Caller* who);
+                                                                  const auth::Caller* caller);
+  Task<Result<void>> check_topic(std::string topic, const auth::Caller* caller);
   // With the nearest name that the caller may describe.
-  Task<Error> no_such_topic(std::string topic, const auth::Caller* who);
-  Task<Result<std::string>> find_rows(const sql::SelectRows* question, const Questions* questions, QueryControl* control,
+  Task<Error> no_such_topic(std::string topic, const auth::Caller* caller);
+  Task<Result<std::string>> find_rows(const sql::SelectRows* statement, const PreparedQueries* queries, QueryControl* control,
                                       Consumer consume) override;
-  Task<Result<ViewRows>> answer(const sql::SelectRows* question, const Questions* questions, QueryControl* control);
+  Task<Result<ViewRows>> run_select(const sql::SelectRows* statement, const PreparedQueries* queries, QueryControl* control);
   streams::MemoryLimits limits() const { return {context_.options.memory_max, &context_.budget}; }
   // Feeds `query` all inputs of `question`, which is one of `questions`.
-  Task<Result<void>> run(QueryRun* query, const sql::SelectRows* question, const Questions* questions, QueryControl* control);
+  Task<Result<void>> run(QueryRun* query, const sql::SelectRows* statement, const PreparedQueries* queries,
+                         QueryControl* control);
   // Lets the session functions of `questions` record their effects.
-  Task<void> enable_effects(const QueryRun* query, const Questions* questions);
+  Task<void> enable_effects(const QueryRun* query, const PreparedQueries* queries);
   // Checks the recorded effects, and waits as long as pg_sleep has asked.
   Task<Result<void>> finish_effects(sql::SessionContext* session, QueryControl* control);
   static Task<void> run_cursor(QueryService* self, Cursor* cursor);
@@ -70,7 +73,7 @@ class QueryService final : private RowFinder {
   TopicColumns topic_columns_{context_.env, context_.cluster};
   TableWriter writer_{context_, store_, *this};
   std::map<uint64_t, std::shared_ptr<Cursor>> cursors_;  // shared with a fetch that is waiting
-  runtime::TaskGroup queries_{context_.env.executor};
+  runtime::TaskGroup tasks_{context_.env.executor};
 };
 
 }  // namespace weir::engine

@@ -7,7 +7,7 @@
 #include <memory>
 #include <vector>
 
-#include "weir/engine/rules.h"
+#include "weir/engine/authorizer.h"
 #include "weir/runtime/stop.h"
 #include "weir/sql/pg_catalog/session_context.h"
 
@@ -20,8 +20,8 @@ struct Request {
   // Cancels the statement. Used on the engine's shard only.
   runtime::StopSource stop;
   // The permissions that a query must keep while its rows are fetched. Constant once the call has returned.
-  auth::Caller caller = itself();
-  std::vector<Need> needs;
+  auth::Caller caller = internal_caller();
+  std::vector<RequiredPrivilege> required;
 };
 using RequestPtr = std::shared_ptr<Request>;
 

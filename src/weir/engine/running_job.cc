@@ -5,10 +5,11 @@
 namespace weir::engine {
 namespace {
 
-template <typename Part>
-Part* part_named(const std::vector<Part*>& parts, std::string_view name) {
-  const auto found = std::ranges::find(parts, name, [](const Part* part) -> std::string_view { return part->name(); });
-  return found == parts.end() ? nullptr : *found;
+template <typename Dataflow>
+Dataflow* dataflow_named(const std::vector<Dataflow*>& dataflows, std::string_view name) {
+  const auto found =
+      std::ranges::find(dataflows, name, [](const Dataflow* dataflow) -> std::string_view { return dataflow->name(); });
+  return found == dataflows.end() ? nullptr : *found;
 }
 
 }  // namespace
@@ -23,19 +24,19 @@ RunningJob::RunningJob(EngineContext& context, alert::Courier& courier, std::str
         job_->wake();
       }),
       tasks_(context.env.executor) {
-  std::vector<std::unique_ptr<streams::Part>> made;
+  std::vector<std::unique_ptr<streams::Dataflow>> made;
   for (const streams::ViewLayout& input : spec_.inputs) made.push_back(inputs_.add(input));
-  for (const PartDefinition& part : spec_.parts) {
-    if (const auto* const definition = std::get_if<streams::ViewDefinition>(&part.what)) {
+  for (const DataflowDefinition& dataflow : spec_.dataflows) {
+    if (const auto* const definition = std::get_if<streams::ViewDefinition>(&dataflow.what)) {
       auto view = std::make_unique<streams::View>(*definition);
       views_.push_back(view.get());
       made.push_back(std::move(view));
-    } else if (const auto* const writes = std::get_if<streams::SinkDefinition>(&part.what)) {
+    } else if (const auto* const writes = std::get_if<streams::SinkDefinition>(&dataflow.what)) {
       auto sink = std::make_unique<streams::TopicSink>(*writes);
       sinks_.push_back(sink.get());
       made.push_back(std::move(sink));
     } else {
-      auto alert = std::make_unique<alert::AlertPart>(std::get<alert::Definition>(part.what), part.sources);
+      auto alert = std::make_unique<alert::AlertPart>(std::get<alert::Definition>(dataflow.what), dataflow.sources);
       alerts_.push_back(alert.get());
       made.push_back(std::move(alert));
     }
@@ -48,7 +49,7 @@ RunningJob::RunningJob(EngineContext& context, alert::Courier& courier, std::str
 RunningJob::~RunningJob() = default;
 
 Task<Result<void>> RunningJob::open() {
-  if (spec_.parts.empty()) co_return Result<void>();
+  if (spec_.dataflows.empty()) co_return Result<void>();
   const Result<void> opened = co_await job_->open();
   is_open_ = opened.has_value();
   if (!opened) failure_ = opened.error().within("its state cannot be opened");
@@ -64,11 +65,11 @@ void RunningJob::start() {
   tasks_.spawn(&RunningJob::announce, this);
   for (streams::TopicSink* const sink : sinks_) {
     if (sink->definition().is_transactional)
-      senders_.push_back(std::make_unique<streams::SinkTransactions>(context_.env, context_.cluster, *sink, *job_));
+      writers_.push_back(std::make_unique<streams::TxnSinkWriter>(context_.env, context_.cluster, *sink, *job_));
     else
-      senders_.push_back(std::make_unique<streams::SinkSender>(context_.env, context_.cluster, *sink, *job_));
-    tasks_.spawn([](streams::SinkCourier* sender, runtime::StopToken stop) -> Task<void> { co_await sender->run(stop); },
-                 senders_.back().get(), stop_.token());
+      writers_.push_back(std::make_unique<streams::IdempotentSinkWriter>(context_.env, context_.cluster, *sink, *job_));
+    tasks_.spawn([](streams::SinkWriter* writer, runtime::StopToken stop) -> Task<void> { co_await writer->run(stop); },
+                 writers_.back().get(), stop_.token());
   }
 }
 
@@ -83,7 +84,7 @@ Task<void> RunningJob::drive(RunningJob* self) {
   if (ended || stop.stop_requested()) co_return;
   self->failure_ = ended.error();
   self->on_followable_();
-  self->context_.news.note();
+  self->context_.notifier.note();
 }
 
 Task<void> RunningJob::announce(RunningJob* self) {
@@ -92,17 +93,17 @@ Task<void> RunningJob::announce(RunningJob* self) {
   while (co_await self->job_->published(seen, Deadline::never(), stop)) {
     seen = self->job_->status().frontier.epoch;
     self->note_progress();
-    self->context_.news.note();
+    self->context_.notifier.note();
   }
 }
 
 void RunningJob::note_progress() {
   const size_t before = caught_up_.size();
-  if (before == spec_.parts.size()) return;
-  for (const PartDefinition& part : spec_.parts) {
-    if (caught_up_.contains(part.name) || job_->part_status(part.name).is_catching_up) continue;
-    caught_up_.insert(part.name);
-    if (streams::TopicSink* const sink = part_named(sinks_, part.name)) sink->caught_up();
+  if (before == spec_.dataflows.size()) return;
+  for (const DataflowDefinition& dataflow : spec_.dataflows) {
+    if (caught_up_.contains(dataflow.name) || job_->dataflow_status(dataflow.name).is_catching_up) continue;
+    caught_up_.insert(dataflow.name);
+    if (streams::TopicSink* const sink = dataflow_named(sinks_, dataflow.name)) sink->caught_up();
   }
   if (caught_up_.size() > before) on_followable_();
 }
@@ -126,16 +127,16 @@ Task<void> RunningJob::pause(std::map<std::string, Error, std::less<>> reasons) 
 }
 
 void RunningJob::inherit(std::string_view name, const RunningJob& predecessor) {
-  alert::AlertPart* const alert = part_named(alerts_, name);
+  alert::AlertPart* const alert = dataflow_named(alerts_, name);
   if (alert != nullptr && predecessor.alert(name) != nullptr) alert->inherit(*predecessor.alert(name));
-  streams::TopicSink* const sink = part_named(sinks_, name);
+  streams::TopicSink* const sink = dataflow_named(sinks_, name);
   if (sink != nullptr && predecessor.sink(name) != nullptr) sink->inherit(*predecessor.sink(name));
 }
 
 Task<Result<void>> RunningJob::store_inherited_state() { return job_->store_initial_state(); }
 
 streams::View* RunningJob::followable_view(std::string_view name) const {
-  streams::View* const view = is_open_ ? part_named(views_, name) : nullptr;
+  streams::View* const view = is_open_ ? dataflow_named(views_, name) : nullptr;
   if (view == nullptr || job_->durability()->is_lost(view->changed_epoch())) return nullptr;
   return has_caught_up(name) || is_paused() || has_failed() ? view : nullptr;
 }
@@ -147,11 +148,15 @@ void RunningJob::follow(size_t input, RunningJob* upstream) {
   inputs_.attach(input, {upstream->followable_view(name), upstream->job_.get(), upstream->stop_reason(name)});
 }
 
-const streams::View* RunningJob::view(std::string_view name) const { return is_open_ ? part_named(views_, name) : nullptr; }
+const streams::View* RunningJob::view(std::string_view name) const { return is_open_ ? dataflow_named(views_, name) : nullptr; }
 
-const alert::AlertPart* RunningJob::alert(std::string_view name) const { return is_open_ ? part_named(alerts_, name) : nullptr; }
+const alert::AlertPart* RunningJob::alert(std::string_view name) const {
+  return is_open_ ? dataflow_named(alerts_, name) : nullptr;
+}
 
-const streams::TopicSink* RunningJob::sink(std::string_view name) const { return is_open_ ? part_named(sinks_, name) : nullptr; }
+const streams::TopicSink* RunningJob::sink(std::string_view name) const {
+  return is_open_ ? dataflow_named(sinks_, name) : nullptr;
+}
 
 streams::JobStatus RunningJob::status() const {
   streams::JobStatus status = job_->status();
@@ -159,16 +164,16 @@ streams::JobStatus RunningJob::status() const {
   return status;
 }
 
-std::optional<Error> RunningJob::stop_reason(std::string_view part) const {
-  const auto paused = spec_.paused.find(part);
+std::optional<Error> RunningJob::stop_reason(std::string_view dataflow) const {
+  const auto paused = spec_.paused.find(dataflow);
   return paused == spec_.paused.end() ? failure_ : paused->second;
 }
 
-streams::JobStatus RunningJob::status(std::string_view part) const {
-  streams::JobStatus status = job_->status(part);
-  if (std::optional<Error> reason = stop_reason(part)) status.failure = std::move(reason);
-  for (size_t i = 0; i < senders_.size() && !status.failure; ++i) {
-    if (sinks_[i]->name() == part) status.failure = senders_[i]->trouble();
+streams::JobStatus RunningJob::status(std::string_view dataflow) const {
+  streams::JobStatus status = job_->status(dataflow);
+  if (std::optional<Error> reason = stop_reason(dataflow)) status.failure = std::move(reason);
+  for (size_t i = 0; i < writers_.size() && !status.failure; ++i) {
+    if (sinks_[i]->name() == dataflow) status.failure = writers_[i]->transient_error();
   }
   return status;
 }

@@ -18,8 +18,8 @@
 #include "weir/runtime/task_group.h"
 #include "weir/streams/job/job.h"
 #include "weir/streams/job/job_inputs.h"
-#include "weir/streams/sink/sink_sender.h"
-#include "weir/streams/sink/sink_transactions.h"
+#include "weir/streams/sink/idempotent_sink_writer.h"
+#include "weir/streams/sink/txn_sink_writer.h"
 #include "weir/streams/view/view.h"
 
 namespace weir::engine {
@@ -50,13 +50,13 @@ class RunningJob {
   bool is_stopped() const { return stop_.stop_requested(); }
   bool has_failed() const { return failure_.has_value(); }
   // Why the job is paused or has failed.
-  std::optional<Error> stop_reason(std::string_view part) const;
+  std::optional<Error> stop_reason(std::string_view dataflow) const;
   // Null if there is none of that name, or the job is not open.
   const streams::View* view(std::string_view name) const;
   const alert::AlertPart* alert(std::string_view name) const;
   const streams::TopicSink* sink(std::string_view name) const;
   streams::JobStatus status() const;
-  streams::JobStatus status(std::string_view part) const;
+  streams::JobStatus status(std::string_view dataflow) const;
 
   // Whether the view has reached the end of its inputs at some time since the start.
   bool has_caught_up(std::string_view view) const { return caught_up_.contains(view); }
@@ -84,8 +84,8 @@ class RunningJob {
   std::vector<alert::AlertPart*> alerts_;   // owned by job_
   std::vector<streams::TopicSink*> sinks_;  // owned by job_
   std::unique_ptr<streams::Job> job_;
-  std::vector<std::unique_ptr<streams::SinkCourier>> senders_;  // by sink
-  std::optional<Error> failure_;                                // that ended it
+  std::vector<std::unique_ptr<streams::SinkWriter>> writers_;  // by sink
+  std::optional<Error> failure_;                               // that ended it
   Names caught_up_;
   bool is_open_ = false;
   bool is_started_ = false;

@@ -40,20 +40,20 @@ std::vector<Script> scripts_of(const std::filesystem::path& file) {
 // the query too: tests/sql/compare asks it.
 TEST(SqlScripts, give_their_rows) {
   const std::filesystem::path dir = std::filesystem::path(WEIR_SOURCE_DIR) / "tests" / "sql";
-  LocalQueries questions(dir / "tables.sql");
+  LocalQueries queries(dir / "tables.sql");
   std::vector<std::filesystem::path> files;
   for (const auto& entry : std::filesystem::directory_iterator(dir)) {
     if (entry.path().extension() == ".sql" && entry.path().stem() != "tables") files.push_back(entry.path());
   }
   std::ranges::sort(files);
-  size_t asked = 0;
+  size_t executed = 0;
   for (const std::filesystem::path& file : files) {
     for (const Script& script : scripts_of(file)) {
-      EXPECT_EQ(questions.answer(script.query), script.rows) << file.filename() << ": " << script.query;
-      ++asked;
+      EXPECT_EQ(queries.execute(script.query), script.rows) << file.filename() << ": " << script.query;
+      ++executed;
     }
   }
-  EXPECT_GT(asked, 200U);
+  EXPECT_GT(executed, 200U);
 }
 
 }  // namespace

@@ -25,8 +25,8 @@ bool deletes_records(const std::vector<client::ConfigEntry>& configs) {
   return value_of(configs, "cleanup.policy").contains("delete") && !has_unlimited_retention(configs);
 }
 
-Task<Result<void>> check_there(client::Admin* admin, client::Cluster* cluster, const RowTopic* wanted,
-                               client::Patience patience) {
+Task<Result<void>> check_existing_topic(client::Admin* admin, client::Cluster* cluster, const RowTopic* wanted,
+                                        client::Patience patience) {
   WEIR_CO_TRY(const std::vector<client::TopicPtr> found, co_await cluster->refresh({wanted->name}, patience));
   const auto partitions = found.empty() ? -1 : static_cast<int32_t>(found.front()->partitions.size());
   if (wanted->partitions > 0 && partitions > 0 && partitions != wanted->partitions) {
@@ -36,7 +36,7 @@ Task<Result<void>> check_there(client::Admin* admin, client::Cluster* cluster, c
   }
   if (!wanted->has_key || !wanted->keeps_all_rows) co_return Result<void>();
   const auto configs = co_await admin->describe_configs({client::ResourceType::kTopic, wanted->name}, patience);
-  if (!configs) co_return Result<void>();  // who may not see them may still write
+  if (!configs) co_return Result<void>();  // caller may not see them may still write
   const bool is_compacted = value_of(*configs, "cleanup.policy").contains("compact");
   if (is_compacted || has_unlimited_retention(*configs)) co_return Result<void>();
   co_return fail(
@@ -57,7 +57,7 @@ Task<Result<void>> ensure_topic(client::Cluster* cluster, RowTopic wanted, clien
   const auto made = co_await admin.create_topic(std::move(topic), false, patience);
   if (made) co_return Result<void>();
   if (made.error().code() != ErrorCode::kTopicAlreadyExists) co_return fail(made.error());
-  co_return co_await check_there(&admin, cluster, &wanted, patience);
+  co_return co_await check_existing_topic(&admin, cluster, &wanted, patience);
 }
 
 Task<std::string> retention_warning(client::Cluster* cluster, RowTopic topic, client::Patience patience) {

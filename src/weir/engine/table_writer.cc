@@ -13,7 +13,7 @@ namespace {
 
 constexpr Duration kStoreTimeMax = 30s;
 constexpr size_t kInsertBatchBytes = 256 << 10;
-constexpr size_t kSurelyTaken = 1000;  // a record: no topic is asked whether it takes it
+constexpr size_t kAlwaysAcceptedBytes = 1000;  // a record: no topic is asked whether it takes it
 // What a record takes besides its bytes: its place in a list that doubles, and its delivery.
 constexpr size_t kRowRecordOverheadBytes = 2 * sizeof(RowRecord) + sizeof(client::Delivery);
 
@@ -65,7 +65,7 @@ size_t bytes_of(const RowRecord& record) {
 Task<Result<void>> check_sizes(client::Cluster* cluster, std::string topic, const std::vector<RowRecord>* records,
                                client::Patience patience) {
   const auto largest = std::ranges::max_element(*records, {}, bytes_of);
-  if (largest == records->end() || bytes_of(*largest) <= kSurelyTaken) co_return Result<void>();
+  if (largest == records->end() || bytes_of(*largest) <= kAlwaysAcceptedBytes) co_return Result<void>();
   const std::optional<size_t> most = co_await client::batch_bytes_max(*cluster, topic, patience);
   if (!most || bytes_of(*largest) <= *most) co_return Result<void>();
   co_return fail(
@@ -109,7 +109,7 @@ Task<Result<void>> TableWriter::write_records(std::string topic, std::vector<Row
   co_return fail(outcome.error().within(fmt::format("{} of {} rows were stored", stored, records.size())));
 }
 
-Task<Result<StatementResult>> TableWriter::write_rows(const sql::InsertRows* insert, const Questions* questions,
+Task<Result<StatementResult>> TableWriter::write_rows(const sql::InsertRows* insert, const PreparedQueries* queries,
                                                       QueryControl* control) {
   using Kind = sql::InsertRows::Kind;
   const int64_t share = insert->kind == Kind::kInsert ? 1 : kInsertsMax;
@@ -119,7 +119,7 @@ Task<Result<StatementResult>> TableWriter::write_rows(const sql::InsertRows* ins
     co_return fail(acquired.error());
   }
   std::string warning;
-  const Result<uint64_t> written = co_await write_rows_now(insert, questions, control, &warning);
+  const Result<uint64_t> written = co_await write_rows_now(insert, queries, control, &warning);
   writing_.release(share);
   if (!written) co_return fail(written.error());
   const std::string_view tag = insert->kind == Kind::kInsert ? "INSERT 0" : insert->kind == Kind::kUpdate ? "UPDATE" : "DELETE";
@@ -133,14 +133,14 @@ Result<std::vector<size_t>> TableWriter::key_of(const sql::InsertRows& insert) c
                   .with(SqlState::kUndefinedTable));
 }
 
-Task<Result<uint64_t>> TableWriter::write_rows_now(const sql::InsertRows* insert, const Questions* questions,
+Task<Result<uint64_t>> TableWriter::write_rows_now(const sql::InsertRows* insert, const PreparedQueries* queries,
                                                    QueryControl* control, std::string* warning) {
   WEIR_CO_TRY(const std::vector<size_t> key, key_of(*insert));
   const uint64_t earlier_bytes = control->result_bytes();
   std::vector<RowRecord> records;
   if (insert->query) {
     const auto append = [&](const columnar::Batch& found) { return append_row_records(*insert, key, found, records); };
-    WEIR_CO_TRY(*warning, co_await finder_.find_rows(&*insert->query, questions, control, append));
+    WEIR_CO_TRY(*warning, co_await finder_.find_rows(&*insert->query, queries, control, append));
     // Another session may have dropped or replaced the table meanwhile.
     WEIR_CO_TRY(const std::vector<size_t> key_now, key_of(*insert));
     if (key_now != key)

@@ -11,8 +11,8 @@
 #include "weir/base/function_ref.h"
 #include "weir/client/producer.h"
 #include "weir/engine/object_store.h"
+#include "weir/engine/prepared_queries.h"
 #include "weir/engine/query_control.h"
-#include "weir/engine/questions.h"
 #include "weir/runtime/semaphore.h"
 
 namespace weir::engine {
@@ -29,8 +29,8 @@ class RowFinder {
   // Returns how much memory it keeps of the rows.
   using Consumer = FunctionRef<Result<size_t>(const columnar::Batch& rows)>;
   // Passes all rows to `consume`, and returns the query's warning.
-  virtual Task<Result<std::string>> find_rows(const sql::SelectRows* question, const Questions* questions, QueryControl* control,
-                                              Consumer consume) = 0;
+  virtual Task<Result<std::string>> find_rows(const sql::SelectRows* statement, const PreparedQueries* queries,
+                                              QueryControl* control, Consumer consume) = 0;
 
  protected:
   ~RowFinder() = default;
@@ -42,7 +42,7 @@ class TableWriter {
       : context_(context), store_(store), finder_(finder) {}
 
   // UPDATE and DELETE run alone, so that only other programs can change a row between their read and their write.
-  Task<Result<StatementResult>> write_rows(const sql::InsertRows* insert, const Questions* questions, QueryControl* control);
+  Task<Result<StatementResult>> write_rows(const sql::InsertRows* insert, const PreparedQueries* queries, QueryControl* control);
   Task<void> close();
 
  private:
@@ -51,7 +51,7 @@ class TableWriter {
   // The columns of the table's primary key. Errors: kNotFound if the table is no longer the one that was planned for.
   Result<std::vector<size_t>> key_of(const sql::InsertRows& insert) const;
   // `warning` gets that of the statement's query.
-  Task<Result<uint64_t>> write_rows_now(const sql::InsertRows* insert, const Questions* questions, QueryControl* control,
+  Task<Result<uint64_t>> write_rows_now(const sql::InsertRows* insert, const PreparedQueries* queries, QueryControl* control,
                                         std::string* warning);
   // Resolves when all are stored. Errors: the broker's for the first that is not, with the number that are.
   Task<Result<void>> write_records(std::string topic, std::vector<RowRecord> records);

@@ -14,7 +14,7 @@
 namespace weir::engine {
 namespace {
 
-constexpr Duration kLookTimeMax = 30s;
+constexpr Duration kSampleTimeout = 30s;
 constexpr Duration kQuiet = 500ms;  // no record for that long: those that are missing are marks of transactions
 
 struct Sample {
@@ -23,7 +23,7 @@ struct Sample {
   size_t others = 0;
   size_t bytes = 0;
 
-  bool is_enough() const { return objects + others >= TopicColumns::kRecordsLookedAt || bytes >= TopicColumns::kBytesLookedAt; }
+  bool is_enough() const { return objects + others >= TopicColumns::kSampleRecords || bytes >= TopicColumns::kSampleBytes; }
 };
 
 Task<Result<void>> read_newest(client::Consumer* consumer, std::string topic, std::vector<client::PartitionOffset> ends,
@@ -64,11 +64,11 @@ streams::SourceDefinition definition_of(std::string topic, const Sample& sample)
 
 Task<Result<streams::SourceDefinition>> TopicColumns::find(std::string topic) {
   const MonoTime now = environment_.executor.now();
-  std::erase_if(known_, [&](const auto& one) { return one.second.until <= now; });
-  if (const auto known = known_.find(topic); known != known_.end()) co_return known->second.definition;
-  WEIR_CO_TRY(streams::SourceDefinition found, co_await look(topic));
+  std::erase_if(cache_, [&](const auto& one) { return one.second.until <= now; });
+  if (const auto cached = cache_.find(topic); cached != cache_.end()) co_return cached->second.definition;
+  WEIR_CO_TRY(streams::SourceDefinition found, co_await infer(topic));
   // An empty topic is looked at again: its first records may come now.
-  if (found.declared > 0) known_.insert_or_assign(std::move(topic), Known{found, environment_.executor.now() + kKeptFor});
+  if (found.declared > 0) cache_.insert_or_assign(std::move(topic), Cached{found, environment_.executor.now() + kCacheTime});
   co_return found;
 }
 
@@ -78,8 +78,8 @@ Error TopicColumns::missing(std::string_view topic, const std::vector<std::strin
           fmt::format("topic \"{}\" does not exist{}", topic, nearest.empty() ? "" : fmt::format("; nearest: \"{}\"", nearest))};
 }
 
-Task<Result<streams::SourceDefinition>> TopicColumns::look(std::string topic) {
-  const client::Patience patience{Deadline::at(environment_.executor.now() + kLookTimeMax), {}};
+Task<Result<streams::SourceDefinition>> TopicColumns::infer(std::string topic) {
+  const client::Patience patience{Deadline::at(environment_.executor.now() + kSampleTimeout), {}};
   WEIR_CO_TRY(const std::vector<client::TopicPtr> topics, co_await cluster_.all_topics(patience));
   if (std::ranges::find(topics, topic, &client::Topic::name) == topics.end()) {
     std::vector<std::string_view> names;
@@ -89,7 +89,7 @@ Task<Result<streams::SourceDefinition>> TopicColumns::look(std::string topic) {
   client::Admin admin(cluster_);
   WEIR_CO_TRY(const std::vector<client::PartitionOffset> ends, co_await admin.list_offsets(topic, {}, client::kLatest, patience));
   client::Consumer consumer(cluster_, {.reset = client::Start::Kind::kBeginning});
-  const auto each = static_cast<int64_t>(kRecordsLookedAt / std::max<size_t>(1, ends.size()) + 1);
+  const auto each = static_cast<int64_t>(kSampleRecords / std::max<size_t>(1, ends.size()) + 1);
   for (const client::PartitionOffset& end : ends) {
     const int64_t first = std::max<int64_t>(0, end.offset.value() - each);
     consumer.assign(topic, end.partition, {.kind = client::Start::Kind::kOffset, .value = first});

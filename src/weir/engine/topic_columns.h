@@ -17,9 +17,9 @@ using runtime::Task;
 
 class TopicColumns {
  public:
-  static constexpr size_t kRecordsLookedAt = 1000;
-  static constexpr size_t kBytesLookedAt = 16 << 20;  // large records tell as much in fewer
-  static constexpr Duration kKeptFor = 10s;
+  static constexpr size_t kSampleRecords = 1000;
+  static constexpr size_t kSampleBytes = 16 << 20;  // large records tell as much in fewer
+  static constexpr Duration kCacheTime = 10s;
 
   TopicColumns(runtime::Environment& environment, client::Cluster& cluster) : environment_(environment), cluster_(cluster) {}
 
@@ -29,15 +29,15 @@ class TopicColumns {
   static Error missing(std::string_view topic, const std::vector<std::string_view>& topics);
 
  private:
-  struct Known {
+  struct Cached {
     streams::SourceDefinition definition;
     MonoTime until;
   };
-  Task<Result<streams::SourceDefinition>> look(std::string topic);
+  Task<Result<streams::SourceDefinition>> infer(std::string topic);
 
   runtime::Environment& environment_;
   client::Cluster& cluster_;
-  std::map<std::string, Known, std::less<>> known_;
+  std::map<std::string, Cached, std::less<>> cache_;
 };
 
 // The CREATE SOURCE that declares these columns; empty when there is none.

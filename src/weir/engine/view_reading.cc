@@ -43,9 +43,9 @@ bool find_equals(const Expression& condition, streams::ReadRequest& request) {
 }
 
 // The view's own order, when every row of the view is a row of the result.
-bool find_order(const sql::SelectRows& question, streams::ReadRequest& request) {
-  const PlanNode& plan = *question.plan;
-  for (const sql::SelectRows::Order& by : question.order) {
+bool find_order(const sql::SelectRows& statement, streams::ReadRequest& request) {
+  const PlanNode& plan = *statement.plan;
+  for (const sql::SelectRows::Order& by : statement.order) {
     const std::optional<size_t> column = plan.inputs.empty() ? by.column : sql::as_column(*plan.columns[by.column]);
     if (!column || by.order.is_descending != by.order.has_nulls_first) return false;
     request.order.push_back({*column, by.order.is_descending});
@@ -55,9 +55,9 @@ bool find_order(const sql::SelectRows& question, streams::ReadRequest& request) 
 
 }  // namespace
 
-streams::ReadRequest read_of(const sql::SelectRows& question, std::string_view view) {
+streams::ReadRequest read_of(const sql::SelectRows& statement, std::string_view view) {
   constexpr uint64_t kAll = std::numeric_limits<size_t>::max();
-  const PlanNode& plan = *question.plan;
+  const PlanNode& plan = *statement.plan;
   streams::ReadRequest request{.equals = {}, .order = {}, .limit = kAll};
   std::vector<const PlanNode*> readers;
   find_readers(plan, view, readers);
@@ -65,12 +65,12 @@ streams::ReadRequest read_of(const sql::SelectRows& question, std::string_view v
   const bool has_condition = readers.size() == 1 && readers[0]->condition != nullptr;
   const bool is_whole = !has_condition || find_equals(*readers[0]->condition, request);
   const bool is_direct = is_view || (plan.kind == PlanNode::Kind::kMap && readers.size() == 1 && readers[0] == &plan);
-  if (!is_direct || !is_whole || !question.limit) return request;
-  if (!find_order(question, request)) {
+  if (!is_direct || !is_whole || !statement.limit) return request;
+  if (!find_order(statement, request)) {
     request.order.clear();
     return request;
   }
-  request.limit = std::min(kAll - question.offset, *question.limit) + question.offset;
+  request.limit = std::min(kAll - statement.offset, *statement.limit) + statement.offset;
   return request;
 }
 

@@ -10,6 +10,6 @@
 namespace weir::engine {
 
 // Others may come too.
-streams::ReadRequest read_of(const sql::SelectRows& question, std::string_view view);
+streams::ReadRequest read_of(const sql::SelectRows& statement, std::string_view view);
 
 }  // namespace weir::engine

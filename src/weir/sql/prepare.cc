@@ -27,7 +27,7 @@ std::string column_names(const columnar::Schema& schema, const std::vector<size_
 // Nothing between the source and the view makes fewer rows of many.
 bool retains_every_row(const PlanNode& plan) {
   if (plan.inputs.empty()) return plan.kind == PlanNode::Kind::kSource;
-  const bool makes_fewer = plan.kind == PlanNode::Kind::kGroup || plan.kind == PlanNode::Kind::kLatest ||
+  const bool makes_fewer = plan.kind == PlanNode::Kind::kGroup || plan.kind == PlanNode::Kind::kUpsert ||
                            (plan.kind == PlanNode::Kind::kRank && plan.first);
   return !makes_fewer &&
          std::ranges::all_of(plan.inputs, [](const streams::PlanPtr& input) { return retains_every_row(*input); });

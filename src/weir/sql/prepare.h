@@ -77,7 +77,7 @@ struct SelectRows {
   bool is_ordered = false;        // by the person: else any rows will do for LIMIT
   std::optional<uint64_t> limit;  // none: all rows
   uint64_t offset = 0;
-  streams::LogPart part = {};  // of the topic, when it reads one
+  streams::ScanRange part = {};  // of the topic, when it reads one
 };
 // Rows for a table: of VALUES, or what `columns` make of the rows that a query gives. Both have all that the table declares.
 struct InsertRows {

@@ -8,13 +8,13 @@
 #include "weir/base/assert.h"
 #include "weir/base/memory_charge.h"
 #include "weir/streams/batch_bytes.h"
-#include "weir/streams/ops/expand.h"
 #include "weir/streams/ops/group.h"
 #include "weir/streams/ops/join.h"
-#include "weir/streams/ops/latest.h"
 #include "weir/streams/ops/map.h"
-#include "weir/streams/ops/once.h"
 #include "weir/streams/ops/rank.h"
+#include "weir/streams/ops/single_row.h"
+#include "weir/streams/ops/unnest.h"
+#include "weir/streams/ops/upsert.h"
 #include "weir/streams/ops/window.h"
 
 namespace weir::streams {
@@ -24,39 +24,39 @@ namespace {
 constexpr size_t kDeliveredRowsPerStep = size_t{32} * columnar::kBatchRowsMax;
 
 // Where rows go next: an input of an operator, or out of the graph.
-struct Reader {
+struct Edge {
   std::optional<size_t> node;
   size_t input = 0;
 };
 
 struct Leaf {
   size_t input;  // of the graph
-  Reader reader;
+  Edge edge;
 };
 
 struct Node {
   std::unique_ptr<Operator> op;
-  Reader reader;
+  Edge edge;
   bool is_window = false;
   TimestampUs watermark = kNoTime;  // of the epoch that settles
 };
 
 struct Delivery {
-  Reader reader;
+  Edge edge;
   Batch batch;
   size_t bytes;
 };
 
 std::unique_ptr<Operator> make_operator(const PlanNode& plan, const std::string& name) {
   switch (plan.kind) {
-    case PlanNode::Kind::kView: return std::make_unique<Once>(plan, name);
+    case PlanNode::Kind::kView: return std::make_unique<SingleRow>(plan, name);
     case PlanNode::Kind::kMap: return std::make_unique<Map>(plan);
     case PlanNode::Kind::kWindow: return std::make_unique<Window>(plan, name);
     case PlanNode::Kind::kGroup: return std::make_unique<Group>(plan, name, is_append_only(*plan.inputs.at(0)));
     case PlanNode::Kind::kJoin: return std::make_unique<Join>(plan, name);
-    case PlanNode::Kind::kExpand: return std::make_unique<Expand>(plan);
+    case PlanNode::Kind::kUnnest: return std::make_unique<Unnest>(plan);
     case PlanNode::Kind::kRank: return std::make_unique<Rank>(plan, name);
-    case PlanNode::Kind::kLatest: return std::make_unique<Latest>(plan, name);
+    case PlanNode::Kind::kUpsert: return std::make_unique<Upsert>(plan, name);
     default: WEIR_UNREACHABLE(static_cast<int>(plan.kind));
   }
 }
@@ -81,26 +81,26 @@ struct Graph::State {
   size_t step_start_bytes = 0;
 
   // Builds what feeds `reader`.
-  void add(const PlanNode& plan, Reader reader) {
+  void add(const PlanNode& plan, Edge edge) {
     if (!plan.name.empty()) {
       const auto found = std::ranges::find(inputs, plan.name);
-      leaves.push_back({static_cast<size_t>(found - inputs.begin()), reader});
+      leaves.push_back({static_cast<size_t>(found - inputs.begin()), edge});
       if (found == inputs.end()) inputs.push_back(plan.name);
       return;
     }
     if (plan.kind == PlanNode::Kind::kUnion) {  // no operator: all feed the same reader
-      for (const PlanPtr& input : plan.inputs) add(*input, reader);
+      for (const PlanPtr& input : plan.inputs) add(*input, edge);
       return;
     }
     const size_t number = nodes.size();
-    nodes.push_back({make_operator(plan, std::to_string(number)), reader, plan.kind == PlanNode::Kind::kWindow});
+    nodes.push_back({make_operator(plan, std::to_string(number)), edge, plan.kind == PlanNode::Kind::kWindow});
     for (size_t input = 0; input < plan.inputs.size(); ++input) add(*plan.inputs[input], {.node = number, .input = input});
   }
 
-  void push(Reader reader, Batch batch) {
+  void push(Edge edge, Batch batch) {
     const size_t bytes = memory_bytes(batch);
     delivery_bytes += bytes;
-    deliveries.push_back({reader, std::move(batch), bytes});
+    deliveries.push_back({edge, std::move(batch), bytes});
   }
 
   void begin_step() {
@@ -138,20 +138,20 @@ struct Graph::State {
     // No operator is ahead of a window below it: a group would drop the state of windows that still take rows.
     std::vector<TimestampUs> limits(nodes.size(), INT64_MAX);
     for (const Leaf& leaf : leaves) {
-      if (leaf.reader.node) below[*leaf.reader.node].merge(at.inputs[leaf.input]);
+      if (leaf.edge.node) below[*leaf.edge.node].merge(at.inputs[leaf.input]);
     }
     for (size_t i = nodes.size(); i-- > 0;) {
       Node& node = nodes[i];
       node.watermark = std::min(below[i].for_windows(), limits[i]);
-      if (!node.reader.node) continue;
-      const size_t reader = *node.reader.node;
-      below[reader].merge(below[i]);
-      limits[reader] = std::min(limits[reader], node.is_window ? node.watermark : limits[i]);
+      if (!node.edge.node) continue;
+      const size_t edge = *node.edge.node;
+      below[edge].merge(below[i]);
+      limits[edge] = std::min(limits[edge], node.is_window ? node.watermark : limits[i]);
     }
   }
 
-  void take(Output output, Reader reader) {
-    for (size_t i = output.batches.size(); i-- > 0;) push(reader, std::move(output.batches[i]));
+  void take(Output output, Edge edge) {
+    for (size_t i = output.batches.size(); i-- > 0;) push(edge, std::move(output.batches[i]));
     for (Fault& fault : output.faults) {
       const auto [known, is_new] = faults.try_emplace({std::move(fault.reason), fault.state});
       known->second += fault.weight;
@@ -168,21 +168,21 @@ struct Graph::State {
       deliveries.pop_back();
       delivery_bytes -= next.bytes;
       step_rows += next.batch.rows;
-      if (!next.reader.node) {
+      if (!next.edge.node) {
         result_bytes += next.bytes;
         result.batches.push_back(std::move(next.batch));
         continue;
       }
-      const Node& node = nodes[*next.reader.node];
+      const Node& node = nodes[*next.edge.node];
       Output output;
-      const Step step = node.op->change(next.reader.input, next.batch, output);
+      const Step step = node.op->change(next.edge.input, next.batch, output);
       note_losses(output, &next.batch);
       // What it has said so far goes first.
       if (step == Step::kFull) {
         delivery_bytes += next.bytes;
         deliveries.push_back(std::move(next));
       }
-      take(std::move(output), node.reader);
+      take(std::move(output), node.edge);
       if (step == Step::kFull) return Step::kFull;
     }
     return Step::kDone;
@@ -196,7 +196,7 @@ struct Graph::State {
       Output output;
       const Step step = node.op->settle({.epoch = at.epoch, .positions = {}, .watermark = node.watermark, .now = at.now}, output);
       note_losses(output, nullptr);
-      take(std::move(output), node.reader);
+      take(std::move(output), node.edge);
       if (step == Step::kFull) break;
       ++settled;
     }
@@ -214,7 +214,7 @@ Step Graph::change(size_t input, const Batch& delta) {
   if (delta.rows == 0) return Step::kDone;
   if (state_->deliveries.empty()) {
     for (const Leaf& leaf : state_->leaves) {
-      if (leaf.input == input) state_->push(leaf.reader, delta);
+      if (leaf.input == input) state_->push(leaf.edge, delta);
     }
   }
   state_->begin_step();

@@ -121,9 +121,9 @@ std::string step_text(const PlanNode& node, bool types) {
     case PlanNode::Kind::kGroup: return group_text(node, types);
     case PlanNode::Kind::kJoin: return join_text(node, types);
     case PlanNode::Kind::kUnion: return "all rows of";
-    case PlanNode::Kind::kExpand: return expand_text(node, types);
+    case PlanNode::Kind::kUnnest: return expand_text(node, types);
     case PlanNode::Kind::kRank: return rank_text(node, types);
-    case PlanNode::Kind::kLatest: return latest_text(node, types);
+    case PlanNode::Kind::kUpsert: return latest_text(node, types);
   }
   WEIR_UNREACHABLE(static_cast<int>(node.kind));
 }
@@ -171,13 +171,13 @@ bool is_append_only(const PlanNode& plan) {
     case PlanNode::Kind::kView:
     case PlanNode::Kind::kGroup: return false;
     case PlanNode::Kind::kRank:
-    case PlanNode::Kind::kLatest: return false;
+    case PlanNode::Kind::kUpsert: return false;
     case PlanNode::Kind::kJoin:
       if (plan.keeps_left || plan.keeps_right) return false;
       [[fallthrough]];
     case PlanNode::Kind::kMap:
     case PlanNode::Kind::kWindow:
-    case PlanNode::Kind::kExpand:
+    case PlanNode::Kind::kUnnest:
     case PlanNode::Kind::kUnion:
       return std::ranges::all_of(plan.inputs, [](const PlanPtr& input) { return is_append_only(*input); });
   }

@@ -20,12 +20,12 @@ using columnar::ExpressionPtr;
 using columnar::SchemaPtr;
 
 // The records that somebody looks at; the default is all. Others may come too.
-struct LogPart {
+struct ScanRange {
   std::optional<int64_t> partition;
   std::optional<int64_t> offset;    // the first one, of each partition
   std::optional<int64_t> end;       // the offset behind the last one
   std::optional<int64_t> since_ms;  // the first record of that time or later, and what lies behind it
-  bool ends_now = false;            // somebody waits for the present end: brokers are to say at once that there is no more
+  bool stops_at_log_end = false;    // somebody waits for the present end: brokers are to say at once that there is no more
 };
 
 // A topic read as rows. Its schema: the declared columns, then the hidden ones of kHiddenColumns.
@@ -39,7 +39,7 @@ struct SourceDefinition {
   std::optional<size_t> time_column;    // event time; none: the record's timestamp
   int64_t delay_us = 0;                 // how much later than its successors a record of one partition may come
   bool fails_on_missing_topic = false;  // false: waits for it
-  LogPart part = {};                    // of queries that are asked once
+  ScanRange range = {};                 // of queries that are asked once
   // Columns that are read from the record's key (row_record.h), not from its value. With them a record without a value is a row
   // of weight -1 that has these columns alone: what had this key is gone.
   std::vector<size_t> key = {};
@@ -65,10 +65,10 @@ struct RankFunction {
     kRank,
     kDenseRank,
     kPercentRank,
-    kCumulativeShare,  // cume_dist
-    kNtile,            // into `offset` pieces
-    kNeighbour,        // lag, lead: `offset` rows on, else column `otherwise`
-    kNth,              // first_value, last_value, nth_value: row `offset` of the frame from 1, or from -1 backwards
+    kCumeDist,  // cume_dist
+    kNtile,     // into `offset` pieces
+    kLagLead,   // lag, lead: `offset` rows on, else column `otherwise`
+    kNth,       // first_value, last_value, nth_value: row `offset` of the frame from 1, or from -1 backwards
     kAggregate,
   };
   // The rows that it looks at, from those before to those behind.
@@ -101,9 +101,9 @@ struct PlanNode {
     kGroup,   // one row a group: the keys, then the aggregates
     kJoin,    // pairs of rows of two inputs: the left one's columns, then the right one's
     kUnion,   // the rows of all inputs
-    kExpand,  // the input's columns, then an element of each of `columns`, which are arrays: a row for each
+    kUnnest,  // the input's columns, then an element of each of `columns`, which are arrays: a row for each
     kRank,    // the input's columns, then what `ranks` say; of each partition by `columns` the rows from `skipped` on
-    kLatest,  // of a source with a key: the row of each key's newest record
+    kUpsert,  // of a source with a key: the row of each key's newest record
   };
   Kind kind = Kind::kMap;
   SchemaPtr schema;

@@ -26,7 +26,7 @@ inline ExpressionPtr column(const PlanPtr& of, size_t index) {
   return columnar::make_column(index, field.type, field.name);
 }
 inline ExpressionPtr column(const PlanPtr& of, std::string_view name) { return column(of, *of->schema->find(name)); }
-inline ExpressionPtr whole(int64_t value) { return columnar::make_literal({{TypeKind::kInteger}, value}); }
+inline ExpressionPtr integer(int64_t value) { return columnar::make_literal({{TypeKind::kInteger}, value}); }
 inline ExpressionPtr quoted(std::string text) { return columnar::make_literal({{TypeKind::kUnknown}, std::move(text)}); }
 inline ExpressionPtr call(std::string_view name, std::vector<ExpressionPtr> arguments) {
   auto made = columnar::make_call(name, std::move(arguments));

@@ -72,16 +72,16 @@ class RandomPlan {
     ExpressionPtr value = any_column(plan);
     if (!columnar::is_number(value->type().kind) || value->type().kind == TypeKind::kFloat8) return value;
     switch (random_.below(6)) {
-      case 0: return call("+", {value, whole(random_.between(-2, 2))});
+      case 0: return call("+", {value, integer(random_.between(-2, 2))});
       case 1: return call("-", {value});
-      case 2: return call("%", {whole(7), value});  // divides by zero
+      case 2: return call("%", {integer(7), value});  // divides by zero
       default: return value;
     }
   }
   ExpressionPtr condition(const PlanPtr& plan) {
     const ExpressionPtr value = expression(plan);
     if (value->type().kind == TypeKind::kBoolean && random_.chance(50)) return value;
-    if (columnar::is_number(value->type().kind) && random_.chance(70)) return call(">", {value, whole(random_.between(-2, 3))});
+    if (columnar::is_number(value->type().kind) && random_.chance(70)) return call(">", {value, integer(random_.between(-2, 3))});
     if (random_.chance(50)) return call("is not null", {value});
     return call(random_.chance(50) ? "=" : "is distinct from", {value, value});
   }
@@ -129,10 +129,10 @@ class RandomPlan {
     for (size_t i = 0; i < input->schema->fields.size(); ++i) {
       if (input->schema->fields[i].type.kind != TypeKind::kInteger) continue;
       std::vector<columnar::Type> types = types_of(input);
-      const ExpressionPtr array = call("generate_series", {whole(1), column(input, i)});
+      const ExpressionPtr array = call("generate_series", {integer(1), column(input, i)});
       types.push_back(element_of(array->type()));
       return with_fields(
-          {.kind = PlanNode::Kind::kExpand, .inputs = {input}, .columns = {array}, .keeps_left = random_.chance(50)}, types);
+          {.kind = PlanNode::Kind::kUnnest, .inputs = {input}, .columns = {array}, .keeps_left = random_.chance(50)}, types);
     }
     return input;
   }

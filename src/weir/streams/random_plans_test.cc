@@ -21,7 +21,7 @@ class Changes {
 
   // The next epoch. Event time goes on; rows may be days late.
   std::vector<Batch> next(Frontier& at) {
-    const TimestampUs closed = at.watermark == kNoTime ? kNoTime : at.watermark - kWindowKeepUs;
+    const TimestampUs closed = at.watermark == kNoTime ? kNoTime : at.watermark - kWindowRetentionUs;
     time_ += static_cast<int64_t>(random_.below(3) * random_.below(10)) * kHour;
     std::vector<std::pair<Values, int64_t>> rows;
     for (uint64_t count = random_.chance(10) ? 0 : random_.below(25); count > 0; --count) {
@@ -95,7 +95,7 @@ void expect_equal(const View& view, const Recomputed& wanted) {
 }
 
 // The rows that `request` asks for, by looking at all.
-std::vector<Values> answer(const ReadRequest& request, std::vector<size_t> key, std::vector<Values> rows) {
+std::vector<Values> expected_rows(const ReadRequest& request, std::vector<size_t> key, std::vector<Values> rows) {
   std::erase_if(rows, [&](const Values& row) {
     return std::ranges::any_of(request.equals,
                                [&](const auto& wanted) { return identity(row[wanted.first]) != identity(wanted.second); });
@@ -138,12 +138,12 @@ class Readers {
  public:
   explicit Readers(uint64_t seed) : random_(seed) {}
 
-  void expect_answers(const View& view, const std::vector<Values>& rows) {
+  void expect_results(const View& view, const std::vector<Values>& rows) {
     const std::vector<size_t>& key = view.definition().key;
     if (!rows.empty()) requests_.push_back(any_request(random_, key, rows));
     if (requests_.size() > 5) requests_.erase(requests_.begin() + static_cast<ptrdiff_t>(random_.below(5)));
     for (const ReadRequest& request : requests_) {
-      EXPECT_EQ(identities(view.read(request)), identities(answer(request, key, rows)));
+      EXPECT_EQ(identities(view.read(request)), identities(expected_rows(request, key, rows)));
     }
   }
 
@@ -178,7 +178,7 @@ TEST(RandomPlans, views_equal_a_recomputation) {
       second.publish(at, random.chance(60));
       const Recomputed wanted = recompute(*plan, changes.present());
       expect_equal(first.view(), wanted);
-      readers.expect_answers(first.view(), values_of(wanted.rows));
+      readers.expect_results(first.view(), values_of(wanted.rows));
       const Recomputed wanted_above = recompute(*above, wanted.rows);
       expect_equal(second.view(), wanted_above);
     };

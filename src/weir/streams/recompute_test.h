@@ -354,9 +354,9 @@ inline Recomputed recompute(const PlanNode& plan, const std::vector<PresentRow>&
     case PlanNode::Kind::kGroup: return group_of(plan, recompute(*plan.inputs[0], input));
     case PlanNode::Kind::kJoin: return join_of(plan, recompute(*plan.inputs[0], input), recompute(*plan.inputs[1], input));
     case PlanNode::Kind::kUnion: return union_of({recompute(*plan.inputs[0], input), recompute(*plan.inputs[1], input)});
-    case PlanNode::Kind::kExpand: return expansion_of(plan, recompute(*plan.inputs[0], input));
+    case PlanNode::Kind::kUnnest: return expansion_of(plan, recompute(*plan.inputs[0], input));
     case PlanNode::Kind::kRank: return ranks_of(plan, recompute(*plan.inputs[0], input));
-    case PlanNode::Kind::kLatest: break;  // no random plan has it: ops/latest_test.cc
+    case PlanNode::Kind::kUpsert: break;  // no random plan has it: ops/latest_test.cc
   }
   return {};
 }

@@ -61,7 +61,7 @@ Task<Result<typename Call::Response>> BrokerClient::call_with_retries(Call call)
   }
 }
 
-Task<std::vector<bool>> BrokerClient::may(auth::Caller caller, std::vector<engine::Need> needs) {
+Task<std::vector<bool>> BrokerClient::are_allowed(auth::Caller caller, std::vector<engine::RequiredPrivilege> needs) {
   std::vector<bool> allowed;
   while (allowed.size() < needs.size()) {
     const auto part = std::span(needs).subspan(allowed.size(), std::min(needs.size() - allowed.size(), kNeedsPerCallMax));

@@ -5,12 +5,12 @@
 #pragma once
 
 #include "weir/client/cluster.h"
-#include "weir/engine/rules.h"
+#include "weir/engine/authorizer.h"
 #include "weir/node/sql/call_pool.h"
 
 namespace weir::node {
 
-class BrokerClient final : public rpc::Transport, public engine::Rules {
+class BrokerClient final : public rpc::Transport, public engine::Authorizer {
  public:
   // `address` is the broker's advertised inter-broker address. `environment` and `link` outlive the client.
   BrokerClient(runtime::Environment& environment, runtime::ProcessLink& link, runtime::Endpoint address);
@@ -23,7 +23,7 @@ class BrokerClient final : public rpc::Transport, public engine::Rules {
   Task<Result<rpc::ConnectionPtr>> connect(runtime::Endpoint to, rpc::Patience patience) override;
 
   // If the broker cannot be reached for kAttemptsMax attempts, the permission is denied.
-  Task<std::vector<bool>> may(auth::Caller caller, std::vector<engine::Need> needs) override;
+  Task<std::vector<bool>> are_allowed(auth::Caller caller, std::vector<engine::RequiredPrivilege> needs) override;
   Task<std::optional<Uuid>> user_id(auth::Principal user) override;
   Task<bool> may_alter_cluster(auth::Caller caller) override;
 

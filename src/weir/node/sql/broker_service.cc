@@ -59,7 +59,7 @@ Task<bool> BrokerService::serve_calls(runtime::Stream* stream, runtime::StopToke
 Task<Result<Authorize::Response>> BrokerService::handle(Authorize call) {
   std::vector<bool> allowed;
   allowed.reserve(call.needs.size());
-  for (const engine::Need& need : call.needs) {
+  for (const engine::RequiredPrivilege& need : call.needs) {
     const bool is_valid = need.right <= auth::Permission::kAlterConfigs;
     allowed.push_back(is_valid && access_control_.may(call.caller, need.right, need.name));
   }

@@ -64,7 +64,8 @@ Task<Result<engine::FetchedRows>> CallerEngine::ask(std::string sql, bool is_tid
                                                     engine::RequestPtr request) {
   WEIR_CO_CHECK(admit(sql));
   WEIR_CO_TRY(engine::Engine* const engine, co_await host_.started());
-  co_return co_await host_.call([&] { return engine->ask(std::move(sql), is_tidy, patience, caller_, std::move(request)); });
+  co_return co_await host_.call(
+      [&] { return engine->open_cursor(std::move(sql), is_tidy, patience, caller_, std::move(request)); });
 }
 
 Task<Result<engine::FetchedRows>> CallerEngine::fetch(uint64_t cursor, Duration patience) {

@@ -21,9 +21,9 @@ class CallerEngine final : public console::EngineAccess {
  public:
   // `host` and `guard` outlive it and its calls. Without `guard`, or where no login is required, everything is allowed.
   CallerEngine(EngineHost& host, StatementGuard* guard, auth::Caller caller)
-      : host_(host), guard_(guard), caller_(requires_login() ? std::move(caller) : engine::itself()) {}
+      : host_(host), guard_(guard), caller_(requires_login() ? std::move(caller) : engine::internal_caller()) {}
   // For the process itself: everything is allowed.
-  explicit CallerEngine(EngineHost& host) : host_(host), caller_(engine::itself()) {}
+  explicit CallerEngine(EngineHost& host) : host_(host), caller_(engine::internal_caller()) {}
 
   bool is_ready() const override { return host_.is_ready(); }
   std::unique_ptr<console::ListedStatement> list_statement(std::string_view sql, const runtime::Endpoint& client,

@@ -29,7 +29,8 @@ class EngineHost {
   // Opens the engine, which reads and writes the cluster of `client`, over TLS as `tls` says. Errors: those of Engine::open and
   // of Dialer::secure; then every call ends with it.
   Task<Result<void>> start(engine::EngineOptions options, client::ClientOptions client, std::optional<tls::Settings> tls = {});
-  // Nodes that are registered with the cluster now (engine/home.h). Passes through the engine's shard even without an engine.
+  // Nodes that are registered with the cluster now (engine/cluster_membership.h). Passes through the engine's shard even without
+  // an engine.
   Task<void> set_nodes(std::set<BrokerId> nodes);
   // Everything is durable after it. May be called when nothing was started; no call may be under way.
   Task<void> stop();

@@ -30,7 +30,7 @@ struct SentFields<streams::Frontier> {
 
 // What the SQL process cannot read from the configuration.
 struct ChildStart {
-  engine::Home home;
+  engine::ClusterMembership home;
   bool requires_login = false;
   runtime::Endpoint broker;          // this broker's inter-broker address, which the SQL process reaches through the link
   std::optional<tls::Settings> tls;  // for connections to the other brokers
@@ -114,7 +114,7 @@ using ChildRequest = std::variant<AwaitEngine, ListObjects, GetMetrics, ReadView
 struct Authorize {
   using Response = std::vector<bool>;
   auth::Caller caller;
-  std::vector<engine::Need> needs;
+  std::vector<engine::RequiredPrivilege> needs;
 };
 struct AuthorizeAlterCluster {
   using Response = bool;

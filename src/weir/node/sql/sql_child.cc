@@ -49,9 +49,9 @@ class SqlChild {
  private:
   static Task<void> start_engine(SqlChild* self) {
     engine::EngineOptions options = self->options_.engine;
-    options.home = self->start_.home;
+    options.membership = self->start_.home;
     options.crashed = self->start_.crashed;
-    if (self->start_.requires_login) options.rules = &self->broker_;
+    if (self->start_.requires_login) options.authorizer = &self->broker_;
     client::ClientOptions client = self->broker_.client_options();
     client.identity = self->options_.identity;
     const Result<void> started = co_await self->host_.start(std::move(options), std::move(client), self->start_.tls);

@@ -21,8 +21,10 @@ struct Question {
 
 // One life of an engine, from its start to its stop or the crash of its machine.
 struct EngineLife {
-  explicit EngineLife(runtime::Environment environment, std::optional<engine::Home> home = {}, engine::Rules* rules = nullptr)
-      : EngineLife(environment, engine::EngineOptions{.dir = "/sql", .sender = {}, .home = std::move(home), .rules = rules}) {}
+  explicit EngineLife(runtime::Environment environment, std::optional<engine::ClusterMembership> home = {},
+                      engine::Authorizer* rules = nullptr)
+      : EngineLife(environment,
+                   engine::EngineOptions{.dir = "/sql", .sender = {}, .membership = std::move(home), .authorizer = rules}) {}
   EngineLife(runtime::Environment environment, engine::EngineOptions options)
       : env(environment), cluster(env, {.bootstrap = {{"broker", 9092}}}), engine(env, cluster, std::move(options)) {}
 

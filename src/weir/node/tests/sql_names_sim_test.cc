@@ -37,7 +37,7 @@ class SqlNamesSim : public testing::Test {
   Place& at(int32_t node) { return places_.at(static_cast<size_t>(node - 1)); }
   void start(int32_t node, std::set<BrokerId> nodes = {BrokerId(1), BrokerId(2)}) {
     Place& place = at(node);
-    const engine::Home home{BrokerId(node), node == 1 ? "localhost:9095" : "localhost:9195", std::move(nodes)};
+    const engine::ClusterMembership home{BrokerId(node), node == 1 ? "localhost:9095" : "localhost:9195", std::move(nodes)};
     place.life = std::make_unique<EngineLife>(place.machine->environment(), home);
     place.machine->spawn(&EngineLife::live, place.life.get());
     ASSERT_TRUE(world_.run_until_true([&] { return place.life->is_open; }, 60s));

@@ -15,16 +15,16 @@ using testing::ElementsAre;
 using testing::HasSubstr;
 
 // "alice read orders". As in Kafka, read, write and delete give describe.
-class WrittenRules final : public engine::Rules {
+class WrittenRules final : public engine::Authorizer {
  public:
-  runtime::Task<std::vector<bool>> may(auth::Caller caller, std::vector<engine::Need> needs) override {
+  runtime::Task<std::vector<bool>> are_allowed(auth::Caller caller, std::vector<engine::RequiredPrivilege> needs) override {
     const bool is_about_use =
         !needs.empty() && needs[0].right != auth::Permission::kDescribe && needs[0].right != auth::Permission::kAlter;
     if (is_about_use) {
       for (const std::string& sql : std::exchange(meanwhile, {})) EXPECT_TRUE(co_await engine->execute(sql, "")) << sql;
     }
     std::vector<bool> answers;
-    for (const engine::Need& need : needs) answers.push_back(has(caller.who.name, need));
+    for (const engine::RequiredPrivilege& need : needs) answers.push_back(has(caller.who.name, need));
     co_return answers;
   }
   runtime::Task<std::optional<Uuid>> user_id(auth::Principal user) override {
@@ -41,7 +41,7 @@ class WrittenRules final : public engine::Rules {
   std::vector<std::string> meanwhile;  // what others do before the next answer about something that is to be used
 
  private:
-  bool has(const std::string& user, const engine::Need& need) const {
+  bool has(const std::string& user, const engine::RequiredPrivilege& need) const {
     constexpr std::string_view kVerbs[] = {"describe", "read", "write", "create", "delete", "alter"};
     const auto is_there = [&](std::string_view verb) { return rules.contains(fmt::format("{} {} {}", user, verb, need.name)); };
     if (is_there(kVerbs[static_cast<size_t>(need.right)])) return true;
@@ -76,7 +76,7 @@ class SqlRightsSim : public testing::Test {
   // `user` empty: the owner of the process.
   std::vector<std::string> ask(const std::string& user, std::string sql) {
     const auto question = std::make_shared<Question>(Question{std::move(sql), {}});
-    auth::Caller caller = engine::itself();
+    auth::Caller caller = engine::internal_caller();
     if (!user.empty()) caller = {.who = {.name = user}, .host = "10.0.0.1"};
     machine_.spawn(
         [](EngineLife* life, std::shared_ptr<Question> question, auth::Caller caller) -> runtime::Task<void> {

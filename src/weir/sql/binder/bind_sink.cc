@@ -49,7 +49,7 @@ bool is_append_only(const PlanNode& plan, const Catalog& catalog) {
       [[fallthrough]];
     case PlanNode::Kind::kMap:
     case PlanNode::Kind::kWindow:
-    case PlanNode::Kind::kExpand:
+    case PlanNode::Kind::kUnnest:
     case PlanNode::Kind::kUnion:
       return std::ranges::all_of(plan.inputs, [&](const PlanPtr& input) { return is_append_only(*input, catalog); });
     default: return false;

@@ -78,7 +78,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateTab
     object->event_times = {source.declared + static_cast<size_t>(streams::HiddenColumn::kTimestamp)};
   } else {
     auto latest = std::make_shared<PlanNode>();
-    latest->kind = PlanNode::Kind::kLatest;
+    latest->kind = PlanNode::Kind::kUpsert;
     latest->schema = source.schema;
     latest->key = object->key = source.key;
     latest->inputs = {object->plan};

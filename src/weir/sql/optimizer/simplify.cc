@@ -226,10 +226,10 @@ PrunedPlan pruned(const PlanPtr& plan, const std::vector<bool>& wanted) {
     case Kind::kGroup: return pruned_group(*plan, wanted);
     case Kind::kJoin: return pruned_join(*plan, wanted);
     case Kind::kUnion: return pruned_union(*plan, wanted);
-    case Kind::kExpand: return pruned_unnest(*plan, wanted);
+    case Kind::kUnnest: return pruned_unnest(*plan, wanted);
     case Kind::kRank: return pruned_rank(*plan, wanted);
     case Kind::kSource:
-    case Kind::kLatest:
+    case Kind::kUpsert:
     case Kind::kView: break;
   }
   return {plan, columns_of(*plan->schema)};

@@ -43,7 +43,7 @@ std::vector<ExpressionPtr> columns_below(const PlanNode& node, size_t input) {
   };
   switch (node.kind) {
     case Kind::kWindow:
-    case Kind::kExpand:
+    case Kind::kUnnest:
     case Kind::kUnion: pass(0); break;
     case Kind::kJoin:
       // A row that a side keeps without a partner has NULL for the other side's columns.
@@ -247,7 +247,7 @@ PlanPtr union_all(std::vector<PlanPtr> inputs) {
 PlanPtr unnested(PlanPtr input, std::vector<ExpressionPtr> arrays, std::vector<std::string> names, bool has_ordinal,
                  bool keeps_empty) {
   auto node = std::make_shared<PlanNode>();
-  node->kind = Kind::kExpand;
+  node->kind = Kind::kUnnest;
   Schema schema = *input->schema;
   for (size_t i = 0; i < arrays.size(); ++i) schema.fields.push_back({names[i], element_of(arrays[i]->type())});
   if (has_ordinal) schema.fields.push_back({names.back(), {columnar::TypeKind::kBigint}});

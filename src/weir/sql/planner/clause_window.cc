@@ -27,10 +27,10 @@ constexpr WindowFunctionEntry kFunctions[] = {
     {"rank", FunctionKind::kRank, TypeKind::kBigint, 0, 0},
     {"dense_rank", FunctionKind::kDenseRank, TypeKind::kBigint, 0, 0},
     {"percent_rank", FunctionKind::kPercentRank, TypeKind::kFloat8, 0, 0},
-    {"cume_dist", FunctionKind::kCumulativeShare, TypeKind::kFloat8, 0, 0},
+    {"cume_dist", FunctionKind::kCumeDist, TypeKind::kFloat8, 0, 0},
     {"ntile", FunctionKind::kNtile, TypeKind::kInteger, 1, 1},
-    {"lag", FunctionKind::kNeighbour, TypeKind::kUnknown, 1, 3},
-    {"lead", FunctionKind::kNeighbour, TypeKind::kUnknown, 1, 3},
+    {"lag", FunctionKind::kLagLead, TypeKind::kUnknown, 1, 3},
+    {"lead", FunctionKind::kLagLead, TypeKind::kUnknown, 1, 3},
     {"first_value", FunctionKind::kNth, TypeKind::kUnknown, 1, 1},
     {"last_value", FunctionKind::kNth, TypeKind::kUnknown, 1, 1},
     {"nth_value", FunctionKind::kNth, TypeKind::kUnknown, 2, 2},
@@ -152,7 +152,7 @@ Result<void> ClausePlanner::bind_function(const Expr& expr, Binder& binder, Wind
   const size_t number_at = known->type == TypeKind::kUnknown ? 1 : 0;
   if (expr.operands.size() > number_at) {
     WEIR_TRY(function.offset, constant_row_count(text, *expr.operands[number_at]));
-    const bool may_be_any = known->kind == FunctionKind::kNeighbour;
+    const bool may_be_any = known->kind == FunctionKind::kLagLead;
     if (!may_be_any && function.offset < 1)
       return text.error_at(
           expr.operands[number_at]->at,

@@ -35,9 +35,9 @@ std::string_view node_type_of(PlanNode::Kind kind) {
     case PlanNode::Kind::kGroup: return "Aggregate";
     case PlanNode::Kind::kJoin: return "Hash Join";
     case PlanNode::Kind::kUnion: return "Append";
-    case PlanNode::Kind::kExpand: return "ProjectSet";
+    case PlanNode::Kind::kUnnest: return "ProjectSet";
     case PlanNode::Kind::kRank: return "WindowAgg";
-    case PlanNode::Kind::kLatest: return "Upsert";
+    case PlanNode::Kind::kUpsert: return "Upsert";
   }
   WEIR_UNREACHABLE(static_cast<int>(kind));
 }

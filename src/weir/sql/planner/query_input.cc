@@ -29,7 +29,7 @@ bool is_event_time(const PlanNode& plan, size_t column, const Catalog& catalog) 
   switch (plan.kind) {
     case PlanNode::Kind::kWindow: return column >= before || is_event_time(input, column, catalog);
     case PlanNode::Kind::kRank:
-    case PlanNode::Kind::kExpand: return column < before && is_event_time(input, column, catalog);
+    case PlanNode::Kind::kUnnest: return column < before && is_event_time(input, column, catalog);
     case PlanNode::Kind::kUnion:
       return std::ranges::all_of(plan.inputs, [&](const PlanPtr& one) { return is_event_time(*one, column, catalog); });
     case PlanNode::Kind::kJoin:

@@ -96,7 +96,7 @@ PlanPtr left_join_with_residual(const PlanPtr& left, const PlanPtr& right, JoinC
 
 // Whether the column is one of a table's PRIMARY KEY, and so never NULL.
 bool is_primary_key(const PlanNode& plan, size_t column) {
-  if (plan.kind == PlanNode::Kind::kLatest) return std::ranges::find(plan.key, column) != plan.key.end();
+  if (plan.kind == PlanNode::Kind::kUpsert) return std::ranges::find(plan.key, column) != plan.key.end();
   const std::optional<size_t> below = plan.kind == PlanNode::Kind::kMap ? as_column(*plan.columns[column]) : std::nullopt;
   return below && is_primary_key(*plan.inputs[0], *below);
 }

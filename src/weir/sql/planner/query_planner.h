@@ -55,7 +55,7 @@ class QueryPlanner {
   // What is asked once: order, LIMIT and OFFSET are for the reader.
   struct AdHocQuery {
     Query query;
-    streams::LogPart part;  // of the topic that it reads, if it does
+    streams::ScanRange part;  // of the topic that it reads, if it does
     std::optional<uint64_t> limit;
     uint64_t offset = 0;
   };

@@ -30,7 +30,7 @@ std::optional<int64_t> constant_of(const SourceText& text, const Expr& expr, Typ
 void raise(std::optional<int64_t>& bound, int64_t to) { bound = std::max(bound.value_or(to), to); }
 
 // `column` is at least `value`, or more.
-void begin_at(const SourceText& text, const Expr& column, const Expr& value, streams::LogPart& part) {
+void begin_at(const SourceText& text, const Expr& column, const Expr& value, streams::ScanRange& part) {
   if (is_column(column, "_offset")) {
     if (const std::optional<int64_t> offset = constant_of(text, value, TypeKind::kBigint))
       raise(part.offset, std::max<int64_t>(*offset, 0));
@@ -42,7 +42,7 @@ void begin_at(const SourceText& text, const Expr& column, const Expr& value, str
 }
 
 // `column` is below `value`, or perhaps the same. Times have no such end: a later record may be an older one.
-void end_at(const SourceText& text, const Expr& column, const Expr& value, bool is_included, streams::LogPart& part) {
+void end_at(const SourceText& text, const Expr& column, const Expr& value, bool is_included, streams::ScanRange& part) {
   if (!is_column(column, "_offset")) return;
   const std::optional<int64_t> offset = constant_of(text, value, TypeKind::kBigint);
   if (!offset || *offset == INT64_MAX) return;
@@ -50,7 +50,7 @@ void end_at(const SourceText& text, const Expr& column, const Expr& value, bool 
   part.end = std::min(part.end.value_or(end), end);
 }
 
-void add(const SourceText& text, const Expr& condition, streams::LogPart& part) {
+void add(const SourceText& text, const Expr& condition, streams::ScanRange& part) {
   if (condition.kind == Expr::Kind::kAnd) {
     for (const ExprPtr& one : condition.operands) add(text, *one, part);
     return;
@@ -76,8 +76,8 @@ void add(const SourceText& text, const Expr& condition, streams::LogPart& part) 
 
 }  // namespace
 
-streams::LogPart scan_range_of(const SourceText& text, const Expr& where) {
-  streams::LogPart part;
+streams::ScanRange scan_range_of(const SourceText& text, const Expr& where) {
+  streams::ScanRange part;
   add(text, where, part);
   return part;
 }

@@ -7,6 +7,6 @@
 namespace weir::sql {
 
 // From conditions of WHERE on _partition, _offset and _timestamp that all must be true. What cannot be told asks for everything.
-streams::LogPart scan_range_of(const SourceText& text, const Expr& where);
+streams::ScanRange scan_range_of(const SourceText& text, const Expr& where);
 
 }  // namespace weir::sql

@@ -9,51 +9,52 @@ namespace weir::streams {
 
 namespace {
 
-Catalogue catalogue_of(const std::vector<SourceDefinition>& sources, const JobParts& parts) {
-  Catalogue catalogue;
-  for (const SourceDefinition& source : sources) catalogue.sources.push_back({source.name, source.topic});
-  for (size_t part = 0; part < parts.size(); ++part) {
-    Catalogue::PartState& state = catalogue.parts.emplace_back();
-    state.name = parts[part].name();
-    state.plan_text = parts[part].plan_text();
-    for (const Table* table : parts.tables(part)) state.tables.push_back(table->name());
+LogCatalog log_catalog_of(const std::vector<SourceDefinition>& sources, const JobDataflows& dataflows) {
+  LogCatalog catalog;
+  for (const SourceDefinition& source : sources) catalog.sources.push_back({source.name, source.topic});
+  for (size_t dataflow = 0; dataflow < dataflows.size(); ++dataflow) {
+    LogCatalog::DataflowState& state = catalog.dataflows.emplace_back();
+    state.name = dataflows[dataflow].name();
+    state.plan_text = dataflows[dataflow].plan_text();
+    for (const Table* table : dataflows.tables(dataflow)) state.tables.push_back(table->name());
   }
-  return catalogue;
+  return catalog;
 }
 
 }  // namespace
 
 Job::State::State(runtime::Environment& environment, client::Cluster& cluster, std::vector<SourceDefinition> definitions,
-                  std::vector<std::unique_ptr<Part>> given, JobOptions chosen)
+                  std::vector<std::unique_ptr<Dataflow>> given, JobOptions chosen)
     : env(environment),
       sources(std::move(definitions)),
       options(std::move(chosen)),
-      clocks(sources.size(), PartitionClocks(options.idle_partition)),
-      parts(environment, std::move(given), sources, {options.memory_max, options.budget}, [this] { interrupt(); }),
-      feed(environment, cluster, sources, parts.sources_read(), clocks),
+      watermarks(sources.size(), SourceWatermark(options.idle_partition)),
+      dataflows(environment, std::move(given), sources, {options.memory_max, options.budget}, [this] { interrupt(); }),
+      feed(environment, cluster, sources, dataflows.sources_read(), watermarks),
       log(environment, options.dir),
       tasks(environment.executor) {
-  for (size_t source = 0; source < sources.size(); ++source) rows.emplace_back(sources[source], parts.columns_read(source));
-  for (size_t part = 0; part < parts.size(); ++part) std::ranges::copy(parts.tables(part), std::back_inserter(tables));
+  for (size_t source = 0; source < sources.size(); ++source) rows.emplace_back(sources[source], dataflows.columns_read(source));
+  for (size_t dataflow = 0; dataflow < dataflows.size(); ++dataflow)
+    std::ranges::copy(dataflows.tables(dataflow), std::back_inserter(tables));
 }
 
 Task<Result<void>> Job::State::open() {
   if (options.dir.empty()) co_return Result<void>();
-  WEIR_CO_TRY(const Recovered recovered, co_await log.open(catalogue_of(sources, parts), tables));
+  WEIR_CO_TRY(const Recovered recovered, co_await log.open(log_catalog_of(sources, dataflows), tables));
   if (recovered.epoch == 0) co_return Result<void>();
   feed.restore(recovered.positions);
   for (size_t source = 0; source < sources.size(); ++source) {
-    clocks[source].restore(recovered.source_watermarks[source]);
-    parts.progress().set_watermark(source, Watermark({.time = clocks[source].watermark(),
-                                                      .has_time_column = sources[source].time_column.has_value(),
-                                                      .is_catching_up = true}));
+    watermarks[source].restore(recovered.source_watermarks[source]);
+    dataflows.progress().set_watermark(source, Watermark({.time = watermarks[source].watermark(),
+                                                          .has_time_column = sources[source].time_column.has_value(),
+                                                          .is_catching_up = true}));
   }
   stored_positions = recovered.positions;
   frontier = {recovered.epoch, {}, recovered.watermark, recovered.now};
   for (const StoredPosition& stored : recovered.positions) frontier.positions.push_back(stored.position);
-  for (const StoppedPart& stopped : recovered.stopped) parts.stop(stopped.part, stopped.reason);
-  parts.restored();
-  durable_told = recovered.epoch;
+  for (const StoppedDataflow& stopped : recovered.stopped) dataflows.stop(stopped.dataflow, stopped.reason);
+  dataflows.restored();
+  notified_durable_epoch = recovered.epoch;
   durability->advance(recovered.epoch);
   co_return Result<void>();
 }
@@ -63,50 +64,48 @@ JobStatus Job::State::status() const {
   status.frontier = frontier;
   status.durable_epoch = log.durable_epoch();
   status.records = records;
-  status.late_rows = parts.late_rows();
+  status.late_rows = dataflows.late_rows();
   for (const SourceRows& source : rows) {
     const SourceCounts& counts = source.counts();
     status.tombstones += counts.tombstones;
     status.bad_records += counts.bad_records;
     if (!counts.last_bad_record.empty()) status.last_bad_record = counts.last_bad_record;
   }
-  status.behind_records = feed.behind();
-  status.state_bytes = parts.bytes();
-  for (size_t part = 0; part < parts.size(); ++part) {
-    if (parts.stopped(part)) status.stopped.push_back({parts[part].name(), *parts.stopped(part)});
+  status.behind_records = feed.lag();
+  status.state_bytes = dataflows.bytes();
+  for (size_t dataflow = 0; dataflow < dataflows.size(); ++dataflow) {
+    if (dataflows.stopped(dataflow)) status.stopped.push_back({dataflows[dataflow].name(), *dataflows.stopped(dataflow)});
   }
-  status.failure = failure ? failure : disk_trouble ? disk_trouble : feed.trouble();
-  if (failure) status.over_limit = parts.over_limit();
+  status.failure = failure ? failure : disk_error ? disk_error : feed.transient_error();
+  if (failure) status.over_limit = dataflows.over_limit();
   if (failure && !status.over_limit) status.failed_topic = feed.failed_topic();
   status.is_catching_up = is_stale({});
   return status;
 }
 
 // The feed finds out at the end of an epoch only, and an idle job has one a second.
-bool Job::State::is_stale(SourceFeed::Sources of) const {
-  return feed.is_catching_up(of) && (gathered > 0 || feed.behind(of) != 0);
-}
+bool Job::State::is_stale(SourceFeed::Sources of) const { return feed.is_catching_up(of) && (gathered > 0 || feed.lag(of) != 0); }
 
-std::optional<size_t> Job::State::find_part(std::string_view name) const {
-  for (size_t part = 0; part < parts.size(); ++part) {
-    if (parts[part].name() == name) return part;
+std::optional<size_t> Job::State::find_dataflow(std::string_view name) const {
+  for (size_t dataflow = 0; dataflow < dataflows.size(); ++dataflow) {
+    if (dataflows[dataflow].name() == name) return dataflow;
   }
   return std::nullopt;
 }
 
-PartStatus Job::State::part_status(size_t part) const {
-  const std::span<const size_t> below = parts.progress().sources_below(part);
-  PartStatus status{.behind_records = feed.behind(below), .is_catching_up = is_stale(below)};
-  if (const std::optional<std::string>& reason = parts.stopped(part))
+DataflowStatus Job::State::dataflow_status(size_t dataflow) const {
+  const std::span<const size_t> below = dataflows.progress().sources_below(dataflow);
+  DataflowStatus status{.behind_records = feed.lag(below), .is_catching_up = is_stale(below)};
+  if (const std::optional<std::string>& reason = dataflows.stopped(dataflow))
     status.failure = Error(ErrorCode::kUnavailable, *reason);
   else
-    status.failure = failure ? failure : disk_trouble ? disk_trouble : feed.trouble(below);
-  return parts.progress().status(part, std::move(status));
+    status.failure = failure ? failure : disk_error ? disk_error : feed.transient_error(below);
+  return dataflows.progress().status(dataflow, std::move(status));
 }
 
 Job::Job(runtime::Environment& env, client::Cluster& cluster, std::vector<SourceDefinition> sources,
-         std::vector<std::unique_ptr<Part>> parts, JobOptions options)
-    : state_(std::make_unique<State>(env, cluster, std::move(sources), std::move(parts), std::move(options))) {}
+         std::vector<std::unique_ptr<Dataflow>> dataflows, JobOptions options)
+    : state_(std::make_unique<State>(env, cluster, std::move(sources), std::move(dataflows), std::move(options))) {}
 Job::~Job() { state_->durability->close(); }
 
 Task<Result<void>> Job::open() { return state_->open(); }
@@ -114,11 +113,11 @@ Task<Result<void>> Job::run(runtime::StopToken stop) { return state_->run(std::m
 const std::shared_ptr<Durability>& Job::durability() const { return state_->durability; }
 JobStatus Job::status() const { return state_->status(); }
 
-JobStatus Job::status(std::string_view part) const {
+JobStatus Job::status(std::string_view dataflow) const {
   JobStatus status = state_->status();
-  const std::optional<size_t> number = state_->find_part(part);
+  const std::optional<size_t> number = state_->find_dataflow(dataflow);
   if (!number) return status;
-  PartStatus own = state_->part_status(*number);
+  DataflowStatus own = state_->dataflow_status(*number);
   status.frontier.watermark = own.watermark.for_alerts();
   status.behind_records = own.behind_records;
   status.is_catching_up = own.is_catching_up;
@@ -133,9 +132,9 @@ JobStatus Job::status(std::string_view part) const {
   return status;
 }
 
-PartStatus Job::part_status(std::string_view part) const {
-  const std::optional<size_t> number = state_->find_part(part);
-  return number ? state_->part_status(*number) : PartStatus();
+DataflowStatus Job::dataflow_status(std::string_view dataflow) const {
+  const std::optional<size_t> number = state_->find_dataflow(dataflow);
+  return number ? state_->dataflow_status(*number) : DataflowStatus();
 }
 
 uint64_t Job::read_ahead_bytes() const {
@@ -151,11 +150,11 @@ Task<Result<void>> Job::store_initial_state() {
   co_return co_await state_->log.sync();
 }
 
-bool Job::has_abandoned_epoch() const { return state_->parts.is_abandoned(); }
+bool Job::has_abandoned_epoch() const { return state_->dataflows.is_abandoned(); }
 
 void Job::release_state() {
   state_->release_state();
-  state_->parts.set_idle();
+  state_->dataflows.set_idle();
 }
 
 Task<Result<void>> Job::published(uint64_t epoch, Deadline deadline, runtime::StopToken stop) {

@@ -15,7 +15,7 @@
 
 #include "weir/client/cluster.h"
 #include "weir/runtime/event.h"
-#include "weir/streams/job/part.h"
+#include "weir/streams/job/dataflow.h"
 #include "weir/streams/memory_budget.h"
 #include "weir/streams/plan.h"
 
@@ -49,14 +49,14 @@ struct JobOptions {
 };
 
 // A part that takes no more although the others go on.
-struct StoppedPartStatus {
+struct StoppedDataflowStatus {
   std::string name;
   std::string reason;  // "it holds 600 MB, more than the 512 MB it may: ..."
 };
 
 // The part that ended its job by exceeding a memory limit.
 struct OverLimit {
-  std::string part;
+  std::string dataflow;
   std::string reason;         // "it holds 600 MB, more than the 512 MB that weir.sql.memory.max allows: ..."
   uint64_t bytes = 0;         // it needs at least this much to continue
   bool is_of_budget = false;  // false: of JobOptions::memory_max
@@ -72,7 +72,7 @@ struct JobStatus {
   std::string last_bad_record;  // "shop.events 3:4181020: field quantity: \"two\" is no integer"
   int64_t behind_records = -1;  // to the end of the topics; -1: not known yet
   uint64_t state_bytes = 0;
-  std::vector<StoppedPartStatus> stopped;
+  std::vector<StoppedDataflowStatus> stopped;
   std::optional<Error> failure;         // why it stands still
   std::optional<OverLimit> over_limit;  // published rows stay readable; a new Job continues from the last stored epoch
   std::string failed_topic = {};        // if run() has ended because of one topic: it was recreated, or lost unread records
@@ -84,7 +84,7 @@ class Job {
  public:
   // `env` and `cluster` are of the job's shard and outlive it. Parts are in order: views before what reads them.
   Job(runtime::Environment& env, client::Cluster& cluster, std::vector<SourceDefinition> sources,
-      std::vector<std::unique_ptr<Part>> parts, JobOptions options);
+      std::vector<std::unique_ptr<Dataflow>> dataflows, JobOptions options);
   ~Job();
 
   // Takes the directory and brings the parts to the last whole epoch that is stored. Parts whose plan_text is another than the
@@ -104,9 +104,9 @@ class Job {
   bool has_abandoned_epoch() const;
   // As it is for one part: lag, failure, watermark and counts of rows are those of what the part reads, and its counts of
   // skipped and late rows survive restarts. For an unknown name, the status of the job.
-  JobStatus status(std::string_view part) const;
+  JobStatus status(std::string_view dataflow) const;
   // Of the last published epoch. For an unknown name, that of a part that has read nothing.
-  PartStatus part_status(std::string_view part) const;
+  DataflowStatus dataflow_status(std::string_view dataflow) const;
   // About how much memory the records take that are fetched but not read, once the job has not read for a while.
   uint64_t read_ahead_bytes() const;
   // Resolves when an epoch after `epoch` is published. Errors: kDeadlineExceeded, kCancelled.

@@ -28,9 +28,9 @@ inline SourceDefinition counted_source(std::string name, std::string topic) {
 }
 
 // Counts how often it saw each record of its sources. A record's key in the table: "source partition:offset".
-class CountingPart final : public Part {
+class CountingDataflow final : public Dataflow {
  public:
-  CountingPart(std::string name, std::vector<std::string> inputs, std::string plan = "count")
+  CountingDataflow(std::string name, std::vector<std::string> inputs, std::string plan = "count")
       : name_(std::move(name)), inputs_(std::move(inputs)), plan_(std::move(plan)) {}
 
   const std::string& name() const override { return name_; }
@@ -51,7 +51,7 @@ class CountingPart final : public Part {
   const std::vector<Batch>& changes() const override { return changes_; }
   void publish(const Frontier& at) override { published = at; }
   std::vector<Table*> tables() override { return {&table}; }
-  bool has_outbox() const override { return has_mail; }
+  bool has_outbox() const override { return has_pending_output; }
   void durable(uint64_t epoch) override { durable_epoch = epoch; }
 
   std::map<std::string, int> counts() const {
@@ -63,7 +63,7 @@ class CountingPart final : public Part {
   Table table{"seen", Table::Order::kHashed};
   Frontier published;
   uint64_t durable_epoch = 0;
-  bool has_mail = false;
+  bool has_pending_output = false;
   bool saw_note = false;
 
  private:
@@ -74,12 +74,12 @@ class CountingPart final : public Part {
 };
 
 // One life of a job: from its start to its stop, or to the crash of its machine.
-struct JobLife {
-  JobLife(runtime::Environment environment, std::vector<SourceDefinition> sources, std::vector<std::unique_ptr<Part>> parts,
-          JobOptions options)
+struct JobInstance {
+  JobInstance(runtime::Environment environment, std::vector<SourceDefinition> sources,
+              std::vector<std::unique_ptr<Dataflow>> dataflows, JobOptions options)
       : env(environment),
         cluster(env, {.bootstrap = {{"broker", SourceServer::kPort}}}),
-        job(env, cluster, std::move(sources), std::move(parts), std::move(options)) {}
+        job(env, cluster, std::move(sources), std::move(dataflows), std::move(options)) {}
 
   runtime::Environment env;
   client::Cluster cluster;
@@ -102,17 +102,17 @@ class JobWorld {
   }
 
   // Opens a job that counts the records of "events", whose topic is "shop", and runs it until stop() or a crash.
-  CountingPart* start(JobOptions options = {.dir = "/job"}) {
-    auto part = std::make_unique<CountingPart>("counts", std::vector<std::string>{"events"});
-    CountingPart* const counting = part.get();
-    std::vector<std::unique_ptr<Part>> parts;
-    parts.push_back(std::move(part));
-    start({counted_source("events", "shop")}, std::move(parts), std::move(options));
+  CountingDataflow* start(JobOptions options = {.dir = "/job"}) {
+    auto dataflow = std::make_unique<CountingDataflow>("counts", std::vector<std::string>{"events"});
+    CountingDataflow* const counting = dataflow.get();
+    std::vector<std::unique_ptr<Dataflow>> dataflows;
+    dataflows.push_back(std::move(dataflow));
+    start({counted_source("events", "shop")}, std::move(dataflows), std::move(options));
     return counting;
   }
-  void start(std::vector<SourceDefinition> sources, std::vector<std::unique_ptr<Part>> parts,
+  void start(std::vector<SourceDefinition> sources, std::vector<std::unique_ptr<Dataflow>> dataflows,
              JobOptions options = {.dir = "/job"}) {
-    life = std::make_unique<JobLife>(machine.environment(), std::move(sources), std::move(parts), std::move(options));
+    life = std::make_unique<JobInstance>(machine.environment(), std::move(sources), std::move(dataflows), std::move(options));
     machine.spawn(&run, life.get());
     world.run_until_true([&] { return life->is_open || life->outcome; }, 60s);
   }
@@ -138,10 +138,10 @@ class JobWorld {
   runtime::SimNode& broker;
   runtime::SimNode& machine;
   SourceServer server;
-  std::unique_ptr<JobLife> life;
+  std::unique_ptr<JobInstance> life;
 
  private:
-  static runtime::Task<void> run(JobLife* life) {
+  static runtime::Task<void> run(JobInstance* life) {
     Result<void> outcome = co_await life->job.open();
     life->is_open = outcome.has_value();
     if (outcome) outcome = co_await life->job.run(life->stop.token());

@@ -11,7 +11,7 @@ namespace weir::streams {
 
 using runtime::Task;
 
-class JobInputs::Input final : public Part, private ViewObserver {
+class JobInputs::Input final : public Dataflow, private ViewObserver {
  public:
   Input(JobInputs& inputs, ViewLayout layout) : inputs_(inputs), copy_(std::move(layout)) {}
   ~Input() override { follow({}); }
@@ -53,7 +53,7 @@ class JobInputs::Input final : public Part, private ViewObserver {
   std::vector<Table*> tables() override { return {&copy_.table()}; }
   size_t pending_bytes() const override { return copy_.pending_bytes() + change_bytes_; }
   bool wants_epoch(TimestampUs now) const override { return view() != nullptr && !copy_.is_current(); }
-  const PartStatus* mirrored() const override { return &status_; }
+  const DataflowStatus* mirrored() const override { return &status_; }
 
  private:
   void take_status() {
@@ -63,7 +63,7 @@ class JobInputs::Input final : public Part, private ViewObserver {
       status_.failure.reset();
       return;
     }
-    status_ = job()->part_status(name());
+    status_ = job()->dataflow_status(name());
     if (!upstream_.stopped) return;
     // The copy has all that there is.
     status_.behind_records = 0;
@@ -79,13 +79,13 @@ class JobInputs::Input final : public Part, private ViewObserver {
   JobInputs& inputs_;
   RowCopy copy_;
   UpstreamView upstream_;
-  PartStatus status_;  // of the view, when it was last taken
+  DataflowStatus status_;  // of the view, when it was last taken
   std::vector<Batch> changes_;
   size_t change_bytes_ = 0;
   const std::vector<std::string> no_inputs_;
 };
 
-std::unique_ptr<Part> JobInputs::add(ViewLayout layout) {
+std::unique_ptr<Dataflow> JobInputs::add(ViewLayout layout) {
   auto input = std::make_unique<Input>(*this, std::move(layout));
   inputs_.push_back(input.get());
   return input;

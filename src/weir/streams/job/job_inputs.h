@@ -15,8 +15,8 @@
 
 #include "weir/base/callback.h"
 #include "weir/runtime/environment.h"
+#include "weir/streams/job/dataflow.h"
 #include "weir/streams/job/durability.h"
-#include "weir/streams/job/part.h"
 #include "weir/streams/view/view_layout.h"
 
 namespace weir::streams {
@@ -43,7 +43,7 @@ class JobInputs {
   JobInputs& operator=(const JobInputs&) = delete;
 
   // The part for the next input. Give it to the job before the parts that read it; destroy it before this object.
-  std::unique_ptr<Part> add(ViewLayout layout);
+  std::unique_ptr<Dataflow> add(ViewLayout layout);
   bool is_empty() const { return inputs_.empty(); }
 
   // Follows a view. One with another layout is not followed.

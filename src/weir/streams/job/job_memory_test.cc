@@ -8,7 +8,7 @@
 namespace weir::streams {
 namespace {
 
-constexpr uint64_t kPartLimit = 4 << 20;
+constexpr uint64_t kDataflowLimit = 4 << 20;
 constexpr size_t kWideNoteBytes = 1000;
 
 PlanPtr event_rows() {
@@ -35,16 +35,16 @@ void append_notes(JobWorld& at, size_t count, size_t note_bytes) {
 
 // Starts a job with this part and, if asked for, a small one beside it.
 template <typename Kind, typename Definition>
-Kind* start_with(JobWorld& at, Definition definition, JobOptions options, bool has_neighbour = false) {
-  std::vector<std::unique_ptr<Part>> parts;
-  if (has_neighbour) {
+Kind* start_with(JobWorld& at, Definition definition, JobOptions options, bool has_second_view = false) {
+  std::vector<std::unique_ptr<Dataflow>> dataflows;
+  if (has_second_view) {
     const PlanPtr total = fixture::group(event_rows(), {}, {fixture::aggregate("count", nullptr)});
-    parts.push_back(std::make_unique<View>(ViewDefinition{.name = "total", .plan = total, .key = {}}));
+    dataflows.push_back(std::make_unique<View>(ViewDefinition{.name = "total", .plan = total, .key = {}}));
   }
-  auto part = std::make_unique<Kind>(std::move(definition));
-  Kind* const made = part.get();
-  parts.push_back(std::move(part));
-  at.start({counted_source("events", "shop")}, std::move(parts), std::move(options));
+  auto dataflow = std::make_unique<Kind>(std::move(definition));
+  Kind* const made = dataflow.get();
+  dataflows.push_back(std::move(dataflow));
+  at.start({counted_source("events", "shop")}, std::move(dataflows), std::move(options));
   return made;
 }
 
@@ -55,16 +55,16 @@ TEST(JobMemory, stops_a_join_inside_the_epoch_and_continues_later) {
   at.server.create("shop");
   const ViewDefinition pairs{.name = "pairs", .plan = pairs_by_first_column(event_columns({"user", "_offset"})), .key = {}};
   append_notes(at, 100, 1);
-  const View* view = start_with<View>(at, pairs, {.dir = "/job", .memory_max = kPartLimit}, true);
+  const View* view = start_with<View>(at, pairs, {.dir = "/job", .memory_max = kDataflowLimit}, true);
   ASSERT_TRUE(at.wait([&] { return view->rows() == 10'000; }));
   at.server.append("shop", 0, std::vector<std::string>(300, R"({"user": 7})"));
   ASSERT_TRUE(at.wait([&] { return at.life->outcome.has_value(); }));
   const std::optional<OverLimit> over = at.status().over_limit;
   ASSERT_TRUE(over);
-  EXPECT_EQ(over->part, "pairs");
-  EXPECT_GT(over->bytes, kPartLimit);
+  EXPECT_EQ(over->dataflow, "pairs");
+  EXPECT_GT(over->bytes, kDataflowLimit);
   EXPECT_TRUE(over->reason.contains("weir.sql.memory.max")) << over->reason;
-  EXPECT_LT(at.status().state_bytes, kPartLimit);
+  EXPECT_LT(at.status().state_bytes, kDataflowLimit);
   EXPECT_EQ(view->read({.limit = SIZE_MAX}).size(), 10'000U);
   EXPECT_EQ(at.stop().error().code(), ErrorCode::kOutputTooLarge);
 
@@ -83,11 +83,11 @@ TEST(JobMemory, bounds_wide_and_repeated_rows) {
     JobWorld at;
     at.server.create("shop");
     append_notes(at, 200, 5000);
-    start_with<View>(at, ViewDefinition{.name = "many", .plan = plan, .key = {}}, {.dir = "/job", .memory_max = kPartLimit});
+    start_with<View>(at, ViewDefinition{.name = "many", .plan = plan, .key = {}}, {.dir = "/job", .memory_max = kDataflowLimit});
     ASSERT_TRUE(at.wait([&] { return at.life->outcome.has_value(); }));
     ASSERT_TRUE(at.status().over_limit);
     // Of the 100 million equal rows, the view only asks for the memory.
-    if (plan != numbered) EXPECT_LT(at.status().over_limit->bytes, kPartLimit + 3 * kStepBytesMax);
+    if (plan != numbered) EXPECT_LT(at.status().over_limit->bytes, kDataflowLimit + 3 * kStepBytesMax);
   }
 }
 
@@ -107,29 +107,29 @@ TEST(JobMemory, stops_the_largest_part_of_the_budget) {
   EXPECT_TRUE(other.update(budget.available() + 1));
   ASSERT_TRUE(at.wait([&] { return at.life->outcome.has_value(); }, 100ms));
   ASSERT_TRUE(at.status().over_limit);
-  EXPECT_EQ(at.status().over_limit->part, "notes");
+  EXPECT_EQ(at.status().over_limit->dataflow, "notes");
   EXPECT_TRUE(at.status().over_limit->is_of_budget);
   EXPECT_LT(budget.usage().object_bytes, other.bytes() + (1 << 20));
 }
 
 // Acknowledges what a sink may send, as a slow broker would, until all `count` records have gone or the job has ended.
 void drain_sink(JobWorld& at, TopicSink& sink, size_t count) {
-  if (SinkOutbox* const batches = sink.batches())
+  if (BatchOutbox* const batches = sink.batch_outbox())
     batches->open({.identity = {}, .topic = {1, 1}, .ends = {Offset(0)}, .batch_bytes = 100'000});
   else
-    sink.loads()->open({.id = {1, 1}, .topic = {1, 1}});
+    sink.txn_outbox()->open({.id = {1, 1}, .topic = {1, 1}});
   size_t sent = 0;
   for (int round = 0; round < 10'000 && sent < count && !at.life->outcome; ++round) {
-    if (SinkOutbox* const batches = sink.batches()) {
-      for (const SinkOutbox::Parcel& parcel : batches->next()) {
-        sent += static_cast<size_t>(record::BatchHeader::unchecked(parcel.bytes).record_count());
-        batches->settled(parcel, Offset(static_cast<int64_t>(sent)));
+    if (BatchOutbox* const batches = sink.batch_outbox()) {
+      for (const BatchOutbox::PendingBatch& pending : batches->next()) {
+        sent += static_cast<size_t>(record::BatchHeader::unchecked(pending.bytes).record_count());
+        batches->acknowledge(pending, Offset(static_cast<int64_t>(sent)));
       }
-    } else if (sink.loads()->ready()) {
+    } else if (sink.txn_outbox()->ready()) {
       size_t loaded = 0;
-      while (const size_t some = sink.loads()->records(loaded).size()) loaded += some;
+      while (const size_t some = sink.txn_outbox()->records(loaded).size()) loaded += some;
       sent += loaded;
-      sink.loads()->settled();
+      sink.txn_outbox()->acknowledge();
     }
     at.life->job.wake();
     at.world.run_for(100ms);

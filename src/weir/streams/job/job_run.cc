@@ -12,26 +12,26 @@ namespace weir::streams {
 
 namespace {
 
-constexpr Duration kSettleEvery = 1s;  // time passes for windows and alerts though no record comes
-constexpr Duration kRetryDisk = 1s;
-constexpr Duration kTellBadRecordsEvery = 60s;
+constexpr Duration kIdleEpochInterval = 1s;  // time passes for windows and alerts though no record comes
+constexpr Duration kDiskRetryDelay = 1s;
+constexpr Duration kBadRecordLogInterval = 60s;
 
-bool passes(const Error& error) { return error.code() == ErrorCode::kNoSpace || error.code() == ErrorCode::kUnavailable; }
+bool is_retriable(const Error& error) { return error.code() == ErrorCode::kNoSpace || error.code() == ErrorCode::kUnavailable; }
 
 }  // namespace
 
 Task<Result<void>> Job::State::run(runtime::StopToken stop) {
   WEIR_ASSERT(!is_released);
   // A query's job is never abandoned: its part ends the work itself.
-  parts.start(options.dir.empty() ? runtime::StopToken() : stop);
+  dataflows.start(options.dir.empty() ? runtime::StopToken() : stop);
   feed.start();
-  if (!options.dir.empty()) tasks.spawn(&keep_synced, this);
+  if (!options.dir.empty()) tasks.spawn(&sync_loop, this);
   Result<void> running;
-  while (running && !stop.stop_requested() && !parts.is_abandoned()) running = co_await run_epoch(stop);
-  if (running && parts.over_limit()) running = fail(ErrorCode::kOutputTooLarge, parts.over_limit()->reason);
+  while (running && !stop.stop_requested() && !dataflows.is_abandoned()) running = co_await run_epoch(stop);
+  if (running && dataflows.over_limit()) running = fail(ErrorCode::kOutputTooLarge, dataflows.over_limit()->reason);
   if (!running) failure = running.error();
-  if (parts.over_limit()) release_state();
-  parts.set_idle();
+  if (dataflows.over_limit()) release_state();
+  dataflows.set_idle();
   co_await end();
   if (!running) co_return running;
   if (sync_failure) co_return fail(*sync_failure);
@@ -42,10 +42,10 @@ Task<Result<void>> Job::State::run(runtime::StopToken stop) {
 Task<void> Job::State::end() {
   co_await feed.close();
   is_ending = true;
-  sync_news.notify_all();
+  sync_wakeups.notify_all();
   (void)co_await tasks.join();
   durability->close();
-  if (!parts.is_abandoned()) tell_durable();
+  if (!dataflows.is_abandoned()) notify_durable();
 }
 
 void Job::State::interrupt() {
@@ -56,11 +56,11 @@ void Job::State::interrupt() {
 void Job::State::release_state() {
   is_released = true;
   tables.clear();
-  parts.release_state();
+  dataflows.release_state();
 }
 
 Task<Result<void>> Job::State::run_epoch(runtime::StopToken stop) {
-  tell_durable();
+  notify_durable();
   Result<void> gathered = co_await gather(stop);
   // What was read before the error counts.
   is_last_epoch = !gathered;
@@ -74,47 +74,47 @@ Task<Result<void>> Job::State::gather(runtime::StopToken stop) {
   size_t count = 0;
   size_t bytes = 0;
   MonoTime first;
-  while (!parts.is_abandoned()) {
-    MonoTime until = settled_at + kSettleEvery;
+  while (!dataflows.is_abandoned()) {
+    MonoTime until = settled_at + kIdleEpochInterval;
     if (count > 0) {
-      if (count >= kEpochRowsMax || bytes >= kEpochBytesMax || now() >= first + kEpochTimeMax || parts.is_epoch_full(bytes))
+      if (count >= kEpochRowsMax || bytes >= kEpochBytesMax || now() >= first + kEpochTimeMax || dataflows.is_epoch_full(bytes))
         break;
       until = std::min(first + kEpochTimeMax, now() + kEpochQuiet);
     } else {
-      if (is_woken || parts.wants_epoch(wall_us())) until = std::min(until, settled_at + kEpochQuiet);
+      if (is_woken || dataflows.wants_epoch(wall_us())) until = std::min(until, settled_at + kEpochQuiet);
       if (now() >= until || sync_failure) break;
-      if (parts.waits_for_backlog()) {
+      if (dataflows.waits_for_backlog()) {
         // Epochs without records continue: they store what the sink may send next.
         (void)co_await interruptions.wait(env.executor, Deadline::at(until), stop);
         if (stop.stop_requested()) break;
-        tell_durable();
+        notify_durable();
         continue;
       }
     }
-    const auto piece = co_await feed.next(kEpochRowsMax - count, {Deadline::at(until), stop});
-    if (!piece && piece.error().code() == ErrorCode::kCancelled) break;
-    if (!piece) co_return fail(piece.error());
-    if (!*piece) {
+    const auto slice = co_await feed.next(kEpochRowsMax - count, {Deadline::at(until), stop});
+    if (!slice && slice.error().code() == ErrorCode::kCancelled) break;
+    if (!slice) co_return fail(slice.error());
+    if (!*slice) {
       if (count > 0 && now() >= until) break;
-      if (count == 0) tell_durable();
+      if (count == 0) notify_durable();
       continue;
     }
     if (count == 0) first = now();
-    count += (*piece)->records.size();
+    count += (*slice)->records.size();
     gathered = count;
-    bytes += (*piece)->bytes;
-    co_await take(&**piece);
+    bytes += (*slice)->bytes;
+    co_await take(&**slice);
   }
   co_return Result<void>();
 }
 
-Task<void> Job::State::take(const SourceFeed::Piece* piece) {
-  for (const SourceFeed::Reader& reader : piece->readers) {
+Task<void> Job::State::take(const SourceFeed::Slice* slice) {
+  for (const SourceFeed::Reader& reader : slice->readers) {
     SourceRows& into = rows[reader.source];
-    clocks[reader.source][reader.clock].read();
-    parts.progress().note_read(reader.source, piece->partition, piece->records.front().offset, piece->records.back().offset);
-    into.begin(piece->partition, reader.clock);
-    for (const record::Record& record : piece->records) {
+    watermarks[reader.source][reader.watermark_index].note_read();
+    dataflows.progress().note_read(reader.source, slice->partition, slice->records.front().offset, slice->records.back().offset);
+    into.begin(slice->partition, reader.watermark_index);
+    for (const record::Record& record : slice->records) {
       if (into.is_full()) co_await flush(reader.source);
       into.add(record);
     }
@@ -123,8 +123,8 @@ Task<void> Job::State::take(const SourceFeed::Piece* piece) {
 
 Task<void> Job::State::flush(size_t source) {
   if (rows[source].is_empty()) co_return;
-  const SourceBatch batch = rows[source].take(clocks[source]);
-  co_await parts.change(source, &rows[source], &batch);
+  const SourceBatch batch = rows[source].take(watermarks[source]);
+  co_await dataflows.change(source, &rows[source], &batch);
 }
 
 Task<void> Job::State::flush_all() {
@@ -133,10 +133,10 @@ Task<void> Job::State::flush_all() {
 
 TimestampUs Job::State::advance_watermarks() {
   Watermark all;
-  for (const size_t source : parts.sources_read()) {
+  for (const size_t source : dataflows.sources_read()) {
     const bool is_known = feed.knows_partitions(source);
     const bool has_time_column = sources[source].time_column.has_value();
-    PartitionClocks& own = clocks[source];
+    SourceWatermark& own = watermarks[source];
     const TimestampUs time = own.advance(is_known);
     // The watermark of a stream keeps running during a pause, so waiting for it costs little. That of a table is of its last
     // change.
@@ -145,7 +145,7 @@ TimestampUs Job::State::advance_watermarks() {
                                .has_time_column = has_time_column,
                                .is_idle = is_known && own.is_idle_for(idle_after),
                                .is_catching_up = feed.is_catching_up(std::span(&source, 1))});
-    parts.progress().set_watermark(source, watermark);
+    dataflows.progress().set_watermark(source, watermark);
     all.merge(watermark);
   }
   return std::max(frontier.watermark, all.for_alerts());
@@ -153,33 +153,34 @@ TimestampUs Job::State::advance_watermarks() {
 
 Task<Result<void>> Job::State::end_epoch(runtime::StopToken stop) {
   if (!options.planted_position_before_state) co_await flush_all();
-  feed.hear_ends();
+  feed.note_log_ends();
   std::vector<StoredPosition> positions = feed.positions();
   Frontier next{frontier.epoch + 1, {}, advance_watermarks(), wall_us()};
   for (const StoredPosition& stored : positions) next.positions.push_back(stored.position);
   is_woken = false;
-  co_await parts.settle(&next);
-  if (parts.is_abandoned()) co_return Result<void>();
-  parts.publish(next);
+  co_await dataflows.settle(&next);
+  if (dataflows.is_abandoned()) co_return Result<void>();
+  dataflows.publish(next);
   feed.note_published();
   records += std::exchange(gathered, 0);
   frontier = std::move(next);
   settled_at = now();
   publications.notify_all();
-  tell_of_bad_records();
+  log_bad_records();
   // Time that passes changes nothing that must be kept.
   Result<void> stored;
-  const bool has_news = positions != stored_positions || has_changes();
+  const bool has_progress = positions != stored_positions || has_changes();
   const bool is_awaited = durability->wanted() > log.written_epoch();
-  if (is_awaited || (has_news && !can_defer_store(stop))) stored = co_await store(std::move(positions), stop);
+  if (is_awaited || (has_progress && !can_defer_store(stop))) stored = co_await store(std::move(positions), stop);
   if (options.planted_position_before_state) co_await flush_all();
   co_return stored;
 }
 
 bool Job::State::can_defer_store(const runtime::StopToken& stop) const {
-  if (is_last_epoch || stop.stop_requested() || parts.needs_store() || now() >= stored_at + options.sync_interval) return false;
+  if (is_last_epoch || stop.stop_requested() || dataflows.needs_store() || now() >= stored_at + options.sync_interval)
+    return false;
   // Each store of a follower costs the jobs that it follows a sync.
-  return is_catching_up() || (options.inputs != nullptr && !parts.has_outbox());
+  return is_catching_up() || (options.inputs != nullptr && !dataflows.has_outbox());
 }
 
 void Job::State::note_sync_request() {
@@ -188,13 +189,13 @@ void Job::State::note_sync_request() {
     interrupt();
   } else {
     sync_is_urgent = true;
-    sync_news.notify_all();
+    sync_wakeups.notify_all();
   }
 }
 
 // Then large epochs follow each other at once and change the same rows again and again. Every sync of a file on this disk waits
 // for what they write, so one record holds the changes of many.
-bool Job::State::is_catching_up() const { return feed.behind() >= static_cast<int64_t>(kEpochRowsMax); }
+bool Job::State::is_catching_up() const { return feed.lag() >= static_cast<int64_t>(kEpochRowsMax); }
 
 bool Job::State::has_changes() const {
   return std::ranges::any_of(tables, [](const Table* table) { return table->changes() > 0; });
@@ -205,7 +206,7 @@ Task<Result<void>> Job::State::store(std::vector<StoredPosition> positions, runt
   stored_at = now();
   if (options.dir.empty()) {
     for (Table* table : tables) table->take_changes([](std::string_view, std::optional<std::string_view>) {});
-    parts.durable(frontier.epoch);
+    dataflows.durable(frontier.epoch);
     co_return Result<void>();
   }
   EpochHead head{.epoch = frontier.epoch,
@@ -213,41 +214,41 @@ Task<Result<void>> Job::State::store(std::vector<StoredPosition> positions, runt
                  .watermark = frontier.watermark,
                  .positions = stored_positions,
                  .stopped = {}};
-  for (size_t part = 0; part < parts.size(); ++part) {
-    if (parts.stopped(part)) head.stopped.push_back({part, *parts.stopped(part)});
+  for (size_t dataflow = 0; dataflow < dataflows.size(); ++dataflow) {
+    if (dataflows.stopped(dataflow)) head.stopped.push_back({dataflow, *dataflows.stopped(dataflow)});
   }
-  for (const PartitionClocks& of_source : clocks) head.source_watermarks.push_back(of_source.watermark());
+  for (const SourceWatermark& of_source : watermarks) head.source_watermarks.push_back(of_source.watermark());
   log.prepare(std::move(head));
   if (options.inputs != nullptr) WEIR_CO_CHECK(co_await options.inputs->wait_until_durable(&env, stop));
   for (;;) {
     const Result<void> written = co_await log.write();
     if (written) break;
-    if (!passes(written.error())) co_return written;
-    if (!disk_trouble) env.log.warning("the job in {} waits: {}", options.dir, written.error().describe());
-    disk_trouble = written.error().within("waiting for room to store what was read");
-    const Result<void> slept = co_await sleep_until(env.executor, now() + kRetryDisk, stop);
+    if (!is_retriable(written.error())) co_return written;
+    if (!disk_error) env.log.warning("the job in {} waits: {}", options.dir, written.error().describe());
+    disk_error = written.error().within("waiting for room to store what was read");
+    const Result<void> slept = co_await sleep_until(env.executor, now() + kDiskRetryDelay, stop);
     if (!slept) co_return Result<void>();  // the records will be read again
   }
-  disk_trouble.reset();
-  sync_is_urgent = sync_is_urgent || parts.has_outbox() || durability->wanted() > log.durable_epoch();
-  sync_news.notify_all();
+  disk_error.reset();
+  sync_is_urgent = sync_is_urgent || dataflows.has_outbox() || durability->wanted() > log.durable_epoch();
+  sync_wakeups.notify_all();
   co_return Result<void>();
 }
 
-Task<void> Job::State::keep_synced(State* self) {
+Task<void> Job::State::sync_loop(State* self) {
   MonoTime synced_at = self->now();
   for (;;) {
     const bool is_behind = self->log.durable_epoch() < self->log.written_epoch();
     const MonoTime due = is_behind ? synced_at + self->options.sync_interval : kFarFuture;
     if (!is_behind && self->is_ending) co_return;
     if (!self->is_ending && !(is_behind && self->sync_is_urgent) && self->now() < due) {
-      (void)co_await self->sync_news.wait(self->env.executor, Deadline::at(due));
+      (void)co_await self->sync_wakeups.wait(self->env.executor, Deadline::at(due));
       continue;
     }
     self->sync_is_urgent = false;
     const Result<void> synced = co_await self->log.sync();
     synced_at = self->now();
-    if (!synced && (self->is_ending || !passes(synced.error()))) {
+    if (!synced && (self->is_ending || !is_retriable(synced.error()))) {
       self->sync_failure = synced.error();
       self->interrupt();
       co_return;
@@ -257,24 +258,24 @@ Task<void> Job::State::keep_synced(State* self) {
   }
 }
 
-void Job::State::tell_durable() {
+void Job::State::notify_durable() {
   const uint64_t epoch = options.planted_send_before_sync ? log.written_epoch() : log.durable_epoch();
-  if (epoch <= durable_told) return;
-  durable_told = epoch;
-  parts.durable(epoch);
+  if (epoch <= notified_durable_epoch) return;
+  notified_durable_epoch = epoch;
+  dataflows.durable(epoch);
 }
 
-void Job::State::tell_of_bad_records() {
+void Job::State::log_bad_records() {
   uint64_t bad = 0;
   const std::string* last = nullptr;
   for (const SourceRows& source : rows) {
     bad += source.counts().bad_records;
     if (!source.counts().last_bad_record.empty()) last = &source.counts().last_bad_record;
   }
-  if (bad == bad_records_told || (bad_records_told > 0 && now() < bad_records_told_at + kTellBadRecordsEvery)) return;
-  env.log.warning("{} records were left out that cannot be read as rows, the last of them {}", bad - bad_records_told, *last);
-  bad_records_told = bad;
-  bad_records_told_at = now();
+  if (bad == bad_records_logged || (bad_records_logged > 0 && now() < bad_records_logged_at + kBadRecordLogInterval)) return;
+  env.log.warning("{} records were left out that cannot be read as rows, the last of them {}", bad - bad_records_logged, *last);
+  bad_records_logged = bad;
+  bad_records_logged_at = now();
 }
 
 }  // namespace weir::streams

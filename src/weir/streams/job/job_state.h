@@ -10,7 +10,7 @@
 #include "weir/runtime/task_group.h"
 #include "weir/streams/job/durability.h"
 #include "weir/streams/job/job.h"
-#include "weir/streams/job/job_parts.h"
+#include "weir/streams/job/job_dataflows.h"
 #include "weir/streams/source/source_feed.h"
 #include "weir/streams/source/source_rows.h"
 #include "weir/streams/state/epoch_log.h"
@@ -19,19 +19,19 @@ namespace weir::streams {
 
 struct Job::State {
   State(runtime::Environment& environment, client::Cluster& cluster, std::vector<SourceDefinition> definitions,
-        std::vector<std::unique_ptr<Part>> given, JobOptions chosen);
+        std::vector<std::unique_ptr<Dataflow>> given, JobOptions chosen);
 
   Task<Result<void>> open();
   Task<Result<void>> run(runtime::StopToken stop);
   JobStatus status() const;
-  std::optional<size_t> find_part(std::string_view name) const;
-  PartStatus part_status(size_t part) const;
+  std::optional<size_t> find_dataflow(std::string_view name) const;
+  DataflowStatus dataflow_status(size_t dataflow) const;
   bool is_stale(SourceFeed::Sources of) const;
 
   // One epoch: records in, parts settled and published, the record written. Errors are final.
   Task<Result<void>> run_epoch(runtime::StopToken stop);
   Task<Result<void>> gather(runtime::StopToken stop);
-  Task<void> take(const SourceFeed::Piece* piece);
+  Task<void> take(const SourceFeed::Slice* slice);
   Task<void> flush(size_t source);
   Task<void> flush_all();
   Task<Result<void>> end_epoch(runtime::StopToken stop);
@@ -42,12 +42,12 @@ struct Job::State {
   bool can_defer_store(const runtime::StopToken& stop) const;
   bool is_catching_up() const;
   bool has_changes() const;
-  void tell_of_bad_records();
+  void log_bad_records();
   // Parts hear between two epochs what is on disk, never inside of one.
-  void tell_durable();
+  void notify_durable();
   // A follower waits for an epoch to be durable.
   void note_sync_request();
-  static Task<void> keep_synced(State* self);
+  static Task<void> sync_loop(State* self);
   Task<void> end();
   // Ends a wait for records, or for a sink.
   void interrupt();
@@ -59,18 +59,18 @@ struct Job::State {
   runtime::Environment& env;
   const std::vector<SourceDefinition> sources;
   const JobOptions options;
-  std::vector<PartitionClocks> clocks;  // by source
-  JobParts parts;
+  std::vector<SourceWatermark> watermarks;  // by source
+  JobDataflows dataflows;
   SourceFeed feed;
   std::deque<SourceRows> rows;  // by source
   std::vector<Table*> tables;   // of all parts, in order
 
   Frontier frontier;
   std::vector<StoredPosition> stored_positions;
-  uint64_t records = 0;               // of published epochs
-  uint64_t gathered = 0;              // of this one
-  std::optional<Error> failure;       // final
-  std::optional<Error> disk_trouble;  // that passes
+  uint64_t records = 0;             // of published epochs
+  uint64_t gathered = 0;            // of this one
+  std::optional<Error> failure;     // final
+  std::optional<Error> disk_error;  // that passes
   runtime::WaitQueue publications;
   runtime::WaitQueue interruptions;
 
@@ -79,16 +79,16 @@ struct Job::State {
   bool is_last_epoch = false;
   bool is_woken = false;
   bool is_released = false;
-  uint64_t bad_records_told = 0;
-  MonoTime bad_records_told_at;
+  uint64_t bad_records_logged = 0;
+  MonoTime bad_records_logged_at;
 
   EpochLog log;
   const std::shared_ptr<Durability> durability = std::make_shared<Durability>([this] { note_sync_request(); });
-  uint64_t durable_told = 0;
+  uint64_t notified_durable_epoch = 0;
   bool sync_is_urgent = false;
   bool is_ending = false;
   std::optional<Error> sync_failure;
-  runtime::WaitQueue sync_news;
+  runtime::WaitQueue sync_wakeups;
   runtime::TaskGroup tasks;
 };
 

@@ -30,9 +30,9 @@ TEST(Job, counts_each_record_once_through_crashes) {
       at.server.append("shop", prng.below(3), events(count));
       produced += count;
     };
-    CountingPart* part = nullptr;
+    CountingDataflow* dataflow = nullptr;
     for (int life = 0; life < 6; ++life) {
-      part = at.start();
+      dataflow = at.start();
       ASSERT_TRUE(at.life->is_open) << at.life->outcome->error().describe();
       for (uint64_t i = prng.below(30); i > 0; --i) {
         produce();
@@ -40,9 +40,9 @@ TEST(Job, counts_each_record_once_through_crashes) {
       }
       if (life < 5) at.crash();
     }
-    EXPECT_TRUE(at.wait([&] { return total(part->counts()) >= produced; }));
+    EXPECT_TRUE(at.wait([&] { return total(dataflow->counts()) >= produced; }));
     at.world.run_for(2s);
-    const std::map<std::string, int> counts = part->counts();
+    const std::map<std::string, int> counts = dataflow->counts();
     EXPECT_EQ(counts.size(), produced);
     for (const auto& [key, count] : counts) ASSERT_EQ(count, 1) << key;
     EXPECT_TRUE(at.stop());
@@ -56,11 +56,11 @@ TEST(Job, sees_events_soon_and_reads_old_ones_fast) {
   at.server.create("shop");
   constexpr size_t kOld = 20'000;
   for (size_t i = 0; i < kOld / 500; ++i) at.server.append("shop", 0, events(500));
-  CountingPart* const part = at.start();
+  CountingDataflow* const dataflow = at.start();
   const MonoTime begin = at.world.now();
-  ASSERT_TRUE(at.wait([&] { return part->published.epoch > 0 && part->table.size() == kOld; }));
+  ASSERT_TRUE(at.wait([&] { return dataflow->published.epoch > 0 && dataflow->table.size() == kOld; }));
   EXPECT_LT(at.world.now() - begin, 200ms);
-  EXPECT_FALSE(part->saw_note) << "a column that nobody reads was parsed";
+  EXPECT_FALSE(dataflow->saw_note) << "a column that nobody reads was parsed";
   at.world.run_for(3s);
   EXPECT_EQ(at.status().behind_records, 0);
   for (int i = 0; i < 20; ++i) {
@@ -80,31 +80,32 @@ TEST(Job, catches_up_through_a_stop_and_a_crash) {
   at.server.create("shop");
   constexpr size_t kOld = 4 * kEpochRowsMax;
   for (size_t i = 0; i < kOld / 4096; ++i) at.server.append("shop", 0, events(4096));
-  const CountingPart* part = at.start();
+  const CountingDataflow* dataflow = at.start();
   ASSERT_TRUE(at.wait([&] { return at.status().records > 0; }));
   EXPECT_LT(at.status().records, kOld / 2);
-  const size_t before = part->table.size();
+  const size_t before = dataflow->table.size();
   ASSERT_TRUE(at.stop());
 
-  part = at.start();
-  EXPECT_GE(part->table.size(), before) << "a stop keeps what was read";
+  dataflow = at.start();
+  EXPECT_GE(dataflow->table.size(), before) << "a stop keeps what was read";
   ASSERT_TRUE(at.wait([&] { return at.status().records > 0; }));
   at.crash();
 
-  part = at.start();
-  ASSERT_TRUE(at.wait([&] { return part->table.size() == kOld; }));
-  for (const auto& [key, count] : part->counts()) ASSERT_EQ(count, 1) << key;
+  dataflow = at.start();
+  ASSERT_TRUE(at.wait([&] { return dataflow->table.size() == kOld; }));
+  for (const auto& [key, count] : dataflow->counts()) ASSERT_EQ(count, 1) << key;
 }
 
-std::vector<std::unique_ptr<Part>> parts_of(std::unique_ptr<CountingPart> first, std::unique_ptr<CountingPart> second = nullptr) {
-  std::vector<std::unique_ptr<Part>> parts;
-  parts.push_back(std::move(first));
-  if (second) parts.push_back(std::move(second));
-  return parts;
+std::vector<std::unique_ptr<Dataflow>> dataflows_of(std::unique_ptr<CountingDataflow> first,
+                                                    std::unique_ptr<CountingDataflow> second = nullptr) {
+  std::vector<std::unique_ptr<Dataflow>> dataflows;
+  dataflows.push_back(std::move(first));
+  if (second) dataflows.push_back(std::move(second));
+  return dataflows;
 }
 
-std::unique_ptr<CountingPart> counting(std::string name, std::vector<std::string> inputs, std::string plan = "count") {
-  return std::make_unique<CountingPart>(std::move(name), std::move(inputs), std::move(plan));
+std::unique_ptr<CountingDataflow> counting(std::string name, std::vector<std::string> inputs, std::string plan = "count") {
+  return std::make_unique<CountingDataflow>(std::move(name), std::move(inputs), std::move(plan));
 }
 
 // Property: a job comes back with fewer parts and sources than it had, in another order, and those that are left go on from where
@@ -116,15 +117,15 @@ TEST(Job, comes_back_with_fewer_parts) {
   at.server.append("shop", 0, events(3));
   at.server.append("mail", 0, events(4));
   const std::vector<SourceDefinition> both = {counted_source("events", "shop"), counted_source("mails", "mail")};
-  at.start(both, parts_of(counting("first", {"events"}), counting("second", {"mails", "events"})));
+  at.start(both, dataflows_of(counting("first", {"events"}), counting("second", {"mails", "events"})));
   ASSERT_TRUE(at.wait([&] { return at.status().records == 7; }));
   ASSERT_TRUE(at.stop());
 
   at.server.append("shop", 1, events(2));
   at.server.append("mail", 0, events(1));
   auto second = counting("second", {"mails", "events"});
-  const CountingPart* left = second.get();
-  at.start({both[1], both[0]}, parts_of(std::move(second)));
+  const CountingDataflow* left = second.get();
+  at.start({both[1], both[0]}, dataflows_of(std::move(second)));
   ASSERT_TRUE(at.wait([&] { return at.status().records == 3; }));
   const std::map<std::string, int> all = {{"events 0:0", 1}, {"events 0:1", 1}, {"events 0:2", 1}, {"events 1:0", 1},
                                           {"events 1:1", 1}, {"mails 0:0", 1},  {"mails 0:1", 1},  {"mails 0:2", 1},
@@ -133,10 +134,10 @@ TEST(Job, comes_back_with_fewer_parts) {
   ASSERT_TRUE(at.stop());
 
   // The state that was dropped is gone for good, and state of another plan is not taken.
-  at.start(both, parts_of(counting("first", {"events"}), counting("second", {"mails", "events"})));
+  at.start(both, dataflows_of(counting("first", {"events"}), counting("second", {"mails", "events"})));
   ASSERT_FALSE(at.life->is_open);
   EXPECT_EQ(at.stop().error().message(), "/job: \"first\" has no state there, and records were read without it");
-  at.start(both, parts_of(counting("second", {"mails", "events"}, "sum")));
+  at.start(both, dataflows_of(counting("second", {"mails", "events"}, "sum")));
   ASSERT_FALSE(at.life->is_open);
   EXPECT_EQ(at.stop().error().message(), "/job: the state of \"second\" there is of another plan");
 }
@@ -144,13 +145,13 @@ TEST(Job, comes_back_with_fewer_parts) {
 // Property: a topic that is not there yet is waited for, and status says so. Fails when the job ends, or never looks again.
 TEST(Job, waits_for_its_topic) {
   JobWorld at;
-  const CountingPart* const part = at.start();
+  const CountingDataflow* const dataflow = at.start();
   at.world.run_for(5s);
   ASSERT_TRUE(at.status().failure);
   EXPECT_EQ(at.status().failure->message(), "topic \"shop\" does not exist: waiting for it");
   at.server.create("shop");
   at.server.append("shop", 0, events(2));
-  EXPECT_TRUE(at.wait([&] { return part->table.size() == 2; }, 5s));
+  EXPECT_TRUE(at.wait([&] { return dataflow->table.size() == 2; }, 5s));
   EXPECT_FALSE(at.status().failure);
 }
 
@@ -160,9 +161,9 @@ TEST(Job, counts_bad_records) {
   JobWorld at;
   at.server.create("shop");
   at.server.append("shop", 0, {R"({"user": 1})", "no json", "", R"({"user": "two"})", R"({"user": 3})"});
-  const CountingPart* const part = at.start();
+  const CountingDataflow* const dataflow = at.start();
   ASSERT_TRUE(at.wait([&] { return at.status().records == 5; }));
-  EXPECT_EQ(part->table.size(), 2U);
+  EXPECT_EQ(dataflow->table.size(), 2U);
   EXPECT_EQ(at.status().bad_records, 2U);
   EXPECT_EQ(at.status().tombstones, 1U);
   EXPECT_TRUE(at.status().last_bad_record.starts_with("shop 0:3: ")) << at.status().last_bad_record;
@@ -173,18 +174,19 @@ TEST(Job, reads_a_part_of_a_topic) {
   JobWorld at;
   at.server.create("shop", 2);
   for (int i = 0; i < 20; ++i) at.server.append("shop", 0, events(500));
-  for (const LogPart& part : {LogPart{.partition = 0, .offset = 700, .end = 703, .ends_now = true},
-                              LogPart{.offset = 9'998, .end = 20'000, .ends_now = true}, LogPart{.end = 3, .ends_now = true}}) {
+  for (const ScanRange& range :
+       {ScanRange{.partition = 0, .offset = 700, .end = 703, .stops_at_log_end = true},
+        ScanRange{.offset = 9'998, .end = 20'000, .stops_at_log_end = true}, ScanRange{.end = 3, .stops_at_log_end = true}}) {
     SourceDefinition source = counted_source("events", "shop");
-    source.part = part;
-    auto counting = std::make_unique<CountingPart>("counts", std::vector<std::string>{"events"});
-    const CountingPart& counted = *counting;
-    std::vector<std::unique_ptr<Part>> parts;
-    parts.push_back(std::move(counting));
-    at.start({std::move(source)}, std::move(parts), {.dir = ""});
+    source.range = range;
+    auto counting = std::make_unique<CountingDataflow>("counts", std::vector<std::string>{"events"});
+    const CountingDataflow& counted = *counting;
+    std::vector<std::unique_ptr<Dataflow>> dataflows;
+    dataflows.push_back(std::move(counting));
+    at.start({std::move(source)}, std::move(dataflows), {.dir = ""});
     ASSERT_TRUE(at.wait([&] { return at.status().behind_records == 0; }));
     at.world.run_for(200ms);
-    EXPECT_EQ(counted.table.size(), part.offset == 9'998 ? 2U : 3U);
+    EXPECT_EQ(counted.table.size(), range.offset == 9'998 ? 2U : 3U);
     ASSERT_TRUE(at.stop());
   }
 }
@@ -192,21 +194,21 @@ TEST(Job, reads_a_part_of_a_topic) {
 // Property: where going on would leave records out, or count others in their place, the job stops and says what can be done.
 // Fails when it goes on in silence.
 TEST(Job, stops_where_records_are_gone) {
-  for (const bool is_made_anew : {false, true}) {
+  for (const bool is_recreated : {false, true}) {
     JobWorld at;
     at.server.create("shop");
     at.server.append("shop", 0, events(10));
     at.start();
     ASSERT_TRUE(at.wait([&] { return at.status().records == 10; }));
     ASSERT_TRUE(at.stop());
-    if (is_made_anew) at.server.create("shop");
+    if (is_recreated) at.server.create("shop");
     for (int i = 0; i < 3; ++i) at.server.append("shop", 0, events(10));
-    if (!is_made_anew) at.server.topic("shop").partitions[0].start = 20;
+    if (!is_recreated) at.server.topic("shop").partitions[0].start = 20;
     at.start();
     ASSERT_TRUE(at.wait([&] { return at.life->outcome.has_value(); }));
     const std::string message = at.stop().error().message();
     EXPECT_TRUE(
-        message.starts_with(is_made_anew ? "topic \"shop\" was deleted and made anew" : "shop-0: offset 10 is not in the log"))
+        message.starts_with(is_recreated ? "topic \"shop\" was deleted and made anew" : "shop-0: offset 10 is not in the log"))
         << message;
     EXPECT_TRUE(message.ends_with("drop what reads it and create it again to begin with what is there")) << message;
   }
@@ -218,7 +220,7 @@ TEST(Job, waits_while_the_disk_is_full) {
   JobWorld at;
   at.server.create("shop");
   at.machine.disk().options().capacity_bytes = 20'000;
-  CountingPart* part = at.start();
+  CountingDataflow* dataflow = at.start();
   size_t produced = 0;
   const auto produce = [&] {
     at.server.append("shop", 0, events(100));
@@ -230,11 +232,11 @@ TEST(Job, waits_while_the_disk_is_full) {
   EXPECT_EQ(at.status().failure->code(), ErrorCode::kNoSpace) << at.status().failure->describe();
   produce();
   at.machine.disk().options().capacity_bytes = 10'000'000;
-  ASSERT_TRUE(at.wait([&] { return part->table.size() == produced; }));
+  ASSERT_TRUE(at.wait([&] { return dataflow->table.size() == produced; }));
   EXPECT_FALSE(at.status().failure);
   ASSERT_TRUE(at.stop());
-  part = at.start();
-  const std::map<std::string, int> counts = part->counts();
+  dataflow = at.start();
+  const std::map<std::string, int> counts = dataflow->counts();
   EXPECT_EQ(counts.size(), produced);
   for (const auto& [key, count] : counts) ASSERT_EQ(count, 1) << key;
 }
@@ -244,14 +246,14 @@ TEST(Job, waits_while_the_disk_is_full) {
 TEST(Job, parts_hear_what_is_durable) {
   JobWorld at;
   at.server.create("shop");
-  CountingPart* const part = at.start({.dir = "/job", .sync_interval = 60s});
-  part->has_mail = true;
+  CountingDataflow* const dataflow = at.start({.dir = "/job", .sync_interval = 60s});
+  dataflow->has_pending_output = true;
   at.server.append("shop", 0, events(1));
-  ASSERT_TRUE(at.wait([&] { return part->durable_epoch > 0; }, 1s));
-  const uint64_t durable = part->durable_epoch;
+  ASSERT_TRUE(at.wait([&] { return dataflow->durable_epoch > 0; }, 1s));
+  const uint64_t durable = dataflow->durable_epoch;
   EXPECT_LE(durable, at.status().durable_epoch);
   at.crash();
-  const CountingPart* const again = at.start();
+  const CountingDataflow* const again = at.start();
   EXPECT_GE(at.status().frontier.epoch, durable);
   EXPECT_EQ(again->table.size(), 1U);
 }

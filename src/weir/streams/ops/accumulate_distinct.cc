@@ -53,7 +53,7 @@ class Distinct final : public Accumulator {
   }
   // 1 when the value is there now, -1 when it is there no more. Within an epoch a row may go before it came.
   int count(std::string_view key, int64_t weight) {
-    const Table::Place place = counts_.edit(key, sizeof(int64_t));
+    const Table::RowRef place = counts_.edit(key, sizeof(int64_t));
     int64_t before;
     std::memcpy(&before, place.row.data(), sizeof before);
     const int64_t after = before + weight;

@@ -65,9 +65,9 @@ class Extreme final : public Accumulator {
 
   void count(std::string_view key, const Batch& batch, uint32_t row, int64_t weight) {
     if (!values_.find(key)) {
-      looks_.assign(sizeof weight, '\0');
-      append_row(looks_, batch, row);
-      values_.put(key, looks_);
+      row_.assign(sizeof weight, '\0');
+      append_row(row_, batch, row);
+      values_.put(key, row_);
     }
     const std::span<char> place = values_.edit(key, 0).row;
     int64_t count;
@@ -80,13 +80,13 @@ class Extreme final : public Accumulator {
   bool is_max_;
   SchemaPtr schema_;
   Table values_;
-  std::string looks_;
+  std::string row_;
 };
 
 }  // namespace
 
 AccumulatorPtr make_extreme(const Aggregate& aggregate, const AccumulatorPlace& place) {
-  if (place.is_append_only) return make_best(aggregate, place);
+  if (place.is_append_only) return make_running_extreme(aggregate, place);
   return std::make_unique<Extreme>(aggregate, place);
 }
 

@@ -17,7 +17,7 @@ using columnar::TypeKind;
 namespace {
 
 // 2^63 values of 2^63 each fit.
-class WholeSum {
+class IntegerSum {
  public:
   void add(int64_t value, int64_t weight) {
     const __int128 sum = units() + static_cast<__int128>(value) * weight;
@@ -50,7 +50,7 @@ class IntervalSum {
   }
 
  private:
-  WholeSum months_, days_, time_;
+  IntegerSum months_, days_, time_;
 };
 
 class NoResult {
@@ -137,9 +137,9 @@ class SumOf final : public Accumulator {
 
 AccumulatorPtr make_sum(const Aggregate& aggregate, const AccumulatorPlace& place) {
   switch (aggregate.argument->type().kind) {
-    case TypeKind::kSmallint: return std::make_unique<SumOf<int16_t, WholeSum>>(place.offset, aggregate);
-    case TypeKind::kInteger: return std::make_unique<SumOf<int32_t, WholeSum>>(place.offset, aggregate);
-    case TypeKind::kBigint: return std::make_unique<SumOf<int64_t, WholeSum>>(place.offset, aggregate);
+    case TypeKind::kSmallint: return std::make_unique<SumOf<int16_t, IntegerSum>>(place.offset, aggregate);
+    case TypeKind::kInteger: return std::make_unique<SumOf<int32_t, IntegerSum>>(place.offset, aggregate);
+    case TypeKind::kBigint: return std::make_unique<SumOf<int64_t, IntegerSum>>(place.offset, aggregate);
     case TypeKind::kNumeric:
       if (place.is_append_only || aggregate.argument->type().precision != 0) {  // else the scale may shrink
         return std::make_unique<SumOf<Numeric, DecimalSum>>(place.offset, aggregate);

@@ -88,7 +88,7 @@ AccumulatorPtr make_accumulator(const columnar::Aggregate& aggregate, const Accu
 AccumulatorPtr make_sum(const columnar::Aggregate& aggregate, const AccumulatorPlace& place);
 // min and max; the second where rows only come:
 AccumulatorPtr make_extreme(const columnar::Aggregate& aggregate, const AccumulatorPlace& place);
-AccumulatorPtr make_best(const columnar::Aggregate& aggregate, const AccumulatorPlace& place);
+AccumulatorPtr make_running_extreme(const columnar::Aggregate& aggregate, const AccumulatorPlace& place);
 // array_agg:
 AccumulatorPtr make_collected(const columnar::Aggregate& aggregate, const AccumulatorPlace& place);
 // `inner` of each value once:

@@ -26,7 +26,7 @@ size_t Arguments::add(const Aggregate& aggregate) {
     return argument.filter == filter && is_same(argument.expression, aggregate.argument);
   });
   if (found != arguments_.end()) return static_cast<size_t>(found - arguments_.begin());
-  arguments_.push_back({.filter = filter, .expression = aggregate.argument, .picked = {}, .answer = {}});
+  arguments_.push_back({.filter = filter, .expression = aggregate.argument, .picked = {}, .evaluated = {}});
   return arguments_.size() - 1;
 }
 
@@ -61,11 +61,11 @@ void Arguments::evaluate(const Batch& batch, const GroupedRows& rows, RowErrors&
   }
   columnar::HeldValues held;
   for (Argument& argument : arguments_) {
-    argument.answer = {.values = nullptr, .rows = filters_[argument.filter].rows};
-    GroupedRows& wanted = argument.answer.rows;
+    argument.evaluated = {.values = nullptr, .rows = filters_[argument.filter].rows};
+    GroupedRows& wanted = argument.evaluated.rows;
     if (argument.expression == nullptr || wanted.rows.empty()) continue;
-    argument.answer.values = held.hold(argument.expression->evaluate(batch, selection(wanted), errors));
-    const columnar::Column& values = *argument.answer.values;
+    argument.evaluated.values = held.hold(argument.expression->evaluate(batch, selection(wanted), errors));
+    const columnar::Column& values = *argument.evaluated.values;
     if (!values.valid.empty()) wanted = argument.picked.pick(wanted, [&](uint32_t row) { return !values.is_null(row); });
   }
 }

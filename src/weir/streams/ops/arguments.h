@@ -15,11 +15,11 @@ class Arguments {
 
   // Looks at `rows` of `batch`, which both stay as they are while the answers are used.
   void evaluate(const columnar::Batch& batch, const GroupedRows& rows, RowErrors& errors);
-  struct Answer {
+  struct Evaluated {
     ColumnPtr values;  // null for count(*)
     GroupedRows rows;  // that pass the filter and are not NULL
   };
-  const Answer& operator[](size_t argument) const { return arguments_[argument].answer; }
+  const Evaluated& operator[](size_t argument) const { return arguments_[argument].evaluated; }
 
  private:
   struct Rows {
@@ -40,7 +40,7 @@ class Arguments {
     size_t filter = 0;
     columnar::ExpressionPtr expression;  // null for count(*)
     Rows picked;
-    Answer answer;
+    Evaluated evaluated;
   };
 
   std::vector<Filter> filters_;

@@ -99,7 +99,7 @@ std::optional<Numeric> ChangingDecimalSum::value() const {
 
 void FloatSum::add(double value, int64_t weight) {
   if (std::isnan(value)) {
-    not_numbers_ += weight;
+    nans_ += weight;
     return;
   }
   if (std::isinf(value)) {
@@ -134,7 +134,7 @@ void FloatSum::add(double value, int64_t weight) {
 
 std::optional<double> FloatSum::value() const {
   constexpr double kInfinity = std::numeric_limits<double>::infinity();
-  if (not_numbers_ != 0 || (infinities_[0] != 0 && infinities_[1] != 0)) return std::numeric_limits<double>::quiet_NaN();
+  if (nans_ != 0 || (infinities_[0] != 0 && infinities_[1] != 0)) return std::numeric_limits<double>::quiet_NaN();
   if (infinities_[0] != 0) return kInfinity;
   if (infinities_[1] != 0) return -kInfinity;
   FloatSum positive = *this;

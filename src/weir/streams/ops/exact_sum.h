@@ -55,7 +55,7 @@ class FloatSum {
 
   uint64_t words_[kWords] = {};  // two's complement; bit 0 is 2^-1074, the smallest double
   int64_t infinities_[2] = {};   // +, -
-  int64_t not_numbers_ = 0;
+  int64_t nans_ = 0;
 };
 
 }  // namespace weir::streams

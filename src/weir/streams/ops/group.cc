@@ -57,7 +57,7 @@ void emit_rows(const Batch& batch, const std::vector<uint32_t>& rows, int64_t we
 }
 
 // Whether equal values may look different.
-bool has_looks(TypeKind kind) {
+bool has_multiple_forms(TypeKind kind) {
   return kind == TypeKind::kNumeric || kind == TypeKind::kFloat8 || kind == TypeKind::kInterval || kind == TypeKind::kJsonb;
 }
 
@@ -104,13 +104,13 @@ Group::Group(const PlanNode& plan, const std::string& name, bool is_append_only)
                 key_order_.begin() + static_cast<ptrdiff_t>(*plan.window_key) + 1);
     sweep_.emplace(*window_us, keys_[*plan.window_key]->type());
   }
-  Schema looks;
+  Schema forms;
   for (size_t i = 0; i < keys_.size(); ++i) {
-    if (!has_looks(keys_[i]->type().kind)) continue;
-    looks_.push_back(i);
-    looks.fields.push_back(schema_->fields[i]);
+    if (!has_multiple_forms(keys_[i]->type().kind)) continue;
+    form_keys_.push_back(i);
+    forms.fields.push_back(schema_->fields[i]);
   }
-  looks_schema_ = std::make_shared<const Schema>(std::move(looks));
+  form_schema_ = std::make_shared<const Schema>(std::move(forms));
   for (const Aggregate& aggregate : plan.aggregates) add_result(aggregate, name, is_append_only);
 }
 
@@ -143,7 +143,7 @@ Step Group::change(size_t, const Batch& delta, Output& out) {
   for (const ExpressionPtr& key : keys_) keys.push_back(held.hold(key->evaluate(delta, nullptr, errors)));
   rows_.resize(delta.rows);
   std::iota(rows_.begin(), rows_.end(), 0);
-  leave_out(std::exchange(errors, {}), delta, rows_, out);
+  drop_failed_rows(std::exchange(errors, {}), delta, rows_, out);
   if (rows_.empty()) return Step::kDone;
 
   std::vector<ColumnPtr> ordered;
@@ -163,7 +163,7 @@ Step Group::change(size_t, const Batch& delta, Output& out) {
   arguments_.evaluate(delta, grouped, errors);
   for (const Result& result : results_) {
     if (!result.argument) continue;
-    const Arguments::Answer& argument = arguments_[*result.argument];
+    const Arguments::Evaluated& argument = arguments_[*result.argument];
     if (!argument.rows.rows.empty()) result.accumulator->add(argument.values, argument.rows, states);
   }
   note_faults(std::move(errors), delta, out);
@@ -171,26 +171,26 @@ Step Group::change(size_t, const Batch& delta, Output& out) {
 }
 
 void Group::find_states(const std::vector<ColumnPtr>& keys) {
-  Batch looks{.schema = looks_schema_, .columns = {}, .weights = {}, .rows = 0};
-  for (const size_t key : looks_) looks.columns.push_back(keys[key]);
-  std::string look;
-  new_looks_.clear();
+  Batch forms{.schema = form_schema_, .columns = {}, .weights = {}, .rows = 0};
+  for (const size_t key : form_keys_) forms.columns.push_back(keys[key]);
+  std::string form;
+  new_forms_.clear();
   groups_.prefetch(numbers_.new_keys());
   for (size_t group = 0; group < numbers_.new_keys().size(); ++group) {
-    look.clear();
-    append_row(look, looks, numbers_.first_rows()[group]);
-    const Table::Place place = groups_.edit(numbers_.new_keys()[group], state_size_ + look.size());
+    form.clear();
+    append_row(form, forms, numbers_.first_rows()[group]);
+    const Table::RowRef place = groups_.edit(numbers_.new_keys()[group], state_size_ + form.size());
     const std::span<char> kept = place.row.subspan(state_size_);
-    if (place.is_new) std::ranges::copy(look, kept.begin());
+    if (place.is_new) std::ranges::copy(form, kept.begin());
     number_bytes_ += kNumberedGroupBytes + place.key.size();
     state_keys_.push_back(place.key);
     state_rows_.push_back(place.row.data());
-    new_looks_.emplace_back(kept.data(), kept.size());
+    new_forms_.emplace_back(kept.data(), kept.size());
   }
 }
 
 void Group::touch(const std::vector<ColumnPtr>& keys, Output& out) {
-  const size_t groups = new_looks_.size();
+  const size_t groups = new_forms_.size();
   const size_t first = state_keys_.size() - groups;
   for (size_t done = 0, count = 0; done < groups; done += count) {
     if (touched_.empty() || touched_.back()->before.is_full()) {
@@ -216,18 +216,18 @@ void Group::touch(const std::vector<ColumnPtr>& keys, Output& out) {
 
 void Group::add_keys(size_t begin, size_t count, const std::vector<ColumnPtr>& keys, BatchBuilder& into) const {
   for (size_t key = 0; key < keys.size(); ++key) {
-    if (has_looks(keys[key]->type.kind)) continue;
+    if (has_multiple_forms(keys[key]->type.kind)) continue;
     for (const uint32_t row : numbers_.first_rows().subspan(begin, count)) into.column(key).add_from(*keys[key], row);
   }
-  if (looks_.empty()) return;
-  BatchBuilder builder(looks_schema_);
-  for (const std::string_view look : std::span(new_looks_).subspan(begin, count)) {
-    const auto is_read = read_row(look, builder);
+  if (form_keys_.empty()) return;
+  BatchBuilder builder(form_schema_);
+  for (const std::string_view form : std::span(new_forms_).subspan(begin, count)) {
+    const auto is_read = read_row(form, builder);
     WEIR_ASSERT(is_read.has_value(), groups_.name());
   }
-  const Batch looks = builder.finish();
-  for (size_t i = 0; i < looks_.size(); ++i) {
-    for (uint32_t row = 0; row < looks.rows; ++row) into.column(looks_[i]).add_from(*looks.columns[i], row);
+  const Batch forms = builder.finish();
+  for (size_t i = 0; i < form_keys_.size(); ++i) {
+    for (uint32_t row = 0; row < forms.rows; ++row) into.column(form_keys_[i]).add_from(*forms.columns[i], row);
   }
 }
 
@@ -243,7 +243,7 @@ void Group::note_faults(RowErrors errors, const Batch& delta, Output& out) {
   }
 }
 
-bool Group::is_there(std::string_view key, const char* state) const {
+bool Group::has_result(std::string_view key, const char* state) const {
   return (keys_.empty() || read_count(state + kRowsOffset) > 0) && (faults_.size() == 0 || !faults_.find(key));
 }
 
@@ -290,19 +290,19 @@ void Group::emit(Touched& touched, Output& out) {
     has_failed[error.row] = 1;
     out.faults.push_back({std::move(error.reason), 1, error.state});
   }
-  std::vector<uint32_t> gone;
-  std::vector<uint32_t> come;
+  std::vector<uint32_t> retracted;
+  std::vector<uint32_t> inserted;
   for (uint32_t i = 0; i < before.rows; ++i) {
     char* state = states.rows[i];
     const bool was_shown = *state != 0;
-    const bool is_shown = has_failed[i] == 0 && is_there(states.keys[i], state);
-    if (was_shown && (!is_shown || is_changed[i] != 0)) gone.push_back(i);
-    if (is_shown && (!was_shown || is_changed[i] != 0)) come.push_back(i);
+    const bool is_shown = has_failed[i] == 0 && has_result(states.keys[i], state);
+    if (was_shown && (!is_shown || is_changed[i] != 0)) retracted.push_back(i);
+    if (is_shown && (!was_shown || is_changed[i] != 0)) inserted.push_back(i);
     *state = is_shown ? 1 : 0;
     if (!keys_.empty() && read_count(state + kRowsOffset) == 0) groups_.erase(states.keys[i]);
   }
-  emit_rows(before, gone, -1, out);
-  emit_rows(after, come, 1, out);
+  emit_rows(before, retracted, -1, out);
+  emit_rows(after, inserted, 1, out);
 }
 
 }  // namespace weir::streams

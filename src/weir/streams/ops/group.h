@@ -45,13 +45,13 @@ class Group final : public Operator {
   void note_faults(RowErrors errors, const Batch& delta, Output& out);
   void emit(Touched& touched, Output& out);
   // Whether the group has a result, as far as its rows go.
-  bool is_there(std::string_view key, const char* state) const;
+  bool has_result(std::string_view key, const char* state) const;
 
   SchemaPtr schema_;
   std::vector<ExpressionPtr> keys_;
   std::vector<size_t> key_order_;  // as they stand in the table's keys: a window comes first
-  std::vector<size_t> looks_;      // keys whose equal values may look different: 1.0 and 1.00
-  SchemaPtr looks_schema_;
+  std::vector<size_t> form_keys_;  // keys whose equal values may look different: 1.0 and 1.00
+  SchemaPtr form_schema_;
   std::vector<Result> results_;
   Arguments arguments_;
   Table groups_;
@@ -68,7 +68,7 @@ class Group final : public Operator {
   size_t number_bytes_ = 0;  // of numbers_, state_keys_ and state_rows_
   size_t touched_bytes_ = 0;
   // Of the batch at hand.
-  std::vector<std::string_view> new_looks_;  // of its new groups
+  std::vector<std::string_view> new_forms_;  // of its new groups
   std::vector<uint32_t> rows_;
   std::vector<int64_t> weights_;
 };

@@ -15,7 +15,7 @@ using columnar::TypeKind;
 namespace {
 
 // An epoch of more groups leaves no memory behind.
-constexpr size_t kGroupsKept = 100'000;
+constexpr size_t kRetainedGroupsMax = 100'000;
 
 uint64_t spread(uint64_t value) {
   value *= 0x9e3779b97f4a7c15;
@@ -25,7 +25,7 @@ uint64_t spread(uint64_t value) {
 }  // namespace
 
 void GroupNumbers::clear() {
-  if (hashes_.size() > kGroupsKept) {
+  if (hashes_.size() > kRetainedGroupsMax) {
     *this = {};
     return;
   }
@@ -66,7 +66,7 @@ void GroupNumbers::add(uint64_t hash, uint32_t row) {
 }
 
 template <typename T>
-void GroupNumbers::assign_whole_numbers(const Column& column, std::span<const uint32_t> rows) {
+void GroupNumbers::assign_integers(const Column& column, std::span<const uint32_t> rows) {
   for (const uint32_t row : rows) {
     const bool is_null = column.is_null(row);
     const int64_t value = column.get<T>(row);  // 0 when it is NULL
@@ -116,12 +116,12 @@ void GroupNumbers::assign(std::span<const ColumnPtr> columns, std::span<const ui
 
 void GroupNumbers::assign_keyed(std::span<const ColumnPtr> columns, std::span<const uint32_t> rows) {
   switch (columns.size() == 1 ? columns[0]->type.kind : TypeKind::kUnknown) {
-    case TypeKind::kSmallint: assign_whole_numbers<int16_t>(*columns[0], rows); break;
+    case TypeKind::kSmallint: assign_integers<int16_t>(*columns[0], rows); break;
     case TypeKind::kInteger:
-    case TypeKind::kDate: assign_whole_numbers<int32_t>(*columns[0], rows); break;
+    case TypeKind::kDate: assign_integers<int32_t>(*columns[0], rows); break;
     case TypeKind::kBigint:
     case TypeKind::kTimestamp:
-    case TypeKind::kTimestamptz: assign_whole_numbers<int64_t>(*columns[0], rows); break;
+    case TypeKind::kTimestamptz: assign_integers<int64_t>(*columns[0], rows); break;
     default: assign_any(columns, rows); break;
   }
 }

@@ -26,7 +26,7 @@ class GroupNumbers {
 
  private:
   template <typename T>
-  void assign_whole_numbers(const columnar::Column& column, std::span<const uint32_t> rows);
+  void assign_integers(const columnar::Column& column, std::span<const uint32_t> rows);
   void assign_keyed(std::span<const columnar::ColumnPtr> columns, std::span<const uint32_t> rows);
   void assign_any(std::span<const columnar::ColumnPtr> columns, std::span<const uint32_t> rows);
   // The number of the group with this hash for which `is_same(number)`; the next one when there is none.

@@ -84,7 +84,7 @@ Join::Join(const PlanNode& plan, const std::string& name)
       keys_(plan.join_keys),
       sides_{Side{plan.inputs.at(0)->schema, plan.keeps_left, Table(name + ".left", Table::Order::kSorted)},
              Side{plan.inputs.at(1)->schema, plan.keeps_right, Table(name + ".right", Table::Order::kSorted)}},
-      keeps_any_(plan.keeps_left || plan.keeps_right) {
+      is_outer_(plan.keeps_left || plan.keeps_right) {
   WEIR_ASSERT(plan.kind == PlanNode::Kind::kJoin &&
                   schema_->fields.size() == sides_[0].schema->fields.size() + sides_[1].schema->fields.size(),
               schema_->fields.size());
@@ -114,10 +114,10 @@ void Join::touch(const std::string& key, size_t side, std::string_view row, int6
   Touched& touched = found->second;
   size_t bytes = 0;
   if (is_new) {
-    touched.was_there = {has_rows(0, key), has_rows(1, key)};
+    touched.had_rows = {has_rows(0, key), has_rows(1, key)};
     bytes += kMapEntryBytes + sizeof(*found) + key.size();
   }
-  if (sides_[side].is_kept) {
+  if (sides_[side].is_preserved) {
     const auto [change, is_new_row] = touched.changes[side].try_emplace(std::string(row));
     change->second += weight;
     if (is_new_row) bytes += kMapEntryBytes + sizeof(*change) + row.size();
@@ -151,7 +151,7 @@ Step Join::change(size_t input, const Batch& delta, Output& out) {
     if (has_failed[next_row_] != 0) continue;
     const int64_t weight = delta.weight(next_row_);
     if (!key_of(input, keys, next_row_, key)) {
-      if (!own.is_kept) continue;
+      if (!own.is_preserved) continue;
       pairs.add(input, delta, next_row_);
       pairs.add_nulls(other);
       pairs.end(weight, 0);  // no more than the input
@@ -180,7 +180,7 @@ Step Join::change(size_t input, const Batch& delta, Output& out) {
     });
     if (is_full) return Step::kFull;
     next_match_.clear();
-    if (keeps_any_) touch(key, input, std::string_view(place).substr(key.size()), weight);
+    if (is_outer_) touch(key, input, std::string_view(place).substr(key.size()), weight);
     const std::span<char> count = own.rows.edit(place, sizeof(int64_t)).row;
     int64_t copies = 0;
     if (__builtin_add_overflow(weight_of({count.data(), count.size()}), weight, &copies))
@@ -195,21 +195,21 @@ Step Join::change(size_t input, const Batch& delta, Output& out) {
 
 // The rows of one side that have no partner, as they change: none of them came with a partner in between.
 void Join::settle_side(size_t side, const std::string& key, const Touched& touched, Pairs& pairs) const {
-  const bool had_partner = touched.was_there[1 - side];
-  const bool has_partner = has_rows(1 - side, key);
-  if (had_partner && has_partner) return;
+  const bool had_match = touched.had_rows[1 - side];
+  const bool has_match = has_rows(1 - side, key);
+  if (had_match && has_match) return;
   std::unordered_map<std::string, int64_t> changes;
-  if (had_partner == has_partner) {
+  if (had_match == has_match) {
     changes = touched.changes[side];
   } else {
     sides_[side].rows.scan(key, [&](std::string_view found, std::string_view row) {
       // Each row is held here and in the output.
       if (!found.starts_with(key) || !charge_memory(kMapEntryBytes + 2 * found.size())) return false;
-      changes[std::string(found.substr(key.size()))] += has_partner ? -weight_of(row) : weight_of(row);
+      changes[std::string(found.substr(key.size()))] += has_match ? -weight_of(row) : weight_of(row);
       return true;
     });
     // Those that came in this epoch were never seen alone.
-    if (has_partner) {
+    if (has_match) {
       for (const auto& [row, weight] : touched.changes[side]) changes[row] += weight;
     }
   }
@@ -227,7 +227,7 @@ Step Join::settle(const Frontier&, Output& out) {
     if (pairs.is_step_full()) return Step::kFull;
     const auto next = touched_.begin();
     for (size_t side = 0; side < sides_.size(); ++side) {
-      if (sides_[side].is_kept) settle_side(side, next->first, next->second, pairs);
+      if (sides_[side].is_preserved) settle_side(side, next->first, next->second, pairs);
     }
     touched_bytes_ -= next->second.bytes;
     touched_.erase(next);

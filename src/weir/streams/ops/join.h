@@ -29,12 +29,12 @@ class Join final : public Operator {
  private:
   struct Side {
     SchemaPtr schema;
-    bool is_kept;
+    bool is_preserved;
     Table rows;  // the join's key, then the row's bytes -> how often it is there
   };
   // Of a join's key that this epoch changed.
   struct Touched {
-    std::array<bool, 2> was_there;                                    // whether the side had rows when the epoch began
+    std::array<bool, 2> had_rows;                                     // whether the side had rows when the epoch began
     std::array<std::unordered_map<std::string, int64_t>, 2> changes;  // of kept sides: row, weight
     size_t bytes = 0;
   };
@@ -55,7 +55,7 @@ class Join final : public Operator {
   SchemaPtr schema_;
   std::vector<JoinKey> keys_;
   std::array<Side, 2> sides_;
-  bool keeps_any_;
+  bool is_outer_;
   std::unordered_map<std::string, Touched> touched_;
   size_t touched_bytes_ = 0;
   // Where a change that had too much to say goes on.

@@ -28,7 +28,7 @@ void select_true(const Column& condition, Selection from, std::vector<uint32_t>&
   rows.resize(kept);
 }
 
-void leave_out(RowErrors errors, const Batch& batch, std::vector<uint32_t>& rows, Output& out) {
+void drop_failed_rows(RowErrors errors, const Batch& batch, std::vector<uint32_t>& rows, Output& out) {
   if (errors.empty()) return;
   std::map<uint32_t, RowError> first;  // of the errors of a row
   for (RowError& error : errors) {
@@ -57,7 +57,7 @@ Step Map::change(size_t, const Batch& delta, Output& out) {
     const Selection rows = selected_.size() < delta.rows ? &selected_ : nullptr;
     for (const ExpressionPtr& column : columns_) result.columns.push_back(held.hold(column->evaluate(delta, rows, errors)));
   }
-  leave_out(std::move(errors), delta, selected_, out);
+  drop_failed_rows(std::move(errors), delta, selected_, out);
   if (selected_.empty()) return Step::kDone;
   // Picking copies a column of the input once for each time that it is selected.
   if (selected_.size() < delta.rows && !charge_memory(value_bytes(result) / delta.rows, selected_.size())) return Step::kDone;

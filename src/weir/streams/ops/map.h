@@ -22,6 +22,6 @@ class Map final : public Operator {
 // The rows among `from` (null: all of the batch) for which the boolean `condition` is true.
 void select_true(const columnar::Column& condition, columnar::Selection from, std::vector<uint32_t>& rows);
 // Rows that could not be computed become faults of their weight, one each, and go from `rows`.
-void leave_out(columnar::RowErrors errors, const Batch& batch, std::vector<uint32_t>& rows, Output& out);
+void drop_failed_rows(columnar::RowErrors errors, const Batch& batch, std::vector<uint32_t>& rows, Output& out);
 
 }  // namespace weir::streams

@@ -36,9 +36,9 @@ RowHead head_of(std::string_view row) {
   return head;
 }
 
-size_t given_bytes(const std::string& partition, const std::vector<Batch>& given) {
+size_t partition_result_bytes(const std::string& partition, const std::vector<Batch>& results) {
   size_t bytes = kMapEntryBytes + sizeof(std::string) + sizeof(std::vector<Batch>) + partition.size();
-  for (const Batch& batch : given) bytes += memory_bytes(batch);
+  for (const Batch& batch : results) bytes += memory_bytes(batch);
   return bytes;
 }
 
@@ -66,23 +66,24 @@ Step Rank::change(size_t, const Batch& delta, Output& out) {
   for (const columnar::SortKey& by : order_) order.push_back(held.hold(by.value->evaluate(delta, nullptr, errors)));
   std::vector<uint32_t> rows(delta.rows);
   std::iota(rows.begin(), rows.end(), 0);
-  leave_out(std::move(errors), delta, rows, out);
+  drop_failed_rows(std::move(errors), delta, rows, out);
   std::string key;
   std::string value;
   for (const uint32_t row : rows) {
     key.clear();
     for (const ColumnPtr& by : partitions) append_key(key, *by, row);
-    if (!touched_.contains(key)) touched_bytes_ += given_bytes(key, touched_.emplace(key, compute(key, -1, out)).first->second);
+    if (!touched_.contains(key))
+      touched_bytes_ += partition_result_bytes(key, touched_.emplace(key, compute(key, -1, out)).first->second);
     const size_t partition_bytes = key.size();
     for (size_t i = 0; i < order.size(); ++i) append_ordered_key(key, *order[i], row, order_[i].order);
     const auto order_bytes = static_cast<uint32_t>(key.size() - partition_bytes);
     append_key(key, delta, row);
-    const size_t looks_begin = key.size();
+    const size_t row_begin = key.size();
     append_row(key, delta, row);  // equal values may look different
     if (!rows_.find(key)) {
       value.assign(kRowHeadBytes, '\0');
       std::memcpy(value.data() + sizeof(int64_t), &order_bytes, sizeof order_bytes);
-      value += std::string_view(key).substr(looks_begin);
+      value += std::string_view(key).substr(row_begin);
       rows_.put(key, value);
     }
     const std::span<char> kept = rows_.edit(key, 0).row;
@@ -155,14 +156,14 @@ std::vector<Batch> Rank::compute(const std::string& partition, int64_t fault_wei
   return batches;
 }
 
-void Rank::emit_difference(const Given& before, const Given& after, Output& out) const {
+void Rank::emit_difference(const Results& before, const Results& after, Output& out) const {
   if (before.empty()) {
     std::ranges::copy(after, std::back_inserter(out.batches));
     return;
   }
   std::unordered_map<std::string, int64_t> changes;
   std::string bytes;
-  const auto add = [&](const Given& batches, int64_t weight) {
+  const auto add = [&](const Results& batches, int64_t weight) {
     for (const Batch& batch : batches) {
       for (uint32_t row = 0; row < batch.rows; ++row) {
         bytes.clear();
@@ -191,11 +192,11 @@ Step Rank::settle(const Frontier&, Output& out) {
   while (!touched_.empty()) {
     if (rows >= kRankedRowsPerStep || bytes >= kStepBytesMax) return Step::kFull;
     const auto next = touched_.begin();
-    const Given after = compute(next->first, 1, out);
+    const Results after = compute(next->first, 1, out);
     for (const Batch& batch : after) rows += batch.rows;
     emit_difference(next->second, after, out);
-    bytes += given_bytes(next->first, after);
-    touched_bytes_ -= given_bytes(next->first, next->second);
+    bytes += partition_result_bytes(next->first, after);
+    touched_bytes_ -= partition_result_bytes(next->first, next->second);
     touched_.erase(next);
   }
   return Step::kDone;

@@ -26,12 +26,12 @@ class Rank final : public Operator {
   size_t pending_bytes() const override { return touched_bytes_; }
 
  private:
-  using Given = std::vector<Batch>;
+  using Results = std::vector<Batch>;
 
   // What the partition gives, by its rows as they are now.
-  Given compute(const std::string& partition, int64_t fault_weight, Output& out) const;
+  Results compute(const std::string& partition, int64_t fault_weight, Output& out) const;
   RankedPartition read(const std::string& partition) const;
-  void emit_difference(const Given& before, const Given& after, Output& out) const;
+  void emit_difference(const Results& before, const Results& after, Output& out) const;
 
   SchemaPtr input_schema_;
   SchemaPtr schema_;
@@ -42,7 +42,7 @@ class Rank final : public Operator {
   std::optional<uint64_t> first_;
   // Partition, order, the row's bytes -> how often it is there, how many bytes say its order, and the row.
   Table rows_;
-  std::unordered_map<std::string, Given> touched_;  // partitions that this epoch changed, and what they gave before
+  std::unordered_map<std::string, Results> touched_;  // partitions that this epoch changed, and what they gave before
   size_t touched_bytes_ = 0;
 };
 

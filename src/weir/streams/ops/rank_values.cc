@@ -34,9 +34,9 @@ RowRange frame_of(const RankFunction::Frame& frame, const RankedPartition& parti
 }
 
 // Finds rows by their number in the partition.
-class Places {
+class RowLocator {
  public:
-  explicit Places(const RankedPartition& partition) : partition_(partition) {
+  explicit RowLocator(const RankedPartition& partition) : partition_(partition) {
     for (const Batch& batch : partition.batches) {
       begins_.push_back(end_);
       end_ += batch.rows;
@@ -58,10 +58,10 @@ class Places {
 // An aggregate over rows that come and go at the ends of a frame.
 class SlidingAggregate {
  public:
-  SlidingAggregate(const RankFunction& function, const RankedPartition& partition, const Places& places)
+  SlidingAggregate(const RankFunction& function, const RankedPartition& partition, const RowLocator& locator)
       : function_(function),
         partition_(partition),
-        places_(places),
+        locator_(locator),
         accumulator_(
             make_accumulator(*function.aggregate, {.offset = 0, .is_append_only = !function.frame.begin, .table = "values"})),
         state_(accumulator_->size() + 1) {}
@@ -78,8 +78,8 @@ class SlidingAggregate {
 
   void add(size_t begin, size_t end, int64_t weight) {
     while (begin < end) {
-      const size_t batch = places_.batch_of(begin);
-      const size_t first = places_.begin_of(batch);
+      const size_t batch = locator_.batch_of(begin);
+      const size_t first = locator_.begin_of(batch);
       const size_t stop = std::min<size_t>(end, first + partition_.batches[batch].rows);
       const ColumnPtr values = function_.argument ? partition_.batches[batch].columns[*function_.argument] : nullptr;
       std::vector<uint32_t> rows;
@@ -97,7 +97,7 @@ class SlidingAggregate {
   static constexpr std::string_view kKey = "";
   const RankFunction& function_;
   const RankedPartition& partition_;
-  const Places& places_;
+  const RowLocator& locator_;
   AccumulatorPtr accumulator_;
   std::vector<char> state_;
   char* state_begin_ = state_.data();
@@ -113,28 +113,28 @@ int64_t tile_of(size_t row, size_t rows, int64_t tiles) {
   return large + (at - large * (small + 1)) / small + 1;
 }
 
-void add_neighbour(const RankFunction& function, const Places& places, size_t row, size_t rows, ColumnBuilder& into) {
+void add_lag_lead(const RankFunction& function, const RowLocator& locator, size_t row, size_t rows, ColumnBuilder& into) {
   const int64_t other = static_cast<int64_t>(row) + function.offset;
   if (other >= 0 && other < static_cast<int64_t>(rows))
-    return places.add_value(static_cast<size_t>(other), *function.argument, into);
-  function.otherwise ? places.add_value(row, *function.otherwise, into) : into.add_null();
+    return locator.add_value(static_cast<size_t>(other), *function.argument, into);
+  function.otherwise ? locator.add_value(row, *function.otherwise, into) : into.add_null();
 }
 
-void add_nth(const RankFunction& function, const Places& places, RowRange frame, ColumnBuilder& into) {
+void add_nth(const RankFunction& function, const RowLocator& locator, RowRange frame, ColumnBuilder& into) {
   const auto begin = static_cast<int64_t>(frame.begin);
   const auto end = static_cast<int64_t>(frame.end);
   const int64_t row = function.offset > 0 ? begin + function.offset - 1 : end + function.offset;
   if (row < begin || row >= end) return into.add_null();
-  places.add_value(static_cast<size_t>(row), *function.argument, into);
+  locator.add_value(static_cast<size_t>(row), *function.argument, into);
 }
 
 }  // namespace
 
 std::vector<ColumnPtr> values_of(const RankFunction& function, const RankedPartition& partition, RowErrors& errors) {
-  const Places places(partition);
+  const RowLocator locator(partition);
   const size_t rows = partition.rows();
   std::optional<SlidingAggregate> aggregate;
-  if (function.kind == Kind::kAggregate) aggregate.emplace(function, partition, places);
+  if (function.kind == Kind::kAggregate) aggregate.emplace(function, partition, locator);
   std::vector<ColumnPtr> columns;
   int64_t dense = 0;
   size_t row = 0;
@@ -160,10 +160,10 @@ std::vector<ColumnPtr> values_of(const RankFunction& function, const RankedParti
         case Kind::kRank: into.add(static_cast<int64_t>(peers) + 1); break;
         case Kind::kDenseRank: into.add(dense); break;
         case Kind::kPercentRank: into.add(rows == 1 ? 0.0 : static_cast<double>(peers) / static_cast<double>(rows - 1)); break;
-        case Kind::kCumulativeShare: into.add(static_cast<double>(partition.peers_end[row]) / static_cast<double>(rows)); break;
+        case Kind::kCumeDist: into.add(static_cast<double>(partition.peers_end[row]) / static_cast<double>(rows)); break;
         case Kind::kNtile: into.add(static_cast<int32_t>(tile_of(row, rows, function.offset))); break;
-        case Kind::kNeighbour: add_neighbour(function, places, row, rows, into); break;
-        case Kind::kNth: add_nth(function, places, frame_of(function.frame, partition, row), into); break;
+        case Kind::kLagLead: add_lag_lead(function, locator, row, rows, into); break;
+        case Kind::kNth: add_nth(function, locator, frame_of(function.frame, partition, row), into); break;
         case Kind::kAggregate:
           aggregate->move_to(frame_of(function.frame, partition, row));
           aggregate->finish(into, errors);

@@ -90,9 +90,9 @@ void Window::add_windows(const Batch& delta, int64_t back, TimestampUs closed, s
 }
 
 Step Window::settle(const Frontier& at, Output&) {
-  if (at.watermark < kNoTime + kWindowKeepUs + size_us_) return Step::kDone;
+  if (at.watermark < kNoTime + kWindowRetentionUs + size_us_) return Step::kDone;
   // Only whole windows matter: so the row seldom changes.
-  const TimestampUs closed = window_start(at.watermark - kWindowKeepUs, slide_us_);
+  const TimestampUs closed = window_start(at.watermark - kWindowRetentionUs, slide_us_);
   if (closed <= closed_until()) return Step::kDone;
   closed_.put(kClosedKey, {reinterpret_cast<const char*>(&closed), sizeof closed});
   return Step::kDone;

@@ -12,7 +12,7 @@
 namespace weir::streams {
 
 // How long after its end a window still changes, in event time.
-inline constexpr int64_t kWindowKeepUs = int64_t{24} * 3600 * 1'000'000;
+inline constexpr int64_t kWindowRetentionUs = int64_t{24} * 3600 * 1'000'000;
 
 class Window final : public Operator {
  public:

@@ -9,15 +9,15 @@ namespace weir::streams {
 namespace {
 
 // All rows are looked at once in so much event time: state stays up to an eighth longer than it must.
-constexpr int64_t kSweepEveryUs = kWindowKeepUs / 8;
+constexpr int64_t kSweepEveryUs = kWindowRetentionUs / 8;
 
 }  // namespace
 
 void WindowSweep::run(TimestampUs watermark, std::span<Table* const> tables, size_t rows) {
   const size_t ranges = tables.size() * kRanges;
   if (next_ >= ranges) {
-    if (watermark < kNoTime + kWindowKeepUs + window_us_) return;
-    const TimestampUs until = watermark - kWindowKeepUs - window_us_;
+    if (watermark < kNoTime + kWindowRetentionUs + window_us_) return;
+    const TimestampUs until = watermark - kWindowRetentionUs - window_us_;
     if (until_ != kNoTime && until - until_ < kSweepEveryUs) return;
     until_ = until;
     next_ = 0;

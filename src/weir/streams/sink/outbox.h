@@ -26,7 +26,7 @@ class Outbox {
 
   virtual std::vector<Table*> tables() = 0;
   virtual void restored() = 0;
-  virtual bool waits_for_disk() const = 0;
+  virtual bool waits_for_sync() const = 0;
   virtual void durable(uint64_t epoch) = 0;
   // The sender has said something, or there is room for what waits.
   virtual bool wants_epoch() const = 0;

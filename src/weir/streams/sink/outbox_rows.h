@@ -29,14 +29,14 @@ inline size_t fresh_record_bytes(const std::string& key, const std::optional<std
 }
 
 // A record that waits: time, '+' or '-', value.
-struct OwedRow {
+struct PendingRow {
   TimestampMs time;
   std::optional<std::string> value;  // none: the row of this key is gone
 };
-inline std::string owed_row(TimestampMs time, const std::optional<std::string>& value) {
+inline std::string pending_row(TimestampMs time, const std::optional<std::string>& value) {
   return big_endian(time) + (value ? "+" + *value : "-");
 }
-inline OwedRow read_owed(std::string_view row) {
+inline PendingRow read_pending_row(std::string_view row) {
   const auto time = from_big_endian<TimestampMs>(row);
   const std::string_view rest = row.substr(sizeof time);
   return {time, rest.front() == '+' ? std::optional<std::string>(rest.substr(1)) : std::nullopt};

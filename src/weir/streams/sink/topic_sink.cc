@@ -29,13 +29,13 @@ bool sweeps_windows(const PlanNode& plan) {
 TopicSink::TopicSink(SinkDefinition definition) : definition_(std::move(definition)), graph_(*definition_.plan) {
   const bool has_keys = definition_.key.has_value();
   if (definition_.is_transactional) {
-    auto loads = std::make_unique<SinkLoads>(has_keys);
-    loads_ = loads.get();
-    outbox_ = std::move(loads);
+    auto txn_outbox = std::make_unique<TxnOutbox>(has_keys);
+    txn_outbox_ = txn_outbox.get();
+    outbox_ = std::move(txn_outbox);
   } else {
-    auto batches = std::make_unique<SinkOutbox>(has_keys);
-    batches_ = batches.get();
-    outbox_ = std::move(batches);
+    auto batch_outbox = std::make_unique<BatchOutbox>(has_keys);
+    batch_outbox_ = batch_outbox.get();
+    outbox_ = std::move(batch_outbox);
   }
 }
 
@@ -98,7 +98,7 @@ size_t TopicSink::pending_bytes() const {
 // With a key, a later record replaces one that waits: the longer the backlog may be, the fewer records are sent.
 void TopicSink::limit_buffers(size_t bytes) {
   outbox_->limit_in_flight(bytes);
-  backlog_max_bytes_ = definition_.key ? bytes : std::min(bytes, SinkOutbox::kUnderWayMax);
+  backlog_max_bytes_ = definition_.key ? bytes : std::min(bytes, BatchOutbox::kInFlightBytesMax);
 }
 
 void TopicSink::release_state() {
@@ -156,7 +156,7 @@ Step TopicSink::settle_graph(const Frontier& at) {
   return results_.empty() && std::exchange(is_graph_settled_, false) ? Step::kDone : Step::kFull;
 }
 
-Step TopicSink::hand_over() {
+Step TopicSink::emit_keyed_changes() {
   for (size_t keys = 0; !changed_.empty(); ++keys) {
     if (keys == kSinkKeysPerStep) return Step::kFull;
     auto change = changed_.extract(changed_.begin());
@@ -192,7 +192,7 @@ Step TopicSink::settle(const Frontier& at) {
       stage_ = Stage::kKeys;
       [[fallthrough]];
     case Stage::kKeys:
-      if (hand_over() == Step::kFull) return Step::kFull;
+      if (emit_keyed_changes() == Step::kFull) return Step::kFull;
       stage_ = Stage::kStaleKeys;
       [[fallthrough]];
     case Stage::kStaleKeys:

@@ -16,23 +16,23 @@
 #include <vector>
 
 #include "weir/streams/graph.h"
-#include "weir/streams/job/part.h"
+#include "weir/streams/job/dataflow.h"
+#include "weir/streams/sink/batch_outbox.h"
 #include "weir/streams/sink/sink_definition.h"
 #include "weir/streams/sink/sink_keys.h"
-#include "weir/streams/sink/sink_loads.h"
-#include "weir/streams/sink/sink_outbox.h"
+#include "weir/streams/sink/txn_outbox.h"
 
 namespace weir::streams {
 
-class TopicSink final : public Part {
+class TopicSink final : public Dataflow {
  public:
   explicit TopicSink(SinkDefinition definition);
 
   const SinkDefinition& definition() const { return definition_; }
   const Outbox& outbox() const { return *outbox_; }
   // One of these: the other is null.
-  SinkOutbox* batches() { return batches_; }
-  SinkLoads* loads() { return loads_; }
+  BatchOutbox* batch_outbox() { return batch_outbox_; }
+  TxnOutbox* txn_outbox() { return txn_outbox_; }
 
   // Takes over the keys that `replaced` has written to the same topic, or still owed to it. Call it before the first epoch, while
   // the job of `replaced` does not run. False: as for can_inherit().
@@ -58,7 +58,7 @@ class TopicSink final : public Part {
   void release_state() override;
   size_t releasable_bytes() const override { return graph_.table_bytes(); }
   std::optional<uint64_t> backlog_progress() const override;
-  bool has_outbox() const override { return outbox_->waits_for_disk(); }
+  bool has_outbox() const override { return outbox_->waits_for_sync(); }
   void durable(uint64_t epoch) override { outbox_->durable(epoch); }
   bool wants_epoch(TimestampUs now) const override { return outbox_->wants_epoch() || deletes_stale_keys(); }
 
@@ -68,7 +68,7 @@ class TopicSink final : public Part {
   Step settle_graph(const Frontier& at);
   void take(const Batch& delta);
   // One step of kKeys.
-  Step hand_over();
+  Step emit_keyed_changes();
   bool deletes_stale_keys() const { return has_caught_up_ && keys_.stale() > 0 && !backlog_progress(); }
   // One step of kStaleKeys.
   Step delete_stale_keys();
@@ -79,8 +79,8 @@ class TopicSink final : public Part {
   const SinkDefinition definition_;
   Graph graph_;
   std::unique_ptr<Outbox> outbox_;
-  SinkOutbox* batches_ = nullptr;  // what outbox_ is
-  SinkLoads* loads_ = nullptr;
+  BatchOutbox* batch_outbox_ = nullptr;  // what outbox_ is
+  TxnOutbox* txn_outbox_ = nullptr;
   SinkKeys keys_;
   bool is_initialized_ = false;
   bool has_caught_up_ = false;

@@ -19,7 +19,7 @@ class NumberSink {
     const ExpressionPtr number = fixture::column(input, 0);
     sink_ = std::make_unique<TopicSink>(
         SinkDefinition{.name = "numbers",
-                       .plan = fixture::map(input, fixture::call(">", {number, fixture::whole(least)}), {number}),
+                       .plan = fixture::map(input, fixture::call(">", {number, fixture::integer(least)}), {number}),
                        .key = std::vector<size_t>{0},
                        .topic = std::move(topic),
                        .is_transactional = is_transactional});
@@ -50,17 +50,17 @@ class NumberSink {
         topic.erase(std::string(key));
     };
     for (int round = 0; round < 10 && sink_->outbox().unsent() > 0; ++round, run_epoch()) {
-      if (SinkLoads* const loads = sink_->loads()) {
-        if (!loads->ready()) continue;
-        for (const SinkLoads::Record& record : loads->records(0)) apply(record.key, record.value);
-        loads->settled();
+      if (TxnOutbox* const outbox = sink_->txn_outbox()) {
+        if (!outbox->ready()) continue;
+        for (const TxnOutbox::Record& record : outbox->records(0)) apply(record.key, record.value);
+        outbox->acknowledge();
         continue;
       }
-      for (const SinkOutbox::Parcel& parcel : sink_->batches()->next()) {
-        record::Records records = *record::Records::in_place(*record::BatchView::parse(parcel.bytes));
+      for (const BatchOutbox::PendingBatch& pending : sink_->batch_outbox()->next()) {
+        record::Records records = *record::Records::in_place(*record::BatchView::parse(pending.bytes));
         while (const std::optional<record::Record> record = *records.next())
           apply(as_text(*record->key), record->value.transform([](ByteView value) { return as_text(value); }));
-        sink_->batches()->settled(parcel, Offset(0));
+        sink_->batch_outbox()->acknowledge(pending, Offset(0));
       }
     }
   }
@@ -84,10 +84,10 @@ class NumberSink {
 
  private:
   void open() {
-    if (SinkOutbox* const batches = sink_->batches())
+    if (BatchOutbox* const batches = sink_->batch_outbox())
       batches->open({.identity = {}, .topic = {1, 1}, .ends = {Offset(0)}, .batch_bytes = 1000});
     else
-      sink_->loads()->open({.id = {1, 1}, .topic = {1, 1}});
+      sink_->txn_outbox()->open({.id = {1, 1}, .topic = {1, 1}});
   }
 
   SchemaPtr schema_ = std::make_shared<const columnar::Schema>(columnar::Schema{{{"n", {columnar::TypeKind::kBigint}}}});

@@ -14,12 +14,12 @@ using runtime::Task;
 
 namespace {
 
-constexpr std::string_view kChoice = "drop what reads it and create it again to begin with what is there";
+constexpr std::string_view kRecreateHint = "drop what reads it and create it again to begin with what is there";
 
 client::ConsumerOptions feed_options(const std::vector<SourceDefinition>& sources) {
   constexpr Duration kEndWait = 5ms;
   client::ConsumerOptions options;
-  if (std::ranges::any_of(sources, [](const SourceDefinition& source) { return source.part.ends_now; }))
+  if (std::ranges::any_of(sources, [](const SourceDefinition& source) { return source.range.stops_at_log_end; }))
     options.wait_max = kEndWait;
   options.read_committed = true;
   options.keeps_to_its_log = true;
@@ -29,11 +29,11 @@ client::ConsumerOptions feed_options(const std::vector<SourceDefinition>& source
 }  // namespace
 
 SourceFeed::SourceFeed(runtime::Environment& env, client::Cluster& cluster, const std::vector<SourceDefinition>& sources,
-                       const std::vector<size_t>& read, std::vector<PartitionClocks>& clocks)
+                       const std::vector<size_t>& read, std::vector<SourceWatermark>& watermarks)
     : env_(env),
       cluster_(cluster),
       sources_(sources),
-      clocks_(clocks),
+      watermarks_(watermarks),
       consumer_(cluster, feed_options(sources)),
       tasks_(env.executor) {
   for (const size_t source : read) {
@@ -41,10 +41,10 @@ SourceFeed::SourceFeed(runtime::Environment& env, client::Cluster& cluster, cons
     if (same == topics_.end()) {
       topics_.emplace_back().name = sources[source].topic;
       same = topics_.end() - 1;
-      same->part = sources[source].part;
+      same->range = sources[source].range;
     }
     same->sources.push_back(source);
-    same->is_waited_for = same->is_waited_for && !sources[source].fails_on_missing_topic;
+    same->waits_if_missing = same->waits_if_missing && !sources[source].fails_on_missing_topic;
   }
 }
 
@@ -60,12 +60,12 @@ const SourceFeed::Topic* SourceFeed::topic_of(size_t source) const {
   return found == topics_.end() ? nullptr : &*found;
 }
 
-SourceFeed::Place& SourceFeed::place(Topic& topic, PartitionIndex partition) {
-  const auto [at, is_new] = topic.places.try_emplace(partition);
+SourceFeed::PartitionState& SourceFeed::state(Topic& topic, PartitionIndex partition) {
+  const auto [at, is_new] = topic.partitions.try_emplace(partition);
   if (is_new) {
-    if (topic.part.end) at->second.end = Offset(std::max<int64_t>(*topic.part.end, 0));
+    if (topic.range.end) at->second.end = Offset(std::max<int64_t>(*topic.range.end, 0));
     for (const size_t source : topic.sources)
-      at->second.readers.push_back({source, clocks_[source].add(sources_[source].delay_us)});
+      at->second.readers.push_back({source, watermarks_[source].add(sources_[source].delay_us)});
   }
   return at->second;
 }
@@ -74,99 +74,100 @@ void SourceFeed::restore(const std::vector<StoredPosition>& positions) {
   for (const StoredPosition& stored : positions) {
     if (topic_of(stored.position.source) == nullptr) continue;
     Topic& of = topic(sources_[stored.position.source].topic);
-    Place& at = place(of, stored.position.partition);
+    PartitionState& at = state(of, stored.position.partition);
     of.id = stored.position.topic;
     at.next = stored.position.next;
     at.epoch = stored.position.epoch;
     at.has_begun = true;
     for (const Reader& reader : at.readers) {
       if (reader.source == stored.position.source && stored.newest != kNoTime)
-        clocks_[reader.source][reader.clock].row(stored.newest);
+        watermarks_[reader.source][reader.watermark_index].observe(stored.newest);
     }
   }
 }
 
 void SourceFeed::start() {
-  if (!topics_.empty()) tasks_.spawn(&look, this);
+  if (!topics_.empty()) tasks_.spawn(&refresh_metadata, this);
 }
 
-Task<void> SourceFeed::look(SourceFeed* self) {
+Task<void> SourceFeed::refresh_metadata(SourceFeed* self) {
   const runtime::StopToken stop = self->stop_.token();
   std::vector<std::string> names;
   for (const Topic& topic : self->topics_) names.push_back(topic.name);
   while (!stop.stop_requested()) {
     const auto found = co_await self->cluster_.refresh(names, self->cluster_.one_attempt({Deadline::never(), stop}));
     if (found) {
-      self->look_trouble_.reset();
+      self->metadata_error_.reset();
       self->take(*found);
     } else {
-      self->look_trouble_ = found.error();
+      self->metadata_error_ = found.error();
     }
     bool is_complete = found.has_value();
     for (const Topic& topic : self->topics_) {
       const auto waits = [](const auto& entry) { return !entry.second.is_assigned; };
-      is_complete = is_complete && topic.is_there && std::ranges::none_of(topic.places, waits);
+      is_complete = is_complete && topic.exists && std::ranges::none_of(topic.partitions, waits);
     }
     runtime::Executor& executor = self->env_.executor;
-    if (is_complete) (void)co_await self->look_again_.wait(executor, Deadline::at(executor.now() + kLookEvery), stop);
-    (void)co_await sleep_until(executor, executor.now() + kLookSoon, stop);
+    if (is_complete)
+      (void)co_await self->refresh_wakeups_.wait(executor, Deadline::at(executor.now() + kMetadataRefreshInterval), stop);
+    (void)co_await sleep_until(executor, executor.now() + kMetadataRetryInterval, stop);
   }
 }
 
 void SourceFeed::take(const std::vector<client::TopicPtr>& found) {
   for (Topic& topic : topics_) {
-    const auto heard =
+    const auto match =
         std::ranges::find(found, topic.name, [](const client::TopicPtr& one) -> const std::string& { return one->name; });
     topic.is_looked_up = true;
-    topic.is_there = heard != found.end();
-    if (topic.is_there)
-      take(topic, **heard);
-    else if (!topic.is_waited_for)
+    topic.exists = match != found.end();
+    if (topic.exists)
+      take(topic, **match);
+    else if (!topic.waits_if_missing)
       end(topic.name, ErrorCode::kUnknownTopicOrPartition, fmt::format("topic \"{}\" does not exist", topic.name));
   }
 }
 
 void SourceFeed::take(Topic& topic, const client::Topic& found) {
   if (!topic.id.is_zero() && !found.id.is_zero() && topic.id != found.id) {
-    return end_made_anew(topic.name);
+    return end_topic_recreated(topic.name);
   }
   topic.id = found.id;
   for (const client::Partition& partition : found.partitions) {
-    if (topic.part.partition && *topic.part.partition != partition.index.value()) continue;
-    Place& at = place(topic, partition.index);
-    if (!at.is_assigned && !at.is_over) assign(topic, partition.index, at);
+    if (topic.range.partition && *topic.range.partition != partition.index.value()) continue;
+    PartitionState& at = state(topic, partition.index);
+    if (!at.is_assigned && !at.is_finished) assign(topic, partition.index, at);
   }
 }
 
-void SourceFeed::assign(const Topic& topic, PartitionIndex partition, Place& place) {
-  place.is_assigned = true;
+void SourceFeed::assign(const Topic& topic, PartitionIndex partition, PartitionState& state) {
+  state.is_assigned = true;
   Start start{.topic_id = topic.id};
-  if (topic.part.offset && !place.takes_all) {
+  if (topic.range.offset && !state.ignores_range_start) {
     start.kind = Start::Kind::kOffset;
-    start.value = *topic.part.offset;
-  } else if (topic.part.since_ms && !place.takes_all) {
+    start.value = *topic.range.offset;
+  } else if (topic.range.since_ms && !state.ignores_range_start) {
     start.kind = Start::Kind::kTimestamp;
-    start.value = *topic.part.since_ms;
+    start.value = *topic.range.since_ms;
   }
-  if (place.next != kNoOffset) start = {Start::Kind::kOffset, place.next.value(), place.epoch, topic.id};
+  if (state.next != kNoOffset) start = {Start::Kind::kOffset, state.next.value(), state.epoch, topic.id};
   consumer_.assign(topic.name, partition, start);
 }
 
-bool SourceFeed::is_in_hand(const Topic& topic, PartitionIndex partition) const {
-  return batch_ && given_ < batch_->records.size() && batch_->partition == partition && batch_->topic == topic.name;
+bool SourceFeed::has_buffered_records(const Topic& topic, PartitionIndex partition) const {
+  return batch_ && returned_ < batch_->records.size() && batch_->partition == partition && batch_->topic == topic.name;
 }
 
-Task<Result<std::optional<SourceFeed::Piece>>> SourceFeed::next(size_t records_max, client::Patience patience) {
+Task<Result<std::optional<SourceFeed::Slice>>> SourceFeed::next(size_t records_max, client::Patience patience) {
   WEIR_ASSERT(records_max > 0);
   for (;;) {
     if (end_) co_return fail(*end_);
-    if (batch_ && given_ < batch_->records.size()) co_return next_piece(records_max);
+    if (batch_ && returned_ < batch_->records.size()) co_return next_slice(records_max);
     auto polled = co_await consumer_.poll(patience);
     if (polled) {
       batch_ = std::move(*polled);
-      given_ = 0;
-      if (!batch_ && !end_) co_return std::optional<Piece>();
-      if (batch_) leave_out_rest();
+      returned_ = 0;
+      if (!batch_ && !end_) co_return std::optional<Slice>();
+      if (batch_) trim_batch_to_range();
     } else if (polled.error().code() == ErrorCode::kCancelled) {
       co_return fail(ErrorCode::kCancelled);
     } else {
@@ -176,55 +177,55 @@ Task<Result<std::optional<SourceFeed::Piece>>> SourceFeed::next(size_t records_m
 }
 
 // Of the batch, what lies behind the topic's part.
-void SourceFeed::leave_out_rest() {
+void SourceFeed::trim_batch_to_range() {
   Topic& of = topic(batch_->topic);
-  Place& place = of.places.at(batch_->partition);
-  if (of.part.ends_now) place.end = end_offset(of, batch_->partition, place);
-  if (!place.end || batch_->records.empty() || batch_->records.back().offset.next() < *place.end) return;
-  const auto is_behind = [&](const record::Record& record) { return record.offset >= *place.end; };
-  batch_->records.erase(std::ranges::find_if(batch_->records, is_behind), batch_->records.end());
-  place.is_over = true;
-  place.is_assigned = false;
+  PartitionState& state = of.partitions.at(batch_->partition);
+  if (of.range.stops_at_log_end) state.end = end_offset(of, batch_->partition, state);
+  if (!state.end || batch_->records.empty() || batch_->records.back().offset.next() < *state.end) return;
+  const auto is_past_end = [&](const record::Record& record) { return record.offset >= *state.end; };
+  batch_->records.erase(std::ranges::find_if(batch_->records, is_past_end), batch_->records.end());
+  state.is_finished = true;
+  state.is_assigned = false;
   consumer_.unassign(batch_->topic, batch_->partition);
 }
 
-SourceFeed::Piece SourceFeed::next_piece(size_t records_max) {
-  const std::span<const record::Record> left = std::span(batch_->records).subspan(given_);
+SourceFeed::Slice SourceFeed::next_slice(size_t records_max) {
+  const std::span<const record::Record> left = std::span(batch_->records).subspan(returned_);
   const std::span<const record::Record> records = left.first(std::min(records_max, left.size()));
-  given_ += records.size();
-  Place& place = topic(batch_->topic).places.at(batch_->partition);
-  place.has_begun = true;
-  place.next = records.back().offset.next();
-  place.epoch = batch_->leader_epoch;
-  place.trouble.reset();
+  returned_ += records.size();
+  PartitionState& state = topic(batch_->topic).partitions.at(batch_->partition);
+  state.has_begun = true;
+  state.next = records.back().offset.next();
+  state.epoch = batch_->leader_epoch;
+  state.transient_error.reset();
   const size_t bytes = std::max(batch_->bytes.size(), batch_->scratch.size());
-  return {batch_->partition, records, place.readers, bytes * records.size() / batch_->records.size()};
+  return {batch_->partition, records, state.readers, bytes * records.size() / batch_->records.size()};
 }
 
 void SourceFeed::partition_failed(const Error& error) {
   const client::PartitionKey& key = *consumer_.failed();
   Topic& of = topic(key.topic);
-  Place& place = of.places.at(key.index);
-  if (error.code() == ErrorCode::kUnknownTopicId) return end_made_anew(key.topic);
-  if (error.code() == ErrorCode::kOffsetOutOfRange && place.has_begun) {
-    return end(
-        key.topic, error.code(),
-        fmt::format("{}: records that were not read yet are gone, or others lie in their place: {}", error.message(), kChoice));
+  PartitionState& state = of.partitions.at(key.index);
+  if (error.code() == ErrorCode::kUnknownTopicId) return end_topic_recreated(key.topic);
+  if (error.code() == ErrorCode::kOffsetOutOfRange && state.has_begun) {
+    return end(key.topic, error.code(),
+               fmt::format("{}: records that were not read yet are gone, or others lie in their place: {}", error.message(),
+                           kRecreateHint));
   }
   // Where nothing was read, the beginning has moved. Everything else can pass.
   if (error.code() == ErrorCode::kOffsetOutOfRange) {
-    place.next = kNoOffset;
-    place.takes_all = true;
+    state.next = kNoOffset;
+    state.ignores_range_start = true;
   } else {
-    place.trouble = error;
+    state.transient_error = error;
   }
-  place.is_assigned = false;
+  state.is_assigned = false;
   consumer_.unassign(key.topic, key.index);
-  look_again_.notify_all();
+  refresh_wakeups_.notify_all();
 }
 
-void SourceFeed::end_made_anew(const std::string& topic) {
-  end(topic, ErrorCode::kUnknownTopicId, fmt::format("topic \"{}\" was deleted and made anew: {}", topic, kChoice));
+void SourceFeed::end_topic_recreated(const std::string& topic) {
+  end(topic, ErrorCode::kUnknownTopicId, fmt::format("topic \"{}\" was deleted and made anew: {}", topic, kRecreateHint));
 }
 
 void SourceFeed::end(const std::string& topic, ErrorCode code, std::string reason) {
@@ -239,28 +240,28 @@ std::vector<StoredPosition> SourceFeed::positions() const {
   for (size_t source = 0; source < sources_.size(); ++source) {
     const Topic* const topic = topic_of(source);
     if (topic == nullptr) continue;
-    for (const auto& [partition, place] : topic->places) {
+    for (const auto& [partition, state] : topic->partitions) {
       // Behind the last record there may have been marks of transactions, and what was compacted away.
-      const bool is_in_hand_now = is_in_hand(*topic, partition);
+      const bool is_buffered = has_buffered_records(*topic, partition);
       const Offset read_to = consumer_.position(topic->name, partition).value_or(kNoOffset);
-      const Offset next = is_in_hand_now ? place.next : std::max(place.next, read_to);
+      const Offset next = is_buffered ? state.next : std::max(state.next, read_to);
       if (next == kNoOffset) continue;
-      const auto reader = std::ranges::find(place.readers, source, &Reader::source);
+      const auto reader = std::ranges::find(state.readers, source, &Reader::source);
       const LeaderEpoch epoch =
-          is_in_hand_now ? place.epoch : std::max(place.epoch, consumer_.position_epoch(topic->name, partition));
-      positions.push_back({{source, topic->id, partition, next, epoch}, clocks_[source][reader->clock].newest()});
+          is_buffered ? state.epoch : std::max(state.epoch, consumer_.position_epoch(topic->name, partition));
+      positions.push_back({{source, topic->id, partition, next, epoch}, watermarks_[source][reader->watermark_index].newest()});
     }
   }
   return positions;
 }
 
-void SourceFeed::hear_ends() {
+void SourceFeed::note_log_ends() {
   for (Topic& topic : topics_) {
-    for (auto& [partition, place] : topic.places) {
-      const std::optional<MonoTime> heard =
-          is_in_hand(topic, partition) ? std::nullopt : consumer_.end_heard(topic.name, partition);
-      for (const Reader& reader : place.readers) clocks_[reader.source][reader.clock].end_heard(heard);
-      if (heard) place.trouble.reset();
+    for (auto& [partition, state] : topic.partitions) {
+      const std::optional<MonoTime> confirmed_at =
+          has_buffered_records(topic, partition) ? std::nullopt : consumer_.end_heard(topic.name, partition);
+      for (const Reader& reader : state.readers) watermarks_[reader.source][reader.watermark_index].note_at_end(confirmed_at);
+      if (confirmed_at) state.transient_error.reset();
     }
   }
 }
@@ -274,50 +275,50 @@ bool SourceFeed::Topic::is_among(const Sources& some) const {
   return !some || std::ranges::find_first_of(sources, *some) != sources.end();
 }
 
-Offset SourceFeed::next_offset(const Topic& topic, PartitionIndex partition, const Place& place) const {
-  if (is_in_hand(topic, partition)) return batch_->records[given_].offset;
-  if (place.is_over) return place.end.value_or(place.next);
-  return consumer_.position(topic.name, partition).value_or(place.next);
+Offset SourceFeed::next_offset(const Topic& topic, PartitionIndex partition, const PartitionState& state) const {
+  if (has_buffered_records(topic, partition)) return batch_->records[returned_].offset;
+  if (state.is_finished) return state.end.value_or(state.next);
+  return consumer_.position(topic.name, partition).value_or(state.next);
 }
 
-Offset SourceFeed::end_offset(const Topic& topic, PartitionIndex partition, const Place& place) const {
-  if (place.is_over) return place.end.value_or(place.next);
+Offset SourceFeed::end_offset(const Topic& topic, PartitionIndex partition, const PartitionState& state) const {
+  if (state.is_finished) return state.end.value_or(state.next);
   const Offset readable = consumer_.readable_end(topic.name, partition);
-  return readable == kNoOffset ? kNoOffset : std::min(readable, place.end.value_or(readable));
+  return readable == kNoOffset ? kNoOffset : std::min(readable, state.end.value_or(readable));
 }
 
-int64_t SourceFeed::records_behind(const Topic& topic) const {
+int64_t SourceFeed::topic_lag(const Topic& topic) const {
   if (!topic.is_looked_up) return -1;
   int64_t records = 0;
-  for (const auto& [partition, place] : topic.places) {
-    const Offset end = end_offset(topic, partition, place);
+  for (const auto& [partition, state] : topic.partitions) {
+    const Offset end = end_offset(topic, partition, state);
     if (end == kNoOffset) return -1;
-    records += std::max<int64_t>(end - next_offset(topic, partition, place), 0);
+    records += std::max<int64_t>(end - next_offset(topic, partition, state), 0);
   }
   return records;
 }
 
-int64_t SourceFeed::behind(Sources of) const {
+int64_t SourceFeed::lag(Sources of) const {
   int64_t records = 0;
   for (const Topic& topic : topics_) {
-    const int64_t of_topic = topic.is_among(of) ? records_behind(topic) : 0;
+    const int64_t of_topic = topic.is_among(of) ? topic_lag(topic) : 0;
     if (of_topic < 0) return -1;
     records += of_topic;
   }
   return records;
 }
 
-bool SourceFeed::has_reached_goal(const Topic& topic) const {
-  return std::ranges::all_of(topic.places,
-                             [&](const auto& one) { return next_offset(topic, one.first, one.second) >= one.second.goal; });
+bool SourceFeed::has_reached_target(const Topic& topic) const {
+  return std::ranges::all_of(topic.partitions,
+                             [&](const auto& one) { return next_offset(topic, one.first, one.second) >= one.second.target; });
 }
 
 void SourceFeed::note_published() {
   for (Topic& topic : topics_) {
-    if (topic.goal_at && has_reached_goal(topic)) topic.reached_at = std::exchange(topic.goal_at, std::nullopt);
-    if (topic.goal_at || records_behind(topic) < 0) continue;
-    for (auto& [partition, place] : topic.places) place.goal = end_offset(topic, partition, place);
-    (has_reached_goal(topic) ? topic.reached_at : topic.goal_at) = env_.executor.now();
+    if (topic.target_set_at && has_reached_target(topic)) topic.reached_at = std::exchange(topic.target_set_at, std::nullopt);
+    if (topic.target_set_at || topic_lag(topic) < 0) continue;
+    for (auto& [partition, state] : topic.partitions) state.target = end_offset(topic, partition, state);
+    (has_reached_target(topic) ? topic.reached_at : topic.target_set_at) = env_.executor.now();
   }
 }
 
@@ -327,13 +328,13 @@ bool SourceFeed::is_catching_up(Sources of) const {
   });
 }
 
-std::optional<Error> SourceFeed::trouble(Sources of) const {
+std::optional<Error> SourceFeed::transient_error(Sources of) const {
   if (end_) return end_;
   if (of && of->empty()) return std::nullopt;
   for (const Topic& topic : topics_) {
     if (!topic.is_among(of)) continue;
-    for (const auto& [partition, place] : topic.places) {
-      if (place.trouble) return place.trouble;
+    for (const auto& [partition, state] : topic.partitions) {
+      if (state.transient_error) return state.transient_error;
     }
   }
   // What the consumer says about one topic also comes as an error of its partitions.
@@ -342,9 +343,9 @@ std::optional<Error> SourceFeed::trouble(Sources of) const {
     return code == ErrorCode::kUnknownTopicOrPartition || code == ErrorCode::kTopicAuthorizationFailed;
   };
   if (brokers && !(of && is_about_topic(brokers->code()))) return brokers;
-  if (look_trouble_) return look_trouble_;
+  if (metadata_error_) return metadata_error_;
   for (const Topic& topic : topics_) {
-    if (topic.is_among(of) && topic.is_looked_up && !topic.is_there) {
+    if (topic.is_among(of) && topic.is_looked_up && !topic.exists) {
       return Error(ErrorCode::kUnknownTopicOrPartition, fmt::format("topic \"{}\" does not exist: waiting for it", topic.name));
     }
   }

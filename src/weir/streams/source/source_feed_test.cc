@@ -10,17 +10,17 @@ namespace {
 std::vector<std::string> user_records(size_t count) { return {count, R"({"user": 7})"}; }
 
 // Starts a job as an ad hoc query does, over sources named as their topics.
-const CountingPart* start_query(JobWorld& at, const std::vector<std::string>& topics) {
+const CountingDataflow* start_query(JobWorld& at, const std::vector<std::string>& topics) {
   std::vector<SourceDefinition> sources;
   for (const std::string& topic : topics) {
     sources.push_back(counted_source(topic, topic));
-    sources.back().part.ends_now = true;
+    sources.back().range.stops_at_log_end = true;
   }
-  auto part = std::make_unique<CountingPart>("query", topics);
-  const CountingPart* const counting = part.get();
-  std::vector<std::unique_ptr<Part>> parts;
-  parts.push_back(std::move(part));
-  at.start(std::move(sources), std::move(parts), {.dir = ""});
+  auto dataflow = std::make_unique<CountingDataflow>("query", topics);
+  const CountingDataflow* const counting = dataflow.get();
+  std::vector<std::unique_ptr<Dataflow>> dataflows;
+  dataflows.push_back(std::move(dataflow));
+  at.start(std::move(sources), std::move(dataflows), {.dir = ""});
   return counting;
 }
 
@@ -33,8 +33,8 @@ TEST(SourceFeed, a_query_reads_each_topic_to_a_fixed_end) {
   at.server.create("large");
   at.server.append("busy", 0, user_records(10));
   for (size_t i = 0; i < kLarge / 1000; ++i) at.server.append("large", 0, user_records(1000));
-  const CountingPart* const part = start_query(at, {"busy", "large"});
-  ASSERT_TRUE(at.wait([&] { return part->table.size() > 0; }));
+  const CountingDataflow* const dataflow = start_query(at, {"busy", "large"});
+  ASSERT_TRUE(at.wait([&] { return dataflow->table.size() > 0; }));
   for (int i = 0; i < 200 && at.status().behind_records != 0; ++i) {
     at.server.append("busy", 0, user_records(100));
     at.world.run_for(1ms);
@@ -42,7 +42,7 @@ TEST(SourceFeed, a_query_reads_each_topic_to_a_fixed_end) {
   ASSERT_EQ(at.status().behind_records, 0);
   at.life->stop.request_stop();
   ASSERT_TRUE(at.wait([&] { return at.life->outcome.has_value(); }));
-  EXPECT_EQ(part->table.size(), kLarge + 10);
+  EXPECT_EQ(dataflow->table.size(), kLarge + 10);
 }
 
 // Property: the end of a partition is its last stable offset. Fails when a reader waits for an open transaction.
@@ -52,10 +52,10 @@ TEST(SourceFeed, an_open_transaction_is_not_lag) {
   at.server.append("shop", 0, user_records(2));
   at.server.topic("shop").partitions[0].open_from = 2;
   at.server.append("shop", 0, user_records(5));
-  const CountingPart* const part = at.start();
-  EXPECT_TRUE(at.wait([&] { return at.status().behind_records == 0 && part->table.size() == 2; }, 5s));
+  const CountingDataflow* const dataflow = at.start();
+  EXPECT_TRUE(at.wait([&] { return at.status().behind_records == 0 && dataflow->table.size() == 2; }, 5s));
   at.server.topic("shop").partitions[0].open_from.reset();
-  EXPECT_TRUE(at.wait([&] { return part->table.size() == 7; }, 5s));
+  EXPECT_TRUE(at.wait([&] { return dataflow->table.size() == 7; }, 5s));
 }
 
 // Property: the records of a partition that is added while a job runs count within seconds. Fails when metadata is refreshed
@@ -63,11 +63,11 @@ TEST(SourceFeed, an_open_transaction_is_not_lag) {
 TEST(SourceFeed, finds_new_partitions) {
   JobWorld at;
   at.server.create("shop");
-  const CountingPart* const part = at.start();
+  const CountingDataflow* const dataflow = at.start();
   at.world.run_for(10s);
   at.server.topic("shop").partitions.emplace_back();
   at.server.append("shop", 1, user_records(3));
-  EXPECT_TRUE(at.wait([&] { return part->table.size() == 3; }, 5s));
+  EXPECT_TRUE(at.wait([&] { return dataflow->table.size() == 3; }, 5s));
 }
 
 }  // namespace

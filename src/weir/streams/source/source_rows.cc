@@ -61,9 +61,9 @@ SourceRows::SourceRows(SourceDefinition definition, std::vector<size_t> wanted)
   WEIR_ASSERT(definition_.schema->fields.size() == definition_.declared + kHiddenColumns, definition_.declared);
 }
 
-void SourceRows::begin(PartitionIndex partition, size_t clock) {
+void SourceRows::begin(PartitionIndex partition, size_t watermark_index) {
   if (!runs_.empty() && runs_.back().first_row == rows_.rows()) runs_.pop_back();
-  runs_.push_back({partition, clock, rows_.rows()});
+  runs_.push_back({partition, watermark_index, rows_.rows()});
 }
 
 void SourceRows::add(const record::Record& record) {
@@ -116,15 +116,15 @@ void SourceRows::add_hidden(const record::Record& record) {
   json ? headers.add_text(*json) : headers.add_null();
 }
 
-SourceBatch SourceRows::take(PartitionClocks& clocks) {
+SourceBatch SourceRows::take(SourceWatermark& watermarks) {
   SourceBatch batch = std::exchange(next_, {});
   batch.rows = rows_.finish();
   for (size_t i = 0; i < runs_.size(); ++i) {
     const uint32_t end = i + 1 < runs_.size() ? runs_[i + 1].first_row : batch.rows.rows;
-    tell_time(batch, runs_[i].first_row, end, clocks[runs_[i].clock]);
+    advance_watermark(batch, runs_[i].first_row, end, watermarks[runs_[i].watermark_index]);
   }
   // The partition that was read last may go on.
-  if (!runs_.empty()) runs_ = {{runs_.back().partition, runs_.back().clock, 0}};
+  if (!runs_.empty()) runs_ = {{runs_.back().partition, runs_.back().watermark_index, 0}};
   std::ranges::sort(batch.bad_fields, {}, [](const SourceBatch::BadField& field) { return std::pair(field.row, field.column); });
   std::vector<uint32_t> rows;
   const LostRows skipped = skipped_for(batch, wanted_, rows);
@@ -136,7 +136,7 @@ SourceBatch SourceRows::take(PartitionClocks& clocks) {
   return batch;
 }
 
-void SourceRows::tell_time(SourceBatch& batch, uint32_t begin, uint32_t end, PartitionClock& clock) const {
+void SourceRows::advance_watermark(SourceBatch& batch, uint32_t begin, uint32_t end, PartitionWatermark& watermark) const {
   const size_t stamp_column = hidden(HiddenColumn::kTimestamp);
   const size_t time_column = definition_.time_column.value_or(stamp_column);
   const columnar::Column& stamps = *batch.rows.columns[stamp_column];
@@ -146,9 +146,9 @@ void SourceRows::tell_time(SourceBatch& batch, uint32_t begin, uint32_t end, Par
     const auto time = times.get<TimestampUs>(row);
     const auto stamp = stamps.get<TimestampUs>(row);
     if (stamps.is_null(row)) {
-      clock.row(time);
+      watermark.observe(time);
     } else if (time <= stamp + kAheadMaxUs) {
-      clock.stamped_row(time, stamp);
+      watermark.observe_stamped(time, stamp);
     } else {
       batch.bad_fields.push_back(
           {row, time_column,

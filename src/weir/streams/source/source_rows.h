@@ -16,10 +16,10 @@
 
 #include "weir/columnar/json/json_reader.h"
 #include "weir/record/record.h"
-#include "weir/streams/job/part_status.h"
+#include "weir/streams/job/dataflow_status.h"
 #include "weir/streams/lost_rows.h"
 #include "weir/streams/plan.h"
-#include "weir/streams/source/partition_clock.h"
+#include "weir/streams/source/partition_watermark.h"
 
 namespace weir::streams {
 
@@ -53,12 +53,12 @@ class SourceRows {
 
   const SourceDefinition& definition() const { return definition_; }
   // What is added next comes from this partition, whose clock has that number.
-  void begin(PartitionIndex partition, size_t clock);
+  void begin(PartitionIndex partition, size_t watermark_index);
   void add(const record::Record& record);
   bool is_full() const { return rows_.is_full(); }
   bool is_empty() const { return rows_.rows() == 0 && next_.unreadable.count == 0; }
   // The records so far; their event times move the clocks.
-  SourceBatch take(PartitionClocks& clocks);
+  SourceBatch take(SourceWatermark& watermarks);
   // The rows for a part that reads `columns`, which are ascending. `skipped` is set to the records that are skipped for it.
   Batch rows_for(const SourceBatch& batch, std::span<const size_t> columns, RowIssue& skipped);
 
@@ -68,14 +68,14 @@ class SourceRows {
   // Rows that came from one partition, one after another.
   struct Run {
     PartitionIndex partition;
-    size_t clock;
+    size_t watermark_index;
     uint32_t first_row;
   };
   size_t hidden(HiddenColumn column) const { return definition_.declared + static_cast<size_t>(column); }
   Result<void> read_value(const record::Record& record);
   void add_hidden(const record::Record& record);
   // Adds event times that cannot be to the batch's bad fields.
-  void tell_time(SourceBatch& batch, uint32_t begin, uint32_t end, PartitionClock& clock) const;
+  void advance_watermark(SourceBatch& batch, uint32_t begin, uint32_t end, PartitionWatermark& watermark) const;
   // The records that are skipped for a part that reads `columns`. `rows` gets the numbers of their rows, ascending.
   LostRows skipped_for(const SourceBatch& batch, std::span<const size_t> columns, std::vector<uint32_t>& rows) const;
   columnar::ColumnPtr nulls(size_t column, uint32_t rows);

@@ -62,21 +62,21 @@ class SourceServer {
     const int64_t first = log.end;
     log.end += static_cast<int64_t>(values.size());
     log.batches[first] = {log.end, SharedBytes::copy_of(*std::move(builder).build(codecs_))};
-    news_.notify_all();
+    wakeups_.notify_all();
   }
 
  private:
   static runtime::Task<void> listen(SourceServer* self) {
     auto listener = co_await self->machine_.environment().network.listen({"", kPort});
-    runtime::TaskGroup talks(self->machine_.executor());
+    runtime::TaskGroup connections(self->machine_.executor());
     for (;;) {
       auto stream = co_await (*listener)->accept();
       if (!stream) co_return;
-      talks.spawn(&serve, self, std::shared_ptr<runtime::Stream>(std::move(*stream)));
+      connections.spawn(&serve, self, std::shared_ptr<runtime::Stream>(std::move(*stream)));
     }
   }
   static runtime::Task<void> serve(SourceServer* self, std::shared_ptr<runtime::Stream> stream) {
-    (void)co_await self->answer_all(stream.get());
+    (void)co_await self->serve_requests(stream.get());
     stream->close();
   }
   static runtime::Task<Result<void>> read_all(runtime::Stream* stream, MutableBytes into) {
@@ -87,21 +87,21 @@ class SourceServer {
     }
     co_return Result<void>();
   }
-  runtime::Task<Result<void>> answer_all(runtime::Stream* stream) {
+  runtime::Task<Result<void>> serve_requests(runtime::Stream* stream) {
     for (;;) {
       std::byte size_bytes[protocol::kFrameSizeBytes];
       WEIR_CO_CHECK(co_await read_all(stream, size_bytes));
       Bytes frame(static_cast<size_t>(load_be<int32_t>(size_bytes)));
       WEIR_CO_CHECK(co_await read_all(stream, frame));
       WEIR_CO_TRY(const protocol::RequestHead head, protocol::read_request_head(frame));
-      WEIR_CO_TRY(const std::vector<SharedBytes> answer, co_await this->answer(&head, ByteView(frame).subspan(head.body_at)));
+      WEIR_CO_TRY(const std::vector<SharedBytes> response, co_await this->respond(&head, ByteView(frame).subspan(head.body_at)));
       std::vector<ByteView> parts;
-      for (const SharedBytes& slice : answer) parts.push_back(slice.view());
+      for (const SharedBytes& slice : response) parts.push_back(slice.view());
       WEIR_CO_CHECK(co_await stream->write_all(parts));
     }
   }
 
-  runtime::Task<Result<std::vector<SharedBytes>>> answer(const protocol::RequestHead* head, ByteView body) {
+  runtime::Task<Result<std::vector<SharedBytes>>> respond(const protocol::RequestHead* head, ByteView body) {
     const int16_t version = head->api_version;
     if (head->api_key == 18) {
       protocol::ApiVersionsResponse response;
@@ -124,7 +124,7 @@ class SourceServer {
       bool is_empty = true;
       const protocol::FetchResponse response = records(request, is_empty);
       if (!is_empty) co_return protocol::response_frame(response, version, head->correlation_id);
-      const Result<void> woken = co_await news_.wait(machine_.executor(), deadline);
+      const Result<void> woken = co_await wakeups_.wait(machine_.executor(), deadline);
       if (!woken) co_return protocol::response_frame(response, version, head->correlation_id);
     }
   }
@@ -132,10 +132,10 @@ class SourceServer {
   protocol::MetadataResponse metadata(const protocol::MetadataRequest& request) const {
     protocol::MetadataResponse response;
     response.brokers.push_back({.node_id = BrokerId(1), .host = machine_.name(), .port = kPort});
-    for (const auto& asked : request.topics.value_or(std::vector<protocol::MetadataRequest::MetadataRequestTopic>())) {
+    for (const auto& requested : request.topics.value_or(std::vector<protocol::MetadataRequest::MetadataRequestTopic>())) {
       auto& topic = response.topics.emplace_back();
-      topic.name = asked.name;
-      const auto found = topics_.find(*asked.name);
+      topic.name = requested.name;
+      const auto found = topics_.find(*requested.name);
       if (found == topics_.end()) {
         topic.error_code = ErrorCode::kUnknownTopicOrPartition;
         continue;
@@ -162,14 +162,14 @@ class SourceServer {
     for (const auto& topic : request.topics) {
       auto& out = response.topics.emplace_back();
       out.name = topic.name;
-      for (const auto& asked : topic.partitions) {
+      for (const auto& requested : topic.partitions) {
         auto& partition = out.partitions.emplace_back();
-        partition.partition_index = asked.partition_index;
-        const Log* const log = this->log(topic.name, asked.partition_index);
+        partition.partition_index = requested.partition_index;
+        const Log* const log = this->log(topic.name, requested.partition_index);
         if (log == nullptr)
           partition.error_code = ErrorCode::kUnknownTopicOrPartition;
         else
-          partition.offset = Offset(asked.timestamp == -2 ? log->start : log->end);
+          partition.offset = Offset(requested.timestamp == -2 ? log->start : log->end);
       }
     }
     return response;
@@ -180,18 +180,18 @@ class SourceServer {
     for (const auto& topic : request.topics) {
       auto& out = response.responses.emplace_back();
       out.topic = topic.topic;
-      for (const auto& asked : topic.partitions) {
+      for (const auto& requested : topic.partitions) {
         auto& partition = out.partitions.emplace_back();
-        partition.partition_index = asked.partition;
-        fill(partition, log(topic.topic, asked.partition), asked);
+        partition.partition_index = requested.partition;
+        fill(partition, log(topic.topic, requested.partition), requested);
         is_empty = is_empty && partition.error_code == ErrorCode::kNone && partition.records.empty();
       }
     }
     return response;
   }
   static void fill(protocol::FetchResponse::PartitionData& partition, const Log* log,
-                   const protocol::FetchRequest::FetchPartition& asked) {
-    const int64_t from = asked.fetch_offset.value();
+                   const protocol::FetchRequest::FetchPartition& requested) {
+    const int64_t from = requested.fetch_offset.value();
     if (log == nullptr)
       partition.error_code = ErrorCode::kUnknownTopicOrPartition;
     else if (from < log->start || from > log->end)
@@ -213,7 +213,7 @@ class SourceServer {
   std::map<std::string, Topic> topics_;
   uint64_t ids_ = 0;
   codec::Codecs codecs_;
-  runtime::WaitQueue news_;
+  runtime::WaitQueue wakeups_;
 };
 
 }  // namespace weir::streams

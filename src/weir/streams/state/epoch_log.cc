@@ -9,12 +9,12 @@ namespace weir::streams {
 using runtime::OpenMode;
 using runtime::Task;
 
-Task<Result<Recovered>> EpochLog::open(Catalogue catalogue, std::vector<Table*> tables) {
-  catalogue_ = std::move(catalogue);
+Task<Result<Recovered>> EpochLog::open(LogCatalog catalog, std::vector<Table*> tables) {
+  catalog_ = std::move(catalog);
   tables_ = std::move(tables);
   WEIR_CO_CHECK(co_await env_.disk.create_directories(dir_));
   WEIR_CO_TRY(lock_, co_await env_.disk.lock(dir_ + "/lock"));
-  WEIR_CO_TRY(Recovered recovered, co_await recover(env_, dir_, &catalogue_, &tables_));
+  WEIR_CO_TRY(Recovered recovered, co_await recover(env_, dir_, &catalog_, &tables_));
   for (const uint64_t number : recovered.files) files_.push_back(std::make_shared<LogFile>(LogFile{number, nullptr, true}));
   WEIR_CO_CHECK(co_await open_last());
   size_bytes_ = recovered.size_bytes;
@@ -37,17 +37,17 @@ Task<Result<void>> EpochLog::open_last() {
 void EpochLog::prepare(EpochHead head) {
   WEIR_ASSERT(prepared_.empty() && head.epoch > written_epoch_, head.epoch, written_epoch_);
   begins_file_ = files_.empty() || next_range_ == kRanges;
-  says_all_ = says_all_ || begins_file_;
+  needs_catalog_ = needs_catalog_ || begins_file_;
   if (begins_file_) {
     next_range_ = 0;
     credit_bytes_ = 0;
   }
-  if (says_all_) {
-    catalogue_.epoch = written_epoch_;
-    prepared_ = encode(catalogue_);
+  if (needs_catalog_) {
+    catalog_.epoch = written_epoch_;
+    prepared_ = encode(catalog_);
   }
   std::vector<StoredPosition> all = head.positions;
-  if (!says_all_) {
+  if (!needs_catalog_) {
     // Both are in the same order; new partitions come last in their source, so that those behind them are said once more.
     size_t at = 0;
     std::erase_if(head.positions, [&](const StoredPosition& one) { return at < positions_.size() && positions_[at++] == one; });
@@ -72,7 +72,7 @@ void EpochLog::prepare(EpochHead head) {
     prepared_ = std::move(frame);
   else
     prepared_.insert(prepared_.end(), frame.begin(), frame.end());
-  says_all_ = false;
+  needs_catalog_ = false;
 }
 
 void EpochLog::add_images(EpochWriter& record) {

@@ -30,7 +30,7 @@ class EpochLog {
       : env_(env), dir_(std::move(dir)), image_bytes_min_(image_bytes_min) {}
 
   // Takes the directory and fills `tables`, which are those of `catalogue` in its order.
-  runtime::Task<Result<Recovered>> open(Catalogue catalogue, std::vector<Table*> tables);
+  runtime::Task<Result<Recovered>> open(LogCatalog catalog, std::vector<Table*> tables);
 
   // Makes the record of an epoch from what changed in the tables. `head` has all positions and every part that has stopped.
   void prepare(EpochHead head);
@@ -57,14 +57,14 @@ class EpochLog {
   std::string dir_;
   size_t image_bytes_min_;
   std::unique_ptr<runtime::FileLock> lock_;
-  Catalogue catalogue_;
+  LogCatalog catalog_;
   std::vector<Table*> tables_;
 
   std::deque<std::shared_ptr<LogFile>> files_;  // the last one is written to
   uint64_t size_bytes_ = 0;                     // of the last one
   bool begins_file_ = false;                    // the prepared record is the first of a new one
 
-  bool says_all_ = true;                   // the next record begins with the catalogue and has every position
+  bool needs_catalog_ = true;              // the next record begins with the catalogue and has every position
   std::vector<StoredPosition> positions_;  // as stored
   size_t stopped_ = 0;                     // parts, as stored
   size_t next_range_ = 0;

@@ -27,16 +27,16 @@ Rows rows_of(const Table& table) {
   return rows;
 }
 
-Catalogue test_catalogue(const std::string& plan = "count") {
+LogCatalog test_catalog(const std::string& plan = "count") {
   return {0, {{"events", "shop"}}, {{"views", plan, {"groups", "sorted"}}}};
 }
 
 // Two tables, their log, and what they held after each epoch.
-struct Keeper {
-  explicit Keeper(Environment environment) : env(environment), log(env, kDir, kImageBytes) {}
+struct LoggedTables {
+  explicit LoggedTables(Environment environment) : env(environment), log(env, kDir, kImageBytes) {}
 
-  Task<Result<Recovered>> open(Catalogue catalogue = test_catalogue()) {
-    co_return co_await log.open(std::move(catalogue), {&groups, &sorted});
+  Task<Result<Recovered>> open(LogCatalog catalog = test_catalog()) {
+    co_return co_await log.open(std::move(catalog), {&groups, &sorted});
   }
   // Changes up to `changes_max` of `keys` keys and prepares the record.
   void change(Prng& prng, uint64_t epoch, uint64_t keys, uint64_t changes_max) {
@@ -62,34 +62,34 @@ struct Keeper {
 struct History {
   std::vector<std::pair<Rows, Rows>> epochs{{}};  // by number; before the first one nothing is there
 
-  void note(const Keeper& keeper) { epochs.emplace_back(rows_of(keeper.groups), rows_of(keeper.sorted)); }
+  void note(const LoggedTables& logged) { epochs.emplace_back(rows_of(logged.groups), rows_of(logged.sorted)); }
 };
 
 // Writes epochs up to `last`, with a sync now and then.
 Task<Result<void>> write_epochs(Environment env, History* history, uint64_t seed, uint64_t last, uint64_t* durable) {
-  Keeper keeper(env);
-  WEIR_CO_TRY(const Recovered recovered, co_await keeper.open());
+  LoggedTables logged(env);
+  WEIR_CO_TRY(const Recovered recovered, co_await logged.open());
   Prng prng(seed);
   history->epochs.resize(recovered.epoch + 1);
   for (uint64_t epoch = recovered.epoch + 1; epoch <= last; ++epoch) {
-    keeper.change(prng, epoch, 100, 50);
-    history->note(keeper);
-    WEIR_CO_CHECK(co_await keeper.log.write());
-    if (prng.chance(20)) WEIR_CO_CHECK(co_await keeper.log.sync());
-    *durable = keeper.log.durable_epoch();
+    logged.change(prng, epoch, 100, 50);
+    history->note(logged);
+    WEIR_CO_CHECK(co_await logged.log.write());
+    if (prng.chance(20)) WEIR_CO_CHECK(co_await logged.log.sync());
+    *durable = logged.log.durable_epoch();
   }
   co_return Result<void>();
 }
 
 // What is stored; fails the test when it is not what the history says of that epoch.
 Task<Result<Recovered>> read_back(Environment env, const History* history) {
-  Keeper keeper(env);
-  WEIR_CO_TRY(Recovered recovered, co_await keeper.open());
+  LoggedTables logged(env);
+  WEIR_CO_TRY(Recovered recovered, co_await logged.open());
   EXPECT_LT(recovered.epoch, history->epochs.size());
   if (recovered.epoch >= history->epochs.size()) co_return recovered;
-  EXPECT_EQ(rows_of(keeper.groups), history->epochs[recovered.epoch].first) << "epoch " << recovered.epoch;
-  EXPECT_EQ(rows_of(keeper.sorted), history->epochs[recovered.epoch].second) << "epoch " << recovered.epoch;
-  EXPECT_EQ(keeper.groups.changes() + keeper.sorted.changes(), 0U) << "what was stored is written again";
+  EXPECT_EQ(rows_of(logged.groups), history->epochs[recovered.epoch].first) << "epoch " << recovered.epoch;
+  EXPECT_EQ(rows_of(logged.sorted), history->epochs[recovered.epoch].second) << "epoch " << recovered.epoch;
+  EXPECT_EQ(logged.groups.changes() + logged.sorted.changes(), 0U) << "what was stored is written again";
   EXPECT_EQ(recovered.positions.size(), recovered.epoch == 0 ? 0U : 1U);
   if (recovered.epoch > 0) EXPECT_EQ(recovered.positions[0].position.next.value(), static_cast<int64_t>(recovered.epoch));
   co_return recovered;
@@ -188,8 +188,8 @@ TEST(EpochLog, state_of_another_plan_is_refused) {
   History history;
   uint64_t durable = 0;
   ASSERT_TRUE(world.run(node, write_epochs(node.environment(), &history, 1, 3, &durable)));
-  Keeper other(node.environment());
-  const auto opened = world.run(node, other.open(test_catalogue("sum")));
+  LoggedTables other(node.environment());
+  const auto opened = world.run(node, other.open(test_catalog("sum")));
   ASSERT_FALSE(opened);
   EXPECT_EQ(opened.error().message(), "/state: the state of \"views\" there is of another plan");
 }
@@ -201,24 +201,24 @@ TEST(EpochLog, a_full_disk_is_waited_out) {
   SimWorld world(1, options);
   SimNode& node = world.add_node("job");
   History history;
-  int refused = 0;
+  int rejected = 0;
   {
-    Keeper keeper(node.environment());
-    ASSERT_TRUE(world.run(node, keeper.open()));
+    LoggedTables logged(node.environment());
+    ASSERT_TRUE(world.run(node, logged.open()));
     Prng prng(1);
     for (uint64_t epoch = 1; epoch < 100; ++epoch) {
-      keeper.change(prng, epoch, 300, 200);
-      history.note(keeper);
-      Result<void> written = world.run(node, keeper.log.write());
+      logged.change(prng, epoch, 300, 200);
+      history.note(logged);
+      Result<void> written = world.run(node, logged.log.write());
       if (written) continue;
-      ++refused;
+      ++rejected;
       EXPECT_EQ(written.error().code(), ErrorCode::kNoSpace);
-      EXPECT_FALSE(world.run(node, keeper.log.write()));
+      EXPECT_FALSE(world.run(node, logged.log.write()));
       node.disk().options().capacity_bytes += 100'000;
-      ASSERT_TRUE(world.run(node, keeper.log.write()));
+      ASSERT_TRUE(world.run(node, logged.log.write()));
     }
   }
-  EXPECT_GT(refused, 2);
+  EXPECT_GT(rejected, 2);
   const auto recovered = world.run(node, read_back(node.environment(), &history));
   ASSERT_TRUE(recovered) << recovered.error().describe();
   EXPECT_EQ(recovered->epoch, 99U);
@@ -231,23 +231,23 @@ TEST(EpochLog, writes_little_more_than_what_changed) {
   constexpr uint64_t kChanges = 300;
   SimWorld world(1, quiet());
   SimNode& node = world.add_node("job");
-  Keeper keeper(node.environment());
-  ASSERT_TRUE(world.run(node, keeper.open()));
+  LoggedTables logged(node.environment());
+  ASSERT_TRUE(world.run(node, logged.open()));
   const std::string row(16, 'r');
   const auto put = [&](int64_t group) {
     const std::string_view key(reinterpret_cast<const char*>(&group), sizeof group);
-    keeper.groups.put(key, row);
+    logged.groups.put(key, row);
     return key.size() + row.size();
   };
   for (int64_t group = 0; group < kGroups; ++group) put(group);
   uint64_t epoch = 0;
   const auto store = [&] {
-    keeper.log.prepare({.epoch = ++epoch, .positions = {}, .stopped = {}});
-    ASSERT_TRUE(world.run(node, keeper.log.write()));
-    if (epoch % 20 == 0) ASSERT_TRUE(world.run(node, keeper.log.sync()));
+    logged.log.prepare({.epoch = ++epoch, .positions = {}, .stopped = {}});
+    ASSERT_TRUE(world.run(node, logged.log.write()));
+    if (epoch % 20 == 0) ASSERT_TRUE(world.run(node, logged.log.sync()));
   };
   store();
-  const uint64_t before = keeper.log.written_bytes();
+  const uint64_t before = logged.log.written_bytes();
   Prng prng(1);
   uint64_t changed = 0;
   // Three times the state: several cycles end.
@@ -255,7 +255,7 @@ TEST(EpochLog, writes_little_more_than_what_changed) {
     for (uint64_t i = 0; i < kChanges; ++i) changed += put(prng.between(0, kGroups - 1));
     store();
   }
-  EXPECT_LT(static_cast<double>(keeper.log.written_bytes() - before) / static_cast<double>(changed), 3.0);
+  EXPECT_LT(static_cast<double>(logged.log.written_bytes() - before) / static_cast<double>(changed), 3.0);
   EXPECT_LE(files_in(world, node).size(), 3U);
   EXPECT_NE(files_in(world, node).at(0), std::string(kDir) + "/" + epoch_file_name(1)) << "the first file is still there";
 }

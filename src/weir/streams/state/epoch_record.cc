@@ -12,7 +12,7 @@ namespace weir::streams {
 
 namespace {
 
-enum class FrameKind : uint8_t { kCatalogue = 1, kEpochOfFormat1 = 2, kEpoch = 3 };
+enum class FrameKind : uint8_t { kCatalog = 1, kEpochOfFormat1 = 2, kEpoch = 3 };
 
 bool is_epoch(FrameKind kind) { return kind == FrameKind::kEpoch || kind == FrameKind::kEpochOfFormat1; }
 
@@ -67,26 +67,26 @@ std::unexpected<Error> malformed(const char* what) {
   return fail(ErrorCode::kMalformedFile, fmt::format("a frame with {}", what));
 }
 
-Result<void> read_catalogue(Reader& in, FrameVisitor& visitor) {
+Result<void> read_catalog(Reader& in, FrameVisitor& visitor) {
   const auto format = in.integer<uint8_t>();
   if (format < kEpochLogFormatMin || format > kEpochLogFormat) {
     return fail(ErrorCode::kUnsupportedFeature, fmt::format("its format is {}: this version of Weir reads {} to {}", format,
                                                             kEpochLogFormatMin, kEpochLogFormat));
   }
-  Catalogue catalogue;
-  catalogue.epoch = static_cast<uint64_t>(in.varlong());
+  LogCatalog catalog;
+  catalog.epoch = static_cast<uint64_t>(in.varlong());
   for (uint32_t left = in.unsigned_varint(); left > 0 && !in.failed(); --left) {
     std::string name = get_text(in);
-    catalogue.sources.push_back({std::move(name), get_text(in)});
+    catalog.sources.push_back({std::move(name), get_text(in)});
   }
   for (uint32_t left = in.unsigned_varint(); left > 0 && !in.failed(); --left) {
-    Catalogue::PartState& part = catalogue.parts.emplace_back();
-    part.name = get_text(in);
-    part.plan_text = get_text(in);
-    for (uint32_t tables = in.unsigned_varint(); tables > 0 && !in.failed(); --tables) part.tables.push_back(get_text(in));
+    LogCatalog::DataflowState& dataflow = catalog.dataflows.emplace_back();
+    dataflow.name = get_text(in);
+    dataflow.plan_text = get_text(in);
+    for (uint32_t tables = in.unsigned_varint(); tables > 0 && !in.failed(); --tables) dataflow.tables.push_back(get_text(in));
   }
   if (in.failed() || in.remaining() > 0) return malformed("a broken catalogue");
-  return visitor.catalogue(std::move(catalogue));
+  return visitor.catalog(std::move(catalog));
 }
 
 EpochHead get_head(Reader& in, FrameKind kind) {
@@ -100,8 +100,8 @@ EpochHead get_head(Reader& in, FrameKind kind) {
   }
   for (uint32_t left = in.unsigned_varint(); left > 0 && !in.failed(); --left) head.positions.push_back(get_position(in));
   for (uint32_t left = in.unsigned_varint(); left > 0 && !in.failed(); --left) {
-    const size_t part = in.unsigned_varint();
-    head.stopped.push_back({part, get_text(in)});
+    const size_t dataflow = in.unsigned_varint();
+    head.stopped.push_back({dataflow, get_text(in)});
   }
   return head;
 }
@@ -122,22 +122,22 @@ void read_tables(Reader& in, FrameVisitor& visitor) {
 
 }  // namespace
 
-Bytes encode(const Catalogue& catalogue) {
+Bytes encode(const LogCatalog& catalog) {
   Writer out;
-  begin_frame(out, FrameKind::kCatalogue);
+  begin_frame(out, FrameKind::kCatalog);
   out.integer(kEpochLogFormat);
-  out.varlong(static_cast<int64_t>(catalogue.epoch));
-  out.unsigned_varint(static_cast<uint32_t>(catalogue.sources.size()));
-  for (const Catalogue::Source& source : catalogue.sources) {
+  out.varlong(static_cast<int64_t>(catalog.epoch));
+  out.unsigned_varint(static_cast<uint32_t>(catalog.sources.size()));
+  for (const LogCatalog::Source& source : catalog.sources) {
     put_text(out, source.name);
     put_text(out, source.topic);
   }
-  out.unsigned_varint(static_cast<uint32_t>(catalogue.parts.size()));
-  for (const Catalogue::PartState& part : catalogue.parts) {
-    put_text(out, part.name);
-    put_text(out, part.plan_text);
-    out.unsigned_varint(static_cast<uint32_t>(part.tables.size()));
-    for (const std::string& table : part.tables) put_text(out, table);
+  out.unsigned_varint(static_cast<uint32_t>(catalog.dataflows.size()));
+  for (const LogCatalog::DataflowState& dataflow : catalog.dataflows) {
+    put_text(out, dataflow.name);
+    put_text(out, dataflow.plan_text);
+    out.unsigned_varint(static_cast<uint32_t>(dataflow.tables.size()));
+    for (const std::string& table : dataflow.tables) put_text(out, table);
   }
   return finish_frame(std::move(out));
 }
@@ -154,8 +154,8 @@ EpochWriter::EpochWriter(const EpochHead& head) {
   out_.unsigned_varint(static_cast<uint32_t>(head.positions.size()));
   for (const StoredPosition& position : head.positions) put_position(out_, position);
   out_.unsigned_varint(static_cast<uint32_t>(head.stopped.size()));
-  for (const StoppedPart& stopped : head.stopped) {
-    out_.unsigned_varint(static_cast<uint32_t>(stopped.part));
+  for (const StoppedDataflow& stopped : head.stopped) {
+    out_.unsigned_varint(static_cast<uint32_t>(stopped.dataflow));
     put_text(out_, stopped.reason);
   }
 }
@@ -190,7 +190,7 @@ std::optional<ByteView> frame_body(ByteView bytes) {
 Result<void> read_frame(ByteView body, FrameVisitor& visitor) {
   Reader in(body);
   const auto kind = static_cast<FrameKind>(in.integer<uint8_t>());
-  if (kind == FrameKind::kCatalogue) return read_catalogue(in, visitor);
+  if (kind == FrameKind::kCatalog) return read_catalog(in, visitor);
   if (!is_epoch(kind)) return malformed("an unknown kind");
   EpochHead head = get_head(in, kind);
   if (in.failed()) return malformed("a broken head");
@@ -215,7 +215,7 @@ std::optional<EpochNumbers> numbers_of(ByteView body) {
 
 std::optional<uint64_t> epoch_before(ByteView body) {
   Reader in(body);
-  if (static_cast<FrameKind>(in.integer<uint8_t>()) != FrameKind::kCatalogue) return std::nullopt;
+  if (static_cast<FrameKind>(in.integer<uint8_t>()) != FrameKind::kCatalog) return std::nullopt;
   (void)in.integer<uint8_t>();  // the format: whoever reads the frame refuses one that it does not know
   const auto epoch = static_cast<uint64_t>(in.varlong());
   return in.failed() ? std::nullopt : std::optional(epoch);

@@ -23,19 +23,19 @@ inline constexpr uint8_t kEpochLogFormatMin = 1;  // the oldest that is read
 inline constexpr size_t kFrameHeadBytes = 12;     // length of the body, its checksum
 
 // What the numbers in the frames behind it stand for.
-struct Catalogue {
+struct LogCatalog {
   struct Source {
     std::string name;
     std::string topic;
   };
-  struct PartState {
+  struct DataflowState {
     std::string name;
     std::string plan_text;
     std::vector<std::string> tables;
   };
   uint64_t epoch = 0;  // the last one before it; 0: everything begins here, with empty tables
   std::vector<Source> sources;
-  std::vector<PartState> parts;  // their tables are numbered through, from 0
+  std::vector<DataflowState> dataflows;  // their tables are numbered through, from 0
 };
 
 struct StoredPosition {
@@ -44,8 +44,8 @@ struct StoredPosition {
   friend bool operator==(const StoredPosition&, const StoredPosition&) = default;
 };
 
-struct StoppedPart {
-  size_t part = 0;
+struct StoppedDataflow {
+  size_t dataflow = 0;
   std::string reason;
 };
 
@@ -55,11 +55,11 @@ struct EpochHead {
   TimestampUs now = 0;
   TimestampUs watermark = kNoTime;                  // of the job, and of each source that has no entry in `source_watermarks`
   std::vector<StoredPosition> positions;            // that changed since the record before
-  std::vector<StoppedPart> stopped;                 // with this epoch
+  std::vector<StoppedDataflow> stopped;             // with this epoch
   std::vector<TimestampUs> source_watermarks = {};  // by source; format 1 has none
 };
 
-Bytes encode(const Catalogue& catalogue);
+Bytes encode(const LogCatalog& catalog);
 
 // An epoch's record, piece by piece: the head, changed rows table by table, then images of key ranges.
 class EpochWriter {
@@ -83,7 +83,7 @@ class EpochWriter {
 // Takes what a frame holds, in its order.
 class FrameVisitor {
  public:
-  virtual Result<void> catalogue(Catalogue catalogue) = 0;
+  virtual Result<void> catalog(LogCatalog catalog) = 0;
   virtual Result<void> epoch(EpochHead head) = 0;
   virtual void row(size_t table, std::string_view key, std::optional<std::string_view> row) = 0;
   // The rows that follow are all that this range has.

@@ -14,7 +14,7 @@ namespace {
 
 constexpr TimestampUs kExampleTime = 1'700'000'000'000'000;
 
-Catalogue example_catalogue() { return {0, {{"events", "shop"}}, {{"counts", "count", {"groups"}}}}; }
+LogCatalog example_catalog() { return {0, {{"events", "shop"}}, {{"counts", "count", {"groups"}}}}; }
 
 Bytes example_log() {
   EpochHead head{.epoch = 1, .now = kExampleTime, .watermark = kExampleTime, .positions = {}, .stopped = {}};
@@ -26,7 +26,7 @@ Bytes example_log() {
   record.row("b", std::nullopt);
   record.end_table();
   record.begin_image(0);
-  Bytes log = encode(example_catalogue());
+  Bytes log = encode(example_catalog());
   const Bytes epoch = std::move(record).finish();
   log.insert(log.end(), epoch.begin(), epoch.end());
   return log;
@@ -56,8 +56,8 @@ std::string documented_example() {
 
 // Writes down what a frame holds.
 struct Listing final : FrameVisitor {
-  Result<void> catalogue(Catalogue catalogue) override {
-    text += fmt::format("catalogue {} {} {}; ", catalogue.epoch, catalogue.sources.size(), catalogue.parts.at(0).tables.at(0));
+  Result<void> catalog(LogCatalog catalog) override {
+    text += fmt::format("catalogue {} {} {}; ", catalog.epoch, catalog.sources.size(), catalog.dataflows.at(0).tables.at(0));
     return {};
   }
   Result<void> epoch(EpochHead head) override {
@@ -99,7 +99,7 @@ TEST(EpochRecord, watermarks_of_both_formats_are_restored) {
   Bytes old;
   for (size_t at = 0; at < kExampleInFormat1.size(); at += 2)
     old.push_back(static_cast<std::byte>(std::stoi(std::string(kExampleInFormat1.substr(at, 2)), nullptr, 16)));
-  Catalogue wanted = example_catalogue();
+  LogCatalog wanted = example_catalog();
   wanted.sources = {{"mails", "mail"}, {"events", "shop"}};
   Table groups("groups", Table::Order::kHashed);
   const std::vector<Table*> tables = {&groups};
@@ -115,7 +115,7 @@ TEST(EpochRecord, watermarks_of_both_formats_are_restored) {
   EXPECT_EQ(groups.find("a"), "3");
   EXPECT_EQ(replay.source_watermarks(), (std::vector<TimestampUs>{kNoTime, kExampleTime}));
 
-  Catalogue next = example_catalogue();
+  LogCatalog next = example_catalog();
   next.sources.push_back({"mails", "mail"});
   apply(encode(next));
   apply(EpochWriter({.epoch = 2, .watermark = 5, .positions = {}, .stopped = {}, .source_watermarks = {7, 9}}).finish());
@@ -126,8 +126,8 @@ TEST(EpochRecord, watermarks_of_both_formats_are_restored) {
 // Fails when half a frame is taken for a whole one, or a count in it is believed.
 TEST(EpochRecord, half_a_body_is_refused) {
   const Bytes log = example_log();
-  const size_t catalogue = frame_body(log)->size();
-  for (const ByteView body : {*frame_body(log), *frame_body(ByteView(log).subspan(kFrameHeadBytes + catalogue))}) {
+  const size_t catalog = frame_body(log)->size();
+  for (const ByteView body : {*frame_body(log), *frame_body(ByteView(log).subspan(kFrameHeadBytes + catalog))}) {
     for (size_t size = 0; size < body.size(); ++size) {
       Listing listing;
       EXPECT_FALSE(read_frame(body.first(size), listing)) << size;

@@ -25,7 +25,7 @@ size_t find_later_epoch(ByteView bytes, uint64_t epoch) {
 
 }  // namespace
 
-Task<Result<ByteView>> FrameReader::look(uint64_t count) {
+Task<Result<ByteView>> FrameReader::peek(uint64_t count) {
   const uint64_t buffered_to = buffered_at_ + buffer_.size();
   if (position_ + count > buffered_to) {
     WEIR_CO_TRY(const uint64_t size, file_.size());
@@ -39,26 +39,26 @@ Task<Result<ByteView>> FrameReader::look(uint64_t count) {
       buffer_.resize(kept + read);
     }
   }
-  const ByteView behind = ByteView(buffer_).subspan(position_ - buffered_at_);
-  co_return behind.first(std::min<uint64_t>(count, behind.size()));
+  const ByteView available = ByteView(buffer_).subspan(position_ - buffered_at_);
+  co_return available.first(std::min<uint64_t>(count, available.size()));
 }
 
 Task<Result<std::optional<ByteView>>> FrameReader::next() {
-  WEIR_CO_TRY(const ByteView head, co_await look(kFrameHeadBytes));
+  WEIR_CO_TRY(const ByteView head, co_await peek(kFrameHeadBytes));
   if (head.size() < kFrameHeadBytes) co_return std::optional<ByteView>();
   const auto size = load_be<uint64_t>(head.data());
   WEIR_CO_TRY(const uint64_t file_size, file_.size());
   if (size > file_size - position_ - kFrameHeadBytes) co_return std::optional<ByteView>();
-  WEIR_CO_TRY(const ByteView frame, co_await look(kFrameHeadBytes + size));
+  WEIR_CO_TRY(const ByteView frame, co_await peek(kFrameHeadBytes + size));
   const std::optional<ByteView> body = frame_body(frame);
   if (body) position_ += frame.size();
   co_return body;
 }
 
-Task<Result<bool>> FrameReader::knows_later_epochs(uint64_t epoch) {
+Task<Result<bool>> FrameReader::has_later_durable_epoch(uint64_t epoch) {
   WEIR_CO_TRY(const uint64_t file_size, file_.size());
   while (position_ + kFrameHeadBytes < file_size) {
-    WEIR_CO_TRY(const ByteView some, co_await look(kReadBytes));
+    WEIR_CO_TRY(const ByteView some, co_await peek(kReadBytes));
     const size_t at = find_later_epoch(some, epoch);
     position_ += at;
     if (at == some.size()) {

@@ -21,11 +21,11 @@ class FrameReader {
   uint64_t position() const { return position_; }
 
   // Looks for a whole frame of an epoch that was made when epochs after `epoch` were on disk, anywhere behind position().
-  runtime::Task<Result<bool>> knows_later_epochs(uint64_t epoch);
+  runtime::Task<Result<bool>> has_later_durable_epoch(uint64_t epoch);
 
  private:
   // Makes `count` bytes from position() on available, or as many as there are.
-  runtime::Task<Result<ByteView>> look(uint64_t count);
+  runtime::Task<Result<ByteView>> peek(uint64_t count);
 
   runtime::File& file_;
   uint64_t position_;

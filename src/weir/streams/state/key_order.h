@@ -11,11 +11,11 @@ namespace weir::streams {
 
 class KeyOrder {
  public:
-  void insert(Entry* entry) { entries_.insert(Place{entry}); }
-  void erase(Entry* entry) { entries_.erase(Place{entry}); }
+  void insert(Entry* entry) { entries_.insert(Node{entry}); }
+  void erase(Entry* entry) { entries_.erase(Node{entry}); }
   // `now` has the key of `old`.
   void replace(Entry* old, Entry* now) {
-    const auto at = entries_.find(Place{old});
+    const auto at = entries_.find(Node{old});
     WEIR_ASSERT(at != entries_.end());
     at->entry = now;
   }
@@ -34,16 +34,16 @@ class KeyOrder {
 
  private:
   static constexpr size_t kNodeBytes = 48;
-  struct Place {
+  struct Node {
     mutable Entry* entry;  // may be exchanged for one with the same key
   };
   struct ByKey {
     using is_transparent = void;
-    bool operator()(const Place& a, const Place& b) const { return a.entry->key() < b.entry->key(); }
-    bool operator()(const Place& a, std::string_view b) const { return a.entry->key() < b; }
-    bool operator()(std::string_view a, const Place& b) const { return a < b.entry->key(); }
+    bool operator()(const Node& a, const Node& b) const { return a.entry->key() < b.entry->key(); }
+    bool operator()(const Node& a, std::string_view b) const { return a.entry->key() < b; }
+    bool operator()(std::string_view a, const Node& b) const { return a < b.entry->key(); }
   };
-  std::set<Place, ByKey> entries_;
+  std::set<Node, ByKey> entries_;
 };
 
 }  // namespace weir::streams

@@ -5,7 +5,7 @@
 
 #include <fmt/core.h>
 
-#include "weir/streams/job/job_pace.h"
+#include "weir/streams/job/time_slice.h"
 #include "weir/streams/state/frame_reader.h"
 #include "weir/streams/state/replay.h"
 
@@ -49,8 +49,8 @@ size_t count_leftovers(const std::vector<uint64_t>& numbers) {
 
 class Recovery {
  public:
-  Recovery(runtime::Environment& env, std::string dir, const Catalogue& wanted, const std::vector<Table*>& tables)
-      : env_(env), dir_(std::move(dir)), replay_(wanted, tables), pace_(env) {}
+  Recovery(runtime::Environment& env, std::string dir, const LogCatalog& wanted, const std::vector<Table*>& tables)
+      : env_(env), dir_(std::move(dir)), replay_(wanted, tables), time_slice_(env) {}
 
   Task<Result<Recovered>> run() {
     WEIR_CO_TRY(files_, co_await epoch_files(&env_.disk, dir_));
@@ -79,7 +79,7 @@ class Recovery {
   Task<Result<void>> read_files() {
     for (size_t i = 0; i < files_.size(); ++i) {
       // A file begins when the one before it has all images: that one has lost its end.
-      if (i > 0 && replay_.images() < kRanges) co_return co_await cut(i - 1);
+      if (i > 0 && replay_.images() < kRanges) co_return co_await truncate_tail(i - 1);
       const std::string path = path_of(files_[i]);
       WEIR_CO_TRY(const std::unique_ptr<File> file, co_await env_.disk.open(path, OpenMode::kReadWrite));
       FrameReader frames(*file);
@@ -87,7 +87,7 @@ class Recovery {
       if (!read) co_return fail(read.error().within(path));
       size_bytes_ = frames.position();
       WEIR_CO_TRY(const uint64_t size, file->size());
-      if (size_bytes_ < size) co_return co_await cut(i);
+      if (size_bytes_ < size) co_return co_await truncate_tail(i);
     }
     co_return Result<void>();
   }
@@ -101,7 +101,7 @@ class Recovery {
       if (!before) before = epoch_before(*body);
       if (!before) co_return fail(ErrorCode::kMalformedFile, "it does not begin with a catalogue");
       WEIR_CO_CHECK(replay_.apply(*body));
-      if (pace_.is_over()) co_await pace_.rest();
+      if (time_slice_.is_over()) co_await time_slice_.yield_turn();
     }
     if (is_first && before.value_or(0) > 0 && replay_.images() < kRanges) {
       co_return fail(ErrorCode::kMalformedFile, "the files before it are missing");
@@ -110,13 +110,13 @@ class Recovery {
   }
 
   // Ends the log in file `index` at size_bytes_: what a crash tore off is gone, unless something behind it knows better.
-  Task<Result<void>> cut(size_t index) {
+  Task<Result<void>> truncate_tail(size_t index) {
     const std::string path = path_of(files_[index]);
     for (size_t i = index; i < files_.size(); ++i) {
       WEIR_CO_TRY(const std::unique_ptr<File> file, co_await env_.disk.open(path_of(files_[i]), OpenMode::kRead));
       FrameReader rest(*file, i == index ? size_bytes_ : 0);
-      WEIR_CO_TRY(const bool knows, co_await rest.knows_later_epochs(replay_.epoch()));
-      if (!knows) continue;
+      WEIR_CO_TRY(const bool is_corrupt, co_await rest.has_later_durable_epoch(replay_.epoch()));
+      if (!is_corrupt) continue;
       co_return fail(ErrorCode::kMalformedFile,
                      fmt::format("{} is damaged at byte {}: later records are there. Begin again from the topics by removing {}, "
                                  "or put back a copy of it",
@@ -133,7 +133,7 @@ class Recovery {
   runtime::Environment& env_;
   std::string dir_;
   Replay replay_;
-  Pace pace_;
+  TimeSlice time_slice_;
   std::vector<uint64_t> files_;
   uint64_t size_bytes_ = 0;  // of the last file that was read, up to where it is whole
 };
@@ -142,7 +142,7 @@ class Recovery {
 
 std::string epoch_file_name(uint64_t number) { return fmt::format("{:08}{}", number, kSuffix); }
 
-Task<Result<Recovered>> recover(runtime::Environment& env, std::string dir, const Catalogue* wanted,
+Task<Result<Recovered>> recover(runtime::Environment& env, std::string dir, const LogCatalog* wanted,
                                 const std::vector<Table*>* tables) {
   Recovery recovery(env, std::move(dir), *wanted, *tables);
   co_return co_await recovery.run();

@@ -21,7 +21,7 @@ struct Recovered {
   TimestampUs watermark = kNoTime;
   TimestampUs now = 0;                              // when it ended
   std::vector<StoredPosition> positions;            // sources are numbered as in the catalogue that was asked for
-  std::vector<StoppedPart> stopped;                 // so are parts
+  std::vector<StoppedDataflow> stopped;             // so are parts
   std::vector<TimestampUs> source_watermarks = {};  // by source
   // Where the log goes on.
   std::vector<uint64_t> files;  // numbers, ascending, without a gap
@@ -32,7 +32,7 @@ struct Recovered {
 std::string epoch_file_name(uint64_t number);
 
 // `tables` are those of `wanted`, in its order, and empty.
-runtime::Task<Result<Recovered>> recover(runtime::Environment& env, std::string dir, const Catalogue* wanted,
+runtime::Task<Result<Recovered>> recover(runtime::Environment& env, std::string dir, const LogCatalog* wanted,
                                          const std::vector<Table*>* tables);
 
 }  // namespace weir::streams

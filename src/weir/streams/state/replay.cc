@@ -15,22 +15,22 @@ Result<void> Replay::apply(ByteView body) {
   return {};
 }
 
-Result<void> Replay::catalogue(Catalogue catalogue) {
-  announced_ = std::move(catalogue);
+Result<void> Replay::catalog(LogCatalog catalog) {
+  announced_ = std::move(catalog);
   return {};
 }
 
 void Replay::use_announced() {
-  catalogue_ = std::move(*announced_);
+  catalog_ = std::move(*announced_);
   announced_.reset();
   numbered_.clear();
-  for (const Catalogue::PartState& part : catalogue_.parts) {
-    for (const std::string& name : part.tables) {
+  for (const LogCatalog::DataflowState& dataflow : catalog_.dataflows) {
+    for (const std::string& name : dataflow.tables) {
       Table* found = nullptr;
       size_t number = 0;
-      for (const Catalogue::PartState& wanted : wanted_.parts) {
+      for (const LogCatalog::DataflowState& wanted : wanted_.dataflows) {
         for (const std::string& table : wanted.tables) {
-          if (wanted.name == part.name && table == name) found = tables_[number];
+          if (wanted.name == dataflow.name && table == name) found = tables_[number];
           ++number;
         }
       }
@@ -52,7 +52,7 @@ Result<void> Replay::epoch(EpochHead head) {
   source_watermarks_ = std::move(head.source_watermarks);
   now_ = head.now;
   for (const StoredPosition& stored : head.positions) positions_[{stored.position.source, stored.position.partition}] = stored;
-  for (StoppedPart& part : head.stopped) stopped_[part.part] = std::move(part.reason);
+  for (StoppedDataflow& dataflow : head.stopped) stopped_[dataflow.dataflow] = std::move(dataflow.reason);
   return {};
 }
 
@@ -81,8 +81,8 @@ void Replay::image(size_t range) {
 std::vector<StoredPosition> Replay::positions() const {
   std::vector<StoredPosition> positions;
   for (const auto& [key, stored] : positions_) {
-    if (key.first >= catalogue_.sources.size()) continue;
-    const auto same = std::ranges::find(wanted_.sources, catalogue_.sources[key.first].name, &Catalogue::Source::name);
+    if (key.first >= catalog_.sources.size()) continue;
+    const auto same = std::ranges::find(wanted_.sources, catalog_.sources[key.first].name, &LogCatalog::Source::name);
     if (same == wanted_.sources.end()) continue;
     positions.push_back(stored);
     positions.back().position.source = static_cast<size_t>(same - wanted_.sources.begin());
@@ -90,22 +90,22 @@ std::vector<StoredPosition> Replay::positions() const {
   return positions;
 }
 
-std::vector<StoppedPart> Replay::stopped() const {
-  std::vector<StoppedPart> stopped;
-  for (const auto& [part, reason] : stopped_) {
-    if (part >= catalogue_.parts.size()) continue;
-    const auto same = std::ranges::find(wanted_.parts, catalogue_.parts[part].name, &Catalogue::PartState::name);
-    if (same != wanted_.parts.end()) stopped.push_back({static_cast<size_t>(same - wanted_.parts.begin()), reason});
+std::vector<StoppedDataflow> Replay::stopped() const {
+  std::vector<StoppedDataflow> stopped;
+  for (const auto& [dataflow, reason] : stopped_) {
+    if (dataflow >= catalog_.dataflows.size()) continue;
+    const auto same = std::ranges::find(wanted_.dataflows, catalog_.dataflows[dataflow].name, &LogCatalog::DataflowState::name);
+    if (same != wanted_.dataflows.end()) stopped.push_back({static_cast<size_t>(same - wanted_.dataflows.begin()), reason});
   }
   return stopped;
 }
 
 std::vector<TimestampUs> Replay::source_watermarks() const {
   std::vector<TimestampUs> watermarks;
-  for (const Catalogue::Source& source : wanted_.sources) {
-    const auto stored = std::ranges::find(catalogue_.sources, source.name, &Catalogue::Source::name);
-    const auto number = static_cast<size_t>(stored - catalogue_.sources.begin());
-    if (stored == catalogue_.sources.end())
+  for (const LogCatalog::Source& source : wanted_.sources) {
+    const auto stored = std::ranges::find(catalog_.sources, source.name, &LogCatalog::Source::name);
+    const auto number = static_cast<size_t>(stored - catalog_.sources.begin());
+    if (stored == catalog_.sources.end())
       watermarks.push_back(kNoTime);
     else
       watermarks.push_back(number < source_watermarks_.size() ? source_watermarks_[number] : watermark_);
@@ -115,20 +115,20 @@ std::vector<TimestampUs> Replay::source_watermarks() const {
 
 Result<void> Replay::check() const {
   if (epoch_ == 0) return {};
-  for (const Catalogue::PartState& part : wanted_.parts) {
-    const auto stored = std::ranges::find(catalogue_.parts, part.name, &Catalogue::PartState::name);
-    if (stored == catalogue_.parts.end()) {
+  for (const LogCatalog::DataflowState& dataflow : wanted_.dataflows) {
+    const auto stored = std::ranges::find(catalog_.dataflows, dataflow.name, &LogCatalog::DataflowState::name);
+    if (stored == catalog_.dataflows.end()) {
       return fail(ErrorCode::kInvalidArgument,
-                  fmt::format("\"{}\" has no state there, and records were read without it", part.name));
+                  fmt::format("\"{}\" has no state there, and records were read without it", dataflow.name));
     }
-    if (!part.plan_text.empty() && stored->plan_text != part.plan_text) {
-      return fail(ErrorCode::kInvalidArgument, fmt::format("the state of \"{}\" there is of another plan", part.name));
+    if (!dataflow.plan_text.empty() && stored->plan_text != dataflow.plan_text) {
+      return fail(ErrorCode::kInvalidArgument, fmt::format("the state of \"{}\" there is of another plan", dataflow.name));
     }
   }
   // A source that is not there was read by none of these parts.
   for (const StoredPosition& stored : positions()) {
-    const Catalogue::Source& source = wanted_.sources[stored.position.source];
-    const auto before = std::ranges::find(catalogue_.sources, source.name, &Catalogue::Source::name);
+    const LogCatalog::Source& source = wanted_.sources[stored.position.source];
+    const auto before = std::ranges::find(catalog_.sources, source.name, &LogCatalog::Source::name);
     if (before->topic == source.topic) continue;
     return fail(ErrorCode::kInvalidArgument, fmt::format("source \"{}\" reads topic \"{}\": the state there is of \"{}\"",
                                                          source.name, source.topic, before->topic));

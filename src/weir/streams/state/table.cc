@@ -17,21 +17,21 @@ namespace {
 
 // A slot is an entry's address with 16 bits of its hash above it, so that a look-up seldom reads a key that is not its own.
 constexpr uint64_t kEmpty = 0;
-constexpr uint64_t kDead = 1;  // an entry was here: a look-up goes on
+constexpr uint64_t kDeleted = 1;  // an entry was here: a look-up goes on
 constexpr int kAddressBits = 48;
 constexpr uint64_t kAddressMask = (uint64_t{1} << kAddressBits) - 1;
 constexpr uint32_t kSlotsMin = 4;
 // A walk through all rows would wait for memory at each: it asks for them before.
 constexpr size_t kSlotsAhead = 16;
 // The list of changes gives its memory back after an epoch that was larger.
-constexpr size_t kChangesKept = 65'536;
+constexpr size_t kRetainedChangesMax = 65'536;
 
 Entry* entry_of(uint64_t slot) { return reinterpret_cast<Entry*>(slot & kAddressMask); }
 // The range is by the first 8 bits of the hash, the tag by the next 16, the place in the range by the last ones.
 uint64_t tag_of(uint64_t hash) { return hash << 8 & ~kAddressMask; }
 uint64_t slot_of(Entry* entry, uint64_t hash) {
   const auto address = reinterpret_cast<uint64_t>(entry);
-  WEIR_ASSERT((address & ~kAddressMask) == 0 && address > kDead, address);
+  WEIR_ASSERT((address & ~kAddressMask) == 0 && address > kDeleted, address);
   return address | tag_of(hash);
 }
 
@@ -89,7 +89,7 @@ class Range {
     for (uint32_t i = hash & mask();; i = (i + 1) & mask()) {
       const uint64_t slot = slots_[i];
       if (slot == kEmpty) return {};
-      if ((slot & ~kAddressMask) == tag && slot != kDead && entry_of(slot)->key() == key) return {entry_of(slot), i};
+      if ((slot & ~kAddressMask) == tag && slot != kDeleted && entry_of(slot)->key() == key) return {entry_of(slot), i};
     }
   }
 
@@ -107,7 +107,7 @@ class Range {
   void insert(Entry* entry, uint64_t hash) {
     if ((used_ + 1) * 4 > slots_.size() * 3) rebuild(live_ + 1);
     uint32_t i = hash & mask();
-    while (slots_[i] > kDead) i = (i + 1) & mask();
+    while (slots_[i] > kDeleted) i = (i + 1) & mask();
     used_ += slots_[i] == kEmpty;
     slots_[i] = slot_of(entry, hash);
     ++live_;
@@ -116,10 +116,10 @@ class Range {
   void replace(uint32_t index, Entry* entry, uint64_t hash) { slots_[index] = slot_of(entry, hash); }
 
   void erase(uint32_t index) {
-    slots_[index] = kDead;
+    slots_[index] = kDeleted;
     // What is dead before an empty slot stops no look-up: it is empty too.
     if (slots_[(index + 1) & mask()] == kEmpty) {
-      for (uint32_t i = index; slots_[i] == kDead; i = (i - 1) & mask()) {
+      for (uint32_t i = index; slots_[i] == kDeleted; i = (i - 1) & mask()) {
         slots_[i] = kEmpty;
         --used_;
       }
@@ -134,8 +134,8 @@ class Range {
   bool each(Visit visit) const {
     for (size_t i = 0; i < slots_.size(); ++i) {
       const size_t ahead = i + kSlotsAhead;
-      if (ahead < slots_.size() && slots_[ahead] > kDead) __builtin_prefetch(entry_of(slots_[ahead]));
-      if (slots_[i] > kDead && !visit(entry_of(slots_[i]))) return false;
+      if (ahead < slots_.size() && slots_[ahead] > kDeleted) __builtin_prefetch(entry_of(slots_[ahead]));
+      if (slots_[i] > kDeleted && !visit(entry_of(slots_[i]))) return false;
     }
     return true;
   }
@@ -149,7 +149,7 @@ class Range {
     old.swap(slots_);
     used_ = live_;
     for (const uint64_t slot : old) {
-      if (slot <= kDead) continue;
+      if (slot <= kDeleted) continue;
       uint32_t i = hash_of(entry_of(slot)->key()) & mask();
       while (slots_[i] != kEmpty) i = (i + 1) & mask();
       slots_[i] = slot;
@@ -202,17 +202,17 @@ struct Table::Rows {
       slot_bytes -= range.bytes();
       range.insert(entry, hash);
       slot_bytes += range.bytes();
-      appear(entry);
-    } else if (entry->is_gone || entry->row_size != row_size) {
-      const bool was_gone = entry->is_gone;
+      link(entry);
+    } else if (entry->is_erased || entry->row_size != row_size) {
+      const bool was_erased = entry->is_erased;
       entry = resized(entry, row_size, [&](Entry* now) { range.replace(found.index, now, hash); });
-      entry->is_gone = 0;
-      if (was_gone) appear(entry);
+      entry->is_erased = 0;
+      if (was_erased) link(entry);
     }
     touch(entry);
     return entry;
   }
-  void appear(Entry* entry) {
+  void link(Entry* entry) {
     ++size;
     if (order) order->insert(entry);
   }
@@ -226,16 +226,16 @@ struct Table::Rows {
     Entry* now = make(entry->key(), row_size);
     now->change = entry->change;
     if (entry->change != 0) changed[entry->change - 1] = now;
-    if (order && !entry->is_gone) order->replace(entry, now);
+    if (order && !entry->is_erased) order->replace(entry, now);
     moved(now);
     free(entry);
     return now;
   }
 
-  void leave(Entry* entry) {
+  void mark_erased(Entry* entry) {
     touch(entry);
     if (order) order->erase(entry);
-    entry->is_gone = 1;
+    entry->is_erased = 1;
     --size;
   }
 };
@@ -267,7 +267,7 @@ size_t Table::bytes() const {
 std::optional<std::string_view> Table::find(std::string_view key) const {
   const uint64_t hash = hash_of(key);
   const Entry* entry = rows_->ranges[range_of_hash(hash)].find(key, hash).entry;
-  if (entry == nullptr || entry->is_gone) return std::nullopt;
+  if (entry == nullptr || entry->is_erased) return std::nullopt;
   return entry->row();
 }
 
@@ -276,10 +276,10 @@ void Table::put(std::string_view key, std::string_view row) {
   if (!row.empty()) std::memmove(entry->row_begin(), row.data(), row.size());
 }
 
-Table::Place Table::edit(std::string_view key, size_t size) {
+Table::RowRef Table::edit(std::string_view key, size_t size) {
   const uint64_t hash = hash_of(key);
   Entry* entry = rows_->ranges[range_of_hash(hash)].find(key, hash).entry;
-  const bool is_new = entry == nullptr || entry->is_gone;
+  const bool is_new = entry == nullptr || entry->is_erased;
   if (is_new) {
     entry = rows_->place(key, size);
     std::memset(entry->row_begin(), 0, size);
@@ -304,15 +304,15 @@ void Table::prefetch(std::span<const std::string_view> keys) const {
 bool Table::erase(std::string_view key) {
   const uint64_t hash = hash_of(key);
   Entry* entry = rows_->ranges[range_of_hash(hash)].find(key, hash).entry;
-  if (entry == nullptr || entry->is_gone) return false;
-  rows_->leave(entry);
+  if (entry == nullptr || entry->is_erased) return false;
+  rows_->mark_erased(entry);
   return true;
 }
 
 void Table::clear() {
   for (const Range& range : rows_->ranges) {
     range.each([&](Entry* entry) {
-      if (!entry->is_gone) rows_->leave(entry);
+      if (!entry->is_erased) rows_->mark_erased(entry);
       return true;
     });
   }
@@ -331,19 +331,19 @@ void Table::scan_back(std::string_view before, Visit visit) const {
 void Table::scan_all(Visit visit) const {
   if (rows_->order) return scan({}, visit);
   for (const Range& range : rows_->ranges) {
-    if (!range.each([&](Entry* entry) { return entry->is_gone || visit(entry->key(), entry->row()); })) return;
+    if (!range.each([&](Entry* entry) { return entry->is_erased || visit(entry->key(), entry->row()); })) return;
   }
 }
 
 void Table::scan_range(size_t range, Visit visit) const {
   WEIR_ASSERT(range < kRanges, range);
-  rows_->ranges[range].each([&](Entry* entry) { return entry->is_gone || visit(entry->key(), entry->row()); });
+  rows_->ranges[range].each([&](Entry* entry) { return entry->is_erased || visit(entry->key(), entry->row()); });
 }
 
 void Table::take_changes(VisitChange visit) {
   for (Entry* entry : rows_->changed) {
     entry->change = 0;
-    if (!entry->is_gone) {
+    if (!entry->is_erased) {
       visit(entry->key(), entry->row());
       continue;
     }
@@ -356,7 +356,7 @@ void Table::take_changes(VisitChange visit) {
     rows_->free(entry);
   }
   rows_->changed.clear();
-  if (rows_->changed.capacity() > kChangesKept) rows_->changed.shrink_to_fit();
+  if (rows_->changed.capacity() > kRetainedChangesMax) rows_->changed.shrink_to_fit();
 }
 
 }  // namespace weir::streams

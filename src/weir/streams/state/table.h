@@ -40,12 +40,12 @@ class Table {
   size_t bytes() const;  // of memory
 
   // The row of `key`, to be changed in place; made of `size` zeros when there was none. The fastest way to count something.
-  struct Place {
+  struct RowRef {
     std::string_view key;  // the table's own copy
     std::span<char> row;
     bool is_new = false;
   };
-  Place edit(std::string_view key, size_t size);
+  RowRef edit(std::string_view key, size_t size);
   // Brings the rows of these keys near the processor: for who is about to look at many.
   void prefetch(std::span<const std::string_view> keys) const;
 

@@ -29,7 +29,7 @@ void count_groups(benchmark::State& state, Table::Order order) {
   Prng random(1);
   size_t updates = 0;
   for (auto _ : state) {
-    const Table::Place place = table.edit(key_of(random.below(kGroups), key), 8);
+    const Table::RowRef place = table.edit(key_of(random.below(kGroups), key), 8);
     int64_t count;
     std::memcpy(&count, place.row.data(), 8);
     ++count;

@@ -16,7 +16,7 @@ namespace weir::streams {
 struct Entry {
   uint32_t change = 0;  // its place in the list of changes, from 1; 0: unchanged
   uint32_t key_size : 31;
-  uint32_t is_gone : 1;  // erased, and the change not yet taken
+  uint32_t is_erased : 1;  // erased, and the change not yet taken
   uint32_t row_size;
 
   std::string_view key() const { return {begin(), key_size}; }
@@ -32,7 +32,7 @@ struct Entry {
     WEIR_ASSERT(key.size() < (uint64_t{1} << 31) && row_size <= std::numeric_limits<uint32_t>::max(), key.size(), row_size);
     auto* entry = new (::operator new(rounded(key.size(), row_size))) Entry;
     entry->key_size = static_cast<uint32_t>(key.size());
-    entry->is_gone = 0;
+    entry->is_erased = 0;
     entry->row_size = static_cast<uint32_t>(row_size);
     if (!key.empty()) std::memcpy(const_cast<char*>(entry->begin()), key.data(), key.size());
     return entry;

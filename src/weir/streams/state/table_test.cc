@@ -64,7 +64,7 @@ TEST(Table, is_a_map_that_knows_its_changes) {
           model[key] = row;
           changed.insert(key);
         } else if (what < 6) {
-          const Table::Place place = table.edit(key, 8);
+          const Table::RowRef place = table.edit(key, 8);
           ASSERT_EQ(place.is_new, !model.contains(key));
           ASSERT_EQ(place.key, key);
           std::string& row = model.try_emplace(key, 8, '\0').first->second;
@@ -140,7 +140,7 @@ TEST(Table, counts_its_memory) {
 // Property: a place taken by edit() stays good while other rows come, grow and go. Group relies on it for a whole epoch.
 TEST(Table, places_stay_while_others_change) {
   Table table("t", Table::Order::kHashed);
-  const Table::Place place = table.edit("mine", 4);
+  const Table::RowRef place = table.edit("mine", 4);
   for (int i = 0; i < 10'000; ++i) table.put(std::to_string(i), "row");
   for (int i = 0; i < 10'000; ++i) table.erase(std::to_string(i));
   place.row[0] = 'x';

@@ -21,8 +21,8 @@ using columnar::Value;
 namespace {
 
 // More rows than that are looked for anew each time.
-constexpr size_t kKeptRowsMax = 10'000;
-constexpr size_t kKeptOrdersMax = 16;
+constexpr size_t kCachedRowsMax = 10'000;
+constexpr size_t kCachedOrdersMax = 16;
 // Orders that nobody has read for so many epochs go.
 constexpr size_t kUnreadEpochsMax = 1000;
 // Rows go from a list too: it is a little longer than what is read, so that it seldom runs short.
@@ -78,7 +78,7 @@ PublishedRows::PublishedRows(SchemaPtr schema, std::vector<size_t> key)
 }
 
 void PublishedRows::restored() {
-  kept_.clear();
+  cached_orders_.clear();
   size_ = static_cast<int64_t>(table_.size());
   if (!is_counted_) return;
   size_ = 0;
@@ -91,7 +91,7 @@ void PublishedRows::restored() {
 // Rows that go are applied before those that come: a changed row is one of each. Nearly always each row that goes is stored.
 // One that is not has come in this same epoch, as joins produce them, and the rest of the changes is summed up first.
 void PublishedRows::apply(const std::vector<Batch>& changes) {
-  std::erase_if(kept_, [](Kept& kept) { return ++kept.unread > kUnreadEpochsMax; });
+  std::erase_if(cached_orders_, [](CachedOrder& cached) { return ++cached.unread > kUnreadEpochsMax; });
   std::vector<Batch> unmatched;
   for (const Batch& batch : changes) apply(batch, false, &unmatched);
   if (unmatched.empty()) {
@@ -99,17 +99,17 @@ void PublishedRows::apply(const std::vector<Batch>& changes) {
     return;
   }
   const std::vector<Batch> rest = net_changes(schema_, unmatched, changes);
-  for (const bool is_coming : {false, true}) {
-    for (const Batch& batch : rest) apply(batch, is_coming);
+  for (const bool is_insert : {false, true}) {
+    for (const Batch& batch : rest) apply(batch, is_insert);
   }
 }
 
-void PublishedRows::apply(const Batch& batch, bool is_coming, std::vector<Batch>* unmatched) {
-  if (!is_coming && batch.weights.empty()) return;
+void PublishedRows::apply(const Batch& batch, bool is_insert, std::vector<Batch>* unmatched) {
+  if (!is_insert && batch.weights.empty()) return;
   keys_.clear();
   rows_.clear();
   for (uint32_t row = 0; row < batch.rows; ++row) {
-    if ((batch.weight(row) > 0) != is_coming) continue;
+    if ((batch.weight(row) > 0) != is_insert) continue;
     append_key(keys_.next(), batch, row, key_);
     keys_.keep();
     rows_.push_back(row);
@@ -121,30 +121,30 @@ void PublishedRows::apply(const Batch& batch, bool is_coming, std::vector<Batch>
     const int64_t weight = batch.weight(rows_[i]);
     bytes_.clear();
     append_row(bytes_, batch, rows_[i]);
-    const std::string_view key = has_variants_ ? place_of(keys[i], is_coming) : keys[i];
+    const std::string_view key = has_variants_ ? stored_key(keys[i], is_insert) : keys[i];
     if (unmatched != nullptr && !is_stored(key, -weight)) {
       left.push_back(rows_[i]);
       continue;
     }
     if (is_counted_) {
       count(key, weight);
-    } else if (is_coming) {
+    } else if (is_insert) {
       table_.put(key, bytes_);
     } else {
       table_.erase(key);
     }
-    if (!kept_.empty()) keep_up(key, batch, rows_[i], is_counted_ ? has_copies(key) : is_coming);
+    if (!cached_orders_.empty()) update_cached_orders(key, batch, rows_[i], is_counted_ ? has_copies(key) : is_insert);
   }
   if (!is_counted_) size_ = static_cast<int64_t>(table_.size());
   if (!left.empty()) unmatched->push_back(pick(batch, left));
 }
 
 // Rows that an earlier version stored are all counted under the plain key, however they print: they go from there.
-std::string_view PublishedRows::place_of(std::string_view key, bool is_coming) {
+std::string_view PublishedRows::stored_key(std::string_view key, bool is_insert) {
   const auto plain = table_.find(key);
   if (plain && plain->substr(sizeof(int64_t)) == bytes_) return key;
   variant_.assign(key).append(bytes_);
-  return (plain && is_coming) || table_.find(variant_) ? std::string_view(variant_) : key;
+  return (plain && is_insert) || table_.find(variant_) ? std::string_view(variant_) : key;
 }
 
 bool PublishedRows::is_stored(std::string_view key, int64_t copies) const {
@@ -155,7 +155,7 @@ bool PublishedRows::is_stored(std::string_view key, int64_t copies) const {
 
 void PublishedRows::count(std::string_view key, int64_t weight) {
   size_ += weight;
-  const Table::Place place = table_.edit(key, sizeof weight + bytes_.size());
+  const Table::RowRef place = table_.edit(key, sizeof weight + bytes_.size());
   if (place.is_new) std::ranges::copy(bytes_, place.row.begin() + sizeof weight);
   const int64_t copies = copies_of({place.row.data(), place.row.size()}) + weight;
   std::memcpy(place.row.data(), &copies, sizeof copies);
@@ -167,22 +167,22 @@ bool PublishedRows::has_copies(std::string_view key) const {
   return row && copies_of(*row) > 0;
 }
 
-void PublishedRows::keep_up(std::string_view key, const Batch& batch, uint32_t row, bool is_there) {
-  for (Kept& kept : kept_) {
+void PublishedRows::update_cached_orders(std::string_view key, const Batch& batch, uint32_t row, bool is_present) {
+  for (CachedOrder& cached : cached_orders_) {
     scratch_.clear();
-    if (!kept.order.append(scratch_, batch, row)) continue;
+    if (!cached.order.append(scratch_, batch, row)) continue;
     const size_t key_begin = scratch_.size();
     scratch_ += key;
-    if (is_there) {
-      kept.rows.add(scratch_, key_begin);
+    if (is_present) {
+      cached.rows.add(scratch_, key_begin);
     } else {
-      kept.rows.remove(scratch_);
+      cached.rows.remove(scratch_);
     }
   }
 }
 
-std::optional<std::string> PublishedRows::whole_key(const RowOrder& order) const {
-  return has_variants_ ? std::nullopt : order.whole_key(key_);
+std::optional<std::string> PublishedRows::full_key(const RowOrder& order) const {
+  return has_variants_ ? std::nullopt : order.full_key(key_);
 }
 
 void PublishedRows::rank_all(const RowOrder& order, RankedRows& into, size_t charged) const {
@@ -212,7 +212,7 @@ void PublishedRows::rank_all(const RowOrder& order, RankedRows& into, size_t cha
     if (builder.is_full()) rank();
     return !is_denied;
   };
-  const std::optional<std::string> key = whole_key(order);  // `keys` refers to it until the last rank()
+  const std::optional<std::string> key = full_key(order);  // `keys` refers to it until the last rank()
   if (key) {
     if (const auto row = table_.find(*key)) visit(*key, *row);
   } else {
@@ -222,14 +222,15 @@ void PublishedRows::rank_all(const RowOrder& order, RankedRows& into, size_t cha
 }
 
 RankedRows& PublishedRows::ranked(const RowOrder& order, size_t limit) {
-  auto found = std::ranges::find(kept_, order, &Kept::order);
-  if (found != kept_.end() && found->rows.has_first(limit)) {
+  auto found = std::ranges::find(cached_orders_, order, &CachedOrder::order);
+  if (found != cached_orders_.end() && found->rows.has_first(limit)) {
     found->unread = 0;
     return found->rows;
   }
-  if (found == kept_.end() && kept_.size() == kKeptOrdersMax) found = std::ranges::max_element(kept_, {}, &Kept::unread);
-  if (found != kept_.end()) kept_.erase(found);
-  Kept& made = kept_.emplace_back(order, RankedRows(limit + limit / 2 + kSpareRows));
+  if (found == cached_orders_.end() && cached_orders_.size() == kCachedOrdersMax)
+    found = std::ranges::max_element(cached_orders_, {}, &CachedOrder::unread);
+  if (found != cached_orders_.end()) cached_orders_.erase(found);
+  CachedOrder& made = cached_orders_.emplace_back(order, RankedRows(limit + limit / 2 + kSpareRows));
   rank_all(order, made.rows);
   return made.rows;
 }
@@ -251,7 +252,7 @@ void PublishedRows::each_row(const ReadRequest& request, FunctionRef<bool(std::s
   const size_t limit = std::min(request.limit, table_.size());
   if (limit == 0) return;
   const RowOrder order(request);
-  if (limit <= kKeptRowsMax && !whole_key(order)) {
+  if (limit <= kCachedRowsMax && !full_key(order)) {
     ranked(order, limit).each_key(give_key);
   } else if (request.equals.empty() && request.order.empty()) {
     // In the order of the keys, which need not be copied for that.

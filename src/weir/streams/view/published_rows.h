@@ -38,7 +38,7 @@ class PublishedRows {
 
  private:
   // An order that is kept up to date.
-  struct Kept {
+  struct CachedOrder {
     RowOrder order;
     RankedRows rows;
     size_t unread = 0;  // epochs since it was read
@@ -46,14 +46,14 @@ class PublishedRows {
 
   // Applies the rows of `batch` that come, or those that go. With `unmatched`, a row goes only if exactly that row is stored;
   // the others are added there.
-  void apply(const Batch& batch, bool is_coming, std::vector<Batch>* unmatched = nullptr);
+  void apply(const Batch& batch, bool is_insert, std::vector<Batch>* unmatched = nullptr);
   // The key under which the row in `bytes_` is stored, or would be. Valid until the next call.
-  std::string_view place_of(std::string_view key, bool is_coming);
+  std::string_view stored_key(std::string_view key, bool is_insert);
   bool is_stored(std::string_view key, int64_t copies) const;
   void count(std::string_view key, int64_t weight);
   bool has_copies(std::string_view key) const;
-  void keep_up(std::string_view key, const Batch& batch, uint32_t row, bool is_there);
-  std::optional<std::string> whole_key(const RowOrder& order) const;
+  void update_cached_orders(std::string_view key, const Batch& batch, uint32_t row, bool is_present);
+  std::optional<std::string> full_key(const RowOrder& order) const;
   RankedRows& ranked(const RowOrder& order, size_t limit);
   // The first `charged` rows that are added are charged as memory.
   void rank_all(const RowOrder& order, RankedRows& into, size_t charged = 0) const;
@@ -66,7 +66,7 @@ class PublishedRows {
   bool has_variants_ = false;  // counted, and equal rows may print differently
   Table table_;
   int64_t size_ = 0;
-  std::vector<Kept> kept_;
+  std::vector<CachedOrder> cached_orders_;
   // Of the batch at hand.
   std::vector<uint32_t> rows_;
   KeyList keys_;

@@ -13,45 +13,45 @@ namespace weir::streams {
 
 class RankedRows {
  public:
-  explicit RankedRows(size_t room) : room_(room) {}
+  explicit RankedRows(size_t capacity) : capacity_(capacity) {}
 
-  void add(std::string_view place, size_t key_begin) {
-    if (!is_whole_ && (places_.empty() || place > places_.rbegin()->bytes)) return;
-    places_.insert({std::string(place), key_begin});
-    if (places_.size() <= room_) return;
-    places_.erase(std::prev(places_.end()));
-    is_whole_ = false;
+  void add(std::string_view sort_key, size_t key_begin) {
+    if (!is_complete_ && (sort_keys_.empty() || sort_key > sort_keys_.rbegin()->bytes)) return;
+    sort_keys_.insert({std::string(sort_key), key_begin});
+    if (sort_keys_.size() <= capacity_) return;
+    sort_keys_.erase(std::prev(sort_keys_.end()));
+    is_complete_ = false;
   }
-  void remove(std::string_view place) {
-    const auto found = places_.find(place);
-    if (found != places_.end()) places_.erase(found);
+  void remove(std::string_view sort_key) {
+    const auto found = sort_keys_.find(sort_key);
+    if (found != sort_keys_.end()) sort_keys_.erase(found);
   }
 
   // Whether the first `count` rows are here. When they are not, look at all rows again.
-  bool has_first(size_t count) const { return is_whole_ || places_.size() >= count; }
+  bool has_first(size_t count) const { return is_complete_ || sort_keys_.size() >= count; }
   // Calls `visit` for the keys, in order, until it returns false.
   template <typename Visit>
   void each_key(Visit visit) const {
-    for (const Place& place : places_) {
-      if (!visit(std::string_view(place.bytes).substr(place.key_begin))) return;
+    for (const SortKey& sort_key : sort_keys_) {
+      if (!visit(std::string_view(sort_key.bytes).substr(sort_key.key_begin))) return;
     }
   }
 
  private:
-  struct Place {
+  struct SortKey {
     std::string bytes;
     size_t key_begin;
   };
   struct ByBytes {
     using is_transparent = void;
-    bool operator()(const Place& a, const Place& b) const { return a.bytes < b.bytes; }
-    bool operator()(const Place& a, std::string_view b) const { return a.bytes < b; }
-    bool operator()(std::string_view a, const Place& b) const { return a < b.bytes; }
+    bool operator()(const SortKey& a, const SortKey& b) const { return a.bytes < b.bytes; }
+    bool operator()(const SortKey& a, std::string_view b) const { return a.bytes < b; }
+    bool operator()(std::string_view a, const SortKey& b) const { return a < b.bytes; }
   };
 
-  size_t room_;
-  std::set<Place, ByBytes> places_;
-  bool is_whole_ = true;  // no row is missing
+  size_t capacity_;
+  std::set<SortKey, ByBytes> sort_keys_;
+  bool is_complete_ = true;  // no row is missing
 };
 
 }  // namespace weir::streams

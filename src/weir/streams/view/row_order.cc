@@ -14,21 +14,22 @@ RowOrder::RowOrder(const ReadRequest& request) : order_(request.order) {
   }
 }
 
-bool RowOrder::append(std::string& place, const Batch& batch, uint32_t row) const {
-  const size_t begin = place.size();
+bool RowOrder::append(std::string& sort_key, const Batch& batch, uint32_t row) const {
+  const size_t begin = sort_key.size();
   for (const auto& [column, key] : wanted_) {
-    append_key(place, *batch.columns[column], row);
-    const bool is_wanted = std::string_view(place).substr(begin) == key;
-    place.resize(begin);
+    append_key(sort_key, *batch.columns[column], row);
+    const bool is_wanted = std::string_view(sort_key).substr(begin) == key;
+    sort_key.resize(begin);
     if (!is_wanted) return false;
   }
   for (const ReadRequest::Order& by : order_) {
-    append_ordered_key(place, *batch.columns[by.column], row, {.is_descending = by.descending, .has_nulls_first = by.descending});
+    append_ordered_key(sort_key, *batch.columns[by.column], row,
+                       {.is_descending = by.descending, .has_nulls_first = by.descending});
   }
   return true;
 }
 
-std::optional<std::string> RowOrder::whole_key(std::span<const size_t> columns) const {
+std::optional<std::string> RowOrder::full_key(std::span<const size_t> columns) const {
   std::string key;
   for (const size_t column : columns) {
     const auto value = std::ranges::find(wanted_, column, &std::pair<size_t, std::string>::first);

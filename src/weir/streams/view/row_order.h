@@ -16,9 +16,9 @@ class RowOrder {
   explicit RowOrder(const ReadRequest& request);
 
   // Appends bytes that sort as the rows shall come; false, and nothing, for a row that is not wanted.
-  bool append(std::string& place, const Batch& batch, uint32_t row) const;
+  bool append(std::string& sort_key, const Batch& batch, uint32_t row) const;
   // The key that a wanted row has, when all of its `columns` are named.
-  std::optional<std::string> whole_key(std::span<const size_t> columns) const;
+  std::optional<std::string> full_key(std::span<const size_t> columns) const;
 
   friend bool operator==(const RowOrder&, const RowOrder&) = default;
 

@@ -6,7 +6,7 @@
 #include <optional>
 
 #include "weir/streams/graph.h"
-#include "weir/streams/job/part.h"
+#include "weir/streams/job/dataflow.h"
 
 namespace weir::streams {
 
@@ -37,7 +37,7 @@ class ViewObserver {
   ~ViewObserver() = default;
 };
 
-class View final : public Part {
+class View final : public Dataflow {
  public:
   explicit View(ViewDefinition definition);
   ~View() override;

@@ -139,7 +139,7 @@ TEST(View, state_of_old_windows_goes) {
 // one bad value stops a view, or when the group stays away after the value went.
 TEST(View, says_what_is_missing) {
   const PlanPtr input = clicks(PlanNode::Kind::kView);
-  const ExpressionPtr share = call("/", {whole(100), column(input, "amount")});
+  const ExpressionPtr share = call("/", {integer(100), column(input, "amount")});
   RunningView view(group(input, {column(input, "user")}, {aggregate("sum", share)}));
   view.run(batches_of({{1, 50}, {2, 0}, {2, 25}}), {.epoch = 1});
   EXPECT_THAT(rows_of(view.view()), ElementsAre("1 2"));

@@ -1,0 +1,145 @@
+#include "weir/engine/required_privileges.h"
+
+#include <algorithm>
+#include <set>
+
+#include <fmt/format.h>
+
+#include "weir/sql/binder/statements.h"
+
+namespace weir::engine {
+namespace {
+
+using auth::Permission;
+using sql::ObjectKind;
+
+std::string_view verb_of(Permission right) {
+  switch (right) {
+    case Permission::kDescribe: return "describe";
+    case Permission::kRead: return "read";
+    case Permission::kWrite: return "write";
+    case Permission::kCreate: return "create";
+    case Permission::kDelete: return "delete";
+    case Permission::kAlter: return "alter";
+    case Permission::kDescribeConfigs: return "describe_configs";
+    case Permission::kAlterConfigs: return "alter_configs";
+  }
+  WEIR_UNREACHABLE(static_cast<int>(right));
+}
+
+// ": weir acl allow alice read topic sales"; nothing where a shell would take a name for something else.
+std::string remedy(const auth::Principal& principal, const RequiredPrivilege& privilege) {
+  constexpr std::string_view kPlain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-@";
+  const auto is_word = [&](std::string_view text) { return text.find_first_not_of(kPlain) == std::string_view::npos; };
+  if (principal.type != auth::kUser || !is_word(principal.name) || !is_word(privilege.name)) return "";
+  return fmt::format(": weir acl allow {} {} topic {}", principal.name, verb_of(privilege.right), privilege.name);
+}
+
+bool is_topic_name(const sql::Object& object) { return object.kind == ObjectKind::kSource || object.kind == ObjectKind::kTable; }
+
+// Needs, each once.
+class PrivilegeList {
+ public:
+  explicit PrivilegeList(const sql::Catalog& catalog) : catalog_(catalog) {}
+
+  void add(Permission right, const std::string& name, const std::string& through = {}) {
+    const RequiredPrivilege privilege{right, name, through == name ? std::string() : through};
+    if (std::ranges::find(required_, privilege) == required_.end()) required_.push_back(privilege);
+  }
+
+  void read(const std::vector<std::string>& names, const std::string& through = {}) {
+    for (const std::string& name : names) {
+      const sql::ObjectPtr object = catalog_.find(name);
+      if (object == nullptr || object->kind == ObjectKind::kSystemTable) continue;
+      if (object->name.starts_with(sql::kTopicsSchema)) {
+        add(Permission::kRead, object->topic);
+        continue;
+      }
+      const std::string& from = through.empty() ? name : through;
+      add(Permission::kRead, name, from);
+      if (is_topic_name(*object)) add(Permission::kRead, object->topic, from);
+      // Views that name views need not be followed twice.
+      if (object->kind == ObjectKind::kView && followed_.insert(name).second) read(object->reads, from);
+    }
+  }
+
+  // What its text names: whoever owns it knows the text.
+  void add_dependencies(const sql::Object& object) {
+    read(object.reads);
+    if (object.kind == ObjectKind::kSource) add(Permission::kRead, object.topic);
+    if (object.kind == ObjectKind::kSink) add(Permission::kWrite, object.topic);
+  }
+
+  void write(const sql::Object& table) {
+    add(Permission::kWrite, table.name);
+    add(Permission::kWrite, table.topic, table.name);
+  }
+
+  std::vector<RequiredPrivilege> take() { return std::move(required_); }
+
+ private:
+  const sql::Catalog& catalog_;
+  std::vector<RequiredPrivilege> required_;
+  std::set<std::string> followed_;
+};
+
+}  // namespace
+
+std::vector<RequiredPrivilege> required_privileges(const std::vector<sql::Prepared>& prepared, const sql::Catalog& before) {
+  sql::Catalog all = before;
+  for (const sql::Prepared& one : prepared) {
+    if (const sql::ObjectPtr made = sql::object_of(one); made != nullptr && !one.is_skipped) all.add(made);
+  }
+  PrivilegeList required(all);
+  for (const sql::Prepared& one : prepared) {
+    if (const sql::ObjectPtr made = sql::object_of(one)) {
+      required.add(Permission::kCreate, made->name);
+      if (!one.is_skipped && before.all().contains(made->name)) required.add(Permission::kDelete, made->name);
+      if (!one.is_skipped && made->kind == ObjectKind::kSource) required.add(Permission::kRead, made->topic);
+      if (!one.is_skipped && made->kind == ObjectKind::kSink) required.add(Permission::kWrite, made->topic);
+    } else if (const auto* const drop = std::get_if<sql::DropObjects>(&one.what)) {
+      for (const std::string& name : drop->names) required.add(Permission::kDelete, name);
+      for (const std::string& name : drop->absent)
+        required.add(Permission::kDelete, name);  // or IF EXISTS would tell what is hidden
+    } else if (const auto* const change = std::get_if<sql::ChangeOwner>(&one.what)) {
+      for (const std::string& name : change->absent) required.add(Permission::kAlter, name);
+      for (const std::string& name : change->names) {
+        required.add(Permission::kAlter, name);
+        if (const sql::ObjectPtr given = all.find(name)) required.add_dependencies(*given);
+      }
+    } else if (const auto* const pause = std::get_if<sql::SetPaused>(&one.what)) {
+      required.add(Permission::kAlter, pause->name);
+    } else if (const auto* const rows = std::get_if<sql::InsertRows>(&one.what)) {
+      // Not the one that the statement saw: its topic may be hidden. One that was dropped meanwhile is missed when it is written.
+      const sql::ObjectPtr table = all.find(rows->table->name);
+      required.write(table == nullptr ? *rows->table : *table);
+    }
+    required.read(one.reads);
+  }
+  return required.take();
+}
+
+std::vector<RequiredPrivilege> job_privileges(const sql::Object& object, const sql::Catalog& catalog) {
+  PrivilegeList required(catalog);
+  required.add_dependencies(object);
+  return required.take();
+}
+
+std::vector<RequiredPrivilege> read_privileges(std::string_view name, const sql::Catalog& catalog) {
+  PrivilegeList required(catalog);
+  required.read({std::string(name)});
+  return required.take();
+}
+
+Error permission_denied(const auth::Caller& caller, const RequiredPrivilege& privilege) {
+  const std::string principal = caller.who.text();
+  if (!privilege.through.empty()) {
+    return {ErrorCode::kTopicAuthorizationFailed,
+            fmt::format("permission denied for \"{}\": {} may not {} all that it stands for", privilege.through, principal,
+                        verb_of(privilege.right))};
+  }
+  return {ErrorCode::kTopicAuthorizationFailed, fmt::format("permission denied for \"{}\": {} may not {} it{}", privilege.name,
+                                                            principal, verb_of(privilege.right), remedy(caller.who, privilege))};
+}
+
+}  // namespace weir::engine

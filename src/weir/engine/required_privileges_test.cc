@@ -1,0 +1,138 @@
+#include "weir/engine/required_privileges.h"
+
+#include <fmt/format.h>
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "weir/engine/visible_objects.h"
+
+namespace weir::engine {
+namespace {
+
+using testing::ElementsAre;
+using testing::IsEmpty;
+
+constexpr std::string_view kObjects = R"(
+  CREATE SOURCE orders (id bigint, price int) WITH (topic = 'orders');
+  CREATE SOURCE paid (id bigint) WITH (topic = 'shop.payments');
+  CREATE TABLE notes (id bigint PRIMARY KEY, note text);
+  CREATE TABLE marks (id bigint PRIMARY KEY) WITH (topic = 'shop.marks');
+  CREATE VIEW dear AS SELECT * FROM orders WHERE price > 100;
+  CREATE MATERIALIZED VIEW total AS SELECT count(*) AS n FROM paid;
+  CREATE VIEW both_of_them AS SELECT d.id, t.n FROM dear d, total t;
+  CREATE ALERT empty AS SELECT n FROM total WHERE n = 0;
+)";
+
+sql::Catalog catalog_of(std::string_view text) {
+  sql::Catalog catalog;
+  const auto made = sql::prepare(text, catalog);
+  EXPECT_TRUE(made) << made.error().message();
+  return catalog;
+}
+
+std::string text_of(const RequiredPrivilege& privilege) {
+  constexpr std::string_view kNames[] = {"describe", "read", "write", "create", "delete", "alter"};
+  return fmt::format("{} {}{}{}", kNames[static_cast<size_t>(privilege.right)], privilege.name,
+                     privilege.through.empty() ? "" : " by ", privilege.through);
+}
+
+std::vector<std::string> privileges_for(std::string_view text) {
+  const sql::Catalog before = catalog_of(kObjects);
+  sql::Catalog after = before;
+  const auto prepared = sql::prepare(text, after);
+  EXPECT_TRUE(prepared) << prepared.error().message();
+  std::vector<std::string> texts;
+  if (prepared) std::ranges::transform(required_privileges(*prepared, before), std::back_inserter(texts), text_of);
+  return texts;
+}
+
+// Property: each kind of statement asks for the right to what it changes and for READ on all that it reads, behind mere names,
+// too. Fails when a statement is added or changed and somebody without rights may use it.
+TEST(RequiredPrivileges, of_every_statement) {
+  const std::vector<std::pair<const char*, std::vector<std::string>>> expected = {
+      {"SELECT 1", {}},
+      {"SELECT * FROM pg_class", {}},
+      {"SELECT * FROM orders", {"read orders"}},
+      {"SELECT * FROM paid", {"read paid", "read shop.payments by paid"}},
+      {"SELECT * FROM total", {"read total"}},
+      {"SELECT * FROM dear", {"read dear", "read orders by dear"}},
+      {"SELECT * FROM both_of_them",
+       {"read both_of_them", "read dear by both_of_them", "read orders by both_of_them", "read total by both_of_them"}},
+      {"SELECT (SELECT n FROM total) WHERE EXISTS (SELECT 1 FROM notes)", {"read total", "read notes"}},
+      {"WITH a AS (SELECT * FROM total) SELECT * FROM a UNION SELECT id FROM notes", {"read total", "read notes"}},
+      {"EXPLAIN SELECT * FROM total", {"read total"}},
+      {"EXPLAIN CREATE VIEW v AS SELECT * FROM total", {"read total"}},
+      {"INSERT INTO notes VALUES (1, 'a')", {"write notes"}},
+      {"INSERT INTO marks VALUES (1)", {"write marks", "write shop.marks by marks"}},
+      {"INSERT INTO notes SELECT n, 'a' FROM total", {"write notes", "read total"}},
+      {"UPDATE notes SET note = 'b' WHERE id = 1", {"write notes", "read notes"}},
+      {"DELETE FROM notes", {"write notes", "read notes"}},
+      {"CREATE SOURCE s (id int) WITH (topic = 'secret')", {"create s", "read secret"}},
+      {"CREATE TABLE t (id int)", {"create t"}},
+      {"CREATE VIEW v AS SELECT * FROM total", {"create v", "read total"}},
+      {"CREATE MATERIALIZED VIEW v AS SELECT * FROM dear", {"create v", "read dear", "read orders by dear"}},
+      {"CREATE ALERT a AS SELECT n FROM total WHERE n > 5", {"create a", "read total"}},
+      {"CREATE SINK k FROM total WITH (topic = 'out')", {"create k", "write out", "read total"}},
+      {"CREATE OR REPLACE VIEW dear AS SELECT * FROM orders", {"create dear", "delete dear", "read orders"}},
+      {"CREATE VIEW IF NOT EXISTS dear AS SELECT * FROM orders", {"create dear"}},
+      {"DROP ALERT empty", {"delete empty"}},
+      {"DROP SOURCE paid CASCADE", {"delete empty", "delete both_of_them", "delete total", "delete paid"}},
+      {"DROP VIEW IF EXISTS nothing", {"delete nothing"}},
+      {"ALTER ALERT empty OWNER TO CURRENT_USER", {"alter empty", "read total"}},
+      {"ALTER SOURCE paid OWNER TO bob", {"alter paid", "read shop.payments"}},
+      {"ALTER VIEW IF EXISTS nothing OWNER TO bob", {"alter nothing"}},
+      {"SHOW VIEWS", {}},
+      {"SHOW CREATE dear", {}},
+      {"DESCRIBE dear", {}},
+      {"CREATE VIEW a AS SELECT * FROM orders; CREATE VIEW b AS SELECT * FROM a",
+       {"create a", "read orders", "create b", "read a", "read orders by a"}},
+  };
+  for (const auto& [statement, required] : expected) {
+    EXPECT_THAT(privileges_for(statement), testing::UnorderedElementsAreArray(required)) << statement;
+  }
+}
+
+// Property: of what somebody may not know nothing is left in the catalog that he is answered from: no name, no text that has one.
+// Fails when SHOW, a system table, a hint or an error can tell it.
+TEST(RequiredPrivileges, hidden_objects_leave_no_trace) {
+  const sql::Catalog all = catalog_of(kObjects);
+  const VisibleObjects visible{.known = {"total", "both_of_them", "notes"}};
+  sql::Catalog filtered = visible.filter(all);
+  EXPECT_EQ(filtered.all().size(), 3U);
+  for (const auto& [name, object] : filtered.all()) {
+    for (const char* const hidden : {"dear", "orders", "paid", "shop.payments"}) {
+      EXPECT_EQ(object->text.find(hidden), std::string::npos) << object->text;
+      EXPECT_THAT(object->reads, testing::Not(testing::Contains(hidden)));
+    }
+  }
+  EXPECT_EQ(filtered.find("notes")->text, all.find("notes")->text);
+  const auto asked = sql::prepare("SELECT * FROM paids", filtered);
+  ASSERT_FALSE(asked);
+  EXPECT_EQ(asked.error().message().find("\"paid\""), std::string::npos) << asked.error().message();
+  EXPECT_FALSE((VisibleObjects{.known = {"total", "paid"}}.can_see_dependencies(*all.find("total"), all)));
+  EXPECT_TRUE((VisibleObjects{.known = {"total", "paid", "shop.payments"}}.can_see_dependencies(*all.find("total"), all)));
+}
+
+// Property: the text of an alert, which may hold keys of other services, is for who made it or may alter it. Fails when whoever
+// sees its firings can use them.
+TEST(RequiredPrivileges, texts_of_alerts_are_kept) {
+  const sql::Catalog all = catalog_of(std::string(kObjects) + R"(
+    CREATE ALERT calls AS SELECT n FROM total WHERE n > 5 NOTIFY webhook(url => 'https://crm.example', header_x_api_key => 'key');)");
+  const Names known{"calls", "total", "paid", "shop.payments"};
+  EXPECT_EQ((VisibleObjects{.known = known}.filter(all).find("calls")->text.find("key")), std::string::npos);
+  EXPECT_NE((VisibleObjects{.known = known, .own = {"calls"}}.filter(all).find("calls")->text.find("'key'")), std::string::npos);
+  EXPECT_NE((VisibleObjects{.known = known, .alterable_alerts = {"calls"}}.filter(all).find("calls")->text.find("'key'")),
+            std::string::npos);
+}
+
+// Property: a job needs all that its object reads, and a sink its topic. Fails when it goes on without one of them.
+TEST(RequiredPrivileges, of_a_job) {
+  const sql::Catalog catalog = catalog_of(std::string(kObjects) + "CREATE SINK k FROM total WITH (topic = 'out');");
+  std::vector<std::string> texts;
+  std::ranges::transform(job_privileges(*catalog.find("k"), catalog), std::back_inserter(texts), text_of);
+  EXPECT_THAT(texts, ElementsAre("read total", "write out"));
+  EXPECT_THAT(job_privileges(*catalog.find("notes"), catalog), IsEmpty());
+}
+
+}  // namespace
+}  // namespace weir::engine

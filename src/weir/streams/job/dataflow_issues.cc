@@ -1,0 +1,82 @@
+#include "weir/streams/job/dataflow_issues.h"
+
+#include <utility>
+
+#include "weir/base/endian.h"
+
+namespace weir::streams {
+namespace {
+
+constexpr size_t kStoredReasonBytesMax = 400;
+
+// The rows of the table are described in docs/formats/epoch-log.md.
+std::string_view issue_key(RowIssue::Kind kind) {
+  switch (kind) {
+    case RowIssue::Kind::kSkipped: return "skipped";
+    case RowIssue::Kind::kLate: return "late";
+    case RowIssue::Kind::kFailed: return "failed";
+  }
+  return {};
+}
+
+}  // namespace
+
+RowIssue DataflowIssues::stored(RowIssue::Kind kind) const {
+  RowIssue issue{.kind = kind};
+  const std::optional<std::string_view> row = table_.find(issue_key(kind));
+  if (!row || row->size() < sizeof issue.count) return issue;
+  issue.count = load_be<int64_t>(reinterpret_cast<const std::byte*>(row->data()));
+  const std::string_view texts = row->substr(sizeof issue.count);
+  const size_t separator = texts.find('\0');
+  issue.location = texts.substr(0, separator);
+  if (separator != std::string_view::npos) issue.reason = texts.substr(separator + 1);
+  return issue;
+}
+
+void DataflowIssues::add(const RowIssue& more) {
+  if (more.count == 0) return;
+  const RowIssue before = stored(more.kind);
+  const int64_t count = before.count + more.count;
+  if (count <= 0) {
+    table_.erase(issue_key(more.kind));
+    return;
+  }
+  const RowIssue& last = more.count > 0 ? more : before;
+  std::string row(sizeof count, '\0');
+  store_be(reinterpret_cast<std::byte*>(row.data()), count);
+  row.append(last.location).append(1, '\0').append(last.reason, 0, kStoredReasonBytesMax);
+  table_.put(issue_key(more.kind), row);
+}
+
+void DataflowIssues::restored(const RowLosses& losses) {
+  late_seen_ = losses.late.count;
+  failed_seen_ = losses.failed.count;
+  if (stored(RowIssue::Kind::kFailed).count == 0)
+    add({.kind = RowIssue::Kind::kFailed, .count = losses.failed.count, .reason = losses.failed.reason});
+}
+
+void DataflowIssues::add_skipped(const RowIssue& skipped) {
+  if (skipped.count == 0) return;
+  skipped_.count += skipped.count;
+  skipped_.reason = skipped.reason;
+  skipped_.location = skipped.location;
+}
+
+void DataflowIssues::publish(const RowLosses& losses, std::string late_location, std::string failed_location) {
+  add(std::exchange(skipped_, {}));
+  const int64_t late = losses.late.count - std::exchange(late_seen_, losses.late.count);
+  const int64_t failed = losses.failed.count - std::exchange(failed_seen_, losses.failed.count);
+  if (late != 0) add({RowIssue::Kind::kLate, late, losses.late.reason, std::move(late_location)});
+  if (failed != 0) add({RowIssue::Kind::kFailed, failed, losses.failed.reason, std::move(failed_location)});
+}
+
+std::vector<RowIssue> DataflowIssues::all() const {
+  std::vector<RowIssue> issues;
+  for (const RowIssue::Kind kind : {RowIssue::Kind::kSkipped, RowIssue::Kind::kLate, RowIssue::Kind::kFailed}) {
+    RowIssue issue = stored(kind);
+    if (issue.count > 0) issues.push_back(std::move(issue));
+  }
+  return issues;
+}
+
+}  // namespace weir::streams

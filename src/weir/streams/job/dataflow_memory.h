@@ -1,0 +1,66 @@
+// The memory of one part of a job: its account, and the thresholds below its limit at which the job gives way.
+//
+// Owner    JobParts. Shard    the job's.
+#pragma once
+
+#include <optional>
+#include <vector>
+
+#include "weir/base/callback.h"
+#include "weir/streams/job/dataflow.h"
+#include "weir/streams/job/job.h"
+#include "weir/streams/memory_budget.h"
+
+namespace weir::streams {
+
+class DataflowMemory {
+ public:
+  // A backlog without an acknowledgement for this long is stalled.
+  static constexpr Duration kStalledAfter = 5s;
+
+  // `part` outlives it. `on_overrun`: as MemoryAccount has it.
+  DataflowMemory(Dataflow& dataflow, MemoryLimits limits, Callback<> on_overrun);
+
+  // Runs one synchronous call into the part, then checks its memory.
+  template <typename Call>
+  void step(Call call) {
+    {
+      const StepScope scope(account_);
+      call();
+    }
+    update();
+  }
+  // The same for a call whose result cannot be discarded: no charge is denied.
+  template <typename Call>
+  void uninterruptible_step(Call call) {
+    {
+      const ActivityScope activity(account_.owner().kind, account_.owner().name);
+      call();
+    }
+    update();
+  }
+  void update() { account_.update(table_bytes() + dataflow_.pending_bytes()); }
+  void set_idle() { account_.set_idle(table_bytes() + dataflow_.pending_bytes()); }
+  void release_state();
+
+  uint64_t table_bytes() const;
+  bool is_epoch_full(size_t record_bytes) const;
+  bool is_near_limit() const;
+  bool is_half_full() const { return account_.bytes() > account_.limits().effective() / 2; }
+  // Of a part that is half full with a stalled backlog.
+  OverLimit stalled() const;
+  // Of an account that is overrun.
+  OverLimit over_limit() const;
+
+  enum class Backlog : uint8_t { kNone, kDraining, kStalled };
+  Backlog backlog(MonoTime now);
+
+ private:
+  Dataflow& dataflow_;
+  std::vector<Table*> tables_;
+  MemoryAccount account_;
+  std::optional<uint64_t> backlog_progress_;
+  MonoTime backlog_moved_at_;
+};
+
+}  // namespace weir::streams

@@ -1,0 +1,139 @@
+#include "weir/streams/job/dataflow_progress.h"
+
+#include <algorithm>
+#include <set>
+
+#include <fmt/core.h>
+
+#include "weir/base/assert.h"
+
+namespace weir::streams {
+namespace {
+
+constexpr size_t kRangesNamedMax = 3;
+
+// One view may be reached on several paths.
+void inherit_issues(std::vector<RowIssue> issues, const std::string& from, std::vector<RowIssue>& into) {
+  for (RowIssue& issue : issues) {
+    if (issue.view.empty()) issue.view = from;
+    const auto is_same = [&](const RowIssue& known) { return known.kind == issue.kind && known.view == issue.view; };
+    if (std::ranges::none_of(into, is_same)) into.push_back(std::move(issue));
+  }
+}
+
+void inherit_lag(const DataflowStatus& mirrored, const std::string& from, DataflowStatus& into) {
+  const bool is_known = into.behind_records >= 0 && mirrored.behind_records >= 0;
+  into.behind_records = is_known ? into.behind_records + mirrored.behind_records : -1;
+  into.is_catching_up = into.is_catching_up || mirrored.is_catching_up;
+  // Without the reason: the owner of this part may not be allowed to see what that view reads.
+  if (mirrored.failure && !into.failure)
+    into.failure = Error(ErrorCode::kUnavailable, fmt::format("it reads \"{}\", which has stopped", from));
+}
+
+}  // namespace
+
+DataflowProgress::DataflowProgress(const std::vector<const Dataflow*>& dataflows, const std::vector<SourceDefinition>& sources)
+    : sources_(sources), watermarks_(sources.size(), Watermark::unknown()), read_(sources.size()) {
+  for (const Dataflow* const dataflow : dataflows) {
+    std::vector<Input> inputs;
+    std::set<size_t> sources_below;
+    std::set<size_t> dataflows_below;
+    for (const std::string& name : dataflow->inputs()) {
+      if (const auto source = std::ranges::find(sources, name, &SourceDefinition::name); source != sources.end()) {
+        inputs.push_back({true, static_cast<size_t>(source - sources.begin())});
+        sources_below.insert(inputs.back().number);
+        continue;
+      }
+      const auto below = std::ranges::find_if(members_, [&](const Member& other) { return other.dataflow->name() == name; });
+      WEIR_ASSERT(below != members_.end(), dataflow->name(), name);
+      inputs.push_back({false, static_cast<size_t>(below - members_.begin())});
+      sources_below.insert(below->sources_below.begin(), below->sources_below.end());
+      dataflows_below.insert(below->dataflows_below.begin(), below->dataflows_below.end());
+      dataflows_below.insert(inputs.back().number);
+    }
+    Member& member = members_.emplace_back();
+    member.dataflow = dataflow;
+    member.inputs = std::move(inputs);
+    member.sources_below.assign(sources_below.begin(), sources_below.end());
+    member.dataflows_below.assign(dataflows_below.begin(), dataflows_below.end());
+  }
+}
+
+void DataflowProgress::restored() {
+  Frontier unused;
+  for (size_t dataflow = 0; dataflow < members_.size(); ++dataflow) {
+    Member& member = members_[dataflow];
+    prepare(dataflow, unused);
+    member.published = member.watermark;
+    member.issues.restored(member.dataflow->losses());
+  }
+}
+
+void DataflowProgress::note_read(size_t source, PartitionIndex partition, Offset first, Offset last) {
+  read_[source].try_emplace(partition, OffsetRange{first, last}).first->second.last = last;
+}
+
+Watermark DataflowProgress::watermark_of(Input input) const {
+  if (input.is_source) return watermarks_[input.number];
+  const Member& member = members_[input.number];
+  const DataflowStatus* const mirrored = member.dataflow->mirrored();
+  return mirrored != nullptr ? mirrored->watermark : member.watermark;
+}
+
+void DataflowProgress::prepare(size_t dataflow, Frontier& at) {
+  Member& member = members_[dataflow];
+  member.watermark = {};
+  at.inputs.clear();
+  for (const Input input : member.inputs) member.watermark.merge(at.inputs.emplace_back(watermark_of(input)));
+  at.watermark = member.watermark.for_alerts();
+}
+
+// The record itself where it is known, else what the epoch read.
+std::string DataflowProgress::location(const Member& member, const LostRows& rows) const {
+  const bool has_one_topic = member.sources_below.size() == 1 && std::ranges::none_of(member.dataflows_below, [&](size_t below) {
+                               return members_[below].dataflow->mirrored() != nullptr;
+                             });
+  if (rows.record && has_one_topic) return location_of(sources_[member.sources_below.front()].topic, *rows.record);
+  std::string text;
+  size_t named = 0;
+  for (const size_t source : member.sources_below) {
+    for (const auto& [partition, range] : read_[source]) {
+      if (++named > kRangesNamedMax) return text + "; and other partitions";
+      text += text.empty() ? "detected while reading " : "; ";
+      text += location_of(sources_[source].topic, {partition, range.first});
+      if (range.last != range.first) text += fmt::format(" to {}", range.last);
+    }
+  }
+  return text;
+}
+
+void DataflowProgress::publish(size_t dataflow) {
+  Member& member = members_[dataflow];
+  member.published = member.watermark;
+  const RowLosses losses = member.dataflow->losses();
+  if (member.issues.has_new(losses))
+    member.issues.publish(losses, location(member, losses.late), location(member, losses.failed));
+  else
+    member.issues.publish(losses, "", "");
+}
+
+void DataflowProgress::end_epoch() {
+  for (auto& ranges : read_) ranges.clear();
+}
+
+DataflowStatus DataflowProgress::status(size_t dataflow, DataflowStatus of_sources) const {
+  const Member& member = members_[dataflow];
+  if (const DataflowStatus* const mirrored = member.dataflow->mirrored()) return *mirrored;
+  DataflowStatus status = std::move(of_sources);
+  status.watermark = member.published;
+  status.issues = member.issues.all();
+  for (const size_t number : member.dataflows_below) {
+    const Member& below = members_[number];
+    const DataflowStatus* const mirrored = below.dataflow->mirrored();
+    inherit_issues(mirrored != nullptr ? mirrored->issues : below.issues.all(), below.dataflow->name(), status.issues);
+    if (mirrored != nullptr) inherit_lag(*mirrored, below.dataflow->name(), status);
+  }
+  return status;
+}
+
+}  // namespace weir::streams

@@ -1,0 +1,231 @@
+#include "weir/streams/job/job_dataflows.h"
+
+#include <algorithm>
+#include <set>
+
+#include <fmt/core.h>
+
+#include "weir/base/assert.h"
+#include "weir/streams/source/source_columns.h"
+#include "weir/streams/view/view.h"
+
+namespace weir::streams {
+
+using runtime::Task;
+
+namespace {
+
+// The plan of a view tells; other parts say it themselves.
+std::vector<size_t> columns_read_by(const Dataflow& dataflow, size_t input, size_t columns) {
+  if (const auto* const view = dynamic_cast<const View*>(&dataflow))
+    return streams::columns_read(*view->definition().plan, dataflow.inputs()[input]);
+  std::vector<size_t> read;
+  for (size_t column = 0; column < columns; ++column) {
+    if (dataflow.reads_column(input, column)) read.push_back(column);
+  }
+  return read;
+}
+
+}  // namespace
+
+JobDataflows::JobDataflows(runtime::Environment& env, std::vector<std::unique_ptr<Dataflow>> dataflows,
+                           const std::vector<SourceDefinition>& sources, MemoryLimits limits, Callback<> on_over_limit)
+    : env_(env), time_slice_(env), on_over_limit_(on_over_limit), source_readers_(sources.size()) {
+  std::vector<const Dataflow*> all;
+  for (std::unique_ptr<Dataflow>& dataflow : dataflows) {
+    const size_t number = members_.size();
+    for (size_t input = 0; input < dataflow->inputs().size(); ++input) {
+      const std::string& name = dataflow->inputs()[input];
+      const auto source = std::ranges::find(sources, name, &SourceDefinition::name);
+      const auto member =
+          std::ranges::find(members_, name, [](const Member& other) -> const std::string& { return other.dataflow->name(); });
+      WEIR_ASSERT(source != sources.end() || member != members_.end(), dataflow->name(), name);
+      if (source == sources.end()) {
+        member->readers.push_back({number, input});
+        continue;
+      }
+      source_readers_[static_cast<size_t>(source - sources.begin())].push_back(
+          {number, input, columns_read_by(*dataflow, input, source->schema->fields.size())});
+    }
+    all.push_back(dataflow.get());
+    auto memory = std::make_unique<DataflowMemory>(*dataflow, limits, [this, number] { note_overrun(number); });
+    members_.push_back({std::move(dataflow), {}, {}, std::move(memory)});
+  }
+  progress_ = std::make_unique<DataflowProgress>(all, sources);
+}
+
+std::vector<Table*> JobDataflows::tables(size_t dataflow) const {
+  std::vector<Table*> all = members_[dataflow].dataflow->tables();
+  all.push_back(&progress_->issues(dataflow).table());
+  return all;
+}
+
+std::vector<size_t> JobDataflows::sources_read() const {
+  std::vector<size_t> read;
+  for (size_t source = 0; source < source_readers_.size(); ++source) {
+    if (!source_readers_[source].empty()) read.push_back(source);
+  }
+  return read;
+}
+
+std::vector<size_t> JobDataflows::columns_read(size_t source) const {
+  std::set<size_t> columns;
+  for (const Reader& reader : source_readers_[source]) columns.insert(reader.columns.begin(), reader.columns.end());
+  return {columns.begin(), columns.end()};
+}
+
+uint64_t JobDataflows::late_rows() const {
+  uint64_t rows = 0;
+  for (const Member& member : members_) rows += static_cast<uint64_t>(member.dataflow->losses().late.count);
+  return rows;
+}
+
+Task<void> JobDataflows::change(size_t source, SourceRows* from, const SourceBatch* batch) {
+  for (const Reader& reader : source_readers_[source]) {
+    if (members_[reader.dataflow].stopped) continue;
+    RowIssue skipped;
+    const Batch rows = from->rows_for(*batch, reader.columns, skipped);
+    progress_->issues(reader.dataflow).add_skipped(skipped);
+    if (rows.rows > 0) co_await change(&reader, &rows);
+  }
+}
+
+Task<void> JobDataflows::change(const Reader* reader, const Batch* rows) {
+  const Member& member = members_[reader->dataflow];
+  for (Step step = Step::kFull; step == Step::kFull && !member.stopped && !is_abandoned();) {
+    if (runtime::WaitQueue* const room = member.dataflow->backpressure()) {
+      co_await time_slice_.wait(room);
+      continue;
+    }
+    member.memory->step([&] { step = member.dataflow->change(reader->input, *rows); });
+    if (time_slice_.is_over()) co_await yield_turn();
+  }
+}
+
+Task<void> JobDataflows::settle(const Frontier* at) {
+  Frontier own = *at;
+  for (size_t dataflow = 0; dataflow < members_.size(); ++dataflow) {
+    const Member& member = members_[dataflow];
+    if (member.stopped) continue;
+    progress_->prepare(dataflow, own);
+    for (Step step = Step::kFull; step == Step::kFull && !is_abandoned();) {
+      member.memory->step([&] { step = member.dataflow->settle(own); });
+      if (step == Step::kFull && time_slice_.is_over()) co_await yield_turn();
+    }
+    if (is_abandoned()) co_return;
+    if (member.readers.empty()) continue;
+    for (const Batch& rows : member.dataflow->changes()) {
+      for (const Reader& reader : member.readers) co_await change(&reader, &rows);
+    }
+  }
+}
+
+Task<void> JobDataflows::yield_turn() {
+  co_await time_slice_.yield_turn();
+  if (!stop_.stop_requested()) co_return;
+  if (!stop_seen_at_) stop_seen_at_ = env_.executor.now();
+  is_past_grace_ = env_.executor.now() >= *stop_seen_at_ + kStopGrace;
+}
+
+// All parts publish, also when one of them exceeds its limit by doing so: views of one job agree at every read.
+void JobDataflows::publish(const Frontier& at) {
+  for (const Member& member : members_) {
+    if (member.stopped) continue;
+    member.memory->uninterruptible_step([&] { member.dataflow->publish(at); });
+    progress_->publish(static_cast<size_t>(&member - members_.data()));
+  }
+  progress_->end_epoch();
+}
+
+void JobDataflows::durable(uint64_t epoch) {
+  for (const Member& member : members_) {
+    if (!member.stopped) member.memory->uninterruptible_step([&] { member.dataflow->durable(epoch); });
+  }
+}
+
+void JobDataflows::restored() {
+  for (const Member& member : members_) {
+    const ActivityScope activity(Activity::Kind::kObject, member.dataflow->name());
+    member.dataflow->restored();
+  }
+  progress_->restored();
+}
+
+void JobDataflows::start(runtime::StopToken stop) {
+  stop_ = std::move(stop);
+  for (const Member& member : members_) member.stopped ? member.memory->set_idle() : member.memory->update();
+}
+
+void JobDataflows::note_overrun(size_t dataflow) {
+  if (over_limit_) return;
+  over_limit_ = members_[dataflow].memory->over_limit();
+  on_over_limit_();
+}
+
+bool JobDataflows::is_epoch_full(size_t record_bytes) const {
+  return std::ranges::any_of(members_,
+                             [&](const Member& member) { return !member.stopped && member.memory->is_epoch_full(record_bytes); });
+}
+
+bool JobDataflows::needs_store() const {
+  return over_limit_ || std::ranges::any_of(members_, [](const Member& member) {
+           if (member.stopped) return false;
+           return member.memory->is_near_limit() || (member.dataflow->backlog_progress() && member.dataflow->has_outbox());
+         });
+}
+
+bool JobDataflows::waits_for_backlog() {
+  bool waits = false;
+  for (const Member& member : members_) {
+    if (member.stopped) continue;
+    const DataflowMemory::Backlog backlog = member.memory->backlog(env_.executor.now());
+    waits = waits || backlog == DataflowMemory::Backlog::kDraining;
+    // A sink that cannot send does not hold up other parts. It buffers up to half of its limit, which leaves it room to send
+    // later. Then it waits if it is alone; otherwise the job ends, so that the sink can continue in a job of its own.
+    if (backlog != DataflowMemory::Backlog::kStalled || !member.memory->is_half_full()) continue;
+    const auto is_other = [&](const Member& other) {
+      return &other != &member && !other.stopped && other.dataflow->mirrored() == nullptr;
+    };
+    if (std::ranges::none_of(members_, is_other)) {
+      waits = true;
+      continue;
+    }
+    over_limit_ = member.memory->stalled();
+    on_over_limit_();
+    return false;
+  }
+  return waits;
+}
+
+void JobDataflows::release_state() {
+  for (const Member& member : members_) member.memory->release_state();
+}
+
+void JobDataflows::set_idle() {
+  for (const Member& member : members_) member.memory->set_idle();
+}
+
+bool JobDataflows::has_outbox() const {
+  return std::ranges::any_of(members_, [](const Member& member) { return !member.stopped && member.dataflow->has_outbox(); });
+}
+
+bool JobDataflows::wants_epoch(TimestampUs now) const {
+  return std::ranges::any_of(members_,
+                             [now](const Member& member) { return !member.stopped && member.dataflow->wants_epoch(now); });
+}
+
+void JobDataflows::stop(size_t dataflow, std::string reason) {
+  if (members_[dataflow].stopped) return;
+  members_[dataflow].stopped = std::move(reason);
+  for (const Reader& reader : members_[dataflow].readers) {
+    stop(reader.dataflow, fmt::format("it reads \"{}\", which has stopped", members_[dataflow].dataflow->name()));
+  }
+}
+
+uint64_t JobDataflows::bytes() const {
+  uint64_t bytes = 0;
+  for (const Member& member : members_) bytes += member.memory->table_bytes();
+  return bytes;
+}
+
+}  // namespace weir::streams

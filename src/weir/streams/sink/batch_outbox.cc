@@ -1,0 +1,262 @@
+#include "weir/streams/sink/batch_outbox.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "weir/base/assert.h"
+#include "weir/client/partitioner.h"
+#include "weir/record/record.h"
+#include "weir/record/sequence.h"
+#include "weir/streams/sink/outbox_rows.h"
+
+namespace weir::streams {
+namespace {
+
+constexpr size_t kRecordsPerStep = 1000;
+constexpr std::string_view kTopicNote = "topic";
+
+std::string offset_note(PartitionIndex partition) { return "p" + big_endian(partition.value()); }
+
+PartitionIndex partition_of(std::string_view row) { return PartitionIndex(from_big_endian<int32_t>(row)); }
+ByteView batch_of(std::string_view row) { return as_bytes(row.substr(sizeof(int32_t))); }
+size_t records_of(std::string_view row) {
+  return static_cast<size_t>(record::BatchHeader::unchecked(batch_of(row)).record_count());
+}
+
+}  // namespace
+
+BatchOutbox::BatchOutbox(bool has_keys) : has_keys_(has_keys) {}
+
+void BatchOutbox::limit_in_flight(size_t bytes) { in_flight_bytes_max_ = std::clamp<size_t>(bytes, 1, kInFlightBytesMax); }
+
+void BatchOutbox::add(std::string key, std::optional<std::string> value) {
+  fresh_.push_back({std::move(key), std::move(value)});
+  fresh_bytes_ += fresh_record_bytes(fresh_.back().key, fresh_.back().value);
+}
+
+void BatchOutbox::open(Writer writer) {
+  WEIR_ASSERT(!writer.ends.empty() && writer.batch_bytes > 0, writer.ends.size(), writer.batch_bytes);
+  next_writer_ = std::move(writer);
+  has_writer_update_ = true;
+}
+
+void BatchOutbox::begin(uint64_t epoch) {
+  epoch_ = epoch;
+  has_writer_update_ = false;
+  for (const Acknowledgement& one : std::exchange(acknowledged_, {})) {
+    forget(one.number);
+    if (one.next_offset >= Offset(0)) note_offset(one.partition, one.next_offset);
+  }
+  if (!next_writer_) return;
+  writer_ = std::exchange(next_writer_, std::nullopt);
+  sequences_.assign(writer_->ends.size(), 0);
+  notes_.put(kTopicNote, big_endian(writer_->topic.high) + big_endian(writer_->topic.low));
+  for (size_t i = 0; i < writer_->ends.size(); ++i) note_offset(PartitionIndex(static_cast<int32_t>(i)), writer_->ends[i]);
+  reassign_sequences();
+}
+
+void BatchOutbox::note_offset(PartitionIndex partition, Offset offset) {
+  const std::string note = offset_note(partition);
+  const std::string value = big_endian(offset.value());
+  if (notes_.find(note) != std::string_view(value)) notes_.put(note, value);
+}
+
+// Takes new numbers, so that the batches wait for the disk again.
+void BatchOutbox::reassign_sequences() {
+  std::vector<std::pair<PartitionIndex, Bytes>> batches;
+  std::vector<uint64_t> numbers;
+  batches_.scan({}, [&](std::string_view key, std::string_view row) {
+    const ByteView batch = batch_of(row);
+    numbers.push_back(from_big_endian<uint64_t>(key));
+    batches.emplace_back(partition_of(row), Bytes(batch.begin(), batch.end()));
+    return true;
+  });
+  for (const uint64_t number : numbers) forget(number);
+  unsynced_.clear();
+  ready_.clear();
+  for (auto& [partition, batch] : batches) {
+    const auto at = static_cast<size_t>(partition.value());
+    WEIR_ASSERT(at < sequences_.size(), at, sequences_.size());  // topics never lose partitions
+    record::set_producer(batch, writer_->identity.id, writer_->identity.epoch, sequences_[at]);
+    sequences_[at] = record::sequence_after(sequences_[at], record::BatchHeader::unchecked(batch).last_offset_delta() + 1);
+    store(partition, std::move(batch));
+  }
+}
+
+void BatchOutbox::forget(uint64_t number) {
+  const std::string key = big_endian(number);
+  const auto row = batches_.find(key);
+  if (!row) return;
+  bytes_in_flight_ -= row->size();
+  records_in_flight_ -= records_of(*row);
+  batches_.erase(key);
+}
+
+void BatchOutbox::store(PartitionIndex partition, Bytes batch) {
+  std::string row = big_endian(partition.value());
+  row += as_text(batch);
+  bytes_in_flight_ += row.size();
+  records_in_flight_ += records_of(row);
+  batches_.put(big_endian(next_number_), row);
+  unsynced_.push_back({epoch_, next_number_++, partition});
+}
+
+void BatchOutbox::keep_waiting(const PendingRecord& record, TimestampMs now) {
+  waiting_.put(has_keys_ ? record.key : big_endian(next_record_++), pending_row(now, record.value));
+}
+
+void BatchOutbox::put_into_batch(const PendingRecord& record, TimestampMs when) {
+  const size_t partitions = writer_->ends.size();
+  const std::optional<ByteView> key = has_keys_ ? std::optional(as_bytes(record.key)) : std::nullopt;
+  const std::optional<ByteView> value = record.value ? std::optional(as_bytes(*record.value)) : std::nullopt;
+  const PartitionIndex partition =
+      key ? client::partition_of_key(*key, partitions) : PartitionIndex(static_cast<int32_t>(round_robin_ % partitions));
+  const size_t bytes = record::BatchBuilder::record_bytes_max(key, value);
+  if (const auto open = builders_.find(partition);
+      open != builders_.end() && open->second.size_bytes() + bytes > writer_->batch_bytes) {
+    finish(partition);
+    if (!key) return put_into_batch(record, when);  // it is another partition's turn
+  }
+  auto& builder = builders_.try_emplace(partition, record::BatchOptions{}).first->second;
+  const size_t before = builder.empty() ? 0 : builder.size_bytes();
+  builder.add(when, key, value);
+  bytes_in_builders_ += builder.size_bytes() - before;
+}
+
+void BatchOutbox::finish(PartitionIndex partition) {
+  auto node = builders_.extract(partition);
+  record::BatchBuilder& builder = node.mapped();
+  const int32_t records = builder.record_count();
+  bytes_in_builders_ -= builder.size_bytes();
+  Result<Bytes> batch = std::move(builder).build(codecs_);
+  WEIR_ASSERT(batch, batch.error().message());  // it is not compressed, and far below 2 GiB
+  int32_t& sequence = sequences_[static_cast<size_t>(partition.value())];
+  record::set_producer(*batch, writer_->identity.id, writer_->identity.epoch, sequence);
+  sequence = record::sequence_after(sequence, records);
+  store(partition, std::move(*batch));
+  if (!has_keys_) ++round_robin_;
+}
+
+// Some of those that wait, from where it stopped the last time.
+void BatchOutbox::take_waiting() {
+  std::vector<std::pair<std::string, std::string>> taken;
+  size_t bytes = 0;
+  waiting_.scan(cursor_, [&](std::string_view key, std::string_view row) {
+    taken.emplace_back(key, row);
+    bytes += row.size();
+    return taken.size() < kRecordsPerStep && bytes < in_flight_bytes_max_;
+  });
+  cursor_.clear();
+  for (auto& [key, row] : taken) {
+    if (!has_room()) {
+      cursor_ = key;
+      return;
+    }
+    PendingRow decoded = read_pending_row(row);
+    waiting_.erase(key);
+    put_into_batch({has_keys_ ? key : "", std::move(decoded.value)}, decoded.time);
+  }
+  if (!taken.empty()) cursor_ = taken.back().first;
+}
+
+bool BatchOutbox::work(TimestampMs now) {
+  for (size_t i = 0; i < kRecordsPerStep && !fresh_.empty(); ++i) {
+    // What waits came before.
+    if (writer_ && waiting_.size() == 0 && has_room())
+      put_into_batch(fresh_.front(), now);
+    else
+      keep_waiting(fresh_.front(), now);
+    fresh_bytes_ -= fresh_record_bytes(fresh_.front().key, fresh_.front().value);
+    fresh_.pop_front();
+  }
+  if (!fresh_.empty()) return true;
+  if (writer_ && waiting_.size() > 0 && has_room()) {
+    take_waiting();
+    return true;
+  }
+  while (!builders_.empty()) finish(builders_.begin()->first);
+  return false;
+}
+
+void BatchOutbox::durable(uint64_t epoch) {
+  bool is_new = false;
+  while (!unsynced_.empty() && unsynced_.front().epoch <= epoch) {
+    ready_[unsynced_.front().partition].push_back(unsynced_.front().number);
+    unsynced_.pop_front();
+    is_new = true;
+  }
+  if (is_new) wakeups_.notify_all();
+}
+
+void BatchOutbox::restored() {
+  batches_.scan({}, [&](std::string_view key, std::string_view row) {
+    const auto number = from_big_endian<uint64_t>(key);
+    ready_[partition_of(row)].push_back(number);
+    bytes_in_flight_ += row.size();
+    records_in_flight_ += records_of(row);
+    next_number_ = number + 1;
+    return true;
+  });
+  if (has_keys_) return;
+  waiting_.scan_back(big_endian(UINT64_MAX), [&](std::string_view key, std::string_view) {
+    next_record_ = from_big_endian<uint64_t>(key) + 1;
+    return false;
+  });
+}
+
+size_t BatchOutbox::unsent() const {
+  size_t records = fresh_.size() + waiting_.size() + records_in_flight_;
+  for (const auto& [partition, builder] : builders_) records += static_cast<size_t>(builder.record_count());
+  return records;
+}
+
+void BatchOutbox::each_unsent_key(FunctionRef<void(std::string_view key)> visit) const {
+  waiting_.scan_all([&](std::string_view key, std::string_view) {
+    visit(key);
+    return true;
+  });
+  batches_.scan_all([&](std::string_view, std::string_view row) {
+    const Result<record::BatchView> batch = record::BatchView::parse(batch_of(row));
+    WEIR_ASSERT(batch, batch.error().message());  // finish() built it
+    Result<record::Records> records = record::Records::in_place(*batch);
+    WEIR_ASSERT(records, records.error().message());  // without compression
+    for (auto next = records->next(); next && *next; next = records->next()) {
+      if ((*next)->key) visit(as_text(*(*next)->key));
+    }
+    return true;
+  });
+}
+
+std::vector<BatchOutbox::PendingBatch> BatchOutbox::next() const {
+  std::vector<PendingBatch> pending_batches;
+  if (next_writer_) return pending_batches;  // they are about to be another producer's
+  for (const auto& [partition, numbers] : ready_) {
+    if (numbers.empty()) continue;
+    const auto row = batches_.find(big_endian(numbers.front()));
+    WEIR_ASSERT(row, numbers.front());
+    pending_batches.push_back({numbers.front(), partition, SharedBytes::copy_of(batch_of(*row))});
+  }
+  return pending_batches;
+}
+
+void BatchOutbox::acknowledge(const PendingBatch& pending, Offset next_offset) {
+  std::deque<uint64_t>& numbers = ready_[pending.partition];
+  WEIR_ASSERT(!numbers.empty() && numbers.front() == pending.number, pending.number);
+  numbers.pop_front();
+  acknowledged_.push_back({pending.number, pending.partition, next_offset});
+  ++acknowledgements_;
+  has_writer_update_ = true;
+}
+
+std::optional<Uuid> BatchOutbox::topic() const {
+  const auto note = notes_.find(kTopicNote);
+  if (!note) return std::nullopt;
+  return Uuid{from_big_endian<uint64_t>(*note), from_big_endian<uint64_t>(note->substr(sizeof(uint64_t)))};
+}
+
+Offset BatchOutbox::safe_offset(PartitionIndex partition) const {
+  const auto note = notes_.find(offset_note(partition));
+  return note ? Offset(from_big_endian<int64_t>(*note)) : Offset(0);
+}
+
+}  // namespace weir::streams

@@ -1,0 +1,149 @@
+#include "weir/streams/sink/idempotent_sink_writer.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "weir/client/admin.h"
+#include "weir/streams/job/job.h"
+#include "weir/streams/sink/sink_topic.h"
+
+namespace weir::streams {
+
+using client::Patience;
+using runtime::Task;
+
+namespace {
+
+constexpr size_t kSinkBatchBytesMax = 512 << 10;
+constexpr Duration kSinkRequestTimeout = 60s;
+constexpr int kFailuresBeforeReport = 3;
+
+// The broker does not have the batch and will not take it from this producer: it has lost count of it, or never knew it.
+bool is_producer_state_lost(ErrorCode code) {
+  return code == ErrorCode::kOutOfOrderSequenceNumber || code == ErrorCode::kUnknownProducerId ||
+         code == ErrorCode::kInvalidProducerEpoch || code == ErrorCode::kInvalidProducerIdMapping;
+}
+
+}  // namespace
+
+IdempotentSinkWriter::IdempotentSinkWriter(runtime::Environment& env, client::Cluster& cluster, TopicSink& sink, Job& job,
+                                           bool planted_blind)
+    : env_(env),
+      cluster_(cluster),
+      sink_(sink),
+      outbox_(*sink.batch_outbox()),
+      job_(job),
+      planted_blind_(planted_blind),
+      producer_(cluster, sink.definition().topic) {}
+
+void IdempotentSinkWriter::note(const Error& error) {
+  const bool is_known = transient_error_ && transient_error_->message() == error.message();
+  transient_error_ = error;
+  if (!is_known) env_.log.warning("sink {} waits: {}", sink_.name(), error.describe());
+}
+
+Task<void> IdempotentSinkWriter::run(runtime::StopToken stop) {
+  while (!stop.stop_requested()) {
+    const Result<void> ended = co_await send_all(stop);
+    if (stop.stop_requested()) co_return;
+    const bool is_retriable = client::reaction_to(ended.error().code()) != client::Reaction::kFail;
+    if (!is_retriable || ++failures_ >= kFailuresBeforeReport) note(ended.error());
+    const Duration pause = is_retriable ? cluster_.options().retry_backoff.after(std::max(1, failures_)) : kRejectedRetryDelay;
+    (void)co_await sleep_until(env_.executor, env_.executor.now() + pause, stop);
+  }
+}
+
+Task<Result<void>> IdempotentSinkWriter::acknowledge_stored(Patience patience) {
+  std::map<PartitionIndex, Offset> from;
+  for (const BatchOutbox::PendingBatch& pending : outbox_.next())
+    from[pending.partition] = outbox_.safe_offset(pending.partition);
+  if (from.empty()) co_return Result<void>();
+  WEIR_CO_TRY(const auto tails, co_await producer_.read_tails(std::move(from), patience));
+  for (bool any = true; any;) {
+    any = false;
+    for (const BatchOutbox::PendingBatch& pending : outbox_.next()) {
+      const auto tail = tails.find(pending.partition);
+      const std::optional<Offset> next_offset = tail == tails.end() ? std::nullopt : tail->second.offset_after(pending.bytes);
+      if (!next_offset) continue;
+      // Others of the producer may lie before it, and were settled with the same place: it only ever moves on.
+      outbox_.acknowledge(pending, *next_offset);
+      any = true;
+    }
+  }
+  job_.wake();
+  co_return Result<void>();
+}
+
+Task<Result<void>> IdempotentSinkWriter::open(Patience patience) {
+  const std::string& name = sink_.definition().topic;
+  WEIR_CO_TRY(const client::TopicPtr topic, co_await cluster_.topic(name, patience));
+  WEIR_CO_TRY(const client::ProducerIdentity identity, co_await client::new_producer_identity(cluster_, patience));
+  client::Admin admin(cluster_);
+  WEIR_CO_TRY(const std::vector<client::PartitionOffset> ends, co_await admin.list_offsets(name, {}, client::kLatest, patience));
+  BatchOutbox::Writer writer{.identity = identity, .topic = topic->id, .ends = {}, .batch_bytes = kSinkBatchBytesMax};
+  writer.ends.resize(topic->partitions.size(), Offset(0));
+  for (const client::PartitionOffset& end : ends) {
+    const auto at = static_cast<size_t>(end.partition.value());
+    if (at < writer.ends.size()) writer.ends[at] = end.offset;
+  }
+  // Who may not see the limit has the brokers' own in mind, which is above ours.
+  const std::optional<size_t> limit = co_await client::batch_bytes_max(cluster_, name, patience);
+  if (limit && *limit > 0) writer.batch_bytes = std::min(writer.batch_bytes, *limit);
+  outbox_.open(std::move(writer));
+  job_.wake();
+  co_return Result<void>();
+}
+
+Result<void> IdempotentSinkWriter::take(const PendingBatches& pending_batches,
+                                        const std::vector<client::ReplayProducer::BatchResult>& answers) {
+  std::optional<Error> worst;
+  for (size_t i = 0; i < pending_batches.size(); ++i) {
+    const client::ReplayProducer::BatchResult& answer = answers[i];
+    if (answer.code == ErrorCode::kNone || answer.code == ErrorCode::kDuplicateSequenceNumber) {
+      outbox_.acknowledge(pending_batches[i], answer.next);
+    } else if (is_producer_state_lost(answer.code)) {
+      if (lost_.empty()) lost_up_to_ = outbox_.last_number();
+      lost_.insert(pending_batches[i].partition);
+    } else if (!worst || !answer.is_retriable()) {
+      const std::string what = answer.message.empty() ? std::string(name_of(answer.code)) : answer.message;
+      worst = Error(answer.code,
+                    fmt::format("{}-{} does not take a batch: {}", sink_.definition().topic, pending_batches[i].partition, what));
+    }
+  }
+  job_.wake();
+  if (worst) return fail(*worst);
+  return {};
+}
+
+// Ends with an error only.
+Task<Result<void>> IdempotentSinkWriter::send_all(runtime::StopToken stop) {
+  const auto patience = [&] { return Patience{Deadline::at(env_.executor.now() + kSinkRequestTimeout), stop}; };
+  WEIR_CO_CHECK(co_await topic_of_sink(cluster_, sink_.definition(), outbox_.topic(), patience()));
+  if (!planted_blind_) WEIR_CO_CHECK(co_await acknowledge_stored(patience()));
+  if (planted_blind_ && !outbox_.is_open()) WEIR_CO_CHECK(co_await open(patience()));
+  for (;;) {
+    PendingBatches pending_batches = outbox_.next();
+    if (!lost_.empty()) {
+      std::erase_if(pending_batches, [&](const BatchOutbox::PendingBatch& one) {
+        return one.number > lost_up_to_ || lost_.contains(one.partition);
+      });
+    }
+    if (pending_batches.empty()) {
+      // What the topic does not hold begins anew: no broker takes it under its old number any more.
+      if (!lost_.empty()) WEIR_CO_CHECK(co_await acknowledge_stored(patience()));
+      if (!lost_.empty() || !outbox_.is_open()) WEIR_CO_CHECK(co_await open(patience()));
+      lost_.clear();
+      failures_ = 0;
+      transient_error_.reset();
+      WEIR_CO_CHECK(co_await outbox_.wakeups().wait(env_.executor, Deadline::never(), stop));
+      continue;
+    }
+    std::vector<client::ReadyBatch> batches;
+    for (const BatchOutbox::PendingBatch& pending : pending_batches) batches.push_back({pending.partition, pending.bytes});
+    const auto answers = co_await producer_.send(std::move(batches), patience());
+    WEIR_CO_CHECK(take(pending_batches, answers));
+  }
+}
+
+}  // namespace weir::streams

@@ -1,0 +1,127 @@
+#include "weir/streams/sink/txn_outbox.h"
+
+#include <utility>
+
+#include "weir/base/assert.h"
+#include "weir/streams/sink/outbox_rows.h"
+
+namespace weir::streams {
+namespace {
+
+constexpr size_t kTxnRecordsPerStep = 1000;
+constexpr std::string_view kTransactionNote = "load";
+constexpr std::string_view kWriterNote = "writer";
+
+}  // namespace
+
+void TxnOutbox::add(std::string key, std::optional<std::string> value) {
+  fresh_.emplace_back(std::move(key), std::move(value));
+  fresh_bytes_ += fresh_record_bytes(fresh_.back().first, fresh_.back().second);
+}
+
+void TxnOutbox::open(Writer writer) {
+  next_writer_ = writer;
+  has_writer_update_ = true;
+}
+
+std::optional<TxnOutbox::Writer> TxnOutbox::writer() const {
+  const auto note = notes_.find(kWriterNote);
+  if (!note) return std::nullopt;
+  const auto word = [&](size_t i) { return from_big_endian<uint64_t>(note->substr(i * sizeof(uint64_t))); };
+  return Writer{{word(0), word(1)}, {word(2), word(3)}};
+}
+
+void TxnOutbox::begin(uint64_t epoch) {
+  epoch_ = epoch;
+  has_writer_update_ = false;
+  if (std::exchange(is_committed_, false)) transaction_.clear();
+  if (next_writer_) {
+    const Writer writer = *std::exchange(next_writer_, std::nullopt);
+    notes_.put(kWriterNote, big_endian(writer.id.high) + big_endian(writer.id.low) + big_endian(writer.topic.high) +
+                                big_endian(writer.topic.low));
+    wakeups_.notify_all();
+  }
+  is_taking_ = writer() && transaction_.size() == 0;
+}
+
+bool TxnOutbox::work(TimestampMs now) {
+  for (size_t i = 0; i < kTxnRecordsPerStep && !fresh_.empty(); ++i) {
+    auto& [key, value] = fresh_.front();
+    waiting_.put(has_keys_ ? key : big_endian(next_record_++), pending_row(now, value));
+    fresh_bytes_ -= fresh_record_bytes(key, value);
+    fresh_.pop_front();
+  }
+  if (!fresh_.empty()) return true;
+  if (!is_taking_) return false;
+  take_waiting();
+  if (waiting_.size() > 0) return true;
+  is_taking_ = false;
+  if (transaction_.size() == 0) return false;
+  notes_.put(kTransactionNote, big_endian(++number_));
+  unsynced_epoch_ = epoch_;
+  return false;
+}
+
+void TxnOutbox::take_waiting() {
+  std::vector<std::pair<std::string, std::string>> taken;
+  waiting_.scan({}, [&](std::string_view key, std::string_view row) {
+    taken.emplace_back(key, row);
+    return taken.size() < kTxnRecordsPerStep;
+  });
+  for (const auto& [key, row] : taken) {
+    waiting_.erase(key);
+    const std::string_view name = has_keys_ ? std::string_view(key) : std::string_view();
+    transaction_.put(big_endian(uint64_t{transaction_.size()}),
+                     big_endian(static_cast<uint32_t>(name.size())) + std::string(name) + row);
+  }
+}
+
+void TxnOutbox::durable(uint64_t epoch) {
+  if (!unsynced_epoch_ || *unsynced_epoch_ > epoch) return;
+  unsynced_epoch_.reset();
+  is_ready_ = true;
+  wakeups_.notify_all();
+}
+
+void TxnOutbox::restored() {
+  if (const auto note = notes_.find(kTransactionNote)) number_ = from_big_endian<uint64_t>(*note);
+  is_ready_ = transaction_.size() > 0;
+  if (has_keys_) return;
+  waiting_.scan_back(big_endian(UINT64_MAX), [&](std::string_view key, std::string_view) {
+    next_record_ = from_big_endian<uint64_t>(key) + 1;
+    return false;
+  });
+}
+
+std::vector<TxnOutbox::Record> TxnOutbox::records(uint64_t from) const {
+  WEIR_ASSERT(is_ready_, number_);
+  std::vector<Record> found;
+  transaction_.scan(big_endian(from), [&](std::string_view, std::string_view row) {
+    const auto key_bytes = from_big_endian<uint32_t>(row);
+    row.remove_prefix(sizeof key_bytes);
+    PendingRow decoded = read_pending_row(row.substr(key_bytes));
+    found.push_back({std::string(row.substr(0, key_bytes)), std::move(decoded.value), decoded.time});
+    return found.size() < kTxnRecordsPerStep;
+  });
+  return found;
+}
+
+void TxnOutbox::each_unsent_key(FunctionRef<void(std::string_view key)> visit) const {
+  waiting_.scan_all([&](std::string_view key, std::string_view) {
+    visit(key);
+    return true;
+  });
+  transaction_.scan_all([&](std::string_view, std::string_view row) {
+    visit(row.substr(sizeof(uint32_t), from_big_endian<uint32_t>(row)));
+    return true;
+  });
+}
+
+void TxnOutbox::acknowledge() {
+  WEIR_ASSERT(is_ready_ && !is_committed_, number_);
+  ++acknowledgements_;
+  is_ready_ = false;
+  is_committed_ = has_writer_update_ = true;
+}
+
+}  // namespace weir::streams

@@ -1,0 +1,89 @@
+#include "weir/streams/sink/txn_outbox.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+namespace weir::streams {
+namespace {
+
+using testing::ElementsAre;
+
+// One epoch with these changes, "key=value" or "key" for a row that is gone.
+void run_epoch(TxnOutbox& outbox, uint64_t epoch, const std::vector<std::string>& changes, bool is_durable = true) {
+  outbox.begin(epoch);
+  for (const std::string& change : changes) {
+    const size_t at = change.find('=');
+    outbox.add(change.substr(0, at), at == std::string::npos ? std::nullopt : std::optional(change.substr(at + 1)));
+  }
+  while (outbox.work(TimestampMs(epoch))) {
+  }
+  if (is_durable) outbox.durable(epoch);
+}
+
+std::vector<std::string> texts_of(const TxnOutbox& outbox) {
+  std::vector<std::string> texts;
+  for (const TxnOutbox::Record& one : outbox.records(0)) texts.push_back(one.key + (one.value ? "=" + *one.value : ""));
+  return texts;
+}
+
+// Property: a load is all that changed since the one before, the newest of each key, and goes only when it is on disk. Fails when
+// a load under way grows, or a later epoch is split over two.
+TEST(TxnOutbox, each_is_the_end_of_an_epoch) {
+  TxnOutbox outbox(true);
+  run_epoch(outbox, 1, {"a=1", "b=1"});
+  EXPECT_FALSE(outbox.ready()) << "nobody is there to send it";
+  outbox.open({{1, 2}, {3, 4}});
+  EXPECT_TRUE(outbox.wants_epoch());
+  run_epoch(outbox, 2, {"b=2"}, false);
+  EXPECT_FALSE(outbox.ready());
+  EXPECT_TRUE(outbox.waits_for_sync());
+  outbox.durable(2);
+  ASSERT_EQ(outbox.ready(), 1);
+  EXPECT_THAT(texts_of(outbox), ElementsAre("a=1", "b=2"));
+
+  run_epoch(outbox, 3, {"a=3", "c=3"});
+  run_epoch(outbox, 4, {"a=4", "b"});
+  EXPECT_THAT(texts_of(outbox), ElementsAre("a=1", "b=2"));
+  EXPECT_EQ(outbox.unsent(), 5);
+  outbox.acknowledge();
+  EXPECT_TRUE(outbox.wants_epoch());
+  EXPECT_EQ(outbox.unsent(), 3);
+  run_epoch(outbox, 5, {});
+  ASSERT_EQ(outbox.ready(), 2);
+  EXPECT_THAT(texts_of(outbox), ElementsAre("a=4", "b", "c=3"));
+  outbox.acknowledge();
+  run_epoch(outbox, 6, {});
+  EXPECT_FALSE(outbox.ready());
+  EXPECT_FALSE(outbox.wants_epoch());
+  EXPECT_EQ(outbox.unsent(), 0);
+}
+
+// Property: after a restart the same load is there under the same number, so that its transaction can be looked up, and records
+// without keys keep their order. Fails when a number is used twice, or new records come before old ones.
+TEST(TxnOutbox, go_on_after_a_restart) {
+  TxnOutbox before(false);
+  before.open({{1, 2}, {3, 4}});
+  run_epoch(before, 1, {"=x"});
+  before.acknowledge();
+  run_epoch(before, 2, {"=1", "=2"});
+  run_epoch(before, 3, {"=3"});
+  TxnOutbox after(false);
+  for (size_t i = 0; i < before.tables().size(); ++i) {
+    before.tables()[i]->scan_all([&](std::string_view key, std::string_view row) {
+      after.tables()[i]->put(key, row);
+      return true;
+    });
+  }
+  after.restored();
+  ASSERT_EQ(after.ready(), 2);
+  EXPECT_THAT(texts_of(after), ElementsAre("=1", "=2"));
+  EXPECT_EQ(after.writer()->id, (Uuid{1, 2}));
+  run_epoch(after, 4, {"=4"});
+  after.acknowledge();
+  run_epoch(after, 5, {});
+  EXPECT_EQ(after.ready(), 3);
+  EXPECT_THAT(texts_of(after), ElementsAre("=3", "=4"));
+}
+
+}  // namespace
+}  // namespace weir::streams

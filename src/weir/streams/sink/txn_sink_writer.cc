@@ -1,0 +1,139 @@
+#include "weir/streams/sink/txn_sink_writer.h"
+
+#include <algorithm>
+#include <charconv>
+
+#include <fmt/format.h>
+
+#include "weir/client/admin.h"
+#include "weir/streams/job/job.h"
+#include "weir/streams/sink/sink_topic.h"
+
+namespace weir::streams {
+
+using client::Patience;
+using client::TransactionState;
+using runtime::Task;
+
+namespace {
+
+constexpr Duration kTxnRequestTimeout = 60s;
+constexpr Duration kLastAbortTimeMax = 2s;  // when the sink stops; the timeout ends what is left
+constexpr int kTxnFailuresBeforeReport = 3;
+
+PartitionIndex first_partition() { return PartitionIndex(0); }
+
+uint64_t number_in(std::string_view text) {
+  uint64_t number = 0;
+  std::from_chars(text.data(), text.data() + text.size(), number);
+  return number;
+}
+
+}  // namespace
+
+TxnSinkWriter::TxnSinkWriter(runtime::Environment& env, client::Cluster& cluster, TopicSink& sink, Job& job)
+    : env_(env), cluster_(cluster), sink_(sink), outbox_(*sink.txn_outbox()), job_(job) {}
+
+Task<void> TxnSinkWriter::run(runtime::StopToken stop) {
+  while (!stop.stop_requested()) {
+    Result<void> ended = co_await open(stop);
+    if (ended) {
+      const std::string id = fmt::format("weir-{}-{}", sink_.name(), outbox_.writer()->id.text());
+      client::Transaction transaction(cluster_, {.id = id, .timeout = kTimeout, .producer = {}});
+      ended = co_await write_all(&transaction, stop);
+      const Patience patience{Deadline::at(env_.executor.now() + kLastAbortTimeMax), {}};
+      if (transaction.state() == TransactionState::kOpen || transaction.state() == TransactionState::kFailed)
+        (void)co_await transaction.abort(patience);
+      co_await transaction.close();
+    }
+    if (stop.stop_requested()) co_return;
+    const bool is_retriable = client::reaction_to(ended.error().code()) != client::Reaction::kFail;
+    if (!is_retriable || ++failures_ >= kTxnFailuresBeforeReport) {
+      const bool is_known = transient_error_ && transient_error_->message() == ended.error().message();
+      transient_error_ = ended.error();
+      if (!is_known) env_.log.warning("sink {} waits: {}", sink_.name(), ended.error().describe());
+    }
+    const Duration pause = is_retriable ? cluster_.options().retry_backoff.after(std::max(1, failures_)) : kRejectedRetryDelay;
+    (void)co_await sleep_until(env_.executor, env_.executor.now() + pause, stop);
+  }
+}
+
+// The sink has its name and its topic, for good.
+Task<Result<void>> TxnSinkWriter::open(runtime::StopToken stop) {
+  const Patience patience{Deadline::at(env_.executor.now() + kTxnRequestTimeout), stop};
+  const std::optional<TxnOutbox::Writer> writer = outbox_.writer();
+  WEIR_CO_TRY(
+      const client::TopicPtr topic,
+      co_await topic_of_sink(cluster_, sink_.definition(), writer ? std::optional(writer->topic) : std::nullopt, patience));
+  if (writer) co_return Result<void>();
+  outbox_.open({.id = {env_.random.word(), env_.random.word()}, .topic = topic->id});
+  job_.wake();
+  while (!outbox_.writer()) WEIR_CO_CHECK(co_await outbox_.wakeups().wait(env_.executor, Deadline::never(), stop));
+  co_return Result<void>();
+}
+
+// Ends with an error only.
+Task<Result<void>> TxnSinkWriter::write_all(client::Transaction* transaction, runtime::StopToken stop) {
+  // Takes the id first: what a process before this one left open is over then, one way or the other.
+  WEIR_CO_CHECK(co_await transaction->begin({Deadline::at(env_.executor.now() + kTxnRequestTimeout), stop}));
+  if (const std::optional<uint64_t> number = outbox_.ready()) {
+    WEIR_CO_TRY(const bool was_committed, co_await is_committed(transaction->id(), *number,
+                                                                {Deadline::at(env_.executor.now() + kTxnRequestTimeout), stop}));
+    if (was_committed) outbox_.acknowledge();
+    job_.wake();
+  }
+  for (;;) {
+    const std::optional<uint64_t> number = outbox_.ready();
+    if (!number) {
+      failures_ = 0;
+      transient_error_.reset();
+      WEIR_CO_CHECK(co_await outbox_.wakeups().wait(env_.executor, Deadline::never(), stop));
+      continue;
+    }
+    WEIR_CO_CHECK(co_await write_transaction(transaction, *number, {Deadline::at(env_.executor.now() + kTimeout), stop}));
+    outbox_.acknowledge();
+    job_.wake();
+    WEIR_CO_CHECK(co_await transaction->begin({Deadline::at(env_.executor.now() + kTxnRequestTimeout), stop}));
+  }
+}
+
+Task<Result<void>> TxnSinkWriter::write_transaction(client::Transaction* transaction, uint64_t number, Patience patience) {
+  const std::string& topic = sink_.definition().topic;
+  const bool has_keys = sink_.definition().key.has_value();
+  for (uint64_t sent = 0;;) {
+    const std::vector<TxnOutbox::Record> records = outbox_.records(sent);
+    if (records.empty()) break;
+    for (const TxnOutbox::Record& record : records) {
+      client::OutRecord out{.topic = topic, .timestamp = record.time};
+      if (has_keys) out.key = as_bytes(record.key);
+      if (record.value) out.value = as_bytes(*record.value);
+      WEIR_CO_CHECK(co_await transaction->send(out, patience));
+    }
+    sent += records.size();
+  }
+  WEIR_CO_CHECK(co_await transaction->flush(patience));
+  client::Admin admin(cluster_);
+  WEIR_CO_TRY(const auto ends, co_await admin.list_offsets(topic, {first_partition()}, client::kLatest, patience));
+  client::CommittedOffsets progress;
+  progress[{topic, first_partition()}] = {.offset = ends.front().offset, .metadata = fmt::format("{}", number)};
+  WEIR_CO_CHECK(co_await transaction->send_offsets({.group = transaction->id()}, std::move(progress), patience));
+  co_return co_await transaction->commit(patience);
+}
+
+Task<Result<bool>> TxnSinkWriter::is_committed(std::string id, uint64_t number, Patience patience) {
+  const client::PartitionKey key{sink_.definition().topic, first_partition()};
+  const auto fetch = [&](client::ConnectionPtr coordinator, Patience once) {
+    return client::fetch_offsets(std::move(coordinator), id, client::PartitionSet{key}, true, once);
+  };
+  for (int attempt = 0;; ++attempt) {
+    const auto found = co_await client::ask_coordinator<client::CommittedOffsets>(cluster_, id, patience, fetch);
+    if (found) {
+      const auto position = found->find(key);
+      co_return position != found->end() && number_in(position->second.metadata) >= number;
+    }
+    if (found.error().code() != ErrorCode::kUnstableOffsetCommit) co_return fail(found.error());
+    WEIR_CO_CHECK(co_await cluster_.back_off(attempt, found.error(), patience));
+  }
+}
+
+}  // namespace weir::streams

@@ -1,0 +1,137 @@
+#include "weir/streams/source/partition_watermark.h"
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+
+#include "weir/base/prng.h"
+
+namespace weir::streams {
+namespace {
+
+constexpr TimestampUs kSecond = 1'000'000;
+
+MonoTime at(Duration since_start) { return MonoTime{} + since_start; }
+
+// Property: which rows are late depends on each partition's log alone. Fails when a row is judged by the watermark, which
+// depends on which partition was read first.
+TEST(SourceWatermark, late_rows_are_the_same_in_any_reading_order) {
+  constexpr size_t kPartitions = 3;
+  Prng prng(1);
+  std::vector<std::vector<TimestampUs>> logs(kPartitions);
+  for (size_t partition = 0; partition < kPartitions; ++partition) {
+    for (int64_t i = 0; i < 500; ++i)
+      logs[partition].push_back((i * 10 + prng.between(-30, 30) + static_cast<int64_t>(partition) * 1000) * kSecond);
+  }
+  const auto late_rows = [&](uint64_t seed) {
+    Prng order(seed);
+    SourceWatermark watermarks(1s);
+    for (size_t partition = 0; partition < kPartitions; ++partition) watermarks.add(20 * kSecond);
+    std::vector<size_t> read(kPartitions);
+    std::vector<std::pair<size_t, size_t>> late;
+    for (size_t left = kPartitions * 500; left > 0;) {
+      const size_t partition = order.below(kPartitions);
+      for (uint64_t run = order.below(200); run > 0 && read[partition] < 500; --run, --left) {
+        if (watermarks[partition].observe(logs[partition][read[partition]])) late.emplace_back(partition, read[partition]);
+        ++read[partition];
+      }
+      watermarks.advance();
+    }
+    std::ranges::sort(late);
+    return late;
+  };
+  const auto expected = late_rows(1);
+  EXPECT_GT(expected.size(), 10U);
+  for (uint64_t seed = 2; seed < 20; ++seed) EXPECT_EQ(late_rows(seed), expected) << seed;
+}
+
+// Property: the slowest partition that still has something to say holds the watermark. Fails when an unread partition counts as
+// idle.
+TEST(SourceWatermark, the_least_clock_is_the_watermark) {
+  SourceWatermark watermarks(1s);
+  watermarks.add(5 * kSecond);
+  EXPECT_EQ(watermarks.advance(), kNoTime);
+  watermarks[0].observe(100 * kSecond);
+  EXPECT_EQ(watermarks.advance(false), kNoTime) << "another partition may exist";
+  EXPECT_EQ(watermarks.advance(), 95 * kSecond);
+  watermarks.add(5 * kSecond);
+  watermarks[0].observe(200 * kSecond);
+  EXPECT_EQ(watermarks.advance(), 95 * kSecond) << "nothing was read of the other one";
+  watermarks[1].observe(150 * kSecond);
+  EXPECT_EQ(watermarks.advance(), 145 * kSecond);
+  watermarks[1].observe(140 * kSecond);
+  EXPECT_EQ(watermarks.advance(), 145 * kSecond) << "it never goes back";
+}
+
+// Property: one fast clock among correct ones does not move the watermark, old event times do, and a partition with only fast
+// clocks follows its record timestamps. Fails when an event time is trusted blindly, or time stops for good.
+TEST(SourceWatermark, event_times_ahead_of_their_records_are_not_trusted) {
+  constexpr TimestampUs kNow = 1'700'000'000 * kSecond;
+  constexpr int64_t kTolerance = PartitionWatermark::kAheadToleranceUs;
+  constexpr int64_t kFast = 1800 * kSecond;
+  PartitionWatermark watermark(0);
+  watermark.observe_stamped(5 * kSecond, kNow);
+  EXPECT_EQ(watermark.time(), 5 * kSecond) << "a replay of old events";
+  watermark.observe_stamped(kNow + kFast, kNow);
+  EXPECT_EQ(watermark.time(), 5 * kSecond);
+  watermark.observe_stamped(kNow + kTolerance, kNow);
+  EXPECT_EQ(watermark.time(), kNow + kTolerance);
+
+  const TimestampUs later = kNow + 100 * kSecond;
+  watermark.observe_stamped(later + kFast, later);
+  watermark.observe_stamped(later + kTolerance + kFast, later + kTolerance);
+  EXPECT_EQ(watermark.time(), kNow + kTolerance);
+  watermark.observe_stamped(later + 2 * kTolerance + kFast, later + 2 * kTolerance);
+  EXPECT_EQ(watermark.time(), later + 2 * kTolerance);
+
+  PartitionWatermark only_fast(0);
+  only_fast.observe_stamped(kNow + kFast, kNow);
+  EXPECT_EQ(only_fast.time(), kNow);
+}
+
+// Property: a window closes within its delay and 1.5 s although no event comes, with one partition never written and one silent.
+// Fails when an idle partition holds the watermark, or the last event of all does.
+TEST(SourceWatermark, silence_closes_windows) {
+  SourceWatermark watermarks(1s);
+  for (int i = 0; i < 3; ++i) watermarks.add(5 * kSecond);
+  watermarks[1].observe(60 * kSecond);
+  watermarks[2].observe(100 * kSecond);
+  // The event at 100 s was read at 0; brokers answer every half second that there is nothing more.
+  Duration closed{0};
+  for (Duration time = 0s; closed == 0s && time < 60s; time += 500ms) {
+    for (size_t partition = 0; partition < 3; ++partition) watermarks[partition].note_at_end(at(time));
+    if (watermarks.advance() >= 100 * kSecond) closed = time;
+  }
+  EXPECT_GT(closed, 5s) << "the delay was not waited for";
+  EXPECT_LE(closed, 6500ms);
+}
+
+// Property: time stands still while a leader is away, and goes on by a second at most when it is back. Fails when silence of
+// the network is taken for silence of the shop.
+TEST(SourceWatermark, a_leader_that_is_away_holds_time) {
+  SourceWatermark watermarks(1s);
+  watermarks.add(0);
+  watermarks.add(0);
+  watermarks[0].observe(100 * kSecond);
+  watermarks[1].observe(100 * kSecond);
+  const auto hear = [&](size_t partition, Duration from, Duration to) {
+    for (Duration time = from; time <= to; time += 500ms) {
+      watermarks[partition].note_at_end(at(time));
+      watermarks.advance();
+    }
+  };
+  hear(0, 0s, 2s);
+  hear(1, 0s, 2s);
+  const TimestampUs before = watermarks.watermark();
+  hear(0, 2s, 30s);  // partition 1 has no leader
+  EXPECT_EQ(watermarks.watermark(), before);
+  watermarks[1].note_at_end(at(30s));
+  EXPECT_EQ(watermarks.advance(), before + kSecond);
+  // A partition that wakes with older rows does not turn time back, and is judged by itself.
+  watermarks[1].note_read();
+  EXPECT_FALSE(watermarks[1].observe(100 * kSecond));
+  EXPECT_EQ(watermarks.advance(), before + kSecond);
+}
+
+}  // namespace
+}  // namespace weir::streams
