@@ -45,7 +45,7 @@ Outcome log_in(std::string user, const char* password) {
   auth::ScramClient client(auth::Hash::kSha256, "", auth::Secret(password), "client");
   const auto challenge = login.take(initial("SCRAM-SHA-256", client.begin()));
   if (!challenge) return {challenge.error().code()};
-  const auto proof = client.answer(challenge->reply);
+  const auto proof = client.respond(challenge->reply);
   EXPECT_TRUE(proof) << proof.error().message();
   const auto end = login.take(as_bytes(*proof));
   if (end) EXPECT_TRUE(end->is_over && client.check(end->reply));
@@ -71,7 +71,7 @@ TEST(Login, ends_with_the_password) {
     credentials.password = "pencil";
     Login login(credentials, "alice", {}, "server");
     auth::ScramClient client(auth::Hash::kSha256, "", auth::Secret("pencil"), "client");
-    const auto proof = client.answer(login.take(initial("SCRAM-SHA-256", client.begin()))->reply);
+    const auto proof = client.respond(login.take(initial("SCRAM-SHA-256", client.begin()))->reply);
     if (is_changed_before_the_end) credentials.password = "pen";
     EXPECT_EQ(login.take(as_bytes(*proof)).has_value(), !is_changed_before_the_end);
     credentials.password = "pen";

@@ -83,7 +83,7 @@ Task<Result<void>> Connection::authenticate(ByteView request) {
     co_return co_await send(sasl_response(first, true));
   }
   if (kind == kSaslContinue && scram_) {
-    WEIR_CO_TRY(const std::string last, scram_->answer(received));
+    WEIR_CO_TRY(const std::string last, scram_->respond(received));
     co_return co_await send(sasl_response(last, false));
   }
   if (kind == kSaslFinal && scram_) co_return scram_->check(received);

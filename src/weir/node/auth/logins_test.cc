@@ -145,7 +145,7 @@ TEST(Logins, a_password_is_changed_under_a_login) {
   ASSERT_TRUE(wire.call(choose("SCRAM-SHA-256"), 1).has_value());
   const auto challenge = wire.call(message_of(client.begin()), 2);
   ASSERT_EQ(challenge->error_code, ErrorCode::kNone);
-  const auto proof = client.answer(as_text(challenge->auth_bytes.view()));
+  const auto proof = client.respond(as_text(challenge->auth_bytes.view()));
   ASSERT_TRUE(proof.has_value());
   ASSERT_EQ(broker.set_password("alice", "second"), ErrorCode::kNone);
   EXPECT_EQ(wire.call(message_of(*proof), 2)->error_code, ErrorCode::kSaslAuthenticationFailed);
@@ -354,7 +354,7 @@ Result<protocol::SaslAuthenticateResponse> log_in_with_token(Wire& wire, const p
   auth::ScramClient client(auth::Hash::kSha256, token.token_id, auth::Secret(auth::base64_of(token.hmac.view())), "client", true);
   WEIR_TRY(const auto challenge, say(client.begin()));
   if (challenge.error_code != ErrorCode::kNone) return challenge;
-  WEIR_TRY(const std::string proof, client.answer(as_text(challenge.auth_bytes.view())));
+  WEIR_TRY(const std::string proof, client.respond(as_text(challenge.auth_bytes.view())));
   return say(proof);
 }
 
