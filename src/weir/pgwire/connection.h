@@ -41,7 +41,7 @@ class Connection {
     return read_ahead();
   }
 
-  Answers& out() { return out_; }
+  MessageWriter& out() { return out_; }
   // Sends out(). Unless `is_last`, only when enough has been collected.
   Task<Result<void>> send(bool is_last = true);
   // A send has failed.
@@ -69,7 +69,7 @@ class Connection {
   bool has_ended_ = false;       // the input, under watch()
   runtime::WaitQueue received_;  // fill() waits here
   runtime::WaitQueue consumed_;  // watch() waits here
-  Answers out_;
+  MessageWriter out_;
   bool is_lost_ = false;
 };
 

@@ -22,20 +22,20 @@ std::unexpected<Error> missing_portal(std::string_view name) {
 // The protocol's counts are unsigned.
 size_t read_count(Reader& fields) { return static_cast<uint16_t>(fields.i16()); }
 
-Result<std::vector<Form>> read_forms(Reader& fields) {
-  std::vector<Form> forms(read_count(fields));
-  for (Form& form : forms) {
+Result<std::vector<Format>> read_formats(Reader& fields) {
+  std::vector<Format> formats(read_count(fields));
+  for (Format& format : formats) {
     const int16_t code = fields.i16();
     if (code != 0 && code != 1) return fail(SqlState::kInvalidParameterValue, fmt::format("unsupported format code: {}", code));
-    form = static_cast<Form>(code);
+    format = static_cast<Format>(code);
   }
-  return forms;
+  return formats;
 }
 
 // There is no format code, one for all, or one for each.
-Result<void> check_forms(const std::vector<Form>& forms, size_t count, std::string_view of_what) {
-  if (forms.size() <= 1 || forms.size() == count) return {};
-  return fail(SqlState::kProtocolViolation, fmt::format("bind message has {} formats for {} {}", forms.size(), count, of_what));
+Result<void> check_formats(const std::vector<Format>& formats, size_t count, std::string_view of_what) {
+  if (formats.size() <= 1 || formats.size() == count) return {};
+  return fail(SqlState::kProtocolViolation, fmt::format("bind message has {} formats for {} {}", formats.size(), count, of_what));
 }
 
 }  // namespace
@@ -60,7 +60,7 @@ Task<Result<void>> Session::extended(const Message* message) {
         break;
       }
       (void)(is_statement ? prepared_.erase(name) : portals_.erase(name));
-      out_.bare('3');
+      out_.empty_message('3');
       break;
     }
     default:
@@ -69,7 +69,7 @@ Task<Result<void>> Session::extended(const Message* message) {
   }
   if (connection_.is_lost()) co_return outcome;
   if (outcome) co_return Result<void>();
-  refuse(outcome.error());
+  send_error(outcome.error());
   skips_until_sync_ = true;
   co_return co_await connection_.send();
 }
@@ -77,22 +77,22 @@ Task<Result<void>> Session::extended(const Message* message) {
 Result<void> Session::parse(Reader& fields) {
   const std::string name(read_text(fields));
   const std::string_view text = read_text(fields);
-  Prepared made;
-  made.parameters.resize(read_count(fields));
-  for (Oid& type : made.parameters) type = fields.i32();
+  Prepared prepared;
+  prepared.parameters.resize(read_count(fields));
+  for (Oid& type : prepared.parameters) type = fields.i32();
   if (fields.failed()) return malformed("Parse");
   entry_.begin_statement(text, now_us());
   WEIR_CHECK(check_statement_size(text.size()));
   Script script(text);
   if (const std::optional<ScriptStatement> statement = script.next()) {
     if (script.next()) return fail(SqlState::kSyntaxError, "cannot insert multiple commands into a prepared statement");
-    made.text = text;
+    prepared.text = text;
     // The parameters of a PREPARE statement get their values from EXECUTE.
     WEIR_TRY(const size_t count, parameter_count(statement->kind == StatementKind::kPrepare ? "" : text));
-    made.parameters.resize(std::max(made.parameters.size(), count), kUnknownOid);
+    prepared.parameters.resize(std::max(prepared.parameters.size(), count), kUnknownOid);
   }
-  WEIR_CHECK(add_prepared(name, std::move(made)));
-  out_.bare('1');
+  WEIR_CHECK(add_prepared(name, std::move(prepared)));
+  out_.empty_message('1');
   return {};
 }
 
@@ -101,7 +101,7 @@ Result<void> Session::bind(Reader& fields) {
   const std::string_view statement = read_text(fields);
   const auto prepared = prepared_.find(statement);
   if (prepared == prepared_.end()) return missing_statement(statement);
-  WEIR_TRY(const std::vector<Form> forms, read_forms(fields));
+  WEIR_TRY(const std::vector<Format> formats, read_formats(fields));
   const size_t count = read_count(fields);
   const std::vector<Oid>& types = prepared->second.parameters;
   if (count != types.size()) {
@@ -109,24 +109,24 @@ Result<void> Session::bind(Reader& fields) {
                 fmt::format("bind message supplies {} parameters, but prepared statement \"{}\" requires {}", count, statement,
                             types.size()));
   }
-  WEIR_CHECK(check_forms(forms, count, "parameters"));
+  WEIR_CHECK(check_formats(formats, count, "parameters"));
   std::vector<std::string> literals;
   for (size_t i = 0; i < count; ++i) {
     const int32_t length = fields.i32();
     const std::optional<ByteView> bytes = length < 0 ? std::nullopt : std::optional(fields.bytes(static_cast<size_t>(length)));
     if (fields.failed()) return malformed("Bind");
-    Result<std::string> literal = literal_of(types[i], form_at(forms, i), bytes);
+    Result<std::string> literal = literal_of(types[i], format_at(formats, i), bytes);
     if (!literal) return fail(literal.error().within(fmt::format("parameter ${}", i + 1)));
     literals.push_back(std::move(*literal));
   }
-  Portal portal{.told = prepared->second.told};
-  WEIR_TRY(portal.forms, read_forms(fields));
+  Portal portal{.description = prepared->second.description};
+  WEIR_TRY(portal.formats, read_formats(fields));
   if (fields.failed()) return malformed("Bind");
   WEIR_TRY(portal.statement, BoundText::of(prepared->second.text, literals));
   if (portals_.size() >= kPortalsMax && !name.empty())
     return fail(SqlState::kProgramLimitExceeded, fmt::format("a session can have at most {} open portals", kPortalsMax));
   portals_.insert_or_assign(name, std::move(portal));
-  out_.bare('2');
+  out_.empty_message('2');
   return {};
 }
 
@@ -135,71 +135,71 @@ Task<Result<void>> Session::describe(Reader* fields) {
   const std::string name(read_text(*fields));
   if (fields->failed()) co_return malformed("Describe");
   begin_statement();
-  Told columns;
-  std::vector<Form> forms;
+  DescribedColumns columns;
+  std::vector<Format> formats;
   if (is_statement) {
     const auto found = prepared_.find(name);
     if (found == prepared_.end()) co_return missing_statement(name);
     Prepared& prepared = found->second;
     WEIR_CO_TRY(columns, co_await describe_text(prepared.text, &prepared.parameters));
-    prepared.told = columns;
+    prepared.description = columns;
     out_.parameters(prepared.parameters);
   } else {
     const auto found = portals_.find(name);
     if (found == portals_.end()) co_return missing_portal(name);
     Portal& portal = found->second;
-    if (!portal.outcomes || !portal.told) {
+    if (!portal.outcomes || !portal.description) {
       std::vector<Oid> none;
-      Result<Told> described = co_await describe_text(portal.statement.text(), &none);
+      Result<DescribedColumns> described = co_await describe_text(portal.statement.text(), &none);
       if (!described) co_return fail(portal.statement.in_original(described.error()));
-      portal.told = std::move(*described);
+      portal.description = std::move(*described);
     }
-    columns = portal.told;
-    forms = portal.forms;
+    columns = portal.description;
+    formats = portal.formats;
   }
   if (!columns) {
-    out_.bare('n');
+    out_.empty_message('n');
     co_return Result<void>();
   }
-  WEIR_CO_CHECK(check_forms(forms, columns->fields.size(), "columns"));
-  out_.columns(*columns, forms);
+  WEIR_CO_CHECK(check_formats(formats, columns->fields.size(), "columns"));
+  out_.columns(*columns, formats);
   co_return Result<void>();
 }
 
 Task<Result<void>> Session::execute(Reader* fields) {
   const std::string name(read_text(*fields));
-  const int32_t most = fields->i32();
+  const int32_t limit = fields->i32();
   if (fields->failed()) co_return malformed("Execute");
   auto found = portals_.find(name);
   if (found == portals_.end()) co_return missing_portal(name);
   entry_.begin_statement(found->second.statement.original(), now_us());
   begin_statement();
-  const std::vector<Form> forms = found->second.forms;
+  const std::vector<Format> formats = found->second.formats;
   Outcomes orphaned;  // of a statement that closes its own portal, such as COMMIT
   if (!found->second.outcomes) {
     const BoundText bound = found->second.statement;
-    const Told told = found->second.told;
+    const DescribedColumns description = found->second.description;
     const std::optional<ScriptStatement> statement = Script(bound.text()).next();
     if (!statement) {
-      out_.bare('I');
+      out_.empty_message('I');
       co_return Result<void>();
     }
     Result<Outcomes> outcomes = co_await run(*statement);
     if (!outcomes) co_return fail(bound.in_original(positioned_in(outcomes.error(), statement->text, bound.text())));
     if (const RowReader* const rows = outcomes->empty() ? nullptr : outcomes->back().rows.get()) {
-      WEIR_CO_CHECK(check_result_types(told, rows));
+      WEIR_CO_CHECK(check_result_types(description, rows));
     }
     found = portals_.find(name);
     (found == portals_.end() ? orphaned : found->second.outcomes.emplace()) = std::move(*outcomes);
   }
-  Result<void> answered;
+  Result<void> sent;
   for (Outcome& outcome : found == portals_.end() ? orphaned : *found->second.outcomes) {
-    if (outcome.rows != nullptr) answered = check_forms(forms, outcome.rows->columns().fields.size(), "columns");
-    if (answered) answered = co_await answer(&outcome, &forms, false, most <= 0 ? UINT64_MAX : static_cast<uint64_t>(most));
-    if (!answered) break;
+    if (outcome.rows != nullptr) sent = check_formats(formats, outcome.rows->columns().fields.size(), "columns");
+    if (sent) sent = co_await send_result(&outcome, &formats, false, limit <= 0 ? UINT64_MAX : static_cast<uint64_t>(limit));
+    if (!sent) break;
   }
-  if (!answered) portals_.erase(name);  // its query ends
-  co_return answered;
+  if (!sent) portals_.erase(name);  // its query ends
+  co_return sent;
 }
 
 }  // namespace weir::pgwire

@@ -31,7 +31,7 @@ class Login {
   std::vector<std::string_view> mechanisms() const;
   struct Step {
     std::string reply;
-    bool is_over = false;  // he is who he says
+    bool is_complete = false;  // he is who he says
   };
   // Errors: kSaslAuthenticationFailed: wrong user or password; kInvalidRequest: this is no login, with why.
   Result<Step> take(ByteView message);

@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "weir/base/writer.h"
-#include "weir/pgwire/guesses.h"
+#include "weir/pgwire/login_throttle.h"
 
 namespace weir::pgwire {
 namespace {
@@ -48,7 +48,7 @@ Outcome log_in(std::string user, const char* password) {
   const auto proof = client.respond(challenge->reply);
   EXPECT_TRUE(proof) << proof.error().message();
   const auto end = login.take(as_bytes(*proof));
-  if (end) EXPECT_TRUE(end->is_over && client.check(end->reply));
+  if (end) EXPECT_TRUE(end->is_complete && client.check(end->reply));
   return {end ? ErrorCode::kNone : end.error().code(), challenge->reply.size()};
 }
 
@@ -107,22 +107,22 @@ TEST(Login, malformed_messages_are_refused) {
 
 // Property: each failure waits longer than the one before, up to a bound; one user's do not slow another's. Fails when guessing
 // stays cheap, or keeps somebody else out.
-TEST(Guesses, take_longer_each_time) {
-  Guesses guesses;
+TEST(LoginThrottle, take_longer_each_time) {
+  LoginThrottle throttle;
   MonoTime now{1};
   Duration before{};
   for (int i = 0; i < 20; ++i) {
-    const Duration pause = guesses.failed("10.0.0.1", "alice", now);
-    EXPECT_TRUE(pause > before || pause == Guesses::kLongest);
+    const Duration pause = throttle.record_failure("10.0.0.1", "alice", now);
+    EXPECT_TRUE(pause > before || pause == LoginThrottle::kDelayMax);
     before = pause;
-    EXPECT_EQ(guesses.free_at("10.0.0.1", "alice"), now + pause);  // though he hangs up
+    EXPECT_EQ(throttle.next_attempt_at("10.0.0.1", "alice"), now + pause);  // though he hangs up
     now = now + pause;
   }
-  EXPECT_EQ(before, Guesses::kLongest);
-  EXPECT_EQ(guesses.failed("10.0.0.1", "bob", now), Guesses::kShortest);
-  EXPECT_EQ(guesses.failed("10.0.0.2", "alice", now), Guesses::kShortest);
-  guesses.succeeded("10.0.0.1", "alice");
-  EXPECT_EQ(guesses.failed("10.0.0.1", "alice", now), Guesses::kShortest);
+  EXPECT_EQ(before, LoginThrottle::kDelayMax);
+  EXPECT_EQ(throttle.record_failure("10.0.0.1", "bob", now), LoginThrottle::kDelayMin);
+  EXPECT_EQ(throttle.record_failure("10.0.0.2", "alice", now), LoginThrottle::kDelayMin);
+  throttle.record_success("10.0.0.1", "alice");
+  EXPECT_EQ(throttle.record_failure("10.0.0.1", "alice", now), LoginThrottle::kDelayMin);
 }
 
 }  // namespace

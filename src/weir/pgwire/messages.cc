@@ -17,23 +17,23 @@ std::string_view read_text(Reader& reader) {
   return rest.substr(0, end);
 }
 
-void Answers::begin(char type) {
+void MessageWriter::begin(char type) {
   out_.i8(type);
-  begun_ = out_.size();
+  length_offset_ = out_.size();
   out_.i32(0);
 }
-void Answers::text(std::string_view value) {
+void MessageWriter::text(std::string_view value) {
   out_.bytes(as_bytes(value.substr(0, value.find('\0'))));
   out_.i8(0);
 }
-void Answers::end() { out_.patch(begun_, static_cast<int32_t>(out_.size() - begun_)); }
+void MessageWriter::end() { out_.patch(length_offset_, static_cast<int32_t>(out_.size() - length_offset_)); }
 
-void Answers::authenticated() {
+void MessageWriter::authenticated() {
   begin('R');
   out_.i32(0);
   end();
 }
-void Answers::ask_login(std::span<const std::string_view> mechanisms) {
+void MessageWriter::request_sasl(std::span<const std::string_view> mechanisms) {
   begin('R');
   out_.i32(10);  // AuthenticationSASL
   for (const std::string_view mechanism : mechanisms) text(mechanism);
@@ -41,37 +41,37 @@ void Answers::ask_login(std::span<const std::string_view> mechanisms) {
   end();
 }
 
-void Answers::ask_clear_password() {
+void MessageWriter::request_cleartext_password() {
   begin('R');
   out_.i32(3);  // AuthenticationCleartextPassword
   end();
 }
 
-void Answers::login_message(std::string_view message, bool is_last) {
+void MessageWriter::sasl_message(std::string_view message, bool is_last) {
   begin('R');
   out_.i32(is_last ? 12 : 11);  // AuthenticationSASLFinal, AuthenticationSASLContinue
   out_.bytes(as_bytes(message));
   end();
 }
 
-void Answers::parameter(std::string_view name, std::string_view value) {
+void MessageWriter::parameter(std::string_view name, std::string_view value) {
   begin('S');
   text(name);
   text(value);
   end();
 }
-void Answers::key(int32_t process, int32_t secret) {
+void MessageWriter::key(int32_t process, int32_t secret) {
   begin('K');
   out_.i32(process);
   out_.i32(secret);
   end();
 }
-void Answers::ready(Transaction transaction) {
+void MessageWriter::ready(TransactionStatus transaction) {
   begin('Z');
   out_.i8(static_cast<char>(transaction));
   end();
 }
-void Answers::negotiate(int32_t version, std::span<const std::string_view> unknown) {
+void MessageWriter::negotiate(int32_t version, std::span<const std::string_view> unknown) {
   begin('v');
   out_.i32(version);
   out_.i32(static_cast<int32_t>(unknown.size()));
@@ -79,12 +79,12 @@ void Answers::negotiate(int32_t version, std::span<const std::string_view> unkno
   end();
 }
 
-Form form_at(std::span<const Form> forms, size_t column) {
-  if (forms.empty()) return Form::kText;
-  return forms.size() == 1 ? forms[0] : forms[column];
+Format format_at(std::span<const Format> formats, size_t column) {
+  if (formats.empty()) return Format::kText;
+  return formats.size() == 1 ? formats[0] : formats[column];
 }
 
-void Answers::columns(const columnar::Schema& schema, std::span<const Form> forms) {
+void MessageWriter::columns(const columnar::Schema& schema, std::span<const Format> formats) {
   begin('T');
   out_.i16(static_cast<int16_t>(schema.fields.size()));
   for (size_t i = 0; i < schema.fields.size(); ++i) {
@@ -95,19 +95,19 @@ void Answers::columns(const columnar::Schema& schema, std::span<const Form> form
     out_.i32(oid_of(field.type));
     out_.i16(size_of(field.type));
     out_.i32(modifier_of(field.type));
-    out_.i16(static_cast<int16_t>(form_at(forms, i)));
+    out_.i16(static_cast<int16_t>(format_at(formats, i)));
   }
   end();
 }
 
-void Answers::row(const columnar::Batch& batch, uint32_t row, std::span<const Form> forms) {
+void MessageWriter::row(const columnar::Batch& batch, uint32_t row, std::span<const Format> formats) {
   begin('D');
   out_.i16(static_cast<int16_t>(batch.columns.size()));
-  for (size_t i = 0; i < batch.columns.size(); ++i) add_value(out_, batch.columns[i]->value(row), form_at(forms, i));
+  for (size_t i = 0; i < batch.columns.size(); ++i) add_value(out_, batch.columns[i]->value(row), format_at(formats, i));
   end();
 }
 
-void Answers::copy_begins(size_t columns) {
+void MessageWriter::begin_copy(size_t columns) {
   begin('H');
   out_.i8(0);  // text
   out_.i16(static_cast<int16_t>(columns));
@@ -115,28 +115,28 @@ void Answers::copy_begins(size_t columns) {
   end();
 }
 
-void Answers::copy_line(std::string_view line) {
+void MessageWriter::copy_line(std::string_view line) {
   begin('d');
   out_.bytes(as_bytes(line));
   end();
 }
 
-void Answers::parameters(std::span<const Oid> types) {
+void MessageWriter::parameters(std::span<const Oid> types) {
   begin('t');
   out_.i16(static_cast<int16_t>(types.size()));
   for (const Oid type : types) out_.i32(type == kUnknownOid ? kTextOid : type);
   end();
 }
 
-void Answers::complete(std::string_view tag) {
+void MessageWriter::complete(std::string_view tag) {
   begin('C');
   text(tag);
   end();
 }
 
-void Answers::report(std::string_view severity, const Error& error) {
+void MessageWriter::report(std::string_view severity, const Error& error) {
   begin('E');
-  if (severity == "WARNING") out_.patch(begun_ - 1, static_cast<int8_t>('N'));
+  if (severity == "WARNING") out_.patch(length_offset_ - 1, static_cast<int8_t>('N'));
   const auto field = [&](char name, std::string_view value) {
     out_.i8(name);
     text(value);
@@ -159,7 +159,7 @@ void Answers::report(std::string_view severity, const Error& error) {
 }
 
 // One notice for each line: in a single one, later lines would be its DETAIL, which many drivers do not show.
-void Answers::warning(std::string_view message, SqlState state) {
+void MessageWriter::warning(std::string_view message, SqlState state) {
   while (!message.empty()) {
     const std::string_view line = message.substr(0, message.find('\n'));
     report("WARNING", Error(state, std::string(line)));
@@ -167,7 +167,7 @@ void Answers::warning(std::string_view message, SqlState state) {
   }
 }
 
-void Answers::bare(char type) {
+void MessageWriter::empty_message(char type) {
   begin(type);
   end();
 }

@@ -13,9 +13,9 @@ Result<PrepareCommand> parse_prepare(std::string_view text) {
   PrepareCommand prepare;
   WEIR_TRY(prepare.name, tokens.name("a name for the statement"));
   if (tokens.peek().is_symbol("(")) {
-    WEIR_TRY(prepare.types, tokens.parenthesised_list());
+    WEIR_TRY(prepare.types, tokens.parenthesized_list());
   }
-  if (!tokens.take_words("as")) return tokens.unexpected("AS");
+  if (!tokens.take_keywords("as")) return tokens.unexpected("AS");
   prepare.statement = tokens.rest();
   const StatementKind kind = Script(prepare.statement).next().value_or(ScriptStatement{}).kind;
   if (kind != StatementKind::kQuery && kind != StatementKind::kWrite)
@@ -30,7 +30,7 @@ Result<ExecuteCommand> parse_execute(std::string_view text) {
   execute.explain = text.substr(0, tokens.take().at.begin);
   WEIR_TRY(execute.name, tokens.name("the name of a prepared statement"));
   if (tokens.peek().is_symbol("(")) {
-    WEIR_TRY(execute.arguments, tokens.parenthesised_list());
+    WEIR_TRY(execute.arguments, tokens.parenthesized_list());
   }
   WEIR_CHECK(tokens.expect_end());
   return execute;

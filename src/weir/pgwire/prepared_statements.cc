@@ -10,7 +10,7 @@
 namespace weir::pgwire {
 namespace {
 
-std::unexpected<Error> no_such_statement(std::string_view name) {
+std::unexpected<Error> undefined_statement(std::string_view name) {
   return fail(SqlState::kInvalidSqlStatementName, fmt::format("prepared statement \"{}\" does not exist", name));
 }
 
@@ -50,7 +50,7 @@ Result<void> add_literals(const RowReader& row, const std::vector<Oid>& types, s
     const columnar::Value value = column->value(row.row());
     const std::string text = value.is_null() ? "" : text_of(value);
     const std::optional<ByteView> bytes = value.is_null() ? std::nullopt : std::optional(as_bytes(text));
-    WEIR_TRY(std::string literal, literal_of(types[literals.size()], Form::kText, bytes));
+    WEIR_TRY(std::string literal, literal_of(types[literals.size()], Format::kText, bytes));
     literals.push_back(std::move(literal));
   }
   return {};
@@ -58,9 +58,10 @@ Result<void> add_literals(const RowReader& row, const std::vector<Oid>& types, s
 
 }  // namespace
 
-Result<void> check_result_types(const std::optional<columnar::Schema>& told, const RowReader* rows) {
+Result<void> check_result_types(const std::optional<columnar::Schema>& description, const RowReader* rows) {
   const auto kind_of = [](const columnar::Field& field) { return field.type.kind; };
-  if (!told || rows == nullptr || std::ranges::equal(told->fields, rows->columns().fields, {}, kind_of, kind_of)) return {};
+  if (!description || rows == nullptr || std::ranges::equal(description->fields, rows->columns().fields, {}, kind_of, kind_of))
+    return {};
   return fail(SqlState::kFeatureNotSupported, "cached plan must not change result type");
 }
 
@@ -75,16 +76,16 @@ Result<void> Session::add_prepared(const std::string& name, Prepared prepared) {
   return {};
 }
 
-Task<Result<Session::Told>> Session::describe_text(std::string_view text, std::vector<Oid>* parameters) {
+Task<Result<Session::DescribedColumns>> Session::describe_text(std::string_view text, std::vector<Oid>* parameters) {
   const std::optional<ScriptStatement> statement = Script(text).next();
-  if (!statement) co_return Told();
+  if (!statement) co_return DescribedColumns();
   const auto in_text = [&](const Error& error) { return fail(positioned_in(error, statement->text, text)); };
   const StatementKind kind = statement->kind;
   if (kind == StatementKind::kQuery || kind == StatementKind::kWrite || kind == StatementKind::kOther) {
     std::vector<columnar::Type> types(parameters->size());
     std::ranges::transform(*parameters, types.begin(), type_of);
     WEIR_CO_TRY(engine::Described found,
-                co_await calls_.wait_for(calls_.asker().describe(std::string(text), std::move(types), submission_of(""))));
+                co_await calls_.wait_for(calls_.backend().describe(std::string(text), std::move(types), submission_of(""))));
     for (size_t i = 0; i < std::min(parameters->size(), found.parameters.size()); ++i) {
       if ((*parameters)[i] == kUnknownOid) (*parameters)[i] = oid_of(found.parameters[i]);
     }
@@ -94,13 +95,14 @@ Task<Result<Session::Told>> Session::describe_text(std::string_view text, std::v
     const Result<ExecuteCommand> execute = parse_execute(statement->text);
     if (!execute) co_return in_text(execute.error());
     const auto found = prepared_.find(execute->name);
-    if (found == prepared_.end()) co_return no_such_statement(execute->name);
-    if (found->second.told && execute->explain.empty()) co_return found->second.told;
-    if (Script(found->second.text).next().value_or(ScriptStatement{}).kind == StatementKind::kExecute) co_return Told();
+    if (found == prepared_.end()) co_return undefined_statement(execute->name);
+    if (found->second.description && execute->explain.empty()) co_return found->second.description;
+    if (Script(found->second.text).next().value_or(ScriptStatement{}).kind == StatementKind::kExecute)
+      co_return DescribedColumns();
     const std::string sql = std::string(execute->explain) + found->second.text;
     std::vector<Oid> types = found->second.parameters;
-    const Result<Told> told = co_await describe_text(sql, &types);
-    co_return told ? told : fail(unpositioned(told.error()));
+    const Result<DescribedColumns> description = co_await describe_text(sql, &types);
+    co_return description ? description : fail(unpositioned(description.error()));
   }
   Result<Outcome> outcome = Outcome{};
   if (kind == StatementKind::kFetch) outcome = fetch(statement->text);
@@ -109,7 +111,7 @@ Task<Result<Session::Told>> Session::describe_text(std::string_view text, std::v
     if (command && std::holds_alternative<ShowCommand>(command->what)) outcome = run_command(*command);
   }
   if (!outcome) co_return in_text(outcome.error());
-  co_return outcome->rows == nullptr ? Told() : outcome->rows->columns();
+  co_return outcome->rows == nullptr ? DescribedColumns() : outcome->rows->columns();
 }
 
 Task<Result<Session::Outcome>> Session::prepare(std::string_view text) {
@@ -126,16 +128,16 @@ Task<Result<Session::Outcome>> Session::prepare(std::string_view text) {
       list.add(command.types[i] == "unknown" ? "(NULL /* " : "CAST(NULL AS ", command.types[i],
                command.types[i] == "unknown" ? " */)" : ")");
     std::vector<Oid> none;
-    const Result<Told> columns = co_await describe_text(list.sql(), &none);
+    const Result<DescribedColumns> columns = co_await describe_text(list.sql(), &none);
     if (!columns) co_return fail(list.in_statement(columns.error(), text));
     const columnar::Schema schema = columns->value_or(columnar::Schema());
     for (size_t i = first; i < std::min(end, first + schema.fields.size()); ++i) {
       if (command.types[i] != "unknown") prepared.parameters[i] = oid_of(schema.fields[i - first].type);
     }
   }
-  Result<Told> told = co_await describe_text(command.statement, &prepared.parameters);
-  if (!told) co_return fail(positioned_in(told.error(), command.statement, text));
-  prepared.told = std::move(*told);
+  Result<DescribedColumns> description = co_await describe_text(command.statement, &prepared.parameters);
+  if (!description) co_return fail(positioned_in(description.error(), command.statement, text));
+  prepared.description = std::move(*description);
   WEIR_CO_CHECK(add_prepared(command.name, std::move(prepared)));
   co_return Outcome{.tag = "PREPARE"};
 }
@@ -144,7 +146,7 @@ Task<Result<Session::Outcome>> Session::prepare(std::string_view text) {
 Task<Result<Session::Outcomes>> Session::execute_prepared(std::string_view text) {
   WEIR_CO_TRY(const ExecuteCommand command, parse_execute(text));
   const auto found = prepared_.find(command.name);
-  if (found == prepared_.end()) co_return no_such_statement(command.name);
+  if (found == prepared_.end()) co_return undefined_statement(command.name);
   const Prepared prepared = found->second;
   const size_t count = prepared.parameters.size();
   if (command.arguments.size() != count) {
@@ -177,7 +179,7 @@ Task<Result<Session::Outcomes>> Session::execute_prepared(std::string_view text)
   Result<Outcomes> outcomes = co_await run(*statement);
   if (!outcomes) co_return fail(unpositioned(outcomes.error()));
   if (command.explain.empty() && !outcomes->empty())
-    WEIR_CO_CHECK(check_result_types(prepared.told, outcomes->back().rows.get()));
+    WEIR_CO_CHECK(check_result_types(prepared.description, outcomes->back().rows.get()));
   co_return outcomes;
 }
 

@@ -46,7 +46,7 @@ Task<Result<void>> Session::query(std::string_view text) {
   entry_.begin_statement(text, now_us());
   Script script(text);
   std::optional<ScriptStatement> statement = script.next();
-  if (!statement) out_.bare('I');
+  if (!statement) out_.empty_message('I');
   if (statement && is_one_unit(*statement, script)) {
     statement->text = text;
     script = Script("");
@@ -56,13 +56,13 @@ Task<Result<void>> Session::query(std::string_view text) {
     is_in_script_ = is_in_script_ || next;
     begin_statement();
     Result<Outcomes> outcomes = co_await run(*statement);
-    Result<void> answered = outcomes ? Result<void>() : fail(positioned_in(outcomes.error(), statement->text, text));
-    const std::vector<Form> as_text;
-    for (size_t i = 0; answered && i < outcomes->size(); ++i)
-      answered = co_await answer(&(*outcomes)[i], &as_text, true, UINT64_MAX);
-    if (connection_.is_lost()) co_return answered;
-    if (!answered) refuse(answered.error());
-    statement = answered ? next : std::nullopt;
+    Result<void> sent = outcomes ? Result<void>() : fail(positioned_in(outcomes.error(), statement->text, text));
+    const std::vector<Format> as_text;
+    for (size_t i = 0; sent && i < outcomes->size(); ++i)
+      sent = co_await send_result(&(*outcomes)[i], &as_text, true, UINT64_MAX);
+    if (connection_.is_lost()) co_return sent;
+    if (!sent) send_error(sent.error());
+    statement = sent ? next : std::nullopt;
   }
   is_in_script_ = false;
   co_return co_await ready();
@@ -74,7 +74,7 @@ Task<Result<Session::Outcomes>> Session::run(ScriptStatement statement) {
   if (statement.kind == StatementKind::kCommand) {
     WEIR_CO_TRY(command, parse_command(statement.text));
   }
-  if (transaction_.status() == Transaction::kFailed && !(command && command->is_allowed_after_error())) {
+  if (transaction_.status() == TransactionStatus::kFailed && !(command && command->is_allowed_after_error())) {
     co_return fail(SqlState::kInFailedSqlTransaction,
                    "current transaction is aborted, commands ignored until end of transaction block");
   }
@@ -96,10 +96,10 @@ Task<Result<Session::Outcome>> Session::run_one(ScriptStatement statement) {
   if (statement.kind == StatementKind::kDeclare) co_return co_await declare(statement.text);
   if (statement.kind == StatementKind::kFetch) co_return fetch(statement.text);
   if (statement.kind == StatementKind::kCopy) {
-    WEIR_CO_TRY(CopyWords words, parse_copy(statement.text));
-    Result<std::shared_ptr<RowReader>> rows = co_await open_rows(words.query);
-    if (!rows) co_return fail(in_copy_statement(rows.error(), words, statement.text));
-    co_return Outcome{.tag = "COPY {}", .rows = std::move(*rows), .copy = std::move(words)};
+    WEIR_CO_TRY(CopyStatement copy, parse_copy(statement.text));
+    Result<std::shared_ptr<RowReader>> rows = co_await open_rows(copy.query);
+    if (!rows) co_return fail(in_copy_statement(rows.error(), copy, statement.text));
+    co_return Outcome{.tag = "COPY {}", .rows = std::move(*rows), .copy = std::move(copy)};
   }
   WEIR_CO_TRY(std::shared_ptr<RowReader> rows, co_await open_rows(statement.text));
   co_return Outcome{.tag = "SELECT {}", .rows = std::move(rows)};
@@ -135,7 +135,7 @@ Result<void> Session::apply_effects(const sql::SessionContext& context) {
 Task<Result<std::shared_ptr<RowReader>>> Session::open_rows(std::string_view sql) {
   const Submission submission = submission_of(sql);
   WEIR_CO_TRY(engine::FetchedRows first,
-              co_await calls_.wait_for(calls_.asker().ask(std::string(sql), kFirstRowsWait, submission)));
+              co_await calls_.wait_for(calls_.backend().query(std::string(sql), kFirstRowsWait, submission)));
   auto rows = std::make_shared<RowReader>(calls_, std::move(first), submission.request);
   const sql::SessionContext& context = submission.request->session;
   if (context.has_signal_call || context.has_setting_call) {
@@ -149,7 +149,7 @@ Task<Result<std::shared_ptr<RowReader>>> Session::open_rows(std::string_view sql
 Task<Result<Session::Outcomes>> Session::execute_text(std::string_view sql) {
   const Submission submission = submission_of(sql);
   WEIR_CO_TRY(std::vector<engine::StatementResult> results,
-              co_await calls_.wait_for_outcome(calls_.asker().execute(std::string(sql), submission)));
+              co_await calls_.wait_for_outcome(calls_.backend().execute(std::string(sql), submission)));
   WEIR_CO_CHECK(apply_effects(submission.request->session));
   Outcomes outcomes;
   for (engine::StatementResult& result : results) {
@@ -167,8 +167,8 @@ Task<Result<Session::Outcomes>> Session::execute_text(std::string_view sql) {
 }
 
 Task<Result<Session::Outcome>> Session::declare(std::string_view text) {
-  WEIR_CO_TRY(const Declaration declared, parse_declare(text));
-  if (transaction_.status() == Transaction::kNone && !is_in_script_ && !declared.is_held) {
+  WEIR_CO_TRY(const DeclareStatement declared, parse_declare(text));
+  if (transaction_.status() == TransactionStatus::kNone && !is_in_script_ && !declared.is_held) {
     co_return fail_with_hint(SqlState::kNoActiveSqlTransaction, "DECLARE CURSOR can only be used in transaction blocks",
                              "Write BEGIN before it, or declare the cursor WITH HOLD.");
   }
@@ -179,21 +179,21 @@ Task<Result<Session::Outcome>> Session::declare(std::string_view text) {
   Result<std::shared_ptr<RowReader>> rows = co_await open_rows(declared.query);
   if (!rows) co_return fail(positioned_in(rows.error(), declared.query, text));
   (*rows)->suspend();
-  Portal portal{.told = (*rows)->columns(), .outcomes = Outcomes(), .is_held = declared.is_held};
+  Portal portal{.description = (*rows)->columns(), .outcomes = Outcomes(), .is_held = declared.is_held};
   portal.outcomes->push_back({.tag = "SELECT {}", .rows = std::move(*rows)});
   portals_.insert_or_assign(declared.name, std::move(portal));
   co_return Outcome{.tag = "DECLARE CURSOR"};
 }
 
 Result<Session::Outcome> Session::fetch(std::string_view text) {
-  WEIR_TRY(const FetchWords words, parse_fetch(text));
-  const auto portal = portals_.find(words.name);
+  WEIR_TRY(const FetchStatement statement, parse_fetch(text));
+  const auto portal = portals_.find(statement.name);
   const bool is_open = portal != portals_.end() && portal->second.outcomes && !portal->second.outcomes->empty() &&
                        portal->second.outcomes->front().rows;
-  if (!is_open) return fail(SqlState::kInvalidCursorName, fmt::format("cursor \"{}\" does not exist", words.name));
-  if (words.is_move)
+  if (!is_open) return fail(SqlState::kInvalidCursorName, fmt::format("cursor \"{}\" does not exist", statement.name));
+  if (statement.is_move)
     return fail_with_hint(SqlState::kFeatureNotSupported, "MOVE is not supported", "Use FETCH, and discard the rows.");
-  return Outcome{.tag = "FETCH {}", .rows = portal->second.outcomes->front().rows, .left = words.count};
+  return Outcome{.tag = "FETCH {}", .rows = portal->second.outcomes->front().rows, .left = statement.count};
 }
 
 }  // namespace weir::pgwire

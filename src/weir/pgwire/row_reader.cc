@@ -5,29 +5,29 @@
 namespace weir::pgwire {
 
 RowReader::RowReader(columnar::SchemaPtr columns, const std::vector<std::vector<columnar::Value>>& rows, std::string warning) {
-  found_.columns = columns;
-  found_.warning = std::move(warning);
+  fetched_.columns = columns;
+  fetched_.warning = std::move(warning);
   columnar::BatchBuilder builder(std::move(columns));
   for (const std::vector<columnar::Value>& row : rows) {
     for (size_t column = 0; column < row.size(); ++column) builder.column(column).add_value(row[column]);
     builder.end_row();
-    if (builder.is_full()) found_.batches.push_back(builder.finish());
+    if (builder.is_full()) fetched_.batches.push_back(builder.finish());
   }
-  if (builder.rows() > 0) found_.batches.push_back(builder.finish());
+  if (builder.rows() > 0) fetched_.batches.push_back(builder.finish());
 }
 
-RowReader::RowReader(Calls& calls, engine::FetchedRows first, engine::RequestPtr request)
-    : calls_(&calls), request_(std::move(request)), found_(std::move(first)) {}
+RowReader::RowReader(EngineCalls& calls, engine::FetchedRows first, engine::RequestPtr request)
+    : calls_(&calls), request_(std::move(request)), fetched_(std::move(first)) {}
 
 RowReader::~RowReader() { close(); }
 
 void RowReader::close() {
-  if (found_.cursor != 0) calls_->close_cursor(std::exchange(found_.cursor, 0));
+  if (fetched_.cursor != 0) calls_->close_cursor(std::exchange(fetched_.cursor, 0));
 }
 
 std::unexpected<Error> RowReader::end_with(Error error) {
   close();
-  found_.batches.clear();
+  fetched_.batches.clear();
   batch_ = 0;
   has_failed_ = true;
   return fail(std::move(error));
@@ -36,17 +36,17 @@ std::unexpected<Error> RowReader::end_with(Error error) {
 Task<Result<void>> RowReader::resume() {
   if (has_failed_) co_return fail(SqlState::kObjectNotInPrerequisiteState, "the cursor cannot be used after an error");
   if (std::exchange(is_new_, false) || request_ == nullptr || request_->required.empty()) co_return Result<void>();
-  const Result<void> allowed = co_await calls_->wait_for(calls_->asker().authorize(request_));
+  const Result<void> allowed = co_await calls_->wait_for(calls_->backend().authorize(request_));
   if (!allowed) co_return end_with(allowed.error());
   co_return Result<void>();
 }
 
 Task<Result<bool>> RowReader::has_next() {
-  while (batch_ == found_.batches.size()) {
-    if (found_.cursor == 0) co_return false;
-    Result<engine::FetchedRows> more = co_await calls_->wait_for(calls_->asker().fetch(found_.cursor));
+  while (batch_ == fetched_.batches.size()) {
+    if (fetched_.cursor == 0) co_return false;
+    Result<engine::FetchedRows> more = co_await calls_->wait_for(calls_->backend().fetch(fetched_.cursor));
     if (!more) co_return end_with(more.error());  // an abandoned fetch may have taken rows
-    found_ = std::move(*more);
+    fetched_ = std::move(*more);
     batch_ = 0;
   }
   co_return true;

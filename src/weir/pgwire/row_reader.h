@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "weir/pgwire/calls.h"
+#include "weir/pgwire/engine_calls.h"
 
 namespace weir::pgwire {
 
@@ -15,13 +15,13 @@ class RowReader {
   // Rows that are at hand.
   RowReader(columnar::SchemaPtr columns, const std::vector<std::vector<columnar::Value>>& rows, std::string warning);
   // Those of a query that goes on. `calls` outlives it.
-  RowReader(Calls& calls, engine::FetchedRows first, engine::RequestPtr request);
+  RowReader(EngineCalls& calls, engine::FetchedRows first, engine::RequestPtr request);
   RowReader(const RowReader&) = delete;
   RowReader& operator=(const RowReader&) = delete;
   // What was not fetched is not wanted.
   ~RowReader();
 
-  const columnar::Schema& columns() const { return *found_.columns; }
+  const columnar::Schema& columns() const { return *fetched_.columns; }
   // The rows are not read by the statement that opened the query.
   void suspend() { is_new_ = false; }
   // Before each FETCH or Execute: rows that were fetched ahead are not sent once a permission has been revoked.
@@ -30,20 +30,20 @@ class RowReader {
   // Whether there is one more. Errors: those of the query; kCancelled.
   Task<Result<bool>> has_next();
   // The row at hand, after has_next() said so.
-  const columnar::Batch& batch() const { return found_.batches[batch_]; }
+  const columnar::Batch& batch() const { return fetched_.batches[batch_]; }
   uint32_t row() const { return row_; }
   void advance();
   // So many rows were read.
   uint64_t count() const { return count_; }
-  const std::string& warning() const { return found_.warning; }
+  const std::string& warning() const { return fetched_.warning; }
 
  private:
   void close();
   std::unexpected<Error> end_with(Error error);
 
-  Calls* calls_ = nullptr;
+  EngineCalls* calls_ = nullptr;
   engine::RequestPtr request_;
-  engine::FetchedRows found_;
+  engine::FetchedRows fetched_;
   size_t batch_ = 0;
   uint32_t row_ = 0;
   uint64_t count_ = 0;

@@ -54,11 +54,11 @@ std::vector<Token> first_tokens(std::string_view statement) {
   return suffices ? std::move(tokens) : sql::tokens_of(statement);
 }
 
-Result<size_t> parameter_number(std::string_view text, const Token& parameter, size_t most) {
+Result<size_t> parameter_number(std::string_view text, const Token& parameter, size_t limit) {
   size_t number = 0;
   const std::string_view written = text.substr(parameter.at.begin, parameter.at.end - parameter.at.begin);
   std::from_chars(written.data() + 1, written.data() + written.size(), number);
-  if (number >= 1 && number <= most) return number;
+  if (number >= 1 && number <= limit) return number;
   return sql::SourceText(text).error_at(parameter.at, SqlState::kUndefinedParameter,
                                         fmt::format("there is no parameter {}", written),
                                         fmt::format("parameters are numbered from $1 to ${}", kParametersMax));
@@ -68,11 +68,11 @@ Result<size_t> parameter_number(std::string_view text, const Token& parameter, s
 
 std::optional<ScriptStatement> Script::next() {
   for (;;) {
-    const size_t begin = text_.find_first_not_of("; \t\r\n", place_);
+    const size_t begin = text_.find_first_not_of("; \t\r\n", position_);
     if (begin == std::string_view::npos) return std::nullopt;
     const size_t end = sql::statement_end(text_, begin);
     const std::string_view text = text_.substr(begin, end - begin);
-    const bool is_first = std::exchange(place_, end) == 0;
+    const bool is_first = std::exchange(position_, end) == 0;
     if (text.size() > sql::kTextBytesMax) return ScriptStatement{text, StatementKind::kOther};
     // A script of DDL that ends in a malformed statement is still one unit, and fails as a whole.
     const bool may_be_malformed = !is_first && end == text_.size();
@@ -91,14 +91,14 @@ Result<void> check_statement_size(size_t bytes) {
 }
 
 Result<size_t> parameter_count(std::string_view text) {
-  size_t most = 0;
-  if (!text.contains('$')) return most;
+  size_t limit = 0;
+  if (!text.contains('$')) return limit;
   for (const Token& token : sql::tokens_of(text)) {
     if (token.kind != TokenKind::kParameter) continue;
     WEIR_TRY(const size_t number, parameter_number(text, token, kParametersMax));
-    most = std::max(most, number);
+    limit = std::max(limit, number);
   }
-  return most;
+  return limit;
 }
 
 Result<BoundText> BoundText::of(std::string original, const std::vector<std::string>& literals) {

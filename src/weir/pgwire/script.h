@@ -36,7 +36,7 @@ class Script {
 
  private:
   std::string_view text_;
-  size_t place_ = 0;
+  size_t position_ = 0;
 };
 
 // Errors: 54000.

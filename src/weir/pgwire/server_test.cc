@@ -12,16 +12,16 @@ namespace {
 
 using testing::HasSubstr;
 
-constexpr uint16_t kDoorPort = 5433;
-constexpr int32_t kAskForTls = 80877103;
+constexpr uint16_t kServerPort = 5433;
+constexpr int32_t kSslRequestCode = 80877103;
 
 // Asks everybody, and lets nobody in.
-class ShutDoor final : public Doorkeeper, public SessionBackend, public auth::AccessControl, public auth::Credentials {
+class DenyingContext final : public ServerContext, public SessionRunner, public auth::AccessControl, public auth::Credentials {
  public:
   const auth::AccessControl* access_control() const override { return this; }
   bool can_encrypt() const override { return false; }
   std::unique_ptr<runtime::Stream> encrypt(std::unique_ptr<runtime::Stream> plain) override { return plain; }
-  SessionBackend& backend() override { return *this; }
+  SessionRunner& session_runner() override { return *this; }
   Task<void> serve_session(Connection*, SessionStart) override {
     ADD_FAILURE() << "a session without a login";
     co_return;
@@ -48,37 +48,37 @@ Bytes startup(int32_t code, std::string_view fields = {}) {
   return std::move(out).take();
 }
 
-struct Visit {
-  Bytes words;
-  std::string heard;
-  bool is_over = false;
+struct Exchange {
+  Bytes request;
+  std::string response;
+  bool is_closed = false;
 };
 
-Task<void> serve_door(runtime::Environment environment, Doorkeeper* doorkeeper) {
-  Server server(environment, *doorkeeper);
-  EXPECT_TRUE(co_await server.listen({"", kDoorPort}));
+Task<void> run_server(runtime::Environment environment, ServerContext* context) {
+  Server server(environment, *context);
+  EXPECT_TRUE(co_await server.listen({"", kServerPort}));
   co_await server.serve();
 }
 
 // Says what he has to say, then listens to the end.
-Task<void> pay(runtime::Environment environment, std::shared_ptr<Visit> visit) {
-  auto stream = co_await environment.network.connect({"db", kDoorPort}, Deadline::never());
+Task<void> run_client(runtime::Environment environment, std::shared_ptr<Exchange> exchange) {
+  auto stream = co_await environment.network.connect({"db", kServerPort}, Deadline::never());
   EXPECT_TRUE(stream);
-  const ByteView words(visit->words);
-  if (!words.empty()) (void)co_await (*stream)->write_all({&words, 1});
+  const ByteView request(exchange->request);
+  if (!request.empty()) (void)co_await (*stream)->write_all({&request, 1});
   for (;;) {
     std::byte buffer[4096];
     const Result<size_t> count = co_await (*stream)->read_some(buffer);
     if (count.value_or(0) == 0) break;
-    visit->heard += as_text(ByteView(buffer).first(*count));
+    exchange->response += as_text(ByteView(buffer).first(*count));
   }
-  visit->is_over = true;
+  exchange->is_closed = true;
 }
 
-class Strangers : public testing::Test {
+class PgStartup : public testing::Test {
  protected:
-  Strangers() : world_(1, quiet()), server_(world_.add_node("db")), them_(world_.add_node("them")) {
-    server_.spawn(&serve_door, server_.environment(), &door_);
+  PgStartup() : world_(1, quiet()), server_(world_.add_node("db")), clients_(world_.add_node("them")) {
+    server_.spawn(&run_server, server_.environment(), &context_);
     world_.run_for(10ms);
   }
   static runtime::SimOptions quiet() {
@@ -86,50 +86,50 @@ class Strangers : public testing::Test {
     options.log_level = LogLevel::kError;
     return options;
   }
-  std::shared_ptr<Visit> visit(Bytes words) {
-    auto visit = std::make_shared<Visit>(Visit{.words = std::move(words), .heard = {}});
-    them_.spawn(&pay, them_.environment(), visit);
-    return visit;
+  std::shared_ptr<Exchange> exchange(Bytes request) {
+    auto exchange = std::make_shared<Exchange>(Exchange{.request = std::move(request), .response = {}});
+    clients_.spawn(&run_client, clients_.environment(), exchange);
+    return exchange;
   }
 
-  ShutDoor door_;
+  DenyingContext context_;
   runtime::SimWorld world_;
   runtime::SimNode& server_;
-  runtime::SimNode& them_;
+  runtime::SimNode& clients_;
 };
 
 // Property: from another machine nobody is asked for a password without TLS. Fails when a password can be read on the way.
-TEST_F(Strangers, passwords_are_not_taken_in_the_open) {
-  const auto one = visit(startup(3 << 16, std::string_view("user\0eve\0\0", 10)));
-  ASSERT_TRUE(world_.run_until_true([&] { return one->is_over; }, 5s));
-  EXPECT_THAT(one->heard, HasSubstr("28000"));
-  EXPECT_THAT(one->heard, HasSubstr("no encryption"));
+TEST_F(PgStartup, passwords_are_not_taken_in_the_open) {
+  const auto one = exchange(startup(3 << 16, std::string_view("user\0eve\0\0", 10)));
+  ASSERT_TRUE(world_.run_until_true([&] { return one->is_closed; }, 5s));
+  EXPECT_THAT(one->response, HasSubstr("28000"));
+  EXPECT_THAT(one->response, HasSubstr("no encryption"));
 }
 
 // Property: what comes together with the question for TLS is not taken for a part of what follows. Fails when somebody on the way
 // can put his words before those of the client.
-TEST_F(Strangers, nothing_comes_before_tls) {
-  Bytes words = startup(kAskForTls);
+TEST_F(PgStartup, nothing_comes_before_tls) {
+  Bytes request = startup(kSslRequestCode);
   const Bytes more = startup(3 << 16, std::string_view("user\0eve\0\0", 10));
-  words.insert(words.end(), more.begin(), more.end());
-  const auto one = visit(std::move(words));
-  ASSERT_TRUE(world_.run_until_true([&] { return one->is_over; }, 5s));
-  EXPECT_THAT(one->heard, HasSubstr("received unencrypted data after SSL request"));
+  request.insert(request.end(), more.begin(), more.end());
+  const auto one = exchange(std::move(request));
+  ASSERT_TRUE(world_.run_until_true([&] { return one->is_closed; }, 5s));
+  EXPECT_THAT(one->response, HasSubstr("received unencrypted data after SSL request"));
 }
 
 // Property: who says nothing is sent away, after a while or when others want his place. Fails when connections that never log in
 // keep users out.
-TEST_F(Strangers, silent_ones_go) {
-  const auto silent = visit({});
-  world_.run_for(Server::kLoginMax - 1s);
-  EXPECT_FALSE(silent->is_over);
+TEST_F(PgStartup, silent_ones_go) {
+  const auto silent = exchange({});
+  world_.run_for(Server::kAuthenticationTimeout - 1s);
+  EXPECT_FALSE(silent->is_closed);
   world_.run_for(2s);
-  EXPECT_TRUE(silent->is_over);
+  EXPECT_TRUE(silent->is_closed);
 
-  std::vector<std::shared_ptr<Visit>> crowd;
-  for (size_t i = 0; i < Server::kStrangersMax + 5; ++i) crowd.push_back(visit({}));
+  std::vector<std::shared_ptr<Exchange>> idle;
+  for (size_t i = 0; i < Server::kUnauthenticatedMax + 5; ++i) idle.push_back(exchange({}));
   world_.run_for(1s);
-  EXPECT_EQ(std::ranges::count(crowd, true, [](const auto& one) { return one->is_over; }), 5);
+  EXPECT_EQ(std::ranges::count(idle, true, [](const auto& one) { return one->is_closed; }), 5);
 }
 
 }  // namespace

@@ -9,7 +9,7 @@ constexpr size_t kMessageBytesMax = 64u << 20;
 // A client may send its last statement and disconnect at once: a short statement still completes.
 constexpr Duration kDisconnectGrace = 1s;
 // How long a terminated session may take to send its FATAL error to a client that does not read.
-constexpr Duration kFarewellMax = 1s;
+constexpr Duration kFatalSendTimeout = 1s;
 
 sql::SessionActivity activity_of(const SessionStart& start, int64_t now_us) {
   const bool has_address = !start.caller.is_owner && start.client_port != 0;
@@ -27,7 +27,7 @@ Task<void> close_after(runtime::Executor* executor, Connection* connection, Dura
 
 }  // namespace
 
-Session::Session(runtime::Environment& environment, Connection& connection, SessionStart start, std::unique_ptr<Asker> asker,
+Session::Session(runtime::Environment& environment, Connection& connection, SessionStart start, std::unique_ptr<Backend> backend,
                  engine::SessionRegistry& registry)
     : environment_(environment),
       connection_(connection),
@@ -35,14 +35,14 @@ Session::Session(runtime::Environment& environment, Connection& connection, Sess
       start_(std::move(start)),
       registry_(registry),
       entry_(registry, activity_of(start_, now_us()), static_cast<int32_t>(environment.random.word()), *this),
-      calls_(environment.executor, std::move(asker)),
+      calls_(environment.executor, std::move(backend)),
       watching_(environment.executor) {}
 
 Task<void> Session::serve() {
   watching_.spawn(&Session::watch, this, connection_.watch());
-  const Result<void> greeted = greet();
-  if (!greeted) terminate(greeted.error());
-  if (greeted) co_await handle_messages();
+  const Result<void> started = complete_startup();
+  if (!started) terminate(started.error());
+  if (started) co_await handle_messages();
   if (fatal_) {
     out_.report("FATAL", *fatal_);
     (void)co_await connection_.send();
@@ -54,7 +54,7 @@ Task<void> Session::serve() {
   co_await calls_.join();
 }
 
-Result<void> Session::greet() {
+Result<void> Session::complete_startup() {
   out_.authenticated();
   Settings initial;
   WEIR_TRY(const std::vector<std::string> warnings, initial.start(start_));
@@ -66,7 +66,7 @@ Result<void> Session::greet() {
 
 Task<void> Session::handle_messages() {
   for (Result<void> handled = co_await ready(); handled && !fatal_;) {
-    const bool is_in_block = transaction_.status() != Transaction::kNone;
+    const bool is_in_block = transaction_.status() != TransactionStatus::kNone;
     const Duration idle_max =
         entry_.activity().state == "active"
             ? Duration::max()
@@ -108,7 +108,7 @@ void Session::terminate(Error reason) {
   fatal_ = std::move(reason);
   ending_.request_stop();
   calls_.cancel_all();
-  watching_.spawn(&close_after, &environment_.executor, &connection_, kFarewellMax);
+  watching_.spawn(&close_after, &environment_.executor, &connection_, kFatalSendTimeout);
 }
 
 void Session::begin_statement() { calls_.begin(settings().timeout("statement_timeout")); }
@@ -117,7 +117,7 @@ void Session::warn(std::string_view message, SqlState state) {
   if (!message.empty() && settings().find("client_min_messages") != "error") out_.warning(message, state);
 }
 
-void Session::refuse(const Error& error) {
+void Session::send_error(const Error& error) {
   if (!fatal_) out_.report("ERROR", error);
   transaction_.note_error();
 }
@@ -125,9 +125,9 @@ void Session::refuse(const Error& error) {
 Task<Result<void>> Session::ready() {
   if (fatal_) co_return fail(*fatal_);
   skips_until_sync_ = false;
-  const Transaction status = transaction_.status();
+  const TransactionStatus status = transaction_.status();
   sql::SessionActivity activity = entry_.activity();
-  if (status == Transaction::kNone) {
+  if (status == TransactionStatus::kNone) {
     (void)transaction_.end(true);
     std::erase_if(portals_, [](const auto& portal) { return !portal.second.is_held; });
     activity.transaction_start_us = 0;
@@ -141,9 +141,9 @@ Task<Result<void>> Session::ready() {
     constexpr size_t kNameBytesMax = 63;  // as in PostgreSQL
     activity.application_name = settings().find("application_name").value_or("").substr(0, kNameBytesMax);
   }
-  activity.state = status == Transaction::kNone   ? "idle"
-                   : status == Transaction::kOpen ? "idle in transaction"
-                                                  : "idle in transaction (aborted)";
+  activity.state = status == TransactionStatus::kNone   ? "idle"
+                   : status == TransactionStatus::kOpen ? "idle in transaction"
+                                                        : "idle in transaction (aborted)";
   activity.state_change_us = now_us();
   entry_.update(std::move(activity));
   out_.ready(status);

@@ -13,7 +13,7 @@
 
 #include "weir/engine/session_registry.h"
 #include "weir/pgwire/connection.h"
-#include "weir/pgwire/cursor_words.h"
+#include "weir/pgwire/cursor_statements.h"
 #include "weir/pgwire/row_reader.h"
 #include "weir/pgwire/script.h"
 #include "weir/pgwire/session_command.h"
@@ -27,7 +27,7 @@ class Session final : private engine::SignalTarget {
   static constexpr size_t kPortalsMax = 1'000;
 
   // `environment`, `connection` and `registry` outlive the session.
-  Session(runtime::Environment& environment, Connection& connection, SessionStart start, std::unique_ptr<Asker> asker,
+  Session(runtime::Environment& environment, Connection& connection, SessionStart start, std::unique_ptr<Backend> backend,
           engine::SessionRegistry& registry);
 
   // Returns when the connection has ended and nothing runs for it any more. To end a session, close its connection.
@@ -39,36 +39,36 @@ class Session final : private engine::SignalTarget {
     std::string tag;                       // with "{}" for the number of rows
     std::shared_ptr<RowReader> rows = {};  // null: it returns none
     std::optional<uint64_t> left = {};     // of the rows that it returns; none: all
-    std::optional<CopyWords> copy = {};
+    std::optional<CopyStatement> copy = {};
     std::string warning = {};  // besides that of the rows
   };
   using Outcomes = std::vector<Outcome>;
   // The columns that a client was told of, and decodes rows by; none: it did not ask, or there are no rows.
-  using Told = std::optional<columnar::Schema>;
+  using DescribedColumns = std::optional<columnar::Schema>;
   struct Prepared {
     std::string text;  // with at most one statement
     std::vector<Oid> parameters = {};
-    Told told = {};
+    DescribedColumns description = {};
     std::string declaration = {};  // the PREPARE statement; empty: it came from a Parse message
     int64_t prepare_time_us = 0;
   };
   struct Portal {
     BoundText statement = {};
-    std::vector<Form> forms = {};
-    Told told = {};
+    std::vector<Format> formats = {};
+    DescribedColumns description = {};
     std::optional<Outcomes> outcomes = {};  // once executed
     bool is_held = false;                   // beyond the transaction
   };
 
   // session.cc: the life of the session
-  Result<void> greet();
+  Result<void> complete_startup();
   Task<void> handle_messages();
   static Task<void> watch(Session* session, Task<bool> input_ends);
   void on_signal(sql::SessionSignal signal) override;
   void terminate(Error reason);
   void begin_statement();
   void warn(std::string_view message, SqlState state = SqlState::kWarning);
-  void refuse(const Error& error);
+  void send_error(const Error& error);
   // Ends an implicit transaction, and sends ReadyForQuery.
   Task<Result<void>> ready();
   int64_t now_us() const { return environment_.clock.wall_ms() * 1000; }
@@ -84,7 +84,7 @@ class Session final : private engine::SignalTarget {
   Task<Result<Outcome>> declare(std::string_view text);
   Result<Outcome> fetch(std::string_view text);
   // answer.cc: at most `most` rows, then the command tag if that was all
-  Task<Result<void>> answer(Outcome* outcome, const std::vector<Form>* forms, bool with_columns, uint64_t most);
+  Task<Result<void>> send_result(Outcome* outcome, const std::vector<Format>* formats, bool with_columns, uint64_t limit);
   Task<Result<void>> copy(Outcome* outcome);
   // session_commands.cc
   Result<Outcome> run_command(const SessionCommand& command);
@@ -94,7 +94,7 @@ class Session final : private engine::SignalTarget {
   // prepared_statements.cc
   Result<void> add_prepared(const std::string& name, Prepared prepared);
   // Infers the types of `parameters` that are unknown.
-  Task<Result<Told>> describe_text(std::string_view text, std::vector<Oid>* parameters);
+  Task<Result<DescribedColumns>> describe_text(std::string_view text, std::vector<Oid>* parameters);
   Task<Result<Outcome>> prepare(std::string_view text);
   Task<Result<Outcomes>> execute_prepared(std::string_view text);
   // extended.cc
@@ -106,7 +106,7 @@ class Session final : private engine::SignalTarget {
 
   runtime::Environment& environment_;
   Connection& connection_;
-  Answers& out_;
+  MessageWriter& out_;
   const SessionStart start_;
   engine::SessionRegistry& registry_;
   engine::SessionRegistry::Entry entry_;
@@ -116,13 +116,13 @@ class Session final : private engine::SignalTarget {
   bool is_in_script_ = false;   // the Query message has several statements
   std::optional<Error> fatal_;  // why the server ends the session
   runtime::StopSource ending_;
-  Calls calls_;
+  EngineCalls calls_;
   std::map<std::string, Prepared, std::less<>> prepared_;
   std::map<std::string, Portal, std::less<>> portals_;
   runtime::TaskGroup watching_;
 };
 
 // Errors: 0A000, when a prepared statement's columns no longer have the types that the client was told.
-Result<void> check_result_types(const std::optional<columnar::Schema>& told, const RowReader* rows);
+Result<void> check_result_types(const std::optional<columnar::Schema>& description, const RowReader* rows);
 
 }  // namespace weir::pgwire

@@ -29,7 +29,7 @@ Result<Assignments> transaction_modes(TokenReader& tokens, std::string_view pref
   };
   Assignments modes;
   do {
-    const auto* const mode = std::ranges::find_if(kModes, [&](const Mode& one) { return tokens.take_words(one.words); });
+    const auto* const mode = std::ranges::find_if(kModes, [&](const Mode& one) { return tokens.take_keywords(one.words); });
     if (mode == std::end(kModes)) return tokens.unexpected("READ ONLY, READ WRITE, ISOLATION LEVEL or DEFERRABLE");
     modes.push_back({fmt::format("{}transaction_{}", prefix, mode->setting), std::string(mode->value)});
   } while (tokens.take_symbol(",") || !tokens.is_at_end());
@@ -43,7 +43,7 @@ Result<std::string> setting_name(TokenReader& tokens) {
       {"session authorization", "session_authorization"},
       {"xml option", "xmloption"}};
   for (const auto& [words, name] : kSpellings) {
-    if (tokens.take_words(words)) return std::string(name);
+    if (tokens.take_keywords(words)) return std::string(name);
   }
   WEIR_TRY(std::string name, tokens.name("the name of a setting"));
   while (tokens.take_symbol(".")) {
@@ -71,7 +71,7 @@ Result<std::string> setting_value(TokenReader& tokens) {
 
 // INTERVAL '2:00' HOUR TO MINUTE is one value.
 Result<std::string> time_zone_value(TokenReader& tokens) {
-  if (!tokens.take_words("interval")) return setting_value(tokens);
+  if (!tokens.take_keywords("interval")) return setting_value(tokens);
   WEIR_TRY(std::string value, setting_value(tokens));
   while (tokens.peek().kind == sql::TokenKind::kName) tokens.take();
   return value;
@@ -80,25 +80,25 @@ Result<std::string> time_zone_value(TokenReader& tokens) {
 Result<SettingAssignment> setting_assignment(TokenReader& tokens) {
   SettingAssignment assignment;
   WEIR_TRY(assignment.name, setting_name(tokens));
-  const bool has_operator = tokens.take_words("to") || tokens.take_symbol("=");
+  const bool has_operator = tokens.take_keywords("to") || tokens.take_symbol("=");
   if (!has_operator && assignment.name == "schema") assignment.name = "search_path";
   if (!has_operator && assignment.name == "names") assignment.name = "client_encoding";
   const bool is_time_zone = assignment.name == "timezone";
-  if (tokens.take_words("default") || (is_time_zone && tokens.take_words("local"))) return assignment;
+  if (tokens.take_keywords("default") || (is_time_zone && tokens.take_keywords("local"))) return assignment;
   WEIR_TRY(assignment.value, is_time_zone ? time_zone_value(tokens) : setting_value(tokens));
   return assignment;
 }
 
 Result<SessionCommand> parse_set(TokenReader& tokens) {
-  SetCommand set{.assignments = {}, .is_local = tokens.take_words("local")};
-  if (!tokens.peek(1).is_word("authorization")) tokens.take_words("session");
-  if (tokens.take_words("constraints")) {
+  SetCommand set{.assignments = {}, .is_local = tokens.take_keywords("local")};
+  if (!tokens.peek(1).is_word("authorization")) tokens.take_keywords("session");
+  if (tokens.take_keywords("constraints")) {
     while (!tokens.is_at_end()) tokens.take();
-    return SessionCommand{"SET CONSTRAINTS", InertCommand{}};
+    return SessionCommand{"SET CONSTRAINTS", NoOpCommand{}};
   }
-  if (tokens.take_words("characteristics as transaction") || tokens.take_words("session characteristics as transaction")) {
+  if (tokens.take_keywords("characteristics as transaction") || tokens.take_keywords("session characteristics as transaction")) {
     WEIR_TRY(set.assignments, transaction_modes(tokens, "default_"));
-  } else if (tokens.take_words("transaction")) {
+  } else if (tokens.take_keywords("transaction")) {
     if (tokens.peek().is_word("snapshot")) return tokens.reject(SqlState::kFeatureNotSupported, "snapshots are not supported");
     set.is_local = true;
     WEIR_TRY(set.assignments, transaction_modes(tokens, ""));
@@ -111,7 +111,7 @@ Result<SessionCommand> parse_set(TokenReader& tokens) {
 
 Result<SessionCommand> parse_begin(TokenReader& tokens, std::string tag) {
   BeginCommand begin;
-  if (!tokens.take_words("work")) tokens.take_words("transaction");
+  if (!tokens.take_keywords("work")) tokens.take_keywords("transaction");
   if (!tokens.is_at_end()) {
     WEIR_TRY(begin.modes, transaction_modes(tokens, ""));
   }
@@ -119,7 +119,7 @@ Result<SessionCommand> parse_begin(TokenReader& tokens, std::string tag) {
 }
 
 Result<SessionCommand> parse_savepoint(TokenReader& tokens, std::string tag, SavepointCommand::Action action) {
-  if (tokens.peek(1).kind != sql::TokenKind::kEnd) tokens.take_words("savepoint");
+  if (tokens.peek(1).kind != sql::TokenKind::kEnd) tokens.take_keywords("savepoint");
   WEIR_TRY(std::string name, tokens.name("the name of a savepoint"));
   return SessionCommand{std::move(tag), SavepointCommand{action, std::move(name)}};
 }
@@ -127,51 +127,51 @@ Result<SessionCommand> parse_savepoint(TokenReader& tokens, std::string tag, Sav
 Result<SessionCommand> parse_end(TokenReader& tokens, bool commits) {
   if (tokens.peek().is_word("prepared"))
     return tokens.reject(SqlState::kFeatureNotSupported, "prepared transactions are not supported");
-  if (!tokens.take_words("work")) tokens.take_words("transaction");
-  if (!commits && tokens.take_words("to")) return parse_savepoint(tokens, "ROLLBACK", SavepointCommand::Action::kRollBack);
-  const bool chains = !tokens.take_words("and no chain") && tokens.take_words("and chain");
+  if (!tokens.take_keywords("work")) tokens.take_keywords("transaction");
+  if (!commits && tokens.take_keywords("to")) return parse_savepoint(tokens, "ROLLBACK", SavepointCommand::Action::kRollBack);
+  const bool chains = !tokens.take_keywords("and no chain") && tokens.take_keywords("and chain");
   return SessionCommand{commits ? "COMMIT" : "ROLLBACK", EndCommand{.commits = commits, .chains = chains}};
 }
 
 Result<SessionCommand> parse_discard(TokenReader& tokens) {
-  if (tokens.take_words("all")) return SessionCommand{"DISCARD ALL", DiscardAllCommand{}};
-  if (tokens.take_words("plans")) return SessionCommand{"DISCARD PLANS", InertCommand{}};
-  if (tokens.take_words("sequences")) return SessionCommand{"DISCARD SEQUENCES", InertCommand{}};
-  if (tokens.take_words("temp") || tokens.take_words("temporary")) return SessionCommand{"DISCARD TEMP", InertCommand{}};
+  if (tokens.take_keywords("all")) return SessionCommand{"DISCARD ALL", DiscardAllCommand{}};
+  if (tokens.take_keywords("plans")) return SessionCommand{"DISCARD PLANS", NoOpCommand{}};
+  if (tokens.take_keywords("sequences")) return SessionCommand{"DISCARD SEQUENCES", NoOpCommand{}};
+  if (tokens.take_keywords("temp") || tokens.take_keywords("temporary")) return SessionCommand{"DISCARD TEMP", NoOpCommand{}};
   return tokens.unexpected("ALL, PLANS, SEQUENCES or TEMP");
 }
 
 Result<SessionCommand> parse_by_first_word(TokenReader& tokens) {
-  if (tokens.take_words("set")) return parse_set(tokens);
-  if (tokens.take_words("reset all")) return SessionCommand{"RESET", ResetAllCommand{}};
+  if (tokens.take_keywords("set")) return parse_set(tokens);
+  if (tokens.take_keywords("reset all")) return SessionCommand{"RESET", ResetAllCommand{}};
   if (tokens.peek().is_word("reset") || tokens.peek().is_word("show")) {
     const bool shows = tokens.take().is_word("show");
     WEIR_TRY(std::string name, setting_name(tokens));
     if (shows) return SessionCommand{"SHOW", ShowCommand{std::move(name)}};
     return SessionCommand{"RESET", SetCommand{.assignments = {{std::move(name), std::nullopt}}}};
   }
-  if (tokens.take_words("begin")) return parse_begin(tokens, "BEGIN");
-  if (tokens.take_words("start")) return parse_begin(tokens, "START TRANSACTION");
-  if (tokens.take_words("commit") || tokens.take_words("end")) return parse_end(tokens, true);
-  if (tokens.take_words("rollback") || tokens.take_words("abort")) return parse_end(tokens, false);
-  if (tokens.take_words("savepoint")) return parse_savepoint(tokens, "SAVEPOINT", SavepointCommand::Action::kCreate);
-  if (tokens.take_words("release")) return parse_savepoint(tokens, "RELEASE", SavepointCommand::Action::kRelease);
-  if (tokens.take_words("discard")) return parse_discard(tokens);
-  if (tokens.take_words("deallocate")) {
-    if (tokens.peek(1).kind != sql::TokenKind::kEnd) tokens.take_words("prepare");
-    if (tokens.take_words("all")) return SessionCommand{"DEALLOCATE ALL", DeallocateCommand{}};
+  if (tokens.take_keywords("begin")) return parse_begin(tokens, "BEGIN");
+  if (tokens.take_keywords("start")) return parse_begin(tokens, "START TRANSACTION");
+  if (tokens.take_keywords("commit") || tokens.take_keywords("end")) return parse_end(tokens, true);
+  if (tokens.take_keywords("rollback") || tokens.take_keywords("abort")) return parse_end(tokens, false);
+  if (tokens.take_keywords("savepoint")) return parse_savepoint(tokens, "SAVEPOINT", SavepointCommand::Action::kCreate);
+  if (tokens.take_keywords("release")) return parse_savepoint(tokens, "RELEASE", SavepointCommand::Action::kRelease);
+  if (tokens.take_keywords("discard")) return parse_discard(tokens);
+  if (tokens.take_keywords("deallocate")) {
+    if (tokens.peek(1).kind != sql::TokenKind::kEnd) tokens.take_keywords("prepare");
+    if (tokens.take_keywords("all")) return SessionCommand{"DEALLOCATE ALL", DeallocateCommand{}};
     WEIR_TRY(std::string name, tokens.name("the name of a prepared statement, or ALL"));
     return SessionCommand{"DEALLOCATE", DeallocateCommand{std::move(name)}};
   }
-  if (tokens.take_words("close")) {
-    if (tokens.take_words("all")) return SessionCommand{"CLOSE CURSOR ALL", CloseCommand{}};
+  if (tokens.take_keywords("close")) {
+    if (tokens.take_keywords("all")) return SessionCommand{"CLOSE CURSOR ALL", CloseCommand{}};
     WEIR_TRY(std::string name, tokens.name("the name of a cursor, or ALL"));
     return SessionCommand{"CLOSE CURSOR", CloseCommand{std::move(name)}};
   }
-  const bool listens = tokens.take_words("listen");
-  if (!listens && !tokens.take_words("unlisten")) return tokens.unexpected("a statement");
+  const bool listens = tokens.take_keywords("listen");
+  if (!listens && !tokens.take_keywords("unlisten")) return tokens.unexpected("a statement");
   if (listens || !tokens.take_symbol("*")) WEIR_CHECK(tokens.name("the name of a channel"));
-  return SessionCommand{listens ? "LISTEN" : "UNLISTEN", InertCommand{}};
+  return SessionCommand{listens ? "LISTEN" : "UNLISTEN", NoOpCommand{}};
 }
 
 }  // namespace

@@ -45,11 +45,11 @@ struct CloseCommand {
 };
 struct DiscardAllCommand {};
 // It concerns what Weir does not have: LISTEN, SET CONSTRAINTS, DISCARD TEMP.
-struct InertCommand {};
+struct NoOpCommand {};
 
 struct SessionCommand {
   std::string tag;
-  std::variant<InertCommand, SetCommand, ResetAllCommand, ShowCommand, BeginCommand, EndCommand, SavepointCommand,
+  std::variant<NoOpCommand, SetCommand, ResetAllCommand, ShowCommand, BeginCommand, EndCommand, SavepointCommand,
                DeallocateCommand, CloseCommand, DiscardAllCommand>
       what;
 

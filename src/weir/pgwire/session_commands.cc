@@ -11,12 +11,12 @@ namespace {
 Result<std::shared_ptr<RowReader>> rows_of_setting(const Settings& settings, const std::string& name) {
   const columnar::Type text{.kind = columnar::TypeKind::kText};
   const auto text_value = [&](std::string_view value) { return columnar::Value{.type = text, .is = std::string(value)}; };
-  columnar::Schema columns{{{std::string(Settings::shown_name(name)), text}}};
+  columnar::Schema columns{{{std::string(Settings::display_name(name)), text}}};
   std::vector<std::vector<columnar::Value>> rows;
   if (name == "all") {
     columns = {{{"name", text}, {"setting", text}, {"description", text}}};
     for (const auto& [one, value] : settings.all())
-      rows.push_back({text_value(Settings::shown_name(one)), text_value(value), text_value("")});
+      rows.push_back({text_value(Settings::display_name(one)), text_value(value), text_value("")});
   } else {
     const std::optional<std::string> value = settings.find(name);
     if (!value) return fail(SqlState::kUndefinedObject, fmt::format("unrecognized configuration parameter \"{}\"", name));
@@ -44,7 +44,7 @@ Result<void> Session::assign(const std::vector<SettingAssignment>& assignments, 
 }
 
 Result<void> Session::end_block(const EndCommand& end) {
-  if (transaction_.status() == Transaction::kNone) {
+  if (transaction_.status() == TransactionStatus::kNone) {
     if (end.chains) return fail(SqlState::kNoActiveSqlTransaction, "AND CHAIN can only be used in transaction blocks");
     warn("there is no transaction in progress", SqlState::kNoActiveSqlTransaction);
   }
@@ -58,7 +58,7 @@ Result<void> Session::end_block(const EndCommand& end) {
 }
 
 Result<void> Session::use_savepoint(const SavepointCommand& savepoint, std::string_view tag) {
-  if (transaction_.status() == Transaction::kNone) {
+  if (transaction_.status() == TransactionStatus::kNone) {
     const bool rolls_back = savepoint.action == SavepointCommand::Action::kRollBack;
     const std::string message =
         fmt::format("{}{} can only be used in transaction blocks", tag, rolls_back ? " TO SAVEPOINT" : "");
@@ -75,9 +75,9 @@ Result<void> Session::use_savepoint(const SavepointCommand& savepoint, std::stri
 
 Result<Session::Outcome> Session::run_command(const SessionCommand& command) {
   Outcome outcome{.tag = command.tag};
-  const Transaction status = transaction_.status();
+  const TransactionStatus status = transaction_.status();
   if (const auto* const set = std::get_if<SetCommand>(&command.what)) {
-    if (set->is_local && status == Transaction::kNone && !is_in_script_)
+    if (set->is_local && status == TransactionStatus::kNone && !is_in_script_)
       warn("SET LOCAL and SET TRANSACTION can only be used in transaction blocks", SqlState::kNoActiveSqlTransaction);
     WEIR_CHECK(assign(set->assignments, set->is_local));
   } else if (std::holds_alternative<ResetAllCommand>(command.what)) {
@@ -85,11 +85,11 @@ Result<Session::Outcome> Session::run_command(const SessionCommand& command) {
   } else if (const auto* const show = std::get_if<ShowCommand>(&command.what)) {
     WEIR_TRY(outcome.rows, rows_of_setting(settings(), show->name));
   } else if (const auto* const begin = std::get_if<BeginCommand>(&command.what)) {
-    if (status != Transaction::kNone) warn("there is already a transaction in progress", SqlState::kActiveSqlTransaction);
+    if (status != TransactionStatus::kNone) warn("there is already a transaction in progress", SqlState::kActiveSqlTransaction);
     transaction_.begin();
     WEIR_CHECK(assign(begin->modes, true));
   } else if (const auto* const end = std::get_if<EndCommand>(&command.what)) {
-    if (status == Transaction::kFailed) outcome.tag = "ROLLBACK";
+    if (status == TransactionStatus::kFailed) outcome.tag = "ROLLBACK";
     WEIR_CHECK(end_block(*end));
   } else if (const auto* const savepoint = std::get_if<SavepointCommand>(&command.what)) {
     WEIR_CHECK(use_savepoint(*savepoint, command.tag));

@@ -101,7 +101,7 @@ Result<std::vector<std::string>> Settings::start(const SessionStart& start) {
   for (const auto& [name, value] : settings) {
     Result<std::string> warning = set(name, value);
     // Clients send these from their locale, unasked, and adopt the value that is reported back.
-    if (!warning && warning.error().sql_state() == SqlState::kFeatureNotSupported && is_among(kReported, shown_name(name)))
+    if (!warning && warning.error().sql_state() == SqlState::kFeatureNotSupported && is_among(kReported, display_name(name)))
       warning = fmt::format("{} \"{}\" is not supported: the session uses {}", name, value, find(name).value_or(""));
     if (!warning) return fail(warning.error());
     if (!warning->empty()) warnings.push_back(std::move(*warning));
@@ -193,7 +193,7 @@ Duration Settings::timeout(std::string_view name) const {
 std::span<const std::string_view> Settings::reported() { return kReported; }
 std::span<const std::string_view> Settings::transaction_modes() { return kTransactionModes; }
 
-std::string_view Settings::shown_name(std::string_view name) {
+std::string_view Settings::display_name(std::string_view name) {
   const sql::SystemSetting* const known = sql::system_setting(name);
   return known == nullptr ? name : known->name;
 }

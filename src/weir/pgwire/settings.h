@@ -47,7 +47,7 @@ class Settings {
   static std::span<const std::string_view> reported();
   static std::span<const std::string_view> transaction_modes();
   // As PostgreSQL writes it: "TimeZone".
-  static std::string_view shown_name(std::string_view name);
+  static std::string_view display_name(std::string_view name);
 
  private:
   const std::string* stored(std::string_view lowercase_name) const;

@@ -78,7 +78,7 @@ TEST(PgSettings, honoured_or_rejected) {
 
 // Property: the names that drivers compare are PostgreSQL's. Fails when pgjdbc is told "datestyle", which it does not know.
 TEST(PgSettings, names_that_clients_are_told) {
-  EXPECT_EQ(Settings::shown_name("datestyle"), "DateStyle");
+  EXPECT_EQ(Settings::display_name("datestyle"), "DateStyle");
   EXPECT_TRUE(is_among(Settings::reported(), "DateStyle"));
   EXPECT_FALSE(is_among(Settings::reported(), "search_path"));
 }

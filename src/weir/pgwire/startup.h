@@ -19,37 +19,39 @@ class Startup {
   static constexpr size_t kStartupBytesMax = 10'000;   // as in PostgreSQL; of messages of a login, too
   static constexpr size_t kTokenBytesMax = 64 * 1024;  // of the one with a provider's token
 
-  // `is_of_owner`: of the socket that only the owner of this process reaches.
-  Startup(Server& server, Connection& connection, bool is_of_owner)
-      : server_(server), connection_(connection), out_(connection.out()), is_of_owner_(is_of_owner) {}
+  // `is_owner_socket`: of the socket that only the owner of this process reaches.
+  Startup(Server& server, Connection& connection, bool is_owner_socket)
+      : server_(server), connection_(connection), out_(connection.out()), is_owner_socket_(is_owner_socket) {}
 
   // Nothing: the connection is not for queries, was rejected, or has ended. Takes at most Server::kLoginMax.
   Task<std::optional<SessionStart>> run();
   void close() { connection_.close(); }
   // False: the user's password has changed since the login, or the user was deleted.
-  bool may_stay(const auth::Credentials& credentials) const { return !proof_ || proof_->is_still_valid(credentials); }
+  bool has_valid_credentials(const auth::Credentials& credentials) const {
+    return !proof_ || proof_->is_still_valid(credentials);
+  }
   // It has not logged in yet, and may be closed to make room for others.
-  bool is_stranger() const { return is_stranger_ && !connection_.closing().stop_requested(); }
+  bool is_unauthenticated() const { return is_unauthenticated_ && !connection_.closing().stop_requested(); }
 
  private:
-  static Task<void> limit_beginning(Startup* startup, runtime::StopToken over);
-  Task<bool> begin();
+  static Task<void> enforce_timeout(Startup* startup, runtime::StopToken over);
+  Task<bool> negotiate();
   Task<Result<void>> encrypt();
-  Task<Result<void>> greet(const Message* startup);
-  Task<Result<void>> let_in(std::string* user);
+  Task<Result<void>> handle_startup_message(const Message* startup);
+  Task<Result<void>> identify_client(std::string* user);
   // `user` becomes the subject of the token, where there is one.
-  Task<Result<void>> log_in(const auth::AccessControl* access_control, std::string* user);
+  Task<Result<void>> authenticate(const auth::AccessControl* access_control, std::string* user);
   // False: the credentials are wrong.
-  Task<Result<bool>> ask_password(const auth::AccessControl* access_control, const std::string* user);
-  Task<Result<bool>> ask_token(auth::BearerTokenValidator* provider, std::string* user);
+  Task<Result<bool>> authenticate_scram(const auth::AccessControl* access_control, const std::string* user);
+  Task<Result<bool>> authenticate_token(auth::BearerTokenValidator* provider, std::string* user);
   // Sends a FATAL error and returns it.
-  Task<Result<void>> refuse_for_good(SqlState state, ErrorCode reason, std::string sentence);
+  Task<Result<void>> send_fatal(SqlState state, ErrorCode reason, std::string message);
 
   Server& server_;
   Connection& connection_;
-  Answers& out_;
-  const bool is_of_owner_;
-  bool is_stranger_ = true;
+  MessageWriter& out_;
+  const bool is_owner_socket_;
+  bool is_unauthenticated_ = true;
   std::optional<auth::CredentialRef> proof_;  // none: no password was required
   SessionStart start_;
 };

@@ -6,20 +6,20 @@
 
 namespace weir::pgwire {
 
-bool TokenReader::take_words(std::string_view words) {
+bool TokenReader::take_keywords(std::string_view words) {
   size_t count = 0;
   for (size_t at = 0; at < words.size(); ++count) {
     const size_t end = std::min(words.find(' ', at), words.size());
     if (!peek(count).is_word(words.substr(at, end - at))) return false;
     at = end + 1;
   }
-  place_ += count;
+  position_ += count;
   return true;
 }
 
 bool TokenReader::take_symbol(std::string_view symbol) {
   if (!peek().is_symbol(symbol)) return false;
-  ++place_;
+  ++position_;
   return true;
 }
 
@@ -42,17 +42,17 @@ Result<std::string_view> TokenReader::balanced(bool ends_at_comma) {
     if (token.is_symbol(")") || token.is_symbol("]")) --depth;
   }
   if (peek().at.begin == begin) return unexpected("a value");
-  return text_.substr(begin, tokens_[place_ - 1].at.end - begin);
+  return text_.substr(begin, tokens_[position_ - 1].at.end - begin);
 }
 
-Result<std::string_view> TokenReader::parenthesised() {
+Result<std::string_view> TokenReader::parenthesized() {
   take();
   WEIR_TRY(const std::string_view inside, balanced(false));
   take();
   return inside;
 }
 
-Result<std::vector<std::string_view>> TokenReader::parenthesised_list() {
+Result<std::vector<std::string_view>> TokenReader::parenthesized_list() {
   std::vector<std::string_view> items;
   take();
   do {

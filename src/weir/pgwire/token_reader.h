@@ -16,11 +16,11 @@ class TokenReader {
   explicit TokenReader(std::string_view text) : text_(text), tokens_(sql::tokens_of(text)) {}
 
   // The last token repeats for ever: kEnd, or kBad.
-  const sql::Token& peek(size_t ahead = 0) const { return tokens_[std::min(place_ + ahead, tokens_.size() - 1)]; }
-  const sql::Token& take() { return tokens_[is_at_end() ? place_ : place_++]; }
-  bool is_at_end() const { return place_ + 1 == tokens_.size(); }
+  const sql::Token& peek(size_t ahead = 0) const { return tokens_[std::min(position_ + ahead, tokens_.size() - 1)]; }
+  const sql::Token& take() { return tokens_[is_at_end() ? position_ : position_++]; }
+  bool is_at_end() const { return position_ + 1 == tokens_.size(); }
   // All of the space-separated keywords, or none.
-  bool take_words(std::string_view words);
+  bool take_keywords(std::string_view words);
   bool take_symbol(std::string_view symbol);
   // From the next token on.
   std::string_view rest() const { return text_.substr(std::min<size_t>(peek().at.begin, text_.size())); }
@@ -28,8 +28,8 @@ class TokenReader {
   Result<std::string> name(std::string_view expected);
   Result<void> expect_end() const;
   // The text between the parentheses that begin here, whole or split at its commas.
-  Result<std::string_view> parenthesised();
-  Result<std::vector<std::string_view>> parenthesised_list();
+  Result<std::string_view> parenthesized();
+  Result<std::vector<std::string_view>> parenthesized_list();
 
   // An error at the next token.
   std::unexpected<Error> reject(SqlState state, std::string_view summary, std::string_view hint = {}) const;
@@ -41,7 +41,7 @@ class TokenReader {
 
   std::string_view text_;
   std::vector<sql::Token> tokens_;
-  size_t place_ = 0;
+  size_t position_ = 0;
 };
 
 }  // namespace weir::pgwire

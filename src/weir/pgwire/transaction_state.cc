@@ -12,7 +12,7 @@ TransactionState::TransactionState(Settings settings)
 Result<std::string> TransactionState::set(std::string_view name, std::optional<std::string_view> value, Settings::Scope scope) {
   auto next = std::make_shared<Settings>(*current_.settings);
   WEIR_TRY(std::string warning, next->set(name, value, scope));
-  const bool becomes_writable = status_ != Transaction::kNone && current_.settings->is_read_only() && !next->is_read_only();
+  const bool becomes_writable = status_ != TransactionStatus::kNone && current_.settings->is_read_only() && !next->is_read_only();
   if (becomes_writable && (has_queried_ || !savepoints_.empty()))
     return fail(SqlState::kActiveSqlTransaction, "transaction read-write mode must be set before any query");
   current_.settings = std::move(next);
@@ -26,17 +26,17 @@ void TransactionState::reset_all() {
 }
 
 void TransactionState::note_error() {
-  if (status_ == Transaction::kNone)
+  if (status_ == TransactionStatus::kNone)
     (void)end(false);
   else
-    status_ = Transaction::kFailed;
+    status_ = TransactionStatus::kFailed;
 }
 
 void TransactionState::begin() {
   auto next = std::make_shared<Settings>(*current_.settings);
   next->begin_transaction();
   current_.settings = std::move(next);
-  status_ = Transaction::kOpen;
+  status_ = TransactionStatus::kOpen;
 }
 
 std::string TransactionState::restore(const Snapshot& snapshot) {
@@ -48,14 +48,14 @@ std::string TransactionState::restore(const Snapshot& snapshot) {
 }
 
 std::string TransactionState::end(bool commits) {
-  std::string warning = commits && status_ != Transaction::kFailed ? "" : restore(at_start_);
+  std::string warning = commits && status_ != TransactionStatus::kFailed ? "" : restore(at_start_);
   if (current_.settings != at_start_.settings) {
     auto next = std::make_shared<Settings>(*current_.settings);
     next->end_transaction();
     current_.settings = std::move(next);
   }
   at_start_ = current_;
-  status_ = Transaction::kNone;
+  status_ = TransactionStatus::kNone;
   savepoints_.clear();
   has_queried_ = false;
   return warning;
@@ -84,7 +84,7 @@ Result<void> TransactionState::release_savepoint(std::string_view name) {
 Result<std::string> TransactionState::roll_back_to(std::string_view name) {
   WEIR_TRY(const size_t place, find_savepoint(name));
   savepoints_.resize(place + 1);
-  status_ = Transaction::kOpen;
+  status_ = TransactionStatus::kOpen;
   return restore(savepoints_.back().snapshot);
 }
 

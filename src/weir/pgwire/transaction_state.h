@@ -21,7 +21,7 @@ class TransactionState {
 
   explicit TransactionState(Settings settings = {});
 
-  Transaction status() const { return status_; }
+  TransactionStatus status() const { return status_; }
   // Replaced whenever a setting may have changed.
   const std::shared_ptr<const Settings>& settings() const { return current_.settings; }
 
@@ -54,7 +54,7 @@ class TransactionState {
   Result<size_t> find_savepoint(std::string_view name) const;
   std::string restore(const Snapshot& snapshot);
 
-  Transaction status_ = Transaction::kNone;
+  TransactionStatus status_ = TransactionStatus::kNone;
   Snapshot current_;
   Snapshot at_start_;  // of the transaction
   std::vector<Savepoint> savepoints_;

@@ -24,7 +24,7 @@ TEST_F(PgTransaction, scopes_settings) {
   set("undone");
   state.note_error();
   EXPECT_EQ(state.roll_back_to("b").error().sql_state(), SqlState::kInvalidSavepointSpecification);
-  EXPECT_EQ(state.status(), Transaction::kFailed);
+  EXPECT_EQ(state.status(), TransactionStatus::kFailed);
   ASSERT_TRUE(state.roll_back_to("a"));
   set("local", Settings::Scope::kLocal);
   EXPECT_EQ(value(), "local");

@@ -135,7 +135,7 @@ void add_array(Writer& out, const columnar::Value& value) {
     out.i32(static_cast<int32_t>(elements->rows));
     out.i32(1);
   }
-  for (uint32_t i = 0; i < elements->rows; ++i) add_value(out, elements->value(i), Form::kBinary);
+  for (uint32_t i = 0; i < elements->rows; ++i) add_value(out, elements->value(i), Format::kBinary);
   out.patch(begin, static_cast<int32_t>(out.size() - begin - sizeof(int32_t)));
 }
 
@@ -258,9 +258,9 @@ int32_t modifier_of(const columnar::Type& type) {
   return ((type.precision << 16) | type.scale) + 4;
 }
 
-void add_value(Writer& out, const columnar::Value& value, Form form) {
+void add_value(Writer& out, const columnar::Value& value, Format format) {
   if (value.is_null()) return out.i32(-1);
-  if (form == Form::kBinary) return add_binary(out, value);
+  if (format == Format::kBinary) return add_binary(out, value);
   const std::string text = columnar::text_of(value);
   out.i32(static_cast<int32_t>(text.size()));
   out.bytes(as_bytes(text));
@@ -281,11 +281,11 @@ std::string cast_to(Oid type) {
   return known == std::end(kTypes) || is_text(type) ? "" : fmt::format("::{}", known->name);
 }
 
-Result<std::string> literal_of(Oid type, Form form, std::optional<ByteView> bytes) {
+Result<std::string> literal_of(Oid type, Format format, std::optional<ByteView> bytes) {
   const std::string cast = cast_to(type);
   if (!bytes) return "NULL" + cast;
   std::string text(as_text(*bytes));
-  if (form == Form::kBinary) {
+  if (format == Format::kBinary) {
     WEIR_TRY(text, binary_text(type, *bytes));
   }
   if (text.contains('\0')) return fail(SqlState::kCharacterNotInRepertoire, "invalid byte sequence for encoding \"UTF8\": 0x00");

@@ -12,7 +12,7 @@ using columnar::TypeKind;
 
 std::string binary(const columnar::Value& value) {
   Writer out;
-  add_value(out, value, Form::kBinary);
+  add_value(out, value, Format::kBinary);
   std::string hex;
   for (const std::byte byte : out.view().subspan(4)) hex += fmt::format("{:02x}", static_cast<int>(byte));
   return hex;
@@ -43,8 +43,8 @@ TEST(PgTypes, decimals_round_trip) {
   for (const char* const text : {"0", "0.00", "1", "12.50", "-0.0012", "0.00000001", "10000", "10000.0001", "123456789.5",
                                  "-99999999.9999", "12345678901234567890123456789012345678"}) {
     Writer out;
-    add_value(out, {.type = {.kind = TypeKind::kNumeric}, .is = *columnar::parse_numeric(text)}, Form::kBinary);
-    EXPECT_EQ(literal_of(1700, Form::kBinary, out.view().subspan(4)), fmt::format(" '{}'::numeric", text));
+    add_value(out, {.type = {.kind = TypeKind::kNumeric}, .is = *columnar::parse_numeric(text)}, Format::kBinary);
+    EXPECT_EQ(literal_of(1700, Format::kBinary, out.view().subspan(4)), fmt::format(" '{}'::numeric", text));
   }
 }
 
@@ -54,21 +54,21 @@ TEST(PgTypes, arrays_in_binary) {
       columnar::make_literal({{}, std::string(R"({a,NULL,"b \"c\""})")}), columnar::array_of(TypeKind::kText)));
   EXPECT_EQ(oid_of(texts.type), 1009);
   Writer out;
-  add_value(out, texts, Form::kBinary);
+  add_value(out, texts, Format::kBinary);
   EXPECT_EQ(binary(texts).substr(0, 50),
             "000000010000000100000019000000030000000100000001"
             "61");
-  EXPECT_EQ(literal_of(1009, Form::kBinary, out.view().subspan(4)), R"( '{"a",NULL,"b \"c\""}'::text[])");
-  EXPECT_FALSE(literal_of(1007, Form::kBinary, as_bytes("abcd")).has_value());
+  EXPECT_EQ(literal_of(1009, Format::kBinary, out.view().subspan(4)), R"( '{"a",NULL,"b \"c\""}'::text[])");
+  EXPECT_FALSE(literal_of(1007, Format::kBinary, as_bytes("abcd")).has_value());
 }
 
 // Property: whatever a parameter holds, it stays one value of the statement.
 TEST(PgTypes, texts_stay_texts) {
-  EXPECT_EQ(literal_of(kTextOid, Form::kText, as_bytes("a'; DROP VIEW x --")), " 'a''; DROP VIEW x --'");
-  EXPECT_EQ(literal_of(20, Form::kText, as_bytes("7")), " '7'::bigint");
-  EXPECT_EQ(literal_of(20, Form::kText, std::nullopt), "NULL::bigint");
-  EXPECT_FALSE(literal_of(kTextOid, Form::kText, ByteView(reinterpret_cast<const std::byte*>("a\0b"), 3)).has_value());
-  EXPECT_FALSE(literal_of(23, Form::kBinary, as_bytes("abc")).has_value());
+  EXPECT_EQ(literal_of(kTextOid, Format::kText, as_bytes("a'; DROP VIEW x --")), " 'a''; DROP VIEW x --'");
+  EXPECT_EQ(literal_of(20, Format::kText, as_bytes("7")), " '7'::bigint");
+  EXPECT_EQ(literal_of(20, Format::kText, std::nullopt), "NULL::bigint");
+  EXPECT_FALSE(literal_of(kTextOid, Format::kText, ByteView(reinterpret_cast<const std::byte*>("a\0b"), 3)).has_value());
+  EXPECT_FALSE(literal_of(23, Format::kBinary, as_bytes("abc")).has_value());
 }
 
 }  // namespace

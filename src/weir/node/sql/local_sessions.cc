@@ -8,19 +8,19 @@ namespace weir::node {
 namespace {
 
 // The engine, for one session.
-class SessionAsker final : public pgwire::Asker {
+class EngineBackend final : public pgwire::Backend {
  public:
-  SessionAsker(EngineHost& host, CallerEngine engine) : host_(host), engine_(std::move(engine)) {}
+  EngineBackend(EngineHost& host, CallerEngine engine) : host_(host), engine_(std::move(engine)) {}
 
   Task<Result<std::vector<engine::StatementResult>>> execute(std::string sql, pgwire::Submission submission) override {
     WEIR_CO_CHECK(co_await host_.started(submission.stop));
     CancelLink link(host_.engine_shard(), submission.request, submission.stop);
     co_return co_await engine_.execute(std::move(sql), {.request = submission.request});
   }
-  Task<Result<engine::FetchedRows>> ask(std::string sql, Duration patience, pgwire::Submission submission) override {
+  Task<Result<engine::FetchedRows>> query(std::string sql, Duration max_wait, pgwire::Submission submission) override {
     WEIR_CO_CHECK(co_await host_.started(submission.stop));
     CancelLink link(host_.engine_shard(), submission.request, submission.stop);
-    co_return co_await engine_.ask(std::move(sql), true, patience, submission.request);
+    co_return co_await engine_.ask(std::move(sql), true, max_wait, submission.request);
   }
   Task<Result<void>> authorize(engine::RequestPtr request) override {
     WEIR_CO_TRY(engine::Engine* const engine, host_.now());
@@ -41,8 +41,8 @@ class SessionAsker final : public pgwire::Asker {
 }  // namespace
 
 Task<void> LocalSessions::serve_session(pgwire::Connection* connection, pgwire::SessionStart start) {
-  auto asker = std::make_unique<SessionAsker>(host_, CallerEngine(host_, guard_, start.caller));
-  pgwire::Session session(environment_, *connection, std::move(start), std::move(asker), host_.sessions());
+  auto backend = std::make_unique<EngineBackend>(host_, CallerEngine(host_, guard_, start.caller));
+  pgwire::Session session(environment_, *connection, std::move(start), std::move(backend), host_.sessions());
   co_await session.serve();
 }
 

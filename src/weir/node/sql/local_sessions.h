@@ -4,13 +4,13 @@
 #pragma once
 
 #include "weir/node/sql/engine_host.h"
-#include "weir/pgwire/doorkeeper.h"
+#include "weir/pgwire/server_context.h"
 
 namespace weir::node {
 
 class StatementGuard;
 
-class LocalSessions final : public pgwire::SessionBackend {
+class LocalSessions final : public pgwire::SessionRunner {
  public:
   // Without `guard`, every session has all permissions. All arguments outlive the sessions.
   LocalSessions(runtime::Environment& environment, EngineHost& host, StatementGuard* guard)

@@ -11,7 +11,7 @@ constexpr std::string_view kSocketName = ".s.PGSQL.";  // and the port: where Po
 
 }  // namespace
 
-PgService::PgService(runtime::Environment environment, std::optional<HttpOptions> options, pgwire::SessionBackend& backend,
+PgService::PgService(runtime::Environment environment, std::optional<HttpOptions> options, pgwire::SessionRunner& backend,
                      const ServiceSecurity* security, std::string owner_dir)
     : environment_(environment),
       options_(std::move(options)),
@@ -32,7 +32,7 @@ Task<Result<void>> PgService::open() {
 Task<void> PgService::open_to_owner() {
   co_await remove_owner_sockets();  // of a process that was killed
   const std::string path = fmt::format("{}/{}{}", owner_dir_, kSocketName, server_.local().port);
-  const Result<void> opened = co_await server_.listen_to_owner(path);
+  const Result<void> opened = co_await server_.listen_on_owner_socket(path);
   if (!opened) environment_.log.warning("SQL asks the owner of this node for a password, too: {}", opened.error().describe());
 }
 

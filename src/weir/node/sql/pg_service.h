@@ -15,11 +15,11 @@
 
 namespace weir::node {
 
-class PgService final : public Component, public pgwire::Doorkeeper {
+class PgService final : public Component, public pgwire::ServerContext {
  public:
   // Without `where` it stays shut; without `entrance` it asks nobody who he is. Where it asks, the owner of the
   // process has a socket in `owner_dir`. All outlive it.
-  PgService(runtime::Environment environment, std::optional<HttpOptions> options, pgwire::SessionBackend& backend,
+  PgService(runtime::Environment environment, std::optional<HttpOptions> options, pgwire::SessionRunner& backend,
             const ServiceSecurity* security = nullptr, std::string owner_dir = {});
 
   Task<Result<void>> open() override;
@@ -31,7 +31,7 @@ class PgService final : public Component, public pgwire::Doorkeeper {
   const auth::AccessControl* access_control() const override;
   bool can_encrypt() const override;
   std::unique_ptr<runtime::Stream> encrypt(std::unique_ptr<runtime::Stream> plain) override;
-  pgwire::SessionBackend& backend() override { return backend_; }
+  pgwire::SessionRunner& session_runner() override { return backend_; }
 
  private:
   static Task<void> run(PgService* self) { co_await self->server_.serve(); }
@@ -41,7 +41,7 @@ class PgService final : public Component, public pgwire::Doorkeeper {
 
   runtime::Environment environment_;
   std::optional<HttpOptions> options_;
-  pgwire::SessionBackend& backend_;
+  pgwire::SessionRunner& backend_;
   const ServiceSecurity* security_;
   const std::string owner_dir_;
   pgwire::Server server_;

@@ -14,7 +14,7 @@
 #include "weir/node/node_context.h"
 #include "weir/node/sql/registered_nodes.h"
 #include "weir/node/sql/view_metrics.h"
-#include "weir/pgwire/doorkeeper.h"
+#include "weir/pgwire/server_context.h"
 
 namespace weir::node {
 
@@ -22,7 +22,7 @@ class Broker;
 class PgService;
 class SqlSupervisor;
 
-class SqlService final : public Component, public pgwire::SessionBackend {
+class SqlService final : public Component, public pgwire::SessionRunner {
  public:
   // How long /metrics waits for the SQL process.
   static constexpr Duration kScrapeWaitMax = 1s;

@@ -6,21 +6,21 @@
 #include <memory>
 #include <utility>
 
-#include "weir/pgwire/asker.h"
+#include "weir/pgwire/backend.h"
 #include "weir/runtime/environment.h"
 #include "weir/runtime/event.h"
 #include "weir/runtime/task_group.h"
 
 namespace weir::pgwire {
 
-class Calls {
+class EngineCalls {
  public:
-  Calls(runtime::Executor& executor, std::unique_ptr<Asker> asker)
-      : executor_(executor), asker_(std::move(asker)), tasks_(executor) {}
+  EngineCalls(runtime::Executor& executor, std::unique_ptr<Backend> backend)
+      : executor_(executor), backend_(std::move(backend)), tasks_(executor) {}
 
-  Asker& asker() { return *asker_; }
+  Backend& backend() { return *backend_; }
   // `most`: how long the statement may take.
-  void begin(Duration most);
+  void begin(Duration limit);
   // Stops when the current statement is cancelled or has timed out.
   runtime::StopToken token() const { return cancelled_.token(); }
   void cancel() { cancelled_.request_stop(); }
@@ -40,7 +40,7 @@ class Calls {
     const auto call = start(std::move(task));
     call->is_abandoned = !co_await call->done.wait(executor_, deadline_, token());
     if (call->is_abandoned) co_return fail(interrupt());
-    co_return explained(std::move(call->result));
+    co_return with_cancel_reason(std::move(call->result));
   }
   // For a call that may change something: the engine decides whether a cancellation came in time, so that the client is never
   // told of a failure when the change was made.
@@ -50,7 +50,7 @@ class Calls {
     const auto call = start(std::move(task));
     if (!co_await call->done.wait(executor_, deadline_, token())) (void)interrupt();
     (void)co_await call->done.wait(executor_);
-    co_return explained(std::move(call->result));
+    co_return with_cancel_reason(std::move(call->result));
   }
 
  private:
@@ -64,20 +64,20 @@ class Calls {
   std::shared_ptr<Call<T>> start(Task<Result<T>> task) {
     auto call = std::make_shared<Call<T>>();
     tasks_.spawn(
-        [](Asker* asker, Task<Result<T>> task, std::shared_ptr<Call<T>> call) -> Task<void> {
+        [](Backend* backend, Task<Result<T>> task, std::shared_ptr<Call<T>> call) -> Task<void> {
           call->result = co_await std::move(task);
           call->done.set();
           if constexpr (std::is_same_v<T, engine::FetchedRows>) {
             const bool is_open = call->is_abandoned && call->result && call->result->cursor != 0;
-            if (is_open) co_await asker->close_cursor(call->result->cursor);
+            if (is_open) co_await backend->close_cursor(call->result->cursor);
           }
         },
-        asker_.get(), std::move(task), call);
+        backend_.get(), std::move(task), call);
     return call;
   }
   // The engine does not know why a call was cancelled.
   template <typename T>
-  Result<T> explained(Result<T> result) {
+  Result<T> with_cancel_reason(Result<T> result) {
     if (!result && result.error().code() == ErrorCode::kCancelled && cancelled_.stop_requested()) return fail(interrupt());
     return result;
   }
@@ -85,7 +85,7 @@ class Calls {
   Error interrupt();
 
   runtime::Executor& executor_;
-  std::unique_ptr<Asker> asker_;
+  std::unique_ptr<Backend> backend_;
   runtime::StopSource cancelled_;
   Deadline deadline_ = Deadline::never();
   bool has_timed_out_ = false;

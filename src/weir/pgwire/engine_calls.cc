@@ -1,29 +1,29 @@
-#include "weir/pgwire/calls.h"
+#include "weir/pgwire/engine_calls.h"
 
 namespace weir::pgwire {
 
-void Calls::begin(Duration most) {
+void EngineCalls::begin(Duration limit) {
   if (cancels_all_) return;
   cancelled_ = runtime::StopSource();
   has_timed_out_ = false;
-  deadline_ = most == Duration::max() ? Deadline::never() : Deadline::at(executor_.now() + most);
+  deadline_ = limit == Duration::max() ? Deadline::never() : Deadline::at(executor_.now() + limit);
 }
 
-void Calls::cancel_all() {
+void EngineCalls::cancel_all() {
   cancels_all_ = true;
   cancel();
 }
 
-Result<void> Calls::check() {
+Result<void> EngineCalls::check() {
   if (cancelled_.stop_requested() || executor_.now() >= deadline_.when) return fail(interrupt());
   return {};
 }
 
-void Calls::close_cursor(uint64_t cursor) {
-  tasks_.spawn([](Asker* asker, uint64_t id) -> Task<void> { co_await asker->close_cursor(id); }, asker_.get(), cursor);
+void EngineCalls::close_cursor(uint64_t cursor) {
+  tasks_.spawn([](Backend* backend, uint64_t id) -> Task<void> { co_await backend->close_cursor(id); }, backend_.get(), cursor);
 }
 
-Error Calls::interrupt() {
+Error EngineCalls::interrupt() {
   if (!cancelled_.stop_requested()) has_timed_out_ = true;
   cancel();
   return {ErrorCode::kCancelled,

@@ -23,13 +23,13 @@ struct Submission {
 };
 
 // For one session.
-class Asker {
+class Backend {
  public:
-  virtual ~Asker() = default;
+  virtual ~Backend() = default;
   // As engine::Engine::execute, outside of any unit.
   virtual Task<Result<std::vector<engine::StatementResult>>> execute(std::string sql, Submission submission) = 0;
   // As engine::Engine has them.
-  virtual Task<Result<engine::FetchedRows>> ask(std::string sql, Duration patience, Submission submission) = 0;
+  virtual Task<Result<engine::FetchedRows>> query(std::string sql, Duration max_wait, Submission submission) = 0;
   virtual Task<Result<engine::FetchedRows>> fetch(uint64_t cursor) = 0;
   virtual Task<Result<void>> authorize(engine::RequestPtr request) = 0;
   virtual Task<void> close_cursor(uint64_t cursor) = 0;

@@ -5,21 +5,21 @@
 
 namespace weir::pgwire {
 
-Task<Result<void>> Session::answer(Outcome* outcome, const std::vector<Form>* forms, bool with_columns, uint64_t most) {
+Task<Result<void>> Session::send_result(Outcome* outcome, const std::vector<Format>* formats, bool with_columns, uint64_t limit) {
   RowReader* const rows = outcome->rows.get();
   uint64_t sent = 0;
   if (outcome->copy) co_return co_await copy(outcome);
   if (rows != nullptr) {
     WEIR_CO_CHECK(co_await rows->resume());
-    if (with_columns) out_.columns(rows->columns(), *forms);
+    if (with_columns) out_.columns(rows->columns(), *formats);
     for (; !outcome->left || *outcome->left > 0; ++sent) {
-      if (sent == most) {
-        out_.bare('s');
+      if (sent == limit) {
+        out_.empty_message('s');
         co_return Result<void>();
       }
-      WEIR_CO_TRY(const bool is_there, co_await rows->has_next());
-      if (!is_there) break;
-      out_.row(rows->batch(), rows->row(), *forms);
+      WEIR_CO_TRY(const bool has_row, co_await rows->has_next());
+      if (!has_row) break;
+      out_.row(rows->batch(), rows->row(), *formats);
       rows->advance();
       if (outcome->left) --*outcome->left;
       WEIR_CO_CHECK(co_await connection_.send(false));
@@ -35,14 +35,14 @@ Task<Result<void>> Session::answer(Outcome* outcome, const std::vector<Form>* fo
 Task<Result<void>> Session::copy(Outcome* outcome) {
   RowReader& rows = *outcome->rows;
   CopyLine line(*outcome->copy);
-  out_.copy_begins(rows.columns().fields.size());
+  out_.begin_copy(rows.columns().fields.size());
   if (outcome->copy->has_header) {
     for (const columnar::Field& field : rows.columns().fields) line.add(field.name);
     out_.copy_line(line.take());
   }
   for (;;) {
-    WEIR_CO_TRY(const bool is_there, co_await rows.has_next());
-    if (!is_there) break;
+    WEIR_CO_TRY(const bool has_row, co_await rows.has_next());
+    if (!has_row) break;
     for (const columnar::ColumnPtr& column : rows.batch().columns) {
       const columnar::Value value = column->value(rows.row());
       const std::string text = value.is_null() ? "" : text_of(value);
@@ -52,7 +52,7 @@ Task<Result<void>> Session::copy(Outcome* outcome) {
     rows.advance();
     WEIR_CO_CHECK(co_await connection_.send(false));
   }
-  out_.copy_ends();
+  out_.end_copy();
   warn(rows.warning());
   out_.complete(fmt::format("COPY {}", rows.count()));
   co_return Result<void>();

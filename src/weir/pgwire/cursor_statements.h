@@ -12,23 +12,23 @@
 namespace weir::pgwire {
 
 // DECLARE name [NO SCROLL] CURSOR [WITH HOLD] FOR query
-struct Declaration {
+struct DeclareStatement {
   std::string name;
   bool is_held = false;    // beyond the transaction
   std::string_view query;  // a part of the text
 };
-Result<Declaration> parse_declare(std::string_view text);
+Result<DeclareStatement> parse_declare(std::string_view text);
 
 // FETCH [FORWARD] [count | ALL] [FROM | IN] name
-struct FetchWords {
+struct FetchStatement {
   std::string name;
   std::optional<uint64_t> count = 1;  // none: all
   bool is_move = false;
 };
-Result<FetchWords> parse_fetch(std::string_view text);
+Result<FetchStatement> parse_fetch(std::string_view text);
 
 // COPY (query) TO STDOUT [WITH (FORMAT csv, ...)]
-struct CopyWords {
+struct CopyStatement {
   std::string query;
   size_t added_bytes = 0;    // at the beginning of `query`, when the statement names a relation
   size_t source_offset = 0;  // of the rest of `query`, in the statement
@@ -37,18 +37,18 @@ struct CopyWords {
   char delimiter = '\t';
   std::string null = "\\N";
 };
-Result<CopyWords> parse_copy(std::string_view text);
+Result<CopyStatement> parse_copy(std::string_view text);
 // An error in `copy.query` as an error in the statement `text`.
-Error in_copy_statement(const Error& error, const CopyWords& copy, std::string_view text);
+Error in_copy_statement(const Error& error, const CopyStatement& copy, std::string_view text);
 // One row's cells as a line; nothing: NULL.
 class CopyLine {
  public:
-  explicit CopyLine(const CopyWords& words) : words_(words) {}
+  explicit CopyLine(const CopyStatement& options) : options_(options) {}
   void add(std::optional<std::string_view> cell);
   std::string take();
 
  private:
-  const CopyWords& words_;
+  const CopyStatement& options_;
   std::string line_;
   bool is_first_ = true;
 };
