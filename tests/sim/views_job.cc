@@ -166,8 +166,8 @@ std::optional<std::map<uint32_t, uint64_t>> ViewsUnderTest::counts() const {
   if (view == nullptr) return std::nullopt;
   std::map<uint32_t, uint64_t> counts;
   for (const std::vector<columnar::Value>& row : view->read({})) {
-    const auto writer = static_cast<uint32_t>(std::stoul(std::get<std::string>(row[0].is)));
-    counts[writer] = static_cast<uint64_t>(std::get<int64_t>(row[1].is));
+    const auto writer = static_cast<uint32_t>(std::stoul(std::get<std::string>(row[0].datum)));
+    counts[writer] = static_cast<uint64_t>(std::get<int64_t>(row[1].datum));
   }
   return counts;
 }

@@ -43,11 +43,11 @@ std::vector<Value> cells(std::string_view line) {
     if (line[i] == '\t') {
       read.push_back(empty);
     } else if (line.substr(i, 2) == "\\N") {
-      read.back().is = {};
+      read.back().datum = {};
       ++i;
     } else {
       const size_t letter = line[i] == '\\' ? kLetters.find(line[++i]) : std::string_view::npos;
-      std::get<std::string>(read.back().is) += letter == std::string_view::npos ? line[i] : kEscaped[letter];
+      std::get<std::string>(read.back().datum) += letter == std::string_view::npos ? line[i] : kEscaped[letter];
     }
   }
   return read;

@@ -217,7 +217,7 @@ TEST(AlertReplay, same_firings_however_the_log_is_read) {
     std::set<Told> told;
     std::map<std::string, size_t> ids;
     for (const Firing& firing : world.part->firings(100'000)) {
-      const int64_t user = std::get<int64_t>(firing.row.at(0).second.is);
+      const int64_t user = std::get<int64_t>(firing.row.at(0).second.datum);
       if (firing.state == Firing::State::kCancelled || firing.state == Firing::State::kWaiting) continue;
       EXPECT_TRUE(told.insert({user, firing.appeared, firing.due}).second) << "listed twice";
       const std::string address = std::to_string(user) + "@shop.example";

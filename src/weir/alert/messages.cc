@@ -169,9 +169,9 @@ Result<void> check_email(const Notification& notification, const columnar::Schem
     Row row = sample_row(schema, "a");
     bool is_possible = is_address(row);
     for (size_t i = 0; i < row.size() && !is_possible; ++i) {
-      row[i].second.is = std::string("a@a");
+      row[i].second.datum = std::string("a@a");
       is_possible = is_address(row);
-      row[i].second.is = std::string("a");
+      row[i].second.datum = std::string("a");
     }
     if (!is_possible) {
       return mistake(

@@ -18,7 +18,7 @@ BatchBuilder::BatchBuilder(SchemaPtr schema) : schema_(std::move(schema)) {
   for (const Field& field : schema_->fields) columns_.emplace_back(field.type);
 }
 
-bool BatchBuilder::is_heavy() const {
+bool BatchBuilder::has_reached_byte_limit() const {
   return std::ranges::any_of(columns_, [](const ColumnBuilder& column) { return column.heap_bytes() >= kBatchTextBytesMax; });
 }
 
@@ -39,7 +39,7 @@ void BatchBuilder::add_row(const Batch& from, uint32_t row, int64_t weight) {
 }
 
 void BatchBuilder::drop_unfinished_row() {
-  for (ColumnBuilder& column : columns_) column.cut(rows_);
+  for (ColumnBuilder& column : columns_) column.truncate(rows_);
 }
 
 Batch BatchBuilder::finish() {

@@ -48,7 +48,7 @@ class BatchBuilder {
 
   const SchemaPtr& schema() const { return schema_; }
   uint32_t rows() const { return rows_; }
-  bool is_full() const { return rows_ >= kBatchRowsMax || is_heavy(); }
+  bool is_full() const { return rows_ >= kBatchRowsMax || has_reached_byte_limit(); }
   // Add one value to each column, then end the row.
   ColumnBuilder& column(size_t index) { return columns_[index]; }
   void end_row(int64_t weight = 1);
@@ -59,7 +59,7 @@ class BatchBuilder {
   Batch finish();
 
  private:
-  bool is_heavy() const;
+  bool has_reached_byte_limit() const;
 
   SchemaPtr schema_;
   std::vector<ColumnBuilder> columns_;

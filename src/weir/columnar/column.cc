@@ -18,7 +18,7 @@ Value Column::value(uint32_t row) const {
   WEIR_ASSERT(row < rows, row, rows);
   if (is_null(row)) return {type, {}};
   if (fixed_width(type.kind) == 0) return {type, std::string(text(row))};
-  return {type, with_fixed_type(type.kind, [&](auto zero) -> decltype(Value::is) {
+  return {type, with_fixed_type(type.kind, [&](auto zero) -> decltype(Value::datum) {
             using T = decltype(zero);
             if constexpr (std::integral<T> && !std::same_as<T, bool>)
               return int64_t{get<T>(row)};
@@ -60,20 +60,20 @@ void ColumnBuilder::add_from(const Column& from, uint32_t row) {
 
 void ColumnBuilder::add_value(const Value& value) {
   if (value.is_null()) return add_null();
-  if (width_ == 0) return add_text(std::get<std::string>(value.is));
+  if (width_ == 0) return add_text(std::get<std::string>(value.datum));
   with_fixed_type(type().kind, [&](auto zero) {
     using T = decltype(zero);
     if constexpr (std::integral<T> && !std::same_as<T, bool>) {
-      const int64_t wide = std::get<int64_t>(value.is);
+      const int64_t wide = std::get<int64_t>(value.datum);
       WEIR_ASSERT(std::in_range<T>(wide), wide, name_of(type()));
       add(static_cast<T>(wide));
     } else {
-      add(std::get<T>(value.is));
+      add(std::get<T>(value.datum));
     }
   });
 }
 
-void ColumnBuilder::cut(uint32_t rows) {
+void ColumnBuilder::truncate(uint32_t rows) {
   if (rows >= column_.rows) return;
   const size_t before = std::exchange(column_.rows, rows) * width_;
   if (width_ != 0) {

@@ -78,7 +78,7 @@ class ColumnBuilder {
   // `value` is NULL or of this column's kind.
   void add_value(const Value& value);
   // Forgets the rows from `rows` on.
-  void cut(uint32_t rows);
+  void truncate(uint32_t rows);
   // The column so far; the builder begins anew.
   ColumnPtr finish();
 

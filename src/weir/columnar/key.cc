@@ -151,7 +151,7 @@ void put_json_key(std::string& key, std::string_view json) {
 }
 
 // As deep as the value is.
-void put_json_place(std::string& key, std::string_view json) {
+void put_ordered_json(std::string& key, std::string_view json) {
   const auto put = [&](JsonKey what) { key += static_cast<char>(what); };
   switch (json.front()) {
     case 'n': return put(JsonKey::kNull);
@@ -166,22 +166,22 @@ void put_json_place(std::string& key, std::string_view json) {
   put_key(key, count_items(json));
   for (JsonItems items(json); items.next();) {
     if (json.front() == '{') put_json_string_key(key, items.name());
-    put_json_place(key, items.value());
+    put_ordered_json(key, items.value());
   }
 }
 
 // A value that is no list sorts as a list of one, before those that are; so an empty list comes first.
-void put_whole_json_place(std::string& key, std::string_view json) {
+void put_ordered_json_root(std::string& key, std::string_view json) {
   if (!is_json_scalar(json)) {
     key += static_cast<char>(json.front() == '{' ? JsonKey::kObject : JsonKey::kArray);
     put_key(key, count_items(json));
     if (json.front() == '[') key += '\1';
-    return put_json_place(key, json);
+    return put_ordered_json(key, json);
   }
   key += static_cast<char>(JsonKey::kArray);
   put_key(key, int64_t{1});
   key += '\0';
-  put_json_place(key, json);
+  put_ordered_json(key, json);
 }
 
 enum class KeyUse { kStored, kOrdered };
@@ -203,7 +203,7 @@ void put_text(std::string& key, std::string_view text, const Type& type, KeyUse 
   if (type.kind == TypeKind::kArray) return put_array_key(key, text, type.element, use);
   if (type.kind != TypeKind::kJsonb) return put_key(key, text);
   if (use == KeyUse::kStored) return put_json_key(key, text);
-  put_whole_json_place(key, text);
+  put_ordered_json_root(key, text);
 }
 
 void put_cell(std::string& key, const Column& column, uint32_t row, KeyUse use) {
@@ -223,8 +223,8 @@ void put_cell(std::string& key, const Column& column, uint32_t row, KeyUse use) 
 void append_key(std::string& key, const Column& column, uint32_t row) { put_cell(key, column, row, KeyUse::kStored); }
 
 void append_key(std::string& key, const Value& value) {
-  if (const auto* text = std::get_if<std::string>(&value.is)) return put_text(key, *text, value.type, KeyUse::kStored);
-  std::visit([&](const auto& is) { put_key(key, is); }, value.is);
+  if (const auto* text = std::get_if<std::string>(&value.datum)) return put_text(key, *text, value.type, KeyUse::kStored);
+  std::visit([&](const auto& datum) { put_key(key, datum); }, value.datum);
 }
 
 void append_ordered_text(std::string& key, std::string_view text, const Type& type) {

@@ -156,7 +156,7 @@ std::strong_ordering compare(const Numeric& a, const Numeric& b) {
 NumericResult add(const Numeric& a, const Numeric& b) {
   if (const auto sum = exact_sum(a, b)) return *sum;
   // Zeros at the end may stand in the way: 1e30 + 1.000000000000.
-  if (const auto sum = exact_sum(trimmed(a), trimmed(b))) return *sum;
+  if (const auto sum = exact_sum(trim_scale(a), trim_scale(b))) return *sum;
   return std::unexpected(NumericFault::kOverflow);
 }
 
@@ -239,7 +239,7 @@ NumericResult round_to(const Numeric& value, int scale) {
   return signed_numeric(value.high < 0, rounded * zeros, kept);
 }
 
-Numeric trimmed(const Numeric& value) {
+Numeric trim_scale(const Numeric& value) {
   __int128 units = value.units();
   int scale = scale_of(value);
   if (units == 0) return {};

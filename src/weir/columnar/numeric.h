@@ -48,6 +48,6 @@ NumericResult remainder(const Numeric& a, const Numeric& b);
 // Halves away from zero.
 NumericResult round_to(const Numeric& value, int scale);
 // Without zeros at the end of the fraction: what keys are made of.
-Numeric trimmed(const Numeric& value);
+Numeric trim_scale(const Numeric& value);
 
 }  // namespace weir::columnar

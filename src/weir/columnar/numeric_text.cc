@@ -126,7 +126,7 @@ std::optional<Numeric> from_double(double value) {
   if (const auto exact = parse_numeric({buffer, end}); exact || std::fabs(value) >= 1) return exact;
   const auto fixed = std::to_chars(buffer, buffer + sizeof buffer, value, std::chars_format::fixed, kNumericScaleMax);
   const auto rounded = parse_numeric({buffer, fixed.ptr});
-  return rounded ? std::optional(trimmed(*rounded)) : rounded;
+  return rounded ? std::optional(trim_scale(*rounded)) : rounded;
 }
 
 }  // namespace weir::columnar

@@ -15,7 +15,9 @@ namespace {
 constexpr char kNullCell = 0;
 constexpr char kValueCell = 1;
 
-std::unexpected<Error> no_row(std::string_view why) { return fail(ErrorCode::kMalformedFile, fmt::format("no row: {}", why)); }
+std::unexpected<Error> invalid_row(std::string_view why) {
+  return fail(ErrorCode::kMalformedFile, fmt::format("no row: {}", why));
+}
 
 bool is_valid(bool) { return true; }
 bool is_valid(std::integral auto) { return true; }
@@ -35,7 +37,7 @@ class CellReader {
 
   Result<void> read(ColumnBuilder& into) {
     if (rest_.empty() || (rest_.front() != kNullCell && rest_.front() != kValueCell))
-      return no_row("a cell begins with no 0 or 1");
+      return invalid_row("a cell begins with no 0 or 1");
     const bool is_null = rest_.front() == kNullCell;
     rest_.remove_prefix(1);
     if (is_null) {
@@ -49,13 +51,13 @@ class CellReader {
  private:
   template <typename T>
   Result<void> read_fixed(ColumnBuilder& into) {
-    if (rest_.size() < sizeof(T)) return no_row("it ends inside a value");
+    if (rest_.size() < sizeof(T)) return invalid_row("it ends inside a value");
     if constexpr (std::same_as<T, bool>) {
-      if (rest_.front() != 0 && rest_.front() != 1) return no_row("a boolean is neither 0 nor 1");
+      if (rest_.front() != 0 && rest_.front() != 1) return invalid_row("a boolean is neither 0 nor 1");
     }
     T value;
     std::memcpy(&value, rest_.data(), sizeof(T));
-    if (!is_valid(value)) return no_row("a numeric has more digits than there are");
+    if (!is_valid(value)) return invalid_row("a numeric has more digits than there are");
     rest_.remove_prefix(sizeof(T));
     into.add(value);
     return {};
@@ -65,7 +67,7 @@ class CellReader {
     uint64_t size = 0;
     const auto* begin = reinterpret_cast<const std::byte*>(rest_.data());
     const std::byte* text = get_unsigned_varint(begin, begin + rest_.size(), kVarintBytesMax, size);
-    if (text == nullptr || size > rest_.size() - static_cast<size_t>(text - begin)) return no_row("it ends inside a text");
+    if (text == nullptr || size > rest_.size() - static_cast<size_t>(text - begin)) return invalid_row("it ends inside a text");
     rest_.remove_prefix(static_cast<size_t>(text - begin));
     into.add_text(rest_.substr(0, size));
     rest_.remove_prefix(size);
@@ -114,7 +116,7 @@ Result<void> read_row(std::string_view bytes, BatchBuilder& into, int64_t weight
   }
   if (!cells.is_done()) {
     into.drop_unfinished_row();
-    return no_row("bytes follow its last cell");
+    return invalid_row("bytes follow its last cell");
   }
   into.end_row(weight);
   return {};
@@ -129,7 +131,7 @@ Result<std::vector<Value>> read_row(std::string_view bytes, const Schema& schema
     WEIR_CHECK(cells.read(cell));
     values.push_back(cell.finish()->value(0));
   }
-  if (!cells.is_done()) return no_row("bytes follow its last cell");
+  if (!cells.is_done()) return invalid_row("bytes follow its last cell");
   return values;
 }
 

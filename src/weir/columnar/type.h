@@ -36,14 +36,14 @@ enum class TypeKind : uint8_t {
 // what they number. Only sql knows the names.
 //
 // kVector: an array of such numbers that is shown as int2vector and oidvector are, "1 2 3".
-enum class Numbered : uint8_t { kNothing, kRelation, kType, kFunction, kSignature, kSchema, kRole, kVector };
+enum class OidAlias : uint8_t { kNone, kRelation, kType, kFunction, kSignature, kSchema, kRole, kVector };
 
 struct Type {
   TypeKind kind = TypeKind::kUnknown;
   int16_t precision = 0;  // of numeric(precision, scale); 0: any
   int16_t scale = 0;
   TypeKind element = TypeKind::kUnknown;  // of an array
-  Numbered numbered = Numbered::kNothing;
+  OidAlias oid_alias = OidAlias::kNone;
 
   friend bool operator==(const Type&, const Type&) = default;
 };
@@ -65,7 +65,7 @@ inline bool is_text_like(TypeKind kind) {
 inline Type array_of(TypeKind element) { return {.kind = TypeKind::kArray, .element = element}; }
 inline Type element_of(const Type& array) { return {.kind = array.element}; }
 // Without what only some values of the kind have: the digits of a numeric.
-inline Type plain(const Type& type) { return {.kind = type.kind, .element = type.element}; }
+inline Type without_modifiers(const Type& type) { return {.kind = type.kind, .element = type.element}; }
 inline bool is_integer(TypeKind kind) { return kind >= TypeKind::kSmallint && kind <= TypeKind::kBigint; }
 inline bool is_number(TypeKind kind) { return kind >= TypeKind::kSmallint && kind <= TypeKind::kFloat8; }
 

@@ -33,47 +33,47 @@ std::string double_text(double value) {
 
 std::string text_of(const Value& value) {
   if (value.type.kind == TypeKind::kArray && !value.is_null()) {
-    return array_text(std::get<std::string>(value.is), value.type.element);
+    return array_text(std::get<std::string>(value.datum), value.type.element);
   }
   struct Text {
     TypeKind kind;
     std::string operator()(std::monostate) const { return {}; }
-    std::string operator()(bool is) const { return is ? "t" : "f"; }
-    std::string operator()(int64_t is) const {
+    std::string operator()(bool datum) const { return datum ? "t" : "f"; }
+    std::string operator()(int64_t datum) const {
       switch (kind) {
-        case TypeKind::kDate: return date_text(static_cast<int32_t>(is));
-        case TypeKind::kTimestamp: return timestamp_text(is);
-        case TypeKind::kTimestamptz: return timestamptz_text(is);
-        default: return fmt::format("{}", is);
+        case TypeKind::kDate: return date_text(static_cast<int32_t>(datum));
+        case TypeKind::kTimestamp: return timestamp_text(datum);
+        case TypeKind::kTimestamptz: return timestamptz_text(datum);
+        default: return fmt::format("{}", datum);
       }
     }
-    std::string operator()(double is) const { return double_text(is); }
-    std::string operator()(const Numeric& is) const { return text_of(is); }
-    std::string operator()(const Interval& is) const { return interval_text(is); }
-    std::string operator()(const std::string& is) const { return is; }
+    std::string operator()(double datum) const { return double_text(datum); }
+    std::string operator()(const Numeric& datum) const { return text_of(datum); }
+    std::string operator()(const Interval& datum) const { return interval_text(datum); }
+    std::string operator()(const std::string& datum) const { return datum; }
   };
-  return std::visit(Text{value.type.kind}, value.is);
+  return std::visit(Text{value.type.kind}, value.datum);
 }
 
 std::string json_of(const Value& value) {
   if (value.is_null()) return "null";
   switch (value.type.kind) {
-    case TypeKind::kBoolean: return std::get<bool>(value.is) ? "true" : "false";
+    case TypeKind::kBoolean: return std::get<bool>(value.datum) ? "true" : "false";
     case TypeKind::kSmallint:
     case TypeKind::kInteger:
     case TypeKind::kBigint:
     case TypeKind::kNumeric:
     case TypeKind::kJsonb: return text_of(value);
-    case TypeKind::kArray: return array_json(std::get<std::string>(value.is), value.type.element);
+    case TypeKind::kArray: return array_json(std::get<std::string>(value.datum), value.type.element);
     case TypeKind::kFloat8:
-      if (std::isfinite(std::get<double>(value.is))) return text_of(value);
+      if (std::isfinite(std::get<double>(value.datum))) return text_of(value);
       break;
     case TypeKind::kTimestamp: {
-      std::string text = iso_text(std::get<int64_t>(value.is));
+      std::string text = iso_text(std::get<int64_t>(value.datum));
       text.erase(text.find('Z'), 1);
       return codec::json_string(text);
     }
-    case TypeKind::kTimestamptz: return codec::json_string(iso_text(std::get<int64_t>(value.is)));
+    case TypeKind::kTimestamptz: return codec::json_string(iso_text(std::get<int64_t>(value.datum)));
     default: break;
   }
   return codec::json_string(text_of(value));

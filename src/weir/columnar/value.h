@@ -12,9 +12,9 @@ namespace weir::columnar {
 struct Value {
   Type type;
   // NULL; boolean; smallint to bigint, date, timestamps; float8; numeric; interval; text, jsonb, arrays, unknown.
-  std::variant<std::monostate, bool, int64_t, double, Numeric, Interval, std::string> is;
+  std::variant<std::monostate, bool, int64_t, double, Numeric, Interval, std::string> datum;
 
-  bool is_null() const { return std::holds_alternative<std::monostate>(is); }
+  bool is_null() const { return std::holds_alternative<std::monostate>(datum); }
 };
 
 // As PostgreSQL prints it: "t", "2026-03-29 01:00:00+00", "1 day 02:00:00". "" for NULL.

@@ -59,7 +59,7 @@ Result<std::optional<Value>> folded_value(const Expression& expression) {
     foldable_bytes = 0;
     return std::nullopt;
   }
-  const auto* const text = std::get_if<std::string>(&value->is);
+  const auto* const text = std::get_if<std::string>(&value->datum);
   if (text != nullptr && text->size() > kSmallConstantBytes) *foldable_bytes -= std::min(text->size(), *foldable_bytes);
   return std::move(*value);
 }

@@ -35,7 +35,7 @@ struct SmallAccount final : MemoryLimit {
 TEST(ValueLimit, a_large_value_fails_its_row) {
   const ExpressionPtr n = size_column();
   const ExpressionPtr t = letters_column();
-  const ExpressionPtr letters = call("string_to_array", {call("left", {t, testing::whole(100)}), testing::null()});
+  const ExpressionPtr letters = call("string_to_array", {call("left", {t, testing::integer(100)}), testing::null()});
   const std::vector<ExpressionPtr> expressions = {
       call("repeat", {quoted("*"), n}),
       call("lpad", {quoted("x"), n}),
@@ -54,7 +54,7 @@ TEST(ValueLimit, a_large_value_fails_its_row) {
       call("array_to_string", {letters, t}),
       call("array_replace", {letters, quoted("a"), t}),
       call("jsonb_build_array", {t, t, t}),
-      call("generate_series", {testing::whole(1), n}),
+      call("generate_series", {testing::integer(1), n}),
       call("generate_series", {testing::decimal("1.5"), n}),
   };
   const Batch batch = sized_rows({2, INT32_MAX, 3});
@@ -88,7 +88,7 @@ TEST(ValueLimit, values_that_fit) {
 TEST(ValueLimit, sums_are_bounded) {
   const ExpressionPtr stars = call("repeat", {quoted("*"), size_column()});
   const ExpressionPtr long_literal = make_literal({{TypeKind::kText}, std::string(5000, 'x')});
-  const ExpressionPtr is_positive = call(">", {size_column(), testing::whole(0)});
+  const ExpressionPtr is_positive = call(">", {size_column(), testing::integer(0)});
   const std::pair<ExpressionPtr, size_t> cases[] = {
       {stars, 100},
       {long_literal, 100},

@@ -43,7 +43,7 @@ std::string any_json(Prng& random, int depth = 0) {
   }
 }
 
-decltype(Value::is) any_value(TypeKind kind, Prng& random) {
+decltype(Value::datum) any_value(TypeKind kind, Prng& random) {
   constexpr double kFloats[] = {0.0, -0.0, 1.5, -1.5, 1e300, -1e-300, HUGE_VAL, -HUGE_VAL, NAN};
   switch (kind) {
     case kBoolean: return random.chance(50);

@@ -53,7 +53,7 @@ class RowList final : public JsonList {
 
 std::string json_of_watermark(streams::TimestampUs watermark) {
   if (watermark == streams::kNoTime) return "null";
-  return columnar::json_of({.type = {.kind = columnar::TypeKind::kTimestamptz}, .is = watermark});
+  return columnar::json_of({.type = {.kind = columnar::TypeKind::kTimestamptz}, .datum = watermark});
 }
 
 }  // namespace

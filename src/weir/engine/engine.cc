@@ -25,7 +25,7 @@ size_t value_rows_bytes(const std::vector<std::vector<columnar::Value>>& rows) {
   for (const std::vector<columnar::Value>& row : rows) {
     bytes += sizeof(std::vector<columnar::Value>) + row.capacity() * sizeof(columnar::Value);
     for (const columnar::Value& value : row) {
-      if (const auto* const text = std::get_if<std::string>(&value.is)) bytes += text->size();
+      if (const auto* const text = std::get_if<std::string>(&value.datum)) bytes += text->size();
     }
   }
   return bytes;

@@ -12,7 +12,7 @@ namespace {
 // Most queries are over by then, and take one call.
 constexpr Duration kFirstRowsWait = 20ms;
 
-columnar::Value text_value(std::string text) { return {.type = {.kind = columnar::TypeKind::kText}, .is = std::move(text)}; }
+columnar::Value text_value(std::string text) { return {.type = {.kind = columnar::TypeKind::kText}, .datum = std::move(text)}; }
 
 // A text as rows, a line each.
 std::shared_ptr<RowReader> rows_of_text(const engine::StatementResult& result) {

@@ -10,7 +10,7 @@ namespace {
 // SHOW name, SHOW ALL.
 Result<std::shared_ptr<RowReader>> rows_of_setting(const Settings& settings, const std::string& name) {
   const columnar::Type text{.kind = columnar::TypeKind::kText};
-  const auto text_value = [&](std::string_view value) { return columnar::Value{.type = text, .is = std::string(value)}; };
+  const auto text_value = [&](std::string_view value) { return columnar::Value{.type = text, .datum = std::string(value)}; };
   columnar::Schema columns{{{std::string(Settings::display_name(name)), text}}};
   std::vector<std::vector<columnar::Value>> rows;
   if (name == "all") {

@@ -123,7 +123,7 @@ void add_binary(Writer& out, const columnar::Value& value);
 
 // Dimensions, whether there are NULLs, the type, length and first index; then the elements.
 void add_array(Writer& out, const columnar::Value& value) {
-  const columnar::ColumnPtr elements = columnar::elements_of(std::get<std::string>(value.is), value.type.element);
+  const columnar::ColumnPtr elements = columnar::elements_of(std::get<std::string>(value.datum), value.type.element);
   const size_t begin = out.size();
   out.i32(0);
   out.i32(elements->rows > 0 ? 1 : 0);
@@ -140,19 +140,19 @@ void add_array(Writer& out, const columnar::Value& value) {
 }
 
 void add_binary(Writer& out, const columnar::Value& value) {
-  const auto whole = [&] { return std::get<int64_t>(value.is); };
+  const auto whole = [&] { return std::get<int64_t>(value.datum); };
   switch (value.type.kind) {
-    case TypeKind::kBoolean: return add_fixed(out, static_cast<int8_t>(std::get<bool>(value.is)));
+    case TypeKind::kBoolean: return add_fixed(out, static_cast<int8_t>(std::get<bool>(value.datum)));
     case TypeKind::kSmallint: return add_fixed(out, static_cast<int16_t>(whole()));
     case TypeKind::kInteger: return add_fixed(out, static_cast<int32_t>(whole()));
     case TypeKind::kBigint: return add_fixed(out, whole());
-    case TypeKind::kFloat8: return add_fixed(out, std::bit_cast<uint64_t>(std::get<double>(value.is)));
-    case TypeKind::kNumeric: return add_numeric(out, std::get<columnar::Numeric>(value.is));
+    case TypeKind::kFloat8: return add_fixed(out, std::bit_cast<uint64_t>(std::get<double>(value.datum)));
+    case TypeKind::kNumeric: return add_numeric(out, std::get<columnar::Numeric>(value.datum));
     case TypeKind::kDate: return add_fixed(out, static_cast<int32_t>(whole() - kEpochDays));
     case TypeKind::kTimestamp:
     case TypeKind::kTimestamptz: return add_fixed(out, whole() - kEpochUs);
     case TypeKind::kInterval: {
-      const auto& interval = std::get<columnar::Interval>(value.is);
+      const auto& interval = std::get<columnar::Interval>(value.datum);
       out.i32(16);
       out.i64(interval.microseconds);
       out.i32(interval.days);
@@ -206,7 +206,7 @@ Result<std::string> binary_text(Oid type, ByteView bytes) {
   Reader reader(bytes);
   std::string text;
   const auto value_of = [&](TypeKind kind, int64_t value) {
-    return columnar::text_of(columnar::Value{.type = {.kind = kind}, .is = value});
+    return columnar::text_of(columnar::Value{.type = {.kind = kind}, .datum = value});
   };
   switch (type) {
     case 16: text = reader.i8() != 0 ? "true" : "false"; break;

@@ -19,7 +19,7 @@ std::string binary(const columnar::Value& value) {
 }
 
 std::string numeric(const char* text) {
-  return binary({.type = {.kind = TypeKind::kNumeric}, .is = *columnar::parse_numeric(text)});
+  return binary({.type = {.kind = TypeKind::kNumeric}, .datum = *columnar::parse_numeric(text)});
 }
 
 // Property: a decimal in binary is what PostgreSQL sends for it: how many groups of four digits, where the first one stands, the
@@ -43,7 +43,7 @@ TEST(PgTypes, decimals_round_trip) {
   for (const char* const text : {"0", "0.00", "1", "12.50", "-0.0012", "0.00000001", "10000", "10000.0001", "123456789.5",
                                  "-99999999.9999", "12345678901234567890123456789012345678"}) {
     Writer out;
-    add_value(out, {.type = {.kind = TypeKind::kNumeric}, .is = *columnar::parse_numeric(text)}, Format::kBinary);
+    add_value(out, {.type = {.kind = TypeKind::kNumeric}, .datum = *columnar::parse_numeric(text)}, Format::kBinary);
     EXPECT_EQ(literal_of(1700, Format::kBinary, out.view().subspan(4)), fmt::format(" '{}'::numeric", text));
   }
 }

@@ -38,7 +38,7 @@ inline Values random_event(Prng& random, TimestampUs time) {
                 {{TypeKind::kBoolean}, random.chance(50)},
                 {{TypeKind::kTimestamptz}, time}};
   for (Value& value : row) {
-    if (random.chance(8)) value.is = std::monostate();
+    if (random.chance(8)) value.datum = std::monostate();
   }
   return row;
 }

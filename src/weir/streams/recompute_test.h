@@ -35,8 +35,8 @@ struct Recomputed {
 
 // Equal values have equal text: for comparing rows, and for telling them apart.
 inline std::string identity(const Value& value) {
-  if (const auto* number = std::get_if<Numeric>(&value.is)) return "n" + text_of(columnar::trimmed(*number));
-  if (const auto* number = std::get_if<double>(&value.is); number != nullptr && *number == 0) return "0";
+  if (const auto* number = std::get_if<Numeric>(&value.datum)) return "n" + text_of(columnar::trim_scale(*number));
+  if (const auto* number = std::get_if<double>(&value.datum); number != nullptr && *number == 0) return "0";
   return value.is_null() ? "NULL" : "'" + text_of(value) + "'";
 }
 inline std::string identity(const Values& row) {
@@ -65,18 +65,18 @@ inline std::vector<std::optional<Value>> evaluate(const ExpressionPtr& expressio
   return values;
 }
 inline bool is_true(const std::optional<Value>& value) {
-  const auto* truth = value ? std::get_if<bool>(&value->is) : nullptr;
+  const auto* truth = value ? std::get_if<bool>(&value->datum) : nullptr;
   return truth != nullptr && *truth;
 }
 
 // As PostgreSQL sorts: NULL last.
 inline bool is_less(const Value& a, const Value& b) {
   if (a.is_null() || b.is_null()) return !a.is_null() && b.is_null();
-  if (const auto* truth = std::get_if<bool>(&a.is)) return *truth < std::get<bool>(b.is);
-  if (const auto* number = std::get_if<Numeric>(&a.is)) return compare(*number, std::get<Numeric>(b.is)) < 0;
-  if (const auto* number = std::get_if<int64_t>(&a.is)) return *number < std::get<int64_t>(b.is);
-  if (const auto* number = std::get_if<double>(&a.is)) return *number < std::get<double>(b.is);
-  return std::get<std::string>(a.is) < std::get<std::string>(b.is);
+  if (const auto* truth = std::get_if<bool>(&a.datum)) return *truth < std::get<bool>(b.datum);
+  if (const auto* number = std::get_if<Numeric>(&a.datum)) return compare(*number, std::get<Numeric>(b.datum)) < 0;
+  if (const auto* number = std::get_if<int64_t>(&a.datum)) return *number < std::get<int64_t>(b.datum);
+  if (const auto* number = std::get_if<double>(&a.datum)) return *number < std::get<double>(b.datum);
+  return std::get<std::string>(a.datum) < std::get<std::string>(b.datum);
 }
 
 // Sum or average of values that are there.
@@ -85,14 +85,14 @@ inline std::optional<Value> sum_of(const Aggregate& aggregate, const std::vector
   const bool is_average = aggregate.kind == AggregateKind::kAverage;
   if (aggregate.type.kind == TypeKind::kFloat8) {
     long double exact = 0;  // of the few values here
-    for (const Value& value : values) exact += std::get<double>(value.is);
+    for (const Value& value : values) exact += std::get<double>(value.datum);
     const auto sum = static_cast<double>(exact);
     return Value{aggregate.type, is_average ? sum / static_cast<double>(count) : sum};
   }
   columnar::NumericResult sum = Numeric::of(0);
   for (const Value& value : values) {
-    const auto* whole = std::get_if<int64_t>(&value.is);
-    if (sum) sum = add(*sum, whole != nullptr ? Numeric::of(*whole) : std::get<Numeric>(value.is));
+    const auto* whole = std::get_if<int64_t>(&value.datum);
+    if (sum) sum = add(*sum, whole != nullptr ? Numeric::of(*whole) : std::get<Numeric>(value.datum));
   }
   if (sum && is_average) sum = divide(*sum, Numeric::of(count));
   if (!sum) return std::nullopt;
@@ -174,9 +174,9 @@ inline Recomputed window_of(const PlanNode& plan, Recomputed input) {
   for (const PresentRow& row : input.rows) {
     const Value time = row.values[plan.time_column];
     if (time.is_null()) continue;
-    int64_t start = std::get<int64_t>(time.is) / slide_us * slide_us;
-    if (start > std::get<int64_t>(time.is)) start -= slide_us;
-    for (; start + plan.window_us > std::get<int64_t>(time.is); start -= slide_us) {
+    int64_t start = std::get<int64_t>(time.datum) / slide_us * slide_us;
+    if (start > std::get<int64_t>(time.datum)) start -= slide_us;
+    for (; start + plan.window_us > std::get<int64_t>(time.datum); start -= slide_us) {
       if (row.closed != kNoTime && start + plan.window_us <= row.closed) {
         ++result.late;
         continue;
@@ -289,7 +289,7 @@ inline Recomputed expansion_of(const PlanNode& plan, const Recomputed& input) {
       continue;
     }
     const Value& array = arrays[i]->front();
-    const auto elements = columnar::elements_of(array.is_null() ? "" : std::get<std::string>(array.is), array.type.element);
+    const auto elements = columnar::elements_of(array.is_null() ? "" : std::get<std::string>(array.datum), array.type.element);
     for (uint32_t element = 0; element < elements->rows; ++element) {
       result.rows.push_back(input.rows[i]);
       result.rows.back().values.push_back(elements->value(element));

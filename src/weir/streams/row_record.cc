@@ -89,7 +89,7 @@ std::string table_record_value(const columnar::Schema& schema, std::span<const V
   std::string text = record_value(schema, row);
   std::string names;
   for (size_t i = 0; i < row.size(); ++i) {
-    if (row[i].type.kind != TypeKind::kJsonb || row[i].is_null() || std::get<std::string>(row[i].is) != "null") continue;
+    if (row[i].type.kind != TypeKind::kJsonb || row[i].is_null() || std::get<std::string>(row[i].datum) != "null") continue;
     names += (names.empty() ? "" : ",") + codec::json_string(schema.fields[i].name);
   }
   if (names.empty() || schema.find(columnar::kJsonNullsField)) return text;
@@ -100,7 +100,7 @@ std::string table_record_value(const columnar::Schema& schema, std::span<const V
 std::string record_key(const columnar::Schema& schema, std::span<const Value> row, std::span<const size_t> key) {
   if (key.size() == 1 && !row[key.front()].is_null()) {
     const Value& value = row[key.front()];
-    const auto* const text = std::get_if<std::string>(&value.is);
+    const auto* const text = std::get_if<std::string>(&value.datum);
     if (text != nullptr && value.type.kind != TypeKind::kArray) return *text;
     std::string json = columnar::json_of(value);
     return json.starts_with('"') ? json.substr(1, json.size() - 2) : json;

@@ -31,7 +31,7 @@ struct ArrayRow {
   // The elements of an argument that is an array, and the number of the first: an int2vector counts from 0.
   ColumnPtr elements(size_t argument) const;
   int32_t first_subscript(size_t argument) const {
-    return arguments[argument].column().type.numbered == Numbered::kVector ? 0 : 1;
+    return arguments[argument].column().type.oid_alias == OidAlias::kVector ? 0 : 1;
   }
   // One value of an argument as a column.
   ColumnPtr value(size_t argument) const;
@@ -61,10 +61,10 @@ struct ArrayFunction {
 std::span<const ArrayFunction> array_functions();  // what is done with arrays
 // Arrays made of something else, and functions of any number of arguments:
 std::span<const ArrayFunction> series_functions();
-std::span<const ArrayFunction> pattern_array_functions();
+std::span<const ArrayFunction> regex_array_functions();
 std::span<const ArrayFunction> quoting_array_functions();
 std::span<const ArrayFunction> json_builders();
-std::span<const ArrayFunction> times_of_numbers();
+std::span<const ArrayFunction> time_constructors();
 std::span<const ArrayFunction> statistics_functions();
 
 // Null when arrays have nothing to do with it.
@@ -72,7 +72,7 @@ const ArrayFunction* find_array_function(std::string_view name, std::span<const 
 Result<ExpressionPtr> make_array_call(const ArrayFunction& function, std::vector<ExpressionPtr> arguments);
 
 // Parts of resolve.
-std::unexpected<Error> no_such_call(std::string_view name, const std::vector<ExpressionPtr>& arguments);
+std::unexpected<Error> undefined_function(std::string_view name, const std::vector<ExpressionPtr>& arguments);
 // `arguments[index]` as `type`, as PostgreSQL does it by itself.
 Result<void> convert(std::vector<ExpressionPtr>& arguments, size_t index, Type type);
 // `arguments[index]` as an array; a literal becomes one of `element`, or of text.

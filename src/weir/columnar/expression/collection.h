@@ -20,7 +20,7 @@ Result<Aggregate> make_collection(ExpressionPtr value, std::vector<SortKey> orde
 
 // An argument of such an aggregate, taken apart: bytes that sort as the rows shall come, then the value as a cell (row.h).
 struct Collected {
-  std::string_view place;
+  std::string_view sort_key;
   std::string_view cell;
 };
 Collected collected_from(std::string_view argument);

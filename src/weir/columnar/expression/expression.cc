@@ -106,14 +106,14 @@ class Parameter final : public Expression {
   Value null_;
 };
 
-class Later final : public Expression {
+class Deferred final : public Expression {
  public:
-  Later(Type type, std::string text, std::shared_ptr<ExpressionPtr> value)
+  Deferred(Type type, std::string text, std::shared_ptr<ExpressionPtr> value)
       : Expression(type), text_(std::move(text)), value_(std::move(value)) {}
 
   ColumnPtr evaluate(const Batch&, Selection, RowErrors&) const override { WEIR_UNREACHABLE(text_); }
   std::string text() const override { return text_; }
-  void collect_columns(std::vector<size_t>& columns) const override { columns.push_back(kLaterColumn); }
+  void collect_columns(std::vector<size_t>& columns) const override { columns.push_back(kDeferredColumn); }
   ExpressionPtr substitute(const std::vector<ExpressionPtr>&) const override {
     WEIR_ASSERT(*value_ != nullptr, text_);
     return *value_;
@@ -126,8 +126,8 @@ class Later final : public Expression {
 
 }  // namespace
 
-ExpressionPtr make_later(Type type, std::string text, std::shared_ptr<ExpressionPtr> value) {
-  return std::make_shared<Later>(type, std::move(text), std::move(value));
+ExpressionPtr make_deferred(Type type, std::string text, std::shared_ptr<ExpressionPtr> value) {
+  return std::make_shared<Deferred>(type, std::move(text), std::move(value));
 }
 
 ExpressionPtr make_parameter(Type* type) { return std::make_shared<Parameter>(type); }
@@ -138,7 +138,7 @@ ColumnPtr one_row(const Value& value) {
   if (value.is_null()) {
     builder.add_null();
   } else if (is_text_like(builder.type().kind)) {
-    builder.add_text(std::get<std::string>(value.is));
+    builder.add_text(std::get<std::string>(value.datum));
   } else {
     builder.add_value(value);
   }
@@ -151,7 +151,7 @@ ColumnPtr literal_row(const Expression& literal) {
 }
 
 uint64_t literal_size(const Value& value) {
-  const auto* const text = std::get_if<std::string>(&value.is);
+  const auto* const text = std::get_if<std::string>(&value.datum);
   return 1 + (text == nullptr ? 0 : text->size() / kLiteralBytesPerNode);
 }
 

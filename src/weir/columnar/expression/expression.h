@@ -73,8 +73,8 @@ ExpressionPtr make_literal(Value value);
 ExpressionPtr make_parameter(Type* type);
 // An expression that becomes known later: `value` is filled before anything is evaluated, and substitute() then gives it as it
 // is.
-ExpressionPtr make_later(Type type, std::string text, std::shared_ptr<ExpressionPtr> value);
-inline constexpr size_t kLaterColumn = SIZE_MAX;  // what it says that it reads until then
+ExpressionPtr make_deferred(Type type, std::string text, std::shared_ptr<ExpressionPtr> value);
+inline constexpr size_t kDeferredColumn = SIZE_MAX;  // what it says that it reads until then
 // A function or an operator by its name: "lower", "+", "=", "||", "->>", "~~" (LIKE), "date_trunc", "coalesce", "and", "or",
 // "not", "is null", "is not null", "is distinct from", "in" (the value, then the list).
 Result<ExpressionPtr> make_call(std::string_view name, std::vector<ExpressionPtr> arguments);

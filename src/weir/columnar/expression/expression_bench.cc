@@ -1,8 +1,8 @@
 // What an expression costs a row, over full batches of shop events. Items are rows.
 #include <benchmark/benchmark.h>
 
+#include "weir/columnar/expression/column_merger.h"
 #include "weir/columnar/expression/expression.h"
-#include "weir/columnar/expression/mix.h"
 
 namespace weir::columnar {
 namespace {

@@ -15,7 +15,7 @@ namespace weir::columnar::testing {
 // 'text' as a query has it: a literal whose use decides its type.
 inline ExpressionPtr quoted(std::string text) { return make_literal({{TypeKind::kUnknown}, std::move(text)}); }
 inline ExpressionPtr null() { return make_literal({}); }
-inline ExpressionPtr whole(int64_t value) { return make_literal({{TypeKind::kInteger}, value}); }
+inline ExpressionPtr integer(int64_t value) { return make_literal({{TypeKind::kInteger}, value}); }
 inline ExpressionPtr decimal(std::string_view digits) { return make_literal({{TypeKind::kNumeric}, *parse_numeric(digits)}); }
 inline ExpressionPtr typed(TypeKind kind, std::string text) {
   auto made = make_cast(quoted(std::move(text)), {kind});

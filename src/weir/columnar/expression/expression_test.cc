@@ -31,7 +31,7 @@ TEST(Expression, chooses_types_as_postgresql_does) {
   const ExpressionPtr real = make_column(5, {kFloat8}, "f");
   EXPECT_EQ(type(call("+", {small, small})), "smallint");
   EXPECT_EQ(type(call("+", {small, kQuantity})), "integer");
-  EXPECT_EQ(type(call("/", {kQuantity, whole(2)})), "integer");
+  EXPECT_EQ(type(call("/", {kQuantity, integer(2)})), "integer");
   EXPECT_EQ(type(call("*", {kQuantity, kUser})), "bigint");
   EXPECT_EQ(type(call("*", {kQuantity, kPrice})), "numeric");
   EXPECT_EQ(type(call("-", {kPrice, real})), "double precision");
@@ -39,7 +39,7 @@ TEST(Expression, chooses_types_as_postgresql_does) {
   EXPECT_EQ(type(call("coalesce", {kQuantity, decimal("0.5")})), "numeric");
   EXPECT_EQ(type(call("coalesce", {kPrice, kPrice})), "numeric(10,2)");
   EXPECT_EQ(type(call("coalesce", {kPrice, null()})), "numeric");
-  EXPECT_EQ(type(call("nullif", {kPrice, whole(5)})), "numeric(10,2)");
+  EXPECT_EQ(type(call("nullif", {kPrice, integer(5)})), "numeric(10,2)");
   EXPECT_EQ(type(call("||", {kEvent, kQuantity})), "text");
   EXPECT_EQ(type(call("=", {small, kUser})), "boolean");
 }
@@ -47,16 +47,16 @@ TEST(Expression, chooses_types_as_postgresql_does) {
 // Property: the same meaning has the same text. Fails when spelling or order of typing shows, or when two meanings look alike.
 TEST(Expression, text_is_canonical) {
   const ExpressionPtr a = call("=", {kEvent, quoted("view")});
-  const ExpressionPtr b = call(">", {kQuantity, whole(1)});
+  const ExpressionPtr b = call(">", {kQuantity, integer(1)});
   const ExpressionPtr c = call("is null", {kPrice});
   EXPECT_EQ(a->text(), "(event = 'view')");
   EXPECT_EQ(call("and", {a, call("and", {b, c})})->text(), "((event = 'view') AND (quantity > 1) AND (price IS NULL))");
   EXPECT_EQ(call("and", {call("and", {a, b}), c})->text(), call("and", {a, b, c})->text());
-  EXPECT_EQ(call("=", {kUser, whole(5)})->text(), call("=", {kUser, typed(kBigint, "5")})->text());
+  EXPECT_EQ(call("=", {kUser, integer(5)})->text(), call("=", {kUser, typed(kBigint, "5")})->text());
   EXPECT_EQ(call("in", {kEvent, quoted("view"), quoted("cart"), quoted("view")})->text(), "(event IN ('cart', 'view'))");
   EXPECT_EQ(call("*", {kQuantity, kPrice})->text(), "(quantity::numeric * price)");
   EXPECT_NE(typed(kBigint, "5")->text(), typed(kInteger, "5")->text());
-  EXPECT_EQ(call("+", {whole(2), call("*", {whole(3), whole(4)})})->text(), "14");
+  EXPECT_EQ(call("+", {integer(2), call("*", {integer(3), integer(4)})})->text(), "14");
   EXPECT_EQ(typed(kText, "it's")->text(), "'it''s'");
 }
 
@@ -80,14 +80,14 @@ TEST(Expression, errors_are_sentences) {
 // Property: CASE, AND and COALESCE evaluate only rows that get there. Fails when another row is: its division by zero shows.
 TEST(Expression, evaluates_only_rows_that_get_there) {
   const Batch batch = shop();
-  const ExpressionPtr ratio = call("/", {whole(12), kQuantity});
-  const ExpressionPtr is_some = call("<>", {kQuantity, whole(0)});
+  const ExpressionPtr ratio = call("/", {integer(12), kQuantity});
+  const ExpressionPtr is_some = call("<>", {kQuantity, integer(0)});
   EXPECT_THAT(results(ratio, batch), ElementsAre("12", "6", "-", "3", "!division by zero"));
-  EXPECT_THAT(results(call("and", {is_some, call(">", {ratio, whole(5)})}), batch), ElementsAre("t", "t", "-", "f", "f"));
-  const auto guarded = make_case({{is_some, ratio}}, whole(-1));
+  EXPECT_THAT(results(call("and", {is_some, call(">", {ratio, integer(5)})}), batch), ElementsAre("t", "t", "-", "f", "f"));
+  const auto guarded = make_case({{is_some, ratio}}, integer(-1));
   ASSERT_TRUE(guarded.has_value());
   EXPECT_THAT(results(*guarded, batch), ElementsAre("12", "6", "-1", "3", "-1"));
-  EXPECT_THAT(results(call("coalesce", {call("nullif", {kQuantity, whole(0)}), ratio}), batch),
+  EXPECT_THAT(results(call("coalesce", {call("nullif", {kQuantity, integer(0)}), ratio}), batch),
               ElementsAre("1", "2", "-", "4", "!division by zero"));
   const std::vector<uint32_t> selected{0, 1, 3};
   RowErrors errors;
@@ -122,17 +122,17 @@ TEST(Expression, compares_and_finds_in_lists) {
   EXPECT_THAT(results(call("in", {kEvent, quoted("cart"), quoted("purchase")}), batch), ElementsAre("f", "t", "f", "-", "t"));
   EXPECT_THAT(results(call("in", {kEvent, quoted("cart"), null()}), batch), ElementsAre("-", "t", "-", "-", "-"));
   std::vector<ExpressionPtr> many{kUser};
-  for (int i = 8; i < 30; i += 2) many.push_back(whole(i));
+  for (int i = 8; i < 30; i += 2) many.push_back(integer(i));
   EXPECT_THAT(results(call("in", many), batch), ElementsAre("f", "f", "t", "f", "t"));
   EXPECT_THAT(results(call(">=", {kPrice, decimal("1")}), batch), ElementsAre("t", "f", "t", "-", "t"));
-  EXPECT_THAT(results(call("greatest", {kQuantity, whole(2), null()}), batch), ElementsAre("2", "2", "2", "4", "2"));
+  EXPECT_THAT(results(call("greatest", {kQuantity, integer(2), null()}), batch), ElementsAre("2", "2", "2", "4", "2"));
 }
 
 // Property: an overflow belongs to its row. Fails when it wraps, or touches the rows beside it.
 TEST(Expression, reports_overflow_of_the_row) {
-  EXPECT_THAT(results(call("+", {kUser, whole(1)}), shop()), ElementsAre("8", "!bigint out of range", "9", "10", "11"));
-  EXPECT_EQ(result(call("/", {whole(1), whole(0)})), "!division by zero");
-  EXPECT_EQ(result(call("*", {whole(2147483647), whole(2)})), "!integer out of range");
+  EXPECT_THAT(results(call("+", {kUser, integer(1)}), shop()), ElementsAre("8", "!bigint out of range", "9", "10", "11"));
+  EXPECT_EQ(result(call("/", {integer(1), integer(0)})), "!division by zero");
+  EXPECT_EQ(result(call("*", {integer(2147483647), integer(2)})), "!integer out of range");
 }
 
 // Property: numeric rounds halves away from zero, float8 to the even side. Fails when one goes through the other.
@@ -143,7 +143,7 @@ TEST(Expression, casts_round_as_their_type_does) {
   EXPECT_EQ(cast(typed(kFloat8, "2.5"), kInteger), "2");
   EXPECT_EQ(cast(decimal("40000"), kSmallint), "!smallint out of range");
   EXPECT_EQ(cast(typed(kText, "x1"), kInteger), "!invalid input syntax for type integer: \"x1\"");
-  EXPECT_EQ(result(*make_cast(whole(5), {kNumeric, 10, 2})), "5.00");
+  EXPECT_EQ(result(*make_cast(integer(5), {kNumeric, 10, 2})), "5.00");
   EXPECT_EQ(result(*make_cast(decimal("123.456"), {kNumeric, 4, 2})), "!numeric field overflow");
   EXPECT_EQ(result(*make_cast(decimal("-123.456"), {kNumeric, 1000, 2})), "-123.46");
   EXPECT_EQ(result(*make_cast(decimal("9"), {kNumeric, 38, 38})), "!numeric field overflow");
@@ -154,9 +154,9 @@ TEST(Expression, casts_round_as_their_type_does) {
 // Property: every node knows its columns and can exchange them. Fails when one forgets a part, or keeps an old one.
 TEST(Expression, substitutes_and_collects_in_every_node) {
   const ExpressionPtr sum = call("+", {kQuantity, kUser});
-  const auto made = make_case({{call("and", {call("=", {kEvent, quoted("a")}), call("in", {kPrice, whole(1), whole(2)})}),
-                                call("coalesce", {sum, call("nullif", {kUser, whole(0)})})}},
-                              call("greatest", {kQuantity, whole(1)}));
+  const auto made = make_case({{call("and", {call("=", {kEvent, quoted("a")}), call("in", {kPrice, integer(1), integer(2)})}),
+                                call("coalesce", {sum, call("nullif", {kUser, integer(0)})})}},
+                              call("greatest", {kQuantity, integer(1)}));
   ASSERT_TRUE(made.has_value());
   std::vector<size_t> columns;
   (*made)->collect_columns(columns);

@@ -68,10 +68,11 @@ std::vector<std::string> argument_texts(std::span<const ExpressionPtr> arguments
   std::vector<std::string> texts;
   for (const ExpressionPtr& argument : arguments) {
     const Value* value = argument->literal();
-    const bool says_type = value != nullptr && std::any_of(arguments.begin(), arguments.end(), [&](const ExpressionPtr& other) {
-                             return other->literal() == nullptr && other->type().kind == value->type.kind;
-                           });
-    texts.push_back(says_type ? bare_text(*value) : argument->text());
+    const bool is_type_implied =
+        value != nullptr && std::any_of(arguments.begin(), arguments.end(), [&](const ExpressionPtr& other) {
+          return other->literal() == nullptr && other->type().kind == value->type.kind;
+        });
+    texts.push_back(is_type_implied ? bare_text(*value) : argument->text());
   }
   return texts;
 }

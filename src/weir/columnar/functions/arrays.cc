@@ -53,7 +53,7 @@ Result<Type> elements_to_array(std::string_view, Arguments& arguments) {
   WEIR_TRY(const Type type, common_type("ARRAY", arguments));
   if (type.kind == kArray)
     return fail(SqlState::kFeatureNotSupported, "arrays have one dimension: take jsonb for lists of lists");
-  for (size_t i = 0; i < arguments.size(); ++i) WEIR_CHECK(convert(arguments, i, plain(type)));
+  for (size_t i = 0; i < arguments.size(); ++i) WEIR_CHECK(convert(arguments, i, without_modifiers(type)));
   return array_of(type.kind);
 }
 
@@ -80,11 +80,11 @@ Result<Type> both_arrays(std::string_view name, Arguments& arguments) {
   WEIR_TRY(const Type type, convert_to_array(name, arguments, known));
   WEIR_TRY(const Type other, convert_to_array(name, arguments, 1 - known, type.element));
   if (other == type) return type;
-  if (converts_by_itself(other.element, type.element)) {
+  if (is_implicitly_castable(other.element, type.element)) {
     WEIR_TRY(arguments[1 - known], make_cast(arguments[1 - known], type));
     return type;
   }
-  if (!converts_by_itself(type.element, other.element)) return no_such_call(name, arguments);
+  if (!is_implicitly_castable(type.element, other.element)) return undefined_function(name, arguments);
   WEIR_TRY(arguments[known], make_cast(arguments[known], other));
   return other;
 }
@@ -97,7 +97,7 @@ Result<Type> test_of_arrays(std::string_view name, Arguments& arguments) {
 Result<Type> array_and_element(std::string_view name, Arguments& arguments) {
   WEIR_TRY(Type array, convert_to_array(name, arguments, 0, arguments[1]->type().kind));
   for (size_t i = 1; i < arguments.size(); ++i) {
-    if (converts_by_itself(array.element, arguments[i]->type().kind)) array = array_of(arguments[i]->type().kind);
+    if (is_implicitly_castable(array.element, arguments[i]->type().kind)) array = array_of(arguments[i]->type().kind);
   }
   if (array.element != arguments[0]->type().element) {
     WEIR_TRY(arguments[0], make_cast(arguments[0], array));
@@ -105,11 +105,11 @@ Result<Type> array_and_element(std::string_view name, Arguments& arguments) {
   for (size_t i = 1; i < arguments.size(); ++i) WEIR_CHECK(convert(arguments, i, element_of(array)));
   return array;
 }
-Result<Type> element_place(std::string_view name, Arguments& arguments) {
+Result<Type> position_type(std::string_view name, Arguments& arguments) {
   WEIR_CHECK(array_and_element(name, arguments));
   return Type{kInteger};
 }
-Result<Type> element_places(std::string_view name, Arguments& arguments) {
+Result<Type> positions_type(std::string_view name, Arguments& arguments) {
   WEIR_CHECK(array_and_element(name, arguments));
   return array_of(kInteger);
 }
@@ -123,7 +123,7 @@ Result<Type> element_and_array(std::string_view name, Arguments& arguments) {
   std::swap(arguments[0], arguments[1]);
   return type;
 }
-Result<Type> put_together(std::string_view name, Arguments& arguments) {
+Result<Type> concatenation_type(std::string_view name, Arguments& arguments) {
   const bool has_element = arguments[1]->type().kind != kArray && arguments[1]->type().kind != kUnknown;
   if (arguments[0]->type().kind == kArray) return has_element ? array_and_element(name, arguments) : both_arrays(name, arguments);
   return arguments[0]->type().kind == kUnknown ? both_arrays(name, arguments) : element_and_array(name, arguments);
@@ -142,7 +142,7 @@ Result<Type> array_and_fraction(std::string_view name, Arguments& arguments) {
 }
 Result<Type> numbers_and_fraction(std::string_view name, Arguments& arguments) {
   WEIR_CHECK(array_and_fraction(name, arguments));
-  if (!is_number(arguments[0]->type().element)) return no_such_call(name, arguments);
+  if (!is_number(arguments[0]->type().element)) return undefined_function(name, arguments);
   WEIR_TRY(arguments[0], make_cast(arguments[0], array_of(kFloat8)));
   return Type{kFloat8};
 }
@@ -365,9 +365,9 @@ constexpr ArrayFunction kArrays[] = {
     {"array_append", 2, 2, array_and_element, concatenated, false},
     {"array_prepend", 2, 2, element_and_array, concatenated, false},
     {"array_cat", 2, 2, both_arrays, concatenated, false},
-    {"||", 2, 2, put_together, concatenated, false},
-    {"array_position", 2, 2, element_place, position_of_element, false},
-    {"array_positions", 2, 2, element_places, positions_of_element, false},
+    {"||", 2, 2, concatenation_type, concatenated, false},
+    {"array_position", 2, 2, position_type, position_of_element, false},
+    {"array_positions", 2, 2, positions_type, positions_of_element, false},
     {"array_replace", 3, 3, array_and_element, with_replaced, false},
     {"array_dims", 1, 1, array_to<kText>, bounds},
     {"trim_array", 2, 2, array_and_count, without_last},

@@ -16,18 +16,18 @@ using enum TypeKind;
 constexpr const char* kTooLarge = "value overflows numeric format";
 
 template <std::signed_integral T>
-const char* beyond_integers() {
+const char* integer_range_message() {
   return std::is_same_v<T, int32_t> ? "integer out of range" : "bigint out of range";
 }
 
 template <std::signed_integral T>
 T narrowed(unsigned __int128 value, Row& row) {
   if (value <= static_cast<unsigned __int128>(std::numeric_limits<T>::max())) return static_cast<T>(value);
-  row.fail(SqlState::kNumericValueOutOfRange, beyond_integers<T>());
+  row.fail(SqlState::kNumericValueOutOfRange, integer_range_message<T>());
   return 0;
 }
 template <typename T>
-unsigned __int128 size_of_whole(T value) {
+unsigned __int128 absolute_value(T value) {
   return value < 0 ? -static_cast<unsigned __int128>(value) : static_cast<unsigned __int128>(value);
 }
 
@@ -42,12 +42,12 @@ unsigned __int128 common_divisor(unsigned __int128 a, unsigned __int128 b) {
 
 template <std::signed_integral T>
 T integer_gcd(T a, T b, Row& row) {
-  return narrowed<T>(common_divisor(size_of_whole(a), size_of_whole(b)), row);
+  return narrowed<T>(common_divisor(absolute_value(a), absolute_value(b)), row);
 }
 template <std::signed_integral T>
 T integer_lcm(T a, T b, Row& row) {
   if (a == 0 || b == 0) return 0;
-  const unsigned __int128 x = size_of_whole(a), y = size_of_whole(b);
+  const unsigned __int128 x = absolute_value(a), y = absolute_value(b);
   return narrowed<T>(x / common_divisor(x, y) * y, row);
 }
 
@@ -56,7 +56,7 @@ Numeric numeric_gcd(Numeric a, Numeric b, Row& row) {
   const auto scale = static_cast<int>(std::max(a.scale, b.scale));
   const auto x = round_to(a, scale), y = round_to(b, scale);
   if (x && y)
-    return Numeric::of(static_cast<__int128>(common_divisor(size_of_whole(x->units()), size_of_whole(y->units()))), scale);
+    return Numeric::of(static_cast<__int128>(common_divisor(absolute_value(x->units()), absolute_value(y->units()))), scale);
   row.fail(SqlState::kNumericValueOutOfRange, kTooLarge);
   return {};
 }
@@ -74,7 +74,7 @@ Numeric numeric_lcm(Numeric a, Numeric b, Row& row) {
 }
 
 // The quotient without its fraction.
-Numeric whole_quotient(Numeric a, Numeric b, Row& row) {
+Numeric integer_quotient(Numeric a, Numeric b, Row& row) {
   const auto rest = remainder(a, b);
   const auto dividend = rest ? subtract(a, *rest) : rest;
   const auto quotient = dividend ? divide(*dividend, b) : dividend;
@@ -97,14 +97,14 @@ Numeric factorial(int64_t number, Row& row) {
 }
 
 int32_t scale_of_number(Numeric value) { return static_cast<int32_t>(value.scale); }
-int32_t least_scale(Numeric value) { return static_cast<int32_t>(trimmed(value).scale); }
-Numeric without_zeros(Numeric value) { return trimmed(value); }
+int32_t least_scale(Numeric value) { return static_cast<int32_t>(trim_scale(value).scale); }
+Numeric without_zeros(Numeric value) { return trim_scale(value); }
 
 // --- width_bucket: pieces are counted from 1; 0 and count + 1 are what lies outside.
 
-int32_t piece_behind_last(int32_t count, Row& row) {
+int32_t overflow_bucket(int32_t count, Row& row) {
   if (count < std::numeric_limits<int32_t>::max()) return count + 1;
-  row.fail(SqlState::kNumericValueOutOfRange, beyond_integers<int32_t>());
+  row.fail(SqlState::kNumericValueOutOfRange, integer_range_message<int32_t>());
   return 0;
 }
 
@@ -116,7 +116,7 @@ int32_t numeric_bucket(Numeric value, Numeric low, Numeric high, int32_t count, 
   const bool is_up = direction < 0;
   const auto from_low = compare(value, low), from_high = compare(value, high);
   if (is_up ? from_low < 0 : from_low > 0) return 0;
-  if (is_up ? from_high >= 0 : from_high <= 0) return piece_behind_last(count, row);
+  if (is_up ? from_high >= 0 : from_high <= 0) return overflow_bucket(count, row);
   const auto distance = is_up ? subtract(value, low) : subtract(low, value);
   const auto width = is_up ? subtract(high, low) : subtract(low, high);
   const auto scaled = distance ? multiply(*distance, Numeric::of(count)) : distance;
@@ -124,7 +124,7 @@ int32_t numeric_bucket(Numeric value, Numeric low, Numeric high, int32_t count, 
     row.fail(SqlState::kNumericValueOutOfRange, kTooLarge);
     return 0;
   }
-  return static_cast<int32_t>(whole_quotient(*scaled, *width, row).low) + 1;
+  return static_cast<int32_t>(integer_quotient(*scaled, *width, row).low) + 1;
 }
 
 int32_t float_bucket(double value, double low, double high, int32_t count, Row& row) {
@@ -137,7 +137,7 @@ int32_t float_bucket(double value, double low, double high, int32_t count, Row& 
   if (row.failed()) return 0;
   const bool is_up = low < high;
   if (is_up ? value < low : value > low) return 0;
-  if (is_up ? value >= high : value <= high) return piece_behind_last(count, row);
+  if (is_up ? value >= high : value <= high) return overflow_bucket(count, row);
   const double part = (value / 2 - low / 2) / (high / 2 - low / 2);  // halves, so that the distance is no infinity
   return std::min(static_cast<int32_t>(part * count), count - 1) + 1;
 }
@@ -149,7 +149,7 @@ constexpr Function kDivisors[] = {
     {"lcm", {kInteger, kInteger}, kInteger, each<integer_lcm<int32_t>>},
     {"lcm", {kBigint, kBigint}, kBigint, each<integer_lcm<int64_t>>},
     {"lcm", {kNumeric, kNumeric}, kNumeric, each<numeric_lcm>},
-    {"div", {kNumeric, kNumeric}, kNumeric, each<whole_quotient>},
+    {"div", {kNumeric, kNumeric}, kNumeric, each<integer_quotient>},
     {"factorial", {kBigint}, kNumeric, each<factorial>},
     {"scale", {kNumeric}, kInteger, each<scale_of_number>, false},
     {"min_scale", {kNumeric}, kInteger, each<least_scale>, false},

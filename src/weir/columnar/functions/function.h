@@ -82,15 +82,15 @@ struct Function {
   std::array<TypeKind, kParametersMax> parameters;  // those behind the last are kUnknown
   TypeKind result;
   Kernel kernel;
-  bool can_fail = true;   // false: it may run over rows that do not need it
-  bool is_strict = true;  // NULL when an argument is NULL
-  bool is_tried = false;  // its literals can be wrong by themselves (the name of a unit): try_literals finds it
+  bool can_fail = true;          // false: it may run over rows that do not need it
+  bool is_strict = true;         // NULL when an argument is NULL
+  bool checks_literals = false;  // its literals can be wrong by themselves (the name of a unit): try_literals finds it
 
   size_t arity() const;
 };
 
 // Calls the function once with zeros for those arguments that are no literals. The error is one of the query, not of its rows.
-Result<void> try_literals(const Function& function, std::span<const ExpressionPtr> arguments);
+Result<void> check_literals(const Function& function, std::span<const ExpressionPtr> arguments);
 
 // "length(text)"; "text + integer" for operators.
 std::string signature_of(std::string_view name, std::span<const TypeKind> arguments);
@@ -110,7 +110,7 @@ inline constexpr std::string_view kCast = "::";
 // Null when there is none.
 const Function* find_cast(TypeKind from, TypeKind to);
 // Whether PostgreSQL does it without being asked.
-bool converts_by_itself(TypeKind from, TypeKind to);
+bool is_implicitly_castable(TypeKind from, TypeKind to);
 
 // The type that CASE, COALESCE and the like give to these values; `what` begins the error: "CASE types text and integer cannot be
 // matched".

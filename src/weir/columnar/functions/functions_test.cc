@@ -17,23 +17,23 @@ std::string of_texts(std::string_view name, std::initializer_list<const char*> t
 // Property: positions count characters, whatever their bytes. Fails when a character is cut or counted twice.
 TEST(TextFunctions, count_characters) {
   EXPECT_EQ(of_texts("length", {"żółw 🐢"}), "6");
-  EXPECT_EQ(result(call("substr", {quoted("żółw"), whole(2), whole(2)})), "ół");
-  EXPECT_EQ(result(call("substr", {quoted("żółw"), whole(-1), whole(4)})), "żó");
-  EXPECT_EQ(result(call("left", {quoted("żółw"), whole(-1)})), "żół");
-  EXPECT_EQ(result(call("right", {quoted("żółw"), whole(2)})), "łw");
+  EXPECT_EQ(result(call("substr", {quoted("żółw"), integer(2), integer(2)})), "ół");
+  EXPECT_EQ(result(call("substr", {quoted("żółw"), integer(-1), integer(4)})), "żó");
+  EXPECT_EQ(result(call("left", {quoted("żółw"), integer(-1)})), "żół");
+  EXPECT_EQ(result(call("right", {quoted("żółw"), integer(2)})), "łw");
   EXPECT_EQ(of_texts("strpos", {"żółw", "łw"}), "3");
   EXPECT_EQ(of_texts("reverse", {"żółw"}), "włóż");
-  EXPECT_EQ(result(call("lpad", {quoted("łw"), whole(5), quoted("żó")})), "żóżłw");
-  EXPECT_EQ(result(call("rpad", {quoted("łw"), whole(1), quoted("żó")})), "ł");
+  EXPECT_EQ(result(call("lpad", {quoted("łw"), integer(5), quoted("żó")})), "żóżłw");
+  EXPECT_EQ(result(call("rpad", {quoted("łw"), integer(1), quoted("żó")})), "ł");
   EXPECT_EQ(of_texts("upper", {"żółw ß"}), "ŻÓŁW ß");
   EXPECT_EQ(of_texts("initcap", {"łÓDŹ o'HARE"}), "Łódź O'Hare");
 }
 
 // Property: parts and ends of texts are those of PostgreSQL. Fails at empty texts and at counts beyond the ends.
 TEST(TextFunctions, take_texts_apart) {
-  EXPECT_EQ(result(call("split_part", {quoted("a,b,c"), quoted(","), whole(-2)})), "b");
-  EXPECT_EQ(result(call("split_part", {quoted("a,b,c"), quoted(","), whole(4)})), "");
-  EXPECT_EQ(result(call("split_part", {quoted("a"), quoted(","), whole(0)})), "!field position must not be zero");
+  EXPECT_EQ(result(call("split_part", {quoted("a,b,c"), quoted(","), integer(-2)})), "b");
+  EXPECT_EQ(result(call("split_part", {quoted("a,b,c"), quoted(","), integer(4)})), "");
+  EXPECT_EQ(result(call("split_part", {quoted("a"), quoted(","), integer(0)})), "!field position must not be zero");
   EXPECT_EQ(of_texts("trim", {"  a b "}), "a b");
   EXPECT_EQ(of_texts("ltrim", {"xyxa", "yx"}), "a");
   EXPECT_EQ(of_texts("rtrim", {"xx", "x"}), "");
@@ -42,7 +42,7 @@ TEST(TextFunctions, take_texts_apart) {
   EXPECT_EQ(of_texts("concat_ws", {"-", "a", "b"}), "a-b");
   EXPECT_EQ(of_texts("md5", {"The quick brown fox jumps over the lazy dog"}), "9e107d9d372bb6826bd81d3542a419d6");
   EXPECT_EQ(of_texts("md5", {"12345678901234567890123456789012345678901234567890123456"}), "49f193adce178490e34d1b3a4ec0064c");
-  EXPECT_EQ(result(call("repeat", {quoted("abc"), whole(2000000000)})), "!requested length too large");
+  EXPECT_EQ(result(call("repeat", {quoted("abc"), integer(2000000000)})), "!requested length too large");
 }
 
 // Property: LIKE takes the shortest text for each %, and nothing is special behind the escape character.
@@ -69,16 +69,16 @@ TEST(MathFunctions, have_postgresql_digits) {
   EXPECT_EQ(of_decimal("ceil", "-2.5"), "-2");
   EXPECT_EQ(of_decimal("floor", "-2.5"), "-3");
   EXPECT_EQ(of_decimal("trunc", "-2.5"), "-2");
-  EXPECT_EQ(result(call("round", {decimal("129.995"), whole(2)})), "130.00");
-  EXPECT_EQ(result(call("trunc", {decimal("129.995"), whole(-1)})), "120");
+  EXPECT_EQ(result(call("round", {decimal("129.995"), integer(2)})), "130.00");
+  EXPECT_EQ(result(call("trunc", {decimal("129.995"), integer(-1)})), "120");
   EXPECT_EQ(result(call("round", {typed(kFloat8, "2.5")})), "2");
   EXPECT_EQ(of_decimal("sqrt", "2"), "1.414213562373095");
   EXPECT_EQ(of_decimal("ln", "1.0000001"), "0.00000009999999500000033");
-  EXPECT_EQ(result(call("power", {decimal("7"), whole(30)})), "22539340290692258087863249.000000000000");
-  EXPECT_EQ(result(call("power", {decimal("1.05"), whole(12)})), "1.7958563260221292");
-  EXPECT_EQ(name_of(call("sqrt", {whole(2)})->type()), "double precision");
-  EXPECT_EQ(result(call("sqrt", {whole(-1)})), "!cannot take square root of a negative number");
-  EXPECT_EQ(result(call("abs", {whole(-2147483648)})), "!integer out of range");
+  EXPECT_EQ(result(call("power", {decimal("7"), integer(30)})), "22539340290692258087863249.000000000000");
+  EXPECT_EQ(result(call("power", {decimal("1.05"), integer(12)})), "1.7958563260221292");
+  EXPECT_EQ(name_of(call("sqrt", {integer(2)})->type()), "double precision");
+  EXPECT_EQ(result(call("sqrt", {integer(-1)})), "!cannot take square root of a negative number");
+  EXPECT_EQ(result(call("abs", {integer(-2147483648)})), "!integer out of range");
 }
 
 }  // namespace

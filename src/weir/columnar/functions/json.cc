@@ -79,7 +79,7 @@ struct PartOfJson {
     for (size_t i = 0; i < steps->size() && found; ++i) found = step_into(*found, (*steps)[i]);
     return put_json<kind>(found, out);
   }
-  KnownPath known;
+  CachedPath known;
 };
 
 struct HasName {
@@ -128,20 +128,20 @@ void same_text(Frame& frame) {
   frame.result.heap = frame.arguments[0].column().heap;
 }
 
-void refuse_json(std::string_view json, TypeKind to, Row& row) {
+void reject_json_cast(std::string_view json, TypeKind to, Row& row) {
   const std::string_view type = json_type(json) == "number" ? "numeric" : json_type(json);
   row.fail(SqlState::kInvalidParameterValue, fmt::format("cannot cast jsonb {} to type {}", type, name_of({to})));
 }
 
 bool json_to_boolean(std::string_view json, Row& row) {
-  if (json_type(json) != "boolean") refuse_json(json, kBoolean, row);
+  if (json_type(json) != "boolean") reject_json_cast(json, kBoolean, row);
   return json == "true";
 }
 
 template <TypeKind kind>
 Numeric json_to_number(std::string_view json, Row& row) {
   if (json_type(json) != "number") {
-    refuse_json(json, kind, row);
+    reject_json_cast(json, kind, row);
     return {};
   }
   const auto number = parse_numeric(json);

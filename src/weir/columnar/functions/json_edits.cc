@@ -38,9 +38,9 @@ void join_json(std::string_view a, std::string_view b, std::string& out, Row& ro
 }
 
 // Writes an object or an array item by item.
-class JsonWriter {
+class JsonbBuilder {
  public:
-  JsonWriter(std::string_view like, std::string& out) : is_object_(like.front() == '{'), out_(out) { out_ += like.front(); }
+  JsonbBuilder(std::string_view like, std::string& out) : is_object_(like.front() == '{'), out_(out) { out_ += like.front(); }
   // `name` stands in quotes; arrays have none.
   void add(std::string_view name, std::string_view value) {
     begin(name);
@@ -66,12 +66,12 @@ void without_names(std::string_view json, const std::vector<std::string>& names,
   if (is_json_scalar(json)) return row.fail(SqlState::kInvalidParameterValue, "cannot delete from scalar");
   std::vector<std::string> quoted(names.size());
   for (size_t i = 0; i < names.size(); ++i) append_json_string(quoted[i], names[i]);
-  JsonWriter writer(json, out);
+  JsonbBuilder builder(json, out);
   for (JsonItems items(json); items.next();) {
     const std::string_view sought = json.front() == '{' ? items.name() : items.value();
-    if (std::ranges::find(quoted, sought) == quoted.end()) writer.add(items.name(), items.value());
+    if (std::ranges::find(quoted, sought) == quoted.end()) builder.add(items.name(), items.value());
   }
-  writer.end();
+  builder.end();
 }
 void without_name(std::string_view json, std::string_view name, std::string& out, Row& row) {
   without_names(json, {std::string(name)}, out, row);
@@ -80,7 +80,7 @@ struct WithoutNames {
   void operator()(std::string_view json, std::string_view names, std::string& out, Row& row) {
     if (const auto* const steps = path.of(names, row)) without_names(json, *steps, out, row);
   }
-  KnownPath path;
+  CachedPath path;
 };
 
 int64_t items_of(std::string_view json) {
@@ -93,11 +93,11 @@ void without_json_element(std::string_view json, int32_t index, std::string& out
   if (is_json_scalar(json)) return row.fail(SqlState::kInvalidParameterValue, "cannot delete from scalar");
   if (json.front() == '{') return row.fail(SqlState::kInvalidParameterValue, "cannot delete from object using integer index");
   int64_t place = index < 0 ? items_of(json) + index : index;
-  JsonWriter writer(json, out);
+  JsonbBuilder builder(json, out);
   for (JsonItems items(json); items.next(); --place) {
-    if (place != 0) writer.add({}, items.value());
+    if (place != 0) builder.add({}, items.value());
   }
-  writer.end();
+  builder.end();
 }
 
 // What happens at the end of a path.
@@ -134,25 +134,25 @@ void edit_at(std::string_view json, const std::vector<std::string>& path, size_t
     if (!index) return;
     place = *index < 0 ? *index + count : *index;
   }
-  JsonWriter writer(json, out);
+  JsonbBuilder builder(json, out);
   const bool is_before = !is_object && place < 0 && is_last && edit.value && edit.may_add;
-  if (is_before) writer.add({}, *edit.value);
+  if (is_before) builder.add({}, *edit.value);
   bool is_found = false;
   int64_t number = 0;
   for (JsonItems items(json); items.next(); ++number) {
     const bool is_here = is_object ? items.name() == name : number == place;
     is_found = is_found || is_here;
     if (!is_here) {
-      writer.add(items.name(), items.value());
+      builder.add(items.name(), items.value());
     } else if (!is_last) {
-      writer.begin(items.name());
+      builder.begin(items.name());
       edit_at(items.value(), path, depth + 1, edit, out, row);
     } else if (edit.value) {
-      writer.add(items.name(), *edit.value);
+      builder.add(items.name(), *edit.value);
     }
   }
-  if (!is_found && !is_before && is_last && edit.value && edit.may_add) writer.add(name, *edit.value);
-  writer.end();
+  if (!is_found && !is_before && is_last && edit.value && edit.may_add) builder.add(name, *edit.value);
+  builder.end();
 }
 
 void edit_json(std::string_view json, const std::vector<std::string>& path, const JsonEdit& edit, std::string& out, Row& row) {
@@ -171,7 +171,7 @@ struct SetInJson {
     if (is_json_scalar(json)) return row.fail(SqlState::kInvalidParameterValue, "cannot set path in scalar");
     if (const auto* const known = path.of(steps, row)) edit_json(json, *known, {value, may_add}, out, row);
   }
-  KnownPath path;
+  CachedPath path;
 };
 struct SetOrAddInJson {
   void operator()(std::string_view json, std::string_view steps, std::string_view value, std::string& out, Row& row) {
@@ -184,7 +184,7 @@ struct WithoutPath {
     if (is_json_scalar(json)) return row.fail(SqlState::kInvalidParameterValue, "cannot delete path in scalar");
     if (const auto* const known = path.of(steps, row)) edit_json(json, *known, {}, out, row);
   }
-  KnownPath path;
+  CachedPath path;
 };
 
 // Whether any, or each, of the names is a field or an element.
@@ -200,7 +200,7 @@ struct HasNames {
     };
     return wants_all ? std::ranges::all_of(*known, has) : std::ranges::any_of(*known, has);
   }
-  KnownPath path;
+  CachedPath path;
 };
 
 // As deep as the value is, which the parser bounds.
@@ -209,13 +209,13 @@ void strip_nulls(std::string_view json, std::string& out) {
     out += json;
     return;
   }
-  JsonWriter writer(json, out);
+  JsonbBuilder builder(json, out);
   for (JsonItems items(json); items.next();) {
     if (json.front() == '{' && items.value() == "null") continue;
-    writer.begin(items.name());
+    builder.begin(items.name());
     strip_nulls(items.value(), out);
   }
-  writer.end();
+  builder.end();
 }
 
 void write_pretty(std::string_view json, size_t depth, std::string& out, Row& row) {

@@ -15,7 +15,7 @@ std::optional<std::vector<std::string>> read_json_path(std::string_view text) {
   return steps;
 }
 
-const std::vector<std::string>* KnownPath::of(std::string_view text, Row& row) {
+const std::vector<std::string>* CachedPath::of(std::string_view text, Row& row) {
   if (!steps_ || text != text_) {
     text_ = text;
     steps_ = read_json_path(text);

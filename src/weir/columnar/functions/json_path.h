@@ -14,7 +14,7 @@ namespace weir::columnar {
 std::optional<std::vector<std::string>> read_json_path(std::string_view text);
 
 // Remembers the path of the row before.
-class KnownPath {
+class CachedPath {
  public:
   // Null, and the row fails: it is none.
   const std::vector<std::string>* of(std::string_view text, Row& row);

@@ -45,9 +45,9 @@ TEST(Json, parts) {
   EXPECT_EQ(part("->>", event, quoted("none")), "-");
   EXPECT_EQ(part("->", event, quoted("ID")), "-");
   const ExpressionPtr tags = call("->", {event, quoted("tags")});
-  EXPECT_EQ(part("->>", tags, whole(1)), "]}");
-  EXPECT_EQ(part("->", tags, whole(-1)), R"({"x\"y": 1.50})");
-  EXPECT_EQ(part("->", tags, whole(3)), "-");
+  EXPECT_EQ(part("->>", tags, integer(1)), "]}");
+  EXPECT_EQ(part("->", tags, integer(-1)), R"({"x\"y": 1.50})");
+  EXPECT_EQ(part("->", tags, integer(3)), "-");
   EXPECT_EQ(part("->", tags, quoted("0")), "-");
   EXPECT_EQ(part("#>>", event, quoted("{tags,2,\"x\\\"y\"}")), "1.50");
   EXPECT_EQ(part("#>", event, quoted("{tags,-2}")), "\"]}\"");

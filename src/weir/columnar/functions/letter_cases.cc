@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
-#include "weir/columnar/functions/letters.h"
+#include "weir/columnar/functions/characters.h"
 
 namespace weir::columnar {
 namespace {

@@ -1,7 +1,7 @@
 // LIKE and ILIKE: % is any text, _ any character, and a backslash takes the special meaning from what follows it.
+#include "weir/columnar/functions/characters.h"
 #include "weir/columnar/functions/each.h"
 #include "weir/columnar/functions/families.h"
-#include "weir/columnar/functions/letters.h"
 
 namespace weir::columnar {
 namespace {
@@ -91,7 +91,7 @@ struct Like {
 };
 
 template <bool wanted>
-struct LikeOfAnyCase {
+struct ILike {
   bool operator()(std::string_view text, std::string_view pattern, Row& row) {
     if (pattern.data() != pattern_.data() || pattern.size() != pattern_.size()) {
       pattern_ = pattern;
@@ -131,10 +131,8 @@ void with_escape(std::string_view pattern, std::string_view escape, std::string&
 }
 
 constexpr Function kLikeFunctions[] = {
-    {"~~", {kText, kText}, kBoolean, each_with<Like<true>>},
-    {"!~~", {kText, kText}, kBoolean, each_with<Like<false>>},
-    {"~~*", {kText, kText}, kBoolean, each_with<LikeOfAnyCase<true>>},
-    {"!~~*", {kText, kText}, kBoolean, each_with<LikeOfAnyCase<false>>},
+    {"~~", {kText, kText}, kBoolean, each_with<Like<true>>},   {"!~~", {kText, kText}, kBoolean, each_with<Like<false>>},
+    {"~~*", {kText, kText}, kBoolean, each_with<ILike<true>>}, {"!~~*", {kText, kText}, kBoolean, each_with<ILike<false>>},
     {"like_escape", {kText, kText}, kText, each<with_escape>},
 };
 

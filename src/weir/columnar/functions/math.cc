@@ -14,7 +14,7 @@ namespace {
 using enum TypeKind;
 
 template <std::signed_integral T>
-T integer_size(T value, Row& row) {
+T integer_abs(T value, Row& row) {
   if (value == std::numeric_limits<T>::min()) {
     row.fail(SqlState::kNumericValueOutOfRange, std::is_same_v<T, int16_t>   ? "smallint out of range"
                                                 : std::is_same_v<T, int32_t> ? "integer out of range"
@@ -23,15 +23,15 @@ T integer_size(T value, Row& row) {
   }
   return static_cast<T>(value < 0 ? -value : value);
 }
-Numeric numeric_size(Numeric value) { return Numeric::of(value.high < 0 ? -value.units() : value.units(), int(value.scale)); }
+Numeric numeric_abs(Numeric value) { return Numeric::of(value.high < 0 ? -value.units() : value.units(), int(value.scale)); }
 Numeric numeric_sign(Numeric value) { return Numeric::of(value.units() == 0 ? 0 : value.high < 0 ? -1 : 1); }
 
-double float_size(double value) { return std::fabs(value); }
+double float_abs(double value) { return std::fabs(value); }
 double float_sign(double value) { return value > 0 ? 1 : value < 0 ? -1 : 0; }
 double float_round(double value) { return std::nearbyint(value); }
 double float_ceiling(double value) { return std::ceil(value); }
 double float_floor(double value) { return std::floor(value); }
-double float_cut(double value) { return std::trunc(value); }
+double float_trunc(double value) { return std::trunc(value); }
 
 // Zeros are added as far as 38 digits go.
 Numeric numeric_round(Numeric value, int32_t digits, Row& row) {
@@ -39,10 +39,10 @@ Numeric numeric_round(Numeric value, int32_t digits, Row& row) {
   if (!rounded && digits < value.scale) row.fail(SqlState::kNumericValueOutOfRange, "value overflows numeric format");
   return rounded.value_or(value);
 }
-Numeric numeric_round_whole(Numeric value, Row& row) { return numeric_round(value, 0, row); }
+Numeric numeric_round_to_integer(Numeric value, Row& row) { return numeric_round(value, 0, row); }
 
 // Without the digits behind the place: 129 to -1 is 120.
-Numeric numeric_cut(Numeric value, int32_t digits, Row& row) {
+Numeric numeric_trunc(Numeric value, int32_t digits, Row& row) {
   const int64_t dropped = value.scale - std::clamp(digits, -kNumericDigitsMax, kNumericScaleMax);
   if (dropped > kNumericDigitsMax) return Numeric::of(0, std::max(digits, 0));
   if (dropped > 0) {
@@ -51,7 +51,7 @@ Numeric numeric_cut(Numeric value, int32_t digits, Row& row) {
   }
   return numeric_round(value, digits, row);
 }
-Numeric numeric_cut_whole(Numeric value, Row& row) { return numeric_cut(value, 0, row); }
+Numeric numeric_trunc_to_integer(Numeric value, Row& row) { return numeric_trunc(value, 0, row); }
 
 // The next whole number in the direction of `sign`.
 template <int sign>
@@ -63,19 +63,19 @@ Numeric numeric_next(Numeric value) {
 }
 
 constexpr Function kMath[] = {
-    {"abs", {kSmallint}, kSmallint, each<integer_size<int16_t>>},
-    {"abs", {kInteger}, kInteger, each<integer_size<int32_t>>},
-    {"abs", {kBigint}, kBigint, each<integer_size<int64_t>>},
-    {"abs", {kNumeric}, kNumeric, each<numeric_size>, false},
-    {"abs", {kFloat8}, kFloat8, each<float_size>, false},
+    {"abs", {kSmallint}, kSmallint, each<integer_abs<int16_t>>},
+    {"abs", {kInteger}, kInteger, each<integer_abs<int32_t>>},
+    {"abs", {kBigint}, kBigint, each<integer_abs<int64_t>>},
+    {"abs", {kNumeric}, kNumeric, each<numeric_abs>, false},
+    {"abs", {kFloat8}, kFloat8, each<float_abs>, false},
     {"sign", {kNumeric}, kNumeric, each<numeric_sign>, false},
     {"sign", {kFloat8}, kFloat8, each<float_sign>, false},
-    {"round", {kNumeric}, kNumeric, each<numeric_round_whole>},
+    {"round", {kNumeric}, kNumeric, each<numeric_round_to_integer>},
     {"round", {kNumeric, kInteger}, kNumeric, each<numeric_round>},
     {"round", {kFloat8}, kFloat8, each<float_round>, false},
-    {"trunc", {kNumeric}, kNumeric, each<numeric_cut_whole>},
-    {"trunc", {kNumeric, kInteger}, kNumeric, each<numeric_cut>},
-    {"trunc", {kFloat8}, kFloat8, each<float_cut>, false},
+    {"trunc", {kNumeric}, kNumeric, each<numeric_trunc_to_integer>},
+    {"trunc", {kNumeric, kInteger}, kNumeric, each<numeric_trunc>},
+    {"trunc", {kFloat8}, kFloat8, each<float_trunc>, false},
     {"ceil", {kNumeric}, kNumeric, each<numeric_next<1>>, false},
     {"ceil", {kFloat8}, kFloat8, each<float_ceiling>, false},
     {"ceiling", {kNumeric}, kNumeric, each<numeric_next<1>>, false},

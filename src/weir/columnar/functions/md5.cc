@@ -27,7 +27,7 @@ uint32_t md5_constant(size_t step) {
 }
 
 void add_block(Md5State& state, const char* bytes) {
-  constexpr int kTurns[4][4] = {{7, 12, 17, 22}, {5, 9, 14, 20}, {4, 11, 16, 23}, {6, 10, 15, 21}};
+  constexpr int kRotations[4][4] = {{7, 12, 17, 22}, {5, 9, 14, 20}, {4, 11, 16, 23}, {6, 10, 15, 21}};
   std::array<uint32_t, 16> words;
   std::memcpy(words.data(), bytes, kBlockBytes);
   auto [a, b, c, d] = state;
@@ -44,7 +44,7 @@ void add_block(Md5State& state, const char* bytes) {
     a = d;
     d = c;
     c = b;
-    b += std::rotl(mixed, kTurns[step / 16][step % 4]);
+    b += std::rotl(mixed, kRotations[step / 16][step % 4]);
   }
   state = {state[0] + a, state[1] + b, state[2] + c, state[3] + d};
 }

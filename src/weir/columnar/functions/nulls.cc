@@ -1,7 +1,7 @@
 // What looks at NULL instead of passing it on, for values of every type; and NOT with the tests of a truth value.
 #include <array>
 
-#include "weir/columnar/expression/mix.h"
+#include "weir/columnar/expression/column_merger.h"
 #include "weir/columnar/functions/comparison.h"
 #include "weir/columnar/functions/each.h"
 #include "weir/columnar/functions/families.h"
@@ -41,10 +41,10 @@ void extreme(Frame& frame) {
     if (b.is_null(row)) return;
     if (a.is_null(row) || compare_at(frame.result.type.kind, b, row, a, row) * sign > 0) from_b.push_back(row);
   });
-  Mix mix(frame.result.type, frame.result.rows);
-  mix.take(a, nullptr);
-  mix.take(b, &from_b);
-  frame.result = mix.finish(frame.errors);
+  ColumnMerger merger(frame.result.type, frame.result.rows);
+  merger.take(a, nullptr);
+  merger.take(b, &from_b);
+  frame.result = merger.finish(frame.errors);
 }
 
 void logical_not(Frame& frame) {

@@ -32,14 +32,14 @@ void write_roman(const NumberPattern& pattern, double value, std::string& out) {
   } else {
     roman.assign(kRomanWidth, '#');
   }
-  if (pattern.is_small_roman) {
+  if (pattern.is_lowercase_roman) {
     for (char& c : roman) c = c == '#' ? c : static_cast<char>(c | 0x20);
   }
-  out += pattern.is_filled ? fmt::format("{:>{}}", roman, kRomanWidth) : roman;
+  out += pattern.is_padded ? fmt::format("{:>{}}", roman, kRomanWidth) : roman;
 }
 
 // Remembers the pattern of the row before.
-class KnownPattern {
+class CachedNumberPattern {
  public:
   // Null: it is none, and the row fails.
   const NumberPattern* of(std::string_view text, Row& row) {
@@ -48,8 +48,8 @@ class KnownPattern {
       pattern_ = read_number_pattern(text);
       is_known_ = true;
     }
-    if (pattern_.fault.empty()) return &pattern_;
-    row.fail(SqlState::kSyntaxError, pattern_.fault);
+    if (pattern_.error.empty()) return &pattern_;
+    row.fail(SqlState::kSyntaxError, pattern_.error);
     return nullptr;
   }
 
@@ -65,11 +65,11 @@ struct NumericToChar {
     if (pattern == nullptr) return;
     if (pattern->is_roman) return write_roman(*pattern, to_double(value), out);
     if (pattern->has_exponent) {
-      out += fmt::format("{: .{}e}", to_double(value), pattern->behind_point);
+      out += fmt::format("{: .{}e}", to_double(value), pattern->after_point);
       return;
     }
     auto shown = pattern->shifted > 0 ? multiply(value, power_of_shift(pattern->shifted)) : NumericResult(value);
-    if (shown) shown = round_to(*shown, pattern->behind_point);
+    if (shown) shown = round_to(*shown, pattern->after_point);
     if (!shown) return row.fail(SqlState::kNumericValueOutOfRange, "value overflows numeric format");
     const std::string digits = text_of(*shown);
     const bool is_negative = digits.starts_with('-');
@@ -80,7 +80,7 @@ struct NumericToChar {
     for (int i = 0; i < std::min(digits, kNumericDigitsMax - 1); ++i) power = Numeric::of(power.units() * 10);
     return power;
   }
-  KnownPattern known;
+  CachedNumberPattern known;
 };
 
 // A float8 shows the 15 digits that it surely has.
@@ -91,17 +91,17 @@ struct FloatToChar {
     NumberPattern pattern = *known_pattern;
     if (pattern.is_roman) return write_roman(pattern, value, out);
     if (pattern.has_exponent) {
-      out += fmt::format("{: .{}e}", value, pattern.behind_point);
+      out += fmt::format("{: .{}e}", value, pattern.after_point);
       return;
     }
     if (pattern.shifted > 0) value *= std::pow(10, pattern.shifted);
     constexpr int kDigits = 15;
     const int whole = static_cast<int>(fmt::format("{:.0f}", std::fabs(value)).size());
-    pattern.behind_point = std::clamp(kDigits - whole, 0, pattern.behind_point);
-    const std::string digits = fmt::format("{:.{}f}", std::fabs(value), pattern.behind_point);
+    pattern.after_point = std::clamp(kDigits - whole, 0, pattern.after_point);
+    const std::string digits = fmt::format("{:.{}f}", std::fabs(value), pattern.after_point);
     write_number(pattern, std::signbit(value), digits, out);
   }
-  KnownPattern known;
+  CachedNumberPattern known;
 };
 
 constexpr Function kNumberFormats[] = {

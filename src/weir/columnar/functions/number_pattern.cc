@@ -47,56 +47,56 @@ bool begins_with_word(std::string_view text, std::string_view word) {
 }
 
 void add_digit_place(NumberPattern& pattern, bool is_zero) {
-  if (pattern.is_bracketed) pattern.fault = is_zero ? "\"0\" must be ahead of \"PR\"" : "\"9\" must be ahead of \"PR\"";
+  if (pattern.is_bracketed) pattern.error = is_zero ? "\"0\" must be ahead of \"PR\"" : "\"9\" must be ahead of \"PR\"";
   if (pattern.shifted > 0 && !is_zero) {
     ++pattern.shifted;
     return;
   }
   if (is_zero && pattern.first_zero == 0 && !pattern.has_point) pattern.first_zero = pattern.before_point + 1;
-  ++(pattern.has_point ? pattern.behind_point : pattern.before_point);
-  if (is_zero) pattern.last_zero = pattern.before_point + pattern.behind_point;
+  ++(pattern.has_point ? pattern.after_point : pattern.before_point);
+  if (is_zero) pattern.last_zero = pattern.before_point + pattern.after_point;
 }
 
 void add_sign(NumberPattern& pattern) {
-  if (pattern.sign != SignPlace::kNone) pattern.fault = "cannot use \"S\" twice";
+  if (pattern.sign != SignPlace::kNone) pattern.error = "cannot use \"S\" twice";
   if (pattern.has_minus || pattern.has_plus || pattern.is_bracketed)
-    pattern.fault = "cannot use \"S\" and \"PL\"/\"MI\"/\"SG\"/\"PR\" together";
-  pattern.sign = pattern.has_point ? SignPlace::kBehind : SignPlace::kBefore;
+    pattern.error = "cannot use \"S\" and \"PL\"/\"MI\"/\"SG\"/\"PR\" together";
+  pattern.sign = pattern.has_point ? SignPlace::kAfter : SignPlace::kBefore;
   pattern.digits_before_sign = pattern.before_point;
 }
 
-void add_piece(NumberPattern& pattern, Kind kind, bool is_capital) {
+void add_piece(NumberPattern& pattern, Kind kind, bool is_uppercase) {
   if (kind == Kind::kDigit || kind == Kind::kZero) add_digit_place(pattern, kind == Kind::kZero);
   if (kind == Kind::kPoint) {
-    if (pattern.has_point) pattern.fault = "multiple decimal points";
-    if (pattern.shifted > 0) pattern.fault = "cannot use \"V\" and decimal point together";
+    if (pattern.has_point) pattern.error = "multiple decimal points";
+    if (pattern.shifted > 0) pattern.error = "cannot use \"V\" and decimal point together";
     pattern.has_point = true;
   }
   const bool is_sign = kind == Kind::kMinus || kind == Kind::kPlus || kind == Kind::kSign;
-  if (is_sign && pattern.sign != SignPlace::kNone) pattern.fault = "cannot use \"S\" and \"PL\"/\"MI\"/\"SG\"/\"PR\" together";
+  if (is_sign && pattern.sign != SignPlace::kNone) pattern.error = "cannot use \"S\" and \"PL\"/\"MI\"/\"SG\"/\"PR\" together";
   pattern.has_minus = pattern.has_minus || kind == Kind::kMinus || kind == Kind::kSign;
   pattern.has_plus = pattern.has_plus || kind == Kind::kPlus || kind == Kind::kSign;
-  pattern.pieces.push_back({kind == Kind::kOrdinal && is_capital ? Kind::kOrdinalUp : kind, {}});
+  pattern.pieces.push_back({kind == Kind::kOrdinal && is_uppercase ? Kind::kOrdinalUp : kind, {}});
 }
 
-void add_word(NumberPattern& pattern, const PatternWord& word, bool is_capital) {
-  if (pattern.has_exponent) pattern.fault = "\"EEEE\" must be the last pattern used";
+void add_word(NumberPattern& pattern, const PatternWord& word, bool is_uppercase) {
+  if (pattern.has_exponent) pattern.error = "\"EEEE\" must be the last pattern used";
   switch (word.word) {
-    case Word::kPiece: return add_piece(pattern, word.kind, is_capital);
+    case Word::kPiece: return add_piece(pattern, word.kind, is_uppercase);
     case Word::kNothing: return;
-    case Word::kFill: pattern.is_filled = false; return;
+    case Word::kFill: pattern.is_padded = false; return;
     case Word::kSignWord: return add_sign(pattern);
     case Word::kBracket:
       if (pattern.sign != SignPlace::kNone || pattern.has_plus || pattern.has_minus)
-        pattern.fault = "cannot use \"PR\" and \"S\"/\"PL\"/\"MI\"/\"SG\" together";
+        pattern.error = "cannot use \"PR\" and \"S\"/\"PL\"/\"MI\"/\"SG\" together";
       pattern.is_bracketed = true;
       return;
     case Word::kRoman:
       pattern.is_roman = true;
-      pattern.is_small_roman = !is_capital;
+      pattern.is_lowercase_roman = !is_uppercase;
       return;
     case Word::kShift:
-      if (pattern.has_point) pattern.fault = "cannot use \"V\" and decimal point together";
+      if (pattern.has_point) pattern.error = "cannot use \"V\" and decimal point together";
       pattern.shifted = 1;  // one more than the digits behind it
       return;
     case Word::kExponent: pattern.has_exponent = true; return;
@@ -127,18 +127,18 @@ class NumberWriter {
     const size_t point = std::min(digits_.find('.'), digits_.size());
     missing_ = std::max(0, pattern.before_point - static_cast<int>(point));
     if (static_cast<int>(point) > pattern.before_point) {  // it does not fit
-      digits_.assign(static_cast<size_t>(pattern.before_point + pattern.behind_point) + 1, '#');
+      digits_.assign(static_cast<size_t>(pattern.before_point + pattern.after_point) + 1, '#');
       digits_[static_cast<size_t>(pattern.before_point)] = '.';
     }
-    is_bracketed_ = pattern.is_bracketed && (is_negative || pattern.is_filled);
+    is_bracketed_ = pattern.is_bracketed && (is_negative || pattern.is_padded);
     if (pattern.has_plus || pattern.has_minus) {
       is_sign_written_ = !(pattern.has_plus && !pattern.has_minus);
     } else {
-      is_sign_written_ = !is_negative && !pattern.is_filled && sign_ == SignPlace::kNone;
-      if (sign_ == SignPlace::kBefore && pattern.before_point == pattern.digits_before_sign) sign_ = SignPlace::kBehind;
+      is_sign_written_ = !is_negative && !pattern.is_padded && sign_ == SignPlace::kNone;
+      if (sign_ == SignPlace::kBefore && pattern.before_point == pattern.digits_before_sign) sign_ = SignPlace::kAfter;
     }
-    places_ = pattern.behind_point + pattern.before_point - 1;
-    if (!pattern.is_filled && pattern.has_point) last_relevant_ = find_last_relevant();
+    places_ = pattern.after_point + pattern.before_point - 1;
+    if (!pattern.is_padded && pattern.has_point) last_relevant_ = find_last_relevant();
     if (!is_sign_written_ && missing_ == 0) ++places_;
   }
 
@@ -161,10 +161,10 @@ class NumberWriter {
   }
   bool ends_at_point() const { return last_relevant_ && digits_[*last_relevant_] == '.'; }
   // Of 0.5 the zero before the point is a space.
-  bool is_at_leading_zero() const { return !has_zero() && next_ == 0 && digits_[0] == '0' && pattern_.behind_point != 0; }
+  bool is_at_leading_zero() const { return !has_zero() && next_ == 0 && digits_[0] == '0' && pattern_.after_point != 0; }
 
   void fill(char c) {
-    if (pattern_.is_filled) out_ += c;
+    if (pattern_.is_padded) out_ += c;
   }
 
   void write_piece(const NumberPattern::Piece& piece) {
@@ -183,18 +183,18 @@ class NumberWriter {
     }
   }
 
-  void write_ordinal(bool is_capital) {
+  void write_ordinal(bool is_uppercase) {
     if (digits_[0] == '#' || is_negative_ || pattern_.has_point) return;
     const char last = digits_.back();
     const bool is_teen = digits_.size() > 1 && digits_[digits_.size() - 2] == '1';
     const std::string_view small = is_teen || last > '3' || last == '0' ? "th" : last == '1' ? "st" : last == '2' ? "nd" : "rd";
-    for (const char c : small) out_ += is_capital ? static_cast<char>(c - 0x20) : c;
+    for (const char c : small) out_ += is_uppercase ? static_cast<char>(c - 0x20) : c;
   }
 
   void write_sign() {
     const bool has_begun = place_ >= missing_ || (has_zero() && zero_from() == place_);
     if (is_sign_written_ || !has_begun || (is_at_leading_zero() && !ends_at_point())) return;
-    if (sign_ == SignPlace::kBehind) return;
+    if (sign_ == SignPlace::kAfter) return;
     if (sign_ == SignPlace::kBefore)
       out_ += is_negative_ ? '-' : '+';
     else if (is_bracketed_)
@@ -213,7 +213,7 @@ class NumberWriter {
     } else if (last_relevant_ && next_ > *last_relevant_ && !is_zero) {
       // a zero that says nothing
     } else if (is_at_leading_zero()) {
-      if (pattern_.is_filled)
+      if (pattern_.is_padded)
         out_ += ' ';
       else if (ends_at_point())
         out_ += '0';
@@ -241,7 +241,7 @@ class NumberWriter {
     if (place_ + 1 == end) {
       if (is_sign_written_ && is_bracketed_)
         out_ += is_negative_ ? '>' : ' ';
-      else if (sign_ == SignPlace::kBehind)
+      else if (sign_ == SignPlace::kAfter)
         out_ += is_negative_ ? '-' : '+';
     }
     ++place_;

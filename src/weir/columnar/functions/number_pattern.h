@@ -22,7 +22,7 @@ struct NumberPattern {
     kOrdinalUp,  // TH
     kText,
   };
-  enum class SignPlace : uint8_t { kNone, kBefore, kBehind };  // of S
+  enum class SignPlace : uint8_t { kNone, kBefore, kAfter };  // of S
 
   struct Piece {
     Kind kind = Kind::kText;
@@ -30,25 +30,25 @@ struct NumberPattern {
   };
   std::vector<Piece> pieces;
   int before_point = 0;  // places for digits
-  int behind_point = 0;
+  int after_point = 0;
   int first_zero = 0;  // the place before the point from which on zeros are written, from 1; 0: nowhere
   int last_zero = 0;
   int shifted = 0;  // V: digits that the number is moved up
   int digits_before_sign = 0;
   bool has_point = false;
-  bool is_filled = true;  // without FM
+  bool is_padded = true;  // without FM
   bool has_minus = false;
   bool has_plus = false;
   bool is_bracketed = false;  // PR
   bool is_roman = false;
-  bool is_small_roman = false;
+  bool is_lowercase_roman = false;
   bool has_exponent = false;  // EEEE
   SignPlace sign = SignPlace::kNone;
-  std::string fault;  // why it is no pattern
+  std::string error;  // why it is no pattern
 };
 
 NumberPattern read_number_pattern(std::string_view text);
-// `digits` is the number without its sign, rounded to `behind_point` places: "12.50".
+// `digits` is the number without its sign, rounded to `after_point` places: "12.50".
 void write_number(const NumberPattern& pattern, bool is_negative, std::string_view digits, std::string& out);
 
 }  // namespace weir::columnar

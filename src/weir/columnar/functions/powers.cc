@@ -130,7 +130,7 @@ Numeric logarithm_to_base(Numeric base, Numeric value, Row& row) {
 }
 
 // By squaring; nothing when it needs more than 38 digits.
-NumericResult whole_power(Numeric base, uint64_t exponent) {
+NumericResult integer_power(Numeric base, uint64_t exponent) {
   NumericResult result = Numeric::of(1);
   NumericResult square = base;
   for (; exponent != 0 && result; exponent >>= 1) {
@@ -141,19 +141,19 @@ NumericResult whole_power(Numeric base, uint64_t exponent) {
 }
 
 NumericResult signed_power(const Numeric& base, int64_t exponent) {
-  if (exponent >= 0) return whole_power(base, static_cast<uint64_t>(exponent));
+  if (exponent >= 0) return integer_power(base, static_cast<uint64_t>(exponent));
   const uint64_t count = -static_cast<uint64_t>(exponent);
   const Numeric one = Numeric::of(1);
   // Digits are lost where numbers are small: so a small base is inverted first, a large one last.
   if (compare(base, one) < 0 && compare(base, Numeric::of(-1)) > 0) {
     const NumericResult inverse = divide(one, base);
-    return inverse ? whole_power(*inverse, count) : inverse;
+    return inverse ? integer_power(*inverse, count) : inverse;
   }
-  const NumericResult power = whole_power(base, count);
+  const NumericResult power = integer_power(base, count);
   return power ? divide(one, *power) : Numeric{};
 }
 
-Numeric to_whole_power(const Numeric& base, int64_t exponent, int scale, Row& row) {
+Numeric to_integer_power(const Numeric& base, int64_t exponent, int scale, Row& row) {
   const NumericResult power = signed_power(base, exponent);
   if (!power) {
     row.fail(SqlState::kNumericValueOutOfRange, "value overflows numeric format");
@@ -168,12 +168,12 @@ Numeric to_whole_power(const Numeric& base, int64_t exponent, int scale, Row& ro
 Numeric numeric_power(Numeric base, Numeric exponent, Row& row) {
   const bool is_zero = base.units() == 0;
   if (is_zero && exponent.high < 0) row.fail(SqlState::kInvalidArgumentForPowerFunction, kZeroToNegative);
-  const Numeric whole = trimmed(exponent);
+  const Numeric whole = trim_scale(exponent);
   const bool is_whole = whole.scale == 0 && whole.high == static_cast<int64_t>(whole.low) >> 63;
   if (base.high < 0 && whole.scale != 0) row.fail(SqlState::kInvalidArgumentForPowerFunction, kComplexPower);
   if (row.failed()) return {};
   const int scale = std::max(kDigitsLeast, static_cast<int>(std::max(base.scale, exponent.scale)));
-  if (is_whole) return to_whole_power(base, static_cast<int64_t>(whole.low), scale, row);
+  if (is_whole) return to_integer_power(base, static_cast<int64_t>(whole.low), scale, row);
   const long double power = std::pow(to_long_double(base), to_long_double(exponent));
   const int digits = is_zero || power == 0 ? 0 : static_cast<int>(std::log10(std::fabs(power)));
   return from_long_double(power, std::max(kDigitsLeast - digits, static_cast<int>(std::max(base.scale, exponent.scale))), row);

@@ -7,9 +7,9 @@
 
 #include "weir/columnar/array.h"
 #include "weir/columnar/expression/array_call.h"
+#include "weir/columnar/functions/characters.h"
 #include "weir/columnar/functions/each.h"
 #include "weir/columnar/functions/families.h"
-#include "weir/columnar/functions/letters.h"
 #include "weir/columnar/power_of_ten.h"
 
 namespace weir::columnar {
@@ -82,7 +82,7 @@ Result<Type> format_type_of(std::string_view, std::vector<ExpressionPtr>& argume
 }
 
 // %[position$][-][width]type
-struct FormatPlace {
+struct FormatSpecifier {
   size_t position = 0;  // of an argument; 0: the next
   bool is_left = false;
   size_t width = 0;
@@ -99,8 +99,8 @@ size_t take_number_of(std::string_view pattern, size_t& at) {
 }
 
 // `at` is behind the %.
-FormatPlace read_place(std::string_view pattern, size_t& at) {
-  FormatPlace place;
+FormatSpecifier read_specifier(std::string_view pattern, size_t& at) {
+  FormatSpecifier place;
   const size_t begin = at;
   const size_t number = take_number_of(pattern, at);
   if (at > begin && at < pattern.size() && pattern[at] == '$') {
@@ -132,7 +132,7 @@ void formatted(const ArrayRow& row) {
       out += pattern[at++];
       continue;
     }
-    const FormatPlace place = read_place(pattern, ++at);
+    const FormatSpecifier place = read_specifier(pattern, ++at);
     if (place.type == 0) return row.fail(SqlState::kInvalidParameterValue, "unterminated format() type specifier");
     if (place.type == '%') {
       out += '%';

@@ -43,8 +43,8 @@ Result<Type> series_type(std::string_view name, Arguments& arguments) {
   TypeKind kind = type.kind == kSmallint ? kInteger : type.kind;
   if (kind == kDate) kind = kTimestamptz;
   const bool is_time = kind == kTimestamp || kind == kTimestamptz;
-  if (!is_time && kind != kInteger && kind != kBigint && kind != kNumeric) return no_such_call(name, arguments);
-  if (is_time && arguments.size() < 3) return no_such_call(name, arguments);
+  if (!is_time && kind != kInteger && kind != kBigint && kind != kNumeric) return undefined_function(name, arguments);
+  if (is_time && arguments.size() < 3) return undefined_function(name, arguments);
   WEIR_CHECK(convert(arguments, 0, {kind}));
   WEIR_CHECK(convert(arguments, 1, {kind}));
   if (arguments.size() > 2) WEIR_CHECK(convert(arguments, 2, {is_time ? kInterval : kind}));
@@ -52,7 +52,7 @@ Result<Type> series_type(std::string_view name, Arguments& arguments) {
 }
 
 // Whether the way from `first` to `last` goes up, by the sign of the step; nothing for a step of 0.
-std::optional<bool> goes_up(const ArrayRow& row) {
+std::optional<bool> is_ascending(const ArrayRow& row) {
   if (row.arguments.size() < 3) return true;
   const ColumnPtr step = row.value(2);
   std::string key, zero;
@@ -72,7 +72,7 @@ std::optional<bool> goes_up(const ArrayRow& row) {
 }
 
 void series(const ArrayRow& row) {
-  const std::optional<bool> is_up = goes_up(row);
+  const std::optional<bool> is_up = is_ascending(row);
   if (!is_up) return row.fail(SqlState::kInvalidParameterValue, "step size cannot equal zero");
   ColumnPtr next = row.value(0);
   ColumnPtr step;
@@ -102,7 +102,7 @@ void series(const ArrayRow& row) {
 }
 
 // Whole numbers, which are what people count by.
-void whole_series(const ArrayRow& row) {
+void integer_series(const ArrayRow& row) {
   if (row.result.element != kInteger && row.result.element != kBigint) return series(row);
   const bool is_wide = row.result.element == kBigint;
   const auto number = [&](size_t i) { return is_wide ? row.get<int64_t>(i) : row.get<int32_t>(i); };
@@ -209,12 +209,12 @@ void names_of_json(const ArrayRow& row) {
 
 // --- information_schema._pg_expandarray: each element with its place, for which JSON stands in: {"n": 1, "x": 5}
 
-Result<Type> places_type(std::string_view name, Arguments& arguments) {
+Result<Type> expandarray_type(std::string_view name, Arguments& arguments) {
   WEIR_CHECK(convert_to_array(name, arguments, 0));
   return array_of(kJsonb);
 }
 
-void elements_with_places(const ArrayRow& row) {
+void expand_array(const ArrayRow& row) {
   const ColumnPtr elements = row.elements(0);
   ColumnBuilder pairs({kJsonb});
   for (uint32_t i = 0; i < elements->rows; ++i) {
@@ -251,8 +251,8 @@ constexpr ArrayFunction kSeries[] = {
     {"jsonb_each_text", 1, 1, json_to_array<kText>, values_of_json<kText>},
     {"json_each_text", 1, 1, json_to_array<kText>, values_of_json<kText>},
     {"generate_subscripts", 2, 2, subscripts_type, all_subscripts},
-    {"_pg_expandarray", 1, 1, places_type, elements_with_places},
-    {"generate_series", 2, 3, series_type, whole_series},
+    {"_pg_expandarray", 1, 1, expandarray_type, expand_array},
+    {"generate_series", 2, 3, series_type, integer_series},
     {"string_to_array", 2, 3, texts_to_texts, parts_of_text, false},
     {"string_to_table", 2, 3, texts_to_texts, parts_of_text, false},
     {"jsonb_array_elements", 1, 1, json_to_array<kJsonb>, elements_of_json<kJsonb>},

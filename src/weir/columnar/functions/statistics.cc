@@ -59,14 +59,14 @@ template <TypeKind result>
 Result<Type> two_columns(std::string_view name, std::vector<ExpressionPtr>& arguments) {
   for (size_t i = 0; i < 2; ++i) {
     WEIR_TRY(const Type type, convert_to_array(name, arguments, i, kFloat8));
-    if (type.element != kFloat8) return no_such_call(name, arguments);
+    if (type.element != kFloat8) return undefined_function(name, arguments);
   }
   return Type{result};
 }
 
-Result<Type> whole_numbers(std::string_view name, std::vector<ExpressionPtr>& arguments) {
+Result<Type> integer_array_type(std::string_view name, std::vector<ExpressionPtr>& arguments) {
   WEIR_TRY(const Type type, convert_to_array(name, arguments, 0, kInteger));
-  if (!is_integer(type.element)) return no_such_call(name, arguments);
+  if (!is_integer(type.element)) return undefined_function(name, arguments);
   WEIR_TRY(arguments[0], make_cast(arguments[0], array_of(kBigint)));
   return Type{kBigint};
 }
@@ -88,9 +88,9 @@ void bits_of_all(const ArrayRow& row) {
 }
 
 constexpr ArrayFunction kStatistics[] = {
-    {"bit_and", 1, 1, whole_numbers, bits_of_all<both_bits>},
-    {"bit_or", 1, 1, whole_numbers, bits_of_all<any_bits>},
-    {"bit_xor", 1, 1, whole_numbers, bits_of_all<odd_bits>},
+    {"bit_and", 1, 1, integer_array_type, bits_of_all<both_bits>},
+    {"bit_or", 1, 1, integer_array_type, bits_of_all<any_bits>},
+    {"bit_xor", 1, 1, integer_array_type, bits_of_all<odd_bits>},
     {"corr", 2, 2, two_columns<kFloat8>, of_both<correlation>},
     {"covar_pop", 2, 2, two_columns<kFloat8>, of_both<covariance>},
     {"covar_samp", 2, 2, two_columns<kFloat8>, of_both<sample_covariance>},

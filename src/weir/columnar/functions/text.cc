@@ -1,9 +1,9 @@
 // Texts taken apart and put together. Positions and lengths count characters, not bytes.
 #include <algorithm>
 
+#include "weir/columnar/functions/characters.h"
 #include "weir/columnar/functions/each.h"
 #include "weir/columnar/functions/families.h"
-#include "weir/columnar/functions/letters.h"
 #include "weir/columnar/functions/md5.h"
 
 namespace weir::columnar {
@@ -172,7 +172,7 @@ constexpr Function kTextFunctions[] = {
     {"||", {kText, kText}, kText, each<join_texts>},
     {"lower", {kText}, kText, each<append_lower>},
     {"upper", {kText}, kText, each<append_upper>},
-    {"initcap", {kText}, kText, each<append_capitalised>},
+    {"initcap", {kText}, kText, each<append_initcap>},
     {"length", {kText}, kInteger, each<text_length>, false},
     {"char_length", {kText}, kInteger, each<text_length>, false},
     {"character_length", {kText}, kInteger, each<text_length>, false},

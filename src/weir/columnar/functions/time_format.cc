@@ -15,15 +15,15 @@ namespace {
 using enum TypeKind;
 using detail::kDayUs;
 
-std::string_view ordinal_of(int64_t number, bool is_capital) {
+std::string_view ordinal_of(int64_t number, bool is_uppercase) {
   number = std::abs(number);
   const int64_t last = number % 10;
-  if (number / 10 % 10 == 1 || last == 0 || last > 3) return is_capital ? "TH" : "th";
+  if (number / 10 % 10 == 1 || last == 0 || last > 3) return is_uppercase ? "TH" : "th";
   constexpr std::string_view kSmall[] = {"st", "nd", "rd"}, kCapital[] = {"ST", "ND", "RD"};
-  return is_capital ? kCapital[last - 1] : kSmall[last - 1];
+  return is_uppercase ? kCapital[last - 1] : kSmall[last - 1];
 }
 
-void write_piece(const TimePiece& piece, const ClockFace& at, std::string& out) {
+void write_piece(const TimePiece& piece, const DateTimeFields& at, std::string& out) {
   if (piece.number != nullptr) {
     const int64_t value = piece.number->value(at);
     // In days and fractions of a second, PostgreSQL counts the sign as a digit.
@@ -32,15 +32,15 @@ void write_piece(const TimePiece& piece, const ClockFace& at, std::string& out) 
     if (name == "Y,YYY")
       out += fmt::format("{},{:03}", value / 1000, value % 1000);
     else
-      out += fmt::format("{:0{}}", value, piece.is_filled ? piece.number->digits + (has_extra_sign ? 1 : 0) : 0);
+      out += fmt::format("{:0{}}", value, piece.is_padded ? piece.number->digits + (has_extra_sign ? 1 : 0) : 0);
     if (!piece.ordinal.empty()) out += ordinal_of(value, piece.ordinal == "TH");
   } else if (piece.word != nullptr) {
     const std::string_view word = piece.word->value(at);
     for (size_t i = 0; i < word.size(); ++i) {
-      const bool is_capital = piece.letters == Letters::kCapitals || (piece.letters == Letters::kFirstCapital && i == 0);
-      out += is_capital ? in_capitals(word[i]) : in_small(word[i]);
+      const bool is_uppercase = piece.letters == LetterCase::kUpper || (piece.letters == LetterCase::kCapitalized && i == 0);
+      out += is_uppercase ? in_capitals(word[i]) : in_small(word[i]);
     }
-    if (piece.is_filled && word.size() < piece.word->width) out.append(piece.word->width - word.size(), ' ');
+    if (piece.is_padded && word.size() < piece.word->width) out.append(piece.word->width - word.size(), ' ');
   } else {
     out += piece.text;
   }
@@ -55,7 +55,7 @@ struct ToChar {
       pieces = read_time_pattern(pattern);
     }
     const int64_t days = detail::floor_days(moment);
-    const ClockFace at{detail::civil_of(days), days, moment - days * kDayUs, has_zone};
+    const DateTimeFields at{detail::civil_of(days), days, moment - days * kDayUs, has_zone};
     for (const TimePiece& piece : pieces) write_piece(piece, at, out);
     return true;
   }
@@ -82,10 +82,10 @@ struct IntervalToChar {
       row.fail(SqlState::kInvalidDatetimeFormat, "invalid format specification for an interval value");
       return false;
     }
-    const ClockFace at{.date = {.year = value.months / 12, .month = value.months % 12, .day = value.days},
-                       .days = 0,
-                       .time_us = value.microseconds,
-                       .is_interval = true};
+    const DateTimeFields at{.date = {.year = value.months / 12, .month = value.months % 12, .day = value.days},
+                            .days = 0,
+                            .time_us = value.microseconds,
+                            .is_interval = true};
     for (const TimePiece& piece : pieces) write_piece(piece, at, out);
     return true;
   }

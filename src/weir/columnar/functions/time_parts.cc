@@ -159,7 +159,7 @@ std::optional<Interval> truncated(TimeUnit unit, Interval value) {
 
 // Remembers the unit of the row before.
 template <TypeKind kind>
-class KnownUnit {
+class CachedUnit {
  public:
   // What `act` makes of the unit; nothing where the type has no such unit.
   template <typename Act>
@@ -187,24 +187,24 @@ class KnownUnit {
 };
 
 template <TypeKind kind, typename T>
-struct Extract : KnownUnit<kind> {
+struct Extract : CachedUnit<kind> {
   Numeric operator()(std::string_view unit, T value, Row& row) {
     return this->with(unit, row, [&](TimeUnit known) { return field_of<kind>(known, value); });
   }
 };
 template <TypeKind kind, typename T>
-struct DatePart : KnownUnit<kind> {
+struct DatePart : CachedUnit<kind> {
   double operator()(std::string_view unit, T value, Row& row) {
     return to_double(this->with(unit, row, [&](TimeUnit known) { return field_of<kind>(known, value); }));
   }
 };
-struct DatePartOfDate : KnownUnit<kTimestamp> {
+struct DatePartOfDate : CachedUnit<kTimestamp> {
   double operator()(std::string_view unit, int32_t days, Row& row) {
     return to_double(this->with(unit, row, [&](TimeUnit known) { return field_of<kTimestamp>(known, days * kDayUs); }));
   }
 };
 template <TypeKind kind, typename T>
-struct DateTrunc : KnownUnit<kind> {
+struct DateTrunc : CachedUnit<kind> {
   T operator()(std::string_view unit, T value, Row& row) {
     return this->with(unit, row, [&](TimeUnit known) { return truncated<kind>(known, value); });
   }
@@ -243,7 +243,7 @@ int64_t at_zone(int64_t moment, std::string_view zone, Row& row) {
 }
 // A clock east of Greenwich is ahead.
 template <int sign>
-int64_t at_distance(int64_t moment, Interval east, Row& row) {
+int64_t at_offset(int64_t moment, Interval east, Row& row) {
   if (east.months != 0 || east.days != 0)
     row.fail(SqlState::kInvalidParameterValue, "an interval that is a time zone has hours and minutes only");
   const __int128 moved = __int128{moment} + sign * __int128{east.microseconds};
@@ -258,27 +258,27 @@ struct DateTruncInZone : DateTrunc<kTimestamptz, int64_t> {
   }
 };
 
-constexpr bool kTried = true;
+constexpr bool kChecksLiterals = true;
 
 constexpr Function kTimeParts[] = {
-    {"extract", {kText, kDate}, kNumeric, each_with<Extract<kDate, int32_t>>, true, true, kTried},
-    {"extract", {kText, kTimestamp}, kNumeric, each_with<Extract<kTimestamp, int64_t>>, true, true, kTried},
-    {"extract", {kText, kTimestamptz}, kNumeric, each_with<Extract<kTimestamptz, int64_t>>, true, true, kTried},
-    {"extract", {kText, kInterval}, kNumeric, each_with<Extract<kInterval, Interval>>, true, true, kTried},
-    {"date_part", {kText, kDate}, kFloat8, each_with<DatePartOfDate>, true, true, kTried},
-    {"date_part", {kText, kTimestamp}, kFloat8, each_with<DatePart<kTimestamp, int64_t>>, true, true, kTried},
-    {"date_part", {kText, kTimestamptz}, kFloat8, each_with<DatePart<kTimestamptz, int64_t>>, true, true, kTried},
-    {"date_part", {kText, kInterval}, kFloat8, each_with<DatePart<kInterval, Interval>>, true, true, kTried},
-    {"date_trunc", {kText, kTimestamp}, kTimestamp, each_with<DateTrunc<kTimestamp, int64_t>>, true, true, kTried},
-    {"date_trunc", {kText, kTimestamptz}, kTimestamptz, each_with<DateTrunc<kTimestamptz, int64_t>>, true, true, kTried},
-    {"date_trunc", {kText, kTimestamptz, kText}, kTimestamptz, each_with<DateTruncInZone>, true, true, kTried},
-    {"date_trunc", {kText, kInterval}, kInterval, each_with<DateTrunc<kInterval, Interval>>, true, true, kTried},
+    {"extract", {kText, kDate}, kNumeric, each_with<Extract<kDate, int32_t>>, true, true, kChecksLiterals},
+    {"extract", {kText, kTimestamp}, kNumeric, each_with<Extract<kTimestamp, int64_t>>, true, true, kChecksLiterals},
+    {"extract", {kText, kTimestamptz}, kNumeric, each_with<Extract<kTimestamptz, int64_t>>, true, true, kChecksLiterals},
+    {"extract", {kText, kInterval}, kNumeric, each_with<Extract<kInterval, Interval>>, true, true, kChecksLiterals},
+    {"date_part", {kText, kDate}, kFloat8, each_with<DatePartOfDate>, true, true, kChecksLiterals},
+    {"date_part", {kText, kTimestamp}, kFloat8, each_with<DatePart<kTimestamp, int64_t>>, true, true, kChecksLiterals},
+    {"date_part", {kText, kTimestamptz}, kFloat8, each_with<DatePart<kTimestamptz, int64_t>>, true, true, kChecksLiterals},
+    {"date_part", {kText, kInterval}, kFloat8, each_with<DatePart<kInterval, Interval>>, true, true, kChecksLiterals},
+    {"date_trunc", {kText, kTimestamp}, kTimestamp, each_with<DateTrunc<kTimestamp, int64_t>>, true, true, kChecksLiterals},
+    {"date_trunc", {kText, kTimestamptz}, kTimestamptz, each_with<DateTrunc<kTimestamptz, int64_t>>, true, true, kChecksLiterals},
+    {"date_trunc", {kText, kTimestamptz, kText}, kTimestamptz, each_with<DateTruncInZone>, true, true, kChecksLiterals},
+    {"date_trunc", {kText, kInterval}, kInterval, each_with<DateTrunc<kInterval, Interval>>, true, true, kChecksLiterals},
     {"date_bin", {kInterval, kTimestamp, kTimestamp}, kTimestamp, each<date_bin>},
     {"date_bin", {kInterval, kTimestamptz, kTimestamptz}, kTimestamptz, each<date_bin>},
-    {"at time zone", {kTimestamp, kText}, kTimestamptz, each<at_zone>, true, true, kTried},
-    {"at time zone", {kTimestamptz, kText}, kTimestamp, each<at_zone>, true, true, kTried},
-    {"at time zone", {kTimestamp, kInterval}, kTimestamptz, each<at_distance<-1>>},
-    {"at time zone", {kTimestamptz, kInterval}, kTimestamp, each<at_distance<1>>},
+    {"at time zone", {kTimestamp, kText}, kTimestamptz, each<at_zone>, true, true, kChecksLiterals},
+    {"at time zone", {kTimestamptz, kText}, kTimestamp, each<at_zone>, true, true, kChecksLiterals},
+    {"at time zone", {kTimestamp, kInterval}, kTimestamptz, each<at_offset<-1>>},
+    {"at time zone", {kTimestamptz, kInterval}, kTimestamp, each<at_offset<1>>},
 };
 
 }  // namespace

@@ -12,66 +12,66 @@ constexpr std::string_view kRoman[] = {"I", "II", "III", "IV", "V", "VI", "VII",
 
 // Longer names stand before their beginnings.
 constexpr TimeNumber kTimeNumbers[] = {
-    {"Y,YYY", 4, [](const ClockFace& at) { return at.year(); }},
-    {"YYYY", 4, [](const ClockFace& at) { return at.year(); }},
-    {"YYY", 3, [](const ClockFace& at) { return at.year() % 1000; }},
-    {"YY", 2, [](const ClockFace& at) { return at.year() % 100; }},
-    {"Y", 1, [](const ClockFace& at) { return at.year() % 10; }},
-    {"IYYY", 4, [](const ClockFace& at) { return of_era(at.iso_year()); }},
-    {"IYY", 3, [](const ClockFace& at) { return of_era(at.iso_year()) % 1000; }},
-    {"IY", 2, [](const ClockFace& at) { return of_era(at.iso_year()) % 100; }},
-    {"IW", 2, [](const ClockFace& at) { return at.iso_week(); }},
-    {"IDDD", 3, [](const ClockFace& at) { return (at.iso_week() - 1) * 7 + detail::weekday_of(at.days) + 1; }},
-    {"ID", 1, [](const ClockFace& at) { return int64_t{detail::weekday_of(at.days)} + 1; }},
-    {"I", 1, [](const ClockFace& at) { return of_era(at.iso_year()) % 10; }},
-    {"MM", 2, [](const ClockFace& at) { return int64_t{at.date.month}; }},
-    {"MI", 2, [](const ClockFace& at) { return at.time_us % detail::kHourUs / detail::kMinuteUs; }},
-    {"MS", 3, [](const ClockFace& at) { return at.time_us % detail::kSecondUs / 1000; }},
-    {"US", 6, [](const ClockFace& at) { return at.time_us % detail::kSecondUs; }},
-    {"FF1", 1, [](const ClockFace& at) { return at.time_us % detail::kSecondUs / 100'000; }},
-    {"FF2", 2, [](const ClockFace& at) { return at.time_us % detail::kSecondUs / 10'000; }},
-    {"FF3", 3, [](const ClockFace& at) { return at.time_us % detail::kSecondUs / 1000; }},
-    {"FF4", 4, [](const ClockFace& at) { return at.time_us % detail::kSecondUs / 100; }},
-    {"FF5", 5, [](const ClockFace& at) { return at.time_us % detail::kSecondUs / 10; }},
-    {"FF6", 6, [](const ClockFace& at) { return at.time_us % detail::kSecondUs; }},
-    {"DDD", 3, [](const ClockFace& at) { return at.day_of_year(); }},
-    {"DD", 2, [](const ClockFace& at) { return int64_t{at.date.day}; }},
-    {"D", 1, [](const ClockFace& at) { return int64_t{(detail::weekday_of(at.days) + 1) % 7 + 1}; }},
-    {"HH24", 2, [](const ClockFace& at) { return at.hour(); }},
-    {"HH12", 2, [](const ClockFace& at) { return at.hour() % 12 == 0 ? 12 : at.hour() % 12; }},
-    {"HH", 2, [](const ClockFace& at) { return at.hour() % 12 == 0 ? 12 : at.hour() % 12; }},
-    {"SSSSS", 1, [](const ClockFace& at) { return at.time_us / detail::kSecondUs; }},
-    {"SSSS", 1, [](const ClockFace& at) { return at.time_us / detail::kSecondUs; }},
-    {"SS", 2, [](const ClockFace& at) { return at.time_us % detail::kMinuteUs / detail::kSecondUs; }},
-    {"WW", 2, [](const ClockFace& at) { return (at.day_of_year() - 1) / 7 + 1; }},
-    {"W", 1, [](const ClockFace& at) { return int64_t{(at.date.day - 1) / 7 + 1}; }},
-    {"CC", 2, [](const ClockFace& at) { return at.century(); }},
-    {"Q", 1, [](const ClockFace& at) { return int64_t{(at.date.month + 2) / 3}; }},
-    {"J", 1, [](const ClockFace& at) { return at.days + detail::kJulianOf1970; }},
+    {"Y,YYY", 4, [](const DateTimeFields& at) { return at.year(); }},
+    {"YYYY", 4, [](const DateTimeFields& at) { return at.year(); }},
+    {"YYY", 3, [](const DateTimeFields& at) { return at.year() % 1000; }},
+    {"YY", 2, [](const DateTimeFields& at) { return at.year() % 100; }},
+    {"Y", 1, [](const DateTimeFields& at) { return at.year() % 10; }},
+    {"IYYY", 4, [](const DateTimeFields& at) { return era_year(at.iso_year()); }},
+    {"IYY", 3, [](const DateTimeFields& at) { return era_year(at.iso_year()) % 1000; }},
+    {"IY", 2, [](const DateTimeFields& at) { return era_year(at.iso_year()) % 100; }},
+    {"IW", 2, [](const DateTimeFields& at) { return at.iso_week(); }},
+    {"IDDD", 3, [](const DateTimeFields& at) { return (at.iso_week() - 1) * 7 + detail::weekday_of(at.days) + 1; }},
+    {"ID", 1, [](const DateTimeFields& at) { return int64_t{detail::weekday_of(at.days)} + 1; }},
+    {"I", 1, [](const DateTimeFields& at) { return era_year(at.iso_year()) % 10; }},
+    {"MM", 2, [](const DateTimeFields& at) { return int64_t{at.date.month}; }},
+    {"MI", 2, [](const DateTimeFields& at) { return at.time_us % detail::kHourUs / detail::kMinuteUs; }},
+    {"MS", 3, [](const DateTimeFields& at) { return at.time_us % detail::kSecondUs / 1000; }},
+    {"US", 6, [](const DateTimeFields& at) { return at.time_us % detail::kSecondUs; }},
+    {"FF1", 1, [](const DateTimeFields& at) { return at.time_us % detail::kSecondUs / 100'000; }},
+    {"FF2", 2, [](const DateTimeFields& at) { return at.time_us % detail::kSecondUs / 10'000; }},
+    {"FF3", 3, [](const DateTimeFields& at) { return at.time_us % detail::kSecondUs / 1000; }},
+    {"FF4", 4, [](const DateTimeFields& at) { return at.time_us % detail::kSecondUs / 100; }},
+    {"FF5", 5, [](const DateTimeFields& at) { return at.time_us % detail::kSecondUs / 10; }},
+    {"FF6", 6, [](const DateTimeFields& at) { return at.time_us % detail::kSecondUs; }},
+    {"DDD", 3, [](const DateTimeFields& at) { return at.day_of_year(); }},
+    {"DD", 2, [](const DateTimeFields& at) { return int64_t{at.date.day}; }},
+    {"D", 1, [](const DateTimeFields& at) { return int64_t{(detail::weekday_of(at.days) + 1) % 7 + 1}; }},
+    {"HH24", 2, [](const DateTimeFields& at) { return at.hour(); }},
+    {"HH12", 2, [](const DateTimeFields& at) { return at.hour() % 12 == 0 ? 12 : at.hour() % 12; }},
+    {"HH", 2, [](const DateTimeFields& at) { return at.hour() % 12 == 0 ? 12 : at.hour() % 12; }},
+    {"SSSSS", 1, [](const DateTimeFields& at) { return at.time_us / detail::kSecondUs; }},
+    {"SSSS", 1, [](const DateTimeFields& at) { return at.time_us / detail::kSecondUs; }},
+    {"SS", 2, [](const DateTimeFields& at) { return at.time_us % detail::kMinuteUs / detail::kSecondUs; }},
+    {"WW", 2, [](const DateTimeFields& at) { return (at.day_of_year() - 1) / 7 + 1; }},
+    {"W", 1, [](const DateTimeFields& at) { return int64_t{(at.date.day - 1) / 7 + 1}; }},
+    {"CC", 2, [](const DateTimeFields& at) { return at.century(); }},
+    {"Q", 1, [](const DateTimeFields& at) { return int64_t{(at.date.month + 2) / 3}; }},
+    {"J", 1, [](const DateTimeFields& at) { return at.days + detail::kJulianOf1970; }},
 };
 
 constexpr TimeWord kTimeWords[] = {
-    {"MONTH", 9, [](const ClockFace& at) { return kMonthNames[at.date.month - 1]; }},
-    {"MON", 3, [](const ClockFace& at) { return kMonthNames[at.date.month - 1].substr(0, 3); }},
-    {"DAY", 9, [](const ClockFace& at) { return kWeekdayNames[detail::weekday_of(at.days)]; }},
-    {"DY", 3, [](const ClockFace& at) { return kWeekdayNames[detail::weekday_of(at.days)].substr(0, 3); }},
-    {"RM", 4, [](const ClockFace& at) { return kRoman[at.date.month - 1]; }},
-    {"A.M.", 0, [](const ClockFace& at) { return std::string_view(at.hour() < 12 ? "A.M." : "P.M."); }},
-    {"P.M.", 0, [](const ClockFace& at) { return std::string_view(at.hour() < 12 ? "A.M." : "P.M."); }},
-    {"AM", 0, [](const ClockFace& at) { return std::string_view(at.hour() < 12 ? "AM" : "PM"); }},
-    {"PM", 0, [](const ClockFace& at) { return std::string_view(at.hour() < 12 ? "AM" : "PM"); }},
-    {"B.C.", 0, [](const ClockFace& at) { return std::string_view(at.date.year <= 0 ? "B.C." : "A.D."); }},
-    {"A.D.", 0, [](const ClockFace& at) { return std::string_view(at.date.year <= 0 ? "B.C." : "A.D."); }},
-    {"BC", 0, [](const ClockFace& at) { return std::string_view(at.date.year <= 0 ? "BC" : "AD"); }},
-    {"AD", 0, [](const ClockFace& at) { return std::string_view(at.date.year <= 0 ? "BC" : "AD"); }},
-    {"TZH", 0, [](const ClockFace&) { return std::string_view("+00"); }},
-    {"TZM", 0, [](const ClockFace&) { return std::string_view("00"); }},
-    {"TZ", 0, [](const ClockFace& at) { return std::string_view(at.has_zone ? "UTC" : ""); }},
-    {"OF", 0, [](const ClockFace&) { return std::string_view("+00"); }},
+    {"MONTH", 9, [](const DateTimeFields& at) { return kMonthNames[at.date.month - 1]; }},
+    {"MON", 3, [](const DateTimeFields& at) { return kMonthNames[at.date.month - 1].substr(0, 3); }},
+    {"DAY", 9, [](const DateTimeFields& at) { return kWeekdayNames[detail::weekday_of(at.days)]; }},
+    {"DY", 3, [](const DateTimeFields& at) { return kWeekdayNames[detail::weekday_of(at.days)].substr(0, 3); }},
+    {"RM", 4, [](const DateTimeFields& at) { return kRoman[at.date.month - 1]; }},
+    {"A.M.", 0, [](const DateTimeFields& at) { return std::string_view(at.hour() < 12 ? "A.M." : "P.M."); }},
+    {"P.M.", 0, [](const DateTimeFields& at) { return std::string_view(at.hour() < 12 ? "A.M." : "P.M."); }},
+    {"AM", 0, [](const DateTimeFields& at) { return std::string_view(at.hour() < 12 ? "AM" : "PM"); }},
+    {"PM", 0, [](const DateTimeFields& at) { return std::string_view(at.hour() < 12 ? "AM" : "PM"); }},
+    {"B.C.", 0, [](const DateTimeFields& at) { return std::string_view(at.date.year <= 0 ? "B.C." : "A.D."); }},
+    {"A.D.", 0, [](const DateTimeFields& at) { return std::string_view(at.date.year <= 0 ? "B.C." : "A.D."); }},
+    {"BC", 0, [](const DateTimeFields& at) { return std::string_view(at.date.year <= 0 ? "BC" : "AD"); }},
+    {"AD", 0, [](const DateTimeFields& at) { return std::string_view(at.date.year <= 0 ? "BC" : "AD"); }},
+    {"TZH", 0, [](const DateTimeFields&) { return std::string_view("+00"); }},
+    {"TZM", 0, [](const DateTimeFields&) { return std::string_view("00"); }},
+    {"TZ", 0, [](const DateTimeFields& at) { return std::string_view(at.has_zone ? "UTC" : ""); }},
+    {"OF", 0, [](const DateTimeFields&) { return std::string_view("+00"); }},
 };
 
 // How the beginning of `text` writes `name`; nothing: it is another word.
-std::optional<Letters> written_as(std::string_view text, std::string_view name, bool is_word) {
+std::optional<LetterCase> written_as(std::string_view text, std::string_view name, bool is_word) {
   if (text.size() < name.size()) return std::nullopt;
   const auto all = [&](size_t from, char (*letter)(char)) {
     for (size_t i = from; i < name.size(); ++i) {
@@ -79,13 +79,13 @@ std::optional<Letters> written_as(std::string_view text, std::string_view name, 
     }
     return true;
   };
-  if (all(0, in_capitals)) return Letters::kCapitals;
-  if (all(0, in_small)) return Letters::kSmall;
-  return is_word && text[0] == name[0] && all(1, in_small) ? std::optional(Letters::kFirstCapital) : std::nullopt;
+  if (all(0, in_capitals)) return LetterCase::kUpper;
+  if (all(0, in_small)) return LetterCase::kLower;
+  return is_word && text[0] == name[0] && all(1, in_small) ? std::optional(LetterCase::kCapitalized) : std::nullopt;
 }
 
 template <typename Pattern, size_t count>
-const Pattern* pattern_at(std::string_view text, const Pattern (&patterns)[count], Letters& letters) {
+const Pattern* pattern_at(std::string_view text, const Pattern (&patterns)[count], LetterCase& letters) {
   for (const Pattern& pattern : patterns) {
     if (const auto written = written_as(text, pattern.name, std::is_same_v<Pattern, TimeWord>)) {
       letters = *written;
@@ -118,7 +118,7 @@ std::vector<TimePiece> read_time_pattern(std::string_view rest) {
     TimePiece piece;
     for (;;) {
       if (take_prefix(rest, "FM"))
-        piece.is_filled = false;
+        piece.is_padded = false;
       else if (!take_prefix(rest, "FX") && !take_prefix(rest, "TM"))
         break;
     }

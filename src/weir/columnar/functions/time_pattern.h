@@ -11,17 +11,17 @@
 namespace weir::columnar {
 
 // 0 is 1 BC.
-constexpr int64_t of_era(int64_t year) { return year > 0 ? year : 1 - year; }
+constexpr int64_t era_year(int64_t year) { return year > 0 ? year : 1 - year; }
 
 // What a row's pieces are taken from.
-struct ClockFace {
+struct DateTimeFields {
   detail::CivilDate date;
   int64_t days;
   int64_t time_us;
   bool has_zone = false;
   bool is_interval = false;  // years, months and days are counts then, and hours may be more than a day has
 
-  int64_t year() const { return is_interval ? date.year : of_era(date.year); }
+  int64_t year() const { return is_interval ? date.year : era_year(date.year); }
   int64_t day_of_year() const { return days - detail::days_of({.year = date.year, .month = 1, .day = 1}) + 1; }
   // The Thursday of the week decides the year that has it.
   int64_t thursday() const { return days - detail::weekday_of(days) + 3; }
@@ -34,24 +34,24 @@ struct ClockFace {
 struct TimeNumber {
   std::string_view name;
   size_t digits;
-  int64_t (*value)(const ClockFace&);
+  int64_t (*value)(const DateTimeFields&);
 };
 
 // In capitals, with a capital in front, or in small letters, as the pattern is written.
 struct TimeWord {
   std::string_view name;
   size_t width;  // filled up with spaces
-  std::string_view (*value)(const ClockFace&);
+  std::string_view (*value)(const DateTimeFields&);
 };
 
-enum class Letters : uint8_t { kCapitals, kFirstCapital, kSmall };
+enum class LetterCase : uint8_t { kUpper, kCapitalized, kLower };
 
 struct TimePiece {
   const TimeNumber* number = nullptr;
   const TimeWord* word = nullptr;
   std::string text;  // where it is neither
-  Letters letters = Letters::kCapitals;
-  bool is_filled = true;     // with zeros or spaces
+  LetterCase letters = LetterCase::kUpper;
+  bool is_padded = true;     // with zeros or spaces
   std::string_view ordinal;  // "TH" or "th" behind a number
 };
 

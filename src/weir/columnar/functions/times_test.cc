@@ -22,14 +22,14 @@ TEST(Times, arithmetic) {
   EXPECT_EQ(result(call("+", {local("2024-01-31 10:00"), span("1 month")})), "2024-02-29 10:00:00");
   EXPECT_EQ(result(call("+", {local("2024-02-29"), span("1 year -1 day")})), "2025-02-27 00:00:00");
   EXPECT_EQ(result(call("-", {moment("2026-03-31 00:30Z"), span("1 mon 01:00")})), "2026-02-27 23:30:00+00");
-  EXPECT_EQ(result(call("+", {date("2026-12-18"), whole(14)})), "2027-01-01");
+  EXPECT_EQ(result(call("+", {date("2026-12-18"), integer(14)})), "2027-01-01");
   EXPECT_EQ(result(call("+", {date("2026-12-18"), span("36 hours")})), "2026-12-19 12:00:00");
   EXPECT_EQ(result(call("-", {date("2026-12-18"), date("2026-01-01")})), "351");
   EXPECT_EQ(result(call("-", {moment("2026-12-18 06:00Z"), moment("2026-12-20 07:30:00.5Z")})), "-2 days -01:30:00.5");
   EXPECT_EQ(result(call("-", {moment("2026-12-18 06:00Z"), date("2026-12-01")})), "17 days 06:00:00");
   EXPECT_EQ(result(call("+", {span("1 mon 3 days"), span("2 mons -04:00")})), "3 mons 3 days -04:00:00");
   EXPECT_EQ(result(call("*", {span("1 mon 1 day 01:00"), decimal("1.5")})), "1 mon 16 days 13:30:00");
-  EXPECT_EQ(result(call("/", {span("1 year"), whole(7)})), "1 mon 21 days 10:17:08.5344");
+  EXPECT_EQ(result(call("/", {span("1 year"), integer(7)})), "1 mon 21 days 10:17:08.5344");
   EXPECT_EQ(result(call("-", {span("1 day -02:00")})), "-1 days +02:00:00");
   EXPECT_EQ(result(call("age", {moment("2026-03-01"), moment("2024-01-31 12:00")})), "2 years 1 mon 12:00:00");
   EXPECT_EQ(result(call("age", {local("2024-01-31"), local("2026-03-01")})), "-2 years -1 mons -1 days");
@@ -37,13 +37,13 @@ TEST(Times, arithmetic) {
 
 // Property: what is out of range is an error of its row, in PostgreSQL's words. Fails when a time wraps around.
 TEST(Times, ranges) {
-  EXPECT_EQ(result(call("/", {span("1 day"), whole(0)})), "!division by zero");
-  EXPECT_EQ(result(call("*", {span("2000000000 days"), whole(2)})), "!interval out of range");
+  EXPECT_EQ(result(call("/", {span("1 day"), integer(0)})), "!division by zero");
+  EXPECT_EQ(result(call("*", {span("2000000000 days"), integer(2)})), "!interval out of range");
   EXPECT_EQ(result(call("+", {span("2147483647 days"), span("1 day")})), "!interval out of range");
   EXPECT_EQ(result(call("+", {local("290000-01-01"), span("9000 years")})), "!timestamp out of range");
-  EXPECT_EQ(result(call("+", {date("5874897-12-31"), whole(2147483647)})), "!date out of range");
+  EXPECT_EQ(result(call("+", {date("5874897-12-31"), integer(2147483647)})), "!date out of range");
   EXPECT_EQ(result(call("=", {date("5874897-12-31"), local("2026-01-01")})), "!date out of range for timestamp");
-  EXPECT_EQ(result(call("make_date", {whole(2026), whole(2), whole(30)})), "!date field value out of range: 2026-02-30");
+  EXPECT_EQ(result(call("make_date", {integer(2026), integer(2), integer(30)})), "!date field value out of range: 2026-02-30");
 }
 
 // Property: times of all types compare with one another, at the moment that each means in UTC. Fails when a date is compared as a
@@ -64,7 +64,7 @@ TEST(Times, types) {
   EXPECT_EQ(type_of(call("date_trunc", {quoted("month"), date("2026-12-18")})), "timestamp with time zone");
   EXPECT_EQ(type_of(call("extract", {quoted("epoch"), moment("2026-12-18")})), "numeric");
   EXPECT_EQ(error_of("+", {date("2026-12-18"), date("2026-12-18")}), "operator does not exist: date + date");
-  EXPECT_EQ(error_of("+", {moment("2026-12-18"), whole(1)}), "operator does not exist: timestamp with time zone + integer");
+  EXPECT_EQ(error_of("+", {moment("2026-12-18"), integer(1)}), "operator does not exist: timestamp with time zone + integer");
 }
 
 // Property: a clock is refused wherever it hides, with what to do instead.

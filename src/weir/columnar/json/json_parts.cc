@@ -74,12 +74,12 @@ std::string_view JsonItems::take_value() {
 }
 
 bool JsonItems::next() {
-  constexpr std::string_view kBetween = ", ", kBehindName = ": ";
+  constexpr std::string_view kBetween = ", ", kAfterName = ": ";
   if (rest_.starts_with(kBetween)) rest_.remove_prefix(kBetween.size());
   if (rest_.size() <= 1) return false;  // the closing bracket
   if (is_object_) {
     name_ = take_value();
-    rest_.remove_prefix(kBehindName.size());
+    rest_.remove_prefix(kAfterName.size());
   }
   value_ = take_value();
   return true;

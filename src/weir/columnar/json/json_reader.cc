@@ -20,13 +20,13 @@ namespace weir::columnar {
 namespace {
 
 // A program writes its fields in one order. For so many of them the reader remembers which came where.
-constexpr size_t kPlacesMax = 256;
+constexpr size_t kSlotsMax = 256;
 // Memory for longer records is given back after them.
-constexpr size_t kKeptBytesMax = size_t{1} << 20;
+constexpr size_t kRetainedBytesMax = size_t{1} << 20;
 constexpr size_t kShownBytesMax = 60;
 
 // The field that came in this place last: its name as it was written, with the closing quote, and what it is for.
-class Place {
+class FieldSlot {
  public:
   std::optional<size_t> column;
   bool is_exact = false;       // the name is the column's in its capitals too
@@ -67,33 +67,33 @@ std::string shortened(std::string_view value) {
 
 bool is_json_space(char c) { return c == ' ' || c == '\n' || c == '\r' || c == '\t'; }
 
-std::unexpected<Error> no_record(std::string_view reason) {
+std::unexpected<Error> invalid_json(std::string_view reason) {
   return fail(SqlState::kInvalidTextRepresentation, fmt::format("the record is no JSON: {}", reason));
 }
 
 std::unexpected<Error> expected(std::string_view what, uint32_t at) {
-  return no_record(fmt::format("{} is expected at byte {}", what, at));
+  return invalid_json(fmt::format("{} is expected at byte {}", what, at));
 }
 
 // Finds where the brackets, colons, commas, strings and other values of a record begin.
 class StructureFinder {
  public:
-  // The places in `text`, which has simdjson's padding behind it, and its size after the last of them; they stay until the next
+  // The slots in `text`, which has simdjson's padding behind it, and its size after the last of them; they stay until the next
   // record.
   Result<std::span<const uint32_t>> find(std::string_view text) {
     if (finder_ == nullptr || finder_->capacity() < text.size()) {
       const size_t capacity = std::max(text.size(), kFirstCapacityBytes);
       if (simdjson::get_active_implementation()->create_dom_parser_implementation(capacity, 1, finder_) != simdjson::SUCCESS)
-        return no_record("it is too long");
+        return invalid_json("it is too long");
     }
     const auto* const bytes = reinterpret_cast<const uint8_t*>(text.data());
     if (const auto error = finder_->stage1(bytes, text.size(), simdjson::stage1_mode::regular))
-      return no_record(simdjson::error_message(error));
+      return invalid_json(simdjson::error_message(error));
     uint32_t* const places = finder_->structural_indexes.get();  // has room for more places than the text has bytes
     places[finder_->n_structural_indexes] = static_cast<uint32_t>(text.size());
     return std::span<const uint32_t>(places, finder_->n_structural_indexes + 1);
   }
-  void forget() { finder_.reset(); }
+  void release() { finder_.reset(); }
 
  private:
   static constexpr size_t kFirstCapacityBytes = 4096;
@@ -102,7 +102,7 @@ class StructureFinder {
 };
 
 // The place behind the value that begins at `at`; null: there is none. Of brackets only the number is checked.
-const uint32_t* behind_value(const char* record, const uint32_t* at) {
+const uint32_t* skip_value(const char* record, const uint32_t* at) {
   switch (record[*at]) {
     case '\0':
     case ',':
@@ -130,8 +130,8 @@ struct JsonReader::State {
   std::vector<size_t> wanted;    // ascending
   std::vector<size_t> unwanted;  // they are NULL
   std::map<std::string, size_t, std::less<>> by_name;
-  std::map<std::string, size_t, std::less<>> by_small_name;
-  std::vector<Place> places = std::vector<Place>(kPlacesMax + 1);  // the last one is for all fields beyond
+  std::map<std::string, size_t, std::less<>> by_lowercase_name;
+  std::vector<FieldSlot> slots = std::vector<FieldSlot>(kSlotsMax + 1);  // the last one is for all fields beyond
   StructureFinder finder;
   std::string record;                              // with room behind it, as simdjson needs it
   std::string unescaped;                           // of the last string that had escapes
@@ -139,38 +139,38 @@ struct JsonReader::State {
   std::vector<FieldError>* unreadable = nullptr;   // of the current call
 
   Result<void> read_fields(std::string_view text, BatchBuilder& into);
-  Result<void> read_field(const Place& place, std::string_view value, BatchBuilder& into, size_t& missing);
+  Result<void> read_field(const FieldSlot& slot, std::string_view value, BatchBuilder& into, size_t& missing);
   bool add_value(std::string_view value, ColumnBuilder& column);
   void set_json_nulls(std::string_view names, BatchBuilder& into) const;
-  const Place& place_of(size_t index, const char* name);
-  std::unexpected<Error> refuse(std::string_view value, size_t column) const;
+  const FieldSlot& slot_of(size_t index, const char* name);
+  std::unexpected<Error> type_error(std::string_view value, size_t column) const;
 };
 
 // `name` is followed by a quote that ends it.
-const Place& JsonReader::State::place_of(size_t index, const char* name) {
-  Place& place = places[std::min(index, kPlacesMax)];
-  if (place.matches(name)) return place;
+const FieldSlot& JsonReader::State::slot_of(size_t index, const char* name) {
+  FieldSlot& slot = slots[std::min(index, kSlotsMax)];
+  if (slot.matches(name)) return slot;
   const char* quote = name;
   for (; *quote != '"'; ++quote) quote += *quote == '\\' ? 1 : 0;
-  place.remember(std::string_view(name, quote + 1));
-  place.column.reset();
-  place.is_exact = false;
-  place.is_json_nulls = std::string_view(name, quote) == kJsonNullsField;
+  slot.remember(std::string_view(name, quote + 1));
+  slot.column.reset();
+  slot.is_exact = false;
+  slot.is_json_nulls = std::string_view(name, quote) == kJsonNullsField;
   std::string plain;
-  if (!append_unescaped(plain, std::string_view(name, quote))) return place;
+  if (!append_unescaped(plain, std::string_view(name, quote))) return slot;
   const auto exact = by_name.find(plain);
-  place.is_exact = exact != by_name.end();
-  if (place.is_exact) {
-    place.column = exact->second;
-  } else if (const auto close = by_small_name.find(in_small_letters(plain)); close != by_small_name.end()) {
-    place.column = close->second;
+  slot.is_exact = exact != by_name.end();
+  if (slot.is_exact) {
+    slot.column = exact->second;
+  } else if (const auto close = by_lowercase_name.find(in_small_letters(plain)); close != by_lowercase_name.end()) {
+    slot.column = close->second;
   }
   // Fields are matched against all columns: which column a field belongs to must not depend on which ones are wanted.
-  if (place.column && !std::ranges::binary_search(wanted, *place.column)) place.column.reset();
-  return place;
+  if (slot.column && !std::ranges::binary_search(wanted, *slot.column)) slot.column.reset();
+  return slot;
 }
 
-std::unexpected<Error> JsonReader::State::refuse(std::string_view value, size_t column) const {
+std::unexpected<Error> JsonReader::State::type_error(std::string_view value, size_t column) const {
   const Field& field = schema->fields[column];
   const bool wants_unit = (field.type.kind == TypeKind::kTimestamp || field.type.kind == TypeKind::kTimestamptz) &&
                           unit == EpochUnit::kNone && value.find_first_not_of("-0123456789.") == std::string_view::npos;
@@ -198,18 +198,18 @@ bool JsonReader::State::add_value(std::string_view value, ColumnBuilder& column)
   return detail::add_json_string(column, characters);
 }
 
-Result<void> JsonReader::State::read_field(const Place& place, std::string_view value, BatchBuilder& into, size_t& missing) {
-  ColumnBuilder& column = into.column(*place.column);
+Result<void> JsonReader::State::read_field(const FieldSlot& slot, std::string_view value, BatchBuilder& into, size_t& missing) {
+  ColumnBuilder& column = into.column(*slot.column);
   if (column.rows() == into.rows()) {
     --missing;
   } else {
-    if (!place.is_exact) return {};
-    column.cut(into.rows());
+    if (!slot.is_exact) return {};
+    column.truncate(into.rows());
   }
   if (add_value(value, column)) return {};
-  if (unreadable == nullptr) return refuse(value, *place.column);
-  unreadable->push_back({*place.column, refuse(value, *place.column).error().message()});
-  column.cut(into.rows());
+  if (unreadable == nullptr) return type_error(value, *slot.column);
+  unreadable->push_back({*slot.column, type_error(value, *slot.column).error().message()});
+  column.truncate(into.rows());
   column.add_null();
   return {};
 }
@@ -231,19 +231,19 @@ Result<void> JsonReader::State::read_fields(std::string_view text, BatchBuilder&
     if (*name != '"') return expected("the name of a field", *at);
     if (bytes[*++at] != ':') return expected("a colon", *at);
     const uint32_t begin = *++at;
-    const uint32_t* const behind = behind_value(bytes, at);
-    if (behind == nullptr) return expected("a value", begin);
-    at = behind;
-    const Place& place = place_of(index, name + 1);
-    if (!place.column) {
-      if (place.is_json_nulls) json_nulls = std::string_view(bytes + begin, *at - begin);
+    const uint32_t* const after = skip_value(bytes, at);
+    if (after == nullptr) return expected("a value", begin);
+    at = after;
+    const FieldSlot& slot = slot_of(index, name + 1);
+    if (!slot.column) {
+      if (slot.is_json_nulls) json_nulls = std::string_view(bytes + begin, *at - begin);
       continue;
     }
     uint32_t end = *at;
     while (is_json_space(bytes[end - 1])) --end;
-    WEIR_CHECK(read_field(place, std::string_view(bytes + begin, end - begin), into, missing));
+    WEIR_CHECK(read_field(slot, std::string_view(bytes + begin, end - begin), into, missing));
   }
-  if (at + 2 != found.data() + found.size()) return no_record("something follows the object");
+  if (at + 2 != found.data() + found.size()) return invalid_json("something follows the object");
   if (missing != 0) {
     for (const size_t column : wanted) {
       if (into.column(column).rows() == into.rows()) into.column(column).add_null();
@@ -265,7 +265,7 @@ void JsonReader::State::set_json_nulls(std::string_view names, BatchBuilder& int
     ColumnBuilder& column = into.column(found->second);
     // Another program may have changed the value and kept the list.
     if (std::ranges::find(null_columns, &column) == null_columns.end()) continue;
-    column.cut(into.rows());
+    column.truncate(into.rows());
     column.add_text("null");
   }
 }
@@ -280,7 +280,7 @@ JsonReader::JsonReader(SchemaPtr schema, size_t columns, EpochUnit unit, std::op
     (is_wanted ? state_->wanted : state_->unwanted).push_back(i);
     const std::string& name = schema->fields[i].name;
     state_->by_name.emplace(name, i);
-    state_->by_small_name.emplace(in_small_letters(name), i);
+    state_->by_lowercase_name.emplace(in_small_letters(name), i);
   }
   state_->schema = std::move(schema);
 }
@@ -294,10 +294,10 @@ Result<void> JsonReader::read(std::string_view record, BatchBuilder& into, std::
   state_->unreadable = unreadable;
   auto read = state_->read_fields(record, into);
   if (!read) {
-    for (size_t i = 0; i < state_->columns; ++i) into.column(i).cut(row);
+    for (size_t i = 0; i < state_->columns; ++i) into.column(i).truncate(row);
   }
-  if (record.size() > kKeptBytesMax) {
-    state_->finder.forget();
+  if (record.size() > kRetainedBytesMax) {
+    state_->finder.release();
     state_->record = std::string();
   }
   return read;

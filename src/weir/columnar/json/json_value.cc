@@ -43,7 +43,7 @@ bool is_json_number(std::string_view text) {
 }
 
 // Digits and a sign, nothing else: 2.0 is no integer.
-std::optional<int64_t> whole_number(std::string_view token) {
+std::optional<int64_t> parse_json_integer(std::string_view token) {
   const bool is_negative = token.starts_with('-');
   const std::string_view digits = token.substr(is_negative ? 1 : 0);
   if (digits.empty() || (digits.front() == '0' && digits.size() > 1)) return std::nullopt;
@@ -63,8 +63,8 @@ std::optional<int64_t> whole_number(std::string_view token) {
 }
 
 template <typename T>
-bool add_whole(ColumnBuilder& into, std::string_view token) {
-  const auto value = whole_number(token);
+bool add_integer(ColumnBuilder& into, std::string_view token) {
+  const auto value = parse_json_integer(token);
   if (!value || *value < std::numeric_limits<T>::min() || *value > std::numeric_limits<T>::max()) return false;
   into.add(static_cast<T>(*value));
   return true;
@@ -152,9 +152,9 @@ bool add_json_token(ColumnBuilder& into, std::string_view token, EpochUnit unit)
       if (token != "true" && token != "false") return false;
       into.add(token == "true");
       return true;
-    case TypeKind::kSmallint: return add_whole<int16_t>(into, token);
-    case TypeKind::kInteger: return add_whole<int32_t>(into, token);
-    case TypeKind::kBigint: return add_whole<int64_t>(into, token);
+    case TypeKind::kSmallint: return add_integer<int16_t>(into, token);
+    case TypeKind::kInteger: return add_integer<int32_t>(into, token);
+    case TypeKind::kBigint: return add_integer<int64_t>(into, token);
     case TypeKind::kNumeric: return add_decimal(into, token);
     case TypeKind::kFloat8: return add_double(into, token);
     case TypeKind::kTimestamp:

@@ -50,9 +50,9 @@ class TimeScanner {
     at_ += word.size();
     return true;
   }
-  void must(bool holds) { failed_ = failed_ || !holds; }
+  void require(bool holds) { failed_ = failed_ || !holds; }
   // Of a number that stands where it belongs, but cannot be one of a date or a clock.
-  void must_be_in_range(bool holds) { is_out_of_range_ = is_out_of_range_ || !holds; }
+  void require_in_range(bool holds) { is_out_of_range_ = is_out_of_range_ || !holds; }
   bool is_out_of_range() const { return is_out_of_range_; }
   size_t left() const { return static_cast<size_t>(end_ - at_); }
   void go_back_to(size_t left) { at_ = end_ - left; }
@@ -75,14 +75,14 @@ class TimeScanner {
     int64_t value = 0;
     size_t count = 0;
     for (; count < most && is_digit(next()); ++count) value = value * 10 + (*at_++ - '0');
-    must(count >= least);
+    require(count >= least);
     return value;
   }
   // What follows a point, in microseconds; PostgreSQL rounds halves to even.
   int64_t fraction_us() {
     int64_t value = 0;
     int64_t unit = kSecondUs;
-    must(is_digit(next()));
+    require(is_digit(next()));
     for (; unit > 1 && is_digit(next()); unit /= 10) value = value * 10 + (*at_++ - '0');
     value *= unit;
     if (!is_digit(next())) return value;
@@ -121,7 +121,7 @@ bool is_weekday(std::string_view word) {
 constexpr size_t kYearDigitsMax = 7;
 
 void take_separator(TimeScanner& from) {
-  from.must(from.take('-') || from.take('/') || from.take('.') || from.take(',') || from.next() == ' ');
+  from.require(from.take('-') || from.take('/') || from.take('.') || from.take(',') || from.next() == ' ');
   from.skip_spaces();
 }
 
@@ -134,12 +134,12 @@ int64_t read_year(TimeScanner& from) {
 
 int read_month_word(TimeScanner& from) {
   const int month = month_named(from.word());
-  from.must(month != 0);
+  from.require(month != 0);
   return month;
 }
 
 // "Jan 5, 2026", "5 Jan 2026", "1/5/2026": the month first, where both are numbers.
-CivilDate read_spoken_date(TimeScanner& from) {
+CivilDate read_textual_date(TimeScanner& from) {
   CivilDate date;
   if (from.is_at_letter()) {
     date.month = read_month_word(from);
@@ -162,16 +162,16 @@ CivilDate read_spoken_date(TimeScanner& from) {
 CivilDate read_date(TimeScanner& from) {
   CivilDate date;
   const size_t digits = from.count_digits();
-  if (digits <= 2) return read_spoken_date(from);
+  if (digits <= 2) return read_textual_date(from);
   const bool is_compact = digits == 8;
   date.year = from.number(is_compact ? 4 : 3, is_compact ? 4 : kYearDigitsMax);
   const char separator = from.next();
-  from.must(is_compact || from.take('-') || from.take('/') || from.take('.'));
+  from.require(is_compact || from.take('-') || from.take('/') || from.take('.'));
   if (!is_compact && from.is_at_letter())
     date.month = read_month_word(from);
   else
     date.month = static_cast<int>(from.number(is_compact ? 2 : 1, 2));
-  from.must(is_compact || from.take(separator));
+  from.require(is_compact || from.take(separator));
   date.day = static_cast<int>(from.number(is_compact ? 2 : 1, 2));
   return date;
 }
@@ -180,13 +180,13 @@ CivilDate read_date(TimeScanner& from) {
 int64_t read_clock(TimeScanner& from) {
   const bool is_compact = from.count_digits() >= 4;
   const int64_t hour = from.number(is_compact ? 2 : 1, 2);
-  from.must(is_compact || from.take(':'));
+  from.require(is_compact || from.take(':'));
   const int64_t minute = from.number(2, 2);
   const bool has_seconds = is_compact ? from.count_digits() != 0 : from.take(':');
   const int64_t second = has_seconds ? from.number(2, 2) : 0;
   const int64_t fraction = has_seconds && from.take('.') ? from.fraction_us() : 0;
   const int64_t time = hour * kHourUs + minute * kMinuteUs + second * kSecondUs + fraction;
-  from.must_be_in_range(minute < 60 && second <= 60 && time <= kDayUs);  // 24:00 and leap seconds are the moment after
+  from.require_in_range(minute < 60 && second <= 60 && time <= kDayUs);  // 24:00 and leap seconds are the moment after
   const size_t before = from.left();
   from.skip_spaces();
   const bool is_afternoon = from.take("PM") || from.take("pm");
@@ -194,7 +194,7 @@ int64_t read_clock(TimeScanner& from) {
     from.go_back_to(before);
     return time;
   }
-  from.must_be_in_range(hour >= 1 && hour <= 12);
+  from.require_in_range(hour >= 1 && hour <= 12);
   return time + ((is_afternoon ? 12 : 0) - (hour == 12 ? 12 : 0)) * kHourUs;
 }
 
@@ -208,10 +208,10 @@ int64_t read_offset(TimeScanner& from) {
   int64_t offset = from.number(is_compact ? 2 : 1, 2) * kHourUs;
   for (int64_t unit = kMinuteUs; unit >= kSecondUs && (is_compact ? from.count_digits() != 0 : from.take(':')); unit /= 60) {
     const int64_t part = from.number(2, 2);
-    from.must(part < 60);
+    from.require(part < 60);
     offset += part * unit;
   }
-  from.must(offset < kOffsetMaxUs);
+  from.require(offset < kOffsetMaxUs);
   return is_west ? -offset : offset;
 }
 
@@ -233,12 +233,12 @@ std::optional<Moment> parse_moment(std::string_view text, bool* is_out_of_range 
     moment.offset_us = read_offset(from);
     from.skip_spaces();
   }
-  const bool is_before_christ = from.take("BC");
-  from.must_be_in_range(date.year > 0);
-  if (is_before_christ) date.year = 1 - date.year;
+  const bool is_bc = from.take("BC");
+  from.require_in_range(date.year > 0);
+  if (is_bc) date.year = 1 - date.year;
   if (from.failed() || !from.is_done()) return std::nullopt;
-  from.must_be_in_range(date.month >= 1 && date.month <= 12 && date.day >= 1);
-  if (!from.is_out_of_range()) from.must_be_in_range(date.day <= days_of_month(date.year, date.month));
+  from.require_in_range(date.month >= 1 && date.month <= 12 && date.day >= 1);
+  if (!from.is_out_of_range()) from.require_in_range(date.day <= days_of_month(date.year, date.month));
   if (is_out_of_range != nullptr) *is_out_of_range = from.is_out_of_range();
   if (from.is_out_of_range()) return std::nullopt;
   moment.days = days_of(date);
@@ -279,7 +279,7 @@ class Pairs {
 };
 
 // What nearly every event has: "2026-12-18T06:08:59.123Z". Anything else, wrong ones too, is for parse_moment.
-std::optional<TimestampUs> parse_usual(std::string_view text) {
+std::optional<TimestampUs> parse_common_iso(std::string_view text) {
   constexpr std::string_view kShape = "0000-00-00T00:00:00";
   if (text.size() <= kShape.size() || text.back() != 'Z') return std::nullopt;
   const char* const at = text.data();
@@ -319,14 +319,14 @@ std::optional<int32_t> parse_date(std::string_view text) {
 }
 
 std::optional<int64_t> parse_timestamp(std::string_view text) {
-  if (const auto usual = parse_usual(text)) return usual;
+  if (const auto usual = parse_common_iso(text)) return usual;
   const auto moment = parse_moment(text);
   if (!moment || moment->days < kDaysMin || moment->days > kDaysMax) return std::nullopt;
   return moment->days * kDayUs + moment->time_us;
 }
 
 std::optional<TimestampUs> parse_timestamptz(std::string_view text) {
-  if (const auto usual = parse_usual(text)) return usual;
+  if (const auto usual = parse_common_iso(text)) return usual;
   const auto moment = parse_moment(text);
   if (!moment || moment->days < kDaysMin || moment->days > kDaysMax) return std::nullopt;
   return moment->days * kDayUs + moment->time_us - moment->offset_us;

@@ -21,8 +21,8 @@ using detail::kSecondUs;
 // "2026-03-29", and whether it was before Christ.
 std::pair<std::string, bool> civil_text(int64_t days) {
   const CivilDate date = detail::civil_of(days);
-  const bool is_before_christ = date.year <= 0;
-  return {fmt::format("{:04}-{:02}-{:02}", is_before_christ ? 1 - date.year : date.year, date.month, date.day), is_before_christ};
+  const bool is_bc = date.year <= 0;
+  return {fmt::format("{:04}-{:02}-{:02}", is_bc ? 1 - date.year : date.year, date.month, date.day), is_bc};
 }
 
 // ".5", or nothing.
@@ -40,15 +40,15 @@ std::string clock_text(int64_t microseconds) {
 
 std::string moment_text(int64_t microseconds, char between, std::string_view zone) {
   const int64_t days = detail::floor_days(microseconds);
-  const auto [date, is_before_christ] = civil_text(days);
-  return fmt::format("{}{}{}{}{}", date, between, clock_text(microseconds - days * kDayUs), zone, is_before_christ ? " BC" : "");
+  const auto [date, is_bc] = civil_text(days);
+  return fmt::format("{}{}{}{}{}", date, between, clock_text(microseconds - days * kDayUs), zone, is_bc ? " BC" : "");
 }
 
 }  // namespace
 
 std::string date_text(int32_t days) {
-  const auto [date, is_before_christ] = civil_text(days);
-  return is_before_christ ? date + " BC" : date;
+  const auto [date, is_bc] = civil_text(days);
+  return is_bc ? date + " BC" : date;
 }
 
 std::string timestamp_text(int64_t microseconds) { return moment_text(microseconds, ' ', ""); }

@@ -12,16 +12,16 @@ using columnar::Value;
 namespace {
 
 double number_of(const Value& value) {
-  if (const auto* const whole = std::get_if<int64_t>(&value.is)) return static_cast<double>(*whole);
-  const auto* const real = std::get_if<double>(&value.is);
+  if (const auto* const whole = std::get_if<int64_t>(&value.datum)) return static_cast<double>(*whole);
+  const auto* const real = std::get_if<double>(&value.datum);
   return real == nullptr ? 0 : *real;
 }
 
 // Texts among texts, numbers among numbers; a column has one of them. NULL comes last either way.
 bool comes_before(const Value& a, const Value& b, bool descending) {
   if (a.is_null() || b.is_null()) return !a.is_null() && b.is_null();
-  const auto* const text_a = std::get_if<std::string>(&a.is);
-  const auto* const text_b = std::get_if<std::string>(&b.is);
+  const auto* const text_a = std::get_if<std::string>(&a.datum);
+  const auto* const text_b = std::get_if<std::string>(&b.datum);
   if (text_a != nullptr && text_b != nullptr) return descending ? *text_b < *text_a : *text_a < *text_b;
   return descending ? number_of(b) < number_of(a) : number_of(a) < number_of(b);
 }
@@ -41,9 +41,9 @@ ListRows::ListRows(std::vector<std::string_view> columns) {
   found_.key = {0};
 }
 
-ListRows& ListRows::add(TypeKind kind, decltype(Value::is) value) {
+ListRows& ListRows::add(TypeKind kind, decltype(Value::datum) value) {
   if (found_.rows.empty() || found_.rows.back().size() == found_.schema.fields.size()) found_.rows.emplace_back();
-  found_.rows.back().push_back({.type = {.kind = kind}, .is = std::move(value)});
+  found_.rows.back().push_back({.type = {.kind = kind}, .datum = std::move(value)});
   return *this;
 }
 

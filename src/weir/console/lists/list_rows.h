@@ -26,7 +26,7 @@ class ListRows {
   engine::ViewRows take() && { return std::move(found_); }
 
  private:
-  ListRows& add(columnar::TypeKind kind, decltype(columnar::Value::is) value);
+  ListRows& add(columnar::TypeKind kind, decltype(columnar::Value::datum) value);
   engine::ViewRows found_;
 };
 

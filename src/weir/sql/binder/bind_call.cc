@@ -149,7 +149,7 @@ Result<ExpressionPtr> Binder::cast(const Expr& expr) {
     return locate_error(expr, expr.at, columnar::make_cast(columnar::make_literal({{}, text}), type));
   }
   WEIR_TRY(ExpressionPtr value, bind(operand));
-  if (context_ != nullptr && value->type().numbered != columnar::Numbered::kNothing) {  // c.oid::regclass::text is a name
+  if (context_ != nullptr && value->type().oid_alias != columnar::OidAlias::kNone) {  // c.oid::regclass::text is a name
     WEIR_TRY(ExpressionPtr name, context_->catalog_cast(value, expr.type.name));
     if (name != nullptr) return name;
   }

@@ -97,7 +97,7 @@ Result<void> check_count(const StatementContext& context, Span at, size_t values
 // A short statement can compute long values, and each row has its own copy of the defaults.
 Result<void> count_value_bytes(const SourceText& text, Span at, std::span<const columnar::Value> values, size_t& bytes) {
   for (const columnar::Value& value : values) {
-    const auto* const characters = std::get_if<std::string>(&value.is);
+    const auto* const characters = std::get_if<std::string>(&value.datum);
     if (characters != nullptr) bytes += characters->size();
   }
   if (bytes <= kInsertedBytesMax) return {};

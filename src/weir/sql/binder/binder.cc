@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "weir/columnar/expression/special.h"
+#include "weir/columnar/expression/special_form.h"
 #include "weir/sql/optimizer/steps.h"
 #include "weir/sql/pg_catalog/session_functions.h"
 #include "weir/sql/planner/columns.h"

@@ -25,7 +25,7 @@ columnar::SchemaPtr schema_of(const std::vector<ExpressionPtr>& columns, std::ve
 
 bool is_true(const columnar::Expression& condition) {
   const columnar::Value* known = condition.literal();
-  return known != nullptr && !known->is_null() && std::get<bool>(known->is);
+  return known != nullptr && !known->is_null() && std::get<bool>(known->datum);
 }
 
 // Equal values of these types look alike, so that a condition on a group's key holds for all of its rows or for none.
@@ -96,7 +96,7 @@ std::optional<uint64_t> row_number_limit(const PlanNode& rank, const Expression&
   if (!column || *column < before || rank.ranks[*column - before].kind != streams::RankFunction::Kind::kRowNumber)
     return std::nullopt;
   const columnar::Value* const known = sides[1]->literal();
-  const int64_t* const most = known == nullptr ? nullptr : std::get_if<int64_t>(&known->is);
+  const int64_t* const most = known == nullptr ? nullptr : std::get_if<int64_t>(&known->datum);
   if (most == nullptr) return std::nullopt;
   return static_cast<uint64_t>(std::max<int64_t>(*most - (sign == "<" ? 1 : 0), 0));
 }

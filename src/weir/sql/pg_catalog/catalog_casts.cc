@@ -12,18 +12,18 @@ namespace weir::sql {
 namespace {
 
 using columnar::ExpressionPtr;
-using columnar::Numbered;
+using columnar::OidAlias;
 using columnar::Type;
 using columnar::TypeKind;
 using columnar::Value;
 
 struct OidAliasType {
   std::string_view name;
-  Numbered what;
+  OidAlias what;
 };
 constexpr OidAliasType kOidAliasTypes[] = {
-    {"regclass", Numbered::kRelation},      {"regtype", Numbered::kType},        {"regproc", Numbered::kFunction},
-    {"regprocedure", Numbered::kSignature}, {"regnamespace", Numbered::kSchema}, {"regrole", Numbered::kRole},
+    {"regclass", OidAlias::kRelation},      {"regtype", OidAlias::kType},        {"regproc", OidAlias::kFunction},
+    {"regprocedure", OidAlias::kSignature}, {"regnamespace", OidAlias::kSchema}, {"regrole", OidAlias::kRole},
 };
 // What other types of the catalog are here. Of operators, collations and text search there are no names.
 constexpr std::pair<std::string_view, TypeKind> kPlainTypes[] = {
@@ -35,42 +35,44 @@ constexpr std::pair<std::string_view, TypeKind> kPlainTypes[] = {
 
 class OidOfName final : public columnar::Lookup {
  public:
-  OidOfName(const Catalog& catalog, Numbered what) : oids_(catalog), what_(what) {}
+  OidOfName(const Catalog& catalog, OidAlias what) : oids_(catalog), what_(what) {}
   Result<Value> find(std::span<const Value> arguments) const override {
-    WEIR_TRY(const int64_t number, resolve_oid(what_, std::get<std::string>(arguments[0].is), oids_));
-    return Value{{.kind = TypeKind::kBigint, .numbered = what_}, number};
+    WEIR_TRY(const int64_t number, resolve_oid(what_, std::get<std::string>(arguments[0].datum), oids_));
+    return Value{{.kind = TypeKind::kBigint, .oid_alias = what_}, number};
   }
 
  private:
   OidMap oids_;
-  Numbered what_;
+  OidAlias what_;
 };
 
 class NameOfOid final : public columnar::Lookup {
  public:
-  NameOfOid(const Catalog& catalog, Numbered what) : oids_(catalog), what_(what) {}
+  NameOfOid(const Catalog& catalog, OidAlias what) : oids_(catalog), what_(what) {}
   Result<Value> find(std::span<const Value> arguments) const override {
     if (arguments[0].type.kind != TypeKind::kArray) {
-      return Value{{TypeKind::kText}, name_of(what_, std::get<int64_t>(arguments[0].is), oids_)};
+      return Value{{TypeKind::kText}, name_of(what_, std::get<int64_t>(arguments[0].datum), oids_)};
     }
-    const columnar::ColumnPtr numbers = columnar::elements_of(std::get<std::string>(arguments[0].is), arguments[0].type.element);
+    const columnar::ColumnPtr numbers =
+        columnar::elements_of(std::get<std::string>(arguments[0].datum), arguments[0].type.element);
     columnar::ColumnBuilder names({TypeKind::kText});
     for (uint32_t row = 0; row < numbers->rows; ++row) {
       const Value number = numbers->value(row);
-      number.is_null() ? names.add_null() : names.add_text(name_of(what_, std::get<int64_t>(number.is), oids_));
+      number.is_null() ? names.add_null() : names.add_text(name_of(what_, std::get<int64_t>(number.datum), oids_));
     }
     return Value{columnar::array_of(TypeKind::kText), columnar::array_from(*names.finish())};
   }
 
  private:
   OidMap oids_;
-  Numbered what_;
+  OidAlias what_;
 };
 
 class TextOfVector final : public columnar::Lookup {
  public:
   Result<Value> find(std::span<const Value> arguments) const override {
-    const columnar::ColumnPtr numbers = columnar::elements_of(std::get<std::string>(arguments[0].is), arguments[0].type.element);
+    const columnar::ColumnPtr numbers =
+        columnar::elements_of(std::get<std::string>(arguments[0].datum), arguments[0].type.element);
     std::string text;
     for (uint32_t row = 0; row < numbers->rows; ++row) text += (row == 0 ? "" : " ") + columnar::text_of(numbers->value(row));
     return Value{{TypeKind::kText}, std::move(text)};
@@ -82,7 +84,7 @@ bool is_text(const ExpressionPtr& value) {
 }
 
 // '{orders,payments}'::regclass[] is shown as it was written; arrays of numbers as names.
-Result<ExpressionPtr> cast_array(const Catalog& catalog, const ExpressionPtr& value, Numbered what) {
+Result<ExpressionPtr> cast_array(const Catalog& catalog, const ExpressionPtr& value, OidAlias what) {
   const Type type = value->type();
   if (type.kind != TypeKind::kArray || !is_integer(type.element)) {
     return columnar::make_cast(value, columnar::array_of(TypeKind::kText));
@@ -91,9 +93,9 @@ Result<ExpressionPtr> cast_array(const Catalog& catalog, const ExpressionPtr& va
 }
 
 Result<ExpressionPtr> oid_as_name(const Catalog& catalog, const ExpressionPtr& value) {
-  const Numbered what = value->type().numbered;
-  if (what == Numbered::kNothing) return value;
-  if (what == Numbered::kVector)
+  const OidAlias what = value->type().oid_alias;
+  if (what == OidAlias::kNone) return value;
+  if (what == OidAlias::kVector)
     return columnar::make_lookup("text", {value}, {TypeKind::kText}, std::make_shared<TextOfVector>());
   return columnar::make_lookup("name", {value}, {TypeKind::kText}, std::make_shared<NameOfOid>(catalog, what));
 }
@@ -102,7 +104,7 @@ Result<ExpressionPtr> oid_as_name(const Catalog& catalog, const ExpressionPtr& v
 
 Result<streams::PlanPtr> with_oids_as_names(const Catalog& catalog, streams::PlanPtr plan, size_t visible) {
   const std::span<const columnar::Field> fields = plan->schema->fields;
-  const auto has_name = [](const columnar::Field& field) { return field.type.numbered != Numbered::kNothing; };
+  const auto has_name = [](const columnar::Field& field) { return field.type.oid_alias != OidAlias::kNone; };
   if (std::ranges::none_of(fields.first(visible), has_name)) return plan;
   std::vector<ExpressionPtr> columns = columns_of(*plan->schema);
   std::vector<std::string> names;
@@ -120,7 +122,7 @@ Result<ExpressionPtr> cast_by_catalog(const Catalog& catalog, const ExpressionPt
   const auto numbered = std::ranges::find(kOidAliasTypes, type, &OidAliasType::name);
   if (numbered != std::end(kOidAliasTypes)) {
     if (is_array) return cast_array(catalog, value, numbered->what);
-    const Type wanted{.kind = TypeKind::kBigint, .numbered = numbered->what};
+    const Type wanted{.kind = TypeKind::kBigint, .oid_alias = numbered->what};
     const bool is_null = value->literal() != nullptr && value->literal()->is_null() && value->parameter() == nullptr;
     const bool is_name = is_text(value) && !is_null;
     if (!is_name) return columnar::make_cast(value, wanted);
@@ -135,7 +137,7 @@ Result<ExpressionPtr> cast_by_catalog(const Catalog& catalog, const ExpressionPt
     WEIR_TRY(ExpressionPtr text, columnar::make_cast(value, {TypeKind::kText}));
     return columnar::make_call("left", {std::move(text), columnar::make_literal({{TypeKind::kInteger}, int64_t{1}})});
   }
-  const bool has_name = value->type().numbered != Numbered::kNothing;
+  const bool has_name = value->type().oid_alias != OidAlias::kNone;
   if (has_name && !is_array && columnar::type_named(type) == TypeKind::kText) return oid_as_name(catalog, value);
   const auto plain = std::ranges::find(kPlainTypes, type, &std::pair<std::string_view, TypeKind>::first);
   if (plain == std::end(kPlainTypes)) return nullptr;

@@ -18,12 +18,12 @@ namespace weir::sql {
 namespace {
 
 using columnar::ExpressionPtr;
-using columnar::Numbered;
+using columnar::OidAlias;
 using columnar::Type;
 using columnar::TypeKind;
 using columnar::Value;
 
-using Found = decltype(Value::is);
+using Found = decltype(Value::datum);
 
 // One row of a call.
 struct CatalogCall {
@@ -31,9 +31,9 @@ struct CatalogCall {
   std::span<const Value> arguments;
 
   bool has(size_t argument) const { return argument < arguments.size() && !arguments[argument].is_null(); }
-  int64_t number(size_t argument) const { return std::get<int64_t>(arguments[argument].is); }
-  const std::string& text(size_t argument) const { return std::get<std::string>(arguments[argument].is); }
-  bool boolean(size_t argument) const { return std::get<bool>(arguments[argument].is); }
+  int64_t number(size_t argument) const { return std::get<int64_t>(arguments[argument].datum); }
+  const std::string& text(size_t argument) const { return std::get<std::string>(arguments[argument].datum); }
+  bool boolean(size_t argument) const { return std::get<bool>(arguments[argument].datum); }
   const RelationEntry* relation(size_t argument) const { return oids.relation(number(argument)); }
 };
 using CatalogEvaluator = Result<Found> (*)(const CatalogCall& call);
@@ -108,7 +108,7 @@ Result<Found> function_result(const CatalogCall& call) {
 }
 
 // Null where a name means nothing: what to_regclass and its like differ in from casts.
-template <Numbered kWhat>
+template <OidAlias kWhat>
 Result<Found> oid_or_null(const CatalogCall& call) {
   const Result<int64_t> number = resolve_oid(kWhat, call.text(0), call.oids);
   if (number) return Found(*number);
@@ -199,7 +199,7 @@ Result<Found> has_privilege(const CatalogCall& call) { return is_allowed(call.te
 constexpr Type kTextResult{TypeKind::kText}, kBigintResult{TypeKind::kBigint}, kIntegerResult{TypeKind::kInteger},
     kBooleanResult{TypeKind::kBoolean};
 constexpr Type kTextArrayResult{.kind = TypeKind::kArray, .element = TypeKind::kText};
-constexpr Type oid_alias(Numbered what) { return {.kind = TypeKind::kBigint, .numbered = what}; }
+constexpr Type oid_alias(OidAlias what) { return {.kind = TypeKind::kBigint, .oid_alias = what}; }
 
 struct CatalogFunction {
   std::string_view name;
@@ -259,12 +259,12 @@ constexpr CatalogFunction kCatalogFunctions[] = {
     {"pg_get_function_arg_default", "fi", kTextResult, always_null},
     {"pg_get_functiondef", "f", kTextResult, always_null},
 
-    {"to_regclass", "s", oid_alias(Numbered::kRelation), oid_or_null<Numbered::kRelation>},
-    {"to_regtype", "s", oid_alias(Numbered::kType), oid_or_null<Numbered::kType>},
-    {"to_regproc", "s", oid_alias(Numbered::kFunction), oid_or_null<Numbered::kFunction>},
-    {"to_regprocedure", "s", oid_alias(Numbered::kSignature), oid_or_null<Numbered::kSignature>},
-    {"to_regnamespace", "s", oid_alias(Numbered::kSchema), oid_or_null<Numbered::kSchema>},
-    {"to_regrole", "s", oid_alias(Numbered::kRole), oid_or_null<Numbered::kRole>},
+    {"to_regclass", "s", oid_alias(OidAlias::kRelation), oid_or_null<OidAlias::kRelation>},
+    {"to_regtype", "s", oid_alias(OidAlias::kType), oid_or_null<OidAlias::kType>},
+    {"to_regproc", "s", oid_alias(OidAlias::kFunction), oid_or_null<OidAlias::kFunction>},
+    {"to_regprocedure", "s", oid_alias(OidAlias::kSignature), oid_or_null<OidAlias::kSignature>},
+    {"to_regnamespace", "s", oid_alias(OidAlias::kSchema), oid_or_null<OidAlias::kSchema>},
+    {"to_regrole", "s", oid_alias(OidAlias::kRole), oid_or_null<OidAlias::kRole>},
 
     {"pg_get_userbyid", "o", kTextResult, owner_name},
     {"pg_encoding_to_char", "i", kTextResult, encoding_name},
@@ -352,7 +352,7 @@ Result<ExpressionPtr> call_catalog(const Catalog& catalog, std::string_view name
   if (name == "pg_typeof" && arguments.size() == 1) {
     const Type type = arguments[0]->type();
     constexpr int64_t kUnknownOid = 705;
-    return columnar::make_literal({oid_alias(Numbered::kType), type.kind == TypeKind::kUnknown ? kUnknownOid : oid_of(type)});
+    return columnar::make_literal({oid_alias(OidAlias::kType), type.kind == TypeKind::kUnknown ? kUnknownOid : oid_of(type)});
   }
   WEIR_TRY(ExpressionPtr of_session, call_session(catalog, name, arguments));
   if (of_session != nullptr) return of_session;

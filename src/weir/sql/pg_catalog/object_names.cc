@@ -12,7 +12,7 @@
 namespace weir::sql {
 namespace {
 
-using columnar::Numbered;
+using columnar::OidAlias;
 
 std::optional<int64_t> digits(std::string_view text) {
   int64_t number = 0;
@@ -161,34 +161,34 @@ Result<QualifiedName> name_from(std::string_view text) {
   return fail(SqlState::kSyntaxError, fmt::format("improper qualified name (too many dotted names): {}", text));
 }
 
-Result<int64_t> resolve_oid(Numbered what, std::string_view text, const OidMap& oids) {
+Result<int64_t> resolve_oid(OidAlias what, std::string_view text, const OidMap& oids) {
   if (text == "-") return 0;
   if (const std::optional<int64_t> number = digits(text)) return *number;
   switch (what) {
-    case Numbered::kRelation: return relation_oid(text, oids);
-    case Numbered::kType: return type_oid(text);
-    case Numbered::kFunction: return function_oid(text);
-    case Numbered::kSignature: return signature_oid(text);
-    case Numbered::kSchema: return schema_oid(text);
-    case Numbered::kRole: return role_oid(text);
-    case Numbered::kVector:
-    case Numbered::kNothing: break;
+    case OidAlias::kRelation: return relation_oid(text, oids);
+    case OidAlias::kType: return type_oid(text);
+    case OidAlias::kFunction: return function_oid(text);
+    case OidAlias::kSignature: return signature_oid(text);
+    case OidAlias::kSchema: return schema_oid(text);
+    case OidAlias::kRole: return role_oid(text);
+    case OidAlias::kVector:
+    case OidAlias::kNone: break;
   }
   return fail(SqlState::kInvalidTextRepresentation, fmt::format("invalid input syntax for type oid: \"{}\"", text));
 }
 
-std::string name_of(Numbered what, int64_t number, const OidMap& oids) {
-  if (number == 0 && what != Numbered::kNothing) return "-";
+std::string name_of(OidAlias what, int64_t number, const OidMap& oids) {
+  if (number == 0 && what != OidAlias::kNone) return "-";
   std::string name;
   switch (what) {
-    case Numbered::kRelation: name = relation_name(number, oids); break;
-    case Numbered::kType: name = system_type(number) == nullptr ? "" : type_text(number, std::nullopt); break;
-    case Numbered::kFunction: name = function_name(number, false); break;
-    case Numbered::kSignature: name = function_name(number, true); break;
-    case Numbered::kSchema: name = schema_name(number); break;
-    case Numbered::kRole: name = role_name(number); break;
-    case Numbered::kVector:
-    case Numbered::kNothing: break;
+    case OidAlias::kRelation: name = relation_name(number, oids); break;
+    case OidAlias::kType: name = system_type(number) == nullptr ? "" : type_text(number, std::nullopt); break;
+    case OidAlias::kFunction: name = function_name(number, false); break;
+    case OidAlias::kSignature: name = function_name(number, true); break;
+    case OidAlias::kSchema: name = schema_name(number); break;
+    case OidAlias::kRole: name = role_name(number); break;
+    case OidAlias::kVector:
+    case OidAlias::kNone: break;
   }
   return name.empty() ? fmt::format("{}", number) : name;
 }

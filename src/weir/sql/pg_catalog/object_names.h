@@ -20,8 +20,8 @@ struct QualifiedName {
 Result<QualifiedName> name_from(std::string_view text);
 
 // A number in digits, "-" for 0, or a name. Errors: kNotFound when nothing has that name, kInvalidArgument when it can be none.
-Result<int64_t> resolve_oid(columnar::Numbered what, std::string_view text, const OidMap& oids);
+Result<int64_t> resolve_oid(columnar::OidAlias what, std::string_view text, const OidMap& oids);
 // With its schema where the name alone would not find it; the number itself when nothing has it.
-std::string name_of(columnar::Numbered what, int64_t number, const OidMap& oids);
+std::string name_of(columnar::OidAlias what, int64_t number, const OidMap& oids);
 
 }  // namespace weir::sql

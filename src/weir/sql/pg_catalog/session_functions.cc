@@ -28,7 +28,7 @@ struct EffectRow {
 
 Result<Value> record_sleep(const EffectRow& row) {
   SessionContext& session = row.session;
-  const double seconds = std::get<double>(row.arguments[0].is);
+  const double seconds = std::get<double>(row.arguments[0].datum);
   const bool is_within_limit = !session.rows_max || session.effects.sleeps / session.sleep_calls < *session.rows_max;
   constexpr double kSecondsMax = 1e9;  // keeps the sum finite
   if (seconds > 0 && is_within_limit) {
@@ -41,7 +41,7 @@ Result<Value> record_sleep(const EffectRow& row) {
 template <SessionSignal kSignal>
 Result<Value> record_signal(const EffectRow& row) {
   SessionContext& session = row.session;
-  const auto pid = static_cast<int32_t>(std::get<int64_t>(row.arguments[0].is));
+  const auto pid = static_cast<int32_t>(std::get<int64_t>(row.arguments[0].datum));
   const auto target = std::ranges::find_if(session.sessions, [&](const auto& one) { return one->pid == pid; });
   if (target == session.sessions.end()) {
     if (row.weight > 0 && session.effects.warnings.size() < SessionEffects::kEffectsMax)
@@ -58,9 +58,9 @@ Result<Value> record_signal(const EffectRow& row) {
 }
 
 Result<Value> record_setting(const EffectRow& row) {
-  SessionEffects::SettingChange change{.name = columnar::in_small_letters(std::get<std::string>(row.arguments[0].is)),
-                                       .value = std::get<std::string>(row.arguments[1].is),
-                                       .is_local = std::get<bool>(row.arguments[2].is)};
+  SessionEffects::SettingChange change{.name = columnar::in_small_letters(std::get<std::string>(row.arguments[0].datum)),
+                                       .value = std::get<std::string>(row.arguments[1].datum),
+                                       .is_local = std::get<bool>(row.arguments[2].datum)};
   Result<CheckedSetting> checked = check_setting(change.name, change.value);
   if (!checked) return fail(checked.error().sql_state(), summary_of(checked.error()));
   std::vector<SessionEffects::SettingChange>& changes = row.session.effects.settings;

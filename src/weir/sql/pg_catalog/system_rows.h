@@ -31,7 +31,7 @@ class SystemRows {
   std::vector<columnar::Batch> finish();
 
  private:
-  using Cell = decltype(columnar::Value::is);
+  using Cell = decltype(columnar::Value::datum);
   SystemRows& put(std::string_view column, Cell value);
   void end_row();
 

@@ -9,7 +9,7 @@
 namespace weir::sql {
 namespace {
 
-using columnar::Numbered;
+using columnar::OidAlias;
 using columnar::TypeKind;
 
 // Without the arrays that each of these has beside it.
@@ -155,7 +155,7 @@ struct TypeMapping {
   int64_t oid;
   columnar::Type type;
 };
-constexpr columnar::Type numbered(Numbered what) { return {.kind = TypeKind::kBigint, .numbered = what}; }
+constexpr columnar::Type oid_alias_type(OidAlias what) { return {.kind = TypeKind::kBigint, .oid_alias = what}; }
 // The first of a kind is the type that it is in PostgreSQL. All that are not named are text.
 constexpr TypeMapping kTypeMappings[] = {
     {16, {TypeKind::kBoolean}},
@@ -175,12 +175,12 @@ constexpr TypeMapping kTypeMappings[] = {
     {1700, {TypeKind::kNumeric}},
     {3802, {TypeKind::kJsonb}},
     {5069, {TypeKind::kBigint}},
-    {24, numbered(Numbered::kFunction)},
-    {2202, numbered(Numbered::kSignature)},
-    {2205, numbered(Numbered::kRelation)},
-    {2206, numbered(Numbered::kType)},
-    {4089, numbered(Numbered::kSchema)},
-    {4096, numbered(Numbered::kRole)},
+    {24, oid_alias_type(OidAlias::kFunction)},
+    {2202, oid_alias_type(OidAlias::kSignature)},
+    {2205, oid_alias_type(OidAlias::kRelation)},
+    {2206, oid_alias_type(OidAlias::kType)},
+    {4089, oid_alias_type(OidAlias::kSchema)},
+    {4096, oid_alias_type(OidAlias::kRole)},
 };
 
 // The arrays of kBaseTypes have all else in common.
@@ -272,7 +272,7 @@ int64_t oid_of(const columnar::Type& type) {
     return element->array;
   }
   for (const TypeMapping& row : kTypeMappings) {
-    if (row.type.kind == type.kind && row.type.numbered == type.numbered) return row.oid;
+    if (row.type.kind == type.kind && row.type.oid_alias == type.oid_alias) return row.oid;
   }
   return kTextOid;
 }
@@ -286,7 +286,7 @@ columnar::Type type_of(const SystemType& type) {
   if (type.element != 0 && type.traits[1] == 'A') {
     columnar::Type array = columnar::array_of(type_of(*system_type(type.element)).kind);
     if (array.element == TypeKind::kArray) return {TypeKind::kText};
-    if (!type.is_array()) array.numbered = Numbered::kVector;
+    if (!type.is_array()) array.oid_alias = OidAlias::kVector;
     return array;
   }
   const auto found = std::ranges::find(kTypeMappings, type.oid, &TypeMapping::oid);

@@ -21,7 +21,7 @@ bool has_set_returning_call(const ExprPtr& expr) {
 }  // namespace
 
 ExpressionPtr ClausePlanner::placeholder(const columnar::Type& type, std::string text, Slot slot) const {
-  return columnar::make_later(type, std::move(text), std::move(slot));
+  return columnar::make_deferred(type, std::move(text), std::move(slot));
 }
 
 Result<ExpressionPtr> ClausePlanner::outer_column(const Expr& name) {
@@ -86,7 +86,7 @@ Result<void> ClausePlanner::bind_in(const Expr& expr, Binder& binder, Subquery& 
   }
   const columnar::Schema& schema = *subquery.query.plan->schema;
   if (value->type().kind == TypeKind::kUnknown) {
-    WEIR_TRY(value, columnar::make_cast(std::move(value), columnar::plain(schema.fields[0].type)));
+    WEIR_TRY(value, columnar::make_cast(std::move(value), columnar::without_modifiers(schema.fields[0].type)));
   }
   const auto as_left = columnar::make_column(0, value->type(), "the value");
   const Result<ExpressionPtr> equal = columnar::make_call("=", {as_left, column_of(schema, 0)});

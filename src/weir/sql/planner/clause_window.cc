@@ -59,7 +59,7 @@ Result<int64_t> constant_row_count(const SourceText& text, const Expr& expr) {
   if (value->is_null()) return text.error_at(expr.at, SqlState::kNullValueNotAllowed, "a number of rows is expected here");
   // No partition is as large as this, and positions that far away are computed without overflow.
   constexpr int64_t kRowsMax = INT64_MAX / 2;
-  return std::clamp(std::get<int64_t>(value->is), -kRowsMax, kRowsMax);
+  return std::clamp(std::get<int64_t>(value->datum), -kRowsMax, kRowsMax);
 }
 
 }  // namespace
@@ -161,7 +161,7 @@ Result<void> ClausePlanner::bind_function(const Expr& expr, Binder& binder, Wind
   }
   if (expr.operands.size() > 2) {
     WEIR_TRY(ExpressionPtr otherwise, binder.bind_operand(*expr.operands[2]));
-    Result<ExpressionPtr> same = columnar::make_cast(std::move(otherwise), columnar::plain(function.type), true);
+    Result<ExpressionPtr> same = columnar::make_cast(std::move(otherwise), columnar::without_modifiers(function.type), true);
     if (!same) return text.error_at(expr.operands[2]->at, same.error());
     arguments += ", " + (*same)->text();
     window.arguments.push_back(std::move(*same));

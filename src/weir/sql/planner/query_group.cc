@@ -119,7 +119,7 @@ Result<Query> QueryPlanner::grouped_query(const Select& query, const Input& inpu
   std::set<std::string> taken;
   for (size_t i = 0; i < items.all.size(); ++i) {
     const std::optional<size_t> column = as_column(*columns[i]);
-    if (column && *column != columnar::kLaterColumn && names[*column - before].empty()) {
+    if (column && *column != columnar::kDeferredColumn && names[*column - before].empty()) {
       names[*column - before] = unique_name(items.all[i].name, taken);
     }
   }

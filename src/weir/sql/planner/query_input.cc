@@ -54,7 +54,7 @@ std::vector<size_t> event_times_of(const PlanNode& plan, const Catalog& catalog)
 Result<int64_t> bind_duration(const SourceText& text, Span at, const columnar::Value& value, bool may_be_zero) {
   constexpr int64_t kDayUs = int64_t{24} * 3600 * 1'000'000;
   constexpr int64_t kDaysMax = 36500;
-  const auto* interval = std::get_if<columnar::Interval>(&value.is);
+  const auto* interval = std::get_if<columnar::Interval>(&value.datum);
   if (interval == nullptr) return text.error_at(at, SqlState::kInvalidParameterValue, "this is no length of time", kWindowHint);
   if (interval->months != 0)
     return text.error_at(at, SqlState::kInvalidParameterValue, "months and years have no fixed length",

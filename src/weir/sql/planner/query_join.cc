@@ -44,7 +44,7 @@ JoinConditions split_join_conditions(const std::vector<ExpressionPtr>& condition
   JoinConditions parts;
   for (const ExpressionPtr& condition : conditions) {
     const columnar::Value* const known = condition->literal();
-    if (known != nullptr && !known->is_null() && std::get<bool>(known->is)) continue;
+    if (known != nullptr && !known->is_null() && std::get<bool>(known->datum)) continue;
     const auto sides = condition->operands();
     if (condition->function() == "=" && sides.size() == 2 && !columns_read(*sides[0]).empty() &&
         !columns_read(*sides[1]).empty()) {
@@ -128,7 +128,7 @@ Result<QueryPlanner::Input> QueryPlanner::joined_input(const Join& join) {
     if (join.condition == nullptr) return rows;
     WEIR_TRY(const std::vector<ExpressionPtr> conditions, Binder(text_, rows.scope, "ON").conditions(*join.condition));
     const columnar::Value* const known = conditions.size() == 1 ? conditions[0]->literal() : nullptr;
-    const bool is_always = known != nullptr && (is_planner_v1() || (!known->is_null() && std::get<bool>(known->is)));
+    const bool is_always = known != nullptr && (is_planner_v1() || (!known->is_null() && std::get<bool>(known->datum)));
     if (join.kind == JoinKind::kLeft && !is_always)
       return text_.error_at(join.condition->at, SqlState::kFeatureNotSupported, "here ON takes true only",
                             "write the condition into WHERE");

@@ -241,7 +241,7 @@ Result<QueryPlanner::Limits> QueryPlanner::limits(const Select& query) const {
     const Result<columnar::Value> value = whole ? columnar::constant(**whole) : fail(whole.error());
     if (!value) return text_.error_at(expr->at, value.error());
     if (value->is_null()) return std::nullopt;
-    const int64_t count = std::get<int64_t>(value->is);
+    const int64_t count = std::get<int64_t>(value->datum);
     if (count < 0)
       return text_.error_at(
           expr->at, clause == "LIMIT" ? SqlState::kInvalidRowCountInLimitClause : SqlState::kInvalidRowCountInResultOffsetClause,

@@ -24,7 +24,7 @@ std::optional<int64_t> constant_of(const SourceText& text, const Expr& expr, Typ
   const Result<ExpressionPtr> cast = columnar::make_cast(*bound, {wanted});
   const Result<columnar::Value> value = cast ? columnar::constant(**cast) : fail(cast.error());
   if (!value || value->is_null()) return std::nullopt;
-  return std::get<int64_t>(value->is);
+  return std::get<int64_t>(value->datum);
 }
 
 void raise(std::optional<int64_t>& bound, int64_t to) { bound = std::max(bound.value_or(to), to); }

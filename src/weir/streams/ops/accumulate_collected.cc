@@ -20,7 +20,7 @@ class CollectedValues final : public Accumulator {
     for (size_t i = 0; i < rows.rows.size(); ++i) {
       const columnar::Collected one = columnar::collected_from(values->text(rows.rows[i]));
       key = groups.keys[rows.groups[i]];
-      key += one.place;
+      key += one.sort_key;
       count(key, one.cell, rows.weights[i]);
     }
   }

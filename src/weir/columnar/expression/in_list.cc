@@ -5,10 +5,10 @@
 #include <fmt/core.h>
 
 #include "weir/base/assert.h"
+#include "weir/columnar/expression/column_merger.h"
 #include "weir/columnar/expression/compound.h"
 #include "weir/columnar/expression/expression_text.h"
-#include "weir/columnar/expression/mix.h"
-#include "weir/columnar/expression/special.h"
+#include "weir/columnar/expression/special_form.h"
 #include "weir/columnar/functions/comparison.h"
 
 namespace weir::columnar {
@@ -111,8 +111,8 @@ class InList final : public Compound {
       const auto found = std::partition_point(columns_.begin(), columns_.end(), [&](const ColumnPtr& column) {
         return compare_at(kind, Operand(column.get(), true), 0, operand, row) < 0;
       });
-      const bool is_there = found != columns_.end() && compare_at(kind, Operand(found->get(), true), 0, operand, row) == 0;
-      result.fixed[row] = std::byte{is_there};
+      const bool is_found = found != columns_.end() && compare_at(kind, Operand(found->get(), true), 0, operand, row) == 0;
+      result.fixed[row] = std::byte{is_found};
     });
   }
   // NULL IN (...) is NULL, and with a NULL in the list what was not found might be it.
@@ -175,7 +175,7 @@ Result<ExpressionPtr> make_nullif(std::string_view, std::vector<ExpressionPtr> a
   const Type type = *common;
   const Type first = arguments[0]->type();
   if (!(is_integer(first.kind) && is_integer(type.kind)) && first.kind != type.kind) {
-    WEIR_TRY(arguments[0], make_cast(std::move(arguments[0]), plain(type), true));
+    WEIR_TRY(arguments[0], make_cast(std::move(arguments[0]), without_modifiers(type), true));
   }
   WEIR_TRY(ExpressionPtr equal, make_call("=", arguments));
   return make_case({{std::move(equal), make_literal({arguments[0]->type(), {}})}}, arguments[0]);

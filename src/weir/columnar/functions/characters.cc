@@ -1,4 +1,4 @@
-#include "weir/columnar/functions/letters.h"
+#include "weir/columnar/functions/characters.h"
 
 #include <algorithm>
 
@@ -56,7 +56,7 @@ void append_case_of_all(std::string_view text, bool to_lower, std::string& out) 
   }
 }
 
-bool is_of_word(std::string_view character) {
+bool is_word_character(std::string_view character) {
   if (character.size() > 1) {
     const uint32_t code = decode_character(character);
     return std::none_of(std::begin(kSigns), std::end(kSigns), [&](Codes c) { return code >= c.first && code <= c.last; });
@@ -97,12 +97,12 @@ size_t character_begin(std::string_view text, size_t number) {
 void append_lower(std::string_view text, std::string& out) { append_case_of_all(text, true, out); }
 void append_upper(std::string_view text, std::string& out) { append_case_of_all(text, false, out); }
 
-void append_capitalised(std::string_view text, std::string& out) {
+void append_initcap(std::string_view text, std::string& out) {
   bool is_inside = false;
   for (size_t at = 0; at < text.size();) {
     const std::string_view character = text.substr(at, character_bytes(text, at));
     append_case(character, is_inside, out);
-    is_inside = is_of_word(character);
+    is_inside = is_word_character(character);
     at += character.size();
   }
 }

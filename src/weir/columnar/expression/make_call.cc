@@ -3,7 +3,7 @@
 #include <fmt/core.h>
 
 #include "weir/columnar/expression/array_call.h"
-#include "weir/columnar/expression/special.h"
+#include "weir/columnar/expression/special_form.h"
 #include "weir/columnar/functions/function.h"
 
 namespace weir::columnar {
@@ -15,7 +15,7 @@ constexpr size_t kInArgumentsMax = 100'001;  // the value and its list, which a 
 Result<ExpressionPtr> make_extract_path(std::string_view name, std::vector<ExpressionPtr> arguments);
 Result<ExpressionPtr> make_in_zone(std::string_view name, std::vector<ExpressionPtr> arguments);
 
-constexpr Special kSpecials[] = {
+constexpr SpecialForm kSpecialForms[] = {
     {"and", 1, kArgumentsMax, make_junction},
     {"or", 1, kArgumentsMax, make_junction},
     {"in", 2, kInArgumentsMax, make_in},
@@ -68,7 +68,7 @@ Result<void> make_array_literal(std::vector<ExpressionPtr>& sides) {
   for (size_t i = 0; sides.size() == 2 && i < 2; ++i) {
     const Type other = sides[1 - i]->type();
     if (other.kind != TypeKind::kArray || sides[i]->type().kind != TypeKind::kUnknown || sides[i]->literal()->is_null()) continue;
-    WEIR_TRY(sides[i], make_cast(sides[i], plain(other)));
+    WEIR_TRY(sides[i], make_cast(sides[i], without_modifiers(other)));
   }
   return {};
 }
@@ -94,15 +94,16 @@ Result<ExpressionPtr> check_depth(ExpressionPtr made) {
 
 }  // namespace
 
-std::span<const Special> special_functions() { return kSpecials; }
+std::span<const SpecialForm> special_forms() { return kSpecialForms; }
 
-const Special* find_special(std::string_view name) {
-  const auto* found = std::find_if(std::begin(kSpecials), std::end(kSpecials), [&](const Special& s) { return s.name == name; });
-  return found == std::end(kSpecials) ? nullptr : found;
+const SpecialForm* find_special_form(std::string_view name) {
+  const auto* found =
+      std::find_if(std::begin(kSpecialForms), std::end(kSpecialForms), [&](const SpecialForm& s) { return s.name == name; });
+  return found == std::end(kSpecialForms) ? nullptr : found;
 }
 
 Result<ExpressionPtr> make_call(std::string_view name, std::vector<ExpressionPtr> arguments) {
-  if (const Special* special = find_special(name)) {
+  if (const SpecialForm* special = find_special_form(name)) {
     if (arguments.size() < special->arguments_min || arguments.size() > special->arguments_max) {
       return fail(arguments.size() > special->arguments_max && special->arguments_max >= kArgumentsMax
                       ? SqlState::kTooManyArguments
@@ -136,7 +137,7 @@ Result<ExpressionPtr> make_call(std::string_view name, std::vector<ExpressionPtr
   for (size_t i = 0; i < arguments.size(); ++i) {
     WEIR_TRY(arguments[i], make_cast(std::move(arguments[i]), {function->parameters[i]}, true));
   }
-  if (function->is_tried) WEIR_CHECK(try_literals(*function, arguments));
+  if (function->checks_literals) WEIR_CHECK(check_literals(*function, arguments));
   return check_depth(apply(*function, std::move(arguments)));
 }
 
@@ -147,12 +148,12 @@ Result<ExpressionPtr> make_cast(ExpressionPtr value, Type type, bool implicit) {
   if (known != nullptr && known->is_null()) return make_literal({type, {}});
   const bool has_other_elements = type.element != TypeKind::kUnknown && type.element != from.element;
   if (type == from || (implicit && from.kind == type.kind && type.precision == 0 && !has_other_elements)) return value;
-  const bool can_be_numbered = type.kind == TypeKind::kBigint || type.kind == TypeKind::kArray;
-  if (can_be_numbered && plain(from) == plain(type)) return make_numbered(std::move(value), type);
+  const bool can_be_oid = type.kind == TypeKind::kBigint || type.kind == TypeKind::kArray;
+  if (can_be_oid && without_modifiers(from) == without_modifiers(type)) return make_oid_cast(std::move(value), type);
   if (type.kind == TypeKind::kArray || from.kind == TypeKind::kArray) return make_array_cast(std::move(value), type);
   if (from.kind == TypeKind::kUnknown) {
     // Read now: an error in a literal is one of the query, not of its rows.
-    const ExpressionPtr text = make_literal({{TypeKind::kText}, known->is});
+    const ExpressionPtr text = make_literal({{TypeKind::kText}, known->datum});
     if (type.kind == TypeKind::kText) return text;
     const Function* const read = find_cast(TypeKind::kText, type.kind);
     if (read == nullptr) return fail(SqlState::kUndefinedObject, fmt::format("there are no values of type {}", name_of(type)));
@@ -160,7 +161,7 @@ Result<ExpressionPtr> make_cast(ExpressionPtr value, Type type, bool implicit) {
     return make_literal(std::move(made));
   }
   const Function* const cast = find_cast(from.kind, type.kind);
-  if (cast == nullptr || (implicit && from.kind != type.kind && !converts_by_itself(from.kind, type.kind))) {
+  if (cast == nullptr || (implicit && from.kind != type.kind && !is_implicitly_castable(from.kind, type.kind))) {
     return fail(SqlState::kCannotCoerce, fmt::format("cannot cast type {} to {}", name_of(from), name_of(type)));
   }
   return check_depth(apply(*cast, {std::move(value)}, type));

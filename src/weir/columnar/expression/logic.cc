@@ -5,10 +5,10 @@
 #include <fmt/core.h>
 
 #include "weir/base/assert.h"
+#include "weir/columnar/expression/column_merger.h"
 #include "weir/columnar/expression/compound.h"
 #include "weir/columnar/expression/expression_text.h"
-#include "weir/columnar/expression/mix.h"
-#include "weir/columnar/expression/special.h"
+#include "weir/columnar/expression/special_form.h"
 
 namespace weir::columnar {
 namespace {
@@ -113,7 +113,7 @@ Result<ExpressionPtr> make_junction(std::string_view name, std::vector<Expressio
       flat.insert(flat.end(), inner->arguments().begin(), inner->arguments().end());
     } else if (value == nullptr || value->is_null()) {
       flat.push_back(condition);
-    } else if (std::get<bool>(value->is) != is_and) {
+    } else if (std::get<bool>(value->datum) != is_and) {
       return condition;
     }
   }

@@ -2,9 +2,9 @@
 #include <algorithm>
 #include <vector>
 
+#include "weir/columnar/functions/characters.h"
 #include "weir/columnar/functions/each.h"
 #include "weir/columnar/functions/families.h"
-#include "weir/columnar/functions/letters.h"
 
 namespace weir::columnar {
 namespace {
@@ -59,7 +59,7 @@ void overlaid_as_long(std::string_view text, std::string_view part, int32_t star
 
 int32_t text_bits(std::string_view text) { return static_cast<int32_t>(text.size() * 8); }
 
-constexpr Function kTextChanges[] = {
+constexpr Function kTextEdits[] = {
     {"translate", {kText, kText, kText}, kText, each_with<Translated>},
     {"overlay", {kText, kText, kInteger}, kText, each<overlaid_as_long>},
     {"overlay", {kText, kText, kInteger, kInteger}, kText, each<overlaid>},
@@ -68,6 +68,6 @@ constexpr Function kTextChanges[] = {
 
 }  // namespace
 
-std::span<const Function> text_change_functions() { return kTextChanges; }
+std::span<const Function> text_edit_functions() { return kTextEdits; }
 
 }  // namespace weir::columnar

@@ -4,7 +4,7 @@
 #include "weir/base/assert.h"
 #include "weir/columnar/expression/compound.h"
 #include "weir/columnar/expression/expression_text.h"
-#include "weir/columnar/expression/special.h"
+#include "weir/columnar/expression/special_form.h"
 #include "weir/columnar/functions/each.h"
 
 namespace weir::columnar {

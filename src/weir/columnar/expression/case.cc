@@ -2,10 +2,10 @@
 #include <fmt/core.h>
 
 #include "weir/base/assert.h"
+#include "weir/columnar/expression/column_merger.h"
 #include "weir/columnar/expression/compound.h"
 #include "weir/columnar/expression/expression_text.h"
-#include "weir/columnar/expression/mix.h"
-#include "weir/columnar/expression/special.h"
+#include "weir/columnar/expression/special_form.h"
 
 namespace weir::columnar {
 namespace {
@@ -16,18 +16,18 @@ class Case final : public Compound {
   Case(Type type, std::vector<ExpressionPtr> arguments) : Compound(type, std::move(arguments), false) {}
 
   ColumnPtr evaluate(const Batch& batch, Selection selected, RowErrors& errors) const override {
-    Mix mix(type(), batch.rows);
+    ColumnMerger merger(type(), batch.rows);
     std::vector<uint32_t> open;
-    Selection asked = selected;
-    for (size_t i = 0; i + 1 < arguments().size() && (asked == nullptr || !asked->empty()); i += 2) {
-      const ColumnPtr condition = arguments()[i]->evaluate(batch, asked, errors);
-      const std::vector<uint32_t> taken = rows_where_true(*condition, asked);
-      mix.take(*arguments()[i + 1], batch, &taken, errors);
-      open = rows_where_not_true(*condition, asked);
-      asked = &open;
+    Selection remaining = selected;
+    for (size_t i = 0; i + 1 < arguments().size() && (remaining == nullptr || !remaining->empty()); i += 2) {
+      const ColumnPtr condition = arguments()[i]->evaluate(batch, remaining, errors);
+      const std::vector<uint32_t> taken = rows_where_true(*condition, remaining);
+      merger.take(*arguments()[i + 1], batch, &taken, errors);
+      open = rows_where_not_true(*condition, remaining);
+      remaining = &open;
     }
-    mix.take(*arguments().back(), batch, asked, errors);
-    return std::make_shared<Column>(mix.finish(errors));
+    merger.take(*arguments().back(), batch, remaining, errors);
+    return std::make_shared<Column>(merger.finish(errors));
   }
   std::string text() const override {
     std::string text = "CASE";
@@ -51,16 +51,16 @@ class Coalesce final : public Compound {
   Coalesce(Type type, std::vector<ExpressionPtr> arguments) : Compound(type, std::move(arguments), false) {}
 
   ColumnPtr evaluate(const Batch& batch, Selection selected, RowErrors& errors) const override {
-    Mix mix(type(), batch.rows);
+    ColumnMerger merger(type(), batch.rows);
     std::vector<uint32_t> open;
-    Selection asked = selected;
+    Selection remaining = selected;
     for (const ExpressionPtr& argument : arguments()) {
-      mix.take(*argument, batch, asked, errors);
+      merger.take(*argument, batch, remaining, errors);
       // A literal is the last argument, and not NULL.
-      if (argument->literal() == nullptr) open = mix.null_rows(asked);
-      asked = &open;
+      if (argument->literal() == nullptr) open = merger.null_rows(remaining);
+      remaining = &open;
     }
-    return std::make_shared<Column>(mix.finish(errors));
+    return std::make_shared<Column>(merger.finish(errors));
   }
   std::string text() const override { return call_text("coalesce", arguments()); }
   ExpressionPtr substitute(const std::vector<ExpressionPtr>& by) const override {
@@ -87,7 +87,7 @@ Result<ExpressionPtr> make_case(std::vector<CaseBranch> branches, ExpressionPtr 
   std::vector<ExpressionPtr> arguments;
   for (CaseBranch& branch : branches) {
     if (const Value* known = branch.condition->literal()) {
-      if (known->is_null() || !std::get<bool>(known->is)) continue;
+      if (known->is_null() || !std::get<bool>(known->datum)) continue;
       otherwise = std::move(branch.result);
       break;
     }

@@ -15,7 +15,7 @@ Value zero_of(TypeKind kind) {
 
 }  // namespace
 
-Result<void> try_literals(const Function& function, std::span<const ExpressionPtr> arguments) {
+Result<void> check_literals(const Function& function, std::span<const ExpressionPtr> arguments) {
   std::vector<ExpressionPtr> tried(arguments.begin(), arguments.end());
   for (ExpressionPtr& argument : tried) {
     if (argument->literal() != nullptr) continue;

@@ -1,9 +1,9 @@
-#include "weir/columnar/functions/pattern_text.h"
+#include "weir/columnar/functions/regex_syntax.h"
 
 #include <algorithm>
 #include <iterator>
 
-#include "weir/columnar/functions/letters.h"
+#include "weir/columnar/functions/characters.h"
 
 namespace weir::columnar {
 
@@ -11,7 +11,7 @@ namespace {
 
 struct LetterClass {
   std::string_view written;
-  std::string_view is;  // within []
+  std::string_view replacement;  // within []
 };
 // RE2 takes these for letters of ASCII.
 constexpr LetterClass kLetterClasses[] = {
@@ -30,7 +30,7 @@ std::string pattern_for_re2(std::string_view pattern) {
     const auto* const letters =
         std::ranges::find_if(kLetterClasses, [&](const LetterClass& one) { return rest.starts_with(one.written); });
     if (letters != std::end(kLetterClasses) && (is_in_class || rest[0] == '\\')) {
-      text += is_in_class ? std::string(letters->is) : "[" + std::string(letters->is) + "]";
+      text += is_in_class ? std::string(letters->replacement) : "[" + std::string(letters->replacement) + "]";
       i += letters->written.size() - 1;
     } else if (rest.starts_with("\\W") && !is_in_class) {
       text += "[^\\p{L}\\p{N}_]";

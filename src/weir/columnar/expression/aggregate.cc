@@ -2,7 +2,7 @@
 
 #include <fmt/core.h>
 
-#include "weir/columnar/expression/special.h"
+#include "weir/columnar/expression/special_form.h"
 #include "weir/columnar/functions/function.h"
 #include "weir/columnar/hinted_error.h"
 
@@ -57,7 +57,7 @@ bool is_aggregate(std::string_view name) {
 
 bool has_order(TypeKind kind) { return kind != kBoolean && kind != kJsonb; }
 
-std::unexpected<Error> no_such_aggregate(std::string_view name, const Type& type) {
+std::unexpected<Error> undefined_aggregate(std::string_view name, const Type& type) {
   return fail(SqlState::kUndefinedFunction, fmt::format("function {}({}) does not exist", name, name_of({type.kind})));
 }
 
@@ -88,16 +88,16 @@ Result<Aggregate> make_aggregate(std::string_view name, ExpressionPtr argument, 
   const Type type = argument->type();
   if (name == "count") return Aggregate{AggregateKind::kCount, std::move(argument), is_distinct, std::move(filter), {kBigint}};
   if (name == "min" || name == "max") {
-    if (!has_order(type.kind)) return no_such_aggregate(name, type);
+    if (!has_order(type.kind)) return undefined_aggregate(name, type);
     const AggregateKind kind = name == "min" ? AggregateKind::kMin : AggregateKind::kMax;
-    return Aggregate{kind, std::move(argument), is_distinct, std::move(filter), plain(type)};
+    return Aggregate{kind, std::move(argument), is_distinct, std::move(filter), without_modifiers(type)};
   }
   for (const AggregateRow& row : kAggregates) {
     if (row.name == name && row.argument == type.kind) {
       return Aggregate{row.kind, std::move(argument), is_distinct, std::move(filter), {row.result}};
     }
   }
-  return no_such_aggregate(name, type);
+  return undefined_aggregate(name, type);
 }
 
 }  // namespace weir::columnar

@@ -9,16 +9,16 @@
 
 namespace weir::columnar {
 
-using SpecialMaker = Result<ExpressionPtr> (*)(std::string_view name, std::vector<ExpressionPtr> arguments);
-struct Special {
+using SpecialFormFactory = Result<ExpressionPtr> (*)(std::string_view name, std::vector<ExpressionPtr> arguments);
+struct SpecialForm {
   std::string_view name;
   size_t arguments_min;
   size_t arguments_max;
-  SpecialMaker make;
+  SpecialFormFactory make;
 };
-std::span<const Special> special_functions();
+std::span<const SpecialForm> special_forms();
 // Null when `name` is an ordinary function or operator.
-const Special* find_special(std::string_view name);
+const SpecialForm* find_special_form(std::string_view name);
 
 Result<ExpressionPtr> make_junction(std::string_view name, std::vector<ExpressionPtr> arguments);  // and, or
 Result<ExpressionPtr> make_in(std::string_view name, std::vector<ExpressionPtr> arguments);
@@ -31,7 +31,7 @@ Result<ExpressionPtr> make_concat(std::string_view name, std::vector<ExpressionP
 Result<ExpressionPtr> make_array_cast(ExpressionPtr value, Type type);
 
 // CAST where only Type::numbered is another one.
-ExpressionPtr make_numbered(ExpressionPtr value, Type type);
+ExpressionPtr make_oid_cast(ExpressionPtr value, Type type);
 
 // `value` as a boolean; the error is "argument of WHERE must be type boolean, not type integer".
 Result<ExpressionPtr> as_condition(std::string_view place, ExpressionPtr value);

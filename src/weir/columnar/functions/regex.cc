@@ -9,10 +9,10 @@
 
 #include "weir/columnar/array.h"
 #include "weir/columnar/expression/array_call.h"
+#include "weir/columnar/functions/characters.h"
 #include "weir/columnar/functions/each.h"
 #include "weir/columnar/functions/families.h"
-#include "weir/columnar/functions/letters.h"
-#include "weir/columnar/functions/pattern_text.h"
+#include "weir/columnar/functions/regex_syntax.h"
 
 namespace weir::columnar {
 namespace {
@@ -28,7 +28,7 @@ bool is_flag_set(std::string_view flags, std::string_view setting, char clearing
 }
 
 // Empty if all flags are known.
-std::string fault_of_flags(std::string_view flags) {
+std::string check_flags(std::string_view flags) {
   const size_t unknown = flags.find_first_not_of("cgimns");
   if (unknown == std::string_view::npos) return {};
   return fmt::format("invalid regular expression option: \"{}\"", flags.substr(unknown, character_bytes(flags, unknown)));
@@ -47,8 +47,8 @@ std::unique_ptr<re2::RE2> compiled(std::string_view pattern, std::string_view fl
 }
 
 // As PostgreSQL says it.
-std::string fault_of(const re2::RE2& pattern) {
-  const auto sentence = [&]() -> std::string {
+std::string error_message_of(const re2::RE2& pattern) {
+  const auto reason = [&]() -> std::string {
     switch (pattern.error_code()) {
       case re2::RE2::ErrorMissingParen:
       case re2::RE2::ErrorUnexpectedParen: return "parentheses () not balanced";
@@ -61,11 +61,11 @@ std::string fault_of(const re2::RE2& pattern) {
       default: return pattern.error();
     }
   };
-  return "invalid regular expression: " + sentence();
+  return "invalid regular expression: " + reason();
 }
 
 // The pattern of the row before: it is nearly always the same.
-class Pattern {
+class CachedRegex {
  public:
   // Null, and the row fails: it is none.
   const re2::RE2* of(std::string_view pattern, std::string_view flags, Row& row) {
@@ -74,12 +74,12 @@ class Pattern {
       flags_ = flags;
       compiled_ = compiled(pattern, flags);
     }
-    if (std::string fault = fault_of_flags(flags); !fault.empty()) {
-      row.fail(SqlState::kInvalidParameterValue, std::move(fault));
+    if (std::string error = check_flags(flags); !error.empty()) {
+      row.fail(SqlState::kInvalidParameterValue, std::move(error));
       return nullptr;
     }
     if (compiled_->ok()) return compiled_.get();
-    row.fail(SqlState::kInvalidRegularExpression, fault_of(*compiled_));
+    row.fail(SqlState::kInvalidRegularExpression, error_message_of(*compiled_));
     return nullptr;
   }
 
@@ -93,7 +93,7 @@ re2::StringPiece piece(std::string_view text) { return {text.data(), text.size()
 std::string_view view(const re2::StringPiece& text) { return {text.data(), text.size()}; }
 
 // Where to look for the next match: one of no characters would be found again.
-size_t behind(const re2::StringPiece& match, std::string_view text) {
+size_t next_search_offset(const re2::StringPiece& match, std::string_view text) {
   const auto end = static_cast<size_t>(match.data() - text.data()) + match.size();
   return !match.empty() ? end : end < text.size() ? end + character_bytes(text, end) : text.size() + 1;
 }
@@ -104,7 +104,7 @@ struct Matches {
     const re2::RE2* const compiled = pattern_.of(pattern, any_case ? "i" : "", row);
     return compiled != nullptr && re2::RE2::PartialMatch(piece(text), *compiled) == wanted;
   }
-  Pattern pattern_;
+  CachedRegex pattern_;
 };
 
 // \1 and \& in the replacement are parts of what was found: RE2 writes \0 for the whole. A group that the pattern lacks is
@@ -136,7 +136,7 @@ size_t rewritten_bytes(std::string_view rewrite, const std::vector<re2::StringPi
   return bytes;
 }
 
-struct Replaced {
+struct RegexpReplace {
   void operator()(std::string_view text, std::string_view pattern, std::string_view replacement, std::string_view flags,
                   std::string& out, Row& row) {
     const re2::RE2* const compiled = pattern_.of(pattern, flags, row);
@@ -157,22 +157,22 @@ struct Replaced {
       compiled->Rewrite(&out, rewrite, parts_.data(), count);
       copied = begin + parts_[0].size();
       if (!is_global) break;
-      at = behind(parts_[0], text);
+      at = next_search_offset(parts_[0], text);
     }
     out += text.substr(copied);
   }
-  Pattern pattern_;
+  CachedRegex pattern_;
   std::vector<re2::StringPiece> parts_;
 };
-struct ReplacedOnce {
+struct RegexpReplaceFirst {
   void operator()(std::string_view text, std::string_view pattern, std::string_view replacement, std::string& out, Row& row) {
     replaced_(text, pattern, replacement, "", out, row);
   }
-  Replaced replaced_;
+  RegexpReplace replaced_;
 };
 
 // substring(text FROM pattern): the first part in parentheses, or all that was found.
-struct Found {
+struct RegexpSubstring {
   bool operator()(std::string_view text, std::string_view pattern, std::string& out, Row& row) {
     const re2::RE2* const compiled = pattern_.of(pattern, "", row);
     if (compiled == nullptr) return false;
@@ -183,7 +183,7 @@ struct Found {
     out += view(parts[wanted - 1]);
     return true;
   }
-  Pattern pattern_;
+  CachedRegex pattern_;
 };
 
 // Calls `visit` with each place where the pattern is found, from character `start` on, until it says false. The row fails: there
@@ -198,11 +198,11 @@ void each_match(const re2::RE2* compiled, std::string_view text, int32_t start, 
   re2::StringPiece found;
   while (at <= text.size() && compiled->Match(piece(text), at, text.size(), re2::RE2::UNANCHORED, &found, 1)) {
     if (!visit(found)) return;
-    at = behind(found, text);
+    at = next_search_offset(found, text);
   }
 }
 
-struct Counted {
+struct RegexpCount {
   int32_t operator()(std::string_view text, std::string_view pattern, int32_t start, std::string_view flags, Row& row) {
     int32_t count = 0;
     each_match(pattern_.of(pattern, flags, row), text, start, row, [&](const re2::StringPiece&) {
@@ -211,21 +211,21 @@ struct Counted {
     });
     return count;
   }
-  Pattern pattern_;
+  CachedRegex pattern_;
 };
-struct CountedFrom {
+struct RegexpCountFrom {
   int32_t operator()(std::string_view text, std::string_view pattern, int32_t start, Row& row) {
     return counted_(text, pattern, start, "", row);
   }
-  Counted counted_;
+  RegexpCount counted_;
 };
-struct CountedAll {
+struct RegexpCountAll {
   int32_t operator()(std::string_view text, std::string_view pattern, Row& row) { return counted_(text, pattern, 1, "", row); }
-  Counted counted_;
+  RegexpCount counted_;
 };
 
 // The match with that number; null: there are fewer.
-class NumberedMatch {
+class NthMatch {
  public:
   std::optional<re2::StringPiece> find(std::string_view text, std::string_view pattern, int32_t start, int32_t number, Row& row) {
     std::optional<re2::StringPiece> match;
@@ -239,50 +239,50 @@ class NumberedMatch {
   }
 
  private:
-  Pattern pattern_;
+  CachedRegex pattern_;
 };
-struct PartFound : NumberedMatch {
+struct RegexpSubstr : NthMatch {
   bool operator()(std::string_view text, std::string_view pattern, int32_t start, int32_t number, std::string& out, Row& row) {
     const auto found = find(text, pattern, start, number, row);
     if (found) out += view(*found);
     return found.has_value();
   }
 };
-struct PartFoundFrom {
+struct RegexpSubstrFrom {
   bool operator()(std::string_view text, std::string_view pattern, int32_t start, std::string& out, Row& row) {
     return part_(text, pattern, start, 1, out, row);
   }
-  PartFound part_;
+  RegexpSubstr part_;
 };
-struct FirstPartFound {
+struct RegexpSubstrFirst {
   bool operator()(std::string_view text, std::string_view pattern, std::string& out, Row& row) {
     return part_(text, pattern, 1, 1, out, row);
   }
-  PartFound part_;
+  RegexpSubstr part_;
 };
-struct PlaceFound : NumberedMatch {
+struct RegexpInstr : NthMatch {
   int32_t operator()(std::string_view text, std::string_view pattern, int32_t start, int32_t number, Row& row) {
     const auto found = find(text, pattern, start, number, row);
     if (!found) return 0;
     return static_cast<int32_t>(count_characters(text.substr(0, static_cast<size_t>(found->data() - text.data())))) + 1;
   }
 };
-struct PlaceFoundFrom {
+struct RegexpInstrFrom {
   int32_t operator()(std::string_view text, std::string_view pattern, int32_t start, Row& row) {
     return place_(text, pattern, start, 1, row);
   }
-  PlaceFound place_;
+  RegexpInstr place_;
 };
-struct FirstPlaceFound {
+struct RegexpInstrFirst {
   int32_t operator()(std::string_view text, std::string_view pattern, Row& row) { return place_(text, pattern, 1, 1, row); }
-  PlaceFound place_;
+  RegexpInstr place_;
 };
 struct MatchesWith {
   bool operator()(std::string_view text, std::string_view pattern, std::string_view flags, Row& row) {
     const re2::RE2* const compiled = pattern_.of(pattern, flags, row);
     return compiled != nullptr && re2::RE2::PartialMatch(piece(text), *compiled);
   }
-  Pattern pattern_;
+  CachedRegex pattern_;
 };
 
 void similar_with(std::string_view pattern, std::string_view escape, std::string& out, Row& row) {
@@ -294,24 +294,24 @@ void similar(std::string_view pattern, std::string& out) { append_similar(patter
 constexpr Function kPatterns[] = {
     {"similar to", {kText}, kText, each<similar>},
     {"similar to", {kText, kText}, kText, each<similar_with>},
-    {"regexp_count", {kText, kText}, kInteger, each_with<CountedAll>},
-    {"regexp_count", {kText, kText, kInteger}, kInteger, each_with<CountedFrom>},
-    {"regexp_count", {kText, kText, kInteger, kText}, kInteger, each_with<Counted>},
-    {"regexp_substr", {kText, kText}, kText, each_with<FirstPartFound>},
-    {"regexp_substr", {kText, kText, kInteger}, kText, each_with<PartFoundFrom>},
-    {"regexp_substr", {kText, kText, kInteger, kInteger}, kText, each_with<PartFound>},
-    {"regexp_instr", {kText, kText}, kInteger, each_with<FirstPlaceFound>},
-    {"regexp_instr", {kText, kText, kInteger}, kInteger, each_with<PlaceFoundFrom>},
-    {"regexp_instr", {kText, kText, kInteger, kInteger}, kInteger, each_with<PlaceFound>},
+    {"regexp_count", {kText, kText}, kInteger, each_with<RegexpCountAll>},
+    {"regexp_count", {kText, kText, kInteger}, kInteger, each_with<RegexpCountFrom>},
+    {"regexp_count", {kText, kText, kInteger, kText}, kInteger, each_with<RegexpCount>},
+    {"regexp_substr", {kText, kText}, kText, each_with<RegexpSubstrFirst>},
+    {"regexp_substr", {kText, kText, kInteger}, kText, each_with<RegexpSubstrFrom>},
+    {"regexp_substr", {kText, kText, kInteger, kInteger}, kText, each_with<RegexpSubstr>},
+    {"regexp_instr", {kText, kText}, kInteger, each_with<RegexpInstrFirst>},
+    {"regexp_instr", {kText, kText, kInteger}, kInteger, each_with<RegexpInstrFrom>},
+    {"regexp_instr", {kText, kText, kInteger, kInteger}, kInteger, each_with<RegexpInstr>},
     {"regexp_like", {kText, kText, kText}, kBoolean, each_with<MatchesWith>},
     {"~", {kText, kText}, kBoolean, each_with<Matches<true, false>>},
     {"!~", {kText, kText}, kBoolean, each_with<Matches<false, false>>},
     {"~*", {kText, kText}, kBoolean, each_with<Matches<true, true>>},
     {"!~*", {kText, kText}, kBoolean, each_with<Matches<false, true>>},
     {"regexp_like", {kText, kText}, kBoolean, each_with<Matches<true, false>>},
-    {"regexp_replace", {kText, kText, kText}, kText, each_with<ReplacedOnce>},
-    {"regexp_replace", {kText, kText, kText, kText}, kText, each_with<Replaced>},
-    {"substring", {kText, kText}, kText, each_with<Found>},
+    {"regexp_replace", {kText, kText, kText}, kText, each_with<RegexpReplaceFirst>},
+    {"regexp_replace", {kText, kText, kText, kText}, kText, each_with<RegexpReplace>},
+    {"substring", {kText, kText}, kText, each_with<RegexpSubstring>},
 };
 
 // --- what gives several texts
@@ -323,13 +323,13 @@ Result<Type> pattern_type(std::string_view, std::vector<ExpressionPtr>& argument
 
 std::unique_ptr<re2::RE2> pattern_of(const ArrayRow& row) {
   const std::string_view flags = row.arguments.size() > 2 ? row.get<std::string_view>(2) : "";
-  if (std::string fault = fault_of_flags(flags); !fault.empty()) {
-    row.fail(SqlState::kInvalidParameterValue, std::move(fault));
+  if (std::string error = check_flags(flags); !error.empty()) {
+    row.fail(SqlState::kInvalidParameterValue, std::move(error));
     return nullptr;
   }
   std::unique_ptr<re2::RE2> pattern = compiled(row.get<std::string_view>(1), flags);
   if (pattern->ok()) return pattern;
-  row.fail(SqlState::kInvalidRegularExpression, fault_of(*pattern));
+  row.fail(SqlState::kInvalidRegularExpression, error_message_of(*pattern));
   return nullptr;
 }
 
@@ -372,7 +372,7 @@ void all_matches(const ArrayRow& row) {
       parts[i].data() == nullptr ? found.add_null() : found.add_text(view(parts[i]));
     }
     matches.add_text(array_text(array_from(*found.finish()), kText));
-    at = behind(parts[0], text);
+    at = next_search_offset(parts[0], text);
   }
   row.out.add_text(array_from(*matches.finish()));
 }
@@ -389,12 +389,12 @@ void split_by_pattern(const ArrayRow& row) {
     const size_t end = place + found.size();
     if (found.empty() && (place >= text.size() || place == begin)) {  // between characters, but not at the ends
       if (place >= text.size()) break;
-      at = behind(found, text);
+      at = next_search_offset(found, text);
       continue;
     }
     parts.add_text(text.substr(begin, place - begin));
     begin = end;
-    at = behind(found, text);
+    at = next_search_offset(found, text);
   }
   parts.add_text(text.substr(begin));
   row.out.add_text(array_from(*parts.finish()));
@@ -409,7 +409,7 @@ constexpr ArrayFunction kPatternArrays[] = {
 
 }  // namespace
 
-std::span<const Function> pattern_functions() { return kPatterns; }
-std::span<const ArrayFunction> pattern_array_functions() { return kPatternArrays; }
+std::span<const Function> regex_functions() { return kPatterns; }
+std::span<const ArrayFunction> regex_array_functions() { return kPatternArrays; }
 
 }  // namespace weir::columnar

@@ -18,7 +18,7 @@ size_t character_begin(std::string_view text, size_t number);
 void append_lower(std::string_view text, std::string& out);
 void append_upper(std::string_view text, std::string& out);
 // The first letter of each word large, the others small.
-void append_capitalised(std::string_view text, std::string& out);
+void append_initcap(std::string_view text, std::string& out);
 
 // The letter itself when it has no other case, or lies in ASCII.
 uint32_t small_letter(uint32_t code);

@@ -5,16 +5,16 @@
 #include "weir/base/assert.h"
 #include "weir/columnar/expression/collection.h"
 #include "weir/columnar/expression/compound.h"
-#include "weir/columnar/expression/special.h"
+#include "weir/columnar/expression/special_form.h"
 #include "weir/columnar/value_limit.h"
 
 namespace weir::columnar {
 namespace {
 
 // Arguments: the value, then what it is ordered by.
-class Placed final : public Compound {
+class CollectedValue final : public Compound {
  public:
-  Placed(std::vector<ExpressionPtr> arguments, std::vector<SortOrder> orders)
+  CollectedValue(std::vector<ExpressionPtr> arguments, std::vector<SortOrder> orders)
       : Compound({TypeKind::kText}, std::move(arguments), false), orders_(std::move(orders)) {}
 
   ColumnPtr evaluate(const Batch& batch, Selection selected, RowErrors& errors) const override {
@@ -46,7 +46,7 @@ class Placed final : public Compound {
     return text;
   }
   ExpressionPtr substitute(const std::vector<ExpressionPtr>& by) const override {
-    return std::make_shared<Placed>(substituted(by), orders_);
+    return std::make_shared<CollectedValue>(substituted(by), orders_);
   }
 
  private:
@@ -72,8 +72,8 @@ Result<Aggregate> make_collection(ExpressionPtr value, std::vector<SortKey> orde
     arguments.push_back(std::move(key.value));
     orders.push_back(key.order);
   }
-  auto placed = std::make_shared<Placed>(std::move(arguments), std::move(orders));
-  return Aggregate{AggregateKind::kCollect, std::move(placed), is_distinct, std::move(filter), type};
+  auto collected = std::make_shared<CollectedValue>(std::move(arguments), std::move(orders));
+  return Aggregate{AggregateKind::kCollect, std::move(collected), is_distinct, std::move(filter), type};
 }
 
 Collected collected_from(std::string_view argument) {

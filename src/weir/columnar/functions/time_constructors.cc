@@ -42,7 +42,7 @@ Interval days_to_months(Interval value, Row& row) {
   return value;
 }
 // All three parts have one sign in the end.
-Interval in_order(Interval value, Row& row) {
+Interval justify_interval(Interval value, Row& row) {
   carry(value.microseconds, value.days, kDayUs, row);
   carry(value.days, value.months, kJustifiedMonthDays, row);
   if (value.months > 0 && (value.days < 0 || (value.days == 0 && value.microseconds < 0))) {
@@ -62,10 +62,10 @@ Interval in_order(Interval value, Row& row) {
   return value;
 }
 
-constexpr Function kTimeMaking[] = {
+constexpr Function kJustifyFunctions[] = {
     {"justify_hours", {kInterval}, kInterval, each<hours_to_days>},
     {"justify_days", {kInterval}, kInterval, each<days_to_months>},
-    {"justify_interval", {kInterval}, kInterval, each<in_order>},
+    {"justify_interval", {kInterval}, kInterval, each<justify_interval>},
 };
 
 // --- of more numbers than a table row has place for
@@ -116,7 +116,7 @@ void moment_of_numbers(const ArrayRow& row) {
               static_cast<int64_t>(std::rint(seconds * 1e6)));
 }
 
-constexpr ArrayFunction kTimesOfNumbers[] = {
+constexpr ArrayFunction kTimeConstructors[] = {
     {"make_interval", 0, kTimeNumbersMax, from_numbers<kInterval, kTimeNumbersMax - 1>, interval_of_numbers},
     {"make_timestamp", 6, 6, from_numbers<kTimestamp, 5>, moment_of_numbers},
     {"make_timestamptz", 6, 6, from_numbers<kTimestamptz, 5>, moment_of_numbers},
@@ -124,7 +124,7 @@ constexpr ArrayFunction kTimesOfNumbers[] = {
 
 }  // namespace
 
-std::span<const Function> time_making_functions() { return kTimeMaking; }
-std::span<const ArrayFunction> times_of_numbers() { return kTimesOfNumbers; }
+std::span<const Function> justify_functions() { return kJustifyFunctions; }
+std::span<const ArrayFunction> time_constructors() { return kTimeConstructors; }
 
 }  // namespace weir::columnar

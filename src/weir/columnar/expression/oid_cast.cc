@@ -1,30 +1,30 @@
 // A cast between numbers of different things, 'orders'::regclass::oid: only the type is another one.
 #include "weir/columnar/expression/compound.h"
-#include "weir/columnar/expression/special.h"
+#include "weir/columnar/expression/special_form.h"
 
 namespace weir::columnar {
 namespace {
 
-class Renumbered final : public Compound {
+class OidCast final : public Compound {
  public:
-  Renumbered(ExpressionPtr value, Type type) : Compound(type, {std::move(value)}, false) {}
+  OidCast(ExpressionPtr value, Type type) : Compound(type, {std::move(value)}, false) {}
 
   ColumnPtr evaluate(const Batch& batch, Selection selected, RowErrors& errors) const override {
     return arguments()[0]->evaluate(batch, selected, errors);
   }
   std::string text() const override { return arguments()[0]->text(); }
   ExpressionPtr substitute(const std::vector<ExpressionPtr>& by) const override {
-    return make_numbered(substituted(by)[0], type());
+    return make_oid_cast(substituted(by)[0], type());
   }
 };
 
 }  // namespace
 
-ExpressionPtr make_numbered(ExpressionPtr value, Type type) {
+ExpressionPtr make_oid_cast(ExpressionPtr value, Type type) {
   if (value->type() == type) return value;
   const Value* const known = value->literal();
-  if (known != nullptr && value->parameter() == nullptr) return make_literal({type, known->is});
-  return std::make_shared<Renumbered>(std::move(value), type);
+  if (known != nullptr && value->parameter() == nullptr) return make_literal({type, known->datum});
+  return std::make_shared<OidCast>(std::move(value), type);
 }
 
 }  // namespace weir::columnar

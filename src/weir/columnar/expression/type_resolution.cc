@@ -3,7 +3,7 @@
 
 #include <fmt/core.h>
 
-#include "weir/columnar/expression/special.h"
+#include "weir/columnar/expression/special_form.h"
 #include "weir/columnar/functions/function.h"
 #include "weir/columnar/hinted_error.h"
 
@@ -16,7 +16,7 @@ struct Pair {
   TypeKind from;
   TypeKind to;
 };
-constexpr Pair kByItself[] = {
+constexpr Pair kImplicitCasts[] = {
     {kSmallint, kInteger}, {kSmallint, kBigint},  {kSmallint, kNumeric},      {kSmallint, kFloat8}, {kInteger, kBigint},
     {kInteger, kNumeric},  {kInteger, kFloat8},   {kBigint, kNumeric},        {kBigint, kFloat8},   {kNumeric, kFloat8},
     {kDate, kTimestamp},   {kDate, kTimestamptz}, {kTimestamp, kTimestamptz},
@@ -50,7 +50,7 @@ using Kinds = std::span<const TypeKind>;
 bool accepts(const Function& function, Kinds arguments) {
   for (size_t i = 0; i < arguments.size(); ++i) {
     const TypeKind from = arguments[i], to = function.parameters[i];
-    if (from != to && from != kUnknown && !converts_by_itself(from, to)) return false;
+    if (from != to && from != kUnknown && !is_implicitly_castable(from, to)) return false;
   }
   return true;
 }
@@ -145,14 +145,14 @@ size_t distance(std::string_view a, std::string_view b, size_t limit) {
 }
 
 // What other databases call them.
-constexpr std::pair<std::string_view, std::string_view> kOthersFunctions[] = {
+constexpr std::pair<std::string_view, std::string_view> kFunctionAliases[] = {
     {"ifnull", "coalesce"}, {"nvl", "coalesce"}, {"isnull", "coalesce"},        {"len", "length"},    {"ucase", "upper"},
     {"lcase", "lower"},     {"instr", "strpos"}, {"charindex", "strpos"},       {"locate", "strpos"}, {"truncate", "trunc"},
     {"timediff", "age"},    {"datediff", "age"}, {"startswith", "starts_with"},
 };
 
 // What PostgreSQL has, but not this.
-constexpr std::pair<std::string_view, std::string_view> kAbsentFunctions[] = {
+constexpr std::pair<std::string_view, std::string_view> kUnsupportedFunctions[] = {
     {"encode", "there is no type bytea"},
     {"decode", "there is no type bytea"},
     {"sha256", "there is no type bytea; md5(text) is a checksum too"},
@@ -186,7 +186,7 @@ std::string nearest(std::string_view name, Kinds arguments) {
               [&] { return signature_of(function.name, parameters); });
     }
   }
-  for (const Special& special : special_functions()) {
+  for (const SpecialForm& special : special_forms()) {
     look_at(special.name, 0, [&] { return fmt::format("{}(...)", special.name); });
   }
   return found.empty() ? found : "nearest: " + found;
@@ -194,8 +194,9 @@ std::string nearest(std::string_view name, Kinds arguments) {
 
 }  // namespace
 
-bool converts_by_itself(TypeKind from, TypeKind to) {
-  return std::any_of(std::begin(kByItself), std::end(kByItself), [&](Pair pair) { return pair.from == from && pair.to == to; });
+bool is_implicitly_castable(TypeKind from, TypeKind to) {
+  return std::any_of(std::begin(kImplicitCasts), std::end(kImplicitCasts),
+                     [&](Pair pair) { return pair.from == from && pair.to == to; });
 }
 
 bool is_operator(std::string_view name) {
@@ -234,12 +235,12 @@ Result<const Function*> find_function(std::string_view name, Kinds arguments) {
   }
   if (is_operator(name)) return fail(SqlState::kUndefinedFunction, "operator does not exist: " + signature);
   const auto* other =
-      std::find_if(std::begin(kOthersFunctions), std::end(kOthersFunctions), [&](auto& o) { return o.first == name; });
+      std::find_if(std::begin(kFunctionAliases), std::end(kFunctionAliases), [&](auto& o) { return o.first == name; });
   const auto* absent =
-      std::find_if(std::begin(kAbsentFunctions), std::end(kAbsentFunctions), [&](auto& a) { return a.first == name; });
-  std::string hint = absent != std::end(kAbsentFunctions)  ? std::string(absent->second)
-                     : other != std::end(kOthersFunctions) ? fmt::format("write {}", other->second)
-                                                           : nearest(name, arguments);
+      std::find_if(std::begin(kUnsupportedFunctions), std::end(kUnsupportedFunctions), [&](auto& a) { return a.first == name; });
+  std::string hint = absent != std::end(kUnsupportedFunctions) ? std::string(absent->second)
+                     : other != std::end(kFunctionAliases)     ? fmt::format("write {}", other->second)
+                                                               : nearest(name, arguments);
   return fail_with_hint(SqlState::kUndefinedFunction, fmt::format("function {} does not exist", signature), std::move(hint));
 }
 
@@ -260,9 +261,9 @@ Result<Type> common_type(std::string_view what, std::span<const ExpressionPtr> v
     if (common.kind == kUnknown) {
       common = type;
     } else if (common.kind == kArray) {
-      if (type.kind == kArray && converts_by_itself(type.element, common.element)) continue;
-      if (type.kind == kArray && converts_by_itself(common.element, type.element)) {
-        common = plain(type);
+      if (type.kind == kArray && is_implicitly_castable(type.element, common.element)) continue;
+      if (type.kind == kArray && is_implicitly_castable(common.element, type.element)) {
+        common = without_modifiers(type);
         continue;
       }
       return fail(SqlState::kDatatypeMismatch,
@@ -272,7 +273,7 @@ Result<Type> common_type(std::string_view what, std::span<const ExpressionPtr> v
     } else if (category_of(common.kind) != category_of(type.kind)) {
       return fail(SqlState::kDatatypeMismatch,
                   fmt::format("{} types {} and {} cannot be matched", what, name_of({common.kind}), name_of({type.kind})));
-    } else if (!is_preferred(common.kind) && converts_by_itself(common.kind, type.kind)) {
+    } else if (!is_preferred(common.kind) && is_implicitly_castable(common.kind, type.kind)) {
       common = {type.kind};
     } else {
       common = {common.kind};
@@ -280,7 +281,7 @@ Result<Type> common_type(std::string_view what, std::span<const ExpressionPtr> v
   }
   if (common.kind == kUnknown) return Type{kText};
   const bool has_unknown = std::any_of(values.begin(), values.end(), [](const auto& v) { return v->type().kind == kUnknown; });
-  return has_unknown ? plain(common) : common;  // a literal brings no precision
+  return has_unknown ? without_modifiers(common) : common;  // a literal brings no precision
 }
 
 }  // namespace weir::columnar

@@ -1,4 +1,4 @@
-#include "weir/columnar/expression/mix.h"
+#include "weir/columnar/expression/column_merger.h"
 
 #include "weir/base/assert.h"
 #include "weir/columnar/expression/expression_text.h"
@@ -39,7 +39,7 @@ std::vector<uint32_t> rows_where_not_true(const Column& condition, Selection sel
   return rows_that(condition, selected, [=](uint32_t row) { return values[row] == std::byte{0}; });
 }
 
-void Mix::take(const Operand& source, Selection rows) {
+void ColumnMerger::take(const Operand& source, Selection rows) {
   const TypeKind kind = source.column().type.kind;
   WEIR_ASSERT(kind == type_.kind, static_cast<int>(kind), static_cast<int>(type_.kind));
   sources_.push_back(source);
@@ -51,21 +51,21 @@ void Mix::take(const Operand& source, Selection rows) {
   }
 }
 
-void Mix::take(const Expression& expression, const Batch& batch, Selection rows, RowErrors& errors) {
+void ColumnMerger::take(const Expression& expression, const Batch& batch, Selection rows, RowErrors& errors) {
   if (rows != nullptr && rows->empty()) return;
   const Value* const value = expression.literal();
   evaluated_.push_back(value != nullptr ? literal_row(expression) : held_.hold(expression.evaluate(batch, rows, errors)));
   take(Operand(evaluated_.back().get(), value != nullptr), rows);
 }
 
-std::vector<uint32_t> Mix::null_rows(Selection rows) const {
+std::vector<uint32_t> ColumnMerger::null_rows(Selection rows) const {
   const Operand& source = sources_.back();
   if (source.column().valid.empty()) return {};
   return rows_that(source.column(), rows, [&](uint32_t row) { return source.is_null(row); });
 }
 
 template <typename T>
-void Mix::copy(Column& result) const {
+void ColumnMerger::copy(Column& result) const {
   result.fixed.resize(from_.size() * sizeof(T));
   T* const out = reinterpret_cast<T*>(result.fixed.data());
   for (uint32_t row = 0; row < from_.size(); ++row) {
@@ -73,7 +73,7 @@ void Mix::copy(Column& result) const {
   }
 }
 
-Column Mix::finish(RowErrors& errors) const {
+Column ColumnMerger::finish(RowErrors& errors) const {
   Column result;
   result.type = type_;
   result.rows = static_cast<uint32_t>(from_.size());

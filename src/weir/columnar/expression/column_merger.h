@@ -12,9 +12,9 @@ namespace weir::columnar {
 std::vector<uint32_t> rows_where_true(const Column& condition, Selection selected);
 std::vector<uint32_t> rows_where_not_true(const Column& condition, Selection selected);
 
-class Mix {
+class ColumnMerger {
  public:
-  Mix(Type type, uint32_t rows) : type_(type), from_(rows) {}
+  ColumnMerger(Type type, uint32_t rows) : type_(type), from_(rows) {}
 
   // `rows` take their values from `source`, whose column stays where it is until finish. A row that is taken again changes hands.
   void take(const Operand& source, Selection rows);

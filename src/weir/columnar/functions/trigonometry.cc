@@ -13,7 +13,7 @@ using enum TypeKind;
 constexpr double kRadiansOfDegree = 0.0174532925199432957692;
 constexpr const char* kOutOfRange = "input is out of range";
 
-double half_circle() { return std::numbers::pi; }
+double pi_value() { return std::numbers::pi; }
 double to_degrees(double radians) { return radians / kRadiansOfDegree; }
 double to_radians(double degrees) { return degrees * kRadiansOfDegree; }
 
@@ -31,18 +31,18 @@ double of_ratio(double value, Row& row) {
   if (value < -1 || value > 1) row.fail(SqlState::kNumericValueOutOfRange, kOutOfRange);
   return function(value);
 }
-double area_cosine(double value, Row& row) {
+double checked_acosh(double value, Row& row) {
   if (value < 1) row.fail(SqlState::kNumericValueOutOfRange, kOutOfRange);
   return std::acosh(value);
 }
 template <double (*function)(double)>
-double plainly(double value) {
+double unchecked(double value) {
   return function(value);
 }
 double angle_of_point(double y, double x) { return std::atan2(y, x); }
 
-constexpr Function kAngles[] = {
-    {"pi", {}, kFloat8, each<half_circle>, false},
+constexpr Function kTrigonometry[] = {
+    {"pi", {}, kFloat8, each<pi_value>, false},
     {"degrees", {kFloat8}, kFloat8, each<to_degrees>, false},
     {"radians", {kFloat8}, kFloat8, each<to_radians>, false},
     {"sin", {kFloat8}, kFloat8, each<of_angle<std::sin>>},
@@ -51,19 +51,19 @@ constexpr Function kAngles[] = {
     {"cot", {kFloat8}, kFloat8, each<of_angle<cotangent>>},
     {"asin", {kFloat8}, kFloat8, each<of_ratio<std::asin>>},
     {"acos", {kFloat8}, kFloat8, each<of_ratio<std::acos>>},
-    {"atan", {kFloat8}, kFloat8, each<plainly<std::atan>>, false},
+    {"atan", {kFloat8}, kFloat8, each<unchecked<std::atan>>, false},
     {"atan2", {kFloat8, kFloat8}, kFloat8, each<angle_of_point>, false},
-    {"sinh", {kFloat8}, kFloat8, each<plainly<std::sinh>>, false},
-    {"cosh", {kFloat8}, kFloat8, each<plainly<std::cosh>>, false},
-    {"tanh", {kFloat8}, kFloat8, each<plainly<std::tanh>>, false},
-    {"asinh", {kFloat8}, kFloat8, each<plainly<std::asinh>>, false},
-    {"acosh", {kFloat8}, kFloat8, each<area_cosine>},
+    {"sinh", {kFloat8}, kFloat8, each<unchecked<std::sinh>>, false},
+    {"cosh", {kFloat8}, kFloat8, each<unchecked<std::cosh>>, false},
+    {"tanh", {kFloat8}, kFloat8, each<unchecked<std::tanh>>, false},
+    {"asinh", {kFloat8}, kFloat8, each<unchecked<std::asinh>>, false},
+    {"acosh", {kFloat8}, kFloat8, each<checked_acosh>},
     {"atanh", {kFloat8}, kFloat8, each<of_ratio<std::atanh>>},
-    {"cbrt", {kFloat8}, kFloat8, each<plainly<std::cbrt>>, false},
+    {"cbrt", {kFloat8}, kFloat8, each<unchecked<std::cbrt>>, false},
 };
 
 }  // namespace
 
-std::span<const Function> angle_functions() { return kAngles; }
+std::span<const Function> trigonometric_functions() { return kTrigonometry; }
 
 }  // namespace weir::columnar

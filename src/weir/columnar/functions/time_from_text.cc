@@ -25,7 +25,7 @@ struct ReadTime {
   int64_t year = 0, month = 1, day = 1, day_of_year = 0, julian = 0;
   int64_t iso_week = 0, iso_day = 1;
   int64_t hour = 0, minute = 0, second = 0, microsecond = 0;
-  bool has_half_days = false, is_afternoon = false, is_before_christ = false;
+  bool is_12_hour_clock = false, is_afternoon = false, is_bc = false;
 };
 
 class TimeReader {
@@ -71,7 +71,7 @@ class TimeReader {
 
   // Whether a number may have more digits than its pattern: nothing that begins with a digit follows.
   bool ends_by_itself(size_t index) const {
-    if (!pieces_[index].is_filled || !pieces_[index].ordinal.empty() || index + 1 == pieces_.size()) return true;
+    if (!pieces_[index].is_padded || !pieces_[index].ordinal.empty() || index + 1 == pieces_.size()) return true;
     const TimePiece& next = pieces_[index + 1];
     return next.number == nullptr && (next.word != nullptr || next.text.size() != 1 || !is_digit(next.text[0]));
   }
@@ -127,7 +127,7 @@ class TimeReader {
       read_.second = seconds % 60;
     } else if (name == "HH12" || name == "HH") {
       read_.hour = take_digits(index, 2);
-      read_.has_half_days = true;
+      read_.is_12_hour_clock = true;
     } else {
       take_plain(index);
     }
@@ -180,9 +180,9 @@ class TimeReader {
     return 1;
   }
 
-  static std::string as_written(std::string_view name, Letters letters) {
+  static std::string as_written(std::string_view name, LetterCase letters) {
     std::string written(name);
-    for (size_t i = letters == Letters::kFirstCapital ? 1 : 0; letters != Letters::kCapitals && i < written.size(); ++i) {
+    for (size_t i = letters == LetterCase::kCapitalized ? 1 : 0; letters != LetterCase::kUpper && i < written.size(); ++i) {
       written[i] = in_small(written[i]);
     }
     return written;
@@ -200,10 +200,10 @@ class TimeReader {
                                  kDottedEras[] = {"A.D.", "B.C."};
       const bool is_dotted = name.ends_with('.');
       if (name.contains('M')) {
-        read_.has_half_days = true;
+        read_.is_12_hour_clock = true;
         read_.is_afternoon = take_name(is_dotted ? kDottedHalves : kHalves, name) == 2;
       } else {
-        read_.is_before_christ = take_name(is_dotted ? kDottedEras : kEras, name) == 2;
+        read_.is_bc = take_name(is_dotted ? kDottedEras : kEras, name) == 2;
       }
     } else {
       row_.fail(SqlState::kFeatureNotSupported, fmt::format("formatting field \"{}\" is only supported in to_char", name));
@@ -217,7 +217,7 @@ class TimeReader {
   }
 
   int64_t moment() {
-    if (read_.has_half_days) {
+    if (read_.is_12_hour_clock) {
       if (read_.hour < 1 || read_.hour > 12) {
         row_.fail(SqlState::kInvalidDatetimeFormat, fmt::format("hour \"{}\" is invalid for the 12-hour clock", read_.hour));
         return 0;
@@ -225,7 +225,7 @@ class TimeReader {
       read_.hour = read_.hour % 12 + (read_.is_afternoon ? 12 : 0);
     }
     // Year -44 is 44 BC, and there is no year 0.
-    const int64_t signed_year = read_.is_before_christ ? -read_.year : read_.year;
+    const int64_t signed_year = read_.is_bc ? -read_.year : read_.year;
     const int64_t year = signed_year < 0 ? signed_year + 1 : signed_year;
     if (!is_valid(year) || year > detail::civil_of(detail::kDaysMax).year) {
       row_.fail(SqlState::kDatetimeFieldOverflow, fmt::format("date/time field value out of range: \"{}\"", text_));
@@ -251,8 +251,8 @@ class TimeReader {
   std::string_view rest_;
   Row& row_;
   ReadTime read_;
-  Letters letters_ = Letters::kCapitals;  // of the word that is read, for errors
-  int skipped_ = 0;                       // blanks that no character of the pattern stood for
+  LetterCase letters_ = LetterCase::kUpper;  // of the word that is read, for errors
+  int skipped_ = 0;                          // blanks that no character of the pattern stood for
 };
 
 struct ToTimestamp {
@@ -272,13 +272,13 @@ struct ToDate : ToTimestamp {
   }
 };
 
-constexpr Function kTimeReading[] = {
+constexpr Function kTimeFromText[] = {
     {"to_date", {kText, kText}, kDate, each_with<ToDate>},
     {"to_timestamp", {kText, kText}, kTimestamptz, each_with<ToTimestamp>},
 };
 
 }  // namespace
 
-std::span<const Function> time_reading_functions() { return kTimeReading; }
+std::span<const Function> time_from_text_functions() { return kTimeFromText; }
 
 }  // namespace weir::columnar

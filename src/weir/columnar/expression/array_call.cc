@@ -9,7 +9,7 @@
 #include "weir/columnar/expression/array_call.h"
 #include "weir/columnar/expression/compound.h"
 #include "weir/columnar/expression/expression_text.h"
-#include "weir/columnar/expression/special.h"
+#include "weir/columnar/expression/special_form.h"
 #include "weir/columnar/functions/each.h"
 #include "weir/columnar/row.h"
 
@@ -17,9 +17,9 @@ namespace weir::columnar {
 namespace {
 
 // The arguments of a call, evaluated; literals once for all rows.
-class Evaluated {
+class EvaluatedArguments {
  public:
-  Evaluated(std::span<const ExpressionPtr> arguments, const Batch& batch, Selection selected, RowErrors& errors) {
+  EvaluatedArguments(std::span<const ExpressionPtr> arguments, const Batch& batch, Selection selected, RowErrors& errors) {
     for (const ExpressionPtr& argument : arguments) {
       const Value* const known = argument->literal();
       columns_.push_back(known != nullptr ? literal_row(*argument) : held_.hold(argument->evaluate(batch, selected, errors)));
@@ -60,7 +60,7 @@ class ArrayCall final : public Compound {
       : Compound(result, std::move(arguments), true), function_(function) {}
 
   ColumnPtr evaluate(const Batch& batch, Selection selected, RowErrors& errors) const override {
-    const Evaluated evaluated(arguments(), batch, selected, errors);
+    const EvaluatedArguments evaluated(arguments(), batch, selected, errors);
     const ValueLimit limit = value_limit();
     ColumnBuilder result(type());
     each_selected(batch.rows, selected, result, [&](uint32_t row) {
@@ -74,7 +74,7 @@ class ArrayCall final : public Compound {
       function_.run(call);
       WEIR_ASSERT(result.rows() == row + 1, function_.name);
       if (std::optional<RowError> error = limit.check(row, before, result.heap_bytes() - before)) {
-        result.cut(row);
+        result.truncate(row);
         call.fail(error->state, std::move(error->reason));
       }
     });
@@ -226,7 +226,7 @@ ColumnPtr ArrayRow::value(size_t argument) const {
   return one.finish();
 }
 
-std::unexpected<Error> no_such_call(std::string_view name, const std::vector<ExpressionPtr>& arguments) {
+std::unexpected<Error> undefined_function(std::string_view name, const std::vector<ExpressionPtr>& arguments) {
   const std::string_view between = is_operator(name) ? name : ",";
   std::string types;
   for (const ExpressionPtr& argument : arguments) {
@@ -250,12 +250,12 @@ Result<void> convert(std::vector<ExpressionPtr>& arguments, size_t index, Type t
 
 Result<Type> convert_to_array(std::string_view name, std::vector<ExpressionPtr>& arguments, size_t index, TypeKind element) {
   ExpressionPtr& array = arguments[index];
-  if (element == TypeKind::kArray) return no_such_call(name, arguments);  // no element is an array
+  if (element == TypeKind::kArray) return undefined_function(name, arguments);  // no element is an array
   if (array->type().kind == TypeKind::kUnknown) {
     WEIR_TRY(array, make_cast(array, array_of(element == TypeKind::kUnknown ? TypeKind::kText : element)));
   }
-  if (array->type().kind != TypeKind::kArray) return no_such_call(name, arguments);
-  return plain(array->type());
+  if (array->type().kind != TypeKind::kArray) return undefined_function(name, arguments);
+  return without_modifiers(array->type());
 }
 
 const ArrayFunction* find_array_function(std::string_view name, std::span<const ExpressionPtr> arguments) {
@@ -265,8 +265,8 @@ const ArrayFunction* find_array_function(std::string_view name, std::span<const 
   for (const ArrayFunction& function : array_functions()) {
     if (function.name == name && (has_array || !is_operator(name) || name == "[]")) return &function;
   }
-  for (const auto family : {series_functions(), pattern_array_functions(), quoting_array_functions(), json_builders(),
-                            times_of_numbers(), statistics_functions()}) {
+  for (const auto family : {series_functions(), regex_array_functions(), quoting_array_functions(), json_builders(),
+                            time_constructors(), statistics_functions()}) {
     const auto found = std::ranges::find(family, name, &ArrayFunction::name);
     if (found != family.end()) return &*found;
   }
@@ -275,7 +275,7 @@ const ArrayFunction* find_array_function(std::string_view name, std::span<const 
 
 Result<ExpressionPtr> make_array_call(const ArrayFunction& function, std::vector<ExpressionPtr> arguments) {
   if (arguments.size() < function.arguments_min || arguments.size() > function.arguments_max) {
-    return no_such_call(function.name, arguments);
+    return undefined_function(function.name, arguments);
   }
   const std::vector<ExpressionPtr> given = arguments;
   const Result<Type> result = function.resolve(function.name, arguments);
@@ -286,7 +286,7 @@ Result<ExpressionPtr> make_array_call(const ArrayFunction& function, std::vector
   if (function.name == "[]" && state == SqlState::kUndefinedFunction)
     return fail(result.error().with(SqlState::kDatatypeMismatch));
   const bool is_mismatch = state == SqlState::kCannotCoerce || state == SqlState::kDatatypeMismatch;
-  if (is_mismatch && function.name != "array" && function.name != "[]") return no_such_call(function.name, given);
+  if (is_mismatch && function.name != "array" && function.name != "[]") return undefined_function(function.name, given);
   return fail(result.error());
 }
 
@@ -299,7 +299,7 @@ Result<ExpressionPtr> make_array_cast(ExpressionPtr value, Type type) {
   if (type.kind == TypeKind::kArray) {
     const bool is_text = from.kind == TypeKind::kText || from.kind == TypeKind::kUnknown;
     if (!is_text && from.kind != TypeKind::kArray) return cannot();
-    if (from.kind == TypeKind::kUnknown) value = make_literal({{TypeKind::kText}, value->literal()->is});
+    if (from.kind == TypeKind::kUnknown) value = make_literal({{TypeKind::kText}, value->literal()->datum});
     const Type part = is_text ? Type{TypeKind::kText} : element_of(from);
     if (part.kind == type.element) {
       if (!is_text) return value;
@@ -316,7 +316,7 @@ Result<ExpressionPtr> make_array_cast(ExpressionPtr value, Type type) {
 Result<ExpressionPtr> make_quantified(std::string_view comparison, ExpressionPtr value, ExpressionPtr array, bool is_all) {
   const TypeKind wanted = value->type().kind == TypeKind::kUnknown ? TypeKind::kText : value->type().kind;
   if (wanted == TypeKind::kArray) {  // no element is an array
-    if (array->type().kind != TypeKind::kUnknown) return no_such_call(comparison, {value, array});
+    if (array->type().kind != TypeKind::kUnknown) return undefined_function(comparison, {value, array});
     return fail(SqlState::kUndefinedObject, fmt::format("could not find array type for data type {}", name_of(value->type())));
   }
   if (array->type().kind == TypeKind::kUnknown) {
@@ -333,7 +333,7 @@ Result<ExpressionPtr> make_quantified(std::string_view comparison, ExpressionPtr
   const Value* const known = array->literal();
   const bool is_list = (comparison == "=" && !is_all) || (comparison == "<>" && is_all);
   if (known != nullptr && !known->is_null() && is_list && array->parameter() == nullptr) {
-    const ColumnPtr elements = elements_of(std::get<std::string>(known->is), element.kind);
+    const ColumnPtr elements = elements_of(std::get<std::string>(known->datum), element.kind);
     if (elements->rows == 0) return make_literal({{TypeKind::kBoolean}, is_all});
     std::vector<ExpressionPtr> list = {std::move(value)};
     for (uint32_t i = 0; i < elements->rows; ++i) list.push_back(make_literal(elements->value(i)));
