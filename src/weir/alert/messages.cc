@@ -9,6 +9,7 @@
 #include "weir/alert/template.h"
 #include "weir/alert/webhook.h"
 #include "weir/base/sql_state.h"
+#include "weir/base/text.h"
 #include "weir/codec/json.h"
 #include "weir/columnar/time/time_text.h"
 #include "weir/http/text.h"
@@ -200,7 +201,7 @@ Result<void> check_webhook(const Notification& notification, const columnar::Sch
   if (const Result<TransferRequest> request = webhook_request(draft.message, {}); !request)
     return mistake(request.error().message());
   for (const auto& [name, value] : draft.message.headers) {
-    if (http::same_word(name, "content-length")) return mistake("header_content_length cannot be set: it depends on the row");
+    if (equals_ignore_case(name, "content-length")) return mistake("header_content_length cannot be set: it depends on the row");
   }
   const std::string_view body = argument_of(notification, "body").value_or("");
   if (place_for(content_type_of(draft.message)) != Place::kJson || !looks_like_json(body)) return {};
@@ -213,7 +214,7 @@ Result<void> check_webhook(const Notification& notification, const columnar::Sch
 
 }  // namespace
 
-bool is_content_type(std::string_view header_name) { return http::same_word(header_name, "content-type"); }
+bool is_content_type(std::string_view header_name) { return equals_ignore_case(header_name, "content-type"); }
 
 std::vector<Draft> messages_of(const Definition& definition, const Firing& firing) {
   std::vector<Draft> drafts;

@@ -9,6 +9,7 @@
 #include "weir/alert/outbound_socket.h"
 #include "weir/alert/template.h"
 #include "weir/base/assert.h"
+#include "weir/base/text.h"
 #include "weir/http/text.h"
 
 namespace weir::alert {
@@ -162,7 +163,7 @@ curl_socket_t Transfer::State::open_socket(void* self, curlsocktype, curl_sockad
 bool Transfer::State::may_use_utf8(std::string_view line) {
   const int greetings_expected = request.needs_tls && parts_of(request.url).scheme == "smtp" ? 2 : 1;  // again after STARTTLS
   if (greetings == greetings_expected || !line.starts_with("250")) return true;
-  offers_utf8 = offers_utf8 || (line.size() > 4 && http::same_word(line.substr(4, 8), "smtputf8"));
+  offers_utf8 = offers_utf8 || (line.size() > 4 && equals_ignore_case(line.substr(4, 8), "smtputf8"));
   if (line.size() > 3 && line[3] == '-') return true;
   lacks_utf8 = ++greetings == greetings_expected && !offers_utf8;
   offers_utf8 = false;

@@ -5,6 +5,7 @@
 #include <fmt/core.h>
 
 #include "weir/alert/messages.h"
+#include "weir/base/text.h"
 #include "weir/http/text.h"
 
 namespace weir::alert {
@@ -23,7 +24,7 @@ bool is_header_name(std::string_view name) {
 bool is_http(const UrlParts& url) { return (url.scheme == "http" || url.scheme == "https") && !url.host.empty(); }
 
 bool may_have_keys(const UrlParts& from, const UrlParts& to) {
-  if (!http::same_word(from.host, to.host)) return false;
+  if (!equals_ignore_case(from.host, to.host)) return false;
   const bool is_upgrade = from.scheme == "http" && from.port == "80" && to.scheme == "https" && to.port == "443";
   return is_upgrade || (from.scheme == to.scheme && from.port == to.port);
 }

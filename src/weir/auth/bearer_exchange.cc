@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/text.h"
+
 namespace weir::auth {
 namespace {
 
@@ -35,9 +37,8 @@ Result<void> BearerExchange::read(std::string_view message) {
     if (!pair->starts_with("auth=")) continue;
     constexpr std::string_view kScheme = "bearer ";
     std::string_view value = pair->substr(5);
-    std::string scheme(value.substr(0, kScheme.size()));
-    for (char& c : scheme) c = static_cast<char>(c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c);
-    if (scheme != kScheme) return bearer_rejected("Invalid scheme in OAUTHBEARER client first message");
+    if (!equals_ignore_case(value.substr(0, kScheme.size()), kScheme))
+      return bearer_rejected("Invalid scheme in OAUTHBEARER client first message");
     value.remove_prefix(kScheme.size());
     while (value.starts_with(' ')) value.remove_prefix(1);
     token_ = Secret(std::string(value));

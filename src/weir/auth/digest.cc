@@ -53,27 +53,4 @@ bool constant_time_equal(ByteView a, ByteView b) {
   return a.size() == b.size() && CRYPTO_memcmp(a.data(), b.data(), a.size()) == 0;
 }
 
-std::string base64_of(ByteView bytes) {
-  std::string result((bytes.size() + 2) / 3 * 4 + 1, '\0');  // OpenSSL writes a zero behind it
-  const int size = EVP_EncodeBlock(reinterpret_cast<unsigned char*>(result.data()), raw(bytes), static_cast<int>(bytes.size()));
-  result.resize(static_cast<size_t>(size));
-  return result;
-}
-
-std::optional<Bytes> from_base64(std::string_view text) {
-  if (text.size() % 4 != 0) return std::nullopt;
-  if (text.empty()) return Bytes();
-  size_t padding = 0;
-  while (padding < 2 && text[text.size() - 1 - padding] == '=') ++padding;
-  const std::string_view letters = text.substr(0, text.size() - padding);
-  constexpr std::string_view kAlphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-  if (letters.find_first_not_of(kAlphabet) != std::string_view::npos) return std::nullopt;
-  Bytes result(text.size() / 4 * 3);
-  const int size =
-      EVP_DecodeBlock(raw(result), reinterpret_cast<const unsigned char*>(text.data()), static_cast<int>(text.size()));
-  if (size < 0) return std::nullopt;
-  result.resize(static_cast<size_t>(size) - padding);
-  return result;
-}
-
 }  // namespace weir::auth

@@ -2,8 +2,6 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
-#include <string>
 #include <string_view>
 
 #include "weir/base/bytes.h"
@@ -20,9 +18,5 @@ Bytes salted_password(Hash hash, std::string_view password, ByteView salt, int32
 
 // Without telling by its duration how much is equal.
 bool constant_time_equal(ByteView a, ByteView b);
-
-std::string base64_of(ByteView bytes);
-// Nothing when `text` is no whole base64 with padding.
-std::optional<Bytes> from_base64(std::string_view text);
 
 }  // namespace weir::auth

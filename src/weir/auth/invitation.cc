@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "weir/base/endian.h"
+#include "weir/base/text.h"
 
 namespace weir::auth {
 namespace {
@@ -20,13 +21,6 @@ Bytes signed_part(TimestampMs until, std::string_view ca_fingerprint) {
   const Bytes name = to_bytes(ca_fingerprint);
   bytes.insert(bytes.end(), name.begin(), name.end());
   return bytes;
-}
-
-// With the letters of RFC 4648, section 5: one word for shells and files.
-std::string one_word(ByteView bytes) {
-  std::string text = base64_of(bytes);
-  for (char& c : text) c = c == '+' ? '-' : c == '/' ? '_' : c;
-  return text;
 }
 
 class JoinExchange final : public Exchange {
@@ -48,13 +42,13 @@ class JoinExchange final : public Exchange {
 Secret Invitation::text() const {
   Bytes bytes = signed_part(until, ca_fingerprint);
   bytes.insert(bytes.end(), proof.begin(), proof.end());
-  return Secret(one_word(bytes));
+  return Secret(base64url_encode(bytes));
 }
 
 Result<Invitation> Invitation::parse(std::string_view text) {
   std::string plain(text);
   for (char& c : plain) c = c == '-' ? '+' : c == '_' ? '/' : c;
-  const std::optional<Bytes> bytes = from_base64(plain);
+  const std::optional<Bytes> bytes = base64_decode(plain);
   if (!bytes || bytes->size() != kInvitationBytes) {
     return fail(ErrorCode::kInvalidArgument, "it is none that weir cluster invite printed, or not copied whole");
   }

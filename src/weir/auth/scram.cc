@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "weir/base/assert.h"
+#include "weir/base/text.h"
 
 namespace weir::auth {
 namespace {
@@ -169,13 +170,13 @@ Result<ScramServer::ClientFirst> ScramServer::begin(std::string_view client_firs
 
 std::string ScramServer::challenge(const ScramKeys& keys) {
   keys_ = keys;
-  std::string message = fmt::format("r={},s={},i={}", nonce_, base64_of(keys.salt), keys.iterations);
+  std::string message = fmt::format("r={},s={},i={}", nonce_, base64_encode(keys.salt), keys.iterations);
   exchanged_ = joined(exchanged_, ',', message);
   return message;
 }
 
 bool ScramServer::is_bound(std::string_view channel) const {
-  const std::optional<Bytes> sent = from_base64(channel);
+  const std::optional<Bytes> sent = base64_decode(channel);
   if (!sent) return false;
   if (!binding_.is_required) return as_text(*sent) == header_ || as_text(*sent) == kNoBinding;
   std::string expected = header_;
@@ -187,7 +188,7 @@ Result<std::string> ScramServer::finish(std::string_view client_final) const {
   const size_t at = client_final.rfind(",p=");
   if (at == std::string_view::npos) return scram_failed("the last message has no proof");
   const std::string_view without_proof = client_final.substr(0, at);
-  const std::optional<Bytes> proof = from_base64(client_final.substr(at + 3));
+  const std::optional<Bytes> proof = base64_decode(client_final.substr(at + 3));
   Parts parts(without_proof);
   const std::optional<std::string_view> channel = parts.value('c');
   const std::optional<std::string_view> nonce = parts.value('r');
@@ -197,7 +198,7 @@ Result<std::string> ScramServer::finish(std::string_view client_final) const {
   const std::string message = joined(exchanged_, ',', without_proof);
   const Bytes client_key = exclusive_or(*proof, hmac(hash_, keys_.stored_key, as_bytes(message)));
   if (!constant_time_equal(digest(hash_, client_key), keys_.stored_key)) return scram_failed("wrong user or password");
-  return "v=" + base64_of(hmac(hash_, keys_.server_key, as_bytes(message)));
+  return "v=" + base64_encode(hmac(hash_, keys_.server_key, as_bytes(message)));
 }
 
 std::string ScramClient::begin() {
@@ -210,7 +211,7 @@ Result<std::string> ScramClient::respond(std::string_view server_first) {
   const std::optional<std::string_view> nonce = parts.value('r');
   const std::optional<std::string_view> salt_text = parts.value('s');
   const std::optional<std::string_view> count = parts.value('i');
-  const std::optional<Bytes> salt = salt_text ? from_base64(*salt_text) : std::nullopt;
+  const std::optional<Bytes> salt = salt_text ? base64_decode(*salt_text) : std::nullopt;
   int32_t iterations = 0;
   if (count) std::from_chars(count->data(), count->data() + count->size(), iterations);
   if (!nonce || !nonce->starts_with(nonce_) || nonce->size() == nonce_.size() || !salt || iterations < 1 ||
@@ -219,17 +220,17 @@ Result<std::string> ScramClient::respond(std::string_view server_first) {
   }
   const Bytes salted = salted_password(hash_, password_.reveal(), *salt, iterations);
   const Bytes client_key = client_key_of(hash_, salted);
-  const std::string without_proof = fmt::format("c={},r={}", base64_of(as_bytes(kNoBinding)), *nonce);
+  const std::string without_proof = fmt::format("c={},r={}", base64_encode(as_bytes(kNoBinding)), *nonce);
   const std::string message = fmt::format("{},{},{}", first_bare_, server_first, without_proof);
   const Bytes proof = exclusive_or(client_key, hmac(hash_, digest(hash_, client_key), as_bytes(message)));
   signature_ = hmac(hash_, server_key_of(hash_, salted), as_bytes(message));
-  return fmt::format("{},p={}", without_proof, base64_of(proof));
+  return fmt::format("{},p={}", without_proof, base64_encode(proof));
 }
 
 Result<void> ScramClient::check(std::string_view server_final) const {
   Parts parts(server_final);
   const std::optional<std::string_view> verifier = parts.value('v');
-  const std::optional<Bytes> signature = verifier ? from_base64(*verifier) : std::nullopt;
+  const std::optional<Bytes> signature = verifier ? base64_decode(*verifier) : std::nullopt;
   if (!signature || signature_.empty() || !constant_time_equal(*signature, signature_)) {
     return scram_failed("the server does not know the password: it may be another one than it says");
   }

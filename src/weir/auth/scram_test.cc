@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "weir/base/prng.h"
+#include "weir/base/text.h"
 
 namespace weir::auth {
 namespace {
@@ -16,7 +17,7 @@ constexpr std::string_view kFinal =
     "c=biws,r=rOprNGfwEbeRWgbNEkqO%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0,p=dHzbZapWIk4jUhN+Ute9ytag9zjfMHgsqmmiz7AndVQ=";
 constexpr std::string_view kSignature = "v=6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4=";
 
-ScramKeys keys_of(const char* password) { return make_scram_keys(Hash::kSha256, Secret(password), *from_base64(kSalt), 4096); }
+ScramKeys keys_of(const char* password) { return make_scram_keys(Hash::kSha256, Secret(password), *base64_decode(kSalt), 4096); }
 
 // Property: both sides say byte for byte what the RFC's example says. Fails when a key, the message under the signature or its
 // order is another one.
@@ -102,14 +103,14 @@ TEST(Scram, channel_binding_cannot_be_talked_away) {
     const std::string bare = "n=,r=abc";
     ASSERT_TRUE(server.begin(header + bare).has_value());
     const std::string challenge = server.challenge(keys_of("pencil"));
-    const std::string last = "c=" + base64_of(as_bytes(header + certificate)) + ",r=abcx";
+    const std::string last = "c=" + base64_encode(as_bytes(header + certificate)) + ",r=abcx";
     const std::string message = fmt::format("{},{},{}", bare, challenge, last);
     const Bytes client_key =
-        hmac(Hash::kSha256, salted_password(Hash::kSha256, "pencil", *from_base64(kSalt), 4096), as_bytes("Client Key"));
+        hmac(Hash::kSha256, salted_password(Hash::kSha256, "pencil", *base64_decode(kSalt), 4096), as_bytes("Client Key"));
     Bytes proof = hmac(Hash::kSha256, digest(Hash::kSha256, client_key), as_bytes(message));
     for (size_t i = 0; i < proof.size(); ++i) proof[i] ^= client_key[i];
     const bool is_ours = std::string_view(certificate) == as_text(*offered.end_point);
-    EXPECT_EQ(server.finish(last + ",p=" + base64_of(proof)).has_value(), is_ours) << certificate;
+    EXPECT_EQ(server.finish(last + ",p=" + base64_encode(proof)).has_value(), is_ours) << certificate;
   }
 }
 

@@ -63,18 +63,6 @@ Bytes as_asn1(ByteView signature) {
 
 }  // namespace
 
-std::optional<Bytes> from_base64url(std::string_view text) {
-  std::string plain(text);
-  for (char& c : plain) {
-    if (c == '+' || c == '/' || c == '=') return std::nullopt;
-    if (c == '-') c = '+';
-    if (c == '_') c = '/';
-  }
-  if (plain.size() % 4 == 1) return std::nullopt;
-  while (plain.size() % 4 != 0) plain += '=';
-  return from_base64(plain);
-}
-
 Result<PublicKey> PublicKey::rsa(ByteView modulus, ByteView exponent) {
   if (modulus.size() < kModulusBytesMin || modulus.size() > kModulusBytesMax || exponent.size() > sizeof(uint64_t)) {
     return no_key(fmt::format("an RSA key of {} bits is not taken", modulus.size() * 8));

@@ -10,9 +10,6 @@
 
 namespace weir::auth {
 
-// "-" and "_" in the place of "+" and "/", without padding. Nothing when `text` is none.
-std::optional<Bytes> from_base64url(std::string_view text);
-
 // Any thread.
 class PublicKey {
  public:

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "weir/auth/digest.h"
+#include "weir/base/text.h"
 #include "weir/client/bootstrap.h"
 #include "weir/command/client_properties.h"
 #include "weir/command/data_dir.h"
@@ -33,7 +34,7 @@ bool is_loopback_host(std::string_view host) { return host == "localhost" || hos
 Task<Result<std::string>> authorization_of(const runtime::Environment& env, std::shared_ptr<const auth::Identity> identity) {
   if (identity == nullptr) co_return std::string();
   if (identity->tokens == nullptr) {
-    co_return "Basic " + auth::base64_of(as_bytes(fmt::format("{}:{}", identity->user, identity->password.reveal())));
+    co_return "Basic " + base64_encode(as_bytes(fmt::format("{}:{}", identity->user, identity->password.reveal())));
   }
   identity = auth::bind_identity(env, std::move(identity));
   WEIR_CO_TRY(const auth::Secret token, co_await identity->tokens->next(Deadline::at(env.executor.now() + kTokenTimeout), {}));

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/text.h"
 #include "weir/http/text.h"
 
 namespace weir::http {
@@ -21,7 +22,7 @@ std::optional<runtime::Endpoint> parse_host(std::string_view text) {
 }  // namespace
 
 bool CsrfGuard::is_own(std::string_view host, const runtime::Endpoint& local) const {
-  const auto is_same = [&](std::string_view name) { return same_word(name, host); };
+  const auto is_same = [&](std::string_view name) { return equals_ignore_case(name, host); };
   return is_same("localhost") || is_same("127.0.0.1") || is_same("::1") || is_same(local.host) ||
          std::ranges::any_of(names_, is_same);
 }
@@ -43,11 +44,11 @@ Result<void> CsrfGuard::check(const Request& request) const {
   WEIR_CHECK(check_host(request));
   const std::string* const host = request.field("Host");
   const std::string* const origin = request.field("Origin");
-  if (origin != nullptr && !same_word(*origin, "http://" + *host) && !same_word(*origin, "https://" + *host)) {
+  if (origin != nullptr && !equals_ignore_case(*origin, "http://" + *host) && !equals_ignore_case(*origin, "https://" + *host)) {
     return fail(ErrorCode::kPermissionDenied, fmt::format("pages of \"{}\" may not change anything here", *origin));
   }
   const std::string* const site = request.field("Sec-Fetch-Site");
-  if (site != nullptr && !same_word(*site, "same-origin") && !same_word(*site, "none")) {
+  if (site != nullptr && !equals_ignore_case(*site, "same-origin") && !equals_ignore_case(*site, "none")) {
     return fail(ErrorCode::kPermissionDenied, "pages of other sites may not change anything here");
   }
   return {};

@@ -6,6 +6,8 @@
 #include <boost/beast/http/parser.hpp>
 #include <boost/beast/http/string_body.hpp>
 
+#include "weir/runtime/close_timer.h"
+
 namespace weir::http {
 
 namespace beast = boost::beast;
@@ -32,27 +34,16 @@ Response response_of(beast::http::response<beast::http::string_body> message) {
   return response;
 }
 
-// Closes a stream when time is up: what is pending on it ends.
-struct Alarm final : runtime::Timer {
-  explicit Alarm(runtime::Stream& stream) : stream(stream) {}
-  void on_fire() override {
-    rang = true;
-    stream.close();
-  }
-  runtime::Stream& stream;
-  bool rang = false;
-};
-
 }  // namespace
 
 runtime::Task<Result<Response>> fetch(runtime::Environment& env, runtime::Endpoint to, Request request, Deadline deadline,
                                       size_t response_bytes_max) {
   WEIR_CO_TRY(const std::unique_ptr<runtime::Stream> stream, co_await env.network.connect(to, deadline));
-  Alarm alarm(*stream);
-  if (deadline.when != kFarFuture) env.executor.arm(alarm, deadline.when);
+  runtime::CloseTimer timeout(*stream);
+  if (deadline.when != kFarFuture) env.executor.arm(timeout, deadline.when);
   const auto because = [&](Error error) {
-    return alarm.rang ? fail(ErrorCode::kDeadlineExceeded, fmt::format("{} did not answer in time", to.text()))
-                      : fail(std::move(error));
+    return timeout.has_fired ? fail(ErrorCode::kDeadlineExceeded, fmt::format("{} did not answer in time", to.text()))
+                             : fail(std::move(error));
   };
   const std::string head = head_of(request, to);
   const std::array<ByteView, 2> parts{as_bytes(head), as_bytes(request.body)};

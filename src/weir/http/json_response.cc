@@ -1,6 +1,6 @@
 #include "weir/http/json_response.h"
 
-#include "weir/codec/json.h"
+#include "weir/codec/json_writer.h"
 #include "weir/http/text.h"
 
 namespace weir::http {
@@ -26,7 +26,8 @@ Response json_response(std::string json, int status) {
 }
 
 Response json_error(int status, std::string_view message) {
-  Response response = json_response(fmt::format("{{\"error\":{}}}", codec::json_string(sanitize_utf8(message))), status);
+  Response response =
+      json_response(codec::JsonWriter().begin_object().field("error", sanitize_utf8(message)).end_object().take(), status);
   if (status == 503) response.fields.push_back({"Retry-After", fmt::format("{}", kRetryAfterSeconds)});
   return response;
 }

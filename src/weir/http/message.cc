@@ -3,12 +3,13 @@
 #include <algorithm>
 
 #include "weir/base/assert.h"
+#include "weir/base/text.h"
 #include "weir/http/text.h"
 
 namespace weir::http {
 
 const std::string* find_field(const std::vector<Field>& fields, std::string_view name) {
-  const auto found = std::ranges::find_if(fields, [&](const Field& field) { return same_word(field.name, name); });
+  const auto found = std::ranges::find_if(fields, [&](const Field& field) { return equals_ignore_case(field.name, name); });
   return found == fields.end() ? nullptr : &found->value;
 }
 

@@ -5,6 +5,7 @@
 #include <boost/beast/http/parser.hpp>
 
 #include "weir/base/assert.h"
+#include "weir/base/text.h"
 #include "weir/http/text.h"
 
 namespace weir::http {
@@ -71,7 +72,7 @@ bool RequestParser::takes_chunks() const { return state_->parser.get().version()
 
 bool RequestParser::awaits_continue() const {
   if (error_status_ != 0 || !state_->parser.is_header_done() || is_complete() || !takes_chunks()) return false;
-  return same_word(state_->parser.get()[beast::http::field::expect], "100-continue");
+  return equals_ignore_case(state_->parser.get()[beast::http::field::expect], "100-continue");
 }
 
 Request RequestParser::take() {

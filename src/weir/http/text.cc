@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <charconv>
 
+#include "weir/base/text.h"
+
 namespace weir::http {
 namespace {
-
-char lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
 
 // The text up to `mark`, which leaves `rest` with what is behind it.
 std::string_view next_part(std::string_view& rest, char mark) {
@@ -29,18 +29,14 @@ int quality(std::string_view text) {
 
 // How exactly `range` names `type`: 0 not at all.
 int exactness(std::string_view range, std::string_view type) {
-  if (same_word(range, type)) return 3;
+  if (equals_ignore_case(range, type)) return 3;
   if (range == "*/*" || range == "*") return 1;
   if (!range.ends_with("/*")) return 0;
   const std::string_view family = range.substr(0, range.size() - 1);
-  return same_word(type.substr(0, family.size()), family) ? 2 : 0;
+  return equals_ignore_case(type.substr(0, family.size()), family) ? 2 : 0;
 }
 
 }  // namespace
-
-bool same_word(std::string_view a, std::string_view b) {
-  return std::ranges::equal(a, b, [](char x, char y) { return lower(x) == lower(y); });
-}
 
 // Refuses too long a form, half a pair, and what is beyond the last character.
 size_t utf8_bytes(std::string_view text) {
@@ -66,11 +62,7 @@ std::string sanitize_utf8(std::string_view text) {
   return out;
 }
 
-std::string_view trimmed(std::string_view text) {
-  const size_t begin = text.find_first_not_of(" \t");
-  if (begin == std::string_view::npos) return {};
-  return text.substr(begin, text.find_last_not_of(" \t") - begin + 1);
-}
+std::string_view trimmed(std::string_view text) { return trim(text, " \t"); }
 
 std::optional<std::string> percent_decoded(std::string_view text, bool plus_is_space) {
   std::string out;
@@ -105,9 +97,7 @@ std::optional<std::vector<Field>> parse_query(std::string_view query) {
 }
 
 std::string media_type(std::string_view content_type) {
-  std::string type(trimmed(content_type.substr(0, content_type.find(';'))));
-  std::ranges::transform(type, type.begin(), lower);
-  return type;
+  return ascii_lower(trimmed(content_type.substr(0, content_type.find(';'))));
 }
 
 int accept_quality(std::string_view accept, std::string_view media_type) {

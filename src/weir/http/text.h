@@ -10,8 +10,6 @@
 
 namespace weir::http {
 
-// ASCII letters in any case.
-bool same_word(std::string_view a, std::string_view b);
 // Bytes of the character that `text` begins with; 0 when it is no UTF-8, or the text ends within it.
 size_t utf8_bytes(std::string_view text);
 // With a question mark in a diamond where it is no UTF-8: for what is told to a person.

@@ -7,7 +7,7 @@
 
 #include "weir/auth/bearer.h"
 #include "weir/auth/jaas.h"
-#include "weir/codec/json.h"
+#include "weir/codec/json_writer.h"
 #include "weir/oauth/login_tokens.h"
 #include "weir/tls/options.h"
 
@@ -117,12 +117,7 @@ class IdentityReader {
   Result<void> read_unsigned(TokenSettings& settings) {
     constexpr std::string_view kText = "unsecuredLoginStringClaim_";
     constexpr std::string_view kNumber = "unsecuredLoginNumberClaim_";
-    const auto quoted = [](std::string_view text) {
-      codec::JsonValue value;
-      value.kind = codec::JsonValue::Kind::kText;
-      value.text = text;
-      return codec::json_text_of(value);
-    };
+    const auto quoted = [](std::string_view text) { return codec::JsonWriter().value(text).take(); };
     const auto add = [&](std::string_view name, const std::string& json) {
       settings.claims += fmt::format("{}{}:{}", settings.claims.empty() ? "" : ",", quoted(name), json);
     };

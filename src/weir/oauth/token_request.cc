@@ -7,6 +7,7 @@
 
 #include "weir/auth/digest.h"
 #include "weir/auth/signature.h"
+#include "weir/base/text.h"
 #include "weir/codec/json.h"
 #include "weir/http/text.h"
 
@@ -81,7 +82,7 @@ http::Request token_request(const ClientCredentials& client, const std::optional
   } else {
     const auto coded = [&](std::string_view text) { return client.url_encodes_header ? form_encoded(text) : std::string(text); };
     const std::string both = fmt::format("{}:{}", coded(client.id), coded(client.secret.reveal()));
-    request.fields.push_back({"Authorization", "Basic " + auth::base64_of(as_bytes(both))});
+    request.fields.push_back({"Authorization", "Basic " + base64_encode(as_bytes(both))});
   }
   if (!client.scope.empty()) request.body += "&scope=" + form_encoded(client.scope);
   return request;
@@ -110,7 +111,7 @@ std::optional<TimestampMs> expiry_of(std::string_view token) {
   const size_t first = token.find('.');
   const size_t second = first == std::string_view::npos ? first : token.find('.', first + 1);
   if (second == std::string_view::npos) return std::nullopt;
-  const std::optional<Bytes> claims = auth::from_base64url(token.substr(first + 1, second - first - 1));
+  const std::optional<Bytes> claims = base64url_decode(token.substr(first + 1, second - first - 1));
   if (!claims) return std::nullopt;
   const Result<JsonValue> value = codec::parse_json(as_text(*claims));
   if (!value || value->kind != JsonValue::Kind::kObject) return std::nullopt;
@@ -121,13 +122,7 @@ std::optional<TimestampMs> expiry_of(std::string_view token) {
 }
 
 auth::Secret unsigned_token(std::string_view claims, TimestampMs now, Duration lasts) {
-  const auto part = [](std::string_view json) {
-    std::string text = auth::base64_of(as_bytes(json));
-    std::ranges::replace(text, '+', '-');
-    std::ranges::replace(text, '/', '_');
-    text.resize(std::min(text.find('='), text.size()));
-    return text;
-  };
+  const auto part = [](std::string_view json) { return base64url_encode(as_bytes(json)); };
   const int64_t second = now / 1000;
   const std::string body =
       fmt::format(R"({{"iat":{},"exp":{}{}{}}})", second, second + lasts / 1s, claims.empty() ? "" : ",", claims);

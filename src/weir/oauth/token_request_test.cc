@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "weir/auth/digest.h"
+#include "weir/base/text.h"
 
 namespace weir::oauth {
 namespace {
@@ -20,10 +21,10 @@ http::Response said(int status, std::string body) {
 TEST(TokenRequest, says_who_asks) {
   const ClientCredentials client{.id = "job", .secret = auth::Secret("a:b&c"), .scope = "read write&x=1"};
   const http::Request request = token_request(client, std::nullopt);
-  EXPECT_EQ(*request.field("Authorization"), "Basic " + auth::base64_of(as_bytes("job:a:b&c")));
+  EXPECT_EQ(*request.field("Authorization"), "Basic " + base64_encode(as_bytes("job:a:b&c")));
   EXPECT_EQ(request.body, "grant_type=client_credentials&scope=read+write%26x%3D1");
   const ClientCredentials coded{.id = "job", .secret = auth::Secret("a:b&c"), .scope = "", .url_encodes_header = true};
-  EXPECT_EQ(*token_request(coded, std::nullopt).field("Authorization"), "Basic " + auth::base64_of(as_bytes("job:a%3Ab%26c")));
+  EXPECT_EQ(*token_request(coded, std::nullopt).field("Authorization"), "Basic " + base64_encode(as_bytes("job:a%3Ab%26c")));
 
   const http::Request asserted = token_request(client, auth::Secret("x.y.z+1"));
   EXPECT_EQ(asserted.field("Authorization"), nullptr);

@@ -3,6 +3,7 @@
 
 #include "weir/auth/token_login.h"
 #include "weir/base/sql_state.h"
+#include "weir/base/text.h"
 #include "weir/pgwire/login.h"
 #include "weir/pgwire/startup.h"
 
@@ -175,7 +176,7 @@ Task<Result<void>> Startup::authenticate(const auth::AccessControl* access_contr
 Task<Result<bool>> Startup::authenticate_scram(const auth::AccessControl* access_control, const std::string* user) {
   Bytes nonce(auth::kNonceBytes);
   server_.environment_.random.fill(nonce);
-  Login login(access_control->credentials(), *user, connection_.stream().channel_binding(), auth::base64_of(nonce));
+  Login login(access_control->credentials(), *user, connection_.stream().channel_binding(), base64_encode(nonce));
   out_.request_sasl(login.mechanisms());
   for (;;) {
     WEIR_CO_CHECK(co_await connection_.send());

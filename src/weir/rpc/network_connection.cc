@@ -6,6 +6,7 @@
 #include <fmt/ranges.h>
 
 #include "weir/base/reader.h"
+#include "weir/base/text.h"
 #include "weir/base/version.h"
 #include "weir/protocol/api_versions.h"
 #include "weir/protocol/foreign.h"
@@ -90,7 +91,7 @@ Task<Result<void>> NetworkConnection::log_in(const auth::Identity& configured, P
   }
   Bytes nonce(auth::kNonceBytes);
   env_.random.fill(nonce);
-  auth::ClientLogin login(identity, auth::base64_of(nonce));
+  auth::ClientLogin login(identity, base64_encode(nonce));
   SharedBytes challenge;
   Duration lasts{0};
   for (;;) {

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/text.h"
 #include "weir/codec/json.h"
 
 namespace weir::security {
@@ -21,9 +22,7 @@ std::string_view text_in(const JsonValue& object, std::string_view name) {
   return found == nullptr || found->kind != JsonValue::Kind::kText ? std::string_view() : std::string_view(found->text);
 }
 
-std::optional<Bytes> bytes_in(const JsonValue& object, std::string_view name) {
-  return auth::from_base64url(text_in(object, name));
-}
+std::optional<Bytes> bytes_in(const JsonValue& object, std::string_view name) { return base64url_decode(text_in(object, name)); }
 
 Result<auth::PublicKey> public_key_in(const JsonValue& object) {
   const std::string_view type = text_in(object, "kty");
@@ -42,7 +41,7 @@ struct TokenParts {
 };
 
 Result<JsonValue> object_in(std::string_view part) {
-  const std::optional<Bytes> text = auth::from_base64url(part);
+  const std::optional<Bytes> text = base64url_decode(part);
   if (!text) return invalid_token("is malformed");
   Result<JsonValue> value = codec::parse_json(as_text(*text));
   if (!value || value->kind != JsonValue::Kind::kObject) return invalid_token("is malformed");
@@ -58,7 +57,7 @@ Result<TokenParts> parts_of_token(std::string_view token) {
   WEIR_TRY(parts.header, object_in(token.substr(0, first)));
   WEIR_TRY(parts.claims, object_in(token.substr(first + 1, second - first - 1)));
   parts.signed_text = token.substr(0, second);
-  const std::optional<Bytes> signature = auth::from_base64url(token.substr(second + 1));
+  const std::optional<Bytes> signature = base64url_decode(token.substr(second + 1));
   if (!signature) return invalid_token("is malformed");
   parts.signature = *signature;
   return parts;

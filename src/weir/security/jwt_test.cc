@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "weir/auth/digest.h"
+#include "weir/base/text.h"
 
 namespace weir::security {
 namespace {
@@ -43,7 +44,7 @@ auth::BearerRules rules() {
 
 std::string unsecured(std::string_view header, std::string_view claims) {
   const auto encoded = [](std::string_view text) {
-    std::string result = auth::base64_of(as_bytes(text));
+    std::string result = base64_encode(as_bytes(text));
     std::ranges::replace(result, '+', '-');
     std::ranges::replace(result, '/', '_');
     return result.substr(0, result.find('='));

@@ -1,5 +1,6 @@
 #include "weir/security/stored_credentials.h"
 
+#include "weir/base/text.h"
 #include "weir/metadata/controller/tokens.h"
 
 namespace weir::security {
@@ -38,7 +39,7 @@ std::optional<auth::TokenLogin> ImageCredentials::token(std::string_view id) con
   const metadata::DelegationToken* const found = image_.delegation_tokens.find(id);
   if (found == nullptr) return std::nullopt;
   return auth::TokenLogin{.owner = auth::Principal::parse(found->owner),
-                          .password = auth::Secret(auth::base64_of(metadata::token_hmac(token_key_, id))),
+                          .password = auth::Secret(base64_encode(metadata::token_hmac(token_key_, id))),
                           .until = std::min(found->expiry_ms, found->max_ms)};
 }
 

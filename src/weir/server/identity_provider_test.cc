@@ -7,6 +7,7 @@
 #include <gtest/gtest.h>
 
 #include "weir/auth/digest.h"
+#include "weir/base/text.h"
 #include "weir/runtime/sim/world.h"
 #include "weir/runtime/task_group.h"
 
@@ -16,7 +17,7 @@ namespace {
 using runtime::Task;
 
 std::string url_text(std::string_view bytes) {
-  std::string text = auth::base64_of(as_bytes(bytes));
+  std::string text = base64_encode(as_bytes(bytes));
   for (char& c : text) c = c == '+' ? '-' : c == '/' ? '_' : c;
   return text.substr(0, text.find('='));
 }

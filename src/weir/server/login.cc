@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "weir/auth/invitation.h"
+#include "weir/base/text.h"
 #include "weir/metadata/topic_config.h"
 #include "weir/protocol/api_keys.h"
 #include "weir/runtime/offload.h"
@@ -43,7 +44,7 @@ Result<void> Login::select_mechanism(std::string_view mechanism, bool is_bare, r
   const bool is_enabled = std::ranges::find(listener_.mechanisms, mechanism) != listener_.mechanisms.end();
   Bytes nonce(auth::kNonceBytes);
   environment.random.fill(nonce);
-  if (is_enabled) exchange_ = auth::begin_exchange(mechanism, credentials_, listener_.bearer, auth::base64_of(nonce));
+  if (is_enabled) exchange_ = auth::begin_exchange(mechanism, credentials_, listener_.bearer, base64_encode(nonce));
   if (mechanism == auth::kJoinMechanism && listener_.invitations != nullptr) exchange_ = listener_.invitations->begin();
   if (exchange_ == nullptr) {
     phase_ = Phase::kFailed;

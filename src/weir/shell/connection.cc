@@ -6,6 +6,7 @@
 
 #include "weir/base/reader.h"
 #include "weir/base/writer.h"
+#include "weir/runtime/close_timer.h"
 
 namespace weir::shell {
 namespace {
@@ -57,24 +58,13 @@ std::unexpected<Error> protocol_violation() {
   return fail(ErrorCode::kMalformedFrame, "the server's answer is none of PostgreSQL's protocol");
 }
 
-// A server that says nothing is given up by closing.
-struct CloseTimer final : runtime::Timer {
-  explicit CloseTimer(runtime::Stream& stream) : stream(stream) {}
-  void on_fire() override {
-    has_fired = true;
-    stream.close();
-  }
-  runtime::Stream& stream;
-  bool has_fired = false;
-};
-
 }  // namespace
 
 Task<Result<std::unique_ptr<Connection>>> Connection::open(runtime::Environment* environment, ServerAddress address,
                                                            Deadline deadline) {
   WEIR_CO_TRY(std::unique_ptr<runtime::Stream> stream, co_await environment->network.connect(address.at, deadline));
   std::unique_ptr<Connection> connection(new Connection(*environment, std::move(address), std::move(stream)));
-  CloseTimer close_timer(*connection->stream_);
+  runtime::CloseTimer close_timer(*connection->stream_);
   environment->executor.arm(close_timer, deadline.when);
   const Result<void> started = co_await connection->start_up();
   if (started) co_return connection;
@@ -258,7 +248,7 @@ Task<void> Connection::cancel() {
   const ByteView part(bytes);
   if (!co_await (*stream)->write_all({&part, 1})) co_return;
   // The server hangs up when it has done it: later it might end the next question.
-  CloseTimer close_timer(**stream);
+  runtime::CloseTimer close_timer(**stream);
   environment_.executor.arm(close_timer, soon.when);
   std::byte nothing{};
   (void)co_await (*stream)->read_some({&nothing, 1});

@@ -3,6 +3,7 @@
 
 #include "weir/auth/digest.h"
 #include "weir/base/reader.h"
+#include "weir/base/text.h"
 #include "weir/base/writer.h"
 #include "weir/shell/connection.h"
 #include "weir/tls/network.h"
@@ -78,7 +79,7 @@ Task<Result<void>> Connection::authenticate(ByteView request) {
   if (kind == kSasl && received.contains(auth::scram_name(kHash))) {
     Bytes nonce(auth::kNonceBytes);
     environment_.random.fill(nonce);
-    scram_.emplace(kHash, address_.user, address_.password, auth::base64_of(nonce));
+    scram_.emplace(kHash, address_.user, address_.password, base64_encode(nonce));
     const std::string first = scram_->begin();
     co_return co_await send(sasl_response(first, true));
   }

@@ -4,6 +4,7 @@
 
 #include <fmt/core.h>
 
+#include "weir/runtime/close_timer.h"
 #include "weir/tls/openssl.h"
 
 namespace weir::tls {
@@ -22,17 +23,6 @@ struct FreeStack {
   void operator()(STACK_OF(X509) * all) const { sk_X509_pop_free(all, X509_free); }
 };
 using ChainStackPtr = std::unique_ptr<STACK_OF(X509), FreeStack>;
-
-// Ends what is pending on a stream when time is up.
-struct ChainFetchTimeout final : runtime::Timer {
-  explicit ChainFetchTimeout(runtime::Stream& stream) : stream(stream) {}
-  void on_fire() override {
-    rang = true;
-    stream.close();
-  }
-  runtime::Stream& stream;
-  bool rang = false;
-};
 
 // One client that takes whatever it is shown. It has no way to send anything but the handshake.
 class ChainCollector {
@@ -103,8 +93,8 @@ Result<Chain> verified(STACK_OF(X509) * all, X509_STORE* trusted, TimestampMs no
 
 Task<Result<Chain>> fetch_server_chain(runtime::Environment env, runtime::Endpoint server, Deadline deadline) {
   WEIR_CO_TRY(const std::unique_ptr<runtime::Stream> stream, co_await env.network.connect(server, deadline));
-  ChainFetchTimeout alarm(*stream);
-  env.executor.arm(alarm, deadline.when);
+  runtime::CloseTimer timeout(*stream);
+  env.executor.arm(timeout, deadline.when);
   ChainCollector collector(server.host);
   Bytes buffer(kChainReadBytes);
   while (!collector.go_on()) {
@@ -112,7 +102,7 @@ Task<Result<Chain>> fetch_server_chain(runtime::Environment env, runtime::Endpoi
     const std::array<ByteView, 1> parts{request};
     if (!request.empty()) (void)co_await stream->write_all(parts);  // what the server says counts
     const Result<size_t> count = co_await stream->read_some(buffer);
-    if (alarm.rang) co_return fail(ErrorCode::kDeadlineExceeded, fmt::format("{} did not answer in time", server.text()));
+    if (timeout.has_fired) co_return fail(ErrorCode::kDeadlineExceeded, fmt::format("{} did not answer in time", server.text()));
     if (!count || *count == 0) break;
     collector.take(ByteView(buffer).first(*count));
   }

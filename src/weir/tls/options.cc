@@ -5,6 +5,8 @@
 
 #include <fmt/core.h>
 
+#include "weir/base/text.h"
+
 namespace weir::tls {
 namespace {
 
@@ -15,17 +17,12 @@ std::string option(const Options& options, std::string_view name) {
   return it == options.end() ? "" : it->second;
 }
 
-std::string in_lower_case(std::string text) {
-  std::transform(text.begin(), text.end(), text.begin(), [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-  return text;
-}
-
 std::unexpected<Error> bad_option(std::string_view name, const std::string& value, std::string_view allowed) {
   return fail(ErrorCode::kInvalidArgument, fmt::format("{} = \"{}\" is none of {}", name, value, allowed));
 }
 
 Result<void> read_client_auth(const Options& options, Settings& settings) {
-  const std::string value = in_lower_case(option(options, "ssl.client.auth"));
+  const std::string value = ascii_lower(option(options, "ssl.client.auth"));
   if (value == "required")
     settings.client_certificate = ClientCertificate::kRequired;
   else if (value == "requested")
@@ -39,7 +36,7 @@ Result<void> read_client_auth(const Options& options, Settings& settings) {
 Result<void> read_name_check(const Options& options, Settings& settings) {
   constexpr std::string_view kName = "ssl.endpoint.identification.algorithm";
   if (options.find(kName) == options.end()) return {};
-  const std::string value = in_lower_case(option(options, kName));
+  const std::string value = ascii_lower(option(options, kName));
   if (!value.empty() && value != "https") return bad_option(kName, value, "https, or nothing");
   settings.verifies_name = !value.empty();
   return {};
@@ -60,7 +57,7 @@ Result<void> read_versions(const Options& options, Settings& settings) {
 
 Result<void> check_type(const Options& options, std::string_view name) {
   const std::string value = option(options, name);
-  const std::string type = in_lower_case(value);
+  const std::string type = ascii_lower(value);
   if (type.empty() || type == "jks" || type == "pkcs12" || type == "pem") return {};
   return bad_option(name, value, "PEM, PKCS12, JKS");
 }

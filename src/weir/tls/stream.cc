@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "weir/runtime/close_timer.h"
 #include "weir/tls/gather.h"
 #include "weir/tls/handshake_error.h"
 
@@ -17,20 +18,6 @@ constexpr size_t kHandshakeBytes = 4 << 10;
 // New keys that a peer may ask for without hearing anything from us, and the like.
 constexpr size_t kUnsentBytesMax = 16 << 10;
 constexpr int kWritesInline = 16;
-
-// Ends a handshake that takes too long: what it waits for then ends.
-class HandshakeTimer final : public runtime::Timer {
- public:
-  explicit HandshakeTimer(runtime::Stream& below) : below_(below) {}
-  void on_fire() override {
-    is_late = true;
-    below_.close();
-  }
-  bool is_late = false;
-
- private:
-  runtime::Stream& below_;
-};
 
 // A coroutine that runs until its first wait when it is called, and frees itself at its end.
 struct DetachedWrite {
@@ -83,10 +70,10 @@ runtime::Task<Result<void>> Stream::open() {
   if (closed_) co_return failure("");
   if (phase_ == Phase::kNew) {
     phase_ = Phase::kHandshake;
-    HandshakeTimer timer(*below_);
+    runtime::CloseTimer timer(*below_);
     common_.below.executor.arm(timer, common_.below.executor.now() + kHandshakeTimeout);
     Result<void> shaken = co_await handshake();
-    if (timer.is_late) shaken = fail(ErrorCode::kConnectionClosed, "it did not end the handshake in time");
+    if (timer.has_fired) shaken = fail(ErrorCode::kConnectionClosed, "it did not end the handshake in time");
     settle(shaken);
   } else if (phase_ == Phase::kHandshake) {
     const Result<void> waited = co_await settled_.wait(common_.below.executor);

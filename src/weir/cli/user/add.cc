@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "weir/auth/digest.h"
+#include "weir/base/text.h"
 #include "weir/cli/acl/rule.h"
 #include "weir/client/admin_users.h"
 #include "weir/command/amounts.h"
@@ -83,7 +84,7 @@ std::vector<client::AclBinding> rules_of(const UserAddArgs& args) {
 auth::Secret generate_password(runtime::Random& random) {
   Bytes bytes(kGeneratedPasswordBytes);
   random.fill(bytes);
-  std::string text = auth::base64_of(bytes);
+  std::string text = base64_encode(bytes);
   for (char& c : text) c = c == '+' ? '-' : c == '/' ? '_' : c;
   return auth::Secret(std::move(text));
 }

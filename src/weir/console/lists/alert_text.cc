@@ -4,6 +4,7 @@
 #include <optional>
 #include <vector>
 
+#include "weir/base/text.h"
 #include "weir/http/text.h"
 
 namespace weir::console {
@@ -12,7 +13,7 @@ namespace {
 struct Token {
   std::string text;
   bool is_quoted = false;  // 'text'
-  bool is(std::string_view word) const { return !is_quoted && http::same_word(text, word); }
+  bool is(std::string_view word) const { return !is_quoted && equals_ignore_case(text, word); }
 };
 
 bool is_letter(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_'; }

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "weir/auth/token_login.h"
+#include "weir/base/text.h"
 #include "weir/codec/json.h"
 #include "weir/http/json_response.h"
 #include "weir/http/text.h"
@@ -55,7 +56,7 @@ std::optional<std::string_view> credentials_of(const http::Request& request, std
   if (sent == nullptr) return std::nullopt;
   const std::string_view text = http::trimmed(*sent);
   const size_t space = std::min(text.find(' '), text.size());
-  if (!http::same_word(text.substr(0, space), scheme)) return std::nullopt;
+  if (!equals_ignore_case(text.substr(0, space), scheme)) return std::nullopt;
   return http::trimmed(text.substr(space));
 }
 
@@ -185,7 +186,7 @@ Task<Result<AuthHandler::Pass>> AuthHandler::identify(const http::Request* reque
   const auto basic = credentials_of(*request, "Basic");
   if (!basic) co_return not_in();
   if (!is_unread(*request)) co_return would_be_read();
-  const std::optional<Bytes> decoded = auth::from_base64(*basic);
+  const std::optional<Bytes> decoded = base64_decode(*basic);
   const std::string_view both = decoded ? as_text(*decoded) : std::string_view();
   const size_t colon = both.find(':');
   if (colon == std::string_view::npos) co_return not_in();

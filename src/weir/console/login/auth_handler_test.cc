@@ -1,4 +1,5 @@
 // Who is let in over HTTP, and as whom.
+#include "weir/base/text.h"
 #include "weir/console/console_fixture_test.h"
 
 namespace weir::console {
@@ -14,7 +15,7 @@ struct EntranceTest : ConsoleTest {
   }
 
   static http::Field basic(std::string_view user_and_password) {
-    return {"Authorization", "Basic " + auth::base64_of(as_bytes(user_and_password))};
+    return {"Authorization", "Basic " + base64_encode(as_bytes(user_and_password))};
   }
   http::Response log_in(std::string body, std::vector<http::Field> fields = {}) {
     fields.push_back({"Content-Type", "application/json"});

@@ -5,6 +5,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "weir/base/text.h"
+
 namespace weir::console {
 namespace {
 
@@ -15,7 +17,7 @@ constexpr size_t kNameBytes = 12;
 constexpr size_t kUserBytes = 6;
 
 // No part of it can be taken for another one.
-std::string in_base64(std::string_view text) { return auth::base64_of(as_bytes(text)); }
+std::string in_base64(std::string_view text) { return base64_encode(as_bytes(text)); }
 
 }  // namespace
 
@@ -23,26 +25,26 @@ Bytes mark_of_password(const auth::Credentials& credentials, std::string_view us
   std::string known = "password." + in_base64(user);
   if (const std::optional<auth::Secret> plain = credentials.plain_password(user)) {
     // No other opens for him here; and keys that follow from it have another salt on each node.
-    known += ".." + auth::base64_of(auth::digest(Hash::kSha256, as_bytes(plain->reveal())));
+    known += ".." + base64_encode(auth::digest(Hash::kSha256, as_bytes(plain->reveal())));
     return auth::hmac(Hash::kSha256, credentials.server_secret(), as_bytes(known));
   }
   for (const Hash hash : {Hash::kSha256, Hash::kSha512}) {
     const std::optional<auth::ScramKeys> keys = credentials.scram_keys(hash, user);
-    known += "." + (keys ? auth::base64_of(keys->stored_key) : "");
+    known += "." + (keys ? base64_encode(keys->stored_key) : "");
   }
   return auth::hmac(Hash::kSha256, credentials.server_secret(), as_bytes(known));
 }
 
 std::string Tickets::proof(std::string_view user, TimestampMs until, std::string_view key) const {
   const std::string all = fmt::format("ticket.{}.{}.{}.{}", in_base64(user), until, in_base64(key),
-                                      auth::base64_of(mark_of_password(credentials_, user)));
-  return auth::base64_of(auth::hmac(Hash::kSha256, credentials_.server_secret(), as_bytes(all)));
+                                      base64_encode(mark_of_password(credentials_, user)));
+  return base64_encode(auth::hmac(Hash::kSha256, credentials_.server_secret(), as_bytes(all)));
 }
 
 Ticket Tickets::issue(const std::string& user, TimestampMs now, runtime::Random& random) const {
   Bytes bytes(kKeyBytes);
   random.fill(bytes);
-  Ticket ticket{.text = {}, .key = auth::base64_of(bytes), .until = now + kLifeMs};
+  Ticket ticket{.text = {}, .key = base64_encode(bytes), .until = now + kLifeMs};
   ticket.text = fmt::format("{}.{}.{}", in_base64(user), ticket.until, proof(user, ticket.until, ticket.key));
   return ticket;
 }
@@ -59,7 +61,7 @@ std::optional<Tickets::Holder> Tickets::holder_of(std::string_view ticket, std::
   const size_t first = ticket.find('.');
   const size_t second = first == std::string_view::npos ? first : ticket.find('.', first + 1);
   if (second == std::string_view::npos) return std::nullopt;
-  const std::optional<Bytes> name = auth::from_base64(ticket.substr(0, first));
+  const std::optional<Bytes> name = base64_decode(ticket.substr(0, first));
   const std::string_view digits = ticket.substr(first + 1, second - first - 1);
   TimestampMs until = 0;
   const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), until);

@@ -6,6 +6,7 @@
 #include "weir/client/admin.h"
 #include "weir/client/consumer.h"
 #include "weir/codec/json.h"
+#include "weir/codec/json_writer.h"
 #include "weir/node/inter_broker_listener.h"
 #include "weir/runtime/private_file.h"
 #include "weir/server/context.h"
@@ -239,8 +240,9 @@ Task<Result<void>> AuditWriter::store_once(const std::vector<std::string>* value
 
 Task<void> AuditWriter::write_checkpoint() {
   const security::AuditLink& last = chain_->last();
-  const std::string text =
-      fmt::format("{{\"next\":{},\"number\":{},\"hash\":\"{}\"}}\n", written_.value() + 1, last.number, last.hash);
+  codec::JsonWriter json;
+  json.begin_object().field("next", written_.value() + 1).field("number", last.number).field("hash", last.hash).end_object();
+  const std::string text = json.take_line();
   (void)co_await runtime::write_private_file(environment_.disk, checkpoint_path(context_.options), to_bytes(text));
 }
 

@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include "weir/base/text.h"
 #include "weir/node/auth/broker_access_control.h"
 #include "weir/node/broker_fixture_test.h"
 #include "weir/oauth/token_request.h"
@@ -351,7 +352,7 @@ Result<protocol::SaslAuthenticateResponse> log_in_with_token(Wire& wire, const p
   WEIR_TRY(const auto chosen, wire.call(choose("SCRAM-SHA-256"), 1));
   if (chosen.error_code != ErrorCode::kNone) return fail(chosen.error_code);
   const auto say = [&](std::string_view message) { return wire.call(message_of(message), 2); };
-  auth::ScramClient client(auth::Hash::kSha256, token.token_id, auth::Secret(auth::base64_of(token.hmac.view())), "client", true);
+  auth::ScramClient client(auth::Hash::kSha256, token.token_id, auth::Secret(base64_encode(token.hmac.view())), "client", true);
   WEIR_TRY(const auto challenge, say(client.begin()));
   if (challenge.error_code != ErrorCode::kNone) return challenge;
   WEIR_TRY(const std::string proof, client.respond(as_text(challenge.auth_bytes.view())));

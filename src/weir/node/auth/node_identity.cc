@@ -8,6 +8,7 @@
 #include "weir/auth/bearer.h"
 #include "weir/auth/exchange.h"
 #include "weir/auth/jaas.h"
+#include "weir/base/text.h"
 #include "weir/node/settings.h"
 #include "weir/oauth/options.h"
 
@@ -15,12 +16,6 @@ namespace weir::node {
 namespace {
 
 constexpr std::string_view kLogin = "sasl.jaas.config";
-
-std::string lower_case(std::string_view text) {
-  std::string out(text);
-  for (char& c : out) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  return out;
-}
 
 // What oauth::identity_of reads; each may be set for the listener alone.
 constexpr std::string_view kBearerOptions[] = {
@@ -61,7 +56,7 @@ Result<std::shared_ptr<const auth::Identity>> node_identity(const Settings& sett
     return wrong(fmt::format("{} = \"{}\", and other nodes ask who this one is: {} and {} are served", mechanism,
                              identity->mechanism, fmt::join(known, ", "), auth::kOauthBearer));
   }
-  const std::string own = fmt::format("listener.name.{}.{}.{}", lower_case(listener), lower_case(identity->mechanism), kLogin);
+  const std::string own = fmt::format("listener.name.{}.{}.{}", ascii_lower(listener), ascii_lower(identity->mechanism), kLogin);
   std::vector<std::string> names = names_for(settings, listener, kLogin);
   if (settings.contains(own)) names = {own};
   if (names.empty()) return wrong(fmt::format("other nodes ask who this one is: set {} with its username and password", own));

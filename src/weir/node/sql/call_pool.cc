@@ -1,19 +1,8 @@
 #include "weir/node/sql/call_pool.h"
 
+#include "weir/runtime/close_timer.h"
+
 namespace weir::node {
-namespace {
-
-struct CallTimeout final : runtime::Timer {
-  explicit CallTimeout(runtime::Stream& stream) : stream(stream) {}
-  void on_fire() override {
-    has_fired = true;
-    stream.close();
-  }
-  runtime::Stream& stream;
-  bool has_fired = false;
-};
-
-}  // namespace
 
 Error sql_process_lost() {
   return Error(ErrorCode::kUnavailable,
@@ -38,7 +27,7 @@ void CallPool::give_back(std::unique_ptr<runtime::Stream> stream) {
 
 Task<Result<std::string>> CallPool::exchange(Bytes request, Deadline deadline) {
   WEIR_CO_TRY(std::unique_ptr<runtime::Stream> stream, co_await take());
-  CallTimeout timeout(*stream);
+  runtime::CloseTimer timeout(*stream);
   if (deadline.when != kFarFuture) executor_.arm(timeout, deadline.when);
   const Result<void> sent = co_await send_frame(stream.get(), request);
   Result<std::string> response = fail(ErrorCode::kConnectionClosed);

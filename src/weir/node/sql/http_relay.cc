@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "weir/base/text.h"
 #include "weir/console/sql_error.h"
 #include "weir/console/sql_text.h"
 #include "weir/http/json_response.h"
@@ -15,7 +16,7 @@ namespace {
 constexpr std::string_view kFieldsNotRelayed[] = {"Authorization", "Cookie", "Host", "Origin", "Sec-Fetch-Site"};
 
 bool stays_in_broker(const http::Field& field) {
-  return std::ranges::any_of(kFieldsNotRelayed, [&](std::string_view name) { return http::same_word(name, field.name); });
+  return std::ranges::any_of(kFieldsNotRelayed, [&](std::string_view name) { return equals_ignore_case(name, field.name); });
 }
 
 // When the client disconnects, closing the stream cancels its statement.

@@ -7,6 +7,7 @@
 #include "weir/auth/digest.h"
 #include "weir/auth/scram.h"
 #include "weir/base/internal_topics.h"
+#include "weir/base/text.h"
 #include "weir/console/local_sql_routes.h"
 #include "weir/http/fetch.h"
 #include "weir/node/broker_fixture_test.h"
@@ -109,7 +110,7 @@ class SupervisedSql : public testing::Test {
   // From the broker's own machine, where a password may be sent without TLS.
   http::Response request(std::string method, std::string target, std::string body = "") {
     http::Request request{.method = std::move(method), .target = std::move(target), .fields = {}, .body = std::move(body)};
-    if (!user_.empty()) request.fields.push_back({"Authorization", "Basic " + auth::base64_of(as_bytes(user_ + ":secret"))});
+    if (!user_.empty()) request.fields.push_back({"Authorization", "Basic " + base64_encode(as_bytes(user_ + ":secret"))});
     runtime::Environment environment = client_.environment();
     const Deadline deadline = Deadline::at(environment.executor.now() + 100s);
     auto response = broker_.world.run(client_, http::fetch(environment, {"broker", 8080}, std::move(request), deadline));

@@ -4,6 +4,7 @@
 
 #include "weir/auth/digest.h"
 #include "weir/auth/scram.h"
+#include "weir/base/text.h"
 #include "weir/http/fetch.h"
 #include "weir/node/broker_fixture_test.h"
 #include "weir/protocol/alter_user_scram_credentials.h"
@@ -72,7 +73,7 @@ class WebAccess : public testing::Test {
 
   http::Response ask(const std::string& user, std::string method, std::string target, std::string body = "") {
     http::Request request{.method = std::move(method), .target = std::move(target), .fields = {}, .body = std::move(body)};
-    if (!user.empty()) request.fields.push_back({"Authorization", "Basic " + auth::base64_of(as_bytes(user + ":secret"))});
+    if (!user.empty()) request.fields.push_back({"Authorization", "Basic " + base64_encode(as_bytes(user + ":secret"))});
     runtime::Environment environment = neighbour_.environment();
     const Deadline deadline = Deadline::at(environment.executor.now() + 100s);
     auto answer = broker_.world.run(neighbour_, http::fetch(environment, {"broker", 8080}, std::move(request), deadline));
@@ -96,7 +97,7 @@ class WebAccess : public testing::Test {
   // The first of the live events that shows topics.
   std::string topics_seen_by(const std::string& user) {
     runtime::Environment environment = neighbour_.environment();
-    return broker_.world.run(neighbour_, read_topics(environment, auth::base64_of(as_bytes(user + ":secret"))));
+    return broker_.world.run(neighbour_, read_topics(environment, base64_encode(as_bytes(user + ":secret"))));
   }
   static Task<std::string> read_topics(runtime::Environment env, std::string login) {
     const auto stream = co_await env.network.connect({"broker", 8080}, Deadline::at(env.executor.now() + 5s));
