@@ -4,6 +4,7 @@
 
 #include <fmt/core.h>
 
+#include "weir/base/assert.h"
 #include "weir/base/varint.h"
 #include "weir/columnar/fixed_type.h"
 #include "weir/columnar/power_of_ten.h"
@@ -104,6 +105,20 @@ Result<void> read_cells(std::string_view bytes, ColumnBuilder& into) {
   CellReader cells(bytes);
   while (!cells.is_done()) WEIR_CHECK(cells.read(into));
   return {};
+}
+
+std::string_view skip_cells(std::string_view bytes, std::span<const Field> fields) {
+  const auto* at = reinterpret_cast<const std::byte*>(bytes.data());
+  const std::byte* const end = at + bytes.size();
+  for (const Field& field : fields) {
+    WEIR_ASSERT(at < end);
+    if (static_cast<char>(*at++) == kNullCell) continue;
+    uint64_t size = fixed_width(field.type.kind);
+    if (size == 0) at = get_unsigned_varint(at, end, kVarintBytesMax, size);
+    WEIR_ASSERT(at != nullptr && size <= static_cast<size_t>(end - at), size);
+    at += size;
+  }
+  return bytes.substr(bytes.size() - static_cast<size_t>(end - at));
 }
 
 Result<void> read_row(std::string_view bytes, BatchBuilder& into, int64_t weight) {

@@ -35,6 +35,8 @@ void append_row(std::string& bytes, const Batch& batch, uint32_t row);
 // One cell of a row by itself, and many of one column after one another: what arrays are made of.
 void append_cell(std::string& bytes, const Column& column, uint32_t row);
 Result<void> read_cells(std::string_view bytes, ColumnBuilder& into);
+// The rest of a valid row after its cells of `fields`.
+std::string_view skip_cells(std::string_view bytes, std::span<const Field> fields);
 // Adds one row of the builder's schema with `weight`.
 Result<void> read_row(std::string_view bytes, BatchBuilder& into, int64_t weight = 1);
 Result<std::vector<Value>> read_row(std::string_view bytes, const Schema& schema);

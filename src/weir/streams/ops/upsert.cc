@@ -1,5 +1,9 @@
 #include "weir/streams/ops/upsert.h"
 
+#include <algorithm>
+#include <cstring>
+#include <utility>
+
 #include "weir/base/assert.h"
 #include "weir/columnar/row.h"
 #include "weir/streams/batch_bytes.h"
@@ -11,11 +15,57 @@ size_t former_row_bytes(const std::string& key, const std::optional<std::string>
   return kMapEntryBytes + 2 * sizeof(std::string) + key.size() + (row ? row->size() : 0);
 }
 
+template <typename T>
+T fixed_of(std::string_view bytes) {
+  T value;
+  WEIR_ASSERT(bytes.size() >= sizeof value, bytes.size());
+  std::memcpy(&value, bytes.data(), sizeof value);
+  return value;
+}
+
+// The first cell of `cells` (columnar/row.h).
+template <typename T>
+T cell_or(std::string_view cells, T if_null) {
+  return cells.front() == 0 ? if_null : fixed_of<T>(cells.substr(1));
+}
+
 }  // namespace
 
 Upsert::Upsert(const PlanNode& plan, const std::string& name)
-    : schema_(plan.schema), key_(plan.key), rows_(name + " rows", Table::Order::kHashed) {
+    : schema_(plan.schema),
+      key_(plan.key),
+      partition_column_(schema_->fields.size() - kHiddenColumns + static_cast<size_t>(HiddenColumn::kPartition)),
+      rows_(name + " rows", Table::Order::kHashed),
+      tombstones_(name + " tombstones", Table::Order::kHashed) {
+  WEIR_ASSERT(schema_->fields.size() > kHiddenColumns, schema_->fields.size());
   WEIR_ASSERT(plan.kind == PlanNode::Kind::kUpsert && !key_.empty(), key_.size());
+}
+
+bool Upsert::Version::is_superseded_by(const Version& other) const {
+  return partition != other.partition && std::pair(timestamp, partition) < std::pair(other.timestamp, other.partition);
+}
+
+Upsert::Version Upsert::version_of(const Batch& delta, uint32_t row) const {
+  const columnar::Column& timestamps = *delta.columns[partition_column_ + 2];
+  return {timestamps.is_null(row) ? kNoTime : timestamps.get<TimestampUs>(row),
+          delta.columns[partition_column_]->get<int32_t>(row)};
+}
+
+Upsert::Version Upsert::version_of(std::string_view row) const {
+  const std::span<const columnar::Field> fields = schema_->fields;
+  const std::string_view partition = columnar::skip_cells(row, fields.first(partition_column_));
+  const std::string_view timestamp = columnar::skip_cells(partition, fields.subspan(partition_column_, 2));
+  return {cell_or<TimestampUs>(timestamp, kNoTime), cell_or<int32_t>(partition, 0)};
+}
+
+void Upsert::sweep_tombstones(TimestampUs watermark) {
+  std::vector<std::string> expired;
+  tombstones_.scan_all([&](std::string_view key, std::string_view row) {
+    if (fixed_of<Version>(row).timestamp < watermark) expired.emplace_back(key);
+    return true;
+  });
+  for (const std::string& key : expired) tombstones_.erase(key);
+  sweep_at_ = std::max(kTombstonesBeforeSweep, 2 * tombstones_.size());
 }
 
 Step Upsert::change(size_t, const Batch& delta, Output&) {
@@ -25,12 +75,18 @@ Step Upsert::change(size_t, const Batch& delta, Output&) {
     key.clear();
     append_key(key, delta, row, key_);
     const auto known = rows_.find(key);
+    const auto tombstone = known || tombstones_.size() == 0 ? std::nullopt : tombstones_.find(key);
+    const Version version = version_of(delta, row);
+    if (known && version.is_superseded_by(version_of(*known))) continue;
+    if (tombstone && version.is_superseded_by(fixed_of<Version>(*tombstone))) continue;
     const auto [before, is_new] = before_.try_emplace(key, known ? std::optional<std::string>(*known) : std::nullopt);
     if (is_new) before_bytes_ += former_row_bytes(key, before->second);
     if (delta.weight(row) < 0) {
       rows_.erase(key);
+      tombstones_.put(key, {reinterpret_cast<const char*>(&version), sizeof version});
       continue;
     }
+    if (tombstone) tombstones_.erase(key);
     bytes.clear();
     append_row(bytes, delta, row);
     rows_.put(key, bytes);
@@ -38,7 +94,8 @@ Step Upsert::change(size_t, const Batch& delta, Output&) {
   return Step::kDone;
 }
 
-Step Upsert::settle(const Frontier&, Output& out) {
+Step Upsert::settle(const Frontier& at, Output& out) {
+  if (tombstones_.size() >= sweep_at_) sweep_tombstones(at.watermark);
   columnar::BatchBuilder changes(schema_);
   const auto add = [&](std::string_view bytes, int64_t weight) {
     const Result<void> read = read_row(bytes, changes, weight);

@@ -1,8 +1,11 @@
-// The rows of a table with a key, from the records of its topic: each record takes the place of the one before it with its key.
+// Turns the records of a keyed table's topic into the table's rows: the newest record of each key wins.
 //
-// Input    rows of a source that has a key (plan.h): weight 1 for a row, -1 for a record that says that the key's row is gone
-// Holds    - result rows change only in settle: the old one goes, the new one comes
-//          - what came last counts: records of one key lie in one partition, which is read in order
+// Input: rows of a source that has a key (plan.h), with weight 1 for a row and -1 for a tombstone.
+// Invariants:
+// - result rows change only in settle(), which retracts the old row and adds the new one
+// - within a partition, offsets decide which record is newer. Across partitions, which a key spans after partitions were added to
+//   the topic, timestamps decide, and then partition numbers
+// - a tombstone is retained until the watermark passes it, because another partition may still hold an older row of its key
 #pragma once
 
 #include <map>
@@ -21,13 +24,29 @@ class Upsert final : public Operator {
   Upsert(const PlanNode& plan, const std::string& name);
   Step change(size_t input, const Batch& delta, Output& out) override;
   Step settle(const Frontier& at, Output& out) override;
-  std::vector<Table*> tables() override { return {&rows_}; }
+  std::vector<Table*> tables() override { return {&rows_, &tombstones_}; }
   size_t pending_bytes() const override { return before_bytes_; }
 
  private:
+  // Where and when a record was written. Also the row format of tombstones_.
+  struct Version {
+    TimestampUs timestamp = kNoTime;
+    int64_t partition = 0;
+
+    bool is_superseded_by(const Version& other) const;
+  };
+  static constexpr size_t kTombstonesBeforeSweep = 1024;
+
+  Version version_of(const Batch& delta, uint32_t row) const;
+  Version version_of(std::string_view row) const;
+  void sweep_tombstones(TimestampUs watermark);
+
   SchemaPtr schema_;
   std::vector<size_t> key_;
+  size_t partition_column_;  // _partition, followed by _offset and _timestamp
   Table rows_;
+  Table tombstones_;  // of keys that have no row
+  size_t sweep_at_ = kTombstonesBeforeSweep;
   std::map<std::string, std::optional<std::string>> before_;  // rows as they were before this epoch, by key
   size_t before_bytes_ = 0;
 };

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <array>
+#include <deque>
 #include <map>
 
 #include "weir/base/prng.h"
@@ -11,13 +13,36 @@ namespace {
 
 using columnar::TypeKind;
 
+PlanNode upsert_plan() {
+  PlanNode node{.kind = PlanNode::Kind::kUpsert,
+                .schema = source_schema({{"id", {TypeKind::kBigint}}, {"price", {TypeKind::kBigint}}})};
+  node.key = {0};
+  return node;
+}
+
+struct PriceRecord {
+  int64_t id = 0;
+  std::optional<int64_t> price = {};  // none: a tombstone
+  int32_t partition = 0;
+  TimestampUs timestamp = 0;
+};
+
+void add_record(columnar::BatchBuilder& builder, const PriceRecord& record) {
+  builder.column(0).add(record.id);
+  record.price ? builder.column(1).add(*record.price) : builder.column(1).add_null();
+  builder.column(2).add_text(std::to_string(record.id));
+  builder.column(3).add(record.partition);
+  builder.column(4).add(int64_t{0});
+  builder.column(5).add(record.timestamp);
+  builder.column(6).add_null();
+  builder.end_row(record.price ? 1 : -1);
+}
+
 // Property: what comes out adds up, epoch after epoch, to the newest row of each key, without those whose last record says that
 // they are gone. Fails when a row that changes twice in an epoch leaves something behind.
 TEST(Upsert, newest_row_of_each_key) {
-  const auto schema =
-      std::make_shared<const columnar::Schema>(columnar::Schema{{{"id", {TypeKind::kBigint}}, {"price", {TypeKind::kBigint}}}});
-  PlanNode node{.kind = PlanNode::Kind::kUpsert, .schema = schema};
-  node.key = {0};
+  const PlanNode node = upsert_plan();
+  const SchemaPtr& schema = node.schema;
   Upsert upsert(node, "goods");
   Prng random(1);
   std::map<int64_t, int64_t> newest;
@@ -30,12 +55,7 @@ TEST(Upsert, newest_row_of_each_key) {
       const int64_t id = random.between(1, epoch % 50 == 0 ? 5000 : 20);
       const int64_t price = random.between(1, 4);
       const bool is_gone = random.chance(30);
-      builder.column(0).add(id);
-      if (is_gone)
-        builder.column(1).add_null();
-      else
-        builder.column(1).add(price);
-      builder.end_row(is_gone ? -1 : 1);
+      add_record(builder, {.id = id, .price = is_gone ? std::nullopt : std::optional(price)});
       if (is_gone)
         newest.erase(id);
       else
@@ -53,6 +73,48 @@ TEST(Upsert, newest_row_of_each_key) {
     for (const auto& row : newest) expected[row] = 1;
     ASSERT_EQ(shown, expected) << "epoch " << epoch;
   }
+}
+
+// Property: when keys move between partitions, the result is the newest record of each key, in whichever order the partitions are
+// read, and tombstones do not accumulate. Fails if an older row replaces a newer row or a tombstone of another partition.
+TEST(Upsert, keys_that_move_between_partitions) {
+  constexpr int64_t kRecords = 30'000;
+  const PlanNode node = upsert_plan();
+  Upsert upsert(node, "goods");
+  Prng random(2);
+  std::array<std::deque<PriceRecord>, 3> partitions;
+  std::map<int64_t, int64_t> expected;
+  for (int64_t time = 0; time < kRecords; ++time) {
+    const PriceRecord record{.id = time / 4 + random.between(0, 9),
+                             .price = random.chance(50) ? std::optional(time) : std::nullopt,
+                             .partition = static_cast<int32_t>(random.below(partitions.size())),
+                             .timestamp = time};
+    partitions[static_cast<size_t>(record.partition)].push_back(record);
+    expected.erase(record.id);
+    if (record.price) expected[record.id] = *record.price;
+  }
+
+  std::map<std::pair<int64_t, int64_t>, int64_t> weights;
+  for (TimestampUs watermark = kNoTime; watermark < kRecords;) {
+    std::deque<PriceRecord>& partition = partitions[random.below(partitions.size())];
+    columnar::BatchBuilder builder(node.schema);
+    for (auto left = random.below(100); left > 0 && !partition.empty(); --left, partition.pop_front())
+      add_record(builder, partition.front());
+    watermark = kRecords;
+    for (const auto& unread : partitions) watermark = std::min(watermark, unread.empty() ? kRecords : unread.front().timestamp);
+    Output out;
+    upsert.change(0, builder.finish(), out);
+    for (Step step = Step::kFull; step == Step::kFull;) step = upsert.settle({.watermark = watermark}, out);
+    for (const Batch& batch : out.batches) {
+      for (uint32_t row = 0; row < batch.rows; ++row)
+        weights[{batch.columns[0]->get<int64_t>(row), batch.columns[1]->get<int64_t>(row)}] += batch.weight(row);
+    }
+  }
+  std::erase_if(weights, [](const auto& entry) { return entry.second == 0; });
+  std::map<std::pair<int64_t, int64_t>, int64_t> expected_weights;
+  for (const auto& row : expected) expected_weights[row] = 1;
+  EXPECT_EQ(weights, expected_weights);
+  EXPECT_LT(upsert.tables().at(1)->size(), 2000U);
 }
 
 }  // namespace
