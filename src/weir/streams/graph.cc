@@ -120,6 +120,10 @@ struct Graph::State {
       losses.late = {losses.late.count + static_cast<int64_t>(output.late_rows),
                      "the watermark was more than a day past the end of its window", record_of(output.last_late_row)};
     }
+    if (output.untimed_rows > 0) {
+      losses.untimed = {losses.untimed.count + static_cast<int64_t>(output.untimed_rows),
+                        "the time column of the window is NULL or out of range", record_of(output.last_untimed_row)};
+    }
     const Fault* last = nullptr;
     for (const Fault& fault : output.faults) {
       losses.failed.count += fault.weight;

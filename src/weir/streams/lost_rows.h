@@ -29,7 +29,8 @@ struct LostRows {
 
 struct RowLosses {
   LostRows late;
-  LostRows failed;  // the count falls when such a row is deleted
+  LostRows untimed;  // in no window; reported as skipped
+  LostRows failed;   // the count falls when such a row is deleted
 };
 
 }  // namespace weir::streams

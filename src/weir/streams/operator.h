@@ -35,6 +35,8 @@ struct Fault {
 struct Output {
   std::vector<Batch> batches;
   std::vector<Fault> faults;
+  uint64_t untimed_rows = 0;  // in no window, because their time is NULL or infinite
+  std::optional<uint32_t> last_untimed_row = {};
   uint64_t late_rows = 0;
   std::optional<uint32_t> last_late_row = {};  // of the batch that was given to `change`
 };

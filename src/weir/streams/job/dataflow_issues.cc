@@ -50,6 +50,7 @@ void DataflowIssues::add(const RowIssue& more) {
 
 void DataflowIssues::restored(const RowLosses& losses) {
   late_seen_ = losses.late.count;
+  untimed_seen_ = losses.untimed.count;
   failed_seen_ = losses.failed.count;
   if (stored(RowIssue::Kind::kFailed).count == 0)
     add({.kind = RowIssue::Kind::kFailed, .count = losses.failed.count, .reason = losses.failed.reason});
@@ -62,10 +63,13 @@ void DataflowIssues::add_skipped(const RowIssue& skipped) {
   skipped_.location = skipped.location;
 }
 
-void DataflowIssues::publish(const RowLosses& losses, std::string late_location, std::string failed_location) {
+void DataflowIssues::publish(const RowLosses& losses, std::string late_location, std::string untimed_location,
+                             std::string failed_location) {
   add(std::exchange(skipped_, {}));
   const int64_t late = losses.late.count - std::exchange(late_seen_, losses.late.count);
   const int64_t failed = losses.failed.count - std::exchange(failed_seen_, losses.failed.count);
+  const int64_t untimed = losses.untimed.count - std::exchange(untimed_seen_, losses.untimed.count);
+  add({RowIssue::Kind::kSkipped, untimed, losses.untimed.reason, std::move(untimed_location)});
   if (late != 0) add({RowIssue::Kind::kLate, late, losses.late.reason, std::move(late_location)});
   if (failed != 0) add({RowIssue::Kind::kFailed, failed, losses.failed.reason, std::move(failed_location)});
 }

@@ -22,9 +22,11 @@ class DataflowIssues {
   // Of the current epoch.
   void add_skipped(const RowIssue& skipped);
   // Whether publish() would add to a count of late or failed rows, and so needs their locations.
-  bool has_new(const RowLosses& losses) const { return losses.late.count > late_seen_ || losses.failed.count > failed_seen_; }
+  bool has_new(const RowLosses& losses) const {
+    return losses.late.count > late_seen_ || losses.untimed.count > untimed_seen_ || losses.failed.count > failed_seen_;
+  }
   // `losses`: the part's running totals. Their increase since the last call is added.
-  void publish(const RowLosses& losses, std::string late_location, std::string failed_location);
+  void publish(const RowLosses& losses, std::string late_location, std::string untimed_location, std::string failed_location);
 
   // Those with a count.
   std::vector<RowIssue> all() const;
@@ -36,6 +38,7 @@ class DataflowIssues {
   Table table_{"row issues", Table::Order::kHashed};
   RowIssue skipped_;  // not published yet
   int64_t late_seen_ = 0;
+  int64_t untimed_seen_ = 0;
   int64_t failed_seen_ = 0;
 };
 

@@ -112,9 +112,10 @@ void DataflowProgress::publish(size_t dataflow) {
   member.published = member.watermark;
   const RowLosses losses = member.dataflow->losses();
   if (member.issues.has_new(losses))
-    member.issues.publish(losses, location(member, losses.late), location(member, losses.failed));
+    member.issues.publish(losses, location(member, losses.late), location(member, losses.untimed),
+                          location(member, losses.failed));
   else
-    member.issues.publish(losses, "", "");
+    member.issues.publish(losses, "", "", "");
 }
 
 void DataflowProgress::end_epoch() {

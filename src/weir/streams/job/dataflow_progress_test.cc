@@ -143,6 +143,19 @@ TEST_F(JobDataflowsTest, another_source_does_not_close_windows) {
   EXPECT_THAT(issues("alone"), ElementsAre(": late 1 at topic \"old\", partition 0, offset 4"));
 }
 
+// Property: a row without a time is reported by the views whose windows omit it, and by no other. Fails if a misspelled time
+// field gives an empty view without a warning.
+TEST_F(JobDataflowsTest, rows_without_a_time_are_reported) {
+  const SourceDefinition sales = sales_source("sales", true);
+  at_.server.create("sales");
+  start({sales}, {{"hourly", hourly_counts(scan_of(sales)), {}}, {"revenue", sum_over(scan_of(sales), "amount"), {}}});
+  send("sales", {sale_on(1), R"({"amount":1,"time":"2001-03-01T00:00:00Z"})", sale_on(1)});
+  EXPECT_EQ(total("hourly"), 2);
+  EXPECT_THAT(issues("hourly"), ElementsAre(": skipped 1 at topic \"sales\", partition 0, offset 1"));
+  EXPECT_EQ(total("revenue"), 3);
+  EXPECT_THAT(issues("revenue"), ElementsAre());
+}
+
 // Property: a record is skipped only for the views that read its unreadable field; views above them inherit the count; counts are
 // exact through a crash. Fails when a neighbour changes a sum, or counts restart or double.
 TEST_F(JobDataflowsTest, records_are_skipped_per_view) {

@@ -73,6 +73,10 @@ void Window::add_windows(const Batch& delta, int64_t back, TimestampUs closed, s
     // Times at the very ends of what a number can say are no times of events.
     const auto time = times.get<TimestampUs>(row);
     const bool is_time = !times.is_null(row) && time > INT64_MIN + 2 * size_us_ && time < INT64_MAX - size_us_;
+    if (!is_time && back == 0 && delta.weight(row) > 0) {
+      ++out.untimed_rows;
+      out.last_untimed_row = row;
+    }
     const TimestampUs start = is_time ? window_start(time, slide_us_) - back : 0;
     const bool is_in = is_time && time < start + size_us_;
     const bool is_closed = is_in && start + size_us_ <= closed;
