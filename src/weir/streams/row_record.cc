@@ -46,12 +46,20 @@ std::unexpected<Error> no_key(std::string_view key, std::string_view wanted) {
   return fail(ErrorCode::kInvalidArgument, fmt::format("the key is {}, not {}", shown.empty() ? "empty" : shown, wanted));
 }
 
+// Whether `text` is the key that stands for NULL in a string column, {"name":null}, or that key wrapped in such objects. A string
+// that equals one of these is wrapped once more, so that different values have different keys.
+bool is_reserved_key(const columnar::Field& field, std::string_view text) {
+  if (!is_object(text) || !text.contains(":null}")) return false;
+  const std::string name = codec::json_string(field.name);
+  std::string reserved = fmt::format("{{{}:null}}", name);
+  while (reserved.size() < text.size()) reserved = fmt::format("{{{}:{}}}", name, codec::json_string(reserved));
+  return reserved == text;
+}
+
 // What stands between the brackets of an object with the key's columns.
 Result<std::string> key_fields(const columnar::Schema& schema, std::span<const size_t> key, std::string_view text) {
   const columnar::Field& first = schema.fields[key.front()];
-  // Any key is a valid string, except the one that record_key() writes for NULL.
-  const bool is_text = first.type.kind == TypeKind::kText &&
-                       !(text.ends_with(":null}") && text == fmt::format("{{{}:null}}", codec::json_string(first.name)));
+  const bool is_text = first.type.kind == TypeKind::kText && !is_reserved_key(first, text);
   if (key.size() == 1 && (is_text || !is_object(trimmed(text)))) {
     if (is_bare(first.type.kind) ? !is_token(text) : !is_utf8(text)) return no_key(text, name_of(first.type));
     return fmt::format("{}:{}", codec::json_string(first.name),
@@ -98,7 +106,10 @@ std::string table_record_value(const columnar::Schema& schema, std::span<const V
 }
 
 std::string record_key(const columnar::Schema& schema, std::span<const Value> row, std::span<const size_t> key) {
-  if (key.size() == 1 && !row[key.front()].is_null()) {
+  const auto is_reserved = [&](const Value& value) {
+    return value.type.kind == TypeKind::kText && is_reserved_key(schema.fields[key.front()], std::get<std::string>(value.datum));
+  };
+  if (key.size() == 1 && !row[key.front()].is_null() && !is_reserved(row[key.front()])) {
     const Value& value = row[key.front()];
     const auto* const text = std::get_if<std::string>(&value.datum);
     if (text != nullptr && value.type.kind != TypeKind::kArray) return *text;

@@ -105,6 +105,21 @@ TEST(RowRecord, a_null_key_comes_back) {
   }
 }
 
+// Property: a string that equals the key of NULL, or of such a string, has its own key and is read back. Fails if a sink merges
+// them.
+TEST(RowRecord, a_string_differs_from_the_null_key) {
+  const columnar::Schema schema{{{"k", {TypeKind::kText}}}};
+  const size_t key[] = {0};
+  std::string text = R"({"k":null})";
+  for (int depth = 0; depth < 3; ++depth) {
+    const Value row[] = {{{TypeKind::kText}, text}};
+    const std::string written = record_key(schema, row, key);
+    EXPECT_NE(written, text);
+    EXPECT_EQ(record_fields(schema, key, written, std::nullopt), record_value(schema, row));
+    text = written;
+  }
+}
+
 // Property: a key that is none of the columns' is refused with what it should be, and cannot add a column.
 TEST(RowRecord, strange_keys_are_refused) {
   const columnar::Schema schema{{{"id", {TypeKind::kBigint}}, {"word", {TypeKind::kText}}}};
