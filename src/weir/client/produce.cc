@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "weir/client/admin.h"
+#include "weir/protocol/metadata.h"
 #include "weir/protocol/init_producer_id.h"
 
 namespace weir::client {
@@ -68,6 +69,15 @@ Task<Result<std::vector<ProducedPartition>>> produce(ConnectionPtr leader, Topic
     }
   }
   co_return told;
+}
+
+Task<Result<TopicPtr>> auto_create_topic(Cluster& cluster, std::string topic, Patience patience) {
+  protocol::MetadataRequest request;
+  request.topics->push_back({.name = topic});
+  request.allow_auto_topic_creation = true;
+  const Result<protocol::MetadataResponse> response = co_await cluster.call_any(std::move(request), patience);
+  if (!response) co_return fail(response.error());
+  co_return co_await cluster.topic(std::move(topic), patience);
 }
 
 }  // namespace weir::client

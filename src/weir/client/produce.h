@@ -39,4 +39,7 @@ using ProducedPartition = protocol::ProduceResponse::PartitionProduceResponse;
 Task<Result<std::vector<ProducedPartition>>> produce(ConnectionPtr leader, TopicPtr topic, std::vector<ReadyBatch> batches, int16_t acks,
                                                      Patience patience);
 
+// Asks the brokers to create `topic` if it is missing, which they do with auto.create.topics.enable, and returns its metadata.
+Task<Result<TopicPtr>> auto_create_topic(Cluster& cluster, std::string topic, Patience patience);
+
 }  // namespace weir::client

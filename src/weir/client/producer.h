@@ -47,6 +47,12 @@ struct ProducerOptions {
   // A batch that fails for good ends the producer: what is not stored by then fails with kCancelled. With `idempotent` nothing
   // behind that batch is stored in its partition.
   bool ends_at_failure = false;
+  // What happens to the records of a topic that is deleted after the producer has found it.
+  enum class OnDeletedTopic : uint8_t {
+    kWait,    // until delivery_timeout
+    kFail,    // with kUnknownTopicOrPartition
+    kCreate,  // if the brokers create topics automatically, else kFail
+  } on_deleted_topic = OnDeletedTopic::kWait;
   // Transaction sets it. Wants idempotent and ends_at_failure.
   std::string transactional_id;
 };
@@ -153,6 +159,7 @@ class Producer {
   bool is_due(const detail::OutBatch& batch, MonoTime& look_again) const;
   bool close_batch(const QueuePtr& queue, const BatchPtr& batch);
   void stamp(detail::PartitionQueue& queue, detail::OutBatch& batch);
+  Task<void> handle_deleted_topic(TopicState topic, Patience patience);
   void expire(const QueuePtr& queue, MonoTime& look_again);
   void settle(const Sent& sent, ErrorCode code, std::string message, Offset base_offset);
   void settle_failure(const Sent& sent, ErrorCode code, std::string message);

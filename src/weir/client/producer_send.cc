@@ -186,6 +186,11 @@ Task<void> Producer::refresh(Producer* self, TopicState topic) {
       const bool is_led = std::ranges::any_of((*known)->partitions, [](const Partition& one) { return one.leader != kNoBroker; });
       if (is_led) break;
     }
+    if (!known && known.error().code() == ErrorCode::kUnknownTopicOrPartition) {
+      co_await self->handle_deleted_topic(topic, once);
+      // Without waiting batches there is no reason to poll, or to create the topic: the next send refreshes again.
+      if (std::ranges::all_of(topic->queues, [](const QueuePtr& queue) { return queue == nullptr || queue->batches.empty(); })) break;
+    }
     // Batches that wait for it expire meanwhile.
     self->wake_.set();
     (void)co_await self->cluster_.back_off(attempt, Error(ErrorCode::kLeaderNotAvailable), {Deadline::never(), stop});
@@ -193,6 +198,21 @@ Task<void> Producer::refresh(Producer* self, TopicState topic) {
   topic->refreshed = self->env_.executor.now();
   topic->refreshing = false;
   self->wake_.set();
+}
+
+Task<void> Producer::handle_deleted_topic(TopicState topic, Patience patience) {
+  if (options_.on_deleted_topic == ProducerOptions::OnDeletedTopic::kWait) co_return;
+  if (options_.on_deleted_topic == ProducerOptions::OnDeletedTopic::kCreate) {
+    const Result<TopicPtr> created = co_await auto_create_topic(cluster_, topic->name, patience);
+    if (created || created.error().code() != ErrorCode::kUnknownTopicOrPartition) co_return;
+  }
+  const Error error(ErrorCode::kUnknownTopicOrPartition, fmt::format("topic \"{}\" does not exist", topic->name));
+  for (const QueuePtr& queue : topic->queues) {
+    while (queue != nullptr && !queue->batches.empty() && queue->in_flight == 0) {
+      if (queue->batches.front()->base_sequence >= 0) queue->gap = true;
+      finish(*queue, queue->batches.front(), fail(error));
+    }
+  }
 }
 
 Task<void> Producer::acquire_identity(Producer* self) {

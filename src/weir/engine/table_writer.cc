@@ -79,8 +79,10 @@ Task<Result<void>> check_sizes(client::Cluster* cluster, std::string topic, cons
 Task<Result<void>> TableWriter::write_records(std::string topic, std::vector<RowRecord> records) {
   if (producer_ == nullptr) {
     producer_ = std::make_unique<client::Producer>(
-        context_.cluster,
-        client::ProducerOptions{.linger = 0ms, .batch_bytes = kInsertBatchBytes, .delivery_timeout = kStoreTimeMax});
+        context_.cluster, client::ProducerOptions{.linger = 0ms,
+                                                  .batch_bytes = kInsertBatchBytes,
+                                                  .delivery_timeout = kStoreTimeMax,
+                                                  .on_deleted_topic = client::ProducerOptions::OnDeletedTopic::kFail});
   }
   const client::Patience patience = context_.patience(2 * kStoreTimeMax);
   WEIR_CO_CHECK(co_await check_sizes(&context_.cluster, topic, &records, patience));

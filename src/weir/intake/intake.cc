@@ -4,12 +4,12 @@
 
 #include <fmt/format.h>
 
+#include "weir/client/produce.h"
 #include "weir/http/json_response.h"
 #include "weir/http/text.h"
 #include "weir/intake/record_splitter.h"
 #include "weir/intake/record_text.h"
 #include "weir/intake/tally.h"
-#include "weir/protocol/metadata.h"
 
 namespace weir::intake {
 
@@ -34,6 +34,7 @@ client::ProducerOptions producer_options() {
   options.batch_bytes = 128 << 10;
   options.delivery_timeout = kDeliveryTimeout;
   options.buffer_bytes = 64 << 20;
+  options.on_deleted_topic = client::ProducerOptions::OnDeletedTopic::kCreate;
   return options;
 }
 
@@ -139,11 +140,7 @@ Task<Result<void>> Intake::find_topic(std::string name) {
                    fmt::format("\"{}\" is no name for a topic: it has 1 to 249 letters, digits, \".\", \"_\" and \"-\"", name));
   }
   if (known.error().code() != ErrorCode::kUnknownTopicOrPartition) co_return fail(known.error());
-  protocol::MetadataRequest request;
-  request.topics->push_back({.name = name});
-  request.allow_auto_topic_creation = true;
-  WEIR_CO_TRY(const protocol::MetadataResponse asked, co_await cluster_.call_any(std::move(request), patience));
-  const auto made = co_await cluster_.topic(name, patience);
+  const auto made = co_await client::auto_create_topic(cluster_, name, patience);
   if (made) co_return Result<void>();
   if (made.error().code() != ErrorCode::kUnknownTopicOrPartition) co_return fail(made.error());
   co_return fail(

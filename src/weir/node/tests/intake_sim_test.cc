@@ -67,6 +67,14 @@ Task<Result<void>> make_topic(Environment env, client::NewTopic topic) {
   co_return Result<void>();
 }
 
+Task<Result<void>> remove_topic(Environment env, std::string topic) {
+  client::Cluster cluster(env, {.bootstrap = {{"broker", 9092}}, .request_timeout = 5s});
+  client::Admin admin(cluster);
+  const Result<void> deleted = co_await admin.delete_topic(std::move(topic), {Deadline::at(env.executor.now() + 60s), {}});
+  co_await cluster.shut_down();
+  co_return deleted;
+}
+
 // Sends the beginning of a request and goes away.
 Task<void> send_and_go(Environment env, std::string beginning) {
   const auto stream = co_await env.network.connect({"gateway", 8080}, Deadline::never());
@@ -165,6 +173,15 @@ TEST_F(IntakeSim, a_sender_goes_away) {
   EXPECT_THAT(post("/topics/t", "3"), StartsWith("200"));
 }
 
+// Property: the first request to a deleted topic creates it again. Fails if the producer waits for the old topic.
+TEST_F(IntakeSim, a_deleted_topic_is_created_again) {
+  EXPECT_THAT(post("/topics/t", "1"), StartsWith("200"));
+  ASSERT_TRUE(world.run(visitor, remove_topic(visitor.environment(), "t")));
+  EXPECT_THAT(post("/topics/t", "2"), StartsWith("200"));
+  EXPECT_THAT(post("/topics/t", "3"), StartsWith("200"));
+  EXPECT_THAT(stored("t"), testing::ElementsAre("2", "3"));
+}
+
 struct IntakeWithoutTopics : IntakeSim {
   IntakeWithoutTopics() { makes_topics = false; }
 };
@@ -172,6 +189,18 @@ struct IntakeWithoutTopics : IntakeSim {
 // Property: a name that is misspelt makes no topic where the brokers do not want it.
 TEST_F(IntakeWithoutTopics, a_missing_topic) {
   EXPECT_THAT(post("/topics/t", "1"), StartsWith("404 {\"error\":\"there is no topic \\\"t\\\", and auto.create.topics.enable"));
+}
+
+// Property: a deleted topic that cannot be created gives 404, and accepts records once it exists again. Fails on a timeout
+// instead.
+TEST_F(IntakeWithoutTopics, a_deleted_topic) {
+  ASSERT_TRUE(world.run(visitor, make_topic(visitor.environment(), {.name = "t"})));
+  EXPECT_THAT(post("/topics/t", "1"), StartsWith("200"));
+  ASSERT_TRUE(world.run(visitor, remove_topic(visitor.environment(), "t")));
+  EXPECT_THAT(post("/topics/t", "2"), StartsWith("404"));
+  ASSERT_TRUE(world.run(visitor, make_topic(visitor.environment(), {.name = "t"})));
+  EXPECT_THAT(post("/topics/t", "3"), StartsWith("200"));
+  EXPECT_THAT(stored("t"), testing::ElementsAre("3"));
 }
 
 }  // namespace
