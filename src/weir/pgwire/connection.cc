@@ -8,7 +8,8 @@ namespace weir::pgwire {
 namespace {
 
 constexpr size_t kReadBytes = 16u << 10;
-constexpr size_t kSendBytes = 64u << 10;
+// Each write wakes the broker, which relays it: large writes keep that cost low.
+constexpr size_t kSendBytes = 384u << 10;
 constexpr size_t kReadAheadMax = 1u << 20;
 
 }  // namespace

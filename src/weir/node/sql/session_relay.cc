@@ -7,7 +7,7 @@
 namespace weir::node {
 namespace {
 
-constexpr size_t kRelayToClientBytes = 256 << 10;
+constexpr size_t kRelayToClientBytes = 512 << 10;
 constexpr size_t kRelayToProcessBytes = 16 << 10;
 // A client that has only closed its sending side still gets the result of a short statement.
 constexpr Duration kHalfCloseGrace = 250ms;
@@ -80,9 +80,17 @@ void MessageBoundaries::feed(ByteView bytes) {
       body_left_ -= skipped;
       at += skipped;
     } else if (header_bytes_ == 0 && static_cast<size_t>(end - at) >= kHeaderBytes) {
-      last_type_ = static_cast<char>(*at);
-      body_left_ = body_bytes_of(load_be<uint32_t>(at + 1));
-      at += kHeaderBytes;
+      // Local variables: a store to last_type_, a char, would force the members to be reloaded for each message.
+      const size_t size = static_cast<size_t>(end - at);
+      size_t last = 0;
+      size_t next = 0;
+      while (next + kHeaderBytes <= size) {
+        last = next;
+        next += kHeaderBytes + body_bytes_of(load_be<uint32_t>(at + next + 1));
+      }
+      last_type_ = static_cast<char>(at[last]);
+      body_left_ = next - std::min(next, size);
+      at += std::min(next, size);
     } else if (header_bytes_++ == 0) {
       last_type_ = static_cast<char>(*at++);
     } else {
