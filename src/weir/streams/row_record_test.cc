@@ -72,11 +72,12 @@ TEST(RowRecord, rows_come_back) {
       keys.push_back(record_key(*source.schema, row, source.key));
       const std::string value = record_value(*source.schema, row);
       const bool is_gone = i % 5 == 4;
-      rows.add({.offset = Offset(i),
-                .timestamp = 0,
-                .key = as_bytes(keys.back()),
-                .value = is_gone ? std::nullopt : std::optional(as_bytes(value)),
-                .headers = {}});
+      const record::Record record{.offset = Offset(i),
+                                  .timestamp = 0,
+                                  .key = as_bytes(keys.back()),
+                                  .value = is_gone ? std::nullopt : std::optional(as_bytes(value)),
+                                  .headers = {}};
+      rows.add(std::span(&record, 1));
     }
     const Batch batch = rows.take(watermarks).rows;
     ASSERT_EQ(rows.counts().bad_records, 0U) << rows.counts().last_bad_record;

@@ -114,9 +114,9 @@ Task<void> Job::State::take(const SourceFeed::Slice* slice) {
     watermarks[reader.source][reader.watermark_index].note_read();
     dataflows.progress().note_read(reader.source, slice->partition, slice->records.front().offset, slice->records.back().offset);
     into.begin(slice->partition, reader.watermark_index);
-    for (const record::Record& record : slice->records) {
+    for (std::span<const record::Record> left = slice->records; !left.empty();) {
       if (into.is_full()) co_await flush(reader.source);
-      into.add(record);
+      left = left.subspan(into.add(left));
     }
   }
 }

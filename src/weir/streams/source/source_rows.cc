@@ -1,16 +1,12 @@
 #include "weir/streams/source/source_rows.h"
 
 #include <algorithm>
-#include <limits>
 #include <utility>
 
 #include <fmt/core.h>
 
 #include "weir/base/assert.h"
-#include "weir/base/utf8.h"
-#include "weir/columnar/json/json_text.h"
 #include "weir/columnar/time/time_text.h"
-#include "weir/streams/row_record.h"
 
 namespace weir::streams {
 
@@ -28,103 +24,37 @@ std::vector<size_t> value_columns(const SourceDefinition& definition, std::vecto
   return wanted;
 }
 
-// One object: {"trace": "a1b2"}. Of two headers with one name the last one counts; bytes that are no text are written as \x0aff.
-std::string json_of(const record::Headers& headers) {
-  std::string json = "{";
-  for (const record::Header& header : headers.list()) {
-    if (json.size() > 1) json += ',';
-    columnar::append_json_string(json, is_utf8(header.key) ? header.key : "?");
-    json += ':';
-    if (!header.value) {
-      json += "null";
-    } else if (is_utf8(as_text(*header.value))) {
-      columnar::append_json_string(json, as_text(*header.value));
-    } else {
-      std::string hex = "\\x";
-      for (const std::byte byte : *header.value) hex += fmt::format("{:02x}", static_cast<int>(byte));
-      columnar::append_json_string(json, hex);
-    }
-  }
-  return json + "}";
-}
-
 }  // namespace
 
 SourceRows::SourceRows(SourceDefinition definition, std::vector<size_t> wanted)
     : definition_(std::move(definition)),
       wanted_(std::move(wanted)),
-      wants_key_(std::ranges::binary_search(wanted_, hidden(HiddenColumn::kKey))),
-      wants_headers_(std::ranges::binary_search(wanted_, hidden(HiddenColumn::kHeaders))),
-      reader_(definition_.schema, definition_.declared, definition_.time_unit, value_columns(definition_, wanted_)),
-      rows_(definition_.schema),
-      nulls_(definition_.schema->fields.size()) {
-  WEIR_ASSERT(definition_.schema->fields.size() == definition_.declared + kHiddenColumns, definition_.declared);
-}
+      decoder_(make_row_decoder(definition_, value_columns(definition_, wanted_))),
+      builder_(definition_, wanted_),
+      nulls_(definition_.schema->fields.size()) {}
 
 void SourceRows::begin(PartitionIndex partition, size_t watermark_index) {
-  if (!runs_.empty() && runs_.back().first_row == rows_.rows()) runs_.pop_back();
-  runs_.push_back({partition, watermark_index, rows_.rows()});
+  if (!runs_.empty() && runs_.back().first_row == builder_.rows()) runs_.pop_back();
+  runs_.push_back({watermark_index, builder_.rows()});
+  builder_.set_partition(partition);
 }
 
-void SourceRows::add(const record::Record& record) {
+size_t SourceRows::add(std::span<const record::Record> records) {
   WEIR_ASSERT(!runs_.empty() && !is_full());
-  if (!record.value) ++counts_.tombstones;
-  if (!record.value && (definition_.key.empty() || definition_.skips_tombstones)) return;
-  field_errors_.clear();
-  const Result<void> read = read_value(record);
-  if (!read) {
-    next_.unreadable = {next_.unreadable.count + 1, read.error().message(), RecordPlace{runs_.back().partition, record.offset}};
-    next_.unreadable_at = rows_.rows();
-    return;
-  }
-  for (columnar::FieldError& error : field_errors_)
-    next_.bad_fields.push_back({rows_.rows(), error.column, std::move(error.reason)});
-  add_hidden(record);
-  rows_.end_row(record.value ? 1 : -1);
-}
-
-Result<void> SourceRows::read_value(const record::Record& record) {
-  const std::optional<std::string_view> text = record.value ? std::optional(as_text(*record.value)) : std::nullopt;
-  if (!definition_.key.empty()) {
-    if (!record.key) return fail(ErrorCode::kInvalidArgument, "it has no key");
-    WEIR_TRY(const std::string fields, record_fields(*definition_.schema, definition_.key, as_text(*record.key), text));
-    return reader_.read(fields, rows_, &field_errors_);
-  }
-  const std::string_view value = *text;
-  if (!definition_.is_plain) return reader_.read(value, rows_, &field_errors_);
-  if (!is_utf8(value)) return fail(ErrorCode::kInvalidArgument, "the value is no text");
-  rows_.column(0).add_text(value);
-  return {};
-}
-
-void SourceRows::add_hidden(const record::Record& record) {
-  columnar::ColumnBuilder& key = rows_.column(hidden(HiddenColumn::kKey));
-  if (wants_key_ && record.key)
-    key.add_text(as_text(*record.key));
-  else
-    key.add_null();
-  rows_.column(hidden(HiddenColumn::kPartition)).add(runs_.back().partition.value());
-  rows_.column(hidden(HiddenColumn::kOffset)).add(record.offset.value());
-  constexpr TimestampMs kMsMax = (std::numeric_limits<int64_t>::max() - kAheadMaxUs) / 1000;
-  columnar::ColumnBuilder& stamp = rows_.column(hidden(HiddenColumn::kTimestamp));
-  if (record.timestamp >= 0 && record.timestamp <= kMsMax)
-    stamp.add(record.timestamp * 1000);
-  else
-    stamp.add_null();
-  columnar::ColumnBuilder& headers = rows_.column(hidden(HiddenColumn::kHeaders));
-  const std::optional<std::string> json = wants_headers_ ? columnar::jsonb_text(json_of(record.headers)) : std::nullopt;
-  json ? headers.add_text(*json) : headers.add_null();
+  const size_t count = decoder_->decode(records, builder_);
+  WEIR_ASSERT(count > 0 || records.empty(), records.size());
+  counts_.tombstones = builder_.tombstones();
+  return count;
 }
 
 SourceBatch SourceRows::take(SourceWatermark& watermarks) {
-  SourceBatch batch = std::exchange(next_, {});
-  batch.rows = rows_.finish();
+  SourceBatch batch = builder_.finish();
   for (size_t i = 0; i < runs_.size(); ++i) {
     const uint32_t end = i + 1 < runs_.size() ? runs_[i + 1].first_row : batch.rows.rows;
     advance_watermark(batch, runs_[i].first_row, end, watermarks[runs_[i].watermark_index]);
   }
   // The partition that was read last may go on.
-  if (!runs_.empty()) runs_ = {{runs_.back().partition, runs_.back().watermark_index, 0}};
+  if (!runs_.empty()) runs_ = {{runs_.back().watermark_index, 0}};
   std::ranges::sort(batch.bad_fields, {}, [](const SourceBatch::BadField& field) { return std::pair(field.row, field.column); });
   std::vector<uint32_t> rows;
   const LostRows skipped = skipped_for(batch, wanted_, rows);
@@ -147,7 +77,7 @@ void SourceRows::advance_watermark(SourceBatch& batch, uint32_t begin, uint32_t 
     const auto stamp = stamps.get<TimestampUs>(row);
     if (stamps.is_null(row)) {
       watermark.observe(time);
-    } else if (time <= stamp + kAheadMaxUs) {
+    } else if (time <= stamp + kEventTimeAheadMaxUs) {
       watermark.observe_stamped(time, stamp);
     } else {
       batch.bad_fields.push_back(

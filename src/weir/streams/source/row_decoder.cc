@@ -1,0 +1,63 @@
+#include "weir/streams/source/row_decoder.h"
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "weir/base/utf8.h"
+#include "weir/columnar/json/json_reader.h"
+#include "weir/streams/row_record.h"
+
+namespace weir::streams {
+
+namespace {
+
+using FieldErrors = std::vector<columnar::FieldError>;
+
+// The value is a JSON object. Key columns are read from the record's key (row_record.h).
+class JsonRowDecoder final : public RowDecoder {
+ public:
+  JsonRowDecoder(const SourceDefinition& source, std::vector<size_t> columns)
+      : schema_(source.schema), key_(source.key), reader_(source.schema, source.declared, source.time_unit, std::move(columns)) {}
+
+  size_t decode(std::span<const record::Record> records, SourceBatchBuilder& into) override {
+    return into.add_each(records, [this](const record::Record& record, columnar::BatchBuilder& rows, FieldErrors& errors) {
+      return key_.empty() ? reader_.read(as_text(*record.value), rows, &errors) : read_keyed(record, rows, errors);
+    });
+  }
+
+ private:
+  Result<void> read_keyed(const record::Record& record, columnar::BatchBuilder& rows, FieldErrors& errors) {
+    if (!record.key) return fail(ErrorCode::kInvalidArgument, "it has no key");
+    const std::optional<std::string_view> value = record.value ? std::optional(as_text(*record.value)) : std::nullopt;
+    WEIR_TRY(const std::string fields, record_fields(*schema_, key_, as_text(*record.key), value));
+    return reader_.read(fields, rows, &errors);
+  }
+
+  SchemaPtr schema_;
+  std::vector<size_t> key_;
+  columnar::JsonReader reader_;
+};
+
+// The value is not decoded: it is the source's only declared column (SourceDefinition::is_plain).
+class PlainRowDecoder final : public RowDecoder {
+ public:
+  size_t decode(std::span<const record::Record> records, SourceBatchBuilder& into) override {
+    return into.add_each(records, [](const record::Record& record, columnar::BatchBuilder& rows, FieldErrors&) -> Result<void> {
+      const std::string_view value = as_text(*record.value);
+      if (!is_utf8(value)) return fail(ErrorCode::kInvalidArgument, "the value is no text");
+      rows.column(0).add_text(value);
+      return {};
+    });
+  }
+};
+
+}  // namespace
+
+std::unique_ptr<RowDecoder> make_row_decoder(const SourceDefinition& source, std::vector<size_t> columns) {
+  if (source.is_plain && source.key.empty()) return std::make_unique<PlainRowDecoder>();
+  return std::make_unique<JsonRowDecoder>(source, std::move(columns));
+}
+
+}  // namespace weir::streams

@@ -1,0 +1,91 @@
+// A batch of decoded records of one source, and its builder. The builder does the work that is the same for every record format:
+// tombstones, hidden columns, and the accounting of records and fields that cannot be decoded.
+//
+// Owner: SourceRows. A RowDecoder borrows the builder for one call. Pure.
+//
+// Invariants: between two calls, all columns of the builder have the same number of rows.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "weir/base/error.h"
+#include "weir/columnar/batch.h"
+#include "weir/columnar/json/json_reader.h"
+#include "weir/record/record.h"
+#include "weir/streams/lost_rows.h"
+#include "weir/streams/plan.h"
+
+namespace weir::streams {
+
+// Records decoded once for all dataflows of a job. SourceRows::rows_for derives the rows of one dataflow.
+struct SourceBatch {
+  struct BadField {
+    uint32_t row = 0;
+    size_t column = 0;
+    std::string reason;
+  };
+  columnar::Batch rows;
+  std::vector<BadField> bad_fields;  // ordered by row
+  LostRows unreadable;               // records that produced no row
+  uint32_t unreadable_at = 0;        // the number of rows before the last such record
+};
+
+class SourceBatchBuilder {
+ public:
+  // `wanted`: the columns that some dataflow reads, in ascending order.
+  SourceBatchBuilder(const SourceDefinition& source, std::span<const size_t> wanted);
+
+  // Sets the partition of the records that are added next.
+  void set_partition(PartitionIndex partition) { partition_ = partition; }
+
+  // Adds records until the batch is full, and returns how many it consumed. For each record that becomes a row,
+  // `decode(record, rows, field_errors)` appends one value to every declared column, or appends nothing and returns an error.
+  template <typename Decode>
+  size_t add_each(std::span<const record::Record> records, Decode decode) {
+    size_t count = 0;
+    for (; count < records.size() && !is_full(); ++count) {
+      const record::Record& record = records[count];
+      if (!record.value) ++tombstones_;
+      if (!record.value && !tombstones_are_rows_) continue;
+      field_errors_.clear();
+      const Result<void> decoded = decode(record, rows_, field_errors_);
+      if (decoded)
+        end_row(record);
+      else
+        skip(record, decoded.error());
+    }
+    return count;
+  }
+
+  uint32_t rows() const { return rows_.rows(); }
+  bool is_full() const { return rows_.is_full(); }
+  bool is_empty() const { return rows_.rows() == 0 && next_.unreadable.count == 0; }
+  // The number of tombstones since construction.
+  uint64_t tombstones() const { return tombstones_; }
+  // Returns the batch and starts an empty one.
+  SourceBatch finish();
+
+ private:
+  size_t hidden(HiddenColumn column) const { return declared_ + static_cast<size_t>(column); }
+  void end_row(const record::Record& record);
+  void skip(const record::Record& record, const Error& error);
+
+  size_t declared_;
+  bool tombstones_are_rows_;
+  bool wants_key_;
+  bool wants_headers_;
+  PartitionIndex partition_;
+  columnar::BatchBuilder rows_;
+  SourceBatch next_;                                // without its rows, which are still in rows_
+  std::vector<columnar::FieldError> field_errors_;  // of the current record
+  uint64_t tombstones_ = 0;
+};
+
+// An event time further than this after the record's timestamp is invalid.
+inline constexpr int64_t kEventTimeAheadMaxUs = int64_t{3600} * 1'000'000;
+
+}  // namespace weir::streams
