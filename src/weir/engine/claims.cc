@@ -6,6 +6,7 @@
 
 #include "weir/base/sql_state.h"
 #include "weir/codec/json.h"
+#include "weir/codec/json_writer.h"
 
 namespace weir::engine {
 namespace {
@@ -36,7 +37,7 @@ bool is_declaration(std::string_view kind) { return kind == "source" || kind == 
 std::string Claims::key_of(BrokerId node, std::string_view name) { return fmt::format("{}/{}", node.value(), name); }
 
 std::string Claims::value_of(const ClaimedObject& object) {
-  return fmt::format(R"({{"kind":{},"address":{}}})", codec::json_string(object.kind), codec::json_string(object.address));
+  return codec::JsonWriter().begin_object().field("kind", object.kind).field("address", object.address).end_object().take();
 }
 
 void Claims::apply(Offset offset, std::string_view key, std::optional<std::string_view> value) {

@@ -4,6 +4,8 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/text.h"
+
 #include "weir/sql/binder/statements.h"
 
 namespace weir::engine {
@@ -64,10 +66,8 @@ void sort_entries(const sql::Catalog& catalog, ObjectsFile& file) {
 }
 
 std::string resume_statement(const ObjectEntry& entry) {
-  std::string kind = entry.kind;
-  for (char& c : kind) c = c == ' ' ? c : static_cast<char>(c - 'a' + 'A');
   const bool is_plain = entry.name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_") == std::string::npos;
-  return fmt::format("ALTER {} {} RESUME", kind, is_plain ? entry.name : as_identifier(entry.name));
+  return fmt::format("ALTER {} {} RESUME", ascii_upper(entry.kind), is_plain ? entry.name : as_identifier(entry.name));
 }
 
 }  // namespace

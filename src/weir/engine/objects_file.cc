@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "weir/codec/json.h"
+#include "weir/codec/json_writer.h"
 #include "weir/sql/catalog.h"
 
 namespace weir::engine {
@@ -39,21 +40,15 @@ Result<int> planner_field(const codec::JsonValue& object) {
       fmt::format("an object needs planner version {}; this release has versions up to {}", planner, sql::kPlannerVersion));
 }
 
-// Fields of the object that the recipe belongs to.
-std::string recipe_fields(const PlanRecipe& recipe) {
-  std::string text;
+// Writes the recipe as fields of the enclosing object.
+void write_recipe(const PlanRecipe& recipe, codec::JsonWriter& json) {
   if (!recipe.statements.empty()) {
-    std::vector<std::string> items;
+    json.key("statements").begin_array();
     for (const StoredStatement& one : recipe.statements)
-      items.push_back(fmt::format(R"({{"sql":{},"planner":{}}})", codec::json_string(one.sql), one.planner));
-    text += fmt::format(R"(,"statements":[{}])", fmt::join(items, ","));
+      json.begin_object().field("sql", one.sql).field("planner", one.planner).end_object();
+    json.end_array();
   }
-  if (recipe.not_inlined) {
-    std::vector<std::string> items;
-    for (const std::string& name : *recipe.not_inlined) items.push_back(codec::json_string(name));
-    text += fmt::format(R"(,"not_inlined":[{}])", fmt::join(items, ","));
-  }
-  return text;
+  if (recipe.not_inlined) json.key("not_inlined").array(*recipe.not_inlined);
 }
 
 Result<PlanRecipe> parse_recipe(const codec::JsonValue& object) {
@@ -83,22 +78,23 @@ Result<Pause> parse_pause(const codec::JsonValue& object) {
 }
 
 std::string entry_text(const ObjectEntry& entry) {
-  std::string text = fmt::format(R"({{"unit":{},"name":{},"kind":{},"sql":{},"job":{},"since":{},"planner":{})",
-                                 codec::json_string(entry.unit), codec::json_string(entry.name), codec::json_string(entry.kind),
-                                 codec::json_string(entry.sql), entry.job, entry.since_us, entry.planner);
-  if (!entry.owner.empty())
-    text += fmt::format(R"(,"owner":{},"host":{})", codec::json_string(entry.owner), codec::json_string(entry.host));
-  if (!entry.user.is_zero()) text += fmt::format(R"(,"user":"{}")", entry.user);
-  if (!entry.origin.empty()) text += fmt::format(R"(,"origin":{})", codec::json_string(entry.origin));
-  text += recipe_fields(entry.recipe);
-  if (entry.previous)
-    text += fmt::format(R"(,"previous":{{"job":{}{}}})", entry.previous->job, recipe_fields(entry.previous->recipe));
-  if (entry.pause) {
-    text +=
-        fmt::format(R"(,"pause":{{"cause":"{}","reason":{},"bytes":{}}})", kCauseNames[static_cast<size_t>(entry.pause->cause)],
-                    codec::json_string(entry.pause->reason), entry.pause->bytes);
+  codec::JsonWriter json;
+  json.begin_object().field("unit", entry.unit).field("name", entry.name).field("kind", entry.kind).field("sql", entry.sql);
+  json.field("job", entry.job).field("since", entry.since_us).field("planner", entry.planner);
+  if (!entry.owner.empty()) json.field("owner", entry.owner).field("host", entry.host);
+  if (!entry.user.is_zero()) json.field("user", fmt::format("{}", entry.user));
+  if (!entry.origin.empty()) json.field("origin", entry.origin);
+  write_recipe(entry.recipe, json);
+  if (entry.previous) {
+    json.key("previous").begin_object().field("job", entry.previous->job);
+    write_recipe(entry.previous->recipe, json);
+    json.end_object();
   }
-  return text + '}';
+  if (entry.pause) {
+    json.key("pause").begin_object().field("cause", kCauseNames[static_cast<size_t>(entry.pause->cause)]);
+    json.field("reason", entry.pause->reason).field("bytes", entry.pause->bytes).end_object();
+  }
+  return json.end_object().take();
 }
 
 // The fields that version 2 added.
@@ -132,6 +128,7 @@ void convert_version_1(ObjectsFile& file) {
 
 }  // namespace
 
+// One object per line, which JsonWriter cannot produce.
 std::string text_of(const ObjectsFile& file) {
   std::string text = fmt::format(R"({{"version":{},"next_job":{},"objects":[)", kVersion, file.next_job);
   std::string_view between = "\n";

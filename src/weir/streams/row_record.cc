@@ -1,11 +1,14 @@
 #include "weir/streams/row_record.h"
 
 #include <algorithm>
+#include <vector>
 
 #include <fmt/format.h>
 
+#include "weir/base/text.h"
 #include "weir/base/utf8.h"
 #include "weir/codec/json.h"
+#include "weir/codec/json_writer.h"
 #include "weir/columnar/json/json_reader.h"
 
 namespace weir::streams {
@@ -19,18 +22,20 @@ constexpr size_t kShownBytesMax = 60;
 
 bool is_bare(TypeKind kind) { return columnar::is_number(kind) || kind == TypeKind::kBoolean || kind == TypeKind::kJsonb; }
 
-void add_field(std::string& text, const columnar::Field& field, const Value& value) {
-  text += text.size() == 1 ? "" : ",";
-  text += codec::json_string(field.name);
-  text += ':';
-  text += value.is_null() ? "null" : columnar::json_of(value);
+void add_field(codec::JsonWriter& json, const columnar::Field& field, const Value& value) {
+  json.key(field.name);
+  value.is_null() ? json.null() : json.raw(columnar::json_of(value));
 }
 
-std::string_view trimmed(std::string_view text) {
-  const size_t begin = std::min(text.find_first_not_of(kSpace), text.size());
-  const size_t end = text.find_last_not_of(kSpace);
-  return end == std::string_view::npos ? std::string_view() : text.substr(begin, end + 1 - begin);
+// Leaves the object open.
+codec::JsonWriter row_object(const columnar::Schema& schema, std::span<const Value> row) {
+  codec::JsonWriter json;
+  json.begin_object();
+  for (size_t i = 0; i < row.size(); ++i) add_field(json, schema.fields[i], row[i]);
+  return json;
 }
+
+std::string_view trimmed(std::string_view text) { return trim(text, kSpace); }
 
 bool is_object(std::string_view text) { return text.size() >= 2 && text.front() == '{' && text.back() == '}'; }
 
@@ -88,21 +93,18 @@ bool can_be_key(const columnar::Type& type) {
 }
 
 std::string record_value(const columnar::Schema& schema, std::span<const Value> row) {
-  std::string text = "{";
-  for (size_t i = 0; i < row.size(); ++i) add_field(text, schema.fields[i], row[i]);
-  return text + "}";
+  return row_object(schema, row).end_object().take();
 }
 
 std::string table_record_value(const columnar::Schema& schema, std::span<const Value> row) {
-  std::string text = record_value(schema, row);
-  std::string names;
+  codec::JsonWriter json = row_object(schema, row);
+  std::vector<std::string_view> names;
   for (size_t i = 0; i < row.size(); ++i) {
     if (row[i].type.kind != TypeKind::kJsonb || row[i].is_null() || std::get<std::string>(row[i].datum) != "null") continue;
-    names += (names.empty() ? "" : ",") + codec::json_string(schema.fields[i].name);
+    names.emplace_back(schema.fields[i].name);
   }
-  if (names.empty() || schema.find(columnar::kJsonNullsField)) return text;
-  text.pop_back();
-  return fmt::format("{},\"{}\":[{}]}}", text, columnar::kJsonNullsField, names);
+  if (!names.empty() && !schema.find(columnar::kJsonNullsField)) json.key(columnar::kJsonNullsField).array(names);
+  return json.end_object().take();
 }
 
 std::string record_key(const columnar::Schema& schema, std::span<const Value> row, std::span<const size_t> key) {
@@ -116,9 +118,10 @@ std::string record_key(const columnar::Schema& schema, std::span<const Value> ro
     std::string json = columnar::json_of(value);
     return json.starts_with('"') ? json.substr(1, json.size() - 2) : json;
   }
-  std::string text = "{";
-  for (const size_t column : key) add_field(text, schema.fields[column], row[column]);
-  return text + "}";
+  codec::JsonWriter object;
+  object.begin_object();
+  for (const size_t column : key) add_field(object, schema.fields[column], row[column]);
+  return object.end_object().take();
 }
 
 Result<std::string> record_fields(const columnar::Schema& schema, std::span<const size_t> key, std::string_view key_text,
