@@ -121,14 +121,17 @@ void add_once(std::vector<Named>& list, const Named& item) {
 
 void add_member(JobSpec& spec, const JobMember& member) {
   const std::string& name = member.entry->name;
-  if (member.is_paused()) spec.paused.emplace(name, Error(ErrorCode::kUnavailable, member.entry->pause->reason));
+  if (member.is_paused()) {
+    const Pause& pause = *member.entry->pause;
+    spec.paused.emplace(name, PauseReason{Error(ErrorCode::kUnavailable, pause.reason), pause.cause != Pause::Cause::kMemory});
+  }
   for (const streams::SourceDefinition& source : member.dataflow->sources) add_once(spec.sources, source);
   for (const streams::ViewLayout& view : member.dataflow->views) {
     if (std::ranges::find(spec.dataflows, view.name, &DataflowDefinition::name) == spec.dataflows.end())
       add_once(spec.inputs, view);
     if (spec.paused.contains(view.name))
-      spec.paused.emplace(name,
-                          Error(ErrorCode::kUnavailable, fmt::format("paused: it reads \"{}\", which is paused", view.name)));
+      spec.paused.emplace(
+          name, PauseReason{Error(ErrorCode::kUnavailable, fmt::format("paused: it reads \"{}\", which is paused", view.name))});
   }
   spec.dataflows.push_back(*member.dataflow);
 }

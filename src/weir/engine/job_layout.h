@@ -16,11 +16,17 @@
 
 namespace weir::engine {
 
+struct PauseReason {
+  Error error;
+  bool names_state = true;  // the message itself says that the object is paused; the message of a memory limit does not
+};
+using PauseReasons = std::map<std::string, PauseReason, std::less<>>;  // by dataflow
+
 struct JobSpec {
   std::vector<DataflowDefinition> dataflows;  // each after the parts that it reads. Empty: its parts are invalid
   std::vector<streams::SourceDefinition> sources;
-  std::vector<streams::ViewLayout> inputs;           // views of other jobs
-  std::map<std::string, Error, std::less<>> paused;  // why each part is stopped; empty: the job runs
+  std::vector<streams::ViewLayout> inputs;  // views of other jobs
+  PauseReasons paused;                      // why each part is stopped; empty: the job runs
 };
 
 std::map<uint64_t, JobSpec> jobs_of(const Objects& objects);

@@ -70,7 +70,8 @@ std::map<uint64_t, JobSpec> JobManager::wanted_jobs() const {
         spec.dataflows, [&](const DataflowDefinition& dataflow) { return unauthorized_.contains(dataflow.name); });
     if (first == spec.dataflows.end()) continue;
     for (const DataflowDefinition& dataflow : spec.dataflows)
-      spec.paused.emplace(dataflow.name, unauthorized_.at(unauthorized_.contains(dataflow.name) ? dataflow.name : first->name));
+      spec.paused.emplace(dataflow.name,
+                          PauseReason{unauthorized_.at(unauthorized_.contains(dataflow.name) ? dataflow.name : first->name)});
   }
   return wanted;
 }

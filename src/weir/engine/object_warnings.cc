@@ -8,8 +8,11 @@ WarningSubject ObjectWarnings::subject(std::string_view name) const {
   const ObjectEntry* const entry = store_.objects().entry(name);
   const RunningJob* const job = jobs_.serving(name);
   if (entry == nullptr) return {.kind = "", .name = std::string(name), .status = {}};
-  return {
-      .kind = entry->kind, .name = entry->name, .status = jobs_.status(name), .is_paused = job != nullptr && job->is_paused()};
+  return {.kind = entry->kind,
+          .name = entry->name,
+          .status = jobs_.status(name),
+          .is_paused = job != nullptr && job->is_paused(),
+          .failure_names_state = job != nullptr && job->reason_names_state(name)};
 }
 
 Task<std::vector<std::vector<std::string>>> ObjectWarnings::lines(std::vector<WarningSubject> subjects,

@@ -118,7 +118,7 @@ Task<void> RunningJob::stop() {
   inputs_.close();
 }
 
-Task<void> RunningJob::pause(std::map<std::string, Error, std::less<>> reasons) {
+Task<void> RunningJob::pause(PauseReasons reasons) {
   const bool was_paused = is_paused();
   spec_.paused = std::move(reasons);
   if (was_paused) co_return;
@@ -166,7 +166,12 @@ streams::JobStatus RunningJob::status() const {
 
 std::optional<Error> RunningJob::stop_reason(std::string_view dataflow) const {
   const auto paused = spec_.paused.find(dataflow);
-  return paused == spec_.paused.end() ? failure_ : paused->second;
+  return paused == spec_.paused.end() ? failure_ : paused->second.error;
+}
+
+bool RunningJob::reason_names_state(std::string_view dataflow) const {
+  const auto paused = spec_.paused.find(dataflow);
+  return paused != spec_.paused.end() && paused->second.names_state;
 }
 
 streams::JobStatus RunningJob::status(std::string_view dataflow) const {

@@ -37,7 +37,7 @@ class RunningJob {
   // Everything is durable after it.
   Task<void> stop();
   // Stops the job for good, and reports these reasons.
-  Task<void> pause(std::map<std::string, Error, std::less<>> reasons);
+  Task<void> pause(PauseReasons reasons);
 
   // Takes over what the alert or sink `name` of a stopped job still has to deliver.
   void inherit(std::string_view name, const RunningJob& predecessor);
@@ -51,6 +51,8 @@ class RunningJob {
   bool has_failed() const { return failure_.has_value(); }
   // Why the job is paused or has failed.
   std::optional<Error> stop_reason(std::string_view dataflow) const;
+  // PauseReason::names_state of a paused dataflow; false for any other.
+  bool reason_names_state(std::string_view dataflow) const;
   // Null if there is none of that name, or the job is not open.
   const streams::View* view(std::string_view name) const;
   const alert::AlertPart* alert(std::string_view name) const;

@@ -33,11 +33,11 @@ std::string issue_text(const RowIssue& issue, bool shows_details) {
   return text;
 }
 
-std::string failure_text(const Error& failure, bool is_paused, bool shows_details) {
-  const std::string state = is_paused ? "paused" : "stopped";
+std::string failure_text(const Error& failure, const WarningSubject& subject, bool shows_details) {
+  const std::string_view state = subject.is_paused ? "paused" : "stopped";
   if (!shows_details) return fmt::format("is {}: its owner can see the reason", state);
   const std::string reason = failure.message().empty() ? failure.describe() : failure.message();
-  return reason.starts_with(state) ? "is " + reason : fmt::format("is {}: {}", state, reason);
+  return subject.failure_names_state ? "is " + reason : fmt::format("is {}: {}", state, reason);
 }
 
 }  // namespace
@@ -63,7 +63,7 @@ std::vector<std::string> view_warnings(const WarningSubject& subject, bool shows
     warnings.push_back(warning_line(fmt::format("{} \"{}\" {}", subject.kind, subject.name, text)));
   };
   if (status.failure)
-    add(failure_text(*status.failure, subject.is_paused, shows_details));
+    add(failure_text(*status.failure, subject, shows_details));
   else if (status.is_catching_up && status.behind_records > 0)
     add(fmt::format("is catching up: {} behind", counted_noun(status.behind_records, "record")));
   else if (status.is_catching_up)

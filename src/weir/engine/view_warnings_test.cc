@@ -30,6 +30,7 @@ TEST(ViewWarnings, name_what_a_result_lacks) {
   EXPECT_THAT(view_warnings(view, true), ElementsAre("materialized view \"revenue\" is catching up: 50000 records behind"));
   view.status.failure = Error(ErrorCode::kUnavailable, "paused: permission denied");
   view.is_paused = true;
+  view.failure_names_state = true;
   EXPECT_THAT(view_warnings(view, true), ElementsAre("materialized view \"revenue\" is paused: permission denied"));
   EXPECT_THAT(view_warnings(view_with_issues(), true),
               ElementsAre("materialized view \"revenue\" is stopped: topic \"sales\" was deleted",
