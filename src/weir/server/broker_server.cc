@@ -20,7 +20,7 @@ BrokerServer::BrokerServer(Services& services)
                           [this] { return static_cast<double>(connections_.size()); });
   services_.metrics.gauge("weir_request_bytes_in_memory", "Bytes of requests that were read and are not answered.", {},
                           [this] { return static_cast<double>(services_.bytes.requests.used()); });
-  services_.metrics.gauge("weir_answer_bytes_in_memory", "Bytes of answers that are not sent.", {},
+  services_.metrics.gauge("weir_response_bytes_in_memory", "Bytes of answers that are not sent.", {},
                           [this] { return static_cast<double>(services_.bytes.answers.used()); });
 }
 

@@ -53,7 +53,7 @@ Task<Result<void>> AuditWriter::serve() {
                          [&trail] { return static_cast<double>(trail.lost()); });
   context_.metrics.gauge("weir_audit_waiting", "Entries of the audit log that are not in its topic yet.", {},
                          [&trail] { return static_cast<double>(trail.unstored()); });
-  context_.metrics.gauge("weir_audit_refuses_changes",
+  context_.metrics.gauge("weir_audit_rejecting_changes",
                          "1 while changes are refused, because the audit log takes no records and weir.audit.required is true.",
                          {}, [&trail] { return trail.is_required() && trail.is_stuck() ? 1.0 : 0.0; });
   if (!trail.is_on()) co_return Result<void>();

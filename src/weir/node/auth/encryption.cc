@@ -178,7 +178,7 @@ std::string Encryption::imported_file() const { return fmt::format("{}/{}", cont
 void Encryption::register_metrics(const std::string& listener, const tls::CertificateReloader& reloader) {
   context_.metrics.gauge("weir_tls_certificate_days_left", "Days until the certificate of a listener ends.",
                          {{"listener", listener}}, [&reloader] { return static_cast<double>(reloader.days_left().value_or(0)); });
-  context_.metrics.gauge("weir_tls_certificates_refused", "Changed certificate files that were of no use, since the start.",
+  context_.metrics.gauge("weir_tls_certificates_rejected", "Changed certificate files that were of no use, since the start.",
                          {{"listener", listener}}, [&reloader] { return static_cast<double>(reloader.rejections()); });
 }
 

@@ -6,6 +6,7 @@
 #include "weir/console/local_sql_routes.h"
 #include "weir/node/auth/allow_all.h"
 #include "weir/node/http/http_service.h"
+#include "weir/node/http/metric_aliases.h"
 #include "weir/node/http/process_metrics.h"
 #include "weir/node/sql/caller_engine.h"
 #include "weir/node/sql/local_sessions.h"
@@ -29,6 +30,7 @@ class SqlPages final : public http::Handler, public console::NodeFactsSource, pu
       if (options_.process != nullptr) add_process_metrics(response.body, options_.process->stats());
       EngineMetrics metrics = co_await read_engine_metrics(&host_);
       add_engine_metrics(response.body, std::move(metrics));
+      add_metric_aliases(response.body);
     } else if (request.path() == "/healthz") {
       response.body = "alive\n";
     } else if (request.path() == "/readyz") {

@@ -41,7 +41,7 @@ void add_view_metrics(std::string& text, std::vector<engine::ObjectStatus> objec
   using Value = std::optional<uint64_t>;
   add_family(text, objects, "weir_view_up", "gauge", "1 while the view, alert or sink goes on, 0 when it stands still.",
              [](const Status& object) -> Value { return object.job.failure ? 0 : 1; });
-  add_family(text, objects, "weir_view_behind_records", "gauge", "Records of its topics that it has not counted yet.",
+  add_family(text, objects, "weir_view_lag_records", "gauge", "Records of its topics that it has not counted yet.",
              [](const Status& object) -> Value {
                if (object.job.behind_records < 0) return std::nullopt;
                return static_cast<uint64_t>(object.job.behind_records);

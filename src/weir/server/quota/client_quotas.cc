@@ -20,8 +20,9 @@ ClientQuotas::ClientQuotas(const Options& options, MetricRegistry& metrics) : op
   for (size_t i = 0; i < throttled_.size(); ++i) {
     const std::string_view name = i == kConnections ? metadata::kConnectionRateQuota : metadata::name_of(static_cast<Quota>(i));
     const MetricLabels labels{{"quota", std::string(name)}};
-    throttled_[i] = {.times = &metrics.counter("weir_quota_rests_total", "Requests and connections over a quota.", labels),
-                     .ms = &metrics.counter("weir_quota_rest_ms_total", "Milliseconds that clients had to rest for it.", labels)};
+    throttled_[i] = {
+        .times = &metrics.counter("weir_quota_throttled_total", "Requests and connections over a quota.", labels),
+        .ms = &metrics.counter("weir_quota_throttle_time_ms_total", "Milliseconds that clients had to rest for it.", labels)};
   }
 }
 
