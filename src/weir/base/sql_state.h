@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -22,6 +23,8 @@ struct SqlDetail {
   std::string hint = {};    // how to fix it
   uint32_t position = 0;    // in the statement text, in characters, from 1; 0: none
   std::string object = {};  // the relation that is missing or exists already
+  // The value of the string literal that is invalid. The binder uses it to choose the position; it is not sent to clients.
+  std::optional<std::string> literal = {};
 };
 
 // The five characters: "42P01". kNone is "XX000".

@@ -13,4 +13,11 @@ namespace weir::columnar {
   return fail(error.with(SqlDetail{.summary = std::move(summary), .hint = std::move(hint)}));
 }
 
+// Attributes `error` to the string literal whose value is `literal`.
+[[nodiscard]] inline std::unexpected<Error> fail_in_literal(const Error& error, std::string literal) {
+  SqlDetail detail = error.sql_detail() != nullptr ? *error.sql_detail() : SqlDetail{.summary = error.message()};
+  detail.literal = std::move(literal);
+  return fail(error.with(std::move(detail)));
+}
+
 }  // namespace weir::columnar

@@ -106,6 +106,21 @@ TEST(SqlErrorFields, position_counts_characters) {
   EXPECT_EQ(rejection_of("SELECT 'ä€😀';\r\nSELECT c FROM t").sql_detail()->position, 23U);
 }
 
+// Property: an invalid literal is reported at that literal. Fails if the position depends on what the message quotes.
+TEST(SqlErrorFields, position_of_an_invalid_literal) {
+  const auto expect_position = [](std::string_view text, std::string_view literal) {
+    EXPECT_EQ(rejection_of(text).sql_detail()->position, text.find(literal) + 1) << text;
+  };
+  expect_position("SELECT a IN ('1', 'x') FROM t", "'x'");
+  expect_position("SELECT a = '' FROM t", "''");
+  expect_position("SELECT date_trunc('fortnight', now())", "'fortnight'");
+  // These messages do not quote the literal.
+  expect_position("SELECT CAST('{' AS jsonb)", "'{'");
+  expect_position("SELECT a = ANY ('{1,x}') FROM t", "'{1,x}'");
+  // This message quotes a valid literal as well as the invalid one.
+  expect_position(R"(SELECT a IN ('1', 'x"1"') FROM t)", "'x");
+}
+
 // Property: an error in a stored view has no position, which a client would apply to its own statement.
 TEST(SqlErrorFields, no_position_in_another_text) {
   const Error error = rejection_of("CREATE OR REPLACE TABLE t (a int PRIMARY KEY)");

@@ -5,6 +5,7 @@
 #include "weir/columnar/expression/array_call.h"
 #include "weir/columnar/expression/special_form.h"
 #include "weir/columnar/functions/function.h"
+#include "weir/columnar/hinted_error.h"
 
 namespace weir::columnar {
 namespace {
@@ -150,15 +151,20 @@ Result<ExpressionPtr> make_cast(ExpressionPtr value, Type type, bool implicit) {
   if (type == from || (implicit && from.kind == type.kind && type.precision == 0 && !has_other_elements)) return value;
   const bool can_be_oid = type.kind == TypeKind::kBigint || type.kind == TypeKind::kArray;
   if (can_be_oid && without_modifiers(from) == without_modifiers(type)) return make_oid_cast(std::move(value), type);
-  if (type.kind == TypeKind::kArray || from.kind == TypeKind::kArray) return make_array_cast(std::move(value), type);
+  if (type.kind == TypeKind::kArray || from.kind == TypeKind::kArray) {
+    Result<ExpressionPtr> array = make_array_cast(value, type);
+    if (array || from.kind != TypeKind::kUnknown) return array;
+    return fail_in_literal(array.error(), std::get<std::string>(known->datum));
+  }
   if (from.kind == TypeKind::kUnknown) {
     // Read now: an error in a literal is one of the query, not of its rows.
     const ExpressionPtr text = make_literal({{TypeKind::kText}, known->datum});
     if (type.kind == TypeKind::kText) return text;
     const Function* const read = find_cast(TypeKind::kText, type.kind);
     if (read == nullptr) return fail(SqlState::kUndefinedObject, fmt::format("there are no values of type {}", name_of(type)));
-    WEIR_TRY(Value made, constant(*apply(*read, {text}, type)));
-    return make_literal(std::move(made));
+    Result<Value> parsed = constant(*apply(*read, {text}, type));
+    if (!parsed) return fail_in_literal(parsed.error(), std::get<std::string>(known->datum));
+    return make_literal(std::move(*parsed));
   }
   const Function* const cast = find_cast(from.kind, type.kind);
   if (cast == nullptr || (implicit && from.kind != type.kind && !is_implicitly_castable(from.kind, type.kind))) {

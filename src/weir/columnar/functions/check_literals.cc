@@ -2,6 +2,7 @@
 
 #include "weir/columnar/fixed_type.h"
 #include "weir/columnar/functions/function.h"
+#include "weir/columnar/hinted_error.h"
 
 namespace weir::columnar {
 namespace {
@@ -23,8 +24,14 @@ Result<void> check_literals(const Function& function, std::span<const Expression
     argument = make_literal(zero_of(argument->type().kind));
   }
   // Where something is NULL the function is not called at all; a call of literals only is computed, or keeps its error.
-  WEIR_CHECK(folded_value(*apply(function, std::move(tried))));
-  return {};
+  const Result<std::optional<Value>> value = folded_value(*apply(function, std::move(tried)));
+  if (value) return {};
+  // Every text argument is a literal here. If there is only one, it caused the error.
+  const auto is_text = [](const ExpressionPtr& argument) {
+    return argument->type().kind == TypeKind::kText && !argument->literal()->is_null();
+  };
+  if (std::ranges::count_if(arguments, is_text) != 1) return fail(value.error());
+  return fail_in_literal(value.error(), std::get<std::string>((*std::ranges::find_if(arguments, is_text))->literal()->datum));
 }
 
 }  // namespace weir::columnar

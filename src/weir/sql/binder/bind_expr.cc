@@ -48,11 +48,12 @@ uint64_t binding_work(const Expr& expr, const Scope& scope, uint64_t compared) {
 
 Result<ExpressionPtr> Binder::locate_error(const Expr& expr, Span at, Result<ExpressionPtr> result) const {
   if (result) return result;
-  // What is wrong with a literal is shown at the literal.
+  // An invalid literal is reported at the literal.
+  const SqlDetail* const detail = result.error().sql_detail();
   for (const ExprPtr& operand : expr.operands) {
-    const bool is_named =
-        operand->kind == Expr::Kind::kString && result.error().message().contains(fmt::format("\"{}\"", operand->words[0].text));
-    if (is_named) return text_.error_at(operand->at, result.error());
+    const bool is_invalid =
+        detail != nullptr && operand->kind == Expr::Kind::kString && detail->literal == operand->words[0].text;
+    if (is_invalid) return text_.error_at(operand->at, result.error());
   }
   return text_.error_at(at, result.error());
 }
