@@ -24,12 +24,22 @@ ExpressionPtr ClausePlanner::placeholder(const columnar::Type& type, std::string
   return columnar::make_deferred(type, std::move(text), std::move(slot));
 }
 
+std::unexpected<Error> outer_reference_in_on(const SourceText& text, Span at) {
+  return text.error_at(at, SqlState::kFeatureNotSupported,
+                       "references to the outer query are not supported in the ON clause of a subquery",
+                       "for an inner join, move the condition to WHERE");
+}
+
 Result<ExpressionPtr> ClausePlanner::outer_column(const Expr& name) {
   if (outer_ == nullptr) return nullptr;
   Result<ExpressionPtr> found = outer_->around->bind_operand(name);
   if (!found) return nullptr;
   if ((*found)->literal() != nullptr) return found;  // of a query further out, which is in its first pass
-  if (outer_->domain != nullptr) return nullptr;     // in the second pass, the scope has the columns that may be used
+  // In the second pass, the scope has the outer columns. They are joined to the result of FROM, so ON cannot see them.
+  if (outer_->domain != nullptr) {
+    if (clause_ == "ON") return outer_reference_in_on(planner_.text(), name.at);
+    return nullptr;
+  }
   const std::string relation = name.words.size() > 1 ? name.words[name.words.size() - 2].text : "";
   const std::string& column = name.words.back().text;
   const auto is_same = [&](const OuterReferences::Column& one) { return one.relation == relation && one.name == column; };

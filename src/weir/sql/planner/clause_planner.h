@@ -83,4 +83,7 @@ class ClausePlanner final : public BindContext {
   std::vector<Rows> arrays_;
 };
 
+// The error (0A000) for a column of the outer query in a join condition of a subquery.
+std::unexpected<Error> outer_reference_in_on(const SourceText& text, Span at);
+
 }  // namespace weir::sql

@@ -111,6 +111,10 @@ PlanPtr with_sides_swapped(const PlanPtr& plan, size_t first) {
   return mapped(plan, std::move(order), std::move(names));
 }
 
+bool is_undefined_name(const Error& error) {
+  return error.sql_state() == SqlState::kUndefinedTable || error.sql_state() == SqlState::kUndefinedColumn;
+}
+
 }  // namespace
 
 Result<QueryPlanner::Input> QueryPlanner::joined_input(const Join& join) {
@@ -126,7 +130,14 @@ Result<QueryPlanner::Input> QueryPlanner::joined_input(const Join& join) {
     if (alone) return joined_inputs(join, std::move(left), *alone);
     WEIR_TRY(Input rows, function_input(join.right, &left, join.kind == JoinKind::kLeft));
     if (join.condition == nullptr) return rows;
-    WEIR_TRY(const std::vector<ExpressionPtr> conditions, Binder(text_, rows.scope, "ON").conditions(*join.condition));
+    Result<std::vector<ExpressionPtr>> bound = Binder(text_, rows.scope, "ON").conditions(*join.condition);
+    if (!bound && outer_ != nullptr && is_undefined_name(bound.error())) {
+      // If the condition binds once the outer query is visible, the name belongs to that query.
+      ClausePlanner probe(*this, outer_, false, "ON");
+      if (Binder(text_, rows.scope, "ON", nullptr, &probe).conditions(*join.condition))
+        return outer_reference_in_on(text_, join.condition->at);
+    }
+    WEIR_TRY(const std::vector<ExpressionPtr> conditions, std::move(bound));
     const columnar::Value* const known = conditions.size() == 1 ? conditions[0]->literal() : nullptr;
     const bool is_always = known != nullptr && (is_planner_v1() || (!known->is_null() && std::get<bool>(known->datum)));
     if (join.kind == JoinKind::kLeft && !is_always)
