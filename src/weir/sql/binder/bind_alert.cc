@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/text.h"
 #include "weir/columnar/time/time_text.h"
 #include "weir/sql/binder/statements.h"
 #include "weir/sql/planner/columns.h"
@@ -29,9 +30,7 @@ Result<void> check_template(const SourceText& text, const Identifier& value, con
     const size_t end = value.text.find("}}", at);
     if (end == std::string::npos)
       return text.error_at(value.at, SqlState::kSyntaxError, "{{ has no }} behind it", "a column stands in {{ and }}");
-    std::string_view name = std::string_view(value.text).substr(at + 2, end - at - 2);
-    while (name.starts_with(' ')) name.remove_prefix(1);
-    while (name.ends_with(' ')) name.remove_suffix(1);
+    const std::string_view name = trim(std::string_view(value.text).substr(at + 2, end - at - 2), " ");
     if (schema.find(name)) continue;
     // Between the quotes the name stands as typed, unless something is escaped before it.
     Span place = value.at;

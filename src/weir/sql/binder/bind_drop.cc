@@ -5,18 +5,13 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/text.h"
 #include "weir/sql/binder/binder.h"
 #include "weir/sql/binder/statements.h"
 
 namespace weir::sql {
 
 namespace {
-
-std::string upper(std::string_view words) {
-  std::string out(words);
-  for (char& c : out) c = c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
-  return out;
-}
 
 std::unexpected<Error> undefined_object(const StatementContext& context, const Identifier& name, std::string_view kind) {
   std::vector<std::string_view> names;
@@ -45,7 +40,7 @@ Result<ObjectPtr> object_named(const StatementContext& context, const Identifier
   if (name_of(object->kind) == kind) return object;
   return context.text.error_at(name.at, SqlState::kWrongObjectType,
                                fmt::format("\"{}\" is {}", name.text, kind_with_article(object->kind)),
-                               fmt::format("write {} {} {}", verb, upper(name_of(object->kind)), name.text));
+                               fmt::format("write {} {} {}", verb, ascii_upper(name_of(object->kind)), name.text));
 }
 
 // Those first that nothing else of them reads.
@@ -66,7 +61,7 @@ Result<bool> check_name_conflict(const StatementContext& context, const Identifi
   return context.text.relation_error_at(
       name.at, name.text, SqlState::kDuplicateTable,
       fmt::format("there is {} \"{}\" already", kind_with_article(taken->kind), name.text),
-      fmt::format("choose another name, or DROP {} {} first", upper(name_of(taken->kind)), name.text));
+      fmt::format("choose another name, or DROP {} {} first", ascii_upper(name_of(taken->kind)), name.text));
 }
 
 Result<Prepared> bind_statement(const StatementContext& context, const DropStatement& statement) {
@@ -92,7 +87,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const DropState
       names.insert(reader);
     }
   }
-  Prepared prepared{fmt::format("DROP {}", upper(statement.kind)),
+  Prepared prepared{fmt::format("DROP {}", ascii_upper(statement.kind)),
                     DropObjects{dependents_first(catalog, names), std::move(absent)}};
   prepared.is_skipped = names.empty();
   return prepared;
@@ -104,7 +99,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const OwnerStat
     WEIR_TRY(const ObjectPtr object, object_named(context, name, statement.kind, statement.if_exists, "ALTER"));
     (object != nullptr ? change.names : change.absent).push_back(name.text);
   }
-  Prepared prepared{statement.from.empty() ? fmt::format("ALTER {}", upper(statement.kind)) : "REASSIGN OWNED", {}};
+  Prepared prepared{statement.from.empty() ? fmt::format("ALTER {}", ascii_upper(statement.kind)) : "REASSIGN OWNED", {}};
   prepared.is_skipped = change.names.empty() && change.from.empty();
   prepared.what = std::move(change);
   return prepared;
@@ -123,7 +118,8 @@ Result<Prepared> bind_statement(const StatementContext& context, const PauseStat
                                  fmt::format("\"{}\" is {}", object->name, kind_with_article(object->kind)),
                                  "only materialized views, sinks and alerts can be paused and resumed");
   }
-  return Prepared{fmt::format("ALTER {}", upper(kind)), SetPaused{statement.name.text, !statement.is_resume}, object == nullptr};
+  return Prepared{fmt::format("ALTER {}", ascii_upper(kind)), SetPaused{statement.name.text, !statement.is_resume},
+                  object == nullptr};
 }
 
 Result<Prepared> bind_statement(const StatementContext& context, const ShowStatement& statement) {

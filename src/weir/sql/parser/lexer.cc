@@ -6,8 +6,8 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/utf8.h"
 #include "weir/sql/parser/quoted.h"
-#include "weir/sql/parser/utf8.h"
 
 namespace weir::sql {
 

@@ -1,9 +1,9 @@
 // EXPLAIN [ANALYZE] [VERBOSE] statement, and EXPLAIN (option [value], ...) statement.
 #include <algorithm>
-#include <cctype>
 
 #include <fmt/format.h>
 
+#include "weir/base/text.h"
 #include "weir/sql/parser/grammar.h"
 
 namespace weir::sql {
@@ -13,8 +13,7 @@ namespace {
 // `value` is null when the option stands alone.
 Result<bool> explain_flag(const SourceText& text, const Token& name, const Token* value) {
   if (value == nullptr) return true;
-  std::string word = value->text;
-  for (char& c : word) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  const std::string word = ascii_lower(value->text);
   if (word == "true" || word == "on" || word == "1") return true;
   if (word == "false" || word == "off" || word == "0") return false;
   return text.error_at(value->at, SqlState::kSyntaxError, fmt::format("{} requires a Boolean value", name.text));

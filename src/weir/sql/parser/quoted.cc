@@ -3,7 +3,7 @@
 #include <cctype>
 
 #include "weir/base/text_file.h"
-#include "weir/sql/parser/utf8.h"
+#include "weir/base/utf8.h"
 
 namespace weir::sql {
 

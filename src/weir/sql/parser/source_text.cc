@@ -4,7 +4,8 @@
 
 #include <fmt/format.h>
 
-#include "weir/sql/parser/utf8.h"
+#include "weir/base/utf8.h"
+#include "weir/codec/unicode.h"
 
 namespace weir::sql {
 
@@ -13,6 +14,8 @@ namespace {
 // A longer line is shown from near the place on.
 constexpr size_t kBeforeMax = 80;
 constexpr size_t kShownMax = 160;
+
+constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
 
 bool ends_line(char c) { return c == '\n' || c == '\r'; }
 
@@ -42,7 +45,7 @@ DisplayText displayed(std::string_view text) {
       out.blanks += ' ';
     } else {
       out.text += text.substr(0, one.bytes);
-      out.blanks.append(columns_of(one), ' ');
+      out.blanks.append(codec::character_width(one.code), ' ');
     }
     text.remove_prefix(one.bytes);
   }

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/text.h"
 #include "weir/columnar/array.h"
 #include "weir/columnar/expression/lookup.h"
 #include "weir/columnar/json/field_name.h"
@@ -177,8 +178,7 @@ Result<Found> is_allowed(std::string_view privileges, bool can_write) {
     at = end + 1;
     const size_t option = wanted.find(" with ");
     if (option != std::string::npos) wanted.resize(option);
-    const size_t first = std::min(wanted.find_first_not_of(' '), wanted.size());
-    wanted = wanted.substr(first, wanted.find_last_not_of(' ') + 1 - first);
+    wanted = std::string(trim(wanted, " "));
     const bool reads = std::ranges::find(kReading, wanted) != std::end(kReading);
     const bool writes = std::ranges::find(kWriting, wanted) != std::end(kWriting);
     if (!reads && !writes)

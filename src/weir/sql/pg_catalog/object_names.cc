@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/text.h"
 #include "weir/sql/parser/lexer.h"
 #include "weir/sql/parser/print.h"
 #include "weir/sql/pg_catalog/system_functions.h"
@@ -44,7 +45,7 @@ std::string plain_type_name(std::string_view text) {
     if (c == '"') is_quoted = !is_quoted;
     if (!is_quoted && c == '(') ++depth;
     if (depth == 0 && (is_quoted || c != ' ')) {
-      plain += !is_quoted && c >= 'A' && c <= 'Z' ? static_cast<char>(c | 0x20) : c;
+      plain += is_quoted ? c : ascii_lower(c);
     } else if (depth == 0 && !plain.empty() && plain.back() != ' ') {
       plain += c;
     }

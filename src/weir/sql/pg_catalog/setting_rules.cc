@@ -9,6 +9,7 @@
 
 #include "weir/base/is_among.h"
 #include "weir/base/sql_state.h"
+#include "weir/base/text.h"
 #include "weir/columnar/json/field_name.h"
 #include "weir/sql/pg_catalog/system_settings.h"
 
@@ -42,16 +43,11 @@ struct DurationUnit {
 constexpr DurationUnit kDurationUnits[] = {{"d", 86'400'000}, {"h", 3'600'000}, {"min", 60'000},
                                            {"s", 1000},       {"ms", 1},        {"us", 0.001}};
 
-std::string_view without_characters(std::string_view text, std::string_view characters) {
-  text.remove_prefix(std::min(text.size(), text.find_first_not_of(characters)));
-  return text.substr(0, text.find_last_not_of(characters) + 1);
-}
-
 std::vector<std::string_view> list_items(std::string_view list, std::string_view separators) {
   std::vector<std::string_view> items;
   for (size_t at = 0; at < list.size();) {
     const size_t end = std::min(list.find_first_of(separators, at), list.size());
-    const std::string_view item = without_characters(list.substr(at, end - at), " \"");
+    const std::string_view item = trim(list.substr(at, end - at), " \"");
     if (!item.empty()) items.push_back(item);
     at = end + 1;
   }
@@ -228,7 +224,7 @@ bool is_inert_setting(std::string_view name) {
 }  // namespace
 
 std::optional<Duration> parse_setting_duration(std::string_view text) {
-  text = without_characters(text, " \t\r\n");
+  text = trim(text, " \t\r\n");
   if (text.starts_with('+')) text.remove_prefix(1);
   const bool is_hex = text.starts_with("0x") || text.starts_with("0X");
   const char* const end = text.data() + text.size();
@@ -236,7 +232,7 @@ std::optional<Duration> parse_setting_duration(std::string_view text) {
   const auto read =
       std::from_chars(text.data() + (is_hex ? 2 : 0), end, count, is_hex ? std::chars_format::hex : std::chars_format::general);
   if (read.ec != std::errc()) return std::nullopt;
-  const std::string_view name = without_characters(std::string_view(read.ptr, end), " \t");
+  const std::string_view name = trim(std::string_view(read.ptr, end), " \t");
   const auto* const unit = std::ranges::find(kDurationUnits, name.empty() ? "ms" : name, &DurationUnit::name);
   if (unit == std::end(kDurationUnits)) return std::nullopt;
   const double rounded_ms = std::nearbyint(count * unit->ms);

@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include "weir/base/assert.h"
-#include "weir/codec/json.h"
+#include "weir/codec/json_writer.h"
 #include "weir/sql/binder/statements.h"
 #include "weir/sql/parser/print.h"
 #include "weir/streams/step_text.h"
@@ -57,20 +57,15 @@ void add_verbose_steps(const PlanNode& step, size_t depth, std::string& text) {
   for (const streams::PlanPtr& input : step.inputs) add_verbose_steps(*input, depth + 1, text);
 }
 
-std::string json_strings(std::vector<std::string> texts) {
-  for (std::string& text : texts) text = codec::json_string(text);
-  return fmt::format("[{}]", fmt::join(texts, ", "));
-}
-
-void add_json_steps(const PlanNode& step, bool is_verbose, std::string& json) {
-  json +=
-      fmt::format(R"({{"Node Type": "{}", "Step": {})", node_type_of(step.kind), codec::json_string(streams::step_text_of(step)));
-  if (is_verbose) json += R"(, "Output": )" + json_strings(output_columns(step));
-  for (const streams::PlanPtr& input : step.inputs) {
-    json += &input == step.inputs.data() ? R"(, "Plans": [)" : ", ";
-    add_json_steps(*input, is_verbose, json);
+void write_json_steps(const PlanNode& step, bool is_verbose, codec::JsonWriter& json) {
+  json.begin_object().field("Node Type", node_type_of(step.kind)).field("Step", streams::step_text_of(step));
+  if (is_verbose) json.key("Output").array(output_columns(step));
+  if (!step.inputs.empty()) {
+    json.key("Plans").begin_array();
+    for (const streams::PlanPtr& input : step.inputs) write_json_steps(*input, is_verbose, json);
+    json.end_array();
   }
-  json += step.inputs.empty() ? "}" : "]}";
+  json.end_object();
 }
 
 std::vector<std::string> note_lines(std::string_view notes) {
@@ -93,13 +88,16 @@ std::string format_explain(const Prepared& prepared, const ExplainOptions& optio
   const PlanNode* const plan = explained_plan(prepared);
   const std::string notes = plain.substr(plan == nullptr ? 0 : streams::text_of(*plan).size());
   const PlanNode& steps = plan != nullptr ? *plan : *object_of(prepared)->plan;
-  std::string text;
   if (!options.is_json) {
+    std::string text;
     add_verbose_steps(steps, 0, text);
     return text + notes;
   }
-  add_json_steps(steps, options.is_verbose, text);
-  return fmt::format(R"([{{"Plan": {}, "Notes": {}}}])", text, json_strings(note_lines(notes))) + "\n";
+  codec::JsonWriter json;
+  json.begin_array().begin_object().key("Plan");
+  write_json_steps(steps, options.is_verbose, json);
+  json.key("Notes").array(note_lines(notes)).end_object().end_array();
+  return json.take_line();
 }
 
 }  // namespace weir::sql

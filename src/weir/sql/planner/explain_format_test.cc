@@ -40,11 +40,10 @@ TEST(SqlExplain, verbose_and_costs) {
 
 // Property: FORMAT JSON gives one line of valid JSON with the steps nested, for every kind of statement.
 TEST(SqlExplain, json) {
-  EXPECT_EQ(
-      explain_with("(FORMAT JSON)", "SELECT a FROM s ORDER BY a"),
-      R"([{"Plan": {"Node Type": "Result", "Step": "select a", "Plans": [{"Node Type": "Source Scan", "Step": "source s"}]}, )"
-      R"("Notes": ["order: a"]}])"
-      "\n");
+  EXPECT_EQ(explain_with("(FORMAT JSON)", "SELECT a FROM s ORDER BY a"),
+            R"([{"Plan":{"Node Type":"Result","Step":"select a","Plans":[{"Node Type":"Source Scan","Step":"source s"}]},)"
+            R"("Notes":["order: a"]}])"
+            "\n");
   for (const std::string_view statement : {"SELECT E'\"\\n' FROM s x JOIN s y USING (a)", "CREATE TABLE t (a int PRIMARY KEY)",
                                            "CREATE SOURCE r (a int) WITH (topic = 'r')", "CREATE SINK k FROM s"}) {
     const std::string json = explain_with("(FORMAT JSON, VERBOSE)", statement);
