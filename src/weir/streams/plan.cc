@@ -6,7 +6,6 @@
 
 #include "weir/base/assert.h"
 #include "weir/columnar/time/time_text.h"
-#include "weir/streams/step_text.h"
 
 namespace weir::streams {
 namespace {
@@ -189,8 +188,6 @@ std::string text_of(const PlanNode& plan) {
   add_steps(text, plan, 0, false);
   return text;
 }
-
-std::string step_text_of(const PlanNode& step) { return step_text(step, false); }
 
 std::string state_text_of(const PlanNode& plan) {
   std::string text;

@@ -31,9 +31,6 @@ Result<Prepared> bind_statement(const StatementContext& context, const ShowState
 // The object that a statement makes; null for others.
 ObjectPtr object_of(const Prepared& prepared);
 
-// What EXPLAIN says of a statement.
-std::string explain_text(const Prepared& prepared);
-
 // The declared columns, and those behind them that every source has.
 Result<columnar::SchemaPtr> bind_columns(const SourceText& text, const Identifier& name,
                                          const std::vector<ColumnDeclaration>& columns);

@@ -6,9 +6,10 @@
 
 #include "weir/base/assert.h"
 #include "weir/codec/json_writer.h"
+#include "weir/columnar/time/time_text.h"
 #include "weir/sql/binder/statements.h"
 #include "weir/sql/parser/print.h"
-#include "weir/streams/step_text.h"
+#include "weir/sql/planner/explain_step.h"
 
 namespace weir::sql {
 
@@ -50,15 +51,16 @@ std::vector<std::string> output_columns(const PlanNode& step) {
   return columns;
 }
 
-void add_verbose_steps(const PlanNode& step, size_t depth, std::string& text) {
+void add_text_steps(const PlanNode& step, bool is_verbose, size_t depth, std::string& text) {
   const std::string indent(2 * depth, ' ');
-  text += fmt::format("{}{}\n", indent, streams::step_text_of(step));
-  if (!step.schema->fields.empty()) text += fmt::format("{}  output: {}\n", indent, fmt::join(output_columns(step), ", "));
-  for (const streams::PlanPtr& input : step.inputs) add_verbose_steps(*input, depth + 1, text);
+  text += fmt::format("{}{}\n", indent, explain_step(step));
+  if (is_verbose && !step.schema->fields.empty())
+    text += fmt::format("{}  output: {}\n", indent, fmt::join(output_columns(step), ", "));
+  for (const streams::PlanPtr& input : step.inputs) add_text_steps(*input, is_verbose, depth + 1, text);
 }
 
 void write_json_steps(const PlanNode& step, bool is_verbose, codec::JsonWriter& json) {
-  json.begin_object().field("Node Type", node_type_of(step.kind)).field("Step", streams::step_text_of(step));
+  json.begin_object().field("Node Type", node_type_of(step.kind)).field("Step", explain_step(step));
   if (is_verbose) json.key("Output").array(output_columns(step));
   if (!step.inputs.empty()) {
     json.key("Plans").begin_array();
@@ -68,35 +70,92 @@ void write_json_steps(const PlanNode& step, bool is_verbose, codec::JsonWriter& 
   json.end_object();
 }
 
-std::vector<std::string> note_lines(std::string_view notes) {
-  std::vector<std::string> lines;
-  while (!notes.empty()) {
-    const size_t end = std::min(notes.find('\n'), notes.size());
-    lines.emplace_back(notes.substr(0, end));
-    notes.remove_prefix(std::min(end + 1, notes.size()));
+std::string column_names(const columnar::Schema& schema, const std::vector<size_t>& columns) {
+  std::string names;
+  for (const size_t column : columns) names += (names.empty() ? "" : ", ") + schema.fields[column].name;
+  return names;
+}
+
+// Whether no step between the sources and the view reduces the number of rows.
+bool retains_every_row(const PlanNode& plan) {
+  if (plan.inputs.empty()) return plan.kind == PlanNode::Kind::kSource;
+  const bool makes_fewer = plan.kind == PlanNode::Kind::kGroup || plan.kind == PlanNode::Kind::kUpsert ||
+                           (plan.kind == PlanNode::Kind::kRank && plan.first);
+  return !makes_fewer &&
+         std::ranges::all_of(plan.inputs, [](const streams::PlanPtr& input) { return retains_every_row(*input); });
+}
+
+std::string duration_text(int64_t us) { return columnar::interval_text({.microseconds = us}); }
+
+std::string source_note(const CreateSource& create) {
+  const streams::SourceDefinition& source = create.source;
+  if (create.object->kind == ObjectKind::kTable) {
+    const std::string key = column_names(*source.schema, source.key);
+    return fmt::format("table {} on topic {}, {}", source.name, source.topic, key.empty() ? "append-only" : "upsert by " + key);
   }
-  return lines;
+  const std::string time = source.time_column ? source.schema->fields[*source.time_column].name : "_timestamp";
+  return fmt::format("source {} on topic {}, event time {}, watermark delay {}", source.name, source.topic, time,
+                     duration_text(source.delay_us));
+}
+
+// "order: price DESC, name; limit 10", or an empty string.
+std::string order_note(const SelectRows& query) {
+  std::string text;
+  for (const SelectRows::Order& by : query.order) {
+    if (!query.is_ordered) break;
+    text += fmt::format("{}{}{}", text.empty() ? "order: " : ", ", query.plan->schema->fields[by.column].name,
+                        by.order.is_descending ? " DESC" : "");
+  }
+  if (query.limit) text += fmt::format("{}limit {}", text.empty() ? "" : "; ", *query.limit);
+  return text;
+}
+
+std::string sink_note(const streams::SinkDefinition& sink) {
+  if (!sink.key) return fmt::format("sink to topic {}, append-only", sink.topic);
+  const std::string key = column_names(*sink.plan->schema, *sink.key);
+  return fmt::format("sink to topic {}, {}", sink.topic, key.empty() ? "upsert of a single row" : "upsert by " + key);
+}
+
+std::string alert_note(const CreateAlert& alert) {
+  std::string text = "alert with delay " + duration_text(alert.delay_us);
+  if (alert.cooldown_us > 0) text += ", cooldown " + duration_text(alert.cooldown_us);
+  if (!alert.key.empty()) text += "; key: " + column_names(*alert.plan->schema, alert.key);
+  return text;
+}
+
+// The lines that follow the plan.
+std::vector<std::string> notes_of(const Prepared& prepared) {
+  std::vector<std::string> notes;
+  if (const auto* source = std::get_if<CreateSource>(&prepared.what)) notes.push_back(source_note(*source));
+  if (const auto* query = std::get_if<SelectRows>(&prepared.what)) notes.push_back(order_note(*query));
+  if (const auto* sink = std::get_if<CreateSink>(&prepared.what)) notes.push_back(sink_note(sink->sink));
+  if (const auto* alert = std::get_if<CreateAlert>(&prepared.what)) notes.push_back(alert_note(*alert));
+  if (const auto* create = std::get_if<CreateMaterializedView>(&prepared.what)) {
+    const streams::ViewDefinition& view = create->view;
+    if (!view.key.empty()) notes.push_back("key: " + column_names(*view.plan->schema, view.key));
+    if (retains_every_row(*view.plan)) notes.emplace_back("state: all result rows, never expires");
+  }
+  std::erase(notes, "");
+  return notes;
 }
 
 }  // namespace
 
 std::string format_explain(const Prepared& prepared, const ExplainOptions& options) {
-  std::string plain = explain_text(prepared);
-  if (options.has_costs) plain += "costs: not estimated; plans are chosen by rules\n";
-  if (!options.is_verbose && !options.is_json) return plain;
-  // The plain text is the plan, then notes on keys, order and the like.
+  std::vector<std::string> notes = notes_of(prepared);
+  if (options.has_costs) notes.emplace_back("costs: not estimated; plans are chosen by rules");
   const PlanNode* const plan = explained_plan(prepared);
-  const std::string notes = plain.substr(plan == nullptr ? 0 : streams::text_of(*plan).size());
   const PlanNode& steps = plan != nullptr ? *plan : *object_of(prepared)->plan;
   if (!options.is_json) {
     std::string text;
-    add_verbose_steps(steps, 0, text);
-    return text + notes;
+    if (plan != nullptr || options.is_verbose) add_text_steps(steps, options.is_verbose, 0, text);
+    for (const std::string& note : notes) text += note + "\n";
+    return text;
   }
   codec::JsonWriter json;
   json.begin_array().begin_object().key("Plan");
   write_json_steps(steps, options.is_verbose, json);
-  json.key("Notes").array(note_lines(notes)).end_object().end_array();
+  json.key("Notes").array(notes).end_object().end_array();
   return json.take_line();
 }
 

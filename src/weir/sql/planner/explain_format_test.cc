@@ -30,6 +30,30 @@ TEST(SqlExplain, options_that_are_off) {
   EXPECT_EQ(explain_with("", "(SELECT a FROM s WHERE a > 1)"), plain);
 }
 
+// Property: each kind of step and of statement is displayed in SQL terms, with the state that it keeps.
+TEST(SqlExplain, steps_and_notes) {
+  constexpr std::pair<std::string_view, std::string_view> kLines[] = {
+      {"SELECT 1 AS a", "single row\n"},
+      {"SELECT a FROM s", "state: all result rows, never expires\n"},
+      {"SELECT count(*) AS n FROM s", "aggregate: count(*) AS n\n"},
+      {"SELECT a, count(*) AS n FROM s GROUP BY a", "group by a: count(*) AS n; state: one entry per group, never expires\n"},
+      {"SELECT window_end FROM TUMBLE(s, _timestamp, '1 hour') GROUP BY 1", "expires one day after its window\n"},
+      {"SELECT window_end FROM TUMBLE(s, _timestamp, '1 hour')", "tumbling window on _timestamp, size 01:00:00\n"},
+      {"SELECT window_end FROM HOP(s, _timestamp, '1 minute', '1 hour')", "on _timestamp, size 01:00:00, slide 00:01:00\n"},
+      {"SELECT x.a FROM s x LEFT JOIN s y USING (a)", "left join on a = a; state: all rows of both inputs\n"},
+      {"SELECT a FROM s UNION ALL SELECT a FROM s", "union all\n"},
+      {"SELECT n FROM s, unnest(ARRAY[a]) WITH ORDINALITY AS u (n, i)", " with ordinality\n"},
+      {"SELECT a FROM s ORDER BY a DESC LIMIT 3 OFFSET 1", "top-n order by a DESC limit 3 offset 1; state: all input rows\n"},
+      {"SELECT sum(a) OVER (PARTITION BY a ROWS 2 PRECEDING) FROM s",
+       "window sum(a) ROWS BETWEEN 2 PRECEDING AND CURRENT ROW partition by a;"},
+      {"CREATE SOURCE r (a int) WITH (topic = 'r')", "source r on topic r, event time _timestamp, watermark delay 00:00:00\n"},
+      {"CREATE TABLE t (a int PRIMARY KEY)", "table t on topic t, upsert by a\n"},
+      {"CREATE SINK k FROM s", "sink to topic k, append-only\n"},
+      {"CREATE ALERT w AS SELECT a FROM s COOLDOWN '1 hour'", "alert with delay 00:00:00, cooldown 01:00:00; key: a\n"},
+  };
+  for (const auto& [statement, line] : kLines) EXPECT_THAT(explain_with("", statement), testing::HasSubstr(line)) << statement;
+}
+
 // Property: VERBOSE adds the columns of each step, and COSTS says that there are no estimates.
 TEST(SqlExplain, verbose_and_costs) {
   EXPECT_THAT(explain_with("VERBOSE"),

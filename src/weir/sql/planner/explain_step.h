@@ -1,0 +1,16 @@
+// The line that EXPLAIN displays for one step of a plan.
+//
+// This text is for users and may be reworded. `streams::text_of` and `streams::state_text_of` identify stored plans and never
+// change; neither do the texts of expressions and the names of generated columns, which appear in both.
+#pragma once
+
+#include <string>
+
+#include "weir/streams/plan.h"
+
+namespace weir::sql {
+
+// Describes `step` without its inputs, including the state that it keeps. The result has no trailing newline.
+std::string explain_step(const streams::PlanNode& step);
+
+}  // namespace weir::sql
