@@ -40,7 +40,7 @@ const read = (pretend, sql) => {
       error: mistake(sql, /\w+/.exec(bare)?.[0] ?? '', 'this is no SQL', 'expected SELECT, CREATE, DROP, SHOW or EXPLAIN'),
     };
   const source = relation(pretend, from);
-  if (!source) return { error: mistake(sql, from, `relation "${from}" does not exist`, 'nearest: events') };
+  if (!source) return { error: mistake(sql, from, `relation "${from}" does not exist`, 'did you mean "events"?') };
   const known = new Map([...source.columns, ...source.hidden]);
   const conditions = [];
   for (const text of (where ?? '')
@@ -50,13 +50,13 @@ const read = (pretend, sql) => {
     const [, column, sign, value] = /^\s*(\w+)\s*(<=|>=|<>|=|<|>)\s*'?([^']*?)'?\s*$/.exec(text) ?? [];
     if (!known.has(column)) {
       const near = [...known.keys()].find((name) => name.startsWith((column ?? '').slice(0, 3))) ?? 'event';
-      return { error: mistake(sql, column ?? text.trim(), `column "${column}" does not exist`, `nearest: ${near}`) };
+      return { error: mistake(sql, column ?? text.trim(), `column "${column}" does not exist`, `did you mean "${near}"?`) };
     }
     conditions.push({ column, sign, value });
   }
   const shown = list.split(',').flatMap((one) => (one.trim() === '*' ? source.columns.map(([name]) => name) : [one.trim()]));
   const wrong = shown.find((name) => !known.has(name) && name !== 'count(*)');
-  if (wrong) return { error: mistake(sql, wrong, `column "${wrong}" does not exist`, `nearest: ${source.columns[0][0]}`) };
+  if (wrong) return { error: mistake(sql, wrong, `column "${wrong}" does not exist`, `did you mean "${source.columns[0][0]}"?`) };
   return { source, known, conditions, shown, order, descending, limit: Number(limit ?? Infinity), offset: Number(offset ?? 0) };
 };
 

@@ -99,7 +99,8 @@ Result<std::vector<Prepared>> prepare(std::string_view text, Catalog& catalog, s
     if (const auto* result = std::get_if<TextResult>(&prepared.what)) result_bytes += result->text.size();
     if (result_bytes > kTextResultBytesMax)
       return source.error_at(statement->at, SqlState::kProgramLimitExceeded,
-                             fmt::format("the answers are longer than {} MiB", kTextResultBytesMax >> 20), "ask one by one");
+                             fmt::format("the output of EXPLAIN and SHOW exceeds {} MiB", kTextResultBytesMax >> 20),
+                             "send the statements separately");
     WEIR_CHECK(apply(context, prepared, after));
     all.push_back(std::move(prepared));
   }

@@ -120,7 +120,7 @@ TEST(SqlStatements, windows_need_event_time) {
             catalog),
       "");
   EXPECT_THAT(error("CREATE VIEW a AS SELECT window_start FROM TUMBLE(events, _timestamp, '1 hour')", catalog),
-              HasSubstr("is not the event time"));
+              HasSubstr("is not an event time column"));
 }
 
 // Property: a byte order mark, Windows' line ends and empty statements do no harm, and lines are counted right.
@@ -132,10 +132,9 @@ TEST(SqlStatements, text_as_editors_write_it) {
   ASSERT_EQ(prepared->size(), 2U);
   EXPECT_EQ(catalog.find("a")->text, "CREATE VIEW a AS SELECT product FROM events");
   EXPECT_EQ(std::get<TextResult>((*prepared)[1].what).text, "a\nbig\ncarts\n");
-  EXPECT_EQ(
-      error("\r\n\r\nSHOW VEWS", catalog),
-      "syntax error at \"VEWS\"\nline 3: SHOW VEWS\n             ^ expected SOURCES, TABLES, VIEWS, MATERIALIZED VIEWS, SINKS, "
-      "ALERTS or CREATE and a name; nearest: views");
+  EXPECT_EQ(error("\r\n\r\nSHOW VEWS", catalog),
+            "syntax error at or near \"VEWS\"\nline 3: SHOW VEWS\n             ^ expected SOURCES, TABLES, VIEWS, MATERIALIZED "
+            "VIEWS, SINKS, ALERTS or CREATE and a name; did you mean \"views\"?");
 }
 
 // Property: nothing of a text is done when one statement of it is wrong.
@@ -150,7 +149,7 @@ TEST(SqlStatements, all_or_nothing) {
 // Property: nothing is dropped before what reads it, and nothing that is read without CASCADE.
 TEST(SqlStatements, drops_readers_first) {
   Catalog catalog = small_shop();
-  EXPECT_THAT(error("DROP MATERIALIZED VIEW carts", catalog), HasSubstr("view \"big\" reads \"carts\""));
+  EXPECT_THAT(error("DROP MATERIALIZED VIEW carts", catalog), HasSubstr("because view big depends on it"));
   const auto prepared = prepare("DROP SOURCE IF EXISTS events, nothing CASCADE; DROP VIEW IF EXISTS big", catalog);
   ASSERT_TRUE(prepared) << prepared.error().message();
   EXPECT_THAT(std::get<DropObjects>((*prepared)[0].what).names, ElementsAre("full_cart", "big", "carts", "events"));
@@ -164,14 +163,15 @@ TEST(SqlStatements, readers_follow_a_replaced_view) {
   Catalog catalog = small_shop();
   EXPECT_THAT(
       error("CREATE OR REPLACE MATERIALIZED VIEW carts AS SELECT user_id, count(*) AS n FROM events GROUP BY user_id", catalog),
-      HasSubstr("\"big\" reads \"carts\" and would not work any more: column \"items\" does not exist\nline 1: CREATE VIEW big"));
+      HasSubstr(
+          "\"big\" depends on \"carts\" and would become invalid: column \"items\" does not exist\nline 1: CREATE VIEW big"));
   EXPECT_THAT(error("CREATE OR REPLACE MATERIALIZED VIEW carts AS SELECT * FROM big", catalog),
-              HasSubstr("would read itself through big"));
+              HasSubstr("would depend on itself through big"));
   EXPECT_EQ(error("CREATE OR REPLACE VIEW big AS SELECT user_id, product, quantity AS items FROM events", catalog), "");
   EXPECT_EQ(streams::text_of(*catalog.find("big")->plan), "select user_id, product, quantity AS items\n  source events\n");
   EXPECT_THAT(catalog.in_order(), ElementsAre("events", "big", "carts", "full_cart"));
   EXPECT_THAT(error("CREATE OR REPLACE VIEW carts AS SELECT 1 AS a FROM events", catalog),
-              HasSubstr("there is a materialized view"));
+              HasSubstr("relation \"carts\" already exists"));
 }
 
 // Property: IF NOT EXISTS leaves what is there.
@@ -191,17 +191,17 @@ TEST(SqlStatements, long_texts) {
     for (size_t i = 0; i < times; ++i) text += one;
     return text;
   };
-  EXPECT_THAT(plan("SELECT " + many("(", 20'000)), HasSubstr("nested more than 200 deep"));
-  EXPECT_THAT(plan("SELECT " + many("- ", 20'000)), HasSubstr("nested more than 200 deep"));
-  EXPECT_THAT(plan("SELECT " + many("NOT ", 20'000)), HasSubstr("nested more than 200 deep"));
-  EXPECT_THAT(plan("SELECT * FROM " + many("(SELECT * FROM ", 5'000)), HasSubstr("nested more than 200 deep"));
-  EXPECT_THAT(plan("SELECT 1" + many("::int", 10'000) + " AS a FROM events"), HasSubstr("nested more than 200 deep"));
+  EXPECT_THAT(plan("SELECT " + many("(", 20'000)), HasSubstr("nested more than 200 levels deep"));
+  EXPECT_THAT(plan("SELECT " + many("- ", 20'000)), HasSubstr("nested more than 200 levels deep"));
+  EXPECT_THAT(plan("SELECT " + many("NOT ", 20'000)), HasSubstr("nested more than 200 levels deep"));
+  EXPECT_THAT(plan("SELECT * FROM " + many("(SELECT * FROM ", 5'000)), HasSubstr("nested more than 200 levels deep"));
+  EXPECT_THAT(plan("SELECT 1" + many("::int", 10'000) + " AS a FROM events"), HasSubstr("nested more than 200 levels deep"));
   EXPECT_THAT(plan("SELECT quantity" + many(" + quantity", 10'000) + " AS a FROM events"), HasSubstr("nested more than"));
   EXPECT_THAT(plan("SELECT quantity" + many(" + quantity", 500) + " AS a FROM events"), HasSubstr("AS a\n  source events"));
   EXPECT_THAT(plan("SELECT quantity FROM events WHERE quantity = 1" + many(" OR quantity = 1", 5'000)),
               HasSubstr("source events"));
   EXPECT_THAT(plan("SELECT quantity FROM events WHERE quantity IN (1" + many(", 2", 5'000) + ")"), HasSubstr("source events"));
-  EXPECT_THAT(plan("SELECT 1" + many(", 1", 2'000) + " FROM events"), HasSubstr("more than 1600 columns"));
+  EXPECT_THAT(plan("SELECT 1" + many(", 1", 2'000) + " FROM events"), HasSubstr("at most 1600 entries"));
   EXPECT_THAT(plan("SELECT $$" + many("x", size_t{5} << 20)), HasSubstr("longer than 4 MiB"));
 }
 

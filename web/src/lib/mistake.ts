@@ -15,7 +15,7 @@ export const mistake_of = (error: string): Mistake | null => {
     line: Number(number),
     // A long line is shown from within: then its place is not told.
     column: lines[at]!.startsWith('...', label.length) ? 0 : caret.indexOf('^') - label.length,
-    nearest: /nearest: (\S+)$/.exec(caret)?.[1] ?? null,
+    nearest: /did you mean "(\S+)"\?$/.exec(caret)?.[1] ?? null,
   };
 };
 

@@ -179,7 +179,7 @@ TEST_F(SqlJobsSim, a_paused_view_resumes_alone) {
   expect_soon("SELECT * FROM best", {"10"});
   execute("ALTER MATERIALIZED VIEW totals RESUME");
   expect_soon("SELECT * FROM worst", {"8"});
-  EXPECT_THAT(ask("ALTER TABLE sales PAUSE"), ElementsAre(HasSubstr("is a table")));
+  EXPECT_THAT(ask("ALTER TABLE sales PAUSE"), ElementsAre(HasSubstr("cannot pause or resume table")));
 }
 
 // Property: a view at its memory limit stops alone, and continues from its stored state under a higher limit.

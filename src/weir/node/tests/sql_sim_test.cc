@@ -29,7 +29,7 @@ TEST_F(SqlSim, a_table_has_the_rows_that_were_written) {
   const std::vector<std::string> rows{R"(1|it's|2.50|2026-03-29 01:30:00+00|{"a": [1]})", "2|none|6.00|NULL|NULL",
                                       "3|none|NULL|NULL|NULL", "4|none|8.50|NULL|NULL"};
   EXPECT_EQ(ask("SELECT * FROM notes ORDER BY id"), rows);
-  EXPECT_THAT(ask("INSERT INTO notes (id) VALUES (5), (NULL)"), ElementsAre(HasSubstr("cannot be NULL")));
+  EXPECT_THAT(ask("INSERT INTO notes (id) VALUES (5), (NULL)"), ElementsAre(HasSubstr("violates not-null constraint")));
   EXPECT_THAT(ask("INSERT INTO notes (id) SELECT NULL::int FROM notes"), ElementsAre(HasSubstr("cannot be NULL")));
   EXPECT_THAT(ask("INSERT INTO notes (id) SELECT 1 / (id - 1) FROM notes"), ElementsAre(HasSubstr("division by zero")));
   stop();

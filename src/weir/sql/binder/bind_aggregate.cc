@@ -34,11 +34,11 @@ bool is_aggregate_name(std::string_view name) {
 Result<void> Binder::check_aggregate(const Expr& expr) const {
   const Identifier& name = expr.words[0];
   if (in_aggregate_)
-    return text_.error_at(name.at, SqlState::kGroupingError, "aggregates cannot stand in one another",
-                          "make a view of the inner one");
+    return text_.error_at(name.at, SqlState::kGroupingError, "aggregate function calls cannot be nested",
+                          "compute the inner aggregate in a subquery or a view");
   if (grouping_ == nullptr) {
     return text_.error_at(name.at, SqlState::kGroupingError, fmt::format("aggregate functions are not allowed in {}", clause_),
-                          clause_ == "WHERE" ? "write the condition in HAVING" : "");
+                          clause_ == "WHERE" ? "move the condition to HAVING" : "");
   }
   return {};
 }
@@ -87,8 +87,8 @@ Result<Aggregate> Binder::aggregate_of(const Expr& expr) {
   if (expr.operands.size() > 1 || (expr.operands.empty() && !expr.has_first)) {
     const bool lacks_star = name.text == "count" && expr.operands.empty();
     return text_.error_at(name.at, lacks_star ? SqlState::kWrongObjectType : SqlState::kUndefinedFunction,
-                          fmt::format("{} takes one argument", name.text),
-                          name.text == "count" ? "write count(*) to count rows" : "");
+                          fmt::format("function {} requires exactly one argument", name.text),
+                          name.text == "count" ? "use count(*) to count rows" : "");
   }
   ExpressionPtr argument;
   if (!expr.has_first) {
@@ -134,9 +134,10 @@ Result<ExpressionPtr> Binder::composite_aggregate(const Expr& expr) {
   if (name.starts_with("corr") || name.starts_with("covar") || name.starts_with("regr")) return regression_aggregate(expr);
   const size_t wanted = name == "string_agg" ? 2 : 1;
   if (expr.operands.size() != wanted) {
-    return text_.error_at(expr.words[0].at, SqlState::kUndefinedFunction,
-                          fmt::format("{} takes {}", name, wanted == 1 ? "one argument" : "a value and what stands between"),
-                          wanted == 2 ? "write string_agg(name, ', ')" : "");
+    return text_.error_at(
+        expr.words[0].at, SqlState::kUndefinedFunction,
+        fmt::format("function {} requires {}", name, wanted == 1 ? "exactly one argument" : "a value and a delimiter"),
+        wanted == 2 ? "for example: string_agg(name, ', ')" : "");
   }
   WEIR_TRY(ExpressionPtr value, bind(*expr.operands[0]));
   if (name == "any_value") {
@@ -201,7 +202,7 @@ Result<ExpressionPtr> Binder::string_aggregate(const Expr& expr, ExpressionPtr v
 Result<ExpressionPtr> Binder::json_object_aggregate(const Expr& expr) {
   if (expr.operands.size() != 2)
     return text_.error_at(expr.words[0].at, SqlState::kUndefinedFunction,
-                          fmt::format("{} takes a name and a value", expr.words[0].text));
+                          fmt::format("function {} requires a key and a value", expr.words[0].text));
   WEIR_TRY(ExpressionPtr name, bind(*expr.operands[0]));
   WEIR_TRY(ExpressionPtr value, bind(*expr.operands[1]));
   WEIR_TRY(std::vector<SortKey> by, order(expr.order));
@@ -216,7 +217,8 @@ Result<ExpressionPtr> Binder::json_object_aggregate(const Expr& expr) {
 Result<ExpressionPtr> Binder::regression_aggregate(const Expr& expr) {
   const Identifier& name = expr.words[0];
   if (expr.operands.size() != 2)
-    return text_.error_at(name.at, SqlState::kUndefinedFunction, fmt::format("{} takes two numbers", name.text));
+    return text_.error_at(name.at, SqlState::kUndefinedFunction,
+                          fmt::format("function {} requires two numeric arguments", name.text));
   WEIR_TRY(std::vector<ExpressionPtr> sides, bind_all(expr.operands));
   for (ExpressionPtr& side : sides) {
     WEIR_TRY(side, locate_error(expr, name.at, columnar::make_cast(std::move(side), {TypeKind::kFloat8})));
@@ -257,7 +259,8 @@ Result<ExpressionPtr> Binder::sum_of_squares(const Expr& expr, const ExpressionP
 Result<ExpressionPtr> Binder::variance(const Expr& expr) {
   const Identifier& name = expr.words[0];
   if (expr.operands.size() != 1)
-    return text_.error_at(name.at, SqlState::kUndefinedFunction, fmt::format("{} takes one argument", name.text));
+    return text_.error_at(name.at, SqlState::kUndefinedFunction,
+                          fmt::format("function {} requires exactly one argument", name.text));
   WEIR_TRY(ExpressionPtr value, bind(*expr.operands[0]));
   ExpressionPtr filter;
   if (expr.filter != nullptr) {
@@ -265,7 +268,8 @@ Result<ExpressionPtr> Binder::variance(const Expr& expr) {
   }
   const TypeKind kind = value->type().kind == TypeKind::kFloat8 ? TypeKind::kFloat8 : TypeKind::kNumeric;
   if (!columnar::is_number(value->type().kind))
-    return text_.error_at(name.at, SqlState::kUndefinedFunction, fmt::format("{} takes a number", name.text));
+    return text_.error_at(name.at, SqlState::kUndefinedFunction,
+                          fmt::format("function {} requires a numeric argument", name.text));
   WEIR_TRY(value, columnar::make_cast(std::move(value), {kind}));
   const auto add = [&](std::string_view function, ExpressionPtr of) {
     return add_aggregate(expr, columnar::make_aggregate(function, std::move(of), expr.is_distinct, filter));
@@ -299,10 +303,10 @@ Result<ExpressionPtr> Binder::percentile(const Expr& expr) {
   const size_t wanted = name.text == "mode" ? 0 : 1;
   if (expr.order.size() != 1 || expr.operands.size() != wanted) {
     const bool has_all_arguments = expr.order.empty() && expr.operands.size() == wanted + 1;
-    return text_.error_at(
-        name.at, has_all_arguments ? SqlState::kWrongObjectType : SqlState::kUndefinedFunction,
-        fmt::format("{} needs WITHIN GROUP (ORDER BY value)", name.text),
-        wanted == 0 ? "write mode() WITHIN GROUP (ORDER BY price)" : "write percentile_cont(0.5) WITHIN GROUP (ORDER BY price)");
+    return text_.error_at(name.at, has_all_arguments ? SqlState::kWrongObjectType : SqlState::kUndefinedFunction,
+                          fmt::format("WITHIN GROUP is required for ordered-set aggregate {}", name.text),
+                          wanted == 0 ? "for example: mode() WITHIN GROUP (ORDER BY price)"
+                                      : "for example: percentile_cont(0.5) WITHIN GROUP (ORDER BY price)");
   }
   WEIR_TRY(std::vector<SortKey> by, order(expr.order));
   ExpressionPtr value = by[0].value;

@@ -29,7 +29,8 @@ Result<void> check_template(const SourceText& text, const Identifier& value, con
   for (size_t at = value.text.find("{{"); at != std::string::npos; at = value.text.find("{{", at + 2)) {
     const size_t end = value.text.find("}}", at);
     if (end == std::string::npos)
-      return text.error_at(value.at, SqlState::kSyntaxError, "{{ has no }} behind it", "a column stands in {{ and }}");
+      return text.error_at(value.at, SqlState::kSyntaxError, "unterminated placeholder in template",
+                           "write a placeholder as {{column}}");
     const std::string_view name = trim(std::string_view(value.text).substr(at + 2, end - at - 2), " ");
     if (schema.find(name)) continue;
     // Between the quotes the name stands as typed, unless something is escaped before it.
@@ -37,7 +38,8 @@ Result<void> check_template(const SourceText& text, const Identifier& value, con
     if (const size_t typed = text.at(value.at).find(value.text.substr(at, end - at)); typed != std::string_view::npos) {
       place = {value.at.begin + static_cast<uint32_t>(typed), value.at.end};
     }
-    return text.error_at(place, SqlState::kUndefinedColumn, fmt::format("{{{{{}}}}} is no column of the query", name),
+    return text.error_at(place, SqlState::kUndefinedColumn,
+                         fmt::format("placeholder {{{{{}}}}} does not name a column of the query", name),
                          suggest_names(name, names_of(schema)));
   }
   return {};
@@ -48,7 +50,7 @@ Result<Notification> bind_notification(const SourceText& text, const Notificatio
   result.is_email = call.channel.text == "email";
   if (!result.is_email && call.channel.text != "webhook") {
     return text.error_at(call.channel.at, SqlState::kUndefinedFunction,
-                         fmt::format("\"{}\" is nothing to notify with", call.channel.text),
+                         fmt::format("unrecognized notification channel \"{}\"", call.channel.text),
                          suggest_names(call.channel.text, {"email", "webhook"}));
   }
   std::vector<std::string_view> known(std::begin(kEmailArguments), std::end(kEmailArguments));
@@ -56,17 +58,19 @@ Result<Notification> bind_notification(const SourceText& text, const Notificatio
   constexpr size_t kArgumentsMax = 100;
   if (call.arguments.size() > kArgumentsMax)
     return text.error_at(call.channel.at, SqlState::kTooManyArguments,
-                         fmt::format("there are more than {} arguments", kArgumentsMax));
+                         fmt::format("cannot pass more than {} arguments to a notification channel", kArgumentsMax));
   for (const Option& argument : call.arguments) {
     const std::string& name = argument.name.text;
     const bool is_header = !result.is_email && name.starts_with("header_") && name.size() > std::string_view("header_").size();
     if (!is_header && std::ranges::find(known, name) == known.end()) {
       if (!result.is_email) known.push_back("header_NAME");
       return text.error_at(argument.name.at, SqlState::kUndefinedFunction,
-                           fmt::format("{} has no argument {}", call.channel.text, name), suggest_names(name, known));
+                           fmt::format("notification channel {} has no argument \"{}\"", call.channel.text, name),
+                           suggest_names(name, known));
     }
     if (std::ranges::find(result.arguments, name, &std::pair<std::string, std::string>::first) != result.arguments.end()) {
-      return text.error_at(argument.name.at, SqlState::kSyntaxError, fmt::format("argument {} is there twice", name));
+      return text.error_at(argument.name.at, SqlState::kSyntaxError,
+                           fmt::format("argument name \"{}\" used more than once", name));
     }
     WEIR_CHECK(check_template(text, argument.value, schema));
     result.arguments.emplace_back(name, argument.value.text);
@@ -74,8 +78,8 @@ Result<Notification> bind_notification(const SourceText& text, const Notificatio
   const std::string_view needed = result.is_email ? "to" : "url";
   if (std::ranges::find(result.arguments, needed, &std::pair<std::string, std::string>::first) == result.arguments.end()) {
     return text.error_at(call.channel.at, SqlState::kUndefinedFunction,
-                         fmt::format("{} needs the argument {}", call.channel.text, needed),
-                         result.is_email ? "write to => 'somebody@shop.example'" : "write url => 'https://...'");
+                         fmt::format("notification channel {} requires argument \"{}\"", call.channel.text, needed),
+                         result.is_email ? "add to => 'user@example.com'" : "add url => 'https://...'");
   }
   return result;
 }
@@ -84,8 +88,9 @@ Result<int64_t> bind_time(const SourceText& text, const std::optional<Identifier
   if (!written) return 0;
   const std::optional<columnar::Interval> interval = columnar::parse_interval(written->text);
   if (!interval)
-    return text.error_at(written->at, SqlState::kInvalidParameterValue, fmt::format("'{}' is no length of time", written->text),
-                         "write '20 seconds' or '1 day'");
+    return text.error_at(written->at, SqlState::kInvalidParameterValue,
+                         fmt::format("invalid input syntax for type interval: \"{}\"", written->text),
+                         "for example: '20 seconds' or '1 day'");
   return bind_duration(text, written->at, {{columnar::TypeKind::kInterval}, *interval}, true);
 }
 
@@ -95,19 +100,19 @@ Result<std::vector<size_t>> bind_key(const SourceText& text, const CreateAlertSt
     if (query.is_keyed) return query.key;
     if (statement.query.group_by.empty()) return first_columns(query.visible);
     return text.error_at(statement.name.at, SqlState::kInvalidObjectDefinition,
-                         "the rows of this alert cannot be told apart: SELECT lacks columns of GROUP BY",
-                         "add them to SELECT, or write KEY (column, ...)");
+                         "alert has no key: the select list omits a GROUP BY column",
+                         "select all GROUP BY columns, or add KEY (column, ...)");
   }
   std::vector<size_t> key;
   for (const Identifier& name : *statement.key) {
     const std::optional<size_t> column = schema.find(name.text);
     if (!column) {
       return text.error_at(name.at, SqlState::kUndefinedColumn,
-                           fmt::format("column \"{}\" is not in the alert's SELECT", name.text),
+                           fmt::format("column \"{}\" named in key does not exist", name.text),
                            suggest_names(name.text, names_of(schema)));
     }
     if (std::ranges::find(key, *column) != key.end())
-      return text.error_at(name.at, SqlState::kDuplicateColumn, fmt::format("column \"{}\" is there twice", name.text));
+      return text.error_at(name.at, SqlState::kDuplicateColumn, fmt::format("column \"{}\" specified more than once", name.text));
     key.push_back(*column);
   }
   return key;
@@ -131,7 +136,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateAle
   constexpr size_t kNotificationsMax = 100;
   if (statement.notifications.size() > kNotificationsMax) {
     return text.error_at(statement.notifications[0].channel.at, SqlState::kProgramLimitExceeded,
-                         fmt::format("there are more than {} notifications", kNotificationsMax));
+                         fmt::format("alerts can have at most {} notifications", kNotificationsMax));
   }
   for (const NotificationCall& call : statement.notifications) {
     WEIR_TRY(Notification notification, bind_notification(text, call, *query.plan->schema));

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "weir/sql/binder/binder.h"
+#include "weir/sql/parser/nearest.h"
 
 namespace weir::sql {
 
@@ -81,7 +82,7 @@ constexpr std::pair<std::string_view, std::string_view> kForeignTypeNames[] = {
     {"map", "jsonb"},
 };
 constexpr std::string_view kTypeHint =
-    "there are boolean, smallint, integer, bigint, numeric, float8, text, date, timestamp, timestamptz, interval, jsonb";
+    "supported types: boolean, smallint, integer, bigint, numeric, float8, text, date, timestamp, timestamptz, interval, jsonb";
 
 // Characters that varchar(n) and char(n) keep; char alone is char(1).
 std::optional<int32_t> length_of(const TypeName& type) {
@@ -108,11 +109,11 @@ Result<Type> bind_type(const SourceText& text, const TypeName& name) {
     for (const auto& [other, ours] : kForeignTypeNames) {
       if (name.name == other)
         return text.error_at(name.at, SqlState::kUndefinedObject, fmt::format("type \"{}\" does not exist", name.name),
-                             fmt::format("write {}", ours));
+                             fmt::format("use {}", ours));
     }
-    const std::string near = suggest_names(name.name, {std::begin(kNames), std::end(kNames)});
+    const std::string_view near = nearest(name.name, kNames);
     return text.error_at(name.at, SqlState::kUndefinedObject, fmt::format("type \"{}\" does not exist", name.name),
-                         near.starts_with("nearest") ? near : kTypeHint);
+                         near.empty() ? std::string(kTypeHint) : did_you_mean(near));
   }
   Type type{*kind};
   if (*kind != TypeKind::kNumeric || name.parameters.empty()) return type;
@@ -125,8 +126,8 @@ Result<Type> bind_type(const SourceText& text, const TypeName& name) {
   }
   constexpr int16_t kPrecisionMax = 1000;
   if (!is_valid || numbers[0] < 1 || numbers[0] > kPrecisionMax || numbers[1] < 0 || numbers[1] > numbers[0]) {
-    return text.error_at(name.at, SqlState::kInvalidParameterValue, "this is no precision of numeric",
-                         "write numeric(10,2): 10 digits, 2 of them behind the point");
+    return text.error_at(name.at, SqlState::kInvalidParameterValue, "invalid NUMERIC type modifier",
+                         "use numeric(precision, scale) with a precision from 1 to 1000 and a scale from 0 to the precision");
   }
   type.precision = numbers[0];
   type.scale = numbers[1];
@@ -179,15 +180,16 @@ Result<ExpressionPtr> Binder::function(const Expr& expr) {
   if (expr.over != nullptr) {
     if (context_ == nullptr || in_aggregate_) {
       return text_.error_at(name.at, in_aggregate_ ? SqlState::kGroupingError : SqlState::kWindowingError,
-                            fmt::format("a window function cannot stand in {}", in_aggregate_ ? "an aggregate" : clause_),
-                            "compute it in a query within FROM, then ask for it");
+                            in_aggregate_ ? "aggregate function calls cannot contain window function calls"
+                                          : fmt::format("window functions are not allowed in {}", clause_),
+                            "compute it in a subquery in FROM");
     }
     return context_->bind_window_call(expr, *this);
   }
   if (std::ranges::find(kWindowOnlyFunctions, name.text) != std::end(kWindowOnlyFunctions)) {
     return text_.error_at(name.at, SqlState::kWrongObjectType,
                           fmt::format("window function {} requires an OVER clause", name.text),
-                          "write OVER (PARTITION BY ... ORDER BY ...)");
+                          "use OVER (PARTITION BY ... ORDER BY ...)");
   }
   if (is_aggregate_name(name.text)) return aggregate(expr);
   if (is_window_function_name(name.text)) {
@@ -197,25 +199,27 @@ Result<ExpressionPtr> Binder::function(const Expr& expr) {
   if (returns_set(name.text)) {
     WEIR_TRY(ExpressionPtr array, set_function_array(expr));
     if (returns_pairs(name.text))
-      return text_.error_at(name.at, SqlState::kFeatureNotSupported, "there are no rows as values",
-                            fmt::format("write FROM {}(...)", name.text));
+      return text_.error_at(name.at, SqlState::kFeatureNotSupported, "row values are not supported",
+                            fmt::format("use FROM {}(...)", name.text));
     if (context_ != nullptr && !in_aggregate_) {
       WEIR_TRY(ExpressionPtr row, context_->bind_set_function(expr, std::move(array), *this));
       return name.text == kRegexpMatches ? columnar::make_cast(std::move(row), columnar::array_of(TypeKind::kText)) : row;
     }
     return text_.error_at(name.at, SqlState::kFeatureNotSupported,
-                          fmt::format("{} gives several rows, which cannot be in {}", name.text, clause_), "put it behind FROM");
+                          in_aggregate_ ? "aggregate function calls cannot contain set-returning function calls"
+                                        : fmt::format("set-returning functions are not allowed in {}", clause_),
+                          "move it to the FROM clause");
   }
   if (expr.has_first)
-    return text_.error_at(name.at, SqlState::kUndefinedFunction, fmt::format("{}(*) does not exist", name.text),
-                          "nearest: count(*)");
+    return text_.error_at(name.at, SqlState::kUndefinedFunction, fmt::format("function {}(*) does not exist", name.text),
+                          "did you mean \"count(*)\"?");
   if (expr.is_distinct)
     return text_.error_at(name.at, SqlState::kWrongObjectType,
-                          fmt::format("{} is no aggregate, so it cannot have DISTINCT", name.text));
+                          fmt::format("DISTINCT specified, but {} is not an aggregate function", name.text));
   if (expr.filter != nullptr) {
     return text_.error_at(name.at, SqlState::kWrongObjectType,
-                          fmt::format("{} is no aggregate, so it cannot have FILTER", name.text),
-                          "write CASE WHEN ... THEN ... END");
+                          fmt::format("FILTER specified, but {} is not an aggregate function", name.text),
+                          "use CASE WHEN ... THEN ... END");
   }
   WEIR_TRY(std::vector<ExpressionPtr> arguments, bind_all(expr.operands));
   std::string function = name.text;

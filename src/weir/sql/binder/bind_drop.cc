@@ -24,7 +24,8 @@ std::unexpected<Error> undefined_object(const StatementContext& context, const I
 }
 
 std::string description_of(const Object& object) {
-  if (object.plan == nullptr) return fmt::format("{0} is {1}: SHOW CREATE {0}\n", object.name, kind_with_article(object.kind));
+  if (object.plan == nullptr)
+    return fmt::format("{0} is {1}; use SHOW CREATE {0}\n", object.name, kind_with_article(object.kind));
   std::string text;
   for (const columnar::Field& field : object.plan->schema->fields)
     text += fmt::format("{} {}\n", field.name, name_of(field.type));
@@ -39,8 +40,8 @@ Result<ObjectPtr> object_named(const StatementContext& context, const Identifier
   if (object == nullptr) return undefined_object(context, name, kind);
   if (name_of(object->kind) == kind) return object;
   return context.text.error_at(name.at, SqlState::kWrongObjectType,
-                               fmt::format("\"{}\" is {}", name.text, kind_with_article(object->kind)),
-                               fmt::format("write {} {} {}", verb, ascii_upper(name_of(object->kind)), name.text));
+                               fmt::format("\"{}\" is not {} {}", name.text, kind == "alert" ? "an" : "a", kind),
+                               fmt::format("use {} {} {}", verb, ascii_upper(name_of(object->kind)), name.text));
 }
 
 // Those first that nothing else of them reads.
@@ -59,8 +60,7 @@ Result<bool> check_name_conflict(const StatementContext& context, const Identifi
   if (creation == CreateMode::kIfNotExists && taken->kind == kind) return true;
   if (creation == CreateMode::kOrReplace && taken->kind == kind) return false;
   return context.text.relation_error_at(
-      name.at, name.text, SqlState::kDuplicateTable,
-      fmt::format("there is {} \"{}\" already", kind_with_article(taken->kind), name.text),
+      name.at, name.text, SqlState::kDuplicateTable, fmt::format("relation \"{}\" already exists", name.text),
       fmt::format("choose another name, or DROP {} {} first", ascii_upper(name_of(taken->kind)), name.text));
 }
 
@@ -81,8 +81,9 @@ Result<Prepared> bind_statement(const StatementContext& context, const DropState
     for (const std::string& reader : catalog.dependents(name)) {
       if (!statement.is_cascade && !named.contains(reader)) {
         return context.text.error_at(word.at, SqlState::kDependentObjectsStillExist,
-                                     fmt::format("{} \"{}\" reads \"{}\"", name_of(catalog.find(reader)->kind), reader, name),
-                                     "write CASCADE at the end to drop it too");
+                                     fmt::format("cannot drop {} {} because {} {} depends on it", statement.kind, name,
+                                                 name_of(catalog.find(reader)->kind), reader),
+                                     "use DROP ... CASCADE to drop the dependent objects too");
       }
       names.insert(reader);
     }
@@ -115,7 +116,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const PauseStat
                     object->kind == ObjectKind::kAlert;
   if (!runs) {
     return context.text.error_at(statement.name.at, SqlState::kWrongObjectType,
-                                 fmt::format("\"{}\" is {}", object->name, kind_with_article(object->kind)),
+                                 fmt::format("cannot pause or resume {} \"{}\"", name_of(object->kind), object->name),
                                  "only materialized views, sinks and alerts can be paused and resumed");
   }
   return Prepared{fmt::format("ALTER {}", ascii_upper(kind)), SetPaused{statement.name.text, !statement.is_resume},

@@ -63,13 +63,13 @@ Result<ExpressionPtr> Binder::call(const Expr& expr, Span at, std::string_view f
   Result<ExpressionPtr> result = columnar::make_call(function, arguments);
   if (!result && result.error().sql_state() == SqlState::kUndefinedFunction &&
       (columnar::is_operator(function) || function == "in" || function == "nullif")) {
-    std::string_view hint = "cast one side: CAST(value AS type)";
+    std::string_view hint = "add an explicit type cast: CAST(value AS type)";
     if (function == "&&")
-      hint = "write AND";
+      hint = "use AND";
     else if (function == "||" && arguments[0]->type().kind == TypeKind::kBoolean)
-      hint = "write OR";
+      hint = "use OR";
     else if (is_text_and_number(arguments))
-      hint = "text stands in quotes, a number does not; or cast one side: value::text";
+      hint = "quote strings but not numbers, or add an explicit type cast: value::text";
     return text_.error_at(at, result.error(), hint);
   }
   return locate_error(expr, at, std::move(result));
@@ -98,7 +98,7 @@ Result<ExpressionPtr> Binder::bind_node(const Expr& expr) {
   switch (expr.kind) {
     case Kind::kName: return name(expr);
     case Kind::kStar:
-      return text_.error_at(expr.at, SqlState::kSyntaxError, "* stands for all columns, in SELECT only", "name a column");
+      return text_.error_at(expr.at, SqlState::kSyntaxError, "\"*\" is only allowed in a select list", "specify a column");
     case Kind::kNull: return columnar::make_literal({});
     case Kind::kBoolean: return columnar::make_literal({{TypeKind::kBoolean}, expr.words[0].text == "true"});
     case Kind::kNumber: return locate_error(expr, expr.at, number(expr.words[0].text));
@@ -119,8 +119,8 @@ Result<ExpressionPtr> Binder::bind_node(const Expr& expr) {
     }
     case Kind::kField: return field(expr);
     case Kind::kRow:
-      return text_.error_at(expr.at, SqlState::kFeatureNotSupported, "there are no rows as values",
-                            "name the columns one by one");
+      return text_.error_at(expr.at, SqlState::kFeatureNotSupported, "row values are not supported",
+                            "list the columns individually");
     case Kind::kQuery:
     case Kind::kExists:
     case Kind::kInQuery:
@@ -164,13 +164,14 @@ Result<ExpressionPtr> Binder::name(const Expr& expr) {
 
 Result<ExpressionPtr> Binder::subquery(const Expr& expr) {
   if (!expr.operands.empty() && expr.operands[0]->kind == Expr::Kind::kRow) {
-    return text_.error_at(expr.operands[0]->at, SqlState::kFeatureNotSupported, "rows are not there yet before IN (SELECT ...)",
-                          "write EXISTS (SELECT FROM ... WHERE x = a AND y = b)");
+    return text_.error_at(expr.operands[0]->at, SqlState::kFeatureNotSupported,
+                          "row values are not supported before IN (SELECT ...)",
+                          "use EXISTS (SELECT FROM ... WHERE x = a AND y = b)");
   }
   if (context_ == nullptr || in_aggregate_) {
     return text_.error_at(expr.at, SqlState::kFeatureNotSupported,
-                          fmt::format("a query cannot stand in {}", in_aggregate_ ? "an aggregate" : clause_),
-                          "make a view of it, and join");
+                          fmt::format("subqueries are not supported in {}", in_aggregate_ ? "aggregate function calls" : clause_),
+                          "move the subquery to a view and join it");
   }
   return context_->bind_subquery(expr, *this, &expr == condition_ && !expr.is_negated);
 }
@@ -180,7 +181,8 @@ Result<ExpressionPtr> Binder::field(const Expr& expr) {
   WEIR_TRY(ExpressionPtr value, bind(*expr.operands[0]));
   const std::string& name = expr.words[0].text;
   if (value->type().kind != TypeKind::kJsonb || (name != "x" && name != "n")) {
-    return text_.error_at(expr.at, SqlState::kFeatureNotSupported, "there are no rows as values", "name the columns one by one");
+    return text_.error_at(expr.at, SqlState::kFeatureNotSupported, "row values are not supported",
+                          "list the columns individually");
   }
   WEIR_TRY(ExpressionPtr part, call(expr, expr.at, "->>", {std::move(value), columnar::make_literal({{TypeKind::kText}, name})}));
   return locate_error(expr, expr.at,
@@ -210,7 +212,7 @@ Result<ExpressionPtr> Binder::infix(const Expr& expr) {
     const bool is_comparison = is_stored_object && (word.text == "=" || word.text == "<>");
     if (is_comparison && (expr.operands[i]->kind == Expr::Kind::kNull || expr.operands[i - 1]->kind == Expr::Kind::kNull)) {
       return text_.error_at(word.at, SqlState::kInvalidObjectDefinition, "a comparison with NULL is never true",
-                            word.text == "=" ? "write IS NULL" : "write IS NOT NULL");
+                            word.text == "=" ? "use IS NULL" : "use IS NOT NULL");
     }
     std::vector<ExpressionPtr> sides{std::move(left), std::move(right)};
     WEIR_TRY(left, call(expr, word.at, word.text, std::move(sides)));

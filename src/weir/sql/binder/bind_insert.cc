@@ -29,9 +29,9 @@ bool can_assign(TypeKind from, TypeKind to) {
 Result<ObjectPtr> table_of(const StatementContext& context, const Identifier& name) {
   const ObjectPtr object = context.catalog.find(name.text);
   if (name.text.starts_with(kTopicsSchema)) {
-    return context.text.error_at(
-        name.at, SqlState::kWrongObjectType, "rows are written into a table, which says what its columns are",
-        fmt::format("write CREATE TABLE name (column type, ...) WITH (topic = '{}')", name.text.substr(kTopicsSchema.size())));
+    return context.text.error_at(name.at, SqlState::kWrongObjectType, "cannot write directly to a topic",
+                                 fmt::format("declare its columns with CREATE TABLE name (column type, ...) WITH (topic = '{}')",
+                                             name.text.substr(kTopicsSchema.size())));
   }
   if (object == nullptr) {
     std::vector<std::string_view> tables;
@@ -39,16 +39,16 @@ Result<ObjectPtr> table_of(const StatementContext& context, const Identifier& na
       if (one->kind == ObjectKind::kTable) tables.push_back(known);
     }
     std::string hint = suggest_names(name.text, std::move(tables));
-    if (hint.empty()) hint = "write CREATE TABLE first";
+    if (hint.empty()) hint = "create it with CREATE TABLE";
     return context.text.relation_error_at(name.at, name.text, SqlState::kUndefinedTable,
-                                          fmt::format("table \"{}\" does not exist", name.text), hint);
+                                          fmt::format("relation \"{}\" does not exist", name.text), hint);
   }
   if (object->kind == ObjectKind::kTable) return object;
   const bool is_source = object->kind == ObjectKind::kSource;
-  return context.text.error_at(name.at, SqlState::kWrongObjectType,
-                               fmt::format("\"{}\" is a {}, which cannot be written to", name.text, name_of(object->kind)),
-                               is_source ? "write CREATE TABLE name (column type, ...) WITH (topic = '...') over the same topic"
-                                         : "its rows come from its query: write to a table that it reads");
+  return context.text.error_at(
+      name.at, SqlState::kWrongObjectType, fmt::format("cannot change {} \"{}\"", name_of(object->kind), name.text),
+      is_source ? "create a table on the same topic: CREATE TABLE name (column type, ...) WITH (topic = '...')"
+                : "its rows are computed by its query; change a table that it reads");
 }
 
 // The table's columns that values are given for, in the order of the values.
@@ -64,12 +64,14 @@ Result<std::vector<size_t>> targets_of(const StatementContext& context, const In
     if (!column || *column >= declared) {
       std::vector<std::string_view> names;
       for (size_t i = 0; i < declared; ++i) names.push_back(schema.fields[i].name);
-      return context.text.error_at(word.at, SqlState::kUndefinedColumn,
-                                   fmt::format("column \"{}\" of \"{}\" does not exist", word.text, statement.table.text),
-                                   suggest_names(word.text, std::move(names)));
+      return context.text.error_at(
+          word.at, SqlState::kUndefinedColumn,
+          fmt::format("column \"{}\" of relation \"{}\" does not exist", word.text, statement.table.text),
+          suggest_names(word.text, std::move(names)));
     }
     if (std::ranges::find(targets, *column) != targets.end())
-      return context.text.error_at(word.at, SqlState::kDuplicateColumn, fmt::format("column \"{}\" is there twice", word.text));
+      return context.text.error_at(word.at, SqlState::kDuplicateColumn,
+                                   fmt::format("column \"{}\" specified more than once", word.text));
     targets.push_back(*column);
   }
   return targets;
@@ -86,11 +88,11 @@ ExpressionPtr given(const streams::PlanNode& query, size_t i) {
 
 Result<void> check_count(const StatementContext& context, Span at, size_t values, size_t targets, bool may_be_fewer) {
   if (values > targets)
-    return context.text.error_at(at, SqlState::kSyntaxError, fmt::format("there are {} values for {} columns", values, targets),
-                                 "leave some out");
+    return context.text.error_at(at, SqlState::kSyntaxError, "INSERT has more expressions than target columns",
+                                 fmt::format("expected {}, found {}", targets, values));
   if (values < targets && !may_be_fewer)
-    return context.text.error_at(at, SqlState::kSyntaxError, fmt::format("there are {} values for {} columns", values, targets),
-                                 "write DEFAULT for one that is to have none");
+    return context.text.error_at(at, SqlState::kSyntaxError, "INSERT has more target columns than expressions",
+                                 fmt::format("expected {}, found {}; use DEFAULT to omit a value", targets, values));
   return {};
 }
 
@@ -102,7 +104,7 @@ Result<void> count_value_bytes(const SourceText& text, Span at, std::span<const 
   }
   if (bytes <= kInsertedBytesMax) return {};
   return text.error_at(at, SqlState::kProgramLimitExceeded,
-                       fmt::format("the values of this INSERT take more than {} MiB", kInsertedBytesMax >> 20),
+                       fmt::format("the values of this INSERT exceed {} MiB", kInsertedBytesMax >> 20),
                        "insert fewer rows at a time");
 }
 
@@ -115,7 +117,7 @@ Result<ExpressionPtr> cast_for_assignment(const SourceText& text, Span at, Expre
     return text.error_at(
         at, SqlState::kDatatypeMismatch,
         fmt::format("column \"{}\" is of type {} but expression is of type {}", column.name, name_of(column.type), name_of(from)),
-        fmt::format("cast it: CAST(value AS {})", name_of(column.type)));
+        fmt::format("cast the expression: CAST(value AS {})", name_of(column.type)));
   }
   Result<ExpressionPtr> result = columnar::make_cast(std::move(value), column.type);
   if (!result) return text.error_at(at, result.error());
@@ -189,8 +191,9 @@ Result<Prepared> bind_statement(const StatementContext& context, const InsertSta
       const auto place = static_cast<size_t>(given - targets.begin());
       const Span at = place < row.size() && row[place] != nullptr ? row[place]->at : row_at;
       return text.error_at(at, SqlState::kNotNullViolation,
-                           fmt::format("column \"{}\" of \"{}\" cannot be NULL", schema.fields[i].name, table->name),
-                           "give it a value");
+                           fmt::format("null value in column \"{}\" of relation \"{}\" violates not-null constraint",
+                                       schema.fields[i].name, table->name),
+                           "provide a value for the column");
     }
     insert.rows.push_back(std::move(values));
   }
@@ -204,8 +207,8 @@ Result<Prepared> bind_statement(const StatementContext& context, const UpdateSta
   const size_t declared = table->table->required.size();
   if (!table->has_key) {
     return text.error_at(statement.table.at, SqlState::kObjectNotInPrerequisiteState,
-                         fmt::format("\"{}\" has no PRIMARY KEY: each of its records is a row for ever", table->name),
-                         "declare the table with a PRIMARY KEY");
+                         fmt::format("cannot update or delete from table \"{}\" because it has no primary key", table->name),
+                         "a table without a PRIMARY KEY is append-only; declare one");
   }
   std::vector<size_t> set;
   if (!statement.is_deletion) {
@@ -214,8 +217,8 @@ Result<Prepared> bind_statement(const StatementContext& context, const UpdateSta
   for (size_t i = 0; i < set.size(); ++i) {
     if (std::ranges::find(table->key, set[i]) == table->key.end()) continue;
     return text.error_at(statement.columns[i].at, SqlState::kFeatureNotSupported,
-                         fmt::format("\"{}\" belongs to the key, which tells the rows apart", schema.fields[set[i]].name),
-                         "DELETE the row, and INSERT another one");
+                         fmt::format("cannot update primary key column \"{}\"", schema.fields[set[i]].name),
+                         "delete the row and insert a new one");
   }
   WEIR_TRY(Prepared inner, bind_statement(context, statement.query));
   InsertRows rows{

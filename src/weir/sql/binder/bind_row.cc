@@ -10,8 +10,8 @@ Result<ExpressionPtr> Binder::compare_rows(const Identifier& comparison, const E
   const Expr& row = left.kind == Expr::Kind::kRow ? left : right;
   const bool are_rows = left.kind == right.kind && std::ranges::find(kComparisons, comparison.text) != std::end(kComparisons);
   if (!are_rows)
-    return text_.error_at(row.at, SqlState::kFeatureNotSupported, "a row can only be compared with a row",
-                          "name the columns one by one");
+    return text_.error_at(row.at, SqlState::kFeatureNotSupported, "a row can only be compared with another row",
+                          "list the columns individually");
   if (left.operands.size() != right.operands.size())
     return text_.error_at(comparison.at, SqlState::kSyntaxError, "unequal number of entries in row expressions");
   WEIR_TRY(const std::vector<ExpressionPtr> a, bind_all(left.operands));

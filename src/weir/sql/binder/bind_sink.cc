@@ -30,9 +30,8 @@ Result<size_t> text_column(const SourceText& text, const Query& query, Span at) 
   }
   if (others.size() == 1 && query.plan->schema->fields[others.front()].type.kind == columnar::TypeKind::kText)
     return others.front();
-  return text.error_at(at, SqlState::kInvalidObjectDefinition,
-                       "a record of text is made of one column of type text, besides those of the key",
-                       "put them together: SELECT concat_ws(',', a, b) AS line");
+  return text.error_at(at, SqlState::kInvalidObjectDefinition, "format 'text' requires exactly one non-key column, of type text",
+                       "concatenate the columns: SELECT concat_ws(',', a, b) AS line");
 }
 
 }  // namespace
@@ -65,13 +64,13 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateSin
   WEIR_TRY(const TopicOptions where, bind_topic_options(text, statement.name, statement.options, true));
   if (const std::string source = reader_of(where.topic, planner.reads(), context.catalog); !source.empty()) {
     return text.error_at(context.at, SqlState::kInvalidObjectDefinition,
-                         fmt::format("the sink would read what it writes: \"{}\" reads topic \"{}\"", source, where.topic),
-                         "write WITH (topic = '...') with another topic");
+                         fmt::format("a sink cannot write to its own input: \"{}\" reads topic \"{}\"", source, where.topic),
+                         "choose another topic: WITH (topic = '...')");
   }
   if (!query.is_keyed && !is_append_only(*query.plan, context.catalog)) {
     return text.error_at(statement.query.at, SqlState::kInvalidObjectDefinition,
-                         "rows of this query change, and no columns tell which is which",
-                         "show all columns of GROUP BY, or of the view's key: they become the key of the records");
+                         "a sink requires a key because its query is not append-only",
+                         "select all columns of GROUP BY or of the view's key; they become the record key");
   }
   std::optional<size_t> value;
   if (where.is_text) {

@@ -21,13 +21,13 @@ Result<void> set_option(const SourceText& text, const Option& option, SourceDefi
   const std::string& value = option.value.text;
   const auto invalid_value = [&](std::string_view hint) {
     return text.error_at(option.value.at, SqlState::kInvalidParameterValue,
-                         fmt::format("{} cannot be '{}'", option.name.text, value), hint);
+                         fmt::format("invalid value for parameter \"{}\": \"{}\"", option.name.text, value), hint);
   };
   if (option.name.text == "topic") {
-    if (value.empty()) return invalid_value("write the name of a topic");
+    if (value.empty()) return invalid_value("expected a topic name");
     source.topic = value;
   } else if (option.name.text == "format") {
-    if (value != "json") return invalid_value("there is json; other formats come later");
+    if (value != "json") return invalid_value("supported formats: json");
   } else if (option.name.text == "time_unit") {
     if (value == "seconds")
       source.time_unit = EpochUnit::kSeconds;
@@ -41,10 +41,12 @@ Result<void> set_option(const SourceText& text, const Option& option, SourceDefi
     if (value != "wait" && value != "fail") return invalid_value("expected wait or fail");
     source.fails_on_missing_topic = value == "fail";
   } else if (option.name.text == "connector" || option.name.text.starts_with("properties.")) {
-    return text.error_at(option.name.at, SqlState::kInvalidParameterValue, fmt::format("there is no option {}", option.name.text),
-                         "leave it out: a source reads the cluster that Weir is connected to");
+    return text.error_at(option.name.at, SqlState::kInvalidParameterValue,
+                         fmt::format("unrecognized parameter \"{}\"", option.name.text),
+                         "remove it; a source always reads from the cluster that Weir is connected to");
   } else {
-    return text.error_at(option.name.at, SqlState::kInvalidParameterValue, fmt::format("there is no option {}", option.name.text),
+    return text.error_at(option.name.at, SqlState::kInvalidParameterValue,
+                         fmt::format("unrecognized parameter \"{}\"", option.name.text),
                          suggest_names(option.name.text, {std::begin(kOptions), std::end(kOptions)}));
   }
   return {};
@@ -55,13 +57,14 @@ Result<void> set_options(const SourceText& text, const CreateSourceStatement& st
     const Option& option = statement.options[i];
     const auto is_same = [&](const Option& other) { return other.name.text == option.name.text; };
     if (std::any_of(statement.options.begin(), statement.options.begin() + static_cast<ptrdiff_t>(i), is_same)) {
-      return text.error_at(option.name.at, SqlState::kSyntaxError, fmt::format("option {} is there twice", option.name.text));
+      return text.error_at(option.name.at, SqlState::kSyntaxError,
+                           fmt::format("parameter \"{}\" specified more than once", option.name.text));
     }
     WEIR_CHECK(set_option(text, option, source));
   }
   if (source.topic.empty())
-    return text.error_at(statement.options_at, SqlState::kInvalidParameterValue, "the topic is missing",
-                         "write WITH (topic = '...', format = 'json')");
+    return text.error_at(statement.options_at, SqlState::kInvalidParameterValue, "parameter \"topic\" is required",
+                         "use WITH (topic = '...', format = 'json')");
   return {};
 }
 
@@ -76,8 +79,10 @@ Result<void> set_watermark(const SourceText& text, const CreateSourceStatement& 
   WEIR_TRY(const size_t time, Binder(text, scope, "WATERMARK").column(column));
   const columnar::Type type = source.schema->fields[time].type;
   if (type.kind != TypeKind::kTimestamptz && type.kind != TypeKind::kTimestamp) {
-    return text.error_at(name.at, SqlState::kDatatypeMismatch, fmt::format("\"{}\" is no time but {}", name.text, name_of(type)),
-                         "event time has type timestamptz or timestamp");
+    return text.error_at(
+        name.at, SqlState::kDatatypeMismatch,
+        fmt::format("column \"{}\" must be of type timestamptz or timestamp, not type {}", name.text, name_of(type)),
+        "choose the column that holds the event time");
   }
   if (time < source.declared) source.time_column = time;
 
@@ -89,13 +94,14 @@ Result<void> set_watermark(const SourceText& text, const CreateSourceStatement& 
   const bool is_difference = value.kind == Expr::Kind::kInfix && value.operands.size() == 2 && value.words[0].text == "-" &&
                              is_column(*value.operands[0]);
   if (!is_difference)
-    return text.error_at(value.at, SqlState::kInvalidObjectDefinition, "a watermark is the time column, less a length of time",
-                         fmt::format("write {} - INTERVAL '5 seconds'", name.text));
+    return text.error_at(value.at, SqlState::kInvalidObjectDefinition,
+                         "a watermark must be the event time column minus an interval",
+                         fmt::format("for example: {} - INTERVAL '5 seconds'", name.text));
   const Expr& delay = *value.operands[1];
   const Scope no_columns = Scope::empty();
   WEIR_TRY(ExpressionPtr bound, Binder(text, no_columns, "WATERMARK").value(delay));
   const Result<ExpressionPtr> interval = columnar::make_cast(std::move(bound), {TypeKind::kInterval}, true);
-  if (!interval) return text.error_at(delay.at, interval.error(), "write INTERVAL '5 seconds'");
+  if (!interval) return text.error_at(delay.at, interval.error(), "for example: INTERVAL '5 seconds'");
   const Result<columnar::Value> constant = columnar::constant(**interval);
   if (!constant) return text.error_at(delay.at, constant.error());
   WEIR_TRY(source.delay_us, bind_duration(text, delay.at, *constant, true));
@@ -109,9 +115,10 @@ Result<columnar::SchemaPtr> bind_columns(const SourceText& text, const Identifie
   constexpr size_t kColumnsMax = 1600;
   std::vector<columnar::Field> fields;
   if (columns.empty())
-    return text.error_at(name.at, SqlState::kInvalidTableDefinition, "there is no column", "write (column type, ...)");
+    return text.error_at(name.at, SqlState::kInvalidTableDefinition, "at least one column is required", "add (column type, ...)");
   if (columns.size() > kColumnsMax)
-    return text.error_at(name.at, SqlState::kTooManyColumns, fmt::format("there are more than {} columns", kColumnsMax));
+    return text.error_at(name.at, SqlState::kTooManyColumns,
+                         fmt::format("tables and sources can have at most {} columns", kColumnsMax));
   for (const ColumnDeclaration& column : columns) {
     WEIR_TRY(const columnar::Type type, bind_type(text, column.type));
     fields.push_back({column.name.text, type});
@@ -120,13 +127,14 @@ Result<columnar::SchemaPtr> bind_columns(const SourceText& text, const Identifie
   for (size_t i = 0; i < columns.size(); ++i) {
     const Identifier& column = columns[i].name;
     if (const size_t first = *schema->find(column.text); first != i) {
-      return text.error_at(column.at, SqlState::kDuplicateColumn, fmt::format("column \"{}\" is there twice", column.text));
+      return text.error_at(column.at, SqlState::kDuplicateColumn,
+                           fmt::format("column \"{}\" specified more than once", column.text));
     }
     for (size_t hidden = columns.size(); hidden < schema->fields.size(); ++hidden) {
       if (schema->fields[hidden].name != column.text) continue;
       return text.error_at(column.at, SqlState::kDuplicateColumn,
-                           fmt::format("there is a column {} already, which every record has", column.text),
-                           "give this one another name");
+                           fmt::format("column name \"{}\" conflicts with a system column name", column.text),
+                           "rename the column");
     }
   }
   return schema;

@@ -21,17 +21,20 @@ Result<std::vector<size_t>> bind_key(const SourceText& text, const CreateTableSt
   for (const Identifier& word : statement.key) {
     const auto found = std::ranges::find(names, word.text);
     if (found == names.end())
-      return text.error_at(word.at, SqlState::kUndefinedColumn, fmt::format("column \"{}\" does not exist", word.text),
-                           suggest_names(word.text, names));
+      return text.error_at(word.at, SqlState::kUndefinedColumn,
+                           fmt::format("column \"{}\" named in key does not exist", word.text), suggest_names(word.text, names));
     const auto column = static_cast<size_t>(found - names.begin());
     if (std::ranges::find(key, column) != key.end())
-      return text.error_at(word.at, SqlState::kDuplicateColumn, fmt::format("column \"{}\" is there twice", word.text));
+      return text.error_at(word.at, SqlState::kDuplicateColumn,
+                           fmt::format("column \"{}\" appears twice in primary key constraint", word.text));
     const columnar::Type& type = schema.fields[column].type;
     if (!streams::can_be_key(type)) {
-      return text.error_at(word.at, SqlState::kFeatureNotSupported,
-                           fmt::format("{} cannot be a key: equal values may look different", name_of(type)),
-                           type.kind == columnar::TypeKind::kNumeric ? "write how many digits it has: numeric(10,2)"
-                                                                     : "choose a column of text, whole numbers, dates or times");
+      return text.error_at(
+          word.at, SqlState::kFeatureNotSupported,
+          fmt::format("type {} cannot be used in a primary key because equal values can have different representations",
+                      name_of(type)),
+          type.kind == columnar::TypeKind::kNumeric ? "specify a precision and scale, such as numeric(10,2)"
+                                                    : "use a text, integer, date or timestamp column");
     }
     key.push_back(column);
   }
@@ -63,7 +66,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateTab
     const Result<columnar::Value> value = default_value(column.default_text, source.schema->fields[i], text);
     if (!value)
       return text.error_at(column.name.at, value.error().sql_state(),
-                           fmt::format("DEFAULT of \"{}\": {}", column.name.text, summary_of(value.error())));
+                           fmt::format("invalid default for column \"{}\": {}", column.name.text, summary_of(value.error())));
   }
   auto object = std::make_shared<Object>();
   object->kind = ObjectKind::kTable;

@@ -55,7 +55,7 @@ Result<void> Binder::check_grouped(const Expr& expr) const {
   return text_.error_at(ungrouped_[0].at.end == 0 ? expr.at : ungrouped_[0].at, SqlState::kGroupingError,
                         fmt::format("column \"{}{}\" must appear in the GROUP BY clause or be used in an aggregate function",
                                     has_relation ? column->relation + "." : "", name),
-                        fmt::format("write GROUP BY ..., {0}, or max({0})", name));
+                        fmt::format("add {0} to GROUP BY, or use an aggregate such as max({0})", name));
 }
 
 Result<ExpressionPtr> Binder::value(const Expr& expr) {
@@ -64,8 +64,8 @@ Result<ExpressionPtr> Binder::value(const Expr& expr) {
   WEIR_CHECK(check_grouped(expr));
   if (result->depth() > kBoundDepthMax) {
     return text_.error_at(expr.at, SqlState::kStatementTooComplex,
-                          fmt::format("this expression is nested more than {} deep", kBoundDepthMax),
-                          "make a view of its inner part");
+                          fmt::format("expression is nested more than {} levels deep", kBoundDepthMax),
+                          "compute the inner part in a view");
   }
   // What reads no column and fails, fails for every row.
   if (result->literal() == nullptr && columns_read(*result).empty()) {
@@ -88,7 +88,7 @@ Result<std::vector<ExpressionPtr>> Binder::conditions(const Expr& expr) {
   split(expr, parts);
   if (parts.size() > kConditionsMax)
     return text_.error_at(expr.at, SqlState::kStatementTooComplex,
-                          fmt::format("there are more than {} conditions", kConditionsMax));
+                          fmt::format("a clause can have at most {} conditions", kConditionsMax));
   std::vector<ExpressionPtr> conditions;
   for (const Expr* part : parts) {
     condition_ = part;

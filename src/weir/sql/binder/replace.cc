@@ -25,8 +25,8 @@ Result<void> replace(const StatementContext& context, const ObjectPtr& object, C
     if (read != object->name && std::ranges::find(readers, read) == readers.end()) continue;
     return context.text.error_at(
         context.at, SqlState::kInvalidObjectDefinition,
-        fmt::format("\"{}\" would read itself{}", object->name, read == object->name ? "" : " through " + read),
-        "DROP it first, or choose another name");
+        fmt::format("\"{}\" would depend on itself{}", object->name, read == object->name ? "" : " through " + read),
+        "drop it first, or choose another name");
   }
   std::vector<std::string> order = catalog.in_order();
   std::erase_if(order, [&](const std::string& name) { return std::ranges::find(readers, name) == readers.end(); });
@@ -45,7 +45,7 @@ Result<void> replace(const StatementContext& context, const ObjectPtr& object, C
     const StatementContext again{text, catalog, statement->at};
     const Result<Prepared> bound = std::visit([&](const auto& what) { return bind_statement(again, what); }, statement->what);
     if (!bound) {
-      const std::string reader = fmt::format("\"{}\" reads \"{}\" and would not work any more", order[i], object->name);
+      const std::string reader = fmt::format("\"{}\" depends on \"{}\" and would become invalid", order[i], object->name);
       return fail(without_position(bound.error()).within(reader).with(SqlState::kDependentObjectsStillExist));
     }
     catalog.add(object_of(*bound));

@@ -12,11 +12,11 @@ namespace weir::sql {
 std::string suggest_names(std::string_view wanted, std::vector<std::string_view> names) {
   constexpr size_t kShownMax = 12;
   const std::string_view near = nearest(wanted, names);
-  if (!near.empty()) return fmt::format("nearest: {}", near);
+  if (!near.empty()) return did_you_mean(near);
   if (names.empty()) return "";
   const bool is_long = names.size() > kShownMax;
   if (is_long) names.resize(kShownMax);
-  return fmt::format("there are {}{}", fmt::join(names, ", "), is_long ? ", ..." : "");
+  return fmt::format("available names: {}{}", fmt::join(names, ", "), is_long ? ", ..." : "");
 }
 
 Scope Scope::empty() { return {.schema = std::make_shared<const columnar::Schema>(), .columns = {}}; }
@@ -48,8 +48,9 @@ Result<std::optional<size_t>> Scope::find(const SourceText& text, const Expr& na
     if (column.name != wanted || (relation != nullptr ? column.relation != *relation : column.needs_relation)) continue;
     std::optional<size_t>& found = column.is_outer ? outer : own;
     if (found && !column.is_outer) {
-      return text.error_at(name.at, SqlState::kAmbiguousColumn, fmt::format("column reference \"{}\" is ambiguous", wanted),
-                           fmt::format("write {}.{}", relations().empty() ? "relation" : relations().front(), wanted));
+      return text.error_at(
+          name.at, SqlState::kAmbiguousColumn, fmt::format("column reference \"{}\" is ambiguous", wanted),
+          fmt::format("qualify it, as in {}.{}", relations().empty() ? "relation" : relations().front(), wanted));
     }
     if (!found) found = column.column;
   }
@@ -62,8 +63,8 @@ std::unexpected<Error> Scope::missing_column(const SourceText& text, const Expr&
   if (name.words.size() > 1) {
     const Identifier& relation = name.words[name.words.size() - 2];
     if (std::ranges::find(known, relation.text) == known.end()) {
-      const std::string hint = known.empty()       ? "write the column alone"
-                               : known.size() == 1 ? fmt::format("the query reads {}", known[0])
+      const std::string hint = known.empty()       ? "use the column name alone"
+                               : known.size() == 1 ? fmt::format("the FROM clause contains {}", known[0])
                                                    : suggest_names(relation.text, known);
       return text.error_at(relation.at, SqlState::kUndefinedTable,
                            fmt::format("missing FROM-clause entry for table \"{}\"", relation.text), hint);
@@ -73,20 +74,21 @@ std::unexpected<Error> Scope::missing_column(const SourceText& text, const Expr&
                                   ? fmt::format("column {}.{} does not exist", name.words[name.words.size() - 2].text, word.text)
                                   : fmt::format("column \"{}\" does not exist", word.text);
   if (std::ranges::find(output_aliases, word.text) != output_aliases.end()) {
-    return text.error_at(word.at, SqlState::kUndefinedColumn, summary, "SELECT gives this name: write here what it stands for");
+    return text.error_at(word.at, SqlState::kUndefinedColumn, summary,
+                         "an output column name cannot be used here; repeat its expression");
   }
   if (word.text == "window_start" || word.text == "window_end") {
     return text.error_at(word.at, SqlState::kUndefinedColumn, summary,
-                         "windows come from FROM TUMBLE(relation, time_column, INTERVAL '1 hour')");
+                         "window columns require FROM TUMBLE(relation, time_column, INTERVAL '1 hour')");
   }
   std::vector<std::string_view> names;
   for (const ScopeColumn& column : columns) {
     const bool is_meant = name.words.size() == 1 || column.relation == name.words[name.words.size() - 2].text;
     if (column.is_visible && is_meant && std::ranges::find(names, column.name) == names.end()) names.push_back(column.name);
   }
+  const bool is_misspelled = !nearest(word.text, names).empty();
   std::string hint = suggest_names(word.text, std::move(names));
-  if (word.is_quoted && !hint.starts_with("nearest"))
-    hint = fmt::format("text stands in single quotes: {}", print_string(word.text));
+  if (word.is_quoted && !is_misspelled) hint = fmt::format("use single quotes for a string: {}", print_string(word.text));
   return text.error_at(word.at, SqlState::kUndefinedColumn, summary, hint);
 }
 

@@ -18,29 +18,31 @@ Result<void> set_topic_option(const SourceText& text, const Option& option, bool
   const std::string& value = option.value.text;
   const auto invalid_value = [&](std::string_view hint) {
     return text.error_at(option.value.at, SqlState::kInvalidParameterValue,
-                         fmt::format("{} cannot be '{}'", option.name.text, value), hint);
+                         fmt::format("invalid value for parameter \"{}\": \"{}\"", option.name.text, value), hint);
   };
   if (option.name.text == "topic") {
-    if (value.empty()) return invalid_value("write the name of a topic, or leave it out: it is that of the statement then");
+    if (value.empty()) return invalid_value("expected a topic name; omit the parameter to use the object's name");
     into.topic = value;
   } else if (option.name.text == "format") {
     into.is_text = value == "text" && is_sink;
     into.format_at = option.value.at;
-    if (value != "json" && !into.is_text) return invalid_value(is_sink ? "there are json and text" : "there is json");
+    if (value != "json" && !into.is_text)
+      return invalid_value(is_sink ? "supported formats: json, text" : "supported formats: json");
   } else if (option.name.text == "partitions") {
     const auto [end, problem] = std::from_chars(value.data(), value.data() + value.size(), into.partitions);
     const bool is_number = problem == std::errc() && end == value.data() + value.size();
     if (!is_number || into.partitions < 1 || into.partitions > kPartitionsMax)
-      return invalid_value(fmt::format("expected a number from 1 to {}", kPartitionsMax));
+      return invalid_value(fmt::format("expected an integer from 1 to {}", kPartitionsMax));
   } else if (option.name.text == "transactional" && is_sink) {
     into.is_transactional = value == "true";
-    if (value != "true" && value != "false") return invalid_value("it is true or false");
+    if (value != "true" && value != "false") return invalid_value("expected true or false");
   } else if (option.name.text == "connector" || option.name.text.starts_with("properties.")) {
-    return text.error_at(option.name.at, SqlState::kInvalidParameterValue, fmt::format("there is no option {}", option.name.text),
-                         "leave it out: rows go to the cluster that Weir is connected to");
+    return text.error_at(option.name.at, SqlState::kInvalidParameterValue,
+                         fmt::format("unrecognized parameter \"{}\"", option.name.text),
+                         "remove it; rows are always written to the cluster that Weir is connected to");
   } else {
     return text.error_at(
-        option.name.at, SqlState::kInvalidParameterValue, fmt::format("there is no option {}", option.name.text),
+        option.name.at, SqlState::kInvalidParameterValue, fmt::format("unrecognized parameter \"{}\"", option.name.text),
         suggest_names(option.name.text, {std::begin(kTopicOptions), std::end(kTopicOptions) - (is_sink ? 0 : 1)}));
   }
   return {};
@@ -64,13 +66,15 @@ Result<TopicOptions> bind_topic_options(const SourceText& text, const Identifier
     const Option& option = options[i];
     const auto is_same = [&](const Option& other) { return other.name.text == option.name.text; };
     if (std::any_of(options.begin(), options.begin() + static_cast<ptrdiff_t>(i), is_same))
-      return text.error_at(option.name.at, SqlState::kSyntaxError, fmt::format("option {} is there twice", option.name.text));
+      return text.error_at(option.name.at, SqlState::kSyntaxError,
+                           fmt::format("parameter \"{}\" specified more than once", option.name.text));
     WEIR_CHECK(set_topic_option(text, option, is_sink, result));
     if (option.name.text == "topic") topic_at = option.value.at;
   }
   if (can_name_topic(result.topic)) return result;
-  return text.error_at(topic_at, SqlState::kInvalidName, fmt::format("no topic can be called \"{}\"", result.topic),
-                       "it has letters, digits, '.', '_' and '-': write WITH (topic = '...')");
+  return text.error_at(
+      topic_at, SqlState::kInvalidName, fmt::format("invalid topic name \"{}\"", result.topic),
+      "a topic name has at most 249 ASCII letters, digits, '.', '_' and '-'; set one using WITH (topic = '...')");
 }
 
 }  // namespace weir::sql

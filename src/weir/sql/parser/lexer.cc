@@ -19,32 +19,32 @@ struct Lookalike {
   std::string_view name;
   std::string_view hint;
 };
-constexpr std::string_view kTextQuote = "type ' (a straight quote) around text, \" around names";
+constexpr std::string_view kTextQuote = "use straight quotes: ' for strings, \" for identifiers";
 constexpr Lookalike kLookalikes[] = {
-    {0x2018, "a curly quote", kTextQuote},
-    {0x2019, "a curly quote", kTextQuote},
-    {0x201a, "a curly quote", kTextQuote},
-    {0x201c, "a curly quote", kTextQuote},
-    {0x201d, "a curly quote", kTextQuote},
-    {0x201e, "a curly quote", kTextQuote},
-    {0x2032, "a prime", kTextQuote},
-    {0x2033, "a double prime", kTextQuote},
-    {0x00b4, "an accent", kTextQuote},
-    {0x00ab, "an angle quote", kTextQuote},
-    {0x00bb, "an angle quote", kTextQuote},
-    {0x2010, "a hyphen", "type - for minus"},
-    {0x2013, "an en dash", "type - for minus, -- before a comment"},
-    {0x2014, "an em dash", "type - for minus, -- before a comment"},
-    {0x2212, "a minus sign of typesetters", "type -"},
-    {0x00d7, "a multiplication sign", "type *"},
-    {0x2264, "a sign of typesetters", "type <="},
-    {0x2265, "a sign of typesetters", "type >="},
-    {0x2260, "a sign of typesetters", "type <>"},
-    {0x2026, "an ellipsis", "write out what it stands for"},
-    {0xff08, "a wide parenthesis", "type ("},
-    {0xff09, "a wide parenthesis", "type )"},
-    {0xff0c, "a wide comma", "type ,"},
-    {0xff1b, "a wide semicolon", "type ;"},
+    {0x2018, "curly quote", kTextQuote},
+    {0x2019, "curly quote", kTextQuote},
+    {0x201a, "curly quote", kTextQuote},
+    {0x201c, "curly quote", kTextQuote},
+    {0x201d, "curly quote", kTextQuote},
+    {0x201e, "curly quote", kTextQuote},
+    {0x2032, "prime", kTextQuote},
+    {0x2033, "double prime", kTextQuote},
+    {0x00b4, "acute accent", kTextQuote},
+    {0x00ab, "angle quote", kTextQuote},
+    {0x00bb, "angle quote", kTextQuote},
+    {0x2010, "Unicode hyphen", "use - for minus"},
+    {0x2013, "en dash", "use - for minus, or -- to start a comment"},
+    {0x2014, "em dash", "use - for minus, or -- to start a comment"},
+    {0x2212, "Unicode minus sign", "use -"},
+    {0x00d7, "multiplication sign", "use *"},
+    {0x2264, "Unicode comparison sign", "use <="},
+    {0x2265, "Unicode comparison sign", "use >="},
+    {0x2260, "Unicode comparison sign", "use <>"},
+    {0x2026, "ellipsis", "replace it with the omitted text"},
+    {0xff08, "fullwidth parenthesis", "use ("},
+    {0xff09, "fullwidth parenthesis", "use )"},
+    {0xff0c, "fullwidth comma", "use ,"},
+    {0xff1b, "fullwidth semicolon", "use ;"},
 };
 
 const Lookalike* find_lookalike(uint32_t code) {
@@ -128,7 +128,7 @@ class Lexer {
     const size_t begin = at_;
     size_t depth = 0;
     do {
-      if (at_ >= text_.size()) return add_error(begin, "this comment does not end", "expected */");
+      if (at_ >= text_.size()) return add_error(begin, "unterminated /* comment", "expected */");
       if (rest().starts_with("/*")) {
         ++depth;
         at_ += 2;
@@ -185,9 +185,9 @@ class Lexer {
     }
     const std::string_view written = text_.substr(begin, at_ - begin);
     if (std::isalpha(static_cast<unsigned char>(peek())) != 0 || peek() == '_') {
-      const std::string_view hint =
-          peek() == '_' ? "digits stand without _" : "a name that begins with a digit stands in double quotes";
-      return add_error(begin, fmt::format("\"{}{}\" is no number", written, peek()), hint);
+      const std::string_view hint = peek() == '_' ? "underscores are not allowed in numbers"
+                                                  : "use double quotes for an identifier that starts with a digit";
+      return add_error(begin, fmt::format("trailing junk after numeric literal at or near \"{}{}\"", written, peek()), hint);
     }
     return add(TokenKind::kNumber, begin, std::string(written));
   }
@@ -230,15 +230,14 @@ class Lexer {
   bool invalid_character() {
     const Character one = first_character(rest());
     if (!one.is_valid)
-      return add_error(at_, fmt::format("this byte (0x{:02x}) is no UTF-8", one.code), "save the file as UTF-8",
-                       SqlState::kCharacterNotInRepertoire);
+      return add_error(at_, fmt::format("invalid byte sequence for encoding \"UTF8\": 0x{:02x}", one.code),
+                       "save the file as UTF-8", SqlState::kCharacterNotInRepertoire);
     if (const Lookalike* known = find_lookalike(one.code)) {
-      return add_error(at_, fmt::format("{} is {}", rest().substr(0, one.bytes), known->name), known->hint);
+      return add_error(at_, fmt::format("invalid character \"{}\" ({})", rest().substr(0, one.bytes), known->name), known->hint);
     }
-    if (one.code == '\\') return add_error(at_, "commands with \\ are psql's own", "expected a statement of SQL");
-    if (one.code < 0x20 || one.code == 0x7f)
-      return add_error(at_, fmt::format("a control character (0x{:02x}) stands here", one.code));
-    return add_error(at_, fmt::format("{} has no meaning here", rest().substr(0, one.bytes)));
+    if (one.code == '\\') return add_error(at_, "psql meta-commands are not supported", "expected an SQL statement");
+    if (one.code < 0x20 || one.code == 0x7f) return add_error(at_, fmt::format("invalid control character 0x{:02x}", one.code));
+    return add_error(at_, fmt::format("syntax error at or near \"{}\"", rest().substr(0, one.bytes)));
   }
 
   std::string_view text_;
@@ -250,8 +249,8 @@ std::vector<Token> tokens_of(std::string_view text) {
   if (text.size() <= kTextBytesMax) return Lexer(text).run();
   return {{TokenKind::kError,
            {0, 1},
-           fmt::format("the text is longer than {} MiB", kTextBytesMax >> 20),
-           "send it in several statements",
+           fmt::format("SQL text is longer than {} MiB", kTextBytesMax >> 20),
+           "split it into several requests",
            SqlState::kProgramLimitExceeded}};
 }
 

@@ -20,4 +20,6 @@ std::string_view nearest(std::string_view wanted, std::span<const std::string_vi
   return found;
 }
 
+std::string did_you_mean(std::string_view word) { return "did you mean \"" + std::string(word) + "\"?"; }
+
 }  // namespace weir::sql

@@ -2,11 +2,15 @@
 #pragma once
 
 #include <span>
+#include <string>
 #include <string_view>
 
 namespace weir::sql {
 
 // The one of `words` that is nearest to `wanted`; empty when each is another word altogether.
 std::string_view nearest(std::string_view wanted, std::span<const std::string_view> words);
+
+// The hint that suggests `word`. The web console recognizes it (web/src/lib/mistake.ts).
+std::string did_you_mean(std::string_view word);
 
 }  // namespace weir::sql

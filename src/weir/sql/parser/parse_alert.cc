@@ -10,13 +10,12 @@ Result<NotificationCall> parse_notification(TokenStream& in) {
   do {
     Option argument;
     if (in.peek().kind == TokenKind::kString)
-      return in.error_at(in.peek(), SqlState::kSyntaxError, "the argument has no name",
-                         "write name => 'text': to => 'sales@shop.example'");
-    if (in.peek().kind != TokenKind::kName && in.peek().kind != TokenKind::kQuotedName)
-      return in.unexpected("a name and => 'text'");
+      return in.error_at(in.peek(), SqlState::kSyntaxError, "notification arguments must be named",
+                         "for example: to => 'sales@shop.example'");
+    if (in.peek().kind != TokenKind::kName && in.peek().kind != TokenKind::kQuotedName) return in.unexpected("name => 'value'");
     argument.name = identifier_of(in.take());  // `to` is a reserved word
-    if (!in.take_symbol("=>") && !in.take_symbol(":=")) return in.unexpected("=> and a text in single quotes");
-    WEIR_TRY(argument.value, in.expect_string("a text in single quotes"));
+    if (!in.take_symbol("=>") && !in.take_symbol(":=")) return in.unexpected("=> and a string in single quotes");
+    WEIR_TRY(argument.value, in.expect_string("a string in single quotes"));
     call.arguments.push_back(std::move(argument));
   } while (in.take_symbol(","));
   WEIR_CHECK(in.expect_list_end());
@@ -30,7 +29,7 @@ Result<CreateAlertStatement> parse_create_alert(TokenStream& in, ParseState& sta
   CreateAlertStatement alert;
   WEIR_CHECK(parse_if_not_exists(in, creation));
   alert.creation = creation;
-  WEIR_TRY(alert.name, in.expect_name("a name for the alert"));
+  WEIR_TRY(alert.name, in.expect_name("an alert name"));
   WEIR_CHECK(in.expect_words("as"));
   WEIR_TRY(alert.query, parse_query(in, state));
   while (true) {
@@ -44,10 +43,10 @@ Result<CreateAlertStatement> parse_create_alert(TokenStream& in, ParseState& sta
       WEIR_CHECK(in.expect_list_end());
     } else if (!alert.delay && in.take_words("delay")) {
       in.take_words("interval");
-      WEIR_TRY(alert.delay, in.expect_string("a time in single quotes: '20 seconds'"));
+      WEIR_TRY(alert.delay, in.expect_string("an interval in single quotes, such as '20 seconds'"));
     } else if (!alert.cooldown && in.take_words("cooldown")) {
       in.take_words("interval");
-      WEIR_TRY(alert.cooldown, in.expect_string("a time in single quotes: '1 day'"));
+      WEIR_TRY(alert.cooldown, in.expect_string("an interval in single quotes, such as '1 day'"));
     } else if (alert.notifications.empty() && in.take_words("notify")) {
       do {
         WEIR_TRY(NotificationCall call, parse_notification(in));
@@ -58,7 +57,7 @@ Result<CreateAlertStatement> parse_create_alert(TokenStream& in, ParseState& sta
     }
   }
   if (in.peek().kind != TokenKind::kEnd && !in.is_at_symbol(";"))
-    return in.unexpected("KEY, DELAY, COOLDOWN, NOTIFY (each once) or the end");
+    return in.unexpected("KEY, DELAY, COOLDOWN, NOTIFY (at most once each) or end of statement");
   return alert;
 }
 

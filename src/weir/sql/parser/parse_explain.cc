@@ -63,8 +63,7 @@ Result<ExplainOptions> parse_explain_options(TokenStream& in) {
   const bool is_query = first.is_word("select") || first.is_word("with") || first.is_word("values") || first.is_symbol("(");
   if (is_query || !in.take_symbol("(")) return options;
   do {
-    if (in.peek().kind != TokenKind::kName && in.peek().kind != TokenKind::kQuotedName)
-      return in.unexpected("an option of EXPLAIN");
+    if (in.peek().kind != TokenKind::kName && in.peek().kind != TokenKind::kQuotedName) return in.unexpected("an EXPLAIN option");
     const Token& option = in.take();
     const TokenKind kind = in.peek().kind;
     const bool has_value =

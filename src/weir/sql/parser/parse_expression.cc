@@ -58,7 +58,8 @@ Result<ExprPtr> parse_range_predicate(TokenStream& in, ParseState& state, ExprPt
     return finish_expr(in, std::move(expr));
   }
   if (in.is_at("symmetric"))
-    return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "SYMMETRIC is not there", "write the smaller value first");
+    return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "BETWEEN SYMMETRIC is not supported",
+                       "put the lower bound first");
   if (expr->kind == Expr::Kind::kBetween) in.take_words("asymmetric");
   WEIR_TRY(ExprPtr second, parse_expression(in, state, kOperatorLevel));
   expr->operands.push_back(std::move(second));
@@ -91,7 +92,7 @@ Result<Identifier> parse_operator(TokenStream& in) {
 // value = ANY (array), value = ANY (SELECT ...).
 Result<ExprPtr> parse_quantified(TokenStream& in, ParseState& state, ExprPtr value, const Identifier& comparison) {
   const bool is_all = in.take().text == "all";
-  if (!in.is_at_symbol("(")) return in.unexpected("(");
+  if (!in.is_at_symbol("(")) return in.unexpected("\"(\"");
   const bool is_query = in.peek(1).is_word("select") || in.peek(1).is_word("with") || in.peek(1).is_word("values");
   ExprPtr expr = make_expr(is_query ? Expr::Kind::kInQuery : Expr::Kind::kQuantified, value->at);
   expr->words.push_back(comparison);
@@ -99,8 +100,8 @@ Result<ExprPtr> parse_quantified(TokenStream& in, ParseState& state, ExprPtr val
   if (is_query) {
     expr->is_negated = is_all;
     if (comparison.text != (is_all ? "<>" : "="))
-      return in.text().error_at(comparison.at, SqlState::kFeatureNotSupported, "of a query only = ANY and <> ALL are there",
-                                "compare with its min or max");
+      return in.text().error_at(comparison.at, SqlState::kFeatureNotSupported,
+                                "only = ANY and <> ALL are supported with a subquery", "compare with the subquery's min or max");
     WEIR_TRY(Select inner, parse_subquery(in, state));
     expr->query = std::make_shared<Select>(std::move(inner));
     return finish_expr(in, std::move(expr));
@@ -120,7 +121,8 @@ Result<ExprPtr> parse_infix(TokenStream& in, ParseState& state, ExprPtr left, Le
                            left->at);
   expr->operands.push_back(std::move(left));
   do {
-    if (in.is_at_symbol("==")) return in.error_at(in.peek(), SqlState::kUndefinedFunction, "there is no operator ==", "write =");
+    if (in.is_at_symbol("=="))
+      return in.error_at(in.peek(), SqlState::kUndefinedFunction, "operator does not exist: ==", "use =");
     WEIR_TRY(Identifier word, parse_operator(in));
     if (level == kZoneLevel) {
       WEIR_CHECK(in.expect_words("time zone"));
@@ -128,7 +130,7 @@ Result<ExprPtr> parse_infix(TokenStream& in, ParseState& state, ExprPtr left, Le
     }
     if (in.is_at("any") || in.is_at("all") || in.is_at("some")) {
       if (expr->operands.size() > 1)
-        return in.error_at(in.peek(), SqlState::kSyntaxError, "put what stands before this operator in parentheses");
+        return in.error_at(in.peek(), SqlState::kSyntaxError, "the left operand of ANY, SOME or ALL must be in parentheses");
       return parse_quantified(in, state, std::move(expr->operands[0]), word);
     }
     if (level > kAndLevel) expr->words.push_back(std::move(word));
@@ -140,8 +142,8 @@ Result<ExprPtr> parse_infix(TokenStream& in, ParseState& state, ExprPtr left, Le
     const auto is_and = [](const Identifier& word) { return word.text == "&&"; };
     const auto written = std::ranges::find_if(right.words, is_and);
     if (right.kind == Expr::Kind::kInfix && written != right.words.end())
-      return in.text().error_at(written->at, SqlState::kUndefinedFunction, "&& compares arrays", "write AND");
-    return in.error_at(in.peek(), SqlState::kSyntaxError, "comparisons cannot follow one another", "write a < b AND b < c");
+      return in.text().error_at(written->at, SqlState::kUndefinedFunction, "operator && applies only to arrays", "use AND");
+    return in.error_at(in.peek(), SqlState::kSyntaxError, "comparison operators cannot be chained", "use a < b AND b < c");
   }
   return finish_expr(in, std::move(expr));
 }
@@ -196,14 +198,15 @@ Result<ExprPtr> finish_expr(const TokenStream& in, ExprPtr expr) {
   expr->at = in.since(expr->at);
   if (expr->depth <= kDepthMax) return expr;
   return in.text().error_at(expr->at, SqlState::kStatementTooComplex,
-                            fmt::format("this expression is nested more than {} deep", kDepthMax),
-                            "make a view of its inner part");
+                            fmt::format("expression is nested more than {} levels deep", kDepthMax),
+                            "compute the inner part in a view");
 }
 
 Result<ExprPtr> parse_expression(TokenStream& in, ParseState& state, Level least) {
   if (state.depth >= kDepthMax) {
     return in.error_at(in.peek(), SqlState::kStatementTooComplex,
-                       fmt::format("this expression is nested more than {} deep", kDepthMax), "make a view of its inner part");
+                       fmt::format("expression is nested more than {} levels deep", kDepthMax),
+                       "compute the inner part in a view");
   }
   ++state.depth;
   Result<ExprPtr> left = parse_operand(in, state);

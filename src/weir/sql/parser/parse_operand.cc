@@ -27,7 +27,7 @@ Result<void> parse_collation(TokenStream& in) {
   const Token& collation = in.take();
   constexpr std::string_view kSame[] = {"default", "c", "C", "posix", "POSIX", "ucs_basic", "C.UTF-8", "c.utf8"};
   if (std::ranges::find(kSame, collation.text) != std::end(kSame)) return {};
-  return in.error_at(first, SqlState::kUndefinedObject, "there is no COLLATE but \"C\"", "text sorts by its bytes");
+  return in.error_at(first, SqlState::kUndefinedObject, "only collation \"C\" is supported", "strings are sorted by their bytes");
 }
 
 // EXISTS, ARRAY and what stands in parentheses: at the first word of the query.
@@ -53,7 +53,7 @@ Result<ExprPtr> parse_array(TokenStream& in, ParseState& state) {
     WEIR_TRY(ExprPtr element, parse_expression(in, state));
     expr->operands.push_back(std::move(element));
   } while (in.take_symbol(","));
-  if (!in.take_symbol("]")) return in.unexpected("\",\" or ]");
+  if (!in.take_symbol("]")) return in.unexpected("\",\" or \"]\"");
   return finish_expr(in, std::move(expr));
 }
 
@@ -141,7 +141,7 @@ Result<ExprPtr> parse_special_call(TokenStream& in, ParseState& state) {
     const Token& field = in.take();
     if (field.kind != TokenKind::kName && field.kind != TokenKind::kString) {
       in.put_back();
-      return in.unexpected("what to take: year, month, day, hour, epoch");
+      return in.unexpected("a field such as year, month, day, hour or epoch");
     }
     ExprPtr name = make_expr(Expr::Kind::kString, field.at);
     name->words.push_back(identifier_of(field));
@@ -212,7 +212,7 @@ Result<void> parse_call_suffix(TokenStream& in, ParseState& state, Expr& expr) {
     if (in.is_at_symbol("(")) {
       WEIR_TRY(expr.over, parse_window_spec(in, state));
     } else {
-      WEIR_TRY(Identifier window, in.expect_name("(PARTITION BY ... ORDER BY ...) or the name of a window"));
+      WEIR_TRY(Identifier window, in.expect_name("(PARTITION BY ... ORDER BY ...) or a window name"));
       state.window_references.emplace_back(&expr, std::move(window));
     }
   }
@@ -259,8 +259,8 @@ Result<ExprPtr> parse_column_reference(TokenStream& in, ParseState& state) {
     const std::string& schema = expr->words[0].text;
     const bool is_ours = expr->words.size() == 2 && (schema == "pg_catalog" || schema == "information_schema");
     if (!is_ours)
-      return in.error_at(in.peek(), SqlState::kInvalidSchemaName, "functions have no schema",
-                         "write the name of the function alone");
+      return in.error_at(in.peek(), SqlState::kInvalidSchemaName, "functions cannot be qualified with this schema",
+                         "use the unqualified function name");
     in.put_back();
     return parse_call(in, state);
   }
@@ -351,7 +351,7 @@ Result<ExprPtr> parse_suffixes(TokenStream& in, ParseState& state, ExprPtr expr)
         WEIR_TRY(ExprPtr last, parse_expression(in, state));
         element->operands.push_back(std::move(last));
       }
-      if (!in.take_symbol("]")) return in.unexpected("]");
+      if (!in.take_symbol("]")) return in.unexpected("\"]\"");
       WEIR_TRY(expr, finish_expr(in, std::move(element)));
     } else if (in.is_at("collate")) {
       WEIR_CHECK(parse_collation(in));
@@ -368,7 +368,8 @@ Result<ExprPtr> parse_primary(TokenStream& in, ParseState& state) {
     return in.error_at(here, known->state, known->summary, known->hint);
   if (here.kind == TokenKind::kParameter) {
     if (in.text().parameters() == nullptr)
-      return in.error_at(here, SqlState::kUndefinedParameter, "there are no parameters", "write the value");
+      return in.error_at(here, SqlState::kUndefinedParameter, "parameters are not allowed in this statement",
+                         "use a literal value");
     ExprPtr expr = make_expr(Expr::Kind::kParameter, here.at);
     expr->words.push_back({std::string(in.text().at(here.at).substr(1)), here.at});
     in.take();
@@ -406,10 +407,10 @@ Result<ExprPtr> parse_primary(TokenStream& in, ParseState& state) {
   if (in.previous() != nullptr && in.previous()->is_symbol(",") && here.kind != TokenKind::kError) {
     return in.error_at(
         *in.previous(), SqlState::kSyntaxError,
-        fmt::format("nothing stands between this comma and {}", here.kind == TokenKind::kEnd ? "the end" : in.text().at(here.at)),
-        "leave the comma out");
+        fmt::format("unexpected comma before {}", here.kind == TokenKind::kEnd ? "end of input" : in.text().at(here.at)),
+        "remove the comma");
   }
-  return in.unexpected("a value or a column");
+  return in.unexpected("an expression");
 }
 
 Result<TypeName> parse_type_name(TokenStream& in) {
@@ -437,9 +438,10 @@ Result<TypeName> parse_type_name(TokenStream& in) {
   }
   while (in.take_symbol("[")) {
     if (type.is_array)
-      return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "arrays have one dimension", "take jsonb for lists of lists");
+      return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "multidimensional arrays are not supported",
+                         "use jsonb for nested arrays");
     if (in.peek().kind == TokenKind::kNumber) in.take();  // the length is not checked, in PostgreSQL neither
-    if (!in.take_symbol("]")) return in.unexpected("]");
+    if (!in.take_symbol("]")) return in.unexpected("\"]\"");
     type.is_array = true;
   }
   type.is_array = in.take_words("array") || type.is_array;

@@ -47,7 +47,8 @@ Result<Relation> parse_joined_relation(TokenStream& in, ParseState& state);
 // Joins in parentheses.
 Result<Relation> parse_parenthesized_join(TokenStream& in, ParseState& state) {
   if (state.depth >= kDepthMax)
-    return in.error_at(in.peek(), SqlState::kStatementTooComplex, fmt::format("queries are nested more than {} deep", kDepthMax));
+    return in.error_at(in.peek(), SqlState::kStatementTooComplex,
+                       fmt::format("queries are nested more than {} levels deep", kDepthMax));
   ++state.depth;
   in.take();
   Result<Relation> inner = parse_joined_relation(in, state);
@@ -60,17 +61,19 @@ Result<Relation> parse_parenthesized_join(TokenStream& in, ParseState& state) {
 Result<Relation> parse_time_window(TokenStream& in, ParseState& state) {
   const bool is_hop = in.take().text == "hop";
   in.take();
-  const std::string_view example = is_hop ? "write HOP(relation, time_column, INTERVAL '5 minutes', INTERVAL '1 hour')"
-                                          : "write TUMBLE(relation, time_column, INTERVAL '1 hour')";
+  const std::string_view example = is_hop ? "use HOP(relation, time_column, INTERVAL '5 minutes', INTERVAL '1 hour')"
+                                          : "use TUMBLE(relation, time_column, INTERVAL '1 hour')";
   Relation relation;
-  if (in.is_at("table")) return in.error_at(in.peek(), SqlState::kSyntaxError, "TABLE and DESCRIPTOR are Flink's", example);
+  if (in.is_at("table"))
+    return in.error_at(in.peek(), SqlState::kSyntaxError, "TABLE and DESCRIPTOR are Flink syntax and are not supported", example);
   WEIR_TRY(relation.name, parse_relation_name(in, state, "a source or a view"));
   WEIR_CHECK(in.expect_symbol(","));
   if (in.is_at("descriptor"))
-    return in.error_at(in.peek(), SqlState::kSyntaxError, "DESCRIPTOR is Flink's", "write the column alone");
+    return in.error_at(in.peek(), SqlState::kSyntaxError, "DESCRIPTOR is Flink syntax and is not supported",
+                       "use the column name alone");
   if (in.peek(1).kind == TokenKind::kString)
-    return in.error_at(in.peek(), SqlState::kSyntaxError, "the column of event time is missing", example);
-  WEIR_TRY(relation.time_column, in.expect_name("the column of event time"));
+    return in.error_at(in.peek(), SqlState::kSyntaxError, "missing event time column", example);
+  WEIR_TRY(relation.time_column, in.expect_name("the event time column"));
   WEIR_CHECK(in.expect_symbol(","));
   if (is_hop) {
     WEIR_TRY(relation.slide, parse_expression(in, state));
@@ -78,8 +81,8 @@ Result<Relation> parse_time_window(TokenStream& in, ParseState& state) {
   }
   WEIR_TRY(relation.window, parse_expression(in, state));
   if (in.is_at_symbol(","))
-    return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "windows cannot be shifted yet",
-                       "they begin at full hours, in UTC");
+    return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "window offsets are not supported",
+                       "windows are aligned to UTC");
   WEIR_CHECK(in.expect_symbol(")"));
   return relation;
 }
@@ -88,7 +91,7 @@ Result<Relation> parse_function_relation(TokenStream& in, ParseState& state) {
   Relation relation;
   WEIR_TRY(relation.function, parse_primary(in, state));
   if (relation.function->kind != Expr::Kind::kCall)
-    return in.text().error_at(relation.function->at, SqlState::kSyntaxError, "this is no function that gives rows");
+    return in.text().error_at(relation.function->at, SqlState::kSyntaxError, "expected a function call in FROM");
   if (in.take_words("with")) {
     WEIR_CHECK(in.expect_words("ordinality"));
     relation.has_ordinal = true;
@@ -111,16 +114,16 @@ Result<Relation> parse_relation(TokenStream& in, ParseState& state) {
     WEIR_TRY(relation, parse_time_window(in, state));
   } else {
     if (in.is_at("table") && in.peek(1).is_symbol("(")) {
-      return in.error_at(in.peek(), SqlState::kSyntaxError, "TABLE(...) is Flink's",
-                         "write FROM TUMBLE(relation, time_column, INTERVAL '1 hour')");
+      return in.error_at(in.peek(), SqlState::kSyntaxError, "TABLE(...) is Flink syntax and is not supported",
+                         "use FROM TUMBLE(relation, time_column, INTERVAL '1 hour')");
     }
     in.take_words("only");
     const bool is_function =
         in.peek(1).is_symbol("(") || (in.is_at("pg_catalog") && in.peek(1).is_symbol(".") && in.peek(3).is_symbol("("));
     if (is_function && (in.is_at("session") || in.is_at("cumulate"))) {
       return in.error_at(in.peek(1), SqlState::kUndefinedFunction,
-                         fmt::format("there is no table function {} yet", in.peek().text),
-                         "write FROM TUMBLE(relation, time_column, INTERVAL '1 hour')");
+                         fmt::format("table function {} is not supported", in.peek().text),
+                         "use FROM TUMBLE(relation, time_column, INTERVAL '1 hour')");
     }
     if (is_function) {
       WEIR_TRY(relation, parse_function_relation(in, state));
@@ -176,7 +179,7 @@ Result<Relation> parse_joined_relation(TokenStream& in, ParseState& state) {
     }
     if (count == kRelationsMax)
       return in.error_at(in.peek(), SqlState::kStatementTooComplex,
-                         fmt::format("more than {} relations are joined", kRelationsMax));
+                         fmt::format("joins can have at most {} relations", kRelationsMax));
     join.at = in.take().at;
     WEIR_TRY(Relation next, parse_relation(in, state));
     WEIR_CHECK(parse_join_condition(in, state, join, is_cross));
@@ -191,7 +194,7 @@ Result<Relation> parse_from_list(TokenStream& in, ParseState& state) {
   for (size_t count = 1; in.is_at_symbol(","); ++count) {
     if (count == kRelationsMax)
       return in.error_at(in.peek(), SqlState::kStatementTooComplex,
-                         fmt::format("more than {} relations are joined", kRelationsMax));
+                         fmt::format("joins can have at most {} relations", kRelationsMax));
     Join pairs;
     pairs.at = in.take().at;
     pairs.is_comma_join = true;
@@ -205,7 +208,7 @@ Result<std::vector<Identifier>> parse_column_names(TokenStream& in) {
   std::vector<Identifier> names;
   if (!in.take_symbol("(")) return names;
   do {
-    WEIR_TRY(Identifier column, in.expect_name("a name for the column"));
+    WEIR_TRY(Identifier column, in.expect_name("a column name"));
     names.push_back(std::move(column));
   } while (in.take_symbol(","));
   WEIR_CHECK(in.expect_list_end());
@@ -238,8 +241,8 @@ Result<Identifier> parse_relation_name(TokenStream& in, ParseState& state, std::
     return Identifier{word.text + "." + table.text, in.since(begin), word.is_quoted};
   }
   if (!is_topic && word.text != "public")
-    return in.error_at(in.peek(), SqlState::kUndefinedTable, fmt::format("there is no schema {}", word.text),
-                       "write the name alone, or topics.NAME for a topic");
+    return in.error_at(in.peek(), SqlState::kUndefinedTable, fmt::format("schema \"{}\" does not exist", word.text),
+                       "use an unqualified name, or topics.NAME for a topic");
   std::string text = is_topic ? std::string(kTopicsSchema) : "";
   // Names of topics have dots themselves.
   for (bool is_first = true; (is_first || is_topic) && in.take_symbol("."); is_first = false) {
@@ -247,7 +250,8 @@ Result<Identifier> parse_relation_name(TokenStream& in, ParseState& state, std::
     text += (is_first ? "" : ".") + part.text;
   }
   if (is_topic && in.is_at_symbol("-"))
-    return in.error_at(in.peek(), SqlState::kSyntaxError, "a name with this sign stands in quotes", "write topics.\"my-topic\"");
+    return in.error_at(in.peek(), SqlState::kSyntaxError, "a topic name that contains \"-\" must be quoted",
+                       "for example: topics.\"my-topic\"");
   if (is_topic && state.topics != nullptr) state.topics->push_back(text);
   return Identifier{std::move(text), in.since(begin), word.is_quoted};
 }

@@ -10,10 +10,11 @@ namespace {
 
 Result<void> parse_with_clause(TokenStream& in, ParseState& state, std::vector<NamedQuery>& with) {
   if (in.is_at("recursive"))
-    return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "WITH RECURSIVE is not there", "a view cannot read itself");
+    return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "WITH RECURSIVE is not supported",
+                       "a query cannot refer to itself");
   do {
     NamedQuery one;
-    WEIR_TRY(one.name, in.expect_name("a name for the query"));
+    WEIR_TRY(one.name, in.expect_name("a query name"));
     WEIR_TRY(one.column_names, parse_column_names(in));
     WEIR_CHECK(in.expect_words("as"));
     if (!in.take_words("materialized")) in.take_words("not materialized");
@@ -38,12 +39,12 @@ Result<Select> parse_values(TokenStream& in, ParseState& state) {
     } while (in.take_symbol(","));
     WEIR_CHECK(in.expect_list_end());
     if (!query.rows.empty() && row.size() != query.rows.front().size()) {
-      return in.text().error_at(row.back()->at, SqlState::kSyntaxError, "the rows of VALUES have different lengths",
-                                fmt::format("the first one has {} values", query.rows.front().size()));
+      return in.text().error_at(row.back()->at, SqlState::kSyntaxError, "VALUES lists must all be the same length",
+                                fmt::format("the first list has length {}", query.rows.front().size()));
     }
     if (query.rows.size() == kRowsMax)
-      return in.error_at(in.peek(), SqlState::kProgramLimitExceeded, fmt::format("VALUES has more than {} rows", kRowsMax),
-                         "send them in parts");
+      return in.error_at(in.peek(), SqlState::kProgramLimitExceeded, fmt::format("VALUES can have at most {} rows", kRowsMax),
+                         "split the rows over several statements");
     query.rows.push_back(std::move(row));
   } while (in.take_symbol(","));
   query.at = in.since(begin);
@@ -100,15 +101,15 @@ Result<Select> parse_select(TokenStream& in, ParseState& state) {
   }
   if (in.take_words("from")) {
     WEIR_TRY(query.from, parse_from_list(in, state));
-    state.expected_next = "WHERE, GROUP BY or the end";
+    state.expected_next = "WHERE, GROUP BY or end of statement";
   } else if (state.is_stored_query && state.depth == 0) {
     return in.unexpected("\",\" or FROM");
   } else {
-    state.expected_next = "\",\", FROM or the end";
+    state.expected_next = "\",\", FROM or end of statement";
   }
   if (in.take_words("where")) {
     WEIR_TRY(query.where, parse_expression(in, state));
-    state.expected_next = "AND, OR, GROUP BY or the end";
+    state.expected_next = "AND, OR, GROUP BY or end of statement";
   }
   if (in.take_words("group")) {
     WEIR_CHECK(in.expect_words("by"));
@@ -121,11 +122,11 @@ Result<Select> parse_select(TokenStream& in, ParseState& state) {
       else  // GROUP BY (a, b)
         std::ranges::move(key->operands, std::back_inserter(query.group_by));
     } while (in.take_symbol(","));
-    state.expected_next = "\",\", HAVING or the end";
+    state.expected_next = "\",\", HAVING or end of statement";
   }
   if (in.take_words("having")) {
     WEIR_TRY(query.having, parse_expression(in, state));
-    state.expected_next = "AND, OR or the end";
+    state.expected_next = "AND, OR or end of statement";
   }
   WEIR_CHECK(parse_window_clause(in, state, windows));
   query.at = in.since(begin);
@@ -157,7 +158,7 @@ Result<Select> parse_set_operation(TokenStream& in, ParseState& state, SetOperat
   while (const std::optional<SetOperation> next = operation()) {
     if (all.parts.size() == kPartsMax)
       return in.error_at(in.peek(), SqlState::kStatementTooComplex,
-                         fmt::format("more than {} queries are put together", kPartsMax));
+                         fmt::format("set operations can combine at most {} queries", kPartsMax));
     SetPart more;
     more.operation = *next;
     more.at = in.take().at;
@@ -190,7 +191,7 @@ Result<void> parse_order_and_limit(TokenStream& in, ParseState& state, Select& q
     if (query.order_at.end == 0) query.order_at = in.peek().at;
     if (!is_taken) return {};
     return in.error_at(in.peek(), SqlState::kSyntaxError, fmt::format("multiple {} clauses not allowed", clause),
-                       "write SELECT * FROM (...) around the inner one");
+                       "wrap the inner query in SELECT * FROM (...)");
   };
   if (in.is_at("order")) {
     WEIR_CHECK(begins("ORDER BY", !query.order.empty()));
@@ -220,8 +221,8 @@ bool is_at_query(const TokenStream& in) { return in.is_at("select") || in.is_at(
 // In parentheses.
 Result<Select> parse_subquery(TokenStream& in, ParseState& state) {
   if (state.depth >= kDepthMax) {
-    return in.error_at(in.peek(), SqlState::kStatementTooComplex, fmt::format("queries are nested more than {} deep", kDepthMax),
-                       "make a view of the inner one");
+    return in.error_at(in.peek(), SqlState::kStatementTooComplex,
+                       fmt::format("queries are nested more than {} levels deep", kDepthMax), "move the inner query to a view");
   }
   in.take();
   ++state.depth;
@@ -239,7 +240,8 @@ Result<Select> parse_query(TokenStream& in, ParseState& state) {
   // (SELECT ... LIMIT 5) ORDER BY a is one query, as in PostgreSQL.
   WEIR_CHECK(parse_order_and_limit(in, state, query));
   if (!names.empty() && !query.with.empty())
-    return in.text().error_at(begin, SqlState::kSyntaxError, "multiple WITH clauses not allowed", "name all queries in one");
+    return in.text().error_at(begin, SqlState::kSyntaxError, "multiple WITH clauses not allowed",
+                              "combine them into one WITH clause");
   if (!names.empty()) query.with = std::move(names);
   query.at = in.since(begin);
   return query;
@@ -258,7 +260,7 @@ Result<void> parse_order_by(TokenStream& in, ParseState& state, std::vector<Orde
     }
     order.push_back(std::move(item));
   } while (in.take_symbol(","));
-  state.expected_next = "\",\", LIMIT, OFFSET or the end";
+  state.expected_next = "\",\", LIMIT, OFFSET or end of statement";
   return {};
 }
 

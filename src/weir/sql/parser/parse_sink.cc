@@ -7,7 +7,7 @@ Result<CreateSinkStatement> parse_create_sink(TokenStream& in, ParseState& state
   CreateSinkStatement sink;
   WEIR_CHECK(parse_if_not_exists(in, creation));
   sink.creation = creation;
-  WEIR_TRY(sink.name, in.expect_name("a name for the sink"));
+  WEIR_TRY(sink.name, in.expect_name("a sink name"));
   if (in.take_words("from")) {
     const Span begin = in.peek().at;
     WEIR_TRY(sink.query.from.name, parse_relation_name(in, state, "a view, a table or a source"));
@@ -18,16 +18,16 @@ Result<CreateSinkStatement> parse_create_sink(TokenStream& in, ParseState& state
   } else if (in.take_words("as")) {
     WEIR_TRY(sink.query, parse_query(in, state));
   } else if (in.is_at("into")) {
-    return in.error_at(in.peek(), SqlState::kSyntaxError, "a sink writes to a topic",
-                       "write CREATE SINK name FROM view WITH (topic = '...')");
+    return in.error_at(in.peek(), SqlState::kSyntaxError, "CREATE SINK ... INTO is not supported",
+                       "use CREATE SINK name FROM view WITH (topic = '...')");
   } else {
     return in.unexpected("FROM and a view, or AS SELECT ...");
   }
   sink.options_at = in.peek().at;
-  state.expected_next = "WITH (topic = '...') or the end";
+  state.expected_next = "WITH (topic = '...') or end of statement";
   if (!in.take_words("with")) return sink;
   WEIR_TRY(sink.options, parse_options(in, "topic, format, partitions, transactional"));
-  state.expected_next = "; or the end";
+  state.expected_next = "\";\" or end of input";
   return sink;
 }
 

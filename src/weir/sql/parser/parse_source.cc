@@ -18,15 +18,16 @@ Result<CreateSourceStatement> parse_create_source(TokenStream& in, ParseState& s
   CreateSourceStatement source;
   WEIR_CHECK(parse_if_not_exists(in, creation));
   source.creation = creation;
-  WEIR_TRY(source.name, in.expect_name("a name for the source"));
+  WEIR_TRY(source.name, in.expect_name("a source name"));
   if (in.is_at("with"))
-    return in.error_at(in.peek(), SqlState::kSyntaxError, "the columns are missing", "write (column type, ...) before WITH");
+    return in.error_at(in.peek(), SqlState::kSyntaxError, "missing column list", "add (column type, ...) before WITH");
   WEIR_CHECK(in.expect_symbol("("));
   do {
     if (in.take_words("watermark")) {
       WEIR_CHECK(in.expect_words("for"));
       if (source.watermark)
-        return in.error_at(in.peek(), SqlState::kInvalidTableDefinition, "a source has one WATERMARK", "leave one out");
+        return in.error_at(in.peek(), SqlState::kInvalidTableDefinition, "multiple WATERMARK clauses not allowed",
+                           "remove one of them");
       WEIR_TRY(source.watermark, in.expect_name("a column"));
       WEIR_CHECK(in.expect_words("as"));
       WEIR_TRY(source.watermark_value, parse_expression(in, state));
@@ -36,15 +37,16 @@ Result<CreateSourceStatement> parse_create_source(TokenStream& in, ParseState& s
     WEIR_TRY(column.name, in.expect_name("a column"));
     if (in.is_at_symbol(",") || in.is_at_symbol(")"))
       return in.error_at(in.peek(), SqlState::kSyntaxError, fmt::format("column \"{}\" has no type", column.name.text),
-                         "expected a type: text, bigint, numeric, timestamptz");
+                         "expected a type such as text, bigint, numeric or timestamptz");
     WEIR_TRY(column.type, parse_type_name(in));
     if (in.is_at("primary") || in.is_at("key") || in.is_at("not") || in.is_at("null") || in.is_at("unique") ||
         in.is_at("default") || in.is_at("check")) {
-      return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "a source has no constraints: its records are as they are",
-                         "leave it out; a field that is missing is NULL");
+      return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "constraints are not supported on sources",
+                         "remove the constraint; a missing field is read as NULL");
     }
     if (in.is_at("as") || in.is_at("generated"))
-      return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "a source has no computed columns", "compute it in a view");
+      return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "generated columns are not supported on sources",
+                         "compute it in a view");
     source.columns.push_back(std::move(column));
   } while (in.take_symbol(","));
   WEIR_CHECK(in.expect_list_end());
@@ -65,7 +67,7 @@ Result<std::vector<Option>> parse_options(TokenStream& in, std::string_view exam
     } else {
       WEIR_TRY(option.name, in.expect_name(fmt::format("an option: {}", examples)));
       while (in.take_symbol(".")) {
-        WEIR_TRY(const Identifier part, in.expect_name("the rest of the option's name"));
+        WEIR_TRY(const Identifier part, in.expect_name("the rest of the option name"));
         option.name.text += "." + part.text;
       }
     }

@@ -30,7 +30,7 @@ Result<std::string> parse_object_kind(TokenStream& in, bool is_plural) {
                                          "sources", "tables", "views", "sinks", "alerts"};
   const auto words = std::span(kWords).subspan(is_plural ? 4 : 0, is_plural ? 7 : 6);
   const std::string_view meant = in.peek().kind == TokenKind::kName ? nearest(in.peek().text, words) : "";
-  return in.unexpected(fmt::format("{}{}{}", is_plural ? kMany : kOne, meant.empty() ? "" : "; nearest: ", meant));
+  return in.unexpected(fmt::format("{}{}", is_plural ? kMany : kOne, meant.empty() ? "" : "; " + did_you_mean(meant)));
 }
 
 Result<Statement> parse_drop(TokenStream& in) {
@@ -86,7 +86,7 @@ Result<std::string> parse_user_name(TokenStream& in) {
   for (const std::string_view self : {"current_user", "session_user", "current_role", "user"}) {
     if (in.take_words(self)) return std::string();
   }
-  WEIR_TRY(Identifier user, in.expect_name("the name of a user"));
+  WEIR_TRY(Identifier user, in.expect_name("a user name"));
   return std::move(user.text);
 }
 
@@ -159,8 +159,8 @@ Result<Statement> parse_statement_body(TokenStream& in, ParseState& state) {
   constexpr std::string_view kBeginnings[] = {"create", "drop",   "explain", "show",  "describe",
                                               "select", "insert", "update",  "delete"};
   const std::string_view meant = in.peek().kind == TokenKind::kName ? nearest(in.peek().text, kBeginnings) : "";
-  return in.unexpected(fmt::format("SELECT, INSERT, UPDATE, DELETE, CREATE, DROP, SHOW or EXPLAIN{}{}",
-                                   meant.empty() ? "" : "; nearest: ", meant));
+  return in.unexpected(fmt::format("SELECT, INSERT, UPDATE, DELETE, CREATE, DROP, SHOW or EXPLAIN{}",
+                                   meant.empty() ? "" : "; " + did_you_mean(meant)));
 }
 
 // A query that is asked once, with what only such a one may have behind it.
@@ -179,7 +179,8 @@ Result<Statement> parse_ad_hoc_query(TokenStream& in, ParseState& state) {
 Result<void> parse_if_not_exists(TokenStream& in, CreateMode& creation) {
   if (!in.is_at("if")) return {};
   if (creation == CreateMode::kOrReplace)
-    return in.error_at(in.peek(), SqlState::kSyntaxError, "OR REPLACE and IF NOT EXISTS exclude each other", "leave one out");
+    return in.error_at(in.peek(), SqlState::kSyntaxError, "OR REPLACE and IF NOT EXISTS cannot be used together",
+                       "remove one of them");
   in.take();
   creation = CreateMode::kIfNotExists;
   return in.expect_words("not exists");
@@ -205,11 +206,13 @@ Result<Statement> parse_create(TokenStream& in, ParseState& state) {
     view.is_materialized = kind != "view";
     WEIR_CHECK(parse_if_not_exists(in, creation));
     view.creation = creation;
-    WEIR_TRY(view.name, in.expect_name("a name for the view"));
+    WEIR_TRY(view.name, in.expect_name("a view name"));
     if (in.is_at_symbol("("))
-      return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "columns are named in the query", "write SELECT ... AS name");
+      return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "column lists are not supported in CREATE VIEW",
+                         "name the columns in the query: SELECT ... AS name");
     if (in.is_at("with"))
-      return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "a view has no options", "write AS SELECT");
+      return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "view options are not supported",
+                         "remove the WITH clause before AS");
     WEIR_CHECK(in.expect_words("as"));
     WEIR_TRY(view.query, parse_query(in, state));
     statement.what = std::move(view);

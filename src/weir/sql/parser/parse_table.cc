@@ -7,12 +7,13 @@ namespace weir::sql {
 
 namespace {
 
-constexpr std::string_view kRowHint = "write INSERT INTO table (column, ...) VALUES (value, ...)";
+constexpr std::string_view kRowHint = "use INSERT INTO table (column, ...) VALUES (value, ...)";
 
 Result<void> parse_primary_key(TokenStream& in, CreateTableStatement& table) {
   if (!table.key.empty())
-    return in.error_at(in.peek(), SqlState::kInvalidTableDefinition, "a table has one PRIMARY KEY",
-                       "name all of its columns in one: PRIMARY KEY (a, b)");
+    return in.error_at(in.peek(), SqlState::kInvalidTableDefinition,
+                       fmt::format("multiple primary keys for table \"{}\" are not allowed", table.name.text),
+                       "list all key columns in one table constraint: PRIMARY KEY (a, b)");
   in.take();
   WEIR_CHECK(in.expect_words("key"));
   WEIR_CHECK(in.expect_symbol("("));
@@ -28,10 +29,10 @@ Result<ColumnDeclaration> parse_table_column(TokenStream& in, ParseState& state,
   WEIR_TRY(column.name, in.expect_name("a column"));
   if (in.is_at_symbol(",") || in.is_at_symbol(")"))
     return in.error_at(in.peek(), SqlState::kSyntaxError, fmt::format("column \"{}\" has no type", column.name.text),
-                       "expected a type: text, bigint, numeric, timestamptz");
+                       "expected a type such as text, bigint, numeric or timestamptz");
   if (in.is_at("serial") || in.is_at("bigserial"))
-    return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "there are no sequences",
-                       "write bigint, and give the number with each row");
+    return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "sequences are not supported",
+                       "use bigint and provide the value in each INSERT");
   WEIR_TRY(column.type, parse_type_name(in));
   while (!in.is_at_symbol(",") && !in.is_at_symbol(")")) {
     if (in.take_words("not null")) {
@@ -46,17 +47,18 @@ Result<ColumnDeclaration> parse_table_column(TokenStream& in, ParseState& state,
       column.default_text = in.text().at(in.since(begin));
     } else if (in.is_at("primary")) {
       if (!table.key.empty())
-        return in.error_at(in.peek(), SqlState::kInvalidTableDefinition, "a table has one PRIMARY KEY",
-                           "name all of its columns in one, behind them: PRIMARY KEY (a, b)");
+        return in.error_at(in.peek(), SqlState::kInvalidTableDefinition,
+                           fmt::format("multiple primary keys for table \"{}\" are not allowed", table.name.text),
+                           "list all key columns in one table constraint: PRIMARY KEY (a, b)");
       in.take();
       WEIR_CHECK(in.expect_words("key"));
       table.key.push_back(column.name);
     } else if (!in.take_words("null")) {
       if (in.is_at("unique") || in.is_at("references") || in.is_at("check") || in.is_at("generated") || in.is_at("collate"))
         return in.error_at(in.peek(), SqlState::kFeatureNotSupported,
-                           fmt::format("there is no {} here", in.text().at(in.peek().at)),
-                           "a column has PRIMARY KEY, NOT NULL and DEFAULT");
-      return in.unexpected("\",\", ), NOT NULL, DEFAULT or PRIMARY KEY");
+                           fmt::format("{} is not supported in CREATE TABLE", in.text().at(in.peek().at)),
+                           "supported constraints: PRIMARY KEY, NOT NULL, DEFAULT");
+      return in.unexpected("\",\", \")\", NOT NULL, DEFAULT or PRIMARY KEY");
     }
   }
   return column;
@@ -83,15 +85,16 @@ Result<CreateTableStatement> parse_create_table(TokenStream& in, ParseState& sta
   CreateTableStatement table;
   WEIR_CHECK(parse_if_not_exists(in, creation));
   table.creation = creation;
-  WEIR_TRY(table.name, in.expect_name("a name for the table"));
+  WEIR_TRY(table.name, in.expect_name("a table name"));
   if (in.is_at("as"))
-    return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "a table is not made of a query",
-                       "write CREATE MATERIALIZED VIEW name AS SELECT ..., which stays up to date");
+    return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "CREATE TABLE AS is not supported",
+                       "use CREATE MATERIALIZED VIEW name AS SELECT ..., which stays up to date");
   WEIR_CHECK(in.expect_symbol("("));
   do {
     if (in.is_at("watermark")) {
-      return in.error_at(in.peek(), SqlState::kSyntaxError, "a table has no WATERMARK: the time of its records counts",
-                         "leave it out, or write CREATE SOURCE for records that others send");
+      return in.error_at(in.peek(), SqlState::kSyntaxError,
+                         "WATERMARK is not allowed on a table, whose event time is the record timestamp",
+                         "remove it, or use CREATE SOURCE for records from other producers");
     }
     const bool is_key = in.is_at("primary") || (in.is_at("constraint") && in.peek(2).is_word("primary"));
     if (is_key) {
@@ -101,17 +104,17 @@ Result<CreateTableStatement> parse_create_table(TokenStream& in, ParseState& sta
     }
     if (in.is_at("unique") || in.is_at("foreign") || in.is_at("check") || in.is_at("constraint"))
       return in.error_at(in.peek(), SqlState::kFeatureNotSupported,
-                         fmt::format("there is no {} here", in.text().at(in.peek().at)),
-                         "a table has PRIMARY KEY, NOT NULL and DEFAULT");
+                         fmt::format("{} is not supported in CREATE TABLE", in.text().at(in.peek().at)),
+                         "supported constraints: PRIMARY KEY, NOT NULL, DEFAULT");
     WEIR_TRY(ColumnDeclaration column, parse_table_column(in, state, table));
     table.columns.push_back(std::move(column));
   } while (in.take_symbol(","));
   WEIR_CHECK(in.expect_list_end());
   table.options_at = in.peek().at;
-  state.expected_next = "WITH (topic = '...') or the end";
+  state.expected_next = "WITH (topic = '...') or end of statement";
   if (!in.take_words("with")) return table;
   WEIR_TRY(table.options, parse_options(in, "topic, format, partitions"));
-  state.expected_next = "; or the end";
+  state.expected_next = "\";\" or end of input";
   return table;
 }
 
@@ -128,7 +131,7 @@ Result<Statement> parse_insert(TokenStream& in, ParseState& state) {
     } while (in.take_symbol(","));
     WEIR_CHECK(in.expect_list_end());
   }
-  if (in.is_at("default")) return in.error_at(in.peek(), SqlState::kSyntaxError, "a row needs a value", kRowHint);
+  if (in.is_at("default")) return in.error_at(in.peek(), SqlState::kSyntaxError, "DEFAULT VALUES is not supported", kRowHint);
   if (in.take_words("values")) {
     state.is_stored_query = false;
     do {
@@ -137,7 +140,7 @@ Result<Statement> parse_insert(TokenStream& in, ParseState& state) {
       insert.rows.push_back(std::move(*values));
     } while (in.take_symbol(","));
     state.is_stored_query = true;
-    state.expected_next = "\",\" and a row, or the end";
+    state.expected_next = "\",\" or end of statement";
   } else if (in.is_at("select") || in.is_at("with") || in.is_at_symbol("(")) {
     WEIR_TRY(Statement query, parse_ad_hoc_query(in, state));
     insert.query = std::move(std::get<SelectStatement>(query.what));
@@ -146,10 +149,9 @@ Result<Statement> parse_insert(TokenStream& in, ParseState& state) {
   }
   if (in.is_at("on"))
     return in.error_at(in.peek(), SqlState::kFeatureNotSupported,
-                       "ON CONFLICT is not needed: a row with a key that is there takes the place of the old one",
-                       "leave it out");
+                       "ON CONFLICT is not supported: INSERT always replaces the row with the same primary key", "remove it");
   if (in.is_at("returning"))
-    return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "RETURNING is not there", "ask for the rows with SELECT");
+    return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "RETURNING is not supported", "query the rows with SELECT");
   Statement statement;
   statement.what = std::move(insert);
   return statement;
@@ -177,7 +179,8 @@ Result<Statement> parse_update(TokenStream& in, ParseState& state) {
     WEIR_CHECK(in.expect_words("set"));
     do {
       if (in.is_at_symbol("("))
-        return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "columns are set one by one", "write SET a = 1, b = 2");
+        return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "multiple-column assignment is not supported",
+                           "use SET a = 1, b = 2");
       WEIR_TRY(Identifier column, in.expect_name("a column"));
       WEIR_CHECK(in.expect_symbol("="));
       SelectItem item;
@@ -186,13 +189,13 @@ Result<Statement> parse_update(TokenStream& in, ParseState& state) {
       update.columns.push_back(std::move(column));
     } while (in.take_symbol(","));
   }
-  state.expected_next = update.is_deletion ? "WHERE or the end" : "\",\", WHERE or the end";
+  state.expected_next = update.is_deletion ? "WHERE or end of statement" : "\",\", WHERE or end of statement";
   if (in.is_at("from") || in.is_at("using"))
-    return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "one table is changed by its own rows",
-                       "leave the other relation out");
+    return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "UPDATE ... FROM and DELETE ... USING are not supported",
+                       "remove the other relation");
   if (in.take_words("where")) {
     WEIR_TRY(query.where, parse_expression(in, state));
-    state.expected_next = "AND, OR or the end";
+    state.expected_next = "AND, OR or end of statement";
   }
   state.is_stored_query = true;
   SelectItem all;

@@ -44,10 +44,9 @@ Result<void> parse_frame(TokenStream& in, WindowSpec& window) {
   }
   const bool has_distance = window.begin.value_or(0) != 0 || window.end.value_or(0) != 0;
   if (!window.counts_rows && has_distance)
-    return in.error_at(kind, SqlState::kFeatureNotSupported, "RANGE and GROUPS with a distance are not there yet",
-                       "write ROWS BETWEEN 5 PRECEDING AND CURRENT ROW");
-  if (in.is_at("exclude"))
-    return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "EXCLUDE is not there yet", "leave it out");
+    return in.error_at(kind, SqlState::kFeatureNotSupported, "RANGE and GROUPS with offset PRECEDING/FOLLOWING are not supported",
+                       "use ROWS, as in ROWS BETWEEN 5 PRECEDING AND CURRENT ROW");
+  if (in.is_at("exclude")) return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "EXCLUDE is not supported", "remove it");
   return {};
 }
 
@@ -55,7 +54,7 @@ Result<void> parse_frame(TokenStream& in, WindowSpec& window) {
 
 Result<std::shared_ptr<WindowSpec>> parse_window_spec(TokenStream& in, ParseState& state) {
   const Span begin = in.peek().at;
-  if (!in.is_at_symbol("(")) return in.unexpected("(PARTITION BY ... ORDER BY ...) or the name of a window");
+  if (!in.is_at_symbol("(")) return in.unexpected("(PARTITION BY ... ORDER BY ...) or a window name");
   in.take();
   auto window = std::make_shared<WindowSpec>();
   if (in.take_words("partition")) {
@@ -67,7 +66,7 @@ Result<std::shared_ptr<WindowSpec>> parse_window_spec(TokenStream& in, ParseStat
   }
   if (in.take_words("order")) WEIR_CHECK(parse_order_by(in, state, window->order));
   if (in.is_at("rows") || in.is_at("range") || in.is_at("groups")) WEIR_CHECK(parse_frame(in, *window));
-  if (!in.take_symbol(")")) return in.unexpected("PARTITION BY, ORDER BY, ROWS or )");
+  if (!in.take_symbol(")")) return in.unexpected("PARTITION BY, ORDER BY, ROWS or \")\"");
   window->at = in.since(begin);
   return window;
 }
@@ -78,7 +77,7 @@ Result<void> parse_window_clause(TokenStream& in, ParseState& state, size_t firs
   if (in.is_at("window") && in.peek(2).is_word("as")) {
     in.take();
     do {
-      WEIR_TRY(const Identifier word, in.expect_name("a name for the window"));
+      WEIR_TRY(const Identifier word, in.expect_name("a window name"));
       WEIR_CHECK(in.expect_words("as"));
       WEIR_TRY(std::shared_ptr<WindowSpec> window, parse_window_spec(in, state));
       known.emplace_back(word.text, std::move(window));
@@ -89,7 +88,7 @@ Result<void> parse_window_clause(TokenStream& in, ParseState& state, size_t firs
     const auto found = std::ranges::find(known, word.text, &std::pair<std::string, std::shared_ptr<WindowSpec>>::first);
     if (found == known.end())
       return in.text().error_at(word.at, SqlState::kUndefinedObject, "window \"" + word.text + "\" does not exist",
-                                "write WINDOW " + word.text + " AS (PARTITION BY ... ORDER BY ...)");
+                                "add WINDOW " + word.text + " AS (PARTITION BY ... ORDER BY ...)");
     expr->over = found->second;
   }
   state.window_references.resize(first);

@@ -11,13 +11,13 @@ Result<std::optional<Statement>> parse_statement(TokenStream& in, std::vector<st
   const Span begin = in.peek().at;
   ParseState state;
   state.topics = topics;
-  state.expected_next = "; or the end";
+  state.expected_next = "\";\" or end of input";
   WEIR_TRY(Statement statement, parse_statement_body(in, state));
   statement.at = in.since(begin);
   if (in.peek().kind != TokenKind::kEnd && !in.take_symbol(";")) return in.unexpected(state.expected_next);
   if (!state.window_references.empty()) {
-    return in.text().error_at(state.window_references[0].second.at, SqlState::kUndefinedObject, "here a window has no name",
-                              "write OVER (PARTITION BY ... ORDER BY ...)");
+    return in.text().error_at(state.window_references[0].second.at, SqlState::kUndefinedObject,
+                              "named windows are not allowed here", "use OVER (PARTITION BY ... ORDER BY ...)");
   }
   return statement;
 }

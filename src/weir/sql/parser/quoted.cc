@@ -93,15 +93,15 @@ Quoted between(std::string_view sql, size_t begin, size_t at, char quote, bool h
   while (true) {
     const size_t stop = sql.find_first_of(has_escapes ? "'\\" : quote == '"' ? "\"" : "'", at);
     if (stop == std::string_view::npos) {
-      return malformed(begin, quote == '"' ? "this name does not end" : "this text does not end",
+      return malformed(begin, quote == '"' ? "unterminated quoted identifier" : "unterminated quoted string",
                        quote == '"' ? "expected \"" : "expected '");
     }
     out.text += sql.substr(at, stop - at);
     at = stop;
     if (sql[at] == '\\') {
-      if (at + 1 == sql.size()) return malformed(begin, "this text does not end", "expected '");
+      if (at + 1 == sql.size()) return malformed(begin, "unterminated quoted string", "expected '");
       if (const size_t escape = at; !append_escape(out.text, sql, at)) {
-        return malformed(escape, "no character has this number", "expected \\uXXXX or \\UXXXXXXXX");
+        return malformed(escape, "invalid Unicode escape", "expected \\uXXXX or \\UXXXXXXXX");
       }
       continue;
     }
@@ -130,7 +130,7 @@ std::optional<Quoted> dollars(std::string_view sql, size_t begin) {
   const std::string_view tag = sql.substr(begin, at + 1 - begin);
   const size_t end = sql.find(tag, at + 1);
   if (end == std::string_view::npos)
-    return malformed(begin, "this text does not end", "it ends with the same signs as it begins");
+    return malformed(begin, "unterminated dollar-quoted string", "close it with the tag that opens it");
   Quoted out;
   out.text = sql.substr(at + 1, end - at - 1);
   out.end = end + tag.size();
@@ -144,19 +144,22 @@ std::optional<Quoted> read_quoted(std::string_view sql, size_t begin) {
   if (c == '$') {
     auto quoted = dollars(sql, begin);
     if (quoted && quoted->problem.empty() && !is_utf8(quoted->text))
-      return malformed(begin, "this text is no UTF-8", "save the file as UTF-8", SqlState::kCharacterNotInRepertoire);
+      return malformed(begin, "invalid byte sequence for encoding \"UTF8\"", "save the file as UTF-8",
+                       SqlState::kCharacterNotInRepertoire);
     return quoted;
   }
   if (c == 'b' || c == 'B' || c == 'x' || c == 'X')
-    return malformed(begin, "there are no bit strings", "expected text or a number", SqlState::kFeatureNotSupported);
+    return malformed(begin, "bit string constants are not supported", "use a string or a number", SqlState::kFeatureNotSupported);
   const bool has_prefix = c != '\'' && c != '"';
   Quoted quoted = between(sql, begin, begin + (has_prefix ? 2 : 1), c == '"' ? '"' : '\'', c == 'e' || c == 'E');
   if (!quoted.problem.empty()) return quoted;
   if (!is_utf8(quoted.text))
-    return malformed(begin, "this text is no UTF-8", "save the file as UTF-8", SqlState::kCharacterNotInRepertoire);
-  if (quoted.text.contains('\0')) return malformed(begin, "text cannot have a byte 0", "", SqlState::kCharacterNotInRepertoire);
+    return malformed(begin, "invalid byte sequence for encoding \"UTF8\"", "save the file as UTF-8",
+                     SqlState::kCharacterNotInRepertoire);
+  if (quoted.text.contains('\0'))
+    return malformed(begin, "invalid byte sequence for encoding \"UTF8\": 0x00", "", SqlState::kCharacterNotInRepertoire);
   if (c == '"' && quoted.text.empty())
-    return malformed(begin, "a name has at least one character", "text stands in single quotes: ''");
+    return malformed(begin, "zero-length delimited identifier", "use single quotes for an empty string: ''");
   return quoted;
 }
 

@@ -60,12 +60,12 @@ Result<void> TokenStream::expect_words(std::string_view words) {
 
 Result<void> TokenStream::expect_symbol(std::string_view symbol) {
   if (take_symbol(symbol)) return {};
-  return unexpected(symbol);
+  return unexpected(fmt::format("\"{}\"", symbol));
 }
 
 Result<void> TokenStream::expect_list_end() {
   if (take_symbol(")")) return {};
-  return unexpected("\",\" or )");
+  return unexpected("\",\" or \")\"");
 }
 
 Span TokenStream::since(Span begin) const { return {begin.begin, position_ == 0 ? begin.end : tokens_[position_ - 1].at.end}; }
@@ -84,16 +84,16 @@ std::unexpected<Error> TokenStream::unexpected(std::string_view expected) const 
     const Token& alias = tokens_[*bare_alias_];
     const std::string_view meant = here.is_symbol("(") || here.is_symbol(".") ? "" : nearest(alias.text, kAfterNames);
     const std::string hint =
-        meant.empty() ? "expected \",\" before it" : fmt::format("expected {}; nearest: {}", expected, meant);
+        meant.empty() ? "expected \",\" before it" : fmt::format("expected {}; {}", expected, did_you_mean(meant));
     if (!meant.empty() || here.kind == TokenKind::kSymbol) {
-      return error_at(alias, SqlState::kSyntaxError, fmt::format("syntax error at \"{}\"", text_.at(alias.at)), hint);
+      return error_at(alias, SqlState::kSyntaxError, fmt::format("syntax error at or near \"{}\"", text_.at(alias.at)), hint);
     }
   }
   if (const UnsupportedSyntax* known = unsupported_clause(rest()))
     return error_at(here, known->state, known->summary, known->hint);
   const std::string hint = fmt::format("expected {}", expected);
-  if (here.kind == TokenKind::kEnd) return error_at(here, SqlState::kSyntaxError, "the statement ends too early", hint);
-  return error_at(here, SqlState::kSyntaxError, fmt::format("syntax error at \"{}\"", text_.at(here.at)), hint);
+  if (here.kind == TokenKind::kEnd) return error_at(here, SqlState::kSyntaxError, "syntax error at end of input", hint);
+  return error_at(here, SqlState::kSyntaxError, fmt::format("syntax error at or near \"{}\"", text_.at(here.at)), hint);
 }
 
 Result<Identifier> TokenStream::expect_name(std::string_view expected) {
@@ -103,8 +103,8 @@ Result<Identifier> TokenStream::expect_name(std::string_view expected) {
   const KeywordCategory kind = keyword_category(here.text);
   if (kind == KeywordCategory::kUnreserved || kind == KeywordCategory::kColumnName) return identifier_of(take());
   if (unsupported_clause(rest()) != nullptr) return unexpected(expected);
-  return error_at(here, SqlState::kSyntaxError, fmt::format("{} is a word of SQL", text_.at(here.at)),
-                  fmt::format("expected {}; as a name it stands in double quotes: \"{}\"", expected, here.text));
+  return error_at(here, SqlState::kSyntaxError, fmt::format("syntax error at or near \"{}\"", text_.at(here.at)),
+                  fmt::format("expected {}; to use a reserved word as a name, quote it: \"{}\"", expected, here.text));
 }
 
 Result<Identifier> TokenStream::expect_string(std::string_view expected) {

@@ -4,68 +4,70 @@ namespace weir::sql {
 
 namespace {
 
-constexpr std::string_view kSourceHint = "write CREATE SOURCE name (column type, ...) WITH (topic = '...', format = 'json')";
-constexpr std::string_view kClockHint =
-    "a view changes with its records only; for a time that goes on take the column of event time";
+constexpr std::string_view kSourceHint = "use CREATE SOURCE name (column type, ...) WITH (topic = '...', format = 'json')";
+constexpr std::string_view kClockHint = "a view changes only when its input does; use the event time column";
 
 constexpr UnsupportedSyntax kStatements[] = {
-    {"table", "TABLE name is not there", "write SELECT * FROM name"},
-    {"truncate", "TRUNCATE is not there", "write DELETE FROM name"},
-    {"copy", "COPY is not there", "write INSERT INTO name VALUES (...), (...), or weir produce TOPIC < FILE"},
-    {"drop stream", "DROP STREAM is ksqlDB's", "write DROP SOURCE name", SqlState::kSyntaxError},
-    {"alter", "ALTER supports only OWNER TO, PAUSE and RESUME", "write CREATE OR REPLACE ..."},
-    {"begin", "there are no transactions", "statements sent together are done together"},
-    {"start", "there are no transactions", "statements sent together are done together"},
-    {"commit", "there are no transactions", "statements sent together are done together"},
-    {"rollback", "there are no transactions", "statements sent together are done together"},
-    {"set", "there is nothing to SET", "leave it out"},
-    {"use", "there are no databases", "leave it out", SqlState::kSyntaxError},
-    {"print", "PRINT is ksqlDB's", "weir consume TOPIC", SqlState::kSyntaxError},
+    {"table", "TABLE is not supported", "use SELECT * FROM name"},
+    {"truncate", "TRUNCATE is not supported", "use DELETE FROM name"},
+    {"copy", "COPY is not supported", "use INSERT INTO name VALUES (...), (...), or weir produce TOPIC < FILE"},
+    {"drop stream", "DROP STREAM is ksqlDB syntax and is not supported", "use DROP SOURCE name", SqlState::kSyntaxError},
+    {"alter", "ALTER supports only OWNER TO, PAUSE and RESUME", "use CREATE OR REPLACE ..."},
+    {"begin", "transactions are not supported", "statements sent in one request are applied together"},
+    {"start", "transactions are not supported", "statements sent in one request are applied together"},
+    {"commit", "transactions are not supported", "statements sent in one request are applied together"},
+    {"rollback", "transactions are not supported", "statements sent in one request are applied together"},
+    {"set", "SET is only supported in PostgreSQL sessions", "remove it"},
+    {"use", "multiple databases are not supported", "remove it", SqlState::kSyntaxError},
+    {"print", "PRINT is ksqlDB syntax and is not supported", "use weir consume TOPIC", SqlState::kSyntaxError},
 };
 
 // Behind CREATE.
 constexpr UnsupportedSyntax kCreations[] = {
-    {"stream", "CREATE STREAM is ksqlDB's", kSourceHint, SqlState::kSyntaxError},
-    {"index", "indexes are not there yet", "GROUP BY a column to look it up at once"},
-    {"topic", "topics are not made with SQL", "weir topic create NAME", SqlState::kSyntaxError},
-    {"connection", "there are no connections", kSourceHint, SqlState::kSyntaxError},
-    {"function", "functions cannot be made", "write the expression in a view"},
-    {"schema", "there are no schemas", "one name is enough"},
-    {"database", "there are no databases", "one name is enough"},
+    {"stream", "CREATE STREAM is ksqlDB syntax and is not supported", kSourceHint, SqlState::kSyntaxError},
+    {"index", "indexes are not supported", "for fast lookups, create a materialized view grouped by the column"},
+    {"topic", "CREATE TOPIC is not supported", "use weir topic create NAME", SqlState::kSyntaxError},
+    {"connection", "CREATE CONNECTION is not supported", kSourceHint, SqlState::kSyntaxError},
+    {"function", "CREATE FUNCTION is not supported", "put the expression in a view"},
+    {"schema", "CREATE SCHEMA is not supported", "use unqualified names"},
+    {"database", "multiple databases are not supported", "use unqualified names"},
 };
 
 constexpr UnsupportedSyntax kClauses[] = {
-    {"emit", "EMIT is ksqlDB's and Flink's", "leave it out: a view always shows its changes", SqlState::kSyntaxError},
-    {"window tumbling", "WINDOW is ksqlDB's", "write FROM TUMBLE(relation, time_column, INTERVAL '1 hour') GROUP BY window_start",
+    {"emit", "EMIT is ksqlDB and Flink syntax and is not supported", "remove it; a view always emits its changes",
      SqlState::kSyntaxError},
-    {"window hopping", "WINDOW is ksqlDB's",
-     "write FROM HOP(relation, time_column, INTERVAL '5 minutes', INTERVAL '1 hour') GROUP BY window_start",
+    {"window tumbling", "this WINDOW clause is ksqlDB syntax and is not supported",
+     "use FROM TUMBLE(relation, time_column, INTERVAL '1 hour') GROUP BY window_start", SqlState::kSyntaxError},
+    {"window hopping", "this WINDOW clause is ksqlDB syntax and is not supported",
+     "use FROM HOP(relation, time_column, INTERVAL '5 minutes', INTERVAL '1 hour') GROUP BY window_start",
      SqlState::kSyntaxError},
-    {"window session", "session windows are not there yet", "write FROM TUMBLE(relation, time_column, INTERVAL '1 hour')",
+    {"window session", "session windows are not supported", "use FROM TUMBLE(relation, time_column, INTERVAL '1 hour')",
      SqlState::kSyntaxError},
-    {"for system_time", "FOR SYSTEM_TIME is not there yet", "leave it out", SqlState::kSyntaxError},
-    {"for", "there are no locks", "leave it out"},
-    {"partition by", "PARTITION BY is ksqlDB's", "leave it out: GROUP BY works with any partitioning", SqlState::kSyntaxError},
-    {"asof", "ASOF JOIN is not there yet", "join with the newest row: DISTINCT ON in a view", SqlState::kSyntaxError},
-    {"tablesample", "TABLESAMPLE is not there", "take a part by a column: WHERE user_id % 100 = 0"},
-    {"format", "FORMAT and ENCODE are RisingWave's", "write WITH (topic = '...', format = 'json')", SqlState::kSyntaxError},
-    {"include", "INCLUDE is RisingWave's", "leave it out: _key, _partition, _offset and _timestamp are always there",
+    {"for system_time", "FOR SYSTEM_TIME is not supported", "remove it", SqlState::kSyntaxError},
+    {"for", "row locking is not supported", "remove it"},
+    {"partition by", "PARTITION BY is ksqlDB syntax and is not supported here", "remove it; GROUP BY works with any partitioning",
      SqlState::kSyntaxError},
+    {"asof", "ASOF JOIN is not supported", "join a view that selects the latest row with DISTINCT ON", SqlState::kSyntaxError},
+    {"tablesample", "TABLESAMPLE is not supported", "sample by a column, as in WHERE user_id % 100 = 0"},
+    {"format", "FORMAT and ENCODE are RisingWave syntax and are not supported", "use WITH (topic = '...', format = 'json')",
+     SqlState::kSyntaxError},
+    {"include", "INCLUDE is RisingWave syntax and is not supported",
+     "remove it; _key, _partition, _offset and _timestamp are always available", SqlState::kSyntaxError},
 };
 
 constexpr UnsupportedSyntax kExpressions[] = {
-    {"row (", "there are no rows as values", "name the columns one by one"},
-    {"current_timestamp", "a view cannot ask the clock", kClockHint},
-    {"current_date", "a view cannot ask the clock", kClockHint},
-    {"current_time", "a view cannot ask the clock", kClockHint},
-    {"localtimestamp", "a view cannot ask the clock", kClockHint},
-    {"localtime", "a view cannot ask the clock", kClockHint},
-    {"now (", "a view cannot ask the clock", kClockHint},
-    {"proctime (", "PROCTIME is Flink's, and a view cannot ask the clock", kClockHint, SqlState::kUndefinedFunction},
+    {"row (", "row values are not supported", "list the columns individually"},
+    {"current_timestamp", "a view cannot use the current time", kClockHint},
+    {"current_date", "a view cannot use the current time", kClockHint},
+    {"current_time", "a view cannot use the current time", kClockHint},
+    {"localtimestamp", "a view cannot use the current time", kClockHint},
+    {"localtime", "a view cannot use the current time", kClockHint},
+    {"now (", "a view cannot use the current time", kClockHint},
+    {"proctime (", "PROCTIME is a Flink function and is not supported", kClockHint, SqlState::kUndefinedFunction},
     {"random (", "a view cannot use random numbers", "its rows must be the same after a restart"},
-    {"grouping sets", "GROUPING SETS are not there yet", "make a view of each"},
-    {"rollup (", "ROLLUP is not there yet", "make a view of each"},
-    {"cube (", "CUBE is not there yet", "make a view of each"},
+    {"grouping sets", "GROUPING SETS is not supported", "create one view for each grouping"},
+    {"rollup (", "ROLLUP is not supported", "create one view for each grouping"},
+    {"cube (", "CUBE is not supported", "create one view for each grouping"},
 };
 
 bool begins_with(std::span<const Token> tokens, std::string_view words) {

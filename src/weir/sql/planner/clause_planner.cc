@@ -61,13 +61,13 @@ Result<ExpressionPtr> ClausePlanner::bind_subquery(const Expr& expr, Binder& bin
   const SourceText& text = planner_.text();
   if (subqueries_.size() >= kNestedMax)
     return text.error_at(expr.at, SqlState::kStatementTooComplex,
-                         fmt::format("there are more than {} queries in {}", kNestedMax, clause_));
+                         fmt::format("at most {} subqueries are allowed in {}", kNestedMax, clause_));
   Subquery subquery{.kind = expr.kind, .is_condition = is_condition, .slot = std::make_shared<ExpressionPtr>()};
   WEIR_TRY(subquery.query, planner_.plan_subquery(*expr.query, binder, subquery.outer));
   if (subquery.outer.domain != nullptr) subquery.domain = subquery.outer.domain->name;
   if (expr.kind != Expr::Kind::kExists && subquery.query.visible != 1) {
     return text.error_at(expr.at, SqlState::kSyntaxError, "subquery must return only one column",
-                         fmt::format("it has {}", subquery.query.visible));
+                         fmt::format("number of columns: {}", subquery.query.visible));
   }
   // EXISTS (SELECT FROM ...) has no column.
   const columnar::Type column = subquery.query.visible == 0 ? columnar::Type{} : subquery.query.plan->schema->fields[0].type;
@@ -75,7 +75,8 @@ Result<ExpressionPtr> ClausePlanner::bind_subquery(const Expr& expr, Binder& bin
   if (expr.kind == Expr::Kind::kQuery) subquery.type = column;
   if (expr.kind == Expr::Kind::kArrayQuery) {
     if (column.kind == TypeKind::kArray)
-      return text.error_at(expr.at, SqlState::kFeatureNotSupported, "arrays have one dimension", "take jsonb for lists of lists");
+      return text.error_at(expr.at, SqlState::kFeatureNotSupported, "multidimensional arrays are not supported",
+                           "use jsonb for nested arrays");
     subquery.type = columnar::array_of(column.kind);
   }
   if (expr.kind == Expr::Kind::kInQuery) WEIR_CHECK(bind_in(expr, binder, subquery));
@@ -110,8 +111,8 @@ Result<void> ClausePlanner::bind_in(const Expr& expr, Binder& binder, Subquery& 
 Result<ExpressionPtr> ClausePlanner::bind_set_function(const Expr& expr, ExpressionPtr array, Binder&) {
   if (!has_windows_) {
     return planner_.text().error_at(expr.words[0].at, SqlState::kFeatureNotSupported,
-                                    fmt::format("{} gives several rows, which cannot be in {}", expr.words[0].text, clause_),
-                                    "put it behind FROM");
+                                    fmt::format("set-returning functions are not allowed in {}", clause_),
+                                    "move it to the FROM clause");
   }
   if (std::ranges::any_of(expr.operands, has_set_returning_call)) {
     return planner_.text().error_at(expr.words[0].at, SqlState::kFeatureNotSupported,

@@ -56,7 +56,7 @@ Result<int64_t> constant_row_count(const SourceText& text, const Expr& expr) {
   const Result<ExpressionPtr> whole = columnar::make_cast(bound, {TypeKind::kBigint}, true);
   const Result<columnar::Value> value = whole ? columnar::constant(**whole) : fail(whole.error());
   if (!value) return text.error_at(expr.at, value.error());
-  if (value->is_null()) return text.error_at(expr.at, SqlState::kNullValueNotAllowed, "a number of rows is expected here");
+  if (value->is_null()) return text.error_at(expr.at, SqlState::kNullValueNotAllowed, "row count must not be null");
   // No partition is as large as this, and positions that far away are computed without overflow.
   constexpr int64_t kRowsMax = INT64_MAX / 2;
   return std::clamp(std::get<int64_t>(value->datum), -kRowsMax, kRowsMax);
@@ -73,12 +73,11 @@ Result<ExpressionPtr> ClausePlanner::bind_window_call(const Expr& expr, Binder& 
   const SourceText& text = planner_.text();
   if (!has_windows_) {
     return text.error_at(expr.words[0].at, SqlState::kWindowingError,
-                         fmt::format("a window function cannot stand in {}", clause_),
-                         "compute it in a query within FROM, then ask for it");
+                         fmt::format("window functions are not allowed in {}", clause_), "compute it in a subquery in FROM");
   }
   if (windows_.size() == kWindowsMax)
     return text.error_at(expr.at, SqlState::kStatementTooComplex,
-                         fmt::format("there are more than {} window functions", kWindowsMax));
+                         fmt::format("a query can have at most {} window functions", kWindowsMax));
   const size_t windows_before = windows_.size();
   const size_t arrays_before = arrays_.size();
   Window window{.slot = std::make_shared<ExpressionPtr>()};
@@ -116,14 +115,15 @@ Result<void> ClausePlanner::bind_function(const Expr& expr, Binder& binder, Wind
   const auto known = std::ranges::find(kFunctions, name.text, &WindowFunctionEntry::name);
   if (known == std::end(kFunctions)) {
     if (!is_aggregate_name(name.text))
-      return text.error_at(name.at, SqlState::kWrongObjectType, fmt::format("{} is no window function", name.text));
+      return text.error_at(name.at, SqlState::kWrongObjectType,
+                           fmt::format("OVER specified, but {} is not a window function nor an aggregate function", name.text));
     WEIR_TRY(columnar::Aggregate aggregate, binder.aggregate_of(expr));
     if (aggregate.is_distinct)
       return text.error_at(name.at, SqlState::kFeatureNotSupported, "DISTINCT is not implemented for window functions");
     if (aggregate.filter != nullptr) {
       if (aggregate.kind == columnar::AggregateKind::kCollect)
-        return text.error_at(name.at, SqlState::kFeatureNotSupported, "FILTER is not there yet for this function with OVER",
-                             "filter the rows in a query within FROM");
+        return text.error_at(name.at, SqlState::kFeatureNotSupported, "FILTER is not supported for this window function",
+                             "filter the rows in a subquery in FROM");
       fold_filter_into_argument(aggregate);
     }
     function.kind = FunctionKind::kAggregate;
@@ -134,8 +134,9 @@ Result<void> ClausePlanner::bind_function(const Expr& expr, Binder& binder, Wind
     return {};
   }
   if (expr.operands.size() < known->arguments_min || expr.operands.size() > known->arguments_max || expr.has_first) {
-    return text.error_at(name.at, SqlState::kUndefinedFunction,
-                         fmt::format("{} takes {} to {} arguments", name.text, known->arguments_min, known->arguments_max));
+    return text.error_at(
+        name.at, SqlState::kUndefinedFunction,
+        fmt::format("function {} requires {} to {} arguments", name.text, known->arguments_min, known->arguments_max));
   }
   function.kind = known->kind;
   function.type = {known->type};
@@ -157,7 +158,7 @@ Result<void> ClausePlanner::bind_function(const Expr& expr, Binder& binder, Wind
       return text.error_at(
           expr.operands[number_at]->at,
           name.text == "ntile" ? SqlState::kInvalidArgumentForNtileFunction : SqlState::kInvalidArgumentForNthValueFunction,
-          "this number must be greater than zero");
+          fmt::format("argument of {} must be greater than zero", name.text));
   }
   if (expr.operands.size() > 2) {
     WEIR_TRY(ExpressionPtr otherwise, binder.bind_operand(*expr.operands[2]));

@@ -28,7 +28,7 @@ Result<void> QueryPlanner::add_keys(const Select& query, const Scope& scope, Ite
       if (ordinal < 1 || ordinal > items.visible) {
         return text_.error_at(expr->at, SqlState::kInvalidColumnReference,
                               fmt::format("GROUP BY position {} is not in select list", written),
-                              fmt::format("it has {}", items.visible));
+                              fmt::format("number of columns: {}", items.visible));
       }
       item = &items.all[ordinal - 1];
     } else if (expr->kind == Expr::Kind::kName && expr->words.size() == 1) {
@@ -47,7 +47,7 @@ Result<void> QueryPlanner::add_keys(const Select& query, const Scope& scope, Ite
     if (item != nullptr) item->key = grouping.places.at(text);
   }
   if (grouping.keys.size() > kKeysMax)
-    return text_.error_at(query.at, SqlState::kTooManyColumns, fmt::format("GROUP BY has more than {} columns", kKeysMax));
+    return text_.error_at(query.at, SqlState::kTooManyColumns, fmt::format("GROUP BY can have at most {} columns", kKeysMax));
   return {};
 }
 

@@ -12,7 +12,7 @@ namespace weir::sql {
 
 namespace {
 
-constexpr std::string_view kWindowHint = "write INTERVAL '1 hour'";
+constexpr std::string_view kWindowHint = "for example: INTERVAL '1 hour'";
 
 bool is_time(const columnar::Type& type) {
   return type.kind == columnar::TypeKind::kTimestamptz || type.kind == columnar::TypeKind::kTimestamp;
@@ -55,17 +55,18 @@ Result<int64_t> bind_duration(const SourceText& text, Span at, const columnar::V
   constexpr int64_t kDayUs = int64_t{24} * 3600 * 1'000'000;
   constexpr int64_t kDaysMax = 36500;
   const auto* interval = std::get_if<columnar::Interval>(&value.datum);
-  if (interval == nullptr) return text.error_at(at, SqlState::kInvalidParameterValue, "this is no length of time", kWindowHint);
+  if (interval == nullptr)
+    return text.error_at(at, SqlState::kInvalidParameterValue, "duration must be of type interval", kWindowHint);
   if (interval->months != 0)
-    return text.error_at(at, SqlState::kInvalidParameterValue, "months and years have no fixed length",
-                         "write days: INTERVAL '30 days'");
+    return text.error_at(at, SqlState::kInvalidParameterValue, "duration cannot contain months or years",
+                         "use days instead: INTERVAL '30 days'");
   if (std::abs(int64_t{interval->days}) > kDaysMax || std::abs(interval->microseconds) > kDaysMax * kDayUs) {
-    return text.error_at(at, SqlState::kInvalidParameterValue, "this time is longer than 100 years");
+    return text.error_at(at, SqlState::kInvalidParameterValue, "duration must not exceed 100 years");
   }
   const int64_t us = interval->days * kDayUs + interval->microseconds;
   if (us < 0 || (us == 0 && !may_be_zero))
     return text.error_at(at, SqlState::kInvalidParameterValue,
-                         fmt::format("this time must be {}", may_be_zero ? "0 or more" : "above 0"));
+                         fmt::format("duration must be {}", may_be_zero ? "zero or greater" : "greater than zero"));
   return us;
 }
 
@@ -78,8 +79,8 @@ Result<QueryPlanner::Input> QueryPlanner::named_input(const Identifier& name) {
   ObjectPtr object = catalog_.find(name.text);
   const bool is_topic = name.text.starts_with(kTopicsSchema);
   if (object == nullptr && is_topic) {
-    return text_.error_at(name.at, SqlState::kFeatureNotSupported, "only a query that is asked once reads a topic by its name",
-                          fmt::format("a view reads a source: SHOW CREATE {} proposes one", text_.at(name.at)));
+    return text_.error_at(name.at, SqlState::kFeatureNotSupported, "topics.NAME can only be used in ad hoc queries",
+                          fmt::format("create a source for the view; SHOW CREATE {} suggests one", text_.at(name.at)));
   }
   if (object == nullptr) {
     std::vector<std::string_view> readable;
@@ -87,18 +88,18 @@ Result<QueryPlanner::Input> QueryPlanner::named_input(const Identifier& name) {
       if (one->plan != nullptr && one->kind != ObjectKind::kSystemTable) readable.push_back(known);
     }
     std::string hint = suggest_names(name.text, std::move(readable));
-    if (hint.empty()) hint = "write CREATE SOURCE first";
+    if (hint.empty()) hint = "create it with CREATE SOURCE";
     return text_.relation_error_at(name.at, name.text, SqlState::kUndefinedTable,
                                    fmt::format("relation \"{}\" does not exist", name.text), hint);
   }
   if (object->plan == nullptr) {
     return text_.error_at(name.at, SqlState::kWrongObjectType,
-                          fmt::format("\"{}\" is {}, which cannot be read", name.text, kind_with_article(object->kind)),
-                          "make a view of its query");
+                          fmt::format("cannot select from \"{}\" because it is {}", name.text, kind_with_article(object->kind)),
+                          "create a view with the same query");
   }
   if (is_view_ && object->kind == ObjectKind::kSystemTable) {
-    return text_.error_at(name.at, SqlState::kFeatureNotSupported, "only a query that is asked once reads a system table",
-                          "ask for it when you read the view");
+    return text_.error_at(name.at, SqlState::kFeatureNotSupported, "system tables can only be used in ad hoc queries",
+                          "join it when querying the view");
   }
   if (std::ranges::find(reads_, name.text) == reads_.end()) reads_.push_back(name.text);
   Input input;
@@ -161,7 +162,9 @@ Result<void> QueryPlanner::rename(const Relation& from, Input& input) const {
   }
   if (next == from.column_names.size()) return {};
   return text_.error_at(from.column_names[next].at, SqlState::kInvalidColumnReference,
-                        fmt::format("there are {} columns, but more names", next), "leave it out");
+                        fmt::format("table \"{}\" has {} columns available but {} columns specified",
+                                    from.alias ? from.alias->text : from.name.text, next, from.column_names.size()),
+                        "remove the extra column names");
 }
 
 // A function that gives rows: by itself, or for each row of `before`, whose columns it may read. `keeps_empty`: a
@@ -245,20 +248,22 @@ Result<void> QueryPlanner::add_windows(const Relation& from, Input& input) const
   WEIR_TRY(const size_t time, Binder(text_, input.scope, function).column(name));
   if (!is_time(schema.fields[time].type)) {
     return text_.error_at(name.at, SqlState::kDatatypeMismatch,
-                          fmt::format("\"{}\" is no time but {}", from.time_column.text, name_of(schema.fields[time].type)),
-                          "windows need a column of type timestamptz or timestamp");
+                          fmt::format("column \"{}\" must be of type timestamptz or timestamp, not type {}",
+                                      from.time_column.text, name_of(schema.fields[time].type)),
+                          "choose the column that holds the event time");
   }
   if (!is_event_time(*input.query.plan, time, catalog_)) {
     const std::string& column = from.time_column.text;
     return text_.error_at(
         name.at, SqlState::kInvalidColumnReference,
-        fmt::format("\"{}\" is not the event time of \"{}\", by which windows close", column, from.name.text),
-        fmt::format("write WATERMARK FOR {0} AS {0} into the source, or GROUP BY date_trunc('hour', {0})", column));
+        fmt::format("column \"{}\" is not an event time column of \"{}\"", column, from.name.text),
+        fmt::format("add WATERMARK FOR {0} AS {0} to the source, or use GROUP BY date_trunc('hour', {0})", column));
   }
   for (const std::string_view added : {"window_start", "window_end"}) {
     if (!schema.find(added)) continue;
     return text_.error_at(from.name.at, SqlState::kDuplicateColumn,
-                          fmt::format("\"{}\" has a column {} already", from.name.text, added), "give it another name in a view");
+                          fmt::format("column \"{}\" of relation \"{}\" already exists", added, from.name.text),
+                          "rename it in a view");
   }
   const auto length_of = [&](const Expr& expr) -> Result<int64_t> {
     const Scope no_columns = Scope::empty();
@@ -279,9 +284,8 @@ Result<void> QueryPlanner::add_windows(const Relation& from, Input& input) const
     constexpr int64_t kOverlapsMax = 1000;
     WEIR_TRY(slide_us, length_of(*from.slide));
     if (window_us % slide_us != 0 || window_us / slide_us > kOverlapsMax) {
-      return text_.error_at(from.window->at, SqlState::kInvalidParameterValue,
-                            "the length of a window must be a multiple of how often one begins",
-                            fmt::format("at most {} times as long", kOverlapsMax));
+      return text_.error_at(from.window->at, SqlState::kInvalidParameterValue, "window size must be a multiple of the slide",
+                            fmt::format("the size can be at most {} times the slide", kOverlapsMax));
     }
   }
   input.query.plan = windowed(input.query.plan, time, window_us, slide_us);

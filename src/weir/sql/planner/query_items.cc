@@ -61,7 +61,7 @@ Result<void> QueryPlanner::add_star(const Expr& star, const Scope& scope, std::v
   if (relation == nullptr || found > 0) return {};
   const std::vector<std::string_view> known = scope.relations();
   return text_.error_at(star.at, SqlState::kUndefinedTable, fmt::format("missing FROM-clause entry for table \"{}\"", *relation),
-                        known.size() < 2 ? "write * alone" : suggest_names(*relation, known));
+                        known.size() < 2 ? "use an unqualified *" : suggest_names(*relation, known));
 }
 
 Result<QueryPlanner::Items> QueryPlanner::items(const Select& query, const Scope& scope, QueryRole role) {
@@ -74,14 +74,15 @@ Result<QueryPlanner::Items> QueryPlanner::items(const Select& query, const Scope
       items.all.push_back({one.name ? one.name->text : default_column_name(expr), &expr, 0, one.name ? one.name->at : expr.at});
     }
     if (items.all.size() > kColumnsMax)
-      return text_.error_at(query.at, SqlState::kTooManyColumns, fmt::format("there are more than {} columns", kColumnsMax));
+      return text_.error_at(query.at, SqlState::kTooManyColumns,
+                            fmt::format("target lists can have at most {} entries", kColumnsMax));
   }
   items.visible = items.all.size();
   std::set<std::string_view> names;
   for (const Item& item : items.all) {  // a view is read by them
     if (role != QueryRole::kView || names.insert(item.name).second) continue;
-    return text_.error_at(item.at, SqlState::kDuplicateColumn, fmt::format("column \"{}\" is there twice", item.name),
-                          "give one of them another name with AS");
+    return text_.error_at(item.at, SqlState::kDuplicateColumn, fmt::format("column \"{}\" specified more than once", item.name),
+                          "rename one of them with AS");
   }
   WEIR_CHECK(add_order(query, items));
   if (role == QueryRole::kAdHoc) add_offset_order(query, scope, items);
@@ -93,7 +94,7 @@ Result<void> QueryPlanner::add_order(const Select& query, Items& items) const {
   constexpr size_t kOrderKeysMax = 10'000;  // each is looked up among the others
   if (text_.budget() != nullptr && query.order.size() + query.distinct_on.size() > kOrderKeysMax) {
     return text_.error_at(query.at, SqlState::kTooManyColumns,
-                          fmt::format("ORDER BY and DISTINCT ON have more than {} keys", kOrderKeysMax));
+                          fmt::format("ORDER BY and DISTINCT ON can have at most {} keys", kOrderKeysMax));
   }
   const auto place_of = [&](const Expr& expr, std::string_view clause) -> Result<size_t> {
     if (expr.kind == Expr::Kind::kNumber) {
@@ -103,14 +104,15 @@ Result<void> QueryPlanner::add_order(const Select& query, Items& items) const {
       if (ordinal >= 1 && ordinal <= items.visible) return ordinal - 1;
       return text_.error_at(expr.at, SqlState::kInvalidColumnReference,
                             fmt::format("{} position {} is not in select list", clause, written),
-                            fmt::format("it has {}", items.visible));
+                            fmt::format("number of columns: {}", items.visible));
     }
     const bool is_name = expr.kind == Expr::Kind::kName && expr.words.size() == 1;
     const auto visible = std::ranges::find(items.all, is_name ? expr.words[0].text : std::string(), &Item::name);
     if (is_name && visible != items.all.end()) return static_cast<size_t>(visible - items.all.begin());
     if (query.is_distinct) {
       return text_.error_at(expr.at, SqlState::kInvalidColumnReference,
-                            fmt::format("with DISTINCT, {} takes columns that SELECT shows", clause), "add it to SELECT");
+                            fmt::format("for SELECT DISTINCT, {} expressions must appear in select list", clause),
+                            "add it to the select list");
     }
     items.all.push_back({fmt::format("?order {}?", items.all.size()), &expr, 0, expr.at});
     return items.all.size() - 1;

@@ -122,8 +122,9 @@ Result<QueryPlanner::Input> QueryPlanner::joined_input(const Join& join) {
   if (join.right.function != nullptr) {  // it may read the columns before it
     const bool is_plain = join.kind == JoinKind::kInner || join.kind == JoinKind::kLeft;
     if (!is_plain || !join.using_columns.empty() || join.is_natural)
-      return text_.error_at(join.at, SqlState::kFeatureNotSupported, "a function that gives rows cannot be joined this way",
-                            "write FROM relation, function(...)");
+      return text_.error_at(join.at, SqlState::kFeatureNotSupported,
+                            "RIGHT JOIN, FULL JOIN, USING and NATURAL are not supported with a function",
+                            "use FROM relation, function(...)");
     // One that reads no column before it is a relation like others, which may be joined in any order.
     const bool may_be_alone = join.kind == JoinKind::kInner && outer_ == nullptr;
     Result<Input> alone = may_be_alone ? function_input(join.right, nullptr) : fail(ErrorCode::kInvalidArgument);
@@ -141,8 +142,8 @@ Result<QueryPlanner::Input> QueryPlanner::joined_input(const Join& join) {
     const columnar::Value* const known = conditions.size() == 1 ? conditions[0]->literal() : nullptr;
     const bool is_always = known != nullptr && (is_planner_v1() || (!known->is_null() && std::get<bool>(known->datum)));
     if (join.kind == JoinKind::kLeft && !is_always)
-      return text_.error_at(join.condition->at, SqlState::kFeatureNotSupported, "here ON takes true only",
-                            "write the condition into WHERE");
+      return text_.error_at(join.condition->at, SqlState::kFeatureNotSupported, "LEFT JOIN with a function supports only ON true",
+                            "move the condition to WHERE");
     WEIR_CHECK(check_plan(text_, join.at, *rows.query.plan, conditions));
     rows.query.plan = filtered(rows.query.plan, conditions);
     return rows;
@@ -157,7 +158,7 @@ Result<QueryPlanner::Input> QueryPlanner::joined_inputs(const Join& join, Input 
     if (std::ranges::find(known, relation) == known.end()) continue;
     return text_.error_at(join.right.at, SqlState::kDuplicateAlias,
                           fmt::format("table name \"{}\" specified more than once", relation),
-                          fmt::format("give one of them another name: {} AS other", relation));
+                          fmt::format("add an alias: {} AS other", relation));
   }
   Input both;
   WEIR_CHECK(join_on(join, left, right, both));
@@ -203,8 +204,8 @@ Result<void> QueryPlanner::join_on(const Join& join, Input& left, const Input& r
     ClausePlanner clause_planner(*this, outer_, false, "ON");
     WEIR_TRY(conditions, Binder(text_, both.scope, "ON", nullptr, &clause_planner).conditions(*join.condition));
     if (!clause_planner.is_empty())
-      return text_.error_at(join.condition->at, SqlState::kFeatureNotSupported, "a query cannot stand in ON",
-                            "write the condition into WHERE");
+      return text_.error_at(join.condition->at, SqlState::kFeatureNotSupported, "subqueries are not supported in JOIN conditions",
+                            "move the condition to WHERE");
   }
   WEIR_CHECK(check_plan(text_, join.at, *pairs, conditions));
   if (join.kind == JoinKind::kInner) {
@@ -252,8 +253,8 @@ Result<void> QueryPlanner::merge_columns(const Join& join, const Input& left, co
   }
   if (names.empty()) return {};
   if (join.kind == JoinKind::kFull)
-    return text_.error_at(join.at, SqlState::kFeatureNotSupported, "FULL JOIN takes ON",
-                          "write ON a.column = b.column, and coalesce(a.column, b.column)");
+    return text_.error_at(join.at, SqlState::kFeatureNotSupported, "FULL JOIN is not supported with USING or NATURAL",
+                          "use ON a.column = b.column, and select coalesce(a.column, b.column)");
   std::vector<ScopeColumn> merged;
   for (const Identifier& name : names) {
     Expr expr;

@@ -63,8 +63,8 @@ Result<Query> QueryPlanner::plan_subquery(const Select& query, Binder& around, O
   constexpr size_t kNestingMax = 10;  // each level is planned twice when it looks at columns around it
   if (nesting_ == kNestingMax) {
     return text_.error_at(query.at, SqlState::kStatementTooComplex,
-                          fmt::format("queries as values are nested more than {} deep", kNestingMax),
-                          "make a view of the inner one");
+                          fmt::format("subqueries in expressions are nested more than {} levels deep", kNestingMax),
+                          "move the inner query to a view");
   }
   outer.around = &around;
   OuterReferences* const before = std::exchange(outer_, &outer);
@@ -87,15 +87,16 @@ Result<void> QueryPlanner::plan_with(const Select& query) {
   constexpr size_t kNamedMax = 100;
   const size_t before = with_.size();
   if (query.with.size() > kNamedMax)
-    return text_.error_at(query.at, SqlState::kStatementTooComplex, fmt::format("WITH names more than {} queries", kNamedMax),
-                          "make views of them");
+    return text_.error_at(query.at, SqlState::kStatementTooComplex, fmt::format("WITH can have at most {} queries", kNamedMax),
+                          "move some of them to views");
   OuterReferences* const outer = std::exchange(outer_, nullptr);
   Result<void> done;
   for (const NamedQuery& named : query.with) {
     const std::string& name = named.name.text;
     const auto is_same = [&](const auto& other) { return other.first == name; };
     if (std::any_of(with_.begin() + static_cast<ptrdiff_t>(before), with_.end(), is_same)) {
-      done = text_.error_at(named.name.at, SqlState::kDuplicateAlias, fmt::format("WITH names \"{}\" twice", name));
+      done = text_.error_at(named.name.at, SqlState::kDuplicateAlias,
+                            fmt::format("WITH query name \"{}\" specified more than once", name));
       break;
     }
     Result<Query> planned = plan_select(*named.query, QueryRole::kNested);
@@ -157,8 +158,8 @@ Result<Query> QueryPlanner::plan_body(const Select& query, QueryRole role) {
   WEIR_CHECK(check_plan(text_, query.at, *from.query.plan));
   if (plan_depth(*from.query.plan) > kPlanDepthMax - 5) {
     return text_.error_at(query.from.at, SqlState::kStatementTooComplex,
-                          fmt::format("more than {} views and queries stand on one another", kPlanDepthMax),
-                          "make one of them a MATERIALIZED VIEW");
+                          fmt::format("views and subqueries are nested more than {} levels deep", kPlanDepthMax),
+                          "make one of them a materialized view");
   }
   WEIR_CHECK(check_order(query, role));
   add_domain(from);
@@ -242,8 +243,8 @@ Result<Query> QueryPlanner::ungrouped_query(const Input& input, const Items& ite
 Result<void> QueryPlanner::check_order(const Select& query, QueryRole role) const {
   const bool has_limit = query.limit != nullptr || query.offset != nullptr;
   if (role != QueryRole::kView || query.order.empty() || has_limit || !query.distinct_on.empty()) return {};
-  return text_.error_at(query.order_at, SqlState::kFeatureNotSupported, "a view has no order",
-                        "order when you read, or write LIMIT too: the first rows of an order");
+  return text_.error_at(query.order_at, SqlState::kFeatureNotSupported, "ORDER BY without LIMIT is not supported in a view",
+                        "sort when querying the view, or add LIMIT to keep the top rows");
 }
 
 // DISTINCT, ORDER BY and LIMIT of what SELECT has computed.

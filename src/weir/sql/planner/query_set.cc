@@ -79,7 +79,7 @@ Result<Query> QueryPlanner::plan_set_operation(const Select& query) {
     if (!parts.empty() && planned.visible != parts[0].visible) {
       return text_.error_at(part.query->at, SqlState::kSyntaxError,
                             fmt::format("each {} query must have the same number of columns", keyword_of(part.operation)),
-                            fmt::format("this one has {}, the first one {}", planned.visible, parts[0].visible));
+                            fmt::format("this query has {}, the first has {}", planned.visible, parts[0].visible));
     }
     parts.push_back(std::move(planned));
   }
@@ -133,7 +133,7 @@ Result<Query> QueryPlanner::plan_set_operation(const Select& query) {
       if (!part.is_all && is_last) all = distinct(std::move(all));
     } else if (part.is_all) {
       return text_.error_at(part.at, SqlState::kFeatureNotSupported,
-                            fmt::format("{} ALL is not there yet", keyword_of(part.operation)), "leave ALL out");
+                            fmt::format("{} ALL is not supported", keyword_of(part.operation)), "remove ALL");
     } else {
       all = intersect_or_except(all, next, part.operation == SetOperation::kIntersect);
     }
@@ -159,8 +159,8 @@ Result<Query> QueryPlanner::plan_values(const Select& query) {
       ClausePlanner clause_planner(*this, nullptr, false, "VALUES");  // for casts and functions of the catalog
       WEIR_TRY(ExpressionPtr value, Binder(text_, no_columns, "VALUES", nullptr, &clause_planner).value(*row[column]));
       if (!clause_planner.is_empty())
-        return text_.error_at(row[column]->at, SqlState::kFeatureNotSupported, "a query cannot stand in VALUES",
-                              "write SELECT ... UNION SELECT ...");
+        return text_.error_at(row[column]->at, SqlState::kFeatureNotSupported, "subqueries are not supported in VALUES",
+                              "use SELECT ... UNION SELECT ...");
       values.push_back(std::move(value));
     }
     // An array cannot hold arrays: it holds their text, which is cast back for each row.
@@ -205,7 +205,7 @@ Result<Query> QueryPlanner::order_set_result(const Select& query, QueryRole role
       if (--column >= result.visible) {
         return text_.error_at(expr.at, SqlState::kInvalidColumnReference,
                               fmt::format("ORDER BY position {} is not in select list", written),
-                              fmt::format("it has {}", result.visible));
+                              fmt::format("number of columns: {}", result.visible));
       }
     } else if (expr.kind == Expr::Kind::kName && expr.words.size() == 1) {
       column = static_cast<size_t>(std::ranges::find(result.names, expr.words[0].text) - result.names.begin());
@@ -216,8 +216,8 @@ Result<Query> QueryPlanner::order_set_result(const Select& query, QueryRole role
       }
     }
     if (column >= result.visible) {
-      return text_.error_at(expr.at, SqlState::kFeatureNotSupported, "here ORDER BY takes names and numbers of columns",
-                            "for more, write SELECT * FROM (... UNION ...) ORDER BY ...");
+      return text_.error_at(expr.at, SqlState::kFeatureNotSupported, "invalid UNION/INTERSECT/EXCEPT ORDER BY clause",
+                            "use output column names or numbers, or SELECT * FROM (... UNION ...) ORDER BY ...");
     }
     result.order.push_back({column, {by.is_descending, by.has_nulls_first.value_or(by.is_descending)}});
   }
