@@ -5,8 +5,8 @@ fingerprint=$(tail -1 shown | sed 's/.*"sha256":"//; s/".*//')
 login=("$weir" login "$name:$port" --user alice --password-file alice.password)
 says "certificates of this node" 0 "$name" "use         server" "signed by   itself" "$fingerprint" -- "$weir" cert show "${owner[@]}"
 says "the same from outside" 0 "$fingerprint" -- "$weir" cert show "$name:$port"
-says "an authority that nobody can be asked about" 2 "$name:$port is signed by an authority that this machine does not know" "--fingerprint" -- "${login[@]}"
-says "another authority" 1 "nothing was sent to it" -- "${login[@]}" --fingerprint "${fingerprint/[0-9A-F]/x}"
+says "an authority that nobody can be asked about" 2 "$name:$port is signed by an unknown CA" "--fingerprint" -- "${login[@]}"
+says "another authority" 1 "no credentials were sent" -- "${login[@]}" --fingerprint "${fingerprint/[0-9A-F]/x}"
 echo wrong >wrong.password
 says "a wrong password" 1 "$name:$port: " -- "$weir" login "$name:$port" --user alice --password-file wrong.password --fingerprint "$fingerprint"
 says "a server without TLS" 1 "does not speak TLS" -- "$weir" login "localhost:$((port + 2))" --user alice --password-file alice.password
@@ -29,12 +29,12 @@ says "and what was typed wins" 1 "--command-config" -- "$weir" topic list -b "lo
 says "SQL takes it" 0 1 -- "$weir" sql --server "$name:$((port + 3))" -c "SELECT 1"
 says "a login anew asks nothing about the authority" 0 "logged in" -- "${login[@]}"
 rm config/weir/client.properties
-says "logout again" 0 "nobody was logged in" -- "$weir" logout
+says "logout again" 0 "not logged in" -- "$weir" logout
 
 "$weir" cert issue payments "${owner[@]}" >payments.pem 2>hint || failed "a certificate for a client"
 holds "says whom it names" grep -qF "User:CN=payments" hint
 says "a client's certificate" 0 "CN=payments" "use         server, client" "364 days left" -- "$weir" cert show payments.pem
-says "a name that no certificate has" 2 "cannot be for" -- "$weir" cert issue "$(printf 'x%.0s' {1..65})" "${owner[@]}"
+says "a name that no certificate has" 2 "invalid certificate name" -- "$weir" cert issue "$(printf 'x%.0s' {1..65})" "${owner[@]}"
 mkdir store
 says "an image trusts the node" 0 "added to store" -- "$weir" cert trust keys/access/ca.pem --store store
 holds "with its certificate" cmp -s keys/access/ca.pem store/weir-*.crt
@@ -55,7 +55,10 @@ says "an import" 0 "within 10 seconds" -- "$weir" cert import "$name.pem" "${own
 stop TERM  # what runs takes it within 10 seconds
 if start host.log --host "$name" --data-dir secure --override "weir.state.dir=keys"; then
   says "clients are shown it" 0 "Corporate authority" -- "$weir" cert show "$name:$port"
-  says "the node's trusted.pem names both" 0 "logged in" -- "${login[@]}" --authority keys/access/trusted.pem
+  says "the node's trusted.pem names both" 0 "logged in" -- "${login[@]}" --ca keys/access/trusted.pem
+  says "--authority is an alias of --ca" 0 "logged in" -- "${login[@]}" --authority keys/access/trusted.pem
   says "its owner comes in" 0 alice -- "$weir" user list "${owner[@]}"
-  says "back to the node's own" 0 "its own certificate" -- "$weir" cert import --own "${owner[@]}"
+  says "back to the node's own" 0 "its generated certificate" -- "$weir" cert import --revert "${owner[@]}"
+  holds "a second import" "$weir" cert import "$name.pem" "${owner[@]}"
+  says "--own is an alias of --revert" 0 "its generated certificate" -- "$weir" cert import --own "${owner[@]}"
 fi

@@ -19,7 +19,7 @@ def main():
     screen = Screen(line)
     screen.awaits(fingerprint)
     answer(screen, "[y/N] ", "n\n")
-    assert screen.ends() == 1 and "nothing was sent" in screen.seen, screen.seen
+    assert screen.ends() == 1 and "no credentials were sent" in screen.seen, screen.seen
 
     screen = Screen(line)
     answer(screen, "[y/N] ", "y\n")

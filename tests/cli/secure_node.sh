@@ -14,11 +14,13 @@ if find_port && start host.log --host "$name" --data-dir secure --override "weir
   cp out seen
   holds "and no more" bash -c "! grep -q salaries seen"
   says "a topic that a user may not read" 1 salaries -- "$weir" consume salaries --max 1 "${alice[@]}"
-  says "which right is missing, and what gives it" 1 'lacks the right "write"' "weir acl allow alice write topic salaries" \
+  says "which right is missing, and what gives it" 1 'lacks the "write" permission' "weir acl allow alice write topic salaries" \
     -- "$weir" produce salaries "${alice[@]}"
   says "a client that says nothing" 1 "--command-config" -- "$weir" topic list --bootstrap-server "$name:$port"
   says "why a user may" 0 orders -- "$weir" acl why alice write topic orders "${owner[@]}"
   says "rules" 0 alice "orders*" -- "$weir" acl list "${owner[@]}"
+  says "user add --expire-tokens" 0 'username="carol"' -- "$weir" user add carol --expire-tokens "${owner[@]}"
+  says "--end-tokens is an alias of --expire-tokens" 0 'username="carol"' -- "$weir" user add carol --end-tokens "${owner[@]}"
   kill -9 "$broker"
   wait "$broker" 2>/dev/null
   if start host.log --host "$name" --data-dir secure --override "weir.state.dir=keys"; then

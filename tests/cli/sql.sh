@@ -19,11 +19,11 @@ asked() {  # LOG: of a broker that runs
   gives "what is created together is created together, or not at all" typed_events "${sql[@]}" -c 'SHOW VIEWS; SHOW SOURCES'
   ((++checks))
   [[ "$("${sql[@]}" <<<'SELECT 2; SELECT 3')" == $'2\n3' ]] || failed "standard input is a script"
-  says "a query that stands there" 2 "weir sql takes statements behind -c" -- "$weir" sql "SELECT 1"
-  says "a command that is near" 2 'there is no command "weir sql laod"; nearest: load' -- "$weir" sql laod
-  says "a form that there is none of" 2 '--format "xml" is none of table' -- "${sql[@]}" --format xml -c "SELECT 1"
+  says "a query that stands there" 2 "pass statements with -c" -- "$weir" sql "SELECT 1"
+  says "a command that is near" 2 'unknown command "weir sql laod"; nearest: load' -- "$weir" sql laod
+  says "a form that there is none of" 2 'invalid value "xml" for --format: expected one of table' -- "${sql[@]}" --format xml -c "SELECT 1"
   says "a file of SQL that is not there" 1 "cannot read nowhere.sql" -- "${sql[@]}" -f nowhere.sql
-  says "Kafka's port" 1 "localhost:$port does not answer" "--server HOST:PORT" -- "$weir" sql --server "localhost:$port" -c "SELECT 1"
+  says "Kafka's port" 1 "localhost:$port did not respond" "--server HOST:PORT" -- "$weir" sql --server "localhost:$port" -c "SELECT 1"
   full "${sql[@]}" -c "SELECT 1"
   holds "a reader that has seen enough" bash -o pipefail -c "seq -f 'SELECT %g;' 1000 | '$weir' sql --server $server | head -1"
   if command -v python3 >/dev/null; then

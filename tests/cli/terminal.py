@@ -99,7 +99,7 @@ def main():
     one.types("\x03", "^C", "weir=> ")
     one.types("SELECT nothing FROM typed_events;\r", 'column "nothing" does not exist', "^", "weir=> ")
     one.types("\\d typed_events\r", "price", "numeric", "weir=> ")
-    one.types("\\copy x\r", "there is no \\copy here", "weir=> ")
+    one.types("\\copy x\r", "unsupported command \\copy", "weir=> ")
     one.types("SELECT (\r", "weir-> ")
     one.types("\x03", "weir=> ")
     one.types("SELECT 'zażółć' AS polish;\r", "zażółć", " zażółć", "weir=> ")

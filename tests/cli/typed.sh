@@ -5,7 +5,7 @@ typed() {  # OPTIONS...: of a broker
   local at=("$@")
   "$weir" topic create typed one three "${at[@]}" >/dev/null
   "$weir" topic alter three --partitions 3 "${at[@]}" >/dev/null
-  says "an option of a topic twice" 2 "retention.ms is given twice" -- "$weir" config set topic typed retention.ms=1 retention.ms=2 "${at[@]}"
+  says "an option of a topic twice" 2 "retention.ms was specified twice" -- "$weir" config set topic typed retention.ms=1 retention.ms=2 "${at[@]}"
   printf '\xef\xbb\xbfa=1\r\nb=2\r\n\r\n' >windows.txt
   printf 'a=1\n' | iconv -t UTF-16 >utf16.txt
   printf '{"value":"c"}\n\n{"value":"d"}\n\n' >blank.jsonl
@@ -15,20 +15,20 @@ typed() {  # OPTIONS...: of a broker
   says "UTF-16" 1 "line 1 of utf16.txt: it is UTF-16" "iconv" -- "$weir" produce typed utf16.txt "${at[@]}"
   says "a file that is not there, behind one that is" 1 "cannot read nowhere: No such file" -- "$weir" produce typed windows.txt nowhere "${at[@]}"
   printf '{"value":1}\n{"sensor":"a","value":21.5}\n' >sensors.jsonl
-  says "an object that is no record" 2 'line 2 of sensors.jsonl: "sensor" is no part of a record' "--input lines stores each line" "1 record before it is stored" \
+  says "an object that is no record" 2 'line 2 of sensors.jsonl: unknown field "sensor" in a record' "use --input lines" "1 record before it was stored" \
     -- "$weir" produce typed sensors.jsonl --input json "${at[@]}"
   printf '{"value":1,"timestamp":1764000000}\n{"value":2,"timestamp":1764000000}\n' >seconds.jsonl
-  says "seconds for milliseconds" 0 "warning: line 1 of seconds.jsonl: its timestamp 1764000000 is 1970-01-21" "keeps records for 7 days" "did you mean 1764000000000" \
+  says "seconds for milliseconds" 0 "warning: line 1 of seconds.jsonl: its timestamp 1764000000 is 1970-01-21" "retention is 7 days" "did you mean 1764000000000" \
     -- "$weir" produce typed seconds.jsonl --input json "${at[@]}"
   cp out warned
   holds "are warned of once" bash -c "(( \$(grep -c warning warned) == 1 ))"
   { seq 10; head -c 2000000 /dev/urandom | base64 -w0; echo; seq 12 2000; } >large.txt
-  says "a record that is too large" 1 "line 11 of large.txt: one-0: " "max.message.bytes" "10 records before it are stored, and nothing behind it: tail -n +11 large.txt" \
+  says "a record that is too large" 1 "line 11 of large.txt: one-0: " "max.message.bytes" "10 records before it were stored, and none after it; the remaining input is: tail -n +11 large.txt" \
     -- "$weir" produce one large.txt "${at[@]}"
   gives "what is said to be stored is stored" "$(seq 10)" "$weir" consume one "${at[@]}"
   says "a record that is too large, among partitions" 1 "line 11 of large.txt: three-" "stored: 1,999 records; not stored: lines 11 of large.txt" \
     -- "$weir" produce three large.txt "${at[@]}"
-  says "a pattern for topics" 1 'topic "t*" does not exist' "no patterns" "nothing was deleted" -- "$weir" topic delete 't*' "${at[@]}"
+  says "a pattern for topics" 1 'topic "t*" does not exist' "matched literally" "nothing was deleted" -- "$weir" topic delete 't*' "${at[@]}"
   says "one of the names is none" 1 'topic "onne" does not exist' 'nearest: "one"' "nothing was deleted" -- "$weir" topic delete typed onne "${at[@]}"
   says "then the others stay" 0 "topic typed" -- "$weir" topic describe typed "${at[@]}"
   says "a topic that is there among new ones" 1 "already exists" -- "$weir" topic create another typed "${at[@]}"

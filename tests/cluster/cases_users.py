@@ -166,7 +166,7 @@ def audit_of_three(cluster, is_short):
     changing.await_progress()
     changing.stop()
     told = cluster.weir("audit", "verify")
-    assert "each as it was written" in told, told
+    assert "records verified" in told, told
     done = set()
     for line in cluster.weir("audit", "--since", "beginning", "--json").splitlines():
         entry = json.loads(line)

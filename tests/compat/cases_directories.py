@@ -342,7 +342,7 @@ def directories_adopt(t):
         assert "a server runs on" in adopt(t, home, "--undo", code=1)
         home.close(kill=True)
         assert "not stopped cleanly" in adopt(t, home, "--undo", code=1)
-        assert "read and checked at the start" in adopt(t, home, "--check")
+        assert "will be recovered at startup" in adopt(t, home, "--check")
         home.open("weir")
         home.close()
         assert "undone" in adopt(t, home, "--undo")

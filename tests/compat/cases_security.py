@@ -246,7 +246,7 @@ def security_weir_login(t):
 
     lena = password_of(add_user(t, "lena", "--read", topic))
     assert log_in("lena", "wrong").returncode == 1
-    assert "nobody was logged in" in weir("logout").out
+    assert "not logged in" in weir("logout").out
     for name, password, sees in (("lena", lena, True), ("nobody", PLAIN_USERS["nobody"], False)):
         done = log_in(name, password)
         assert done.returncode == 0, done.err

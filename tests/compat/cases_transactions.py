@@ -278,14 +278,14 @@ def transactions_weir_txn(t):
     assert (why["stable"], why["end"], why["open"]) == (3, 9, 1), why
     assert (why["held_by"]["id"], why["held_by"]["started"]) == (name, told["started"]), why
     said = t.weir("txn", "why", f"{topic}-1").out
-    assert f"held by transactional id {name}" in said and "ends by itself in" in said and f"weir txn abort {name}" in said, said
-    assert "nothing is open" in t.weir("txn", "why", f"{topic}-0").out
+    assert f"held by transactional id {name}" in said and "times out in" in said and f"weir txn abort {name}" in said, said
+    assert "no open transaction" in t.weir("txn", "why", f"{topic}-0").out
     assert json.loads(t.weir("txn", "why", name, "--json").out)["partitions"] == [why]
     t.weir("txn", "abort", f"{topic}-1")
     assert visible(t, topic, 1) == [f"value {index}" for index in (0, 1, 2, 0, 1, 2, 3)]
     assert one.write(topic, b"c", partition=1) != 0
     again = t.weir("txn", "abort", name, check=False)
-    assert again.returncode == 1 and "has nothing open" in again.err, again.err
+    assert again.returncode == 1 and "has no open transaction" in again.err, again.err
 
 
 @case(limit=60, smoke=False, settings=("transaction.partition.verification.enable=false",))

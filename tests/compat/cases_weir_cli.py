@@ -103,4 +103,4 @@ def weir_cli_doctor(t):
     findings = [json.loads(line) for line in t.weir("doctor", "--json", check=False).out.splitlines()]
     # What other cases left behind in their topics is theirs.
     assert not [one for one in findings if one["severity"] == "error" and not one["about"].startswith("topic ")], findings
-    assert any("answers at" in one["what"] for one in findings), findings
+    assert any(one["what"].startswith("reachable at") for one in findings), findings

@@ -51,11 +51,11 @@ def a_user_waits(broker, topic):
         user.stdin.close()
         said = user.stderr.readline()
         told = time.monotonic() - began
-        assert "its disk may be full" in said and "sending again" in said, f"the user is told: {said!r}"
+        assert "its disk may be full" in said and "retrying" in said, f"the user is told: {said!r}"
         user.send_signal(signal.SIGINT)
         rest = user.stderr.read()
         code = user.wait(30)
-        assert code != 0 and "of 1 records that were read, 1 may not be stored" in rest, f"after Ctrl-C: exit {code}, {rest!r}"
+        assert code != 0 and "of 1 records read, 1 may not have been stored" in rest, f"after Ctrl-C: exit {code}, {rest!r}"
         assert told < 60, f"told after {told:.0f} s"    # the delivery timeout is 120 s
         return told
     finally:

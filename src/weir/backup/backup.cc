@@ -78,10 +78,10 @@ class Backup {
     WEIR_CO_TRY(const auto entries, co_await disk_.list(args_.dir));
     const bool is_unfinished = std::ranges::any_of(entries, [](const auto& one) { return one.name == kUnfinishedName; });
     if (!entries.empty() && !is_unfinished) {
-      co_return fail(ErrorCode::kAlreadyExists, fmt::format("{} is not empty\nname a new directory with --to; a backup never writes over another", args_.dir));
+      co_return fail(ErrorCode::kAlreadyExists, fmt::format("{} is not empty\nspecify a new or empty directory with --to", args_.dir));
     }
     if (is_unfinished) WEIR_CO_CHECK(co_await disk_.remove_all(args_.dir + "/topics"));
-    co_return co_await write_file_atomically(disk_, path(kUnfinishedName), to_bytes("a backup is being made here; without backup.json it is not whole\n"));
+    co_return co_await write_file_atomically(disk_, path(kUnfinishedName), to_bytes("a backup is in progress; it is incomplete until backup.json exists\n"));
   }
 
   Task<Result<void>> copy() {
@@ -109,7 +109,7 @@ class Backup {
     WEIR_CO_TRY(const auto listed, co_await groups.list(context_.patience()));
     for (const client::ListedGroup& group : listed) {
       const auto offsets = co_await groups.offsets(group.name, context_.patience());
-      if (!offsets) co_return fail(offsets.error().within(fmt::format("positions of group \"{}\"", group.name)));
+      if (!offsets) co_return fail(offsets.error().within(fmt::format("offsets of group \"{}\"", group.name)));
       if (offsets->empty()) continue;
       BackupGroup& kept = manifest_.groups.emplace_back();
       kept.name = group.name;
@@ -130,7 +130,7 @@ class Backup {
     kept.name = topic->name;
     for (const client::Partition& one : topic->partitions) kept.replication_factor = std::max(kept.replication_factor, static_cast<int16_t>(one.replicas.size()));
     const auto configs = co_await context_.admin.describe_configs({client::ResourceType::kTopic, topic->name}, context_.patience());
-    if (!configs) co_return fail(configs.error().within(fmt::format("options of topic \"{}\"", topic->name)));
+    if (!configs) co_return fail(configs.error().within(fmt::format("configuration of topic \"{}\"", topic->name)));
     for (const client::ConfigEntry& one : *configs) {
       if (one.source == client::ConfigSource::kTopic && one.value) kept.configs.emplace_back(one.name, *one.value);
     }
@@ -254,7 +254,7 @@ class Backup {
                  manifest_.records(), manifest_.bytes(), manifest_.groups.size(), static_cast<double>(took.count()) * 1e-9);
       return;
     }
-    fmt::print("{}: {}, {}, {}, positions of {}, in {}\n", args_.dir, counted(manifest_.topics.size(), "topic"), counted(manifest_.records(), "record"),
+    fmt::print("{}: {}, {}, {}, offsets of {}, in {}\n", args_.dir, counted(manifest_.topics.size(), "topic"), counted(manifest_.records(), "record"),
                bytes_text(static_cast<double>(manifest_.bytes())), counted(manifest_.groups.size(), "group"), duration_text(took));
   }
 
@@ -282,7 +282,7 @@ Task<int> run_verify(runtime::Environment& env, std::string dir, bool json) {
   if (json) {
     fmt::print("{{\"topics\":{},\"records\":{},\"bytes\":{},\"findings\":{}}}\n", report_of->topics, report_of->records, report_of->bytes, report_of->findings.size());
   } else if (report_of->findings.empty()) {
-    fmt::print("whole: {}, {}, {}\n", counted(report_of->topics, "topic"), counted(report_of->records, "record"), bytes_text(static_cast<double>(report_of->bytes)));
+    fmt::print("backup verified: {}, {}, {}\n", counted(report_of->topics, "topic"), counted(report_of->records, "record"), bytes_text(static_cast<double>(report_of->bytes)));
   }
   co_return report_of->findings.empty() ? kDone : kFailed;
 }

@@ -11,22 +11,26 @@ using command::run_client;
 
 namespace {
 
-constexpr std::string_view kBackupPage = R"(weir backup: a consistent copy of topics, their options and the positions of groups
+constexpr std::string_view kBackupPage =
+    R"(weir backup: make a consistent backup of topics, their configuration and committed offsets
 
 usage: weir backup --to DIR [options]
        weir backup --verify DIR
 
-  --to DIR                    a new or empty directory; it gets the records as Kafka's segments and a backup.json
-  --topic NAME                only this topic; may be given many times (default: all but internal ones)
-  --no-groups                 without the positions of groups
-  --verify                    reads a backup and checks every checksum, batch and record; needs no cluster
+  --to DIR                    a new or empty directory for the Kafka log segments and backup.json
+  --topic NAME                back up only this topic; repeatable (default: all except internal topics)
+  --no-groups                 omit the committed offsets of consumer groups
+  --verify                    check every checksum, batch and record of a backup; does not need a cluster
 
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --json                      one JSON object
+  --command-config FILE       client.properties file with credentials and TLS settings
+  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  --json                      print one JSON object
 
-Every position of a group lies within the records that are copied, and no transaction is copied by half: what was committed
-when the copy began is in it. Producers and consumers may go on meanwhile. Works through the protocol alone, against any Kafka.
-Not copied: users, ACLs, quotas, options of brokers. Ctrl-C leaves nothing behind.
+The backup contains everything that was committed when it started, never part of a transaction, and no committed
+offset beyond its records. Producers and consumers can keep running. The command uses only the Kafka protocol, so it
+works with any Kafka cluster. Users, ACLs, quotas and broker configuration are not included. Ctrl-C removes the
+partial backup.
 
 examples
   weir backup --to /backup/2026-11-28

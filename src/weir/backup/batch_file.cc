@@ -38,13 +38,13 @@ Task<Result<std::optional<record::BatchView>>> BatchFile::next() {
   if (left().size() < record::kHeaderBytes) WEIR_CO_CHECK(co_await read_more(record::kHeaderBytes));
   if (left().empty()) co_return std::optional<record::BatchView>();
   const auto size = record::peek_size(left());
-  if (!size || !*size) co_return wrong(left().size() < record::kPrefixBytes ? "cut short" : "no batch begins here");
-  if (**size > kBatchBytesMax) co_return wrong("a batch of more than 1 GiB");
+  if (!size || !*size) co_return wrong(left().size() < record::kPrefixBytes ? "truncated batch" : "invalid batch header");
+  if (**size > kBatchBytesMax) co_return wrong("batch is larger than 1 GiB");
   if (left().size() < **size) WEIR_CO_CHECK(co_await read_more(**size));
-  if (left().size() < **size) co_return wrong("cut short");
+  if (left().size() < **size) co_return wrong("truncated batch");
   const auto batch = record::BatchView::parse(left().first(**size));
   if (!batch) co_return wrong(batch.error().message());
-  if (!batch->crc_matches()) co_return wrong("the batch fails its checksum");
+  if (!batch->crc_matches()) co_return wrong("batch checksum mismatch");
   at_ += **size;
   position_ += **size;
   co_return std::optional<record::BatchView>(*batch);

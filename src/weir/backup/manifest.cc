@@ -22,18 +22,18 @@ std::unexpected<Error> wrong_manifest(std::string_view what) { return fail(Error
 
 Result<int64_t> whole_of(const JsonValue& object, std::string_view name, int64_t max = INT64_MAX) {
   const JsonValue* value = object.field(name);
-  if (value == nullptr || !value->whole || *value->whole < 0) return wrong_manifest(fmt::format("\"{}\" is no whole number", name));
-  if (*value->whole > max) return wrong_manifest(fmt::format("\"{}\" is {}, and {} at most", name, *value->whole, max));
+  if (value == nullptr || !value->whole || *value->whole < 0) return wrong_manifest(fmt::format("\"{}\" must be a non-negative integer", name));
+  if (*value->whole > max) return wrong_manifest(fmt::format("\"{}\" is {}; the maximum is {}", name, *value->whole, max));
   return *value->whole;
 }
 Result<std::string> text_of(const JsonValue& object, std::string_view name) {
   const JsonValue* value = object.field(name);
-  if (value == nullptr || value->kind != JsonValue::Kind::kText) return wrong_manifest(fmt::format("\"{}\" is no text", name));
+  if (value == nullptr || value->kind != JsonValue::Kind::kText) return wrong_manifest(fmt::format("\"{}\" must be a string", name));
   return value->text;
 }
 Result<const JsonValue*> list_of(const JsonValue& object, std::string_view name) {
   const JsonValue* value = object.field(name);
-  if (value == nullptr || value->kind != JsonValue::Kind::kArray) return wrong_manifest(fmt::format("\"{}\" is no list", name));
+  if (value == nullptr || value->kind != JsonValue::Kind::kArray) return wrong_manifest(fmt::format("\"{}\" must be an array", name));
   return value;
 }
 
@@ -42,7 +42,7 @@ Result<BackupPartition> parse_partition(const JsonValue& from) {
   WEIR_TRY(const int64_t index, whole_of(from, "partition", INT32_MAX));
   to.index = static_cast<int32_t>(index);
   WEIR_TRY(to.file, text_of(from, "file"));
-  if (to.file.starts_with('/') || to.file.find("..") != std::string::npos) return wrong_manifest("a file lies outside the backup");
+  if (to.file.starts_with('/') || to.file.find("..") != std::string::npos) return wrong_manifest("a file path points outside the backup");
   WEIR_TRY(to.start, whole_of(from, "start"));
   WEIR_TRY(to.end, whole_of(from, "end"));
   WEIR_TRY(const int64_t records, whole_of(from, "records"));
@@ -52,7 +52,7 @@ Result<BackupPartition> parse_partition(const JsonValue& from) {
   to.bytes = static_cast<uint64_t>(bytes);
   const char* last = crc.data() + crc.size();
   const auto [end, error] = std::from_chars(crc.data(), last, to.crc, 16);
-  if (error != std::errc() || end != last) return wrong_manifest("\"crc32c\" is no checksum");
+  if (error != std::errc() || end != last) return wrong_manifest("\"crc32c\" is not a valid checksum");
   return to;
 }
 
@@ -62,9 +62,9 @@ Result<BackupTopic> parse_topic(const JsonValue& from) {
   WEIR_TRY(const int64_t replicas, whole_of(from, "replication_factor", INT16_MAX));
   to.replication_factor = static_cast<int16_t>(replicas);
   const JsonValue* configs = from.field("configs");
-  if (configs == nullptr || configs->kind != JsonValue::Kind::kObject) return wrong_manifest("\"configs\" is no object");
+  if (configs == nullptr || configs->kind != JsonValue::Kind::kObject) return wrong_manifest("\"configs\" must be an object");
   for (const JsonField& field : configs->fields) {
-    if (field.value.kind != JsonValue::Kind::kText) return wrong_manifest(fmt::format("the option \"{}\" of {} is no text", field.name, to.name));
+    if (field.value.kind != JsonValue::Kind::kText) return wrong_manifest(fmt::format("option \"{}\" of topic {} must be a string", field.name, to.name));
     to.configs.emplace_back(field.name, field.value.text);
   }
   WEIR_TRY(const JsonValue* partitions, list_of(from, "partitions"));
@@ -145,8 +145,8 @@ Result<Manifest> parse_manifest(std::string_view text) {
   if (!parsed) return wrong_manifest(parsed.error().message());
   WEIR_TRY(const std::string format, text_of(*parsed, "format"));
   WEIR_TRY(const int64_t version, whole_of(*parsed, "version"));
-  if (format != kFormat) return wrong_manifest("this is not a backup of weir");
-  if (version != kVersion) return wrong_manifest(fmt::format("version {} is not known here, only {}: use the weir that made it", version, kVersion));
+  if (format != kFormat) return wrong_manifest("not a Weir backup");
+  if (version != kVersion) return wrong_manifest(fmt::format("unsupported version {} (expected {}); use the Weir version that created the backup", version, kVersion));
   Manifest manifest;
   WEIR_TRY(manifest.cluster, text_of(*parsed, "cluster"));
   WEIR_TRY(manifest.made, text_of(*parsed, "made"));

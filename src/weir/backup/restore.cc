@@ -62,7 +62,7 @@ class Restore {
       for (const BackupPartition& one : topic.partitions) jobs_.push_back({.topic = &topic, .partition = &one});
     }
     if (args_.dry_run) {
-      fmt::print("would restore {}, {}, {}, positions of {}\n", counted(manifest_.topics.size(), "topic"), counted(manifest_.records(), "record"),
+      fmt::print("would restore {}, {}, {}, offsets of {}\n", counted(manifest_.topics.size(), "topic"), counted(manifest_.records(), "record"),
                  bytes_text(static_cast<double>(manifest_.bytes())), counted(manifest_.groups.size(), "group"));
       if (args_.overwrite && !existing_.empty()) fmt::print("would delete first: {}\n", existing_names());
       co_return Result<void>();
@@ -74,7 +74,7 @@ class Restore {
     Result<void> done = co_await write_records();
     progress_.finish();
     if (!done) {
-      report(fmt::format("the restore is not finished: {} of {} records are in\nweir restore {} --resume goes on where it stopped", count_text(records_),
+      report(fmt::format("the restore is incomplete: {} of {} records were restored\nto continue, run: weir restore {} --resume", count_text(records_),
                          count_text(manifest_.records()), args_.dir));
       co_return done;
     }
@@ -105,14 +105,15 @@ class Restore {
       const auto found = std::ranges::find(there, topic.name, [](const client::TopicPtr& one) { return one->name; });
       if (found == there.end()) continue;
       if (args_.resume && (*found)->partitions.size() != topic.partitions.size()) {
-        co_return fail(ErrorCode::kAlreadyExists, fmt::format("topic \"{}\" has {} partitions there and {} in the backup: this is not where a restore stopped",
+        co_return fail(ErrorCode::kAlreadyExists, fmt::format("cannot resume: topic \"{}\" has {} partitions in the cluster and {} in the backup",
                                                               topic.name, (*found)->partitions.size(), topic.partitions.size()));
       }
       existing_.emplace(topic.name, (*found)->id);
     }
     if (existing_.empty() || args_.resume || args_.overwrite) co_return Result<void>();
-    co_return fail(ErrorCode::kAlreadyExists, fmt::format("{} {} there already: nothing was changed\n--topic NAME restores only some, --resume goes on with a restore that "
-                                                          "was interrupted,\n--overwrite deletes what is there first", existing_.size() == 1 ? "topic" : "topics", existing_names() + (existing_.size() == 1 ? " is" : " are")));
+    co_return fail(ErrorCode::kAlreadyExists, fmt::format("{} {}; nothing was changed\n"
+                                                          "use --topic NAME to select topics, --resume to continue an interrupted restore,\n"
+                                                          "or --overwrite to delete the existing topics first", existing_.size() == 1 ? "topic" : "topics", existing_names() + (existing_.size() == 1 ? " already exists" : " already exist")));
   }
 
   std::string existing_names() const {
@@ -126,7 +127,7 @@ class Restore {
     const VerifyReport found = co_await verify_topics(context_.env, args_.dir, manifest_, progress_);
     progress_.finish();
     if (found.findings.empty()) co_return Result<void>();
-    co_return fail(ErrorCode::kCorruptMessage, fmt::format("the backup is damaged: nothing was changed\n{}\nweir backup --verify {} names all that is wrong",
+    co_return fail(ErrorCode::kCorruptMessage, fmt::format("the backup is corrupt; nothing was changed\n{}\nweir backup --verify {} lists all problems",
                                                            found.findings.front(), args_.dir));
   }
 
@@ -192,7 +193,7 @@ class Restore {
       context_.cluster.forget(job->topic->name);
       WEIR_CO_CHECK(co_await context_.cluster.back_off(attempt, done.error(), context_.patience()));
     }
-    co_return fail(ErrorCode::kUnavailable, "the broker takes no more records");
+    co_return fail(ErrorCode::kUnavailable, "the broker is no longer accepting records");
   }
 
   // What does not pass is told. A batch is out of order behind one that was refused: that one says why, unless its answer was
@@ -216,7 +217,7 @@ class Restore {
   Task<Result<void>> write_from(Job* job, int64_t there) {
     WEIR_CO_TRY(const client::TopicPtr topic, co_await context_.cluster.topic(job->topic->name, context_.patience()));
     const auto place = std::ranges::find(topic->partitions, PartitionIndex(job->partition->index), &client::Partition::index);
-    if (place == topic->partitions.end() || place->leader == kNoBroker) co_return fail(ErrorCode::kLeaderNotAvailable, "has no leader");
+    if (place == topic->partitions.end() || place->leader == kNoBroker) co_return fail(ErrorCode::kLeaderNotAvailable, "no leader");
     WEIR_CO_TRY(const auto connection, co_await context_.cluster.broker(place->leader, rpc::Lane::kQuick, context_.patience()));
     WEIR_CO_TRY(BatchFile file, co_await BatchFile::open(disk_, fmt::format("{}/{}", args_.dir, job->partition->file)));
     job->map = OffsetMap();
@@ -237,7 +238,7 @@ class Restore {
       next += rewritten->records;
       if (rewritten->records == 0 || next <= there) continue;
       if (base < there) {
-        done = fail(ErrorCode::kInvalidRequest, fmt::format("ends at offset {} in the cluster, inside a batch of the backup: it was not this backup that was restored there", there));
+        done = fail(ErrorCode::kInvalidRequest, fmt::format("ends at offset {} in the cluster, in the middle of a batch of the backup; the partition was not restored from this backup", there));
         break;
       }
       while (flight.under_way >= (job->is_begun ? kRequestsAhead : 1) && !flight.error) {
@@ -269,7 +270,8 @@ class Restore {
       if (row.error_code != ErrorCode::kNone) {
         error = Error(row.error_code, row.error_message.value_or(std::string(name_of(row.error_code))));
       } else if (row.base_offset.value() != base) {
-        error = Error(ErrorCode::kInvalidRequest, fmt::format("a batch went to offset {} instead of {}: somebody else writes to it\n--overwrite begins anew", row.base_offset, base));
+        error = Error(ErrorCode::kInvalidRequest, fmt::format("a batch was appended at offset {} instead of {}; another producer is writing to the partition\n"
+                                                            "use --overwrite to start over", row.base_offset, base));
       }
     }
     if (error && !flight->error) flight->error = std::move(error);
@@ -290,7 +292,7 @@ class Restore {
       else if (was_set) changes.push_back({std::string(name), std::nullopt});
     }
     const auto done = co_await context_.admin.alter_configs({client::ResourceType::kTopic, topic.name}, std::move(changes), context_.patience());
-    if (!done) co_return fail(done.error().within(fmt::format("options of topic \"{}\"", topic.name)));
+    if (!done) co_return fail(done.error().within(fmt::format("configuration of topic \"{}\"", topic.name)));
     co_return Result<void>();
   }
 
@@ -309,7 +311,7 @@ class Restore {
         offsets[{one.topic, PartitionIndex(one.partition)}] = {.offset = Offset(translated(one)), .metadata = one.metadata};
       }
       const auto done = co_await groups.set_offsets(group.name, std::move(offsets), context_.patience());
-      if (!done) co_return fail(done.error().within(fmt::format("positions of group \"{}\"", group.name)));
+      if (!done) co_return fail(done.error().within(fmt::format("offsets of group \"{}\"", group.name)));
     }
     co_return Result<void>();
   }
@@ -323,11 +325,11 @@ class Restore {
                  manifest_.topics.size(), records_, manifest_.groups.size(), moved, static_cast<double>(took.count()) * 1e-9);
       return;
     }
-    fmt::print("restored {}, {}, positions of {}, in {}\n", counted(manifest_.topics.size(), "topic"), counted(records_, "record"),
+    fmt::print("restored {}, {}, offsets of {}, in {}\n", counted(manifest_.topics.size(), "topic"), counted(records_, "record"),
                counted(manifest_.groups.size(), "group"), duration_text(took));
     if (moved > 0) {
-      fmt::print("offsets moved down in {} partition{}: the log did not begin at 0, or offsets were missing in it (compaction, transactions);\n"
-                 "the positions of groups were moved with them, so that each goes on with the same record\n", moved, moved == 1 ? "" : "s");
+      fmt::print("records were renumbered in {} partition{} whose log did not start at 0 or had gaps (compaction, transactions);\n"
+                 "committed offsets were adjusted so that each group resumes at the same record\n", moved, moved == 1 ? "" : "s");
     }
   }
 

@@ -12,23 +12,25 @@ using command::run_client;
 
 namespace {
 
-constexpr std::string_view kRestorePage = R"(weir restore: brings a backup into a cluster
+constexpr std::string_view kRestorePage = R"(weir restore: restore a backup into a cluster
 
 usage: weir restore DIR [options]
 
-  --topic NAME                only this topic; may be given many times
-  --no-groups                 without the positions of groups
-  --replicas N                copies of each partition (default: as in the backup, at most one a broker)
-  --dry-run                   only say what would be done
-  --resume                    go on with a restore that was interrupted
-  --overwrite                 delete topics of the same names first
+  --topic NAME                restore only this topic; repeatable
+  --no-groups                 omit the committed offsets of consumer groups
+  --replicas N                replication factor (default: as in the backup, limited to the number of brokers)
+  --dry-run                   show what would be restored
+  --resume                    resume an interrupted restore
+  --overwrite                 delete existing topics with the same names first
 
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --json                      one JSON object
+  --command-config FILE       client.properties file with credentials and TLS settings
+  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  --json                      print one JSON object
 
-Topics that are there already are refused, and nothing is changed. Timestamps, headers and compression stay as they were.
-Offsets stay the same where a log began at 0 and none was missing in it; else records are numbered from 0 without gaps, and the
-positions of groups are moved with them, so that each group goes on with the same record.
+By default, if any of the topics exists, nothing is changed. Timestamps, headers and compression are preserved.
+Offsets are preserved if the log started at 0 and had no gaps. Otherwise records are renumbered from 0, and committed
+offsets are adjusted so that each group resumes at the same record.
 
 examples
   weir restore /backup/2026-11-28 --bootstrap-server new-cluster:9092

@@ -37,15 +37,15 @@ Task<std::string> look_at_partition(runtime::Disk& disk, std::string dir, Backup
       if (!one) co_return one.error().message();
       if (!*one) break;
       if ((*one)->offset.value() < partition.start) continue;  // of a batch that begins before the log's start
-      if ((*one)->offset.value() < next) co_return fmt::format("offset {} comes after {}", (*one)->offset, next - 1);
+      if ((*one)->offset.value() < next) co_return fmt::format("offset {} is out of order after offset {}", (*one)->offset, next - 1);
       next = (*one)->offset.value() + 1;
       ++count;
     }
   }
-  if (file->position() != partition.bytes) co_return fmt::format("has {} bytes, backup.json says {}", file->position(), partition.bytes);
-  if (file->crc() != partition.crc) co_return fmt::format("its checksum is {:08x}, backup.json says {:08x}", file->crc(), partition.crc);
-  if (count != partition.records) co_return fmt::format("has {} records, backup.json says {}", count, partition.records);
-  if (next > partition.end) co_return fmt::format("goes on to offset {}, backup.json says {}", next, partition.end);
+  if (file->position() != partition.bytes) co_return fmt::format("has {} bytes, but backup.json records {}", file->position(), partition.bytes);
+  if (file->crc() != partition.crc) co_return fmt::format("has checksum {:08x}, but backup.json records {:08x}", file->crc(), partition.crc);
+  if (count != partition.records) co_return fmt::format("has {} records, but backup.json records {}", count, partition.records);
+  if (next > partition.end) co_return fmt::format("ends at offset {}, but backup.json records {}", next, partition.end);
   co_return "";
 }
 
@@ -56,8 +56,8 @@ Task<Result<Manifest>> read_manifest(runtime::Disk& disk, std::string dir) {
   if (!text) {
     if (text.error().code() != ErrorCode::kNotFound) co_return fail(text.error());
     const auto unfinished = co_await disk.stat(fmt::format("{}/{}", dir, kUnfinishedName));
-    co_return fail(ErrorCode::kNotFound, unfinished ? fmt::format("the backup in {} was not finished\nmake it again: weir backup --to {}", dir, dir)
-                                                    : fmt::format("{} holds no backup: there is no backup.json", dir));
+    co_return fail(ErrorCode::kNotFound, unfinished ? fmt::format("the backup in {} is incomplete\nrun it again: weir backup --to {}", dir, dir)
+                                                    : fmt::format("{} is not a backup: backup.json does not exist", dir));
   }
   WEIR_CO_TRY(const std::string manifest, text_of_file(std::string(as_text(*text))));
   co_return parse_manifest(manifest);
@@ -81,7 +81,7 @@ Task<VerifyReport> verify_topics(runtime::Environment& env, std::string dir, con
     for (const BackupPosition& one : group.positions) {
       const auto topic = std::ranges::find(manifest.topics, one.topic, &BackupTopic::name);
       const bool is_known = topic != manifest.topics.end() && static_cast<size_t>(one.partition) < topic->partitions.size();
-      if (!is_known) report.findings.push_back(fmt::format("group {} has a position in {}-{}, which is not in the backup", group.name, one.topic, one.partition));
+      if (!is_known) report.findings.push_back(fmt::format("group {} has a committed offset for {}-{}, which is not in the backup", group.name, one.topic, one.partition));
     }
   }
   co_return report;

@@ -7,18 +7,19 @@ using command::Command;
 
 namespace {
 
-constexpr std::string_view kBenchPage = R"(weir bench: loads for any Kafka-compatible broker, measured
+constexpr std::string_view kBenchPage = R"(weir bench: benchmark any Kafka-compatible broker
 
 usage: weir bench COMMAND [options]
 
-  produce [TOPIC]             records at a rate or as fast as they are acknowledged
-  consume TOPIC               reads what is there, once or for a time
-  e2e [TOPIC]                 from the instant a record is due to its arrival at a consumer
-  connections [N]             what an idle connection costs the broker
-  groups                      how long rebalances of a consumer group take
+  produce [TOPIC]             measure produce throughput and latency, at a fixed rate or at full speed
+  consume TOPIC               measure consume throughput
+  e2e [TOPIC]                 measure end-to-end latency from producer to consumer
+  connections [N]             measure the broker's cost per idle connection
+  groups                      measure consumer group rebalance times
 
-Latencies count from the instant at which a record was due, not from when it could be sent, so that a stall counts for every
-record it delays. For a broker on this machine: its own processor time and memory. The load comes from one thread.
+Latency is measured from each record's scheduled send time, so a stall counts against every record that it delays
+(no coordinated omission). For a local broker, its CPU time and memory are also reported. The load generator uses
+one thread.
 
 examples
   weir bench produce --partitions 12 --batch-size 128k --duration 20s

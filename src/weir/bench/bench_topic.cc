@@ -48,7 +48,7 @@ Task<void> drop_bench_topic(ClientContext& context, const LoadArgs& args, const 
   if (!topic.is_ours || args.keep) co_return;
   const client::Patience patience{Deadline::at(context.env.executor.now() + 10s), {}};  // after Ctrl-C too
   const auto gone = co_await context.admin.delete_topic(topic.topic->name, patience);
-  if (!gone) report_warning(fmt::format("topic {} was made for this run and is still there: {}", topic.topic->name, gone.error().describe()));
+  if (!gone) report_warning(fmt::format("cannot delete the temporary topic {}: {}", topic.topic->name, gone.error().describe()));
 }
 
 }  // namespace weir::bench

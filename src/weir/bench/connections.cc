@@ -32,16 +32,18 @@ using runtime::Task;
 
 namespace {
 
-constexpr std::string_view kConnectionsPage = R"(weir bench connections: what an idle connection costs the broker
+constexpr std::string_view kConnectionsPage = R"(weir bench connections: measure the broker's cost per idle connection
 
 usage: weir bench connections [N] [options]
 
-  N                           how many (default 1000), all to one broker; each asks for ApiVersions, then nothing
-  --hold TIME                 how long they stay (default 2s)
+  N                           number of connections to one broker (default 1000); each sends one ApiVersions request
+  --hold TIME                 how long to keep them open (default 2s)
 
-  --pid PID                   the broker's process (default: the one on this machine that listens there)
+  --pid PID                   broker process to measure (default: the local process on that port)
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --json                      one JSON object
+  --command-config FILE       client.properties file with credentials and TLS settings
+  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  --json                      print one JSON object
 
 example
   weir bench connections 10000
@@ -121,9 +123,9 @@ Task<Result<void>> hold_connections(ClientContext& context, ConnectionsArgs args
     fmt::print("connections: {} of {} opened on {} in {}, {} alive after {:.1f} s\n", count_text(opened), count_text(args.count), context.bootstrap,
                duration_text(opened_in), count_text(alive), held);
     if (to_open && idle) {
-      fmt::print("{:<13} {}: {} before, {} with them: {} a connection\n", "broker", to_open->name, bytes_text(static_cast<double>(before)),
+      fmt::print("{:<13} {}: {} before, {} after: {} per connection\n", "broker", to_open->name, bytes_text(static_cast<double>(before)),
                  bytes_text(static_cast<double>(to_open->resident_bytes)), bytes_text(each));
-      fmt::print("{:<13} {:.2f} s CPU to open them, {:.2f} s CPU in {:.1f} s of idleness, {} descriptors\n", "", to_open->cpu_seconds, idle->cpu_seconds, held,
+      fmt::print("{:<13} {:.2f} s CPU to open them, {:.2f} s CPU while idle for {:.1f} s, {} file descriptors\n", "", to_open->cpu_seconds, idle->cpu_seconds, held,
                  count_text(to_open->descriptors));
     } else {
       fmt::print("{:<13} {}\n", "broker", watch.why());

@@ -10,25 +10,27 @@ using command::run_client;
 
 namespace {
 
-constexpr std::string_view kBenchConsumePage = R"(weir bench consume: reads a topic and measures
+constexpr std::string_view kBenchConsumePage = R"(weir bench consume: measure consume throughput
 
 usage: weir bench consume TOPIC [options]
 
   --from WHERE                beginning (default) or end
-  --duration TIME             that long, again and again from the beginning (default: everything there is, once)
-  --warm-up TIME              before a --duration (default 2s)
+  --duration TIME             reread the topic from the beginning for this long (default: read it once)
+  --warm-up TIME              unmeasured time before --duration (default 2s)
   --count N                   stop after N records
-  --fan-out N                 N consumers, each reading all of it (default 1)
-  --connections N             of one consumer (default 1)
-  --fetch-size BYTES          of a partition in one answer (default 1m)
-  --wait TIME                 how long the broker may wait for --min-bytes (default 500ms)
-  --min-bytes BYTES           (default 1)
+  --fan-out N                 number of consumers, each reading the whole topic (default 1)
+  --connections N             connections per consumer (default 1)
+  --fetch-size BYTES          maximum bytes per partition in a fetch response (default 1m)
+  --wait TIME                 maximum time the broker waits for --min-bytes (default 500ms)
+  --min-bytes BYTES           minimum size of a fetch response (default 1)
 
-  --pid PID                   the broker's process (default: the one on this machine that listens there)
+  --pid PID                   broker process to measure (default: the local process on that port)
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --json                      one JSON object
+  --command-config FILE       client.properties file with credentials and TLS settings
+  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  --json                      print one JSON object
 
-Records are counted by the headers of their batches and not unpacked.
+Records are counted from the batch headers and are not decoded.
 
 examples
   weir bench consume clicks
@@ -36,7 +38,8 @@ examples
 )";
 
 Task<Result<void>> bench_consume(ClientContext& context, LoadArgs args) {
-  if (args.topic.empty()) co_return fail(ErrorCode::kInvalidArgument, "which topic? weir bench produce TOPIC fills one");
+  if (args.topic.empty())
+    co_return fail(ErrorCode::kInvalidArgument, "weir bench consume requires TOPIC; fill one with weir bench produce TOPIC");
   co_return co_await run_load(context, std::move(args), {.name = "consume", .reads = true});
 }
 

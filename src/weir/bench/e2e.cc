@@ -10,27 +10,30 @@ using command::run_client;
 
 namespace {
 
-constexpr std::string_view kBenchE2ePage = R"(weir bench e2e: from the instant a record is due to its arrival at a consumer
+constexpr std::string_view kBenchE2ePage = R"(weir bench e2e: measure end-to-end latency from producer to consumer
 
 usage: weir bench e2e [TOPIC] [options]
 
-The options of weir bench produce and of weir bench consume; by default 10,000 records of 100 bytes a second, no linger.
-Every acknowledged record must arrive once, or the command fails.
+Combines weir bench produce and weir bench consume; see their help for details of the options. By default it sends
+10,000 records of 100 bytes per second without lingering. The command fails unless every acknowledged record
+arrives exactly once.
 
-  --rate N                    records a second (default 10000)
+  --rate N                    records per second (default 10000)
   --record-size BYTES         (default 100)      --batch-size BYTES   (default 16k)
   --linger-ms MS              (default 0)        --keys N             (default 0)
   --partitions N              (default 1)        --replicas N         (default 1)
-  --config KEY=VALUE          of the topic that is made; --keep keeps it
+  --config KEY=VALUE          option for the temporary topic; --keep keeps the topic after the run
   --compression CODEC         (default none)     --acks all|1|0       (default all)
   --in-flight N               (default 5)        --connections N      (default 1)
   --duration TIME             (default 10s)      --count N            --warm-up TIME (default 2s)
-  --fan-out N                 consumers, each reading all of it (default 1); the first is checked
+  --fan-out N                 number of consumers, each reading the whole topic (default 1); the first is verified
   --fetch-size BYTES          (default 1m)       --wait TIME          (default 500ms)   --min-bytes BYTES (default 1)
 
-  --pid PID                   the broker's process (default: the one on this machine that listens there)
+  --pid PID                   broker process to measure (default: the local process on that port)
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --json                      one JSON object
+  --command-config FILE       client.properties file with credentials and TLS settings
+  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  --json                      print one JSON object
 
 examples
   weir bench e2e --rate 100000 --partitions 4 --linger-ms 1 --duration 30s

@@ -33,23 +33,26 @@ using command::run_client;
 
 namespace {
 
-constexpr std::string_view kGroupsPage = R"(weir bench groups: how long rebalances of a consumer group take
+constexpr std::string_view kGroupsPage = R"(weir bench groups: measure consumer group rebalance times
 
 usage: weir bench groups [options]
 
-All members join a new group at once; then one leaves; then one joins. Each time: from that instant until every member has its
-assignment of the new generation, and how much of it is after the last member had asked to join (the broker's own part).
+All members join a new group at once; then one member leaves; then one joins. Each rebalance is timed until every
+member has its assignment for the new generation. The time after the last JoinGroup request, which is the broker's
+share, is reported separately.
 
-  --members N                 (default 100), each on a connection of its own
-  --rounds N                  how often one leaves and one joins (default 1)
-  --heartbeat TIME            members learn of a rebalance by it (default 1s)
+  --members N                 number of members, each with its own connection (default 100)
+  --rounds N                  number of leave and join rounds (default 1)
+  --heartbeat TIME            heartbeat interval; members detect a rebalance through heartbeats (default 1s)
   --session TIME              session timeout (default 45s)
 
-  --pid PID                   the broker's process (default: the one on this machine that listens there)
+  --pid PID                   broker process to measure (default: the local process on that port)
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --json                      one JSON object
+  --command-config FILE       client.properties file with credentials and TLS settings
+  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  --json                      print one JSON object
 
-The first rebalance of an empty group waits for group.initial.rebalance.delay.ms on the broker.
+The broker delays the first rebalance of an empty group by group.initial.rebalance.delay.ms.
 
 example
   weir bench groups --members 1000
@@ -195,7 +198,7 @@ class GroupLoad {
       return;
     }
     fmt::print("groups: {} members on {}, heartbeats every {}\n", args_.members, context_.bootstrap, duration_text(board_.heartbeat));
-    Table table({"REBALANCE", ">MEMBERS", ">TIME", ">OF IT AFTER THE LAST JOIN", ">JOINS", ">BROKER CPU"});
+    Table table({"REBALANCE", ">MEMBERS", ">TIME", ">AFTER LAST JOIN", ">JOINS", ">BROKER CPU"});
     for (const Phase& phase : phases_) {
       table.add({phase.name, fmt::to_string(phase.members), duration_text(phase.took), duration_text(phase.own), fmt::to_string(phase.joins),
                  phase.cpu_seconds ? fmt::format("{:.2f} s", *phase.cpu_seconds) : "-"});

@@ -38,7 +38,7 @@ std::string load_title(const LoadArgs& args, const client::Topic& topic, std::st
     if (args.compression != "none") title += ", " + args.compression;
     if (args.keys > 0) title += fmt::format(", {} keys", args.keys);
     title += fmt::format(", {}, {}", counted(args.connections, "connection"),
-                         args.rate > 0 ? fmt::format("{:.0f} records/s asked", args.rate) : std::string("as fast as they are acknowledged"));
+                         args.rate > 0 ? fmt::format("target {:.0f} records/s", args.rate) : std::string("as fast as they are acknowledged"));
   }
   return title;
 }
@@ -50,7 +50,7 @@ class Load {
 
   Task<Result<void>> run(bool writes, bool reads) {
     if (writes && args_.acks == "0" && (reads || args_.verify)) {
-      co_return fail(ErrorCode::kInvalidArgument, "with --acks 0 nothing is acknowledged that could be counted: --acks all or 1");
+      co_return fail(ErrorCode::kInvalidArgument, "verification requires acknowledgments; use --acks all or 1");
     }
     WEIR_CO_TRY(bench_, co_await open_bench_topic(context_, args_));
     Result<void> done = co_await run_on_topic(writes, reads);
@@ -237,7 +237,7 @@ class Load {
                                    count_text(static_cast<uint64_t>(static_cast<double>(stats.records) / seconds)),
                                    bytes_text(static_cast<double>(stats.bytes) / seconds));
     if (latency.count() > 0) text += fmt::format("  p99 {}", duration_text(Duration(static_cast<int64_t>(latency.percentile(99)))));
-    if (stats.errors > 0) text += fmt::format("  {} refused", count_text(stats.errors));
+    if (stats.errors > 0) text += fmt::format("  {} rejected", count_text(stats.errors));
     progress_.show_text(text, now);
   }
 
@@ -256,14 +256,14 @@ class Load {
       const auto us = [&](double percent) { return static_cast<double>(acked.percentile(percent)) / 1e3; };
       summary.more_json.emplace_back("acknowledged_us", fmt::format("{{\"p50\":{:.1f},\"p99\":{:.1f},\"p99.9\":{:.1f}}}", us(50), us(99), us(99.9)));
     } else if (!writes) {
-      summary.latency_of = "a fetch";
+      summary.latency_of = "per fetch";
     }
     const MonoTime last = summary.stats.last > began_ ? summary.stats.last : ended_;
     summary.seconds = static_cast<double>((last - began_).count()) * 1e-9;
     summary.broker = cost_;
     summary.no_broker = watch_.is_empty() ? watch_.why() : "";
     summary.own_cpu_seconds = own_cpu_;
-    if (plan_.is_out_of_numbers()) report(fmt::format("it ended after {} records: no more can be told apart", count_text(plan_.numbers_max)));
+    if (plan_.is_out_of_numbers()) report(fmt::format("stopped after {} records, the most that can be verified", count_text(plan_.numbers_max)));
     const bool verifies = args_.verify || (writes && !readers_.empty());
     if (verifies && writes) summary.verdict = ledger_.verdict();
     const std::string out = args_.cluster.json ? summary_json(summary, what_) : summary_text(summary);
@@ -271,7 +271,7 @@ class Load {
     if (summary.verdict && !summary.verdict->holds()) {
       return fail(ErrorCode::kInternal, fmt::format("{} acknowledged records were lost, {} were read more than once", summary.verdict->lost, summary.verdict->repeated));
     }
-    if (summary.stats.errors > 0) return fail(summary.stats.first_error->code(), fmt::format("{} records were refused: {}", summary.stats.errors, summary.stats.first_error->describe()));
+    if (summary.stats.errors > 0) return fail(summary.stats.first_error->code(), fmt::format("{} records were rejected: {}", summary.stats.errors, summary.stats.first_error->describe()));
     return {};
   }
 

@@ -10,36 +10,38 @@ using command::run_client;
 
 namespace {
 
-constexpr std::string_view kBenchProducePage = R"(weir bench produce: sends records and measures
+constexpr std::string_view kBenchProducePage = R"(weir bench produce: measure produce throughput and latency
 
 usage: weir bench produce [TOPIC] [options]
 
-  TOPIC                       one that exists (default: one is made for the run and deleted after it)
-  --partitions N              of the topic that is made (default 1)
-  --replicas N                (default 1)
-  --config KEY=VALUE          of the topic that is made; may be given many times
-  --keep                      do not delete the topic that was made
+  TOPIC                       an existing topic (default: create a temporary topic)
+  --partitions N              partitions of the temporary topic (default 1)
+  --replicas N                replication factor of the temporary topic (default 1)
+  --config KEY=VALUE          option for the temporary topic; repeatable
+  --keep                      keep the temporary topic after the run
 
 load
-  --rate N                    records a second, over all connections (default 0: as fast as they are acknowledged)
-  --record-size BYTES         of a value (default 1k); letters that compress to about half
-  --batch-size BYTES          a batch has at most that (default 16k)
-  --linger-ms MS              how long a record waits for company when there is a rate (default 5)
-  --keys N                    so many different keys; scatters records over the partitions (default 0: without keys)
+  --rate N                    records per second over all connections (default 0: as fast as they are acknowledged)
+  --record-size BYTES         value size (default 1k); values are letters that compress to about half
+  --batch-size BYTES          maximum batch size (default 16k)
+  --linger-ms MS              with --rate, how long to wait for a batch to fill (default 5)
+  --keys N                    number of distinct keys, hashed to partitions (default 0: no keys)
   --compression CODEC         none (default), gzip, snappy, lz4 or zstd
-  --acks HOW                  all (default), 1 or 0
-  --in-flight N               requests under way on a connection (default 5)
-  --connections N             (default 1)
+  --acks ACKS                 all (default), 1 or 0
+  --in-flight N               maximum in-flight requests per connection (default 5)
+  --connections N             number of connections (default 1)
 
-how long
-  --duration TIME             of the measured part (default 10s)
-  --count N                   or so many records
-  --warm-up TIME              before that (default 2s)
-  --verify                    then reads everything back: each acknowledged record must be there once
+length of the run
+  --duration TIME             measured time (default 10s)
+  --count N                   send N records instead
+  --warm-up TIME              unmeasured time before the run (default 2s)
+  --verify                    afterwards, check that each acknowledged record is stored exactly once
 
-  --pid PID                   the broker's process (default: the one on this machine that listens there)
+  --pid PID                   broker process to measure (default: the local process on that port)
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --json                      one JSON object
+  --command-config FILE       client.properties file with credentials and TLS settings
+  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  --json                      print one JSON object
 
 examples
   weir bench produce --partitions 12 --batch-size 128k

@@ -97,7 +97,7 @@ Result<uint64_t> LoadReader::take(Place& place, const protocol::FetchResponse::P
     WEIR_TRY(const auto found, batches.next());
     if (!found) break;
     const record::BatchView* batch = found->v2();
-    if (batch == nullptr) return fail(ErrorCode::kUnsupportedForMessageFormat, "records of a format older than Kafka 0.11");
+    if (batch == nullptr) return fail(ErrorCode::kUnsupportedForMessageFormat, "message formats older than Kafka 0.11 are not supported");
     if (batch->last_offset() < place.next) continue;  // the answer may begin before what was asked
     if (batch->base_offset() >= place.end) break;
     if (!batch->is_control()) {
@@ -113,7 +113,7 @@ Result<uint64_t> LoadReader::take(Place& place, const protocol::FetchResponse::P
 }
 
 Result<void> LoadReader::look_into(const record::BatchView& batch, const Place& place) {
-  if (!batch.crc_matches()) return fail(ErrorCode::kCorruptMessage, fmt::format("the batch at offset {} fails its checksum", batch.base_offset()));
+  if (!batch.crc_matches()) return fail(ErrorCode::kCorruptMessage, fmt::format("checksum mismatch in the batch at offset {}", batch.base_offset()));
   WEIR_TRY(record::Records records, record::Records::open(batch, codecs_, kUnpackedBytesMax, scratch_));
   const MonoTime now = executor_.now();
   for (;;) {

@@ -50,7 +50,7 @@ std::string summary_text(const BenchSummary& summary) {
     if (stats.bytes > 0) text += fmt::format(" = {:.3f} s per GiB, {:.2f} s per million records", per(cost.cpu_seconds * kGiB, bytes), per(cost.cpu_seconds * 1e6, records));
     if (stats.requests > 0) text += fmt::format(", {:.1f} us per request", per(cost.cpu_seconds * 1e6, static_cast<double>(stats.requests)));
     line(out, "broker", text);
-    line(out, "memory", fmt::format("{} resident, at most {} in this run, {} since it began", bytes_text(static_cast<double>(cost.resident_bytes)),
+    line(out, "memory", fmt::format("{} resident; peak {} in this run, {} since startup", bytes_text(static_cast<double>(cost.resident_bytes)),
                                     bytes_text(static_cast<double>(cost.resident_max)), bytes_text(static_cast<double>(cost.peak_bytes))));
   } else if (!summary.no_broker.empty()) {
     line(out, "broker", summary.no_broker);
@@ -58,13 +58,13 @@ std::string summary_text(const BenchSummary& summary) {
   line(out, "client", fmt::format("{:.2f} s CPU", summary.own_cpu_seconds));
   if (stats.errors > 0) {
     const std::string why = stats.first_error ? stats.first_error->describe() : "";
-    line(out, "refused", fmt::format("{} records; the first: {}", count_text(stats.errors), why));
+    line(out, "rejected", fmt::format("{} records; first error: {}", count_text(stats.errors), why));
   }
   if (summary.verdict) {
     const Ledger::Verdict& verdict = *summary.verdict;
     std::string text = fmt::format("{} acknowledged, each read once", count_text(verdict.acknowledged));
     if (!verdict.holds()) text = fmt::format("{} acknowledged, {} LOST, {} read more than once", count_text(verdict.acknowledged), count_text(verdict.lost), count_text(verdict.repeated));
-    if (verdict.unasked > 0) text += fmt::format("; {} stored that were not acknowledged", count_text(verdict.unasked));
+    if (verdict.unasked > 0) text += fmt::format("; {} stored without acknowledgment", count_text(verdict.unasked));
     line(out, "verified", text);
   }
   return out;

@@ -171,7 +171,7 @@ Task<void> LoadWriter::run(LoadWriter* self, runtime::StopToken stop) {
     (void)co_await self->wake_.wait(self->executor_, Deadline::at(self->next_look(now)), stop);
   }
   const Result<void> done = co_await self->tasks_.join(Deadline::at(self->executor_.now() + kDrainMax));
-  if (!done && !self->broken_) self->broken_ = Error(ErrorCode::kDeadlineExceeded, "the last requests were not answered within 30 s");
+  if (!done && !self->broken_) self->broken_ = Error(ErrorCode::kDeadlineExceeded, "the last requests timed out after 30 s");
   co_await self->close();
 }
 

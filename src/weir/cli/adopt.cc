@@ -26,24 +26,24 @@ using command::report;
 
 namespace {
 
-constexpr std::string_view kAdoptPage = R"(weir adopt: takes over the log directories of a Kafka 4 node that is broker and controller in one
+constexpr std::string_view kAdoptPage = R"(weir adopt: take over the log directories of a combined Kafka 4 broker and controller
 
 usage: weir adopt [--check | --undo] [--json] DIR...
 
-  DIR...     all of the node's log.dirs (and metadata.log.dir)
-  --check    only say what is there, what a start would recover, and what is in the way
-  --undo     back to Kafka, after Weir was stopped cleanly
-  --json     the same as one JSON object
+  DIR...     all of the node's log.dirs, and its metadata.log.dir
+  --check    only report the contents, the recovery needed at startup, and any incompatibilities
+  --undo     return the directories to Kafka after a clean shutdown of Weir
+  --json     print one JSON object
 
-No server may run on the directories. Weir serves Kafka's files as they are: adopting changes nothing in them and leaves a
-note, weir-adopted.txt. Everything that was written meanwhile is there when Kafka goes on.
+Stop the server that uses the directories first. Weir uses Kafka's files in place: this command only adds the file
+weir-adopted.txt. After --undo, Kafka keeps all records that were written through Weir.
 
 examples
   weir adopt --check /var/lib/kafka/data
   weir adopt /var/lib/kafka/data && weir serve --override log.dirs=/var/lib/kafka/data
   weir adopt --undo /var/lib/kafka/data
 
-exit codes: 0 Weir can open it, 1 it cannot, or the directory cannot be read, 2 wrong usage
+exit codes: 0 Weir can open the directories, 1 they are incompatible or unreadable, 2 usage error
 )";
 
 struct AdoptArgs {
@@ -70,7 +70,7 @@ void print_text(const AdoptReport& report) {
   for (const node::AdoptDirectory& directory : report.directories) {
     fmt::print("{}: {} partitions, {}, {}\n", directory.path, directory.logs, bytes_text(static_cast<double>(directory.bytes)),
                directory.was_clean ? std::string("stopped cleanly")
-                                   : fmt::format("not stopped cleanly: {} in {} partitions are read and checked at the start",
+                                   : fmt::format("not stopped cleanly: {} in {} partitions will be recovered at startup",
                                                  bytes_text(static_cast<double>(directory.bytes_to_recover)), directory.logs_to_recover));
   }
   if (!report.topics.empty()) {
@@ -82,7 +82,7 @@ void print_text(const AdoptReport& report) {
   }
   if (!report.notes.empty()) fmt::print("\nnotes\n");
   for (const std::string& note : report.notes) fmt::print("  {}\n", note);
-  if (!report.problems.empty()) fmt::print("\nWeir cannot open it yet\n");
+  if (!report.problems.empty()) fmt::print("\nWeir cannot open this data yet\n");
   for (const node::AdoptProblem& problem : report.problems) {
     std::string way_out = problem.way_out;
     for (size_t at = way_out.find('\n'); at != std::string::npos; at = way_out.find('\n', at + 1)) way_out.insert(at + 1, "    ");
@@ -119,7 +119,7 @@ runtime::Task<Result<int>> adopt_directories(runtime::Environment& environment, 
   WEIR_CO_TRY(const AdoptReport report, co_await node::inspect_directories(environment, args.dirs));
   if (args.undo) {
     WEIR_CO_CHECK(co_await node::undo_adoption(environment, report));
-    fmt::print("{}: undone; Kafka goes on from here, with everything that was written meanwhile\n", report.directories.front().path);
+    fmt::print("{}: adoption undone; Kafka can start with all records that were written through Weir\n", report.directories.front().path);
     co_return kDone;
   }
   const bool adopts = !args.check && report.works();
@@ -129,9 +129,9 @@ runtime::Task<Result<int>> adopt_directories(runtime::Environment& environment, 
   } else {
     print_text(report);
     if (report.works()) {
-      fmt::print("\n{}; nothing in it has to change\n  start it   {}\n", args.check ? "Weir can open it" : "adopted", serve_line(report));
+      fmt::print("\n{}; no files need to be converted\n  to start   {}\n", args.check ? "Weir can open this data" : "adopted", serve_line(report));
       if (adopts) {
-        fmt::print("  go back    stop Weir with SIGTERM, weir adopt --undo {}, start Kafka\n  ({} in {} says so too)\n", fmt::join(args.dirs, " "),
+        fmt::print("  to revert  stop Weir with SIGTERM, run weir adopt --undo {}, and start Kafka\n  (these steps are also in {} in {})\n", fmt::join(args.dirs, " "),
                    node::kAdoptionFile, report.directories.front().path);
       }
     }

@@ -24,33 +24,33 @@ using runtime::Task;
 
 namespace {
 
-constexpr std::string_view kAlertPage = R"(weir alert: what alerts did
+constexpr std::string_view kAlertPage = R"(weir alert: inspect alert firings
 
-usage: weir alert list [options]      firings, newest first
-       weir alert show ID [options]   one firing: its message, its tries, and the records that caused it
+usage: weir alert list [options]      list firings, newest first
+       weir alert show ID [options]   show a firing's message, delivery attempts and source records
 )";
 
-constexpr std::string_view kListPage = R"(weir alert list: firings, newest first
+constexpr std::string_view kListPage = R"(weir alert list: list firings, newest first
 
 usage: weir alert list [NAME] [options]
 
-  NAME                   of this alert only
-  --limit N              at most so many (default 20)
-  --json                 as JSON
-  --url URL              the HTTP address of weir (default http://localhost:8080)
-  --command-config FILE  a client.properties: who asks, where weir wants to know (weir user add)
-  --data-dir DIR         of a node of yours on this machine, which asks you nothing
+  NAME                        list only the firings of this alert
+  --limit N                   maximum number of firings (default 20)
+  --json                      print one JSON object
+  --url URL                   the node's HTTP address (default http://localhost:8080)
+  --command-config FILE       client.properties file with credentials and TLS settings
+  --data-dir DIR              connect as the owner of the local node that uses this data directory
 )";
 
-constexpr std::string_view kShowPage = R"(weir alert show: one firing, with its message, its tries and the records that caused it
+constexpr std::string_view kShowPage = R"(weir alert show: show a firing's message, delivery attempts and source records
 
 usage: weir alert show ID [options]
 
-  ID                     as weir alert list shows it
-  --json                 as JSON
-  --url URL              the HTTP address of weir (default http://localhost:8080)
-  --command-config FILE  a client.properties: who asks, where weir wants to know (weir user add)
-  --data-dir DIR         of a node of yours on this machine, which asks you nothing
+  ID                          firing ID, as shown by weir alert list
+  --json                      print one JSON object
+  --url URL                   the node's HTTP address (default http://localhost:8080)
+  --command-config FILE       client.properties file with credentials and TLS settings
+  --data-dir DIR              connect as the owner of the local node that uses this data directory
 )";
 
 struct AlertArgs {
@@ -118,7 +118,7 @@ Task<Result<void>> show(NodeClient& node, const AlertArgs& args) {
     fmt::print("{}\n", command::json_for_output(codec::json_text_of(firing)));
     co_return Result<void>();
   }
-  fmt::print("alert     {}\nstate     {} since {}\nrow       {}\nappeared  {}\ndue       {}\ntries     {}\n",
+  fmt::print("alert     {}\nstate     {} since {}\nrow       {}\nappeared  {}\ndue       {}\nattempts  {}\n",
              printable(text_of_field(firing, "alert")), text_of_field(firing, "state"), time_of_field(firing, "settled"),
              printable(row_text(firing)), time_of_field(firing, "appeared"), time_of_field(firing, "due"),
              text_of_field(firing, "attempts"));
@@ -132,7 +132,7 @@ Task<Result<void>> show(NodeClient& node, const AlertArgs& args) {
   }
   const codec::JsonValue* const records = firing.field("records");
   if (records == nullptr) co_return Result<void>();
-  fmt::print("\nrecords that caused it\n");
+  fmt::print("\nsource records\n");
   Table table({">PARTITION", ">OFFSET", "TIME", "VALUE"});
   for (const codec::JsonValue& record : records->items) {
     table.add({text_of_field(record, "partition"), text_of_field(record, "offset"), time_of_field(record, "time"),

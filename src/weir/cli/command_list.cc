@@ -34,63 +34,64 @@ extern const Command kServeCommand, kFormatCommand, kAdoptCommand, kLogCommand, 
 
 namespace {
 
-constexpr std::string_view kWeirPage = R"(weir: a streaming platform that speaks Kafka's protocol
+constexpr std::string_view kWeirPage = R"(weir: a Kafka-compatible streaming platform
 
 usage: weir COMMAND [options]
 
-run
-  serve [server.properties]   run a node: broker and controller in one
-  format                      prepare a data directory with a cluster id of your own
-  adopt DIR...                take over the log directories of a Kafka, or say what is in the way
+server
+  serve [server.properties]   run a node (combined broker and controller)
+  format                      format a data directory with a given cluster ID
+  adopt DIR...                take over the log directories of a Kafka node
 
-drive a cluster, Weir's or Kafka's
-  topic list|describe|create|delete|alter|delete-records
-  produce TOPIC               lines of standard input become records
-  consume TOPIC               records to standard output; as a member of a group with --group
-  group list|describe|reset|delete
-  config get|set              options of topics, brokers, groups and client metrics
-  txn list|describe|why|abort transactions, and who keeps readers waiting
-  quota list|set|delete       how much clients may use
-  login HOST                  who you are, for all commands to come; logout forgets it
-  user add|list|remove        who may log in
-  acl allow|deny|list|why     who may do what
-  cert show|issue|import|trust  certificates: this node's, and for others
-  audit                       who did what; audit verify
-  cluster                     its nodes, and what is not in sync; invite|wait|balance|remove
+clients and administration (Weir or Kafka clusters)
+  topic COMMAND               manage topics: list, describe, create, delete, alter, delete-records
+  produce TOPIC               write lines of standard input to a topic
+  consume TOPIC               print the records of a topic, optionally in a consumer group
+  group COMMAND               manage consumer groups: list, describe, why, reset, delete
+  config get|set              configure topics, brokers, groups and client metrics
+  txn COMMAND                 manage transactions: list, describe, why, abort
+  quota list|set|delete       manage client quotas
+  cluster [COMMAND]           show cluster status, or: invite, wait, balance, remove
 
-look
-  doctor                      what is wrong with a cluster, or soon will be
-  log dump FILE|DIR...        show what is in log segments, indexes, checkpoints and snapshots
+security
+  login HOST                  save credentials for later commands; logout deletes them
+  user add|list|remove        manage users
+  acl COMMAND                 manage ACLs: allow, deny, list, remove, why
+  cert COMMAND                manage TLS certificates: show, issue, import, trust
+  audit [verify]              show or verify the audit log
 
-keep
-  backup --to DIR             a consistent copy of topics and positions; restore DIR brings it back
+SQL and alerts
+  sql                         open a SQL shell; -c 'SELECT ...' runs one query
+  sql load FILE               deploy the views and alerts of a SQL file to a running node
+  sql run FILE                run the views and alerts of a SQL file against any Kafka cluster
+  alert list|show             inspect alert firings and their source records
 
-compute and act
-  sql                         a shell for questions in SQL; -c 'SELECT ...' asks one
-  sql run FILE                views and alerts of a file over the topics of any Kafka; sql load gives it to a running weir
-  alert list|show             what fired, and which records caused it
+operations
+  doctor                      check a cluster for problems
+  log dump FILE|DIR...        print log segments, indexes, checkpoints and snapshots
+  backup --to DIR             back up topics and committed offsets
+  restore DIR                 restore a backup
+  bench COMMAND               run a benchmark: produce, consume, e2e, connections, groups
 
-measure
-  bench produce|consume|e2e|connections|groups
+demos
+  demo run                    run an online shop demo with a live dashboard and email alerts
+  demo check                  run the demo at full speed with crashes, and verify the results
+  demo events                 generate reproducible shop events as JSON lines
+  demo member|shop            aggregate shop events in a consumer group, and show the totals
 
-try
-  demo run                    a shop's events become live numbers and an e-mail, in your browser
-  demo check                  the same as fast as it goes, with kills; every number is compared
-  demo events                 a stream of shop events as JSON lines, the same for the same seed
-  demo member|shop            a consumer group that keeps the shop's numbers, and what it has
-
-  completion bash|zsh|fish    completes commands, options and names of topics with TAB
-  version                     which version this is
-  COMMAND --help              the options of a command
+other
+  completion bash|zsh|fish    print a shell completion script
+  version                     print the version
+  COMMAND --help              show the options of a command
 
 examples
-  weir serve                                        everything by default, on localhost:9092
-  weir serve --port 19092 --data-dir /tmp/weir      another port, another directory
+  weir serve                                        run on localhost:9092 with default settings
+  weir serve --port 19092 --data-dir /tmp/weir      use another port and data directory
   weir topic create shop --partitions 4
   weir demo events --count 100000 | weir produce shop -k '\t'
   weir consume shop --from -5 --format '%p/%o %k %v\n'
 
-exit codes: 0 done, 1 it failed, 2 wrong usage or configuration
+exit codes: 0 success, 1 failure, 2 usage or configuration error
 )";
 
 }  // namespace

@@ -11,25 +11,25 @@ using command::OptionList;
 
 namespace {
 
-constexpr std::string_view kCompletionPage = R"(weir completion: prints a script that lets your shell complete weir's commands
+constexpr std::string_view kCompletionPage = R"(weir completion: print a shell completion script
 
 usage: weir completion bash|zsh|fish
 
-Commands, options and their values; names of topics, groups, brokers and options are asked of the cluster that
---bootstrap-server names on the line (default localhost:9092), for half a second at most.
+Completes commands, options and their values. Topic, group, broker and configuration names are fetched from the
+cluster given by --bootstrap-server on the command line (default localhost:9092), with a timeout of 500 ms.
 
 examples
-  source <(weir completion bash)                              # now; in ~/.bashrc for good
+  source <(weir completion bash)                              # add to ~/.bashrc to make it permanent
   weir completion zsh > "${fpath[1]}/_weir"
   weir completion fish > ~/.config/fish/completions/weir.fish
 )";
 
 // The program itself says what may come next: one candidate a line; a line that begins with ':' says how to go on.
-constexpr std::string_view kBash = R"SH(# bash completion of weir:  source <(weir completion bash)
+constexpr std::string_view kBash = R"SH(# bash completion for weir:  source <(weir completion bash)
 _weir() {
   local line cut=''
   COMPREPLY=()
-  # bash cuts words at '=' and ':'; the program gets the line whole.
+  # bash splits words at '=' and ':', so pass the whole line.
   local typed="${COMP_LINE:0:COMP_POINT}" last
   last="${typed##*[[:space:]]}"
   local current="${COMP_WORDS[COMP_CWORD]}"
@@ -47,7 +47,7 @@ complete -F _weir weir
 )SH";
 
 constexpr std::string_view kZsh = R"SH(#compdef weir
-# zsh completion of weir:  source <(weir completion zsh), or as a file _weir in a directory of $fpath
+# zsh completion for weir:  source <(weir completion zsh), or as a file _weir in a directory of $fpath
 _weir() {
   local line
   local -a found suffix
@@ -68,7 +68,7 @@ else
 fi
 )SH";
 
-constexpr std::string_view kFish = R"SH(# fish completion of weir:  weir completion fish | source
+constexpr std::string_view kFish = R"SH(# fish completion for weir:  weir completion fish | source
 function __weir_complete
     set -l words (commandline -opc)
     set -l current (commandline -ct)

@@ -38,43 +38,50 @@ using command::write_output;
 
 namespace {
 
-constexpr std::string_view kConsumePage = R"(weir consume: records to standard output
+constexpr std::string_view kConsumePage = R"(weir consume: print the records of a topic
 
 usage: weir consume TOPIC [options]
 
-which records
-  --from WHERE                beginning, end, an offset, -N (the last N of each partition), -15m (s m h d: a time ago),
-                              2026-11-28T10:00:00 (UTC, or with a zone like +01:00), @MILLISECONDS since 1970
-                              (default: beginning; with --follow end)
-  --until WHERE               end (default: what was the end when the command began), an offset or a time; not itself
-  --follow, -f                go on with what comes, until Ctrl-C
-  --exit-at-end, -e           the default, as in kcat
+record selection
+  --from WHERE                start at: beginning, end, an offset, -N (the last N records of each partition),
+                              -15m (a time ago; units s, m, h, d), 2026-11-28T10:00:00 (UTC, or with a zone like
+                              +01:00) or @MILLISECONDS since 1970 (default: beginning; with --follow, end)
+  --until WHERE               stop before: end, an offset or a time (default: the end when the command starts)
+  --follow, -f                keep printing new records until Ctrl-C
+  --exit-at-end, -e           exit at the end of the topic (the default; accepted for kcat users)
   --max N, -n N               stop after N records
-  --partition LIST, -p LIST   only these: 3 or 0,2-5; may be given many times
-  --where CONDITION           only records that fit; may be given many times, all must hold:
-                              key=TEXT, value~TEXT (contains), ^= begins with, $= ends with, !=, !~, header.NAME=TEXT,
-                              partition, offset, timestamp, size with = != < <= > >=, value (is there), !value (is not)
-  --read-committed            without records of transactions that are open or aborted
+  --partition LIST, -p LIST   only these partitions, such as 3 or 0,2-5; repeatable
+  --where CONDITION           only matching records; if repeated, all conditions must match:
+                              key=TEXT, value~TEXT (contains), ^= (starts with), $= (ends with), !=, !~,
+                              header.NAME=TEXT; partition, offset, timestamp or size with = != < <= > >=;
+                              value (is not null), !value (is null)
+  --read-committed            skip the records of open and aborted transactions
 
-how they are written
-  --format FORMAT             plain (default: values, one a line), keyvalue (key TAB value), json, raw, hex, or a text with
-                              %k key, %v value, %o offset, %p partition, %t topic, %T timestamp, %D the same as a date,
-                              %h headers, %K and %V bytes of key and value, %k{hex}, %v{base64}, %v{json}, \n, \t, \x00, %%
-  --json                      the same as --format json: weir produce --input json reads it
-                              on a terminal, control characters in records are shown as \xNN; a pipe or a file gets the bytes
+output
+  --format FORMAT             plain (default: one value per line), keyvalue (key TAB value), json, raw, hex, or a
+                              template with %k key, %v value, %o offset, %p partition, %t topic, %T timestamp,
+                              %D timestamp as a date, %h headers, %K and %V key and value size in bytes,
+                              %k{hex}, %v{base64}, %v{json}, \n, \t, \x00, %%
+  --json                      same as --format json; weir produce --input json reads this format
 
+Control characters in records are shown as \xNN on a terminal, and written unchanged to a pipe or file.
+
+connection
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
+  --command-config FILE       client.properties file with credentials and TLS settings
+  --data-dir DIR              connect as the owner of the local node that uses this data directory
 
-as a member of a consumer group, which shares the partitions out and goes on where it was
-  --group NAME, -G NAME       go on with what comes until Ctrl-C; what was printed is committed
-                              --from says where to begin without a position: beginning (default) or end
-  --idle TIME                 stop after so long without a record: 10s, 1m
-  --instance ID               a static member: keeps its partitions when it is back within the session
-  --assignor NAME             range, roundrobin or cooperative-sticky (default); may be given many times
-  --session TIME              how long the group waits for a member that is gone (default 45s)
+consumer groups
+  --group NAME, -G NAME       consume in this group until Ctrl-C and commit the printed records; without a
+                              committed offset, start at --from: beginning (default) or end
+  --idle TIME                 stop when no record arrives for this long, such as 10s or 1m
+  --instance ID               join as a static member, which keeps its partitions if it rejoins within the session
+                              timeout
+  --assignor NAME             range, roundrobin or cooperative-sticky (default); repeatable
+  --session TIME              session timeout (default 45s)
 
-as one of those who share a queue: each record goes to one of them
-  --share-group NAME          go on with what comes until Ctrl-C, or --idle, or --max; what was printed is done with
+share groups (each record is delivered to one member)
+  --share-group NAME          consume in this group until Ctrl-C, --idle or --max, and acknowledge the printed records
 
 examples
   weir consume clicks --from -10
@@ -100,12 +107,12 @@ std::optional<std::string> behind_the_end(const When& from, const std::optional<
   Offset end(0);
   for (const client::PartitionOffset& one : ends) end = std::max(end, one.offset);
   const auto is_behind = [&](const When& when) { return when.kind == When::Kind::kOffset && Offset(when.value) > end; };
-  if (is_behind(from)) return fmt::format("--from {} lies behind the end, {}{}", from.value, end, time_hint(from.value, now));
-  if (from.kind == When::Kind::kTime && from.value > now) return fmt::format("--from {} is still to come", iso_text(from.value));
+  if (is_behind(from)) return fmt::format("--from {} is past the end offset {}{}", from.value, end, time_hint(from.value, now));
+  if (from.kind == When::Kind::kTime && from.value > now) return fmt::format("--from {} is in the future", iso_text(from.value));
   // As the most that is wanted it is right, but for a time that lacks its @.
   const std::string hint = until && is_behind(*until) ? time_hint(until->value, now) : "";
   if (hint.empty()) return std::nullopt;
-  return fmt::format("--until {} lies behind the end, {}{}", until->value, end, hint);
+  return fmt::format("--until {} is past the end offset {}{}", until->value, end, hint);
 }
 
 class Printer {
@@ -144,7 +151,7 @@ class Printer {
       WEIR_CO_TRY(end_at, co_await context_.admin.list_offsets(name, partitions, until->value, context_.patience(), isolation));
     }
     if (starts.size() != ends.size() || first_at.size() != ends.size() || end_at.size() != ends.size()) {
-      co_return fail(ErrorCode::kLeaderNotAvailable, fmt::format("topic \"{}\": not every partition has answered", name));
+      co_return fail(ErrorCode::kLeaderNotAvailable, fmt::format("topic \"{}\": cannot fetch the offsets of all partitions", name));
     }
     for (size_t i = 0; i < ends.size(); ++i) {
       const Offset last = ends[i].offset;
@@ -194,7 +201,7 @@ class Printer {
   bool is_partition_gone(const Error& error) {
     if (!args_.follow || error.code() != ErrorCode::kUnknownTopicOrPartition || !consumer_.failed()) return false;
     const PartitionIndex gone = consumer_.failed()->index;
-    report(fmt::format("{}; going on with the others", error.message()));
+    report(fmt::format("{}; continuing with the other partitions", error.message()));
     consumer_.unassign(args_.topic, gone);
     std::erase_if(stretches_, [gone](const Stretch& one) { return one.partition == gone; });
     return true;
@@ -254,10 +261,10 @@ Task<Result<void>> run_consume(ClientContext& context, ConsumeArgs args) {
   WEIR_CO_TRY(const When from, parse_when("--from", args.from.value_or(args.follow ? "end" : "beginning"), now));
   std::optional<When> until;
   if (args.until) {
-    if (args.follow) co_return fail(ErrorCode::kInvalidArgument, "--follow goes on without end: it has no --until");
+    if (args.follow) co_return fail(ErrorCode::kInvalidArgument, "--until cannot be used with --follow");
     WEIR_CO_TRY(until, parse_when("--until", *args.until, now));
     if (until->kind == When::Kind::kBeginning || until->kind == When::Kind::kLast) {
-      co_return fail(ErrorCode::kInvalidArgument, "--until takes end, an offset or a time");
+      co_return fail(ErrorCode::kInvalidArgument, "invalid value for --until: expected end, an offset or a time");
     }
   }
   WEIR_CO_TRY(RecordFormat format, RecordFormat::parse(args.cluster.json ? "json" : args.format.value_or("plain"), command::is_output_terminal()));
@@ -271,7 +278,7 @@ namespace {
 
 int consume(const ConsumeArgs& args) {
   if (args.idle_ms && !args.group && !args.share_group) {
-    command::report(Error(ErrorCode::kInvalidArgument, "--idle needs --group or --share-group: without one weir consume ends at the end"));
+    command::report(Error(ErrorCode::kInvalidArgument, "--idle requires --group or --share-group; without a group, weir consume exits at the end of the topic"));
     return command::kUsage;
   }
   if (args.share_group) return run_client(args, args.cluster, &run_consume_share, OnInterrupt::kStop);

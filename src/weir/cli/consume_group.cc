@@ -135,14 +135,13 @@ class GroupPrinter {
 };
 
 Result<void> check_group_args(const ConsumeArgs& args) {
-  if (!args.partitions.empty()) return fail(ErrorCode::kInvalidArgument, "--partition and --group: a group shares the partitions out itself");
+  if (!args.partitions.empty()) return fail(ErrorCode::kInvalidArgument, "--partition cannot be used with --group: the group assigns the partitions");
   if (args.from && args.from != "beginning" && args.from != "end") {
     return fail(ErrorCode::kInvalidArgument,
-                fmt::format("--from \"{}\" with --group: beginning or end, for partitions without a position\n"
-                            "weir group reset sets where a group goes on",
+                fmt::format("invalid value \"{}\" for --from with --group: expected beginning or end\nuse weir group reset to change a group's committed offsets",
                             *args.from));
   }
-  if (args.until) return fail(ErrorCode::kInvalidArgument, "--until and --group: a group goes on with what comes; --idle or --max ends it");
+  if (args.until) return fail(ErrorCode::kInvalidArgument, "--until cannot be used with --group; use --idle or --max to stop");
   return {};
 }
 

@@ -55,18 +55,18 @@ Task<Result<void>> print_shared(ClientContext& context, const ConsumeArgs& args,
 
 Result<void> check_share_args(const ConsumeArgs& args) {
   if (!args.partitions.empty())
-    return fail(ErrorCode::kInvalidArgument, "--partition and --share-group: a group deals the partitions out itself");
+    return fail(ErrorCode::kInvalidArgument, "--partition cannot be used with --share-group: the group assigns the partitions");
   if (!args.where.empty())
-    return fail(ErrorCode::kInvalidArgument, "--where and --share-group: what does not fit would be gone for the others");
+    return fail(ErrorCode::kInvalidArgument,
+                "--where cannot be used with --share-group: filtered records would be lost to the other members");
   if (args.from || args.until) {
-    return fail(
-        ErrorCode::kInvalidArgument,
-        "--share-group goes on where the group is; its option share.auto.offset.reset says where it begins (latest by itself):\n"
-        "weir config set group NAME share.auto.offset.reset=earliest");
+    return fail(ErrorCode::kInvalidArgument,
+                "--from and --until cannot be used with --share-group; set the group's start position (default latest) with:\n"
+                "weir config set group NAME share.auto.offset.reset=earliest");
   }
   if (args.read_committed)
     return fail(ErrorCode::kInvalidArgument,
-                "--read-committed and --share-group: the group's option share.isolation.level says it");
+                "--read-committed cannot be used with --share-group; set the group option share.isolation.level instead");
   return {};
 }
 

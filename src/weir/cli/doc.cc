@@ -12,7 +12,7 @@ using command::OptionList;
 
 namespace {
 
-constexpr std::string_view kDocPage = R"(weir doc: pages of the documentation that are made from tables in this program
+constexpr std::string_view kDocPage = R"(weir doc: generate reference documentation
 
 usage: weir doc configuration > docs/configuration.md
 )";

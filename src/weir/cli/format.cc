@@ -21,16 +21,16 @@ using command::report_warning;
 
 namespace {
 
-constexpr std::string_view kFormatPage = R"(weir format: prepares a data directory for its first start
+constexpr std::string_view kFormatPage = R"(weir format: format a data directory before its first use
 
 usage: weir format [server.properties] [options]
 
-`weir serve` does this by itself on an empty directory; use this to choose the cluster id. A directory that is formatted
-already is left as it is.
+weir serve formats an empty directory automatically; use this command to choose the cluster ID. A directory that is
+already formatted is left unchanged.
 
-  --cluster-id ID           the cluster's id (default: a new random one)
-  --data-dir DIR            where the data lies, in DIR/log
-  --override KEY=VALUE      one property; may be given many times
+  --cluster-id ID           cluster ID (default: generate one)
+  --data-dir DIR            data directory; logs are stored in DIR/log
+  --override KEY=VALUE      set one property; repeatable
 )";
 
 struct FormatArgs {
@@ -55,7 +55,7 @@ runtime::Task<int> run_format(runtime::Environment& environment, Formatting want
     co_return kFailed;
   }
   const bool nothing_new = already == wanted.dirs.size();
-  fmt::print("{} cluster {}, node {}\n", nothing_new ? "formatted before:" : "formatted:", formatted->front().cluster_id,
+  fmt::print("{} cluster {}, node {}\n", nothing_new ? "already formatted:" : "formatted:", formatted->front().cluster_id,
              formatted->front().node_id);
   for (size_t i = 0; i < formatted->size(); ++i)
     fmt::print("  {}  directory id {}\n", wanted.dirs[i], (*formatted)[i].directory_id);

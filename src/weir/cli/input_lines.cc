@@ -24,7 +24,7 @@ ErrorCode code_of(int error) {
   return error == ENOENT ? ErrorCode::kNotFound : error == EACCES ? ErrorCode::kPermissionDenied : ErrorCode::kDiskError;
 }
 std::unexpected<Error> unreadable(int error) {
-  return fail(code_of(error), fmt::format("cannot be read: {}", std::generic_category().message(error)));
+  return fail(code_of(error), fmt::format("read failed: {}", std::generic_category().message(error)));
 }
 
 std::string input_name(const std::string& path) { return path == "-" ? std::string(kStandardInput) : path; }
@@ -63,7 +63,7 @@ Result<void> InputLines::check(const std::vector<std::string>& paths) {
     const int error = !is_there ? errno : S_ISDIR(about.st_mode) ? EISDIR : 0;
     if (error == 0) continue;
     // A hint of its own keeps the one about data directories away.
-    return fail(code_of(error), fmt::format("cannot read {}: {}\ngive a file that can be read, or - for standard input", path,
+    return fail(code_of(error), fmt::format("cannot read {}: {}\nspecify a readable file, or - for standard input", path,
                                             std::generic_category().message(error)));
   }
   return {};
@@ -153,7 +153,7 @@ runtime::Task<Result<std::optional<std::string_view>>> InputLines::next(runtime:
         co_return std::optional<std::string_view>(line);
       }
       searched_ = pending_.size();
-      if (pending_.size() - at_ > kLineBytesMax) co_return failed(Error(ErrorCode::kInvalidArgument, "it has more than 64 MiB"));
+      if (pending_.size() - at_ > kLineBytesMax) co_return failed(Error(ErrorCode::kInvalidArgument, "record is larger than 64 MiB"));
     }
     if (fd_ < 0 || at_end_) {
       pending_.clear();

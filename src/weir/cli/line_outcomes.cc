@@ -43,11 +43,12 @@ std::string LineOutcomes::stored_summary() const {
   if (stored_ == 0) return "nothing was stored";
   if (stored_ == stored_before_) {
     const std::string before =
-        fmt::format("{} before it {} stored, and nothing behind it", counted(stored_, "record"), stored_ == 1 ? "is" : "are");
+        fmt::format("{} before it {} stored, and none after it", counted(stored_, "record"), stored_ == 1 ? "was" : "were");
     const LineRange& first = lost_.front();
     if (!has_lines_) return before;
     const std::string& input = inputs_.at(first.first.input);
-    return fmt::format("{}: tail -n +{}{} is what is left", before, first.first.line, input == kStandardInput ? "" : " " + input);
+    return fmt::format("{}; the remaining input is: tail -n +{}{}", before, first.first.line,
+                       input == kStandardInput ? "" : " " + input);
   }
   if (!has_lines_)
     return fmt::format("stored: {}; not stored: {} and {}", counted(stored_, "record"), place(lost_.front()),
@@ -64,7 +65,7 @@ std::string LineOutcomes::stored_summary() const {
   const bool is_cut = lost_.size() > kRangesShownMax;
   text += fmt::format("{} of {}", is_cut ? " and others" : "",
                       inputs_.at(lost_[std::min(lost_.size(), kRangesShownMax) - 1].first.input));
-  if (has_more_) text += fmt::format(", and what comes behind line {} of {}", last_.line, inputs_.at(last_.input));
+  if (has_more_) text += fmt::format(", and everything after line {} of {}", last_.line, inputs_.at(last_.input));
   return fmt::format("stored: {}; not stored: {}", counted(stored_, "record"), text);
 }
 

@@ -23,7 +23,7 @@ TEST(LineOutcomes, a_beginning_or_its_holes) {
   EXPECT_EQ(beginning.first_failure()->code(), ErrorCode::kMessageTooLarge);
   EXPECT_EQ(
       beginning.first_failure()->message(),
-      "line 4 of a.txt: too large\n2 records before it are stored, and nothing behind it: tail -n +4 a.txt is what is left");
+      "line 4 of a.txt: too large\n2 records before it were stored, and none after it; the remaining input is: tail -n +4 a.txt");
 
   LineOutcomes holes({"a.txt", "b.txt"}, true);
   holes.stored({0, 1});
@@ -35,8 +35,8 @@ TEST(LineOutcomes, a_beginning_or_its_holes) {
   holes.stored({1, 2});
   holes.stopped_reading();
   EXPECT_EQ(holes.first_failure()->message(),
-            "lines 3 to 4 of a.txt: too large\nstored: 3 records; not stored: lines 2-4 of a.txt, lines 1 of b.txt, and what "
-            "comes behind "
+            "lines 3 to 4 of a.txt: too large\nstored: 3 records; not stored: lines 2-4 of a.txt, lines 1 of b.txt, and "
+            "everything after "
             "line 2 of b.txt");
 
   LineOutcomes nothing({std::string(kStandardInput)}, true);

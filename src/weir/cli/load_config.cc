@@ -75,7 +75,7 @@ std::optional<node::Configuration> load_config(const ConfigArgs& args) {
     }
     const std::string line = secret->substr(0, secret->find_first_of("\r\n"));
     if (line.empty()) {
-      report(fmt::format("--secret-file {}: its first line is empty", args.secret_file));
+      report(fmt::format("--secret-file {}: the first line is empty", args.secret_file));
       return std::nullopt;
     }
     input.overrides.push_back("weir.join.secret=" + line);

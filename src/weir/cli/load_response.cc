@@ -28,7 +28,7 @@ std::string line_of_change(const LoadResponse::Change& change) {
 Result<LoadResponse> parse_load_response(std::string_view json) {
   WEIR_TRY(const codec::JsonValue body, codec::parse_json(json));
   const codec::JsonValue* const results = body.field("results");
-  if (results == nullptr) return fail(ErrorCode::kMalformedFrame, "the answer is not one of weir");
+  if (results == nullptr) return fail(ErrorCode::kMalformedFrame, "unexpected response; the server may not be a Weir node");
   LoadResponse response;
   response.is_dry_run = flag_member(body, "dry_run");
   for (const codec::JsonValue& result : results->items) {

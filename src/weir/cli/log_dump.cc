@@ -23,24 +23,24 @@ using command::report;
 
 namespace {
 
-constexpr std::string_view kLogPage = R"(weir log: looks at files of a log directory
+constexpr std::string_view kLogPage = R"(weir log: inspect the files of a log directory
 
 usage: weir log dump FILE|DIR... [options]
 )";
 
-constexpr std::string_view kLogDumpPage = R"(weir log dump: shows what is in the files of a log directory
+constexpr std::string_view kLogDumpPage = R"(weir log dump: print the contents of the files of a log directory
 
 usage: weir log dump FILE|DIR... [options]
 
   FILE                      *.log, *.index, *.timeindex, *.txnindex, *.snapshot, *.checkpoint, leader-epoch-checkpoint,
-                            recovery-point-offset-checkpoint and its kin, meta.properties, partition.metadata,
-                            quorum-state
-  DIR                       every such file in it, and in the folders below
-  --records                 the records of each batch too; those of the metadata log decoded
-  --json                    one JSON object a line
+                            offset checkpoints such as recovery-point-offset-checkpoint, meta.properties,
+                            partition.metadata or quorum-state
+  DIR                       all such files in the directory and its subdirectories
+  --records                 also print the records of each batch; metadata records are decoded
+  --json                    print one JSON object per line
 
-Files are only read, also while a broker writes them. Damaged bytes are named with their position; exit code 1 when there
-were any.
+The command only reads, and is safe to run while a broker is writing. It reports corruption with its byte position
+and then exits with code 1.
 
 examples
   weir log dump /var/lib/weir/log/clicks-0
@@ -117,13 +117,13 @@ int log_dump(const LogDumpArgs& args) {
       const size_t before = found.files.size();
       find_below(path, 0, found);
       if (found.files.size() == before && !found.failed) {
-        report(fmt::format("{} holds no file of a log directory", path));
+        report(fmt::format("{} contains no log files", path));
         found.failed = true;
       }
     } else if (is_known_file(std::string_view(path).substr(path.rfind('/') + 1))) {
       found.files.push_back(path);
     } else {
-      report(fmt::format("{} is not named like a file of a log directory\nweir log dump --help lists their names", path));
+      report(fmt::format("{}: unrecognized file type\nsee weir log dump --help for the supported file names", path));
       found.failed = true;
     }
   }

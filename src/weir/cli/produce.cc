@@ -37,37 +37,42 @@ using runtime::Task;
 
 namespace {
 
-constexpr std::string_view kProducePage = R"(weir produce: each line of standard input or of files becomes a record
+constexpr std::string_view kProducePage = R"(weir produce: write each line of standard input or of files to a topic
 
 usage: weir produce TOPIC [FILE...] [options]
 
 input
-  FILE                        instead of standard input; - is standard input
-  -k, --separator TEXT        what stands between key and value in a line (\t for TAB); without it a line is a value
-  --input json                each line is an object as weir consume --json writes it: key, value, headers, timestamp;
-                              key_base64 and value_base64 for bytes; a value that is no text stands for its own JSON
-  --whole                     each file is one record
-  --empty-is-null, -Z         an empty value is a tombstone, an empty key none
+  FILE                        read these files instead of standard input; - means standard input
+  -k, --separator TEXT        separator between key and value (\t for TAB); by default the whole line is the value
+  --input json                read one JSON object per line, as written by weir consume --json: key, value, headers
+                              and timestamp; use key_base64 and value_base64 for binary data; a value that is not
+                              a string is stored as JSON
+  --whole                     send each file as one record
+  --empty-is-null, -Z         send an empty key or value as null; a null value is a tombstone
 
 records
-  --key KEY                   the key of every record
-  --header KEY=VALUE          a header of every record; may be given many times
-  --partition N, -p N         every record to this partition (default: by key as Kafka does, else in turns)
-  --keep-partition            with --input json: to the partition that the object names
+  --key KEY                   use this key for every record
+  --header KEY=VALUE          add a header to every record; repeatable
+  --partition N, -p N         send all records to this partition (default: hash the key as Kafka does; records
+                              without a key rotate through the partitions)
+  --keep-partition            with --input json, send each record to the partition in its "partition" field
   --compression CODEC         none (default), gzip, snappy, lz4 or zstd
-  --acks HOW                  all (default), 1 or 0
+  --acks ACKS                 all (default), 1 or 0
 
 transactions
-  --transactional-id ID       all records or none become visible to who reads with --read-committed; another producer that takes the
-                              same ID ends this one
-  --transaction-size N        a transaction for each N records, instead of one for all
-  --transaction-timeout TIME  after which the cluster gives an open one up (default 1m; brokers allow 15m)
+  --transactional-id ID       write in a transaction, so that read_committed consumers see all records or none;
+                              a later producer with the same ID fences this one
+  --transaction-size N        commit every N records instead of once at the end
+  --transaction-timeout TIME  the cluster aborts a transaction after this time (default 1m; brokers allow up to
+                              15m by default)
 
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --json                      the result as a JSON object
+  --command-config FILE       client.properties file with credentials and TLS settings
+  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  --json                      print one JSON object
 
-With --acks all every record is stored once and in order, also when connections break on the way. Ctrl-C stops reading and
-stores what was read; with --transactional-id it gives the open transaction up.
+With --acks all, every record is stored exactly once and in order, even if connections fail. Ctrl-C stops reading
+and flushes the records already read; with --transactional-id, it aborts the open transaction.
 
 examples
   echo hello | weir produce greetings
@@ -120,7 +125,7 @@ class LineProducer {
     rules_.empty_is_null = args_.empty_is_null;
     rules_.keeps_partition = args_.keep_partition;
     for (const auto& [key, value] : pairs_) headers_.push_back({key, as_bytes(value)});
-    if (lines_.is_terminal()) report_hint(rules_.json ? "a JSON object a line; Ctrl-D ends" : "a record a line; Ctrl-D ends");
+    if (lines_.is_terminal()) report_hint(rules_.json ? "enter one JSON object per line; press Ctrl-D to finish" : "enter one record per line; press Ctrl-D to finish");
     began_ = context_.env.executor.now();
     Result<void> read;
     if (transaction_) read = co_await transaction_->begin({Deadline::never(), context_.stop});
@@ -145,7 +150,7 @@ class LineProducer {
       co_return fail(lacks_right ? refusal->within(fmt::format("topic \"{}\"", args_.topic)) : *refusal);
     }
     if (unknown > 0) {
-      co_return fail(ErrorCode::kDeadlineExceeded, fmt::format("interrupted: of {} records that were read, {} may not be stored", sent_, unknown));
+      co_return fail(ErrorCode::kDeadlineExceeded, fmt::format("interrupted: of {} records read, {} may not have been stored", sent_, unknown));
     }
     report_result(context_.env.executor.now() - began_);
     if (is_interrupted) co_return fail(ErrorCode::kCancelled);
@@ -326,11 +331,11 @@ Task<Result<void>> produce(ClientContext& context, ProduceArgs args) {
   options.idempotent = options.acks == -1;
   options.ends_at_failure = true;
   if (args.whole && (args.separator || args.input == "json")) {
-    co_return fail(ErrorCode::kInvalidArgument, "--whole makes one record of a file: it takes neither --separator nor --input json");
+    co_return fail(ErrorCode::kInvalidArgument, "--whole cannot be used with --separator or --input json");
   }
-  if (args.separator && args.separator->empty()) co_return fail(ErrorCode::kInvalidArgument, "--separator is empty: it would stand before every line");
+  if (args.separator && args.separator->empty()) co_return fail(ErrorCode::kInvalidArgument, "--separator must not be empty");
   if (args.transactional_id && (args.transactional_id->empty() || args.acks != "all")) {
-    co_return fail(ErrorCode::kInvalidArgument, "--transactional-id is a name, and wants --acks all");
+    co_return fail(ErrorCode::kInvalidArgument, "--transactional-id must not be empty, and requires --acks all");
   }
   WEIR_CO_CHECK(InputLines::check(args.files));
   LineProducer::Headers headers;

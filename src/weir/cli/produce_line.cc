@@ -25,10 +25,10 @@ Result<void> check_fields(const JsonValue& object, std::span<const std::string_v
   for (size_t i = 0; i < object.fields.size(); ++i) {
     const std::string& name = object.fields[i].name;
     if (std::ranges::find(known, name) == known.end())
-      return fail(ErrorCode::kInvalidArgument, fmt::format("{} is no part of {}", codec::json_string(name), what));
+      return fail(ErrorCode::kInvalidArgument, fmt::format("unknown field {} in {}", codec::json_string(name), what));
     const auto same = [&](const codec::JsonField& one) { return one.name == name; };
     if (std::ranges::count_if(object.fields, same) > 1)
-      return fail(ErrorCode::kInvalidArgument, fmt::format("\"{}\" is there twice", name));
+      return fail(ErrorCode::kInvalidArgument, fmt::format("duplicate field \"{}\"", name));
   }
   return {};
 }
@@ -38,8 +38,8 @@ Result<std::optional<std::string>> bytes_of(const JsonValue& object, std::string
   const JsonValue* plain = object.field(name);
   if (const JsonValue* packed = object.field(fmt::format("{}_base64", name)); packed != nullptr && !packed->is_null()) {
     if (plain != nullptr && !plain->is_null())
-      return fail(ErrorCode::kInvalidArgument, fmt::format("\"{}\" and \"{}_base64\": only one can be", name, name));
-    if (packed->kind != JsonValue::Kind::kText) return fail(ErrorCode::kInvalidArgument, fmt::format("{}_base64 is no text", name));
+      return fail(ErrorCode::kInvalidArgument, fmt::format("\"{}\" and \"{}_base64\" cannot both be specified", name, name));
+    if (packed->kind != JsonValue::Kind::kText) return fail(ErrorCode::kInvalidArgument, fmt::format("{}_base64 must be a string", name));
     auto bytes = from_base64(packed->text);
     if (!bytes) return fail(bytes.error().within(fmt::format("{}_base64", name)));
     return std::optional<std::string>(as_text(*bytes));
@@ -50,29 +50,29 @@ Result<std::optional<std::string>> bytes_of(const JsonValue& object, std::string
 
 Result<LineRecord> parse_json_line(std::string_view line, const LineRules& rules) {
   WEIR_TRY(const JsonValue object, codec::parse_json(line));
-  if (object.kind != JsonValue::Kind::kObject) return fail(ErrorCode::kInvalidArgument, "this is no JSON object");
+  if (object.kind != JsonValue::Kind::kObject) return fail(ErrorCode::kInvalidArgument, "expected a JSON object");
   if (const Result<void> known = check_fields(object, kFieldsOfRecord, "a record"); !known) {
     return fail(ErrorCode::kInvalidArgument,
-                known.error().message() + "\na record has key, value, headers and timestamp; --input lines stores each line as the value");
+                known.error().message() + "\nthe supported fields are key, value, headers and timestamp; use --input lines to store the whole line as the value");
   }
   LineRecord record;
   WEIR_TRY(record.key, bytes_of(object, "key"));
   WEIR_TRY(record.value, bytes_of(object, "value"));
   if (!object.field("value") && !object.field("value_base64")) {
-    return fail(ErrorCode::kInvalidArgument, "no \"value\" (null makes a tombstone)");
+    return fail(ErrorCode::kInvalidArgument, "missing field \"value\"; use null for a tombstone");
   }
   if (const JsonValue* timestamp = object.field("timestamp"); timestamp != nullptr && !timestamp->is_null()) {
-    if (!timestamp->whole) return fail(ErrorCode::kInvalidArgument, "\"timestamp\" is no number of milliseconds");
+    if (!timestamp->whole) return fail(ErrorCode::kInvalidArgument, "\"timestamp\" must be an integer number of milliseconds");
     record.timestamp = *timestamp->whole;
   }
   if (const JsonValue* partition = object.field("partition"); partition != nullptr && rules.keeps_partition) {
-    if (!partition->whole || *partition->whole < 0 || *partition->whole > INT32_MAX) return fail(ErrorCode::kInvalidArgument, "\"partition\" is no partition");
+    if (!partition->whole || *partition->whole < 0 || *partition->whole > INT32_MAX) return fail(ErrorCode::kInvalidArgument, "\"partition\" must be a non-negative 32-bit integer");
     record.partition = static_cast<int32_t>(*partition->whole);
   }
   const JsonValue* headers = object.field("headers");
   if (headers == nullptr || headers->is_null()) return record;
   if (headers->kind != JsonValue::Kind::kObject && headers->kind != JsonValue::Kind::kArray)
-    return fail(ErrorCode::kInvalidArgument, "\"headers\" is neither an object nor a list");
+    return fail(ErrorCode::kInvalidArgument, "\"headers\" must be an object or an array");
   // [{"key":...,"value":...}] or {"name":"value"}.
   for (const auto& [name, value] : headers->fields) {
     record.headers.emplace_back(name, value.is_null() ? std::nullopt : std::optional(value.kind == JsonValue::Kind::kText ? value.text : codec::json_text_of(value)));
@@ -81,7 +81,7 @@ Result<LineRecord> parse_json_line(std::string_view line, const LineRules& rules
     WEIR_CHECK(check_fields(one, kFieldsOfHeader, "a header"));
     WEIR_TRY(const auto key, bytes_of(one, "key"));
     WEIR_TRY(auto value, bytes_of(one, "value"));
-    if (!key) return fail(ErrorCode::kInvalidArgument, "a header has no \"key\"");
+    if (!key) return fail(ErrorCode::kInvalidArgument, "missing field \"key\" in a header");
     record.headers.emplace_back(*key, std::move(value));
   }
   return record;
@@ -100,7 +100,7 @@ Result<LineRecord> parse_line(std::string_view line, const LineRules& rules) {
   std::string_view value = line;
   if (rules.separator) {
     const size_t mark = line.find(*rules.separator);
-    if (mark == std::string_view::npos) return fail(ErrorCode::kInvalidArgument, "no separator between key and value");
+    if (mark == std::string_view::npos) return fail(ErrorCode::kInvalidArgument, "missing separator between key and value");
     if (mark > 0 || !rules.empty_is_null) record.key = line.substr(0, mark);
     value = line.substr(mark + rules.separator->size());
   }

@@ -26,12 +26,12 @@ TEST(ProduceLine, nothing_is_left_out_in_silence) {
   EXPECT_EQ(record->value, std::string("\0\1", 2));
   EXPECT_EQ(record->timestamp, 5);
   EXPECT_EQ(record->headers.size(), 1u);
-  EXPECT_THAT(why_not(R"({"sensor":"a","value":21.5})"), HasSubstr("\"sensor\" is no part of a record"));
+  EXPECT_THAT(why_not(R"({"sensor":"a","value":21.5})"), HasSubstr("unknown field \"sensor\" in a record"));
   EXPECT_THAT(why_not(R"({"sensor":"a","value":21.5})"), HasSubstr("--input lines"));
-  EXPECT_THAT(why_not(R"({"value":1,"value":2})"), HasSubstr("\"value\" is there twice"));
-  EXPECT_THAT(why_not(R"({"value":"a","value_base64":"AAE="})"), HasSubstr("only one can be"));
-  EXPECT_THAT(why_not(R"({"value":1,"headers":"a"})"), HasSubstr("neither an object nor a list"));
-  EXPECT_THAT(why_not(R"({"value":1,"headers":[{"key":"a","vlaue":"b"}]})"), HasSubstr("\"vlaue\" is no part of a header"));
+  EXPECT_THAT(why_not(R"({"value":1,"value":2})"), HasSubstr("duplicate field \"value\""));
+  EXPECT_THAT(why_not(R"({"value":"a","value_base64":"AAE="})"), HasSubstr("cannot both be specified"));
+  EXPECT_THAT(why_not(R"({"value":1,"headers":"a"})"), HasSubstr("must be an object or an array"));
+  EXPECT_THAT(why_not(R"({"value":1,"headers":[{"key":"a","vlaue":"b"}]})"), HasSubstr("unknown field \"vlaue\" in a header"));
 }
 
 // Property: an empty line stands for nothing only where an object or a separator must be.

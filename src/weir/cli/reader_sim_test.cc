@@ -110,7 +110,7 @@ TEST(ReaderSim, a_wrong_advertised_address_is_named) {
   };
   const Result<std::string> said = world.run(machine, ask(machine.environment()));
   ASSERT_TRUE(said.has_value());
-  EXPECT_THAT(*said, testing::HasSubstr("the broker cannot be reached at broker:30092, the address that it advertises"));
+  EXPECT_THAT(*said, testing::HasSubstr("cannot reach the broker at its advertised address broker:30092"));
 }
 
 // Property: a reader that the broker's deletions overtake goes on with the first record there is, and can say what it missed.

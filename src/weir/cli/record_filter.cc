@@ -17,7 +17,7 @@ namespace {
 
 constexpr std::string_view kHeaderPrefix = "header.";
 constexpr std::string_view kForms =
-    "FIELD=TEXT, !=, ~ (contains), !~, ^= (begins with), $= (ends with); < <= > >= for numbers; FIELD or !FIELD alone\n"
+    "FIELD=TEXT, !=, ~ (contains), !~, ^= (starts with), $= (ends with); < <= > >= for numbers; FIELD or !FIELD to test for null\n"
     "fields: key, value, header.NAME, partition, offset, timestamp, size";
 
 std::unexpected<Error> wrong_condition(std::string_view text, std::string_view what) {
@@ -42,7 +42,7 @@ Result<RecordFilter::Condition> RecordFilter::parse_one(std::string_view text, T
     condition.header = name.substr(kHeaderPrefix.size());
   } else {
     const auto field = std::ranges::find(kFields, name, [](const auto& one) { return one.first; });
-    if (field == std::end(kFields)) return wrong_condition(text, fmt::format("\"{}\" is no part of a record", name));
+    if (field == std::end(kFields)) return wrong_condition(text, fmt::format("unknown field \"{}\"", name));
     condition.field = field->second;
   }
   if (tail.empty()) {
@@ -50,17 +50,17 @@ Result<RecordFilter::Condition> RecordFilter::parse_one(std::string_view text, T
     return condition;
   }
   const auto test = std::ranges::find_if(kTests, [&](const auto& one) { return tail.starts_with(one.first); });
-  if (is_missing || test == std::end(kTests)) return wrong_condition(text, "this is no comparison");
+  if (is_missing || test == std::end(kTests)) return wrong_condition(text, "invalid comparison");
   condition.test = test->second;
   condition.text = unescape(tail.substr(test->first.size()));
   const bool is_text = condition.field == Field::kKey || condition.field == Field::kValue || condition.field == Field::kHeader;
   const bool is_text_test = condition.test == Test::kContains || condition.test == Test::kLacks || condition.test == Test::kBegins || condition.test == Test::kEnds;
   if (is_text) {
     const bool is_order = condition.test == Test::kAbove || condition.test == Test::kBelow || condition.test == Test::kAtLeast || condition.test == Test::kAtMost;
-    if (is_order) return wrong_condition(text, fmt::format("{} is text", name));
+    if (is_order) return wrong_condition(text, fmt::format("{} is a string and does not support this operator", name));
     return condition;
   }
-  if (is_text_test) return wrong_condition(text, fmt::format("{} is a number", name));
+  if (is_text_test) return wrong_condition(text, fmt::format("{} is a number and does not support this operator", name));
   const char* last = condition.text.data() + condition.text.size();
   const auto [at, error] = std::from_chars(condition.text.data(), last, condition.number);
   const bool is_number = error == std::errc() && at == last;
@@ -71,7 +71,7 @@ Result<RecordFilter::Condition> RecordFilter::parse_one(std::string_view text, T
       return condition;
     }
   }
-  if (!is_number) return wrong_condition(text, fmt::format("\"{}\" is no number", condition.text));
+  if (!is_number) return wrong_condition(text, fmt::format("\"{}\" is not a number", condition.text));
   return condition;
 }
 

@@ -21,15 +21,15 @@ std::optional<std::string> timestamp_warning(TimestampMs timestamp, TimestampMs 
   const bool is_expired = retention_ms && timestamp < now - *retention_ms;
   if (!has_other_unit && !is_expired) return std::nullopt;
   const std::string date = iso_text(timestamp);
-  std::string message = fmt::format("its timestamp {} is {}", timestamp, date.ends_with('Z') ? date : "in no calendar");
+  std::string message = fmt::format("its timestamp {} is {}", timestamp, date.ends_with('Z') ? date : "out of range");
   if (is_expired) {
     const Duration retention(std::min(*retention_ms, kTimespanMaxMs) * 1'000'000);
     const auto days = static_cast<uint64_t>(retention / std::chrono::days(1));
-    message += fmt::format(": the topic keeps records for {}, so it is deleted soon",
+    message += fmt::format(": the topic's retention is {}, so the record will be deleted soon",
                            days > 1 ? counted(days, "day") : duration_text(retention));
   }
   if (has_other_unit)
-    message += fmt::format("\nmilliseconds since 1970 are wanted; did you mean {}, {}?", *meant, iso_text(*meant));
+    message += fmt::format("\ntimestamps are in milliseconds since 1970; did you mean {}, {}?", *meant, iso_text(*meant));
   return message;
 }
 

@@ -22,39 +22,39 @@ using command::raise_descriptor_limit;
 
 namespace {
 
-constexpr std::string_view kServePage = R"(weir serve: runs a node until SIGTERM or Ctrl-C; a second Ctrl-C ends it at once
+constexpr std::string_view kServePage = R"(weir serve: run a node until SIGTERM or Ctrl-C; a second Ctrl-C exits immediately
 
 usage: weir serve [server.properties] [options]
 
-configuration: Kafka's property names and defaults; the later one wins
-  server.properties         a properties file; or server.yaml, with nested keys or not
-  WEIR_LOG_RETENTION_HOURS  and the like in the environment: log.retention.hours
-  --override KEY=VALUE      one property; may be given many times
-  --data-dir DIR            where the data lies, in DIR/log (default: see below)
-  --port N                  port for Kafka clients; the controller takes N+1, HTTP the next free one
+configuration (Kafka's property names and defaults; later sources override earlier ones)
+  server.properties         a properties file, or a server.yaml with nested or flat keys
+  WEIR_LOG_RETENTION_HOURS  environment variables; this one sets log.retention.hours
+  --override KEY=VALUE      set one property; repeatable
+  --data-dir DIR            data directory; logs are stored in DIR/log (default: see below)
+  --port N                  port for Kafka clients; the controller uses N+1, and HTTP the next free port
 
-a cluster
-  --join HOST[:PORT],...    join the cluster of these nodes, Weir's or Kafka's; only the first start needs it
-  --secret-file FILE        with --join: what weir cluster invite printed there; or WEIR_JOIN_SECRET in the environment
-  --host NAME               serve other machines too, as NAME, over TLS and with logins (weir user add)
-  --insecure                with --host: in the clear, and nobody is asked who they are; the same for all nodes of a cluster
+clustering
+  --join HOST[:PORT],...    join the Weir or Kafka cluster of these nodes; needed only on the first start
+  --secret-file FILE        with --join, the secret from weir cluster invite; or set WEIR_JOIN_SECRET
+  --host NAME               accept remote clients and advertise NAME; enables TLS and authentication (weir user add)
+  --insecure                with --host, disable TLS and authentication; must be the same on all nodes
 
-logging, to standard error
+logging (to standard error)
   --log-level LEVEL         debug, info (default), warning or error
-  --log-json                one JSON object a line
+  --log-json                write one JSON object per line
 
-by default
-  Kafka clients             localhost:9092, from this machine only
+defaults
+  Kafka clients             localhost:9092, local connections only
   controller                localhost:9093
   metrics and health        http://localhost:8080/ (/metrics, /healthz, /readyz)
-  data                      /var/lib/weir for root, else $XDG_DATA_HOME/weir or ~/.local/share/weir
+  data                      /var/lib/weir for root, otherwise $XDG_DATA_HOME/weir or ~/.local/share/weir
 
 examples
   weir serve
   weir serve server.properties --override log.retention.hours=24
-  weir serve --host kafka1.corp                                    for other machines
-  weir serve --host n2 --join n1 --secret-file secret              a second machine; n1$ weir cluster invite > secret
-  weir serve --port 9192 --data-dir d2 --join localhost:9092       a second node on this machine
+  weir serve --host kafka1.corp                                 accept remote clients
+  weir serve --host n2 --join n1 --secret-file secret           join n1, after: n1$ weir cluster invite > secret
+  weir serve --port 9192 --data-dir d2 --join localhost:9092    run a second node on this machine
 )";
 
 struct ServeArgs {
@@ -67,7 +67,7 @@ struct ServeArgs {
 runtime::Task<Result<void>> run_node(runtime::Environment* environment, const node::Configuration* configuration,
                                      runtime::StopToken stop) {
   for (const std::string& warning : configuration->warnings) environment->log.warning("{}", warning);
-  if (!configuration->notes.empty()) environment->log.info("without effect: {}", fmt::join(configuration->notes, ", "));
+  if (!configuration->notes.empty()) environment->log.info("ignoring options that have no effect in Weir: {}", fmt::join(configuration->notes, ", "));
   node::Node node(*environment, configuration->options);
   co_return co_await node.run(stop);
 }

@@ -46,7 +46,7 @@ runtime::Task<void> watch_signals(runtime::Signals* signals, runtime::StopSource
     const Result<int> signal = co_await signals->next();
     if (!signal) co_return;
     if (stop->stop_requested()) {
-      log.warning("{} again: exit without a clean stop", runtime::signal_name(*signal));
+      log.warning("second {} received; exiting without a clean shutdown", runtime::signal_name(*signal));
       _exit(128 + *signal);
     }
     log.info("{} received", runtime::signal_name(*signal));

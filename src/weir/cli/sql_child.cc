@@ -59,7 +59,7 @@ int sql_child_main(int64_t started_ns) {
   const std::optional<Bytes> bytes = runtime::attach_to_parent("weir-sql");
   const auto input = node::decode_message<SqlChildInput>(bytes.value_or(Bytes()));
   if (!input) {
-    command::report("the SQL process is started by weir serve");
+    command::report("the SQL process can be started only by weir serve");
     return command::kUsage;
   }
   const auto configuration = node::configure(input->config);

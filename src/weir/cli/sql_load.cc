@@ -32,22 +32,23 @@ namespace {
 
 constexpr size_t kSqlBytesMax = 1 << 20;
 
-constexpr std::string_view kLoadPage = R"(weir sql load: gives SQL to a running weir
+constexpr std::string_view kLoadPage = R"(weir sql load: deploy a SQL file to a running node
 
 usage: weir sql load FILE | -e SQL [options]
 
-  FILE                   its statements become one unit: loaded again, it replaces what it made before. Views that it did not
-                         change keep their numbers, changed ones are built beside the old ones and take their place.
-                         Objects that are no longer in the file are dropped, and a warning names them
-  -e SQL                 statements by themselves, like 'DROP VIEW carts' or 'EXPLAIN SELECT ...'
-  --unit NAME            the unit to replace (default: the file's name; an unrelated file of the same name gets its own unit)
-  --dry-run              list what would be created, replaced, rebuilt and dropped, and change nothing
-  --yes, -y              on a terminal, do not ask before rebuilding a view from a topic that has lost records
-  --url URL              the HTTP address of weir (default http://localhost:8080)
-  --command-config FILE  a client.properties: who asks, where weir wants to know (weir user add)
-  --data-dir DIR         of a node of yours on this machine, which asks you nothing
+  FILE                        SQL statements, deployed as one unit. Loading the file again replaces the unit:
+                              unchanged views keep their state, changed views are rebuilt in the background and
+                              then swapped in, and objects that are no longer in the file are dropped with a warning
+  -e SQL                      run statements outside a unit, such as 'DROP VIEW carts' or 'EXPLAIN SELECT ...'
+  --unit NAME                 the unit to replace (default: the file name; an unrelated file with the same name
+                              gets its own unit)
+  --dry-run                   list what would be created, replaced, rebuilt and dropped, and change nothing
+  --yes, -y                   do not ask before rebuilding a view from a topic that has lost records
+  --url URL                   the node's HTTP address (default http://localhost:8080)
+  --command-config FILE       client.properties file with credentials and TLS settings
+  --data-dir DIR              connect as the owner of the local node that uses this data directory
 
-An error shows the line, and nothing of the text is done then.
+If a statement fails, the error shows its line and none of the statements take effect.
 )";
 
 struct LoadArgs {
@@ -148,7 +149,7 @@ Result<LoadRequest> request_of(const LoadArgs& args) {
 
 int run_load(const LoadArgs& args) {
   if (args.file.has_value() == args.text.has_value()) {
-    report("weir sql load wants a FILE, or -e and statements\nweir sql load --help lists the options");
+    report("weir sql load requires either FILE or -e SQL\nsee weir sql load --help");
     return kUsage;
   }
   if (args.unit && args.unit->empty()) {

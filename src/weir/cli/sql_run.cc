@@ -29,19 +29,21 @@ namespace {
 
 constexpr size_t kSqlFileBytesMax = 1 << 20;
 
-constexpr std::string_view kRunPage = R"(weir sql run: keeps the views and alerts of a file up to date, on any Kafka cluster
+constexpr std::string_view kRunPage = R"(weir sql run: run the views and alerts of a SQL file against any Kafka cluster
 
 usage: weir sql run FILE [options]
 
-  FILE                        SQL statements (docs/sql.md). Started again with a changed file, unchanged views keep their numbers
-  -b, --bootstrap-server LIST the cluster (default localhost:9092)
-  --state-dir DIR             what the views have counted (default: the file's name with .state, here)
-  --http HOST:PORT            where the pages are (default localhost:8080, or the next free port)
-  --config FILE               options as for weir serve: mail server, memory, addresses that alerts may reach
-  --override NAME=VALUE       one of them
+  FILE                        SQL statements (see docs/sql.md); if the file changes between runs, unchanged
+                              views keep their state
+  -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
+  --state-dir DIR             directory for the state of the views (default: the file name plus .state, in the
+                              current directory)
+  --http HOST:PORT            address of the web console and HTTP API (default localhost:8080, or the next free port)
+  --config FILE               properties as for weir serve: mail server, memory limit, allowed alert destinations
+  --override NAME=VALUE       set one property; repeatable
   --log-level LEVEL           debug, info, warning or error
 
-Runs until Ctrl-C. Killed, it goes on where it was: every record counts once.
+Runs until Ctrl-C. After a crash it resumes from its saved state, with exactly-once results.
 )";
 
 struct RunArgs {
@@ -86,7 +88,7 @@ int run_file(RunArgs args) {
   if (!configuration) return kUsage;
   for (const std::string& warning : configuration->warnings) report_warning(warning);
   if (!configuration->options.http) {
-    report("weir sql run needs an address for its pages: --http HOST:PORT");
+    report("weir sql run requires an HTTP listener; specify --http HOST:PORT");
     return kUsage;
   }
   ::signal(SIGPIPE, SIG_IGN);

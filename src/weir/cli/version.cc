@@ -12,11 +12,11 @@ using command::kDone;
 
 namespace {
 
-constexpr std::string_view kVersionPage = "weir version: which version this is\n";
+constexpr std::string_view kVersionPage = "weir version: print the version\n";
 
 std::function<int()> declare_version(OptionList&) {
   return [] {
-    fmt::print("weir {} ({})\nspeaks the protocol of Apache Kafka 4.3; {}\n", kVersion, node::built_commit(),
+    fmt::print("weir {} ({})\ncompatible with the Apache Kafka 4.3 protocol; {}\n", kVersion, node::built_commit(),
 #ifdef __clang__
                "clang " __clang_version__
 #else

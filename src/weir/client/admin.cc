@@ -38,7 +38,7 @@ Task<Result<CreatedTopic>> Admin::create_topic(NewTopic topic, bool validate_onl
   for (auto& [name, value] : topic.configs) wanted.configs.push_back({.name = std::move(name), .value = std::move(value)});
   for (int attempt = 0;; ++attempt) {
     WEIR_CO_TRY(const auto answer, co_await cluster_.call_any(request, patience));
-    if (answer.topics.size() != 1) co_return fail(ErrorCode::kMalformedFrame, "the broker answered for other topics");
+    if (answer.topics.size() != 1) co_return fail(ErrorCode::kMalformedFrame, "the response does not match the requested topics");
     const auto& made = answer.topics.front();
     if (made.error_code == ErrorCode::kNone) {
       cluster_.forget(topic.name);
@@ -65,7 +65,7 @@ Task<Result<void>> Admin::delete_topic(std::string name, Patience patience) {
       WEIR_CO_CHECK(co_await cluster_.back_off(attempt, answer.error(), patience));
       continue;
     }
-    if (answer->responses.size() != 1) co_return fail(ErrorCode::kMalformedFrame, "the broker answered for other topics");
+    if (answer->responses.size() != 1) co_return fail(ErrorCode::kMalformedFrame, "the response does not match the requested topics");
     const auto& gone = answer->responses.front();
     const bool is_unknown = gone.error_code == ErrorCode::kUnknownTopicOrPartition;
     if (gone.error_code == ErrorCode::kNone || (is_unknown && is_answer_lost)) {
@@ -85,7 +85,7 @@ Task<Result<void>> Admin::create_partitions(std::string topic, int32_t count, Pa
   wanted.count = count;
   wanted.assignments.reset();
   WEIR_CO_TRY(const auto answer, co_await cluster_.call_any(std::move(request), patience));
-  if (answer.results.size() != 1) co_return fail(ErrorCode::kMalformedFrame, "the broker answered for other topics");
+  if (answer.results.size() != 1) co_return fail(ErrorCode::kMalformedFrame, "the response does not match the requested topics");
   cluster_.forget(topic);
   const auto& made = answer.results.front();
   if (made.error_code != ErrorCode::kNone) co_return said(made.error_code, made.error_message);
@@ -97,7 +97,7 @@ Task<Result<ConnectionPtr>> Admin::broker_for(const Resource& resource, Patience
   int32_t id = -1;
   const char* end = resource.name.data() + resource.name.size();
   if (std::from_chars(resource.name.data(), end, id).ptr != end) {
-    co_return fail(ErrorCode::kInvalidArgument, fmt::format("\"{}\" is not the number of a broker", resource.name));
+    co_return fail(ErrorCode::kInvalidArgument, fmt::format("\"{}\" is not a valid broker id", resource.name));
   }
   if (cluster_.brokers().empty()) WEIR_CO_CHECK(co_await cluster_.all_topics(patience));
   co_return co_await cluster_.broker(BrokerId(id), rpc::Lane::kQuick, patience);
@@ -113,7 +113,7 @@ Task<Result<std::vector<ConfigEntry>>> Admin::describe_configs(Resource resource
   wanted.configuration_keys.reset();
   request.include_documentation = version >= 3;
   WEIR_CO_TRY(auto answer, co_await connection->call(std::move(request), cluster_.one_attempt(patience)));
-  if (answer.results.size() != 1) co_return fail(ErrorCode::kMalformedFrame, "the broker answered for other resources");
+  if (answer.results.size() != 1) co_return fail(ErrorCode::kMalformedFrame, "the response does not match the requested resources");
   auto& found = answer.results.front();
   if (found.error_code != ErrorCode::kNone) co_return said(found.error_code, found.error_message);
   std::vector<ConfigEntry> entries;
@@ -136,7 +136,7 @@ Task<Result<void>> Admin::alter_configs(Resource resource, std::vector<ConfigCha
     wanted.configs.push_back({.name = std::move(change.name), .config_operation = operation, .value = std::move(change.value)});
   }
   WEIR_CO_TRY(const auto answer, co_await connection->call(std::move(request), cluster_.one_attempt(patience)));
-  if (answer.responses.size() != 1) co_return fail(ErrorCode::kMalformedFrame, "the broker answered for other resources");
+  if (answer.responses.size() != 1) co_return fail(ErrorCode::kMalformedFrame, "the response does not match the requested resources");
   const auto& done = answer.responses.front();
   if (done.error_code != ErrorCode::kNone) co_return said(done.error_code, done.error_message);
   co_return Result<void>();

@@ -100,7 +100,7 @@ Task<Result<QuorumState>> ClusterAdmin::quorum(Patience patience) {
   request.topics.push_back({.topic_name = std::string(kMetadataTopic), .partitions = {{PartitionIndex(0)}}});
   WEIR_CO_TRY(const auto response, co_await call_controller(cluster_, std::move(request), patience));
   if (response.topics.size() != 1 || response.topics[0].partitions.size() != 1)
-    co_return fail(ErrorCode::kMalformedFrame, "the cluster does not describe its quorum");
+    co_return fail(ErrorCode::kMalformedFrame, "unexpected DescribeQuorum response: expected one partition");
   const auto& partition = response.topics[0].partitions[0];
   QuorumState state{.leader = partition.leader_id, .epoch = partition.leader_epoch};
   for (const auto& voter : partition.current_voters) state.voters.push_back(replica_of(voter));
@@ -131,7 +131,7 @@ Task<Result<void>> ClusterAdmin::reassign_some(std::vector<Placement> wanted, Pa
     for (const auto& partition : topic.partitions) {
       if (partition.error_code == ErrorCode::kNone) continue;
       const Error why = broker_error(partition.error_code, partition.error_message).error();
-      co_return fail(why.code(), fmt::format("{}-{} cannot be moved: {}", topic.name, partition.partition_index, why.message()));
+      co_return fail(why.code(), fmt::format("cannot reassign {}-{}: {}", topic.name, partition.partition_index, why.message()));
     }
   }
   co_return Result<void>();

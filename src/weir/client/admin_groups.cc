@@ -69,7 +69,7 @@ Task<Result<GroupDescription>> GroupAdmin::describe(std::string group, Patience 
   request.groups.push_back(group);
   WEIR_CO_TRY(const auto answer, co_await call_coordinator(cluster_, group, std::move(request),
                                                            &code_of_first<protocol::DescribeGroupsResponse>, patience));
-  if (answer.groups.size() != 1) co_return fail(ErrorCode::kMalformedFrame, "the broker answered for other groups");
+  if (answer.groups.size() != 1) co_return fail(ErrorCode::kMalformedFrame, "the response does not match the requested groups");
   const auto& found = answer.groups.front();
   if (found.error_code == ErrorCode::kGroupIdNotFound || found.group_state == kDead) co_return co_await describe_new(group, patience);
   if (found.error_code != ErrorCode::kNone) co_return group_error(group, found.error_code);
@@ -120,7 +120,7 @@ Task<Result<void>> GroupAdmin::remove(std::string group, Patience patience) {
   protocol::DeleteGroupsRequest request;
   request.groups_names.push_back(group);
   WEIR_CO_TRY(const auto answer, co_await call_coordinator(cluster_, group, std::move(request), &code_of_deletion, patience));
-  if (answer.results.size() != 1) co_return fail(ErrorCode::kMalformedFrame, "the broker answered for other groups");
+  if (answer.results.size() != 1) co_return fail(ErrorCode::kMalformedFrame, "the response does not match the requested groups");
   if (answer.results.front().error_code != ErrorCode::kNone) co_return group_error(group, answer.results.front().error_code);
   co_return Result<void>();
 }
@@ -147,7 +147,7 @@ Task<Result<void>> GroupAdmin::remove_offsets(std::string group, PartitionSet pa
   for (const auto& topic : answer.topics) {
     for (const auto& row : topic.partitions) {
       if (row.error_code == ErrorCode::kNone) continue;
-      co_return fail(row.error_code, fmt::format("the position in {}-{} stays: {}", topic.name, row.partition_index, name_of(row.error_code)));
+      co_return fail(row.error_code, fmt::format("{}-{}: cannot delete the committed offset: {}", topic.name, row.partition_index, name_of(row.error_code)));
     }
   }
   co_return Result<void>();

@@ -79,7 +79,7 @@ Task<Result<TransactionDescription>> TransactionAdmin::describe(std::string id, 
   request.transactional_ids.push_back(id);
   WEIR_CO_TRY(const auto response, co_await coordinator.call(std::move(request), &code_of_first_transaction, patience));
   if (response.transaction_states.size() != 1)
-    co_return fail(ErrorCode::kMalformedFrame, "the broker answered for other transactional ids");
+    co_return fail(ErrorCode::kMalformedFrame, "the response does not match the requested transactional ids");
   const auto& found = response.transaction_states.front();
   if (found.error_code != ErrorCode::kNone) {
     co_return fail(found.error_code, fmt::format("transactional id \"{}\": {}", id, name_of(found.error_code)));
@@ -133,7 +133,7 @@ Task<Result<std::vector<OpenTransaction>>> TransactionAdmin::open_transactions(P
     if (leader) {
       const auto response = co_await (*leader)->call(request, cluster_.one_attempt(patience));
       if (response && (response->topics.size() != 1 || response->topics.front().partitions.size() != 1)) {
-        co_return fail(ErrorCode::kMalformedFrame, "the broker answered for other partitions");
+        co_return fail(ErrorCode::kMalformedFrame, "the response does not match the requested partitions");
       }
       last = response ? Error(response->topics.front().partitions.front().error_code) : response.error();
       if (last.code() == ErrorCode::kNone) {
@@ -173,7 +173,7 @@ Task<Result<std::optional<std::string>>> TransactionAdmin::find_in_log(ProducerI
     if (!batch)
       outcome = fail(batch.error());
     else if (!*batch && now >= patience.deadline.when)
-      outcome = fail(ErrorCode::kDeadlineExceeded, "the log of transactions could not be read to its end");
+      outcome = fail(ErrorCode::kDeadlineExceeded, "timed out reading the transaction state log");
     if (!outcome || !*batch) continue;
     for (const record::Record& record : (*batch)->records) {
       if (outcome) outcome = follow(record, producer, open);
@@ -199,7 +199,7 @@ Task<Result<void>> TransactionAdmin::write_abort(PartitionKey partition, OpenTra
     for (const auto& topic : of.topics) {
       for (const auto& row : topic.partitions) {
         if (row.error_code != ErrorCode::kNone)
-          co_return fail(row.error_code, fmt::format("no abort was written: {}", name_of(row.error_code)));
+          co_return fail(row.error_code, fmt::format("cannot write the abort marker: {}", name_of(row.error_code)));
       }
     }
   }

@@ -33,7 +33,7 @@ Result<std::vector<runtime::Endpoint>> parse_bootstrap(std::string_view text) {
     }
     text.remove_prefix(std::min(comma + 1, text.size()));
   }
-  if (endpoints.empty()) return fail(ErrorCode::kInvalidArgument, "no broker is named: host:port[,host:port...]");
+  if (endpoints.empty()) return fail(ErrorCode::kInvalidArgument, "the broker list is empty; expected host:port[,host:port...]");
   return endpoints;
 }
 

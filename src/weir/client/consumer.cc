@@ -127,11 +127,11 @@ Result<std::optional<ConsumedBatch>> Consumer::next_batch(Place& place) {
       continue;
     }
     if (options_.checks_crc && !found->crc_matches()) {
-      return fail(ErrorCode::kCorruptMessage, fmt::format("the batch at offset {} fails its checksum", *place.deliver_from));
+      return fail(ErrorCode::kCorruptMessage, fmt::format("checksum mismatch in the batch at offset {}", *place.deliver_from));
     }
     const record::BatchView* v2 = found->v2();
     if (v2 == nullptr) {
-      return fail(ErrorCode::kUnsupportedForMessageFormat, "records of a format older than Kafka 0.11 are read by brokers only");
+      return fail(ErrorCode::kUnsupportedForMessageFormat, "this client does not support message formats older than Kafka 0.11");
     }
     const Offset from = *place.deliver_from;
     const bool has_records = !is_aborted(chunk, *v2) && !v2->is_control() && found->last_offset() >= from;

@@ -75,14 +75,14 @@ Task<Result<void>> Consumer::resolve_topic(std::string name) {
 // The topic was deleted and made again. False when the place cannot go on in the new one now.
 bool Consumer::has_new_topic(Place& place, const Topic& topic) {
   if (options_.keeps_to_its_log) {
-    place.error = Error(ErrorCode::kUnknownTopicId, fmt::format("topic \"{}\" was made anew", topic.name));
+    place.error = Error(ErrorCode::kUnknownTopicId, fmt::format("topic \"{}\" was deleted and recreated", topic.name));
     return false;
   }
   if (!place.chunks.empty()) {  // what was fetched of the old one is handed out first
     again_later(place, true);
     return false;
   }
-  env_.log.warning("{}-{}: the topic was deleted and made anew: reading it from the beginning", place.key.topic, place.key.index);
+  env_.log.warning("{}-{}: the topic was deleted and recreated; reading it from the beginning", place.key.topic, place.key.index);
   place.start = {Start::Kind::kBeginning, 0};
   place.fetch_from.reset();
   place.deliver_from.reset();
@@ -248,11 +248,11 @@ void Consumer::take(const Asked& asked, protocol::FetchResponse::PartitionData& 
   }
   if (options_.keeps_to_its_log) {
     place.error = Error(ErrorCode::kOffsetOutOfRange,
-                        fmt::format("{}-{}: the log was cut behind offset {}: it goes on from {}", place.key.topic,
+                        fmt::format("{}-{}: log truncation detected at offset {}; the log diverges at offset {}", place.key.topic,
                                     place.key.index, asked.offset, answer.diverging_epoch.end_offset));
     return;
   }
-  env_.log.warning("{}-{}: the log was cut behind offset {}: going on from {}", place.key.topic, place.key.index, asked.offset,
+  env_.log.warning("{}-{}: log truncation detected at offset {}; resuming from offset {}", place.key.topic, place.key.index, asked.offset,
                    answer.diverging_epoch.end_offset);
   place.fetch_from = std::min(asked.offset, answer.diverging_epoch.end_offset);
   place.last_epoch = answer.diverging_epoch.epoch;
@@ -287,7 +287,7 @@ void Consumer::take_records(Place& place, protocol::FetchResponse::PartitionData
 
 Error Consumer::not_in_the_log(const Place& place, Offset offset) {
   return {ErrorCode::kOffsetOutOfRange,
-          fmt::format("{}-{}: offset {} is not in the log", place.key.topic, place.key.index, offset)};
+          fmt::format("{}-{}: offset {} is out of range", place.key.topic, place.key.index, offset)};
 }
 
 void Consumer::out_of_range(Place& place) {

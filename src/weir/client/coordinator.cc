@@ -30,7 +30,7 @@ Result<CommittedOffsets> positions_in(const Topics& topics) {
   for (const auto& topic : topics) {
     for (const auto& row : topic.partitions) {
       if (row.error_code != ErrorCode::kNone && row.error_code != ErrorCode::kUnknownTopicOrPartition) {
-        return fail(row.error_code, fmt::format("the position in {}-{}: {}", topic.name, row.partition_index, name_of(row.error_code)));
+        return fail(row.error_code, fmt::format("{}-{}: cannot fetch the committed offset: {}", topic.name, row.partition_index, name_of(row.error_code)));
       }
       if (row.committed_offset < Offset(0)) continue;
       found[{topic.name, row.partition_index}] = {row.committed_offset, row.committed_leader_epoch, row.metadata.value_or("")};
@@ -61,7 +61,7 @@ Task<Result<runtime::Endpoint>> find_coordinator(Cluster& cluster, std::string n
     if (answer.error_code != ErrorCode::kNone) co_return refusal(name, answer.error_code, answer.error_message, what);
     co_return runtime::Endpoint{answer.host, static_cast<uint16_t>(answer.port)};
   }
-  if (answer.coordinators.size() != 1) co_return fail(ErrorCode::kMalformedFrame, "the broker answered for other names");
+  if (answer.coordinators.size() != 1) co_return fail(ErrorCode::kMalformedFrame, "the response does not match the requested coordinator keys");
   const auto& found = answer.coordinators.front();
   if (found.error_code != ErrorCode::kNone) co_return refusal(name, found.error_code, found.error_message, what);
   co_return runtime::Endpoint{found.host, static_cast<uint16_t>(found.port)};
@@ -86,7 +86,7 @@ Task<Result<void>> commit_offsets(ConnectionPtr coordinator, Committer who, Comm
   for (const auto& topic : answer.topics) {
     for (const auto& row : topic.partitions) {
       if (row.error_code == ErrorCode::kNone) continue;
-      co_return fail(row.error_code, fmt::format("the position in {}-{} was not stored: {}", topic.name, row.partition_index, name_of(row.error_code)));
+      co_return fail(row.error_code, fmt::format("{}-{}: cannot commit the offset: {}", topic.name, row.partition_index, name_of(row.error_code)));
     }
   }
   co_return Result<void>();
@@ -112,7 +112,7 @@ Task<Result<CommittedOffsets>> fetch_offsets(ConnectionPtr coordinator, std::str
     if (answer.error_code != ErrorCode::kNone) co_return refusal(group, answer.error_code, std::nullopt);
     co_return positions_in(answer.topics);
   }
-  if (answer.groups.size() != 1) co_return fail(ErrorCode::kMalformedFrame, "the broker answered for other groups");
+  if (answer.groups.size() != 1) co_return fail(ErrorCode::kMalformedFrame, "the response does not match the requested groups");
   if (answer.groups.front().error_code != ErrorCode::kNone) co_return refusal(group, answer.groups.front().error_code, std::nullopt);
   co_return positions_in(answer.groups.front().topics);
 }

@@ -20,7 +20,8 @@ Task<Result<void>> CoordinatorLink::wait(int attempt, Error why, Patience patien
   runtime::Environment& env = cluster_.environment();
   const MonoTime until = env.executor.now() + rpc::jittered(kMarkersBackoff.after(attempt + 1), env.random);
   if (until >= patience.deadline.when) {
-    co_return fail(ErrorCode::kDeadlineExceeded, fmt::format("the transaction before of \"{}\" is still ending", name_));
+    co_return fail(ErrorCode::kDeadlineExceeded,
+                   fmt::format("timed out waiting for the previous transaction of \"{}\" to complete", name_));
   }
   co_return co_await sleep_until(env.executor, until, patience.stop);
 }

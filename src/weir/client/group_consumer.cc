@@ -35,15 +35,15 @@ std::vector<PartitionKey> list_of(const PartitionSet& partitions) { return {part
 }  // namespace
 
 Result<void> GroupConsumer::check(const GroupOptions& options) {
-  if (options.group.empty()) return fail(ErrorCode::kInvalidArgument, "a group has a name");
-  if (options.topics.empty()) return fail(ErrorCode::kInvalidArgument, "a member of a group subscribes to at least one topic");
-  if (options.assignors.empty()) return fail(ErrorCode::kInvalidArgument, "at least one assignor is needed");
+  if (options.group.empty()) return fail(ErrorCode::kInvalidArgument, "the group id must not be empty");
+  if (options.topics.empty()) return fail(ErrorCode::kInvalidArgument, "a group member must subscribe to at least one topic");
+  if (options.assignors.empty()) return fail(ErrorCode::kInvalidArgument, "at least one assignor is required");
   for (const std::string& name : options.assignors) {
     if (group::find_assignor(name) != nullptr) continue;
-    return fail(ErrorCode::kInvalidArgument, fmt::format("assignor \"{}\" is none of range, roundrobin, cooperative-sticky", name));
+    return fail(ErrorCode::kInvalidArgument, fmt::format("unknown assignor \"{}\": expected range, roundrobin or cooperative-sticky", name));
   }
   if (options.heartbeat_interval >= options.session_timeout) {
-    return fail(ErrorCode::kInvalidArgument, "the heartbeat interval must be shorter than the session timeout, a third of it is usual");
+    return fail(ErrorCode::kInvalidArgument, "the heartbeat interval must be shorter than the session timeout; a third of it is typical");
   }
   return {};
 }
@@ -129,7 +129,7 @@ Task<void> GroupConsumer::revoke() {
   const PartitionSet going = member_.revoking();
   if (options_.commits_by_itself) {
     const Result<void> stored = co_await commit({Deadline::at(env_.executor.now() + kLastCommitTimeout), {}});
-    if (!stored) env_.log.warning("group {}: not committed before a rebalance: {}", options_.group, stored.error().describe());
+    if (!stored) env_.log.warning("group {}: cannot commit offsets before the rebalance: {}", options_.group, stored.error().describe());
   }
   if (listener_ != nullptr) co_await listener_->revoked(list_of(going));
   for (const PartitionKey& key : going) {
@@ -164,7 +164,7 @@ Task<void> GroupConsumer::take_up() {
     } else if (options_.reset) {
       consumer_.assign(key.topic, key.index, {is_new_partition(key) ? Start::Kind::kBeginning : *options_.reset, 0});
     } else {
-      errors_.emplace_back(ErrorCode::kNotFound, fmt::format("group \"{}\" has no position in {}-{}, and no reset says where to begin",
+      errors_.emplace_back(ErrorCode::kNotFound, fmt::format("group \"{}\" has no committed offset for {}-{}, and no offset reset policy is set",
                                                              options_.group, key.topic, key.index));
     }
   }
@@ -214,18 +214,18 @@ Task<Result<void>> GroupConsumer::commit(CommittedOffsets offsets, Patience pati
   const group::Identity mine = member_.identity();
   // Without a generation it would be a commit from outside, which a group without members takes from anybody.
   if (mine.generation < 0 || member_.has_lost()) {
-    co_return fail(ErrorCode::kIllegalGeneration, "the member was out of the group, and its partitions are lost");
+    co_return fail(ErrorCode::kIllegalGeneration, "the member was removed from the group and has lost its partitions");
   }
   // In the name of the generation in which the positions were taken, however long it takes to find the coordinator.
   const Committer who{options_.group, mine.member_id, mine.generation, options_.instance_id};
   const uint64_t number = ++commits_begun_;
   for (int attempt = 0;; ++attempt) {
     // The one beside the application: sent again, its positions would put back those of a commit that came after it.
-    if (attempt > 0 && number != commits_begun_) co_return fail(ErrorCode::kCancelled, "a later commit took its place");
-    if (member_.identity() != mine) co_return fail(ErrorCode::kIllegalGeneration, "the partitions changed hands meanwhile");
+    if (attempt > 0 && number != commits_begun_) co_return fail(ErrorCode::kCancelled, "the commit was superseded by a later one");
+    if (member_.identity() != mine) co_return fail(ErrorCode::kIllegalGeneration, "the partitions were reassigned during the commit");
     const PartitionSet ours = member_.committable();
     if (!std::ranges::all_of(offsets, [&](const auto& one) { return ours.contains(one.first); })) {
-      co_return fail(ErrorCode::kRebalanceInProgress, "partitions are changing hands");
+      co_return fail(ErrorCode::kRebalanceInProgress, "the group is rebalancing");
     }
     const Patience once = cluster_.one_attempt(patience);
     if (!coordinator_) co_await find(once);
@@ -261,7 +261,7 @@ void GroupConsumer::commit_when_due() {
 Task<void> GroupConsumer::commit_beside(GroupConsumer* self, CommittedOffsets offsets) {
   const Deadline deadline = Deadline::at(self->env_.executor.now() + kLastCommitTimeout);
   const Result<void> stored = co_await self->commit(std::move(offsets), {deadline, self->stop_.token()});
-  if (!stored) self->env_.log.info("group {}: not committed: {}", self->options_.group, stored.error().describe());
+  if (!stored) self->env_.log.info("group {}: cannot commit offsets: {}", self->options_.group, stored.error().describe());
   self->committing_ = false;
 }
 
@@ -278,7 +278,7 @@ Task<Result<void>> GroupConsumer::close(Patience patience) {
       continue;
     }
     const Result<void> woken = co_await news_.wait(env_.executor, patience.deadline, patience.stop);
-    if (!woken) told = fail(woken.error().code(), fmt::format("group \"{}\" was not told that the member left", options_.group));
+    if (!woken) told = fail(woken.error().code(), fmt::format("group \"{}\": the member closed before it could leave the group", options_.group));
   }
   stop_.request_stop();
   join_stop_.request_stop();

@@ -25,11 +25,10 @@ int32_t milliseconds(Duration duration) { return static_cast<int32_t>(std::min<i
 std::string sentence(const std::string& group, ErrorCode code) {
   switch (code) {
     case ErrorCode::kInconsistentGroupProtocol:
-      return fmt::format("group \"{}\" has members that share out partitions by none of our assignors", group);
+      return fmt::format("the members of group \"{}\" support none of this consumer's assignors", group);
     case ErrorCode::kInvalidSessionTimeout:
-      return fmt::format("the coordinator of group \"{}\" does not allow that session timeout: see its group.min.session.timeout.ms and "
-                         "group.max.session.timeout.ms", group);
-    case ErrorCode::kGroupMaxSizeReached: return fmt::format("group \"{}\" is full: see group.max.size of its coordinator", group);
+      return fmt::format("the session timeout for group \"{}\" is outside the broker's range of group.min.session.timeout.ms to group.max.session.timeout.ms", group);
+    case ErrorCode::kGroupMaxSizeReached: return fmt::format("group \"{}\" has reached the broker's group.max.size", group);
     case ErrorCode::kFencedInstanceId: return fmt::format("another member of group \"{}\" took over the group instance id", group);
     default: return fmt::format("group \"{}\": {}", group, name_of(code));
   }
@@ -141,7 +140,7 @@ Task<Result<std::map<std::string, SharedBytes>>> GroupConsumer::share_out(Patien
   for (const std::string& name : wanted) shared_out_[name] = 0;  // until they exist
   for (const TopicPtr& topic : topics) shared_out_[topic->name] = static_cast<int32_t>(topic->partitions.size());
   const group::Assignor* assignor = group::find_assignor(protocol_);
-  if (assignor == nullptr) co_return fail(ErrorCode::kInconsistentGroupProtocol, fmt::format("the coordinator chose assignor \"{}\"", protocol_));
+  if (assignor == nullptr) co_return fail(ErrorCode::kInconsistentGroupProtocol, fmt::format("the coordinator chose the unsupported assignor \"{}\"", protocol_));
   group::PartitionCounts existing = shared_out_;
   std::erase_if(existing, [](const auto& one) { return one.second == 0; });
   for (const auto& [member, partitions] : assignor->assign(candidates_, existing)) {
@@ -163,7 +162,7 @@ Task<void> GroupConsumer::sync() {
     const auto shares = co_await share_out(cluster_.one_attempt(patience));
     if (!shares) {
       if (shares.error().code() == ErrorCode::kInconsistentGroupProtocol) co_return member_.fail_for_good(shares.error());
-      env_.log.info("group {}: partitions could not be shared out: {}", options_.group, shares.error().describe());
+      env_.log.info("group {}: cannot assign partitions: {}", options_.group, shares.error().describe());
       co_return member_.synced(ErrorCode::kNetworkException, "", {}, env_.executor.now());
     }
     for (const auto& [member, share] : *shares) request.assignments.push_back({member, share});
@@ -262,7 +261,7 @@ Task<void> GroupConsumer::heartbeat_loop(GroupConsumer* self) {
       continue;
     }
     if (self->stalls_at() <= now) {
-      self->env_.log.warning("group {}: no poll for {} s: the member leaves until the next one", self->options_.group,
+      self->env_.log.warning("group {}: no poll for {} s; leaving the group until the next poll", self->options_.group,
                              self->options_.max_poll_interval / 1s);
       self->member_.stalled();
       self->join_stop_.request_stop();
@@ -305,7 +304,7 @@ Task<void> GroupConsumer::watch_loop(GroupConsumer* self) {
     for (const auto& [name, count] : self->shared_out_) now[name] = 0;
     for (const TopicPtr& topic : *topics) now[topic->name] = static_cast<int32_t>(topic->partitions.size());
     if (now == self->shared_out_) continue;
-    self->member_.request_rejoin("partitions came or went");
+    self->member_.request_rejoin("the partition count changed");
     self->changed();
   }
 }

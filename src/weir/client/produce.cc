@@ -21,7 +21,7 @@ Task<Result<ProducerIdentity>> new_producer_identity(Cluster& cluster, Patience 
     if (code == ErrorCode::kNone) co_return ProducerIdentity{answer->producer_id, answer->producer_epoch};
     if (reaction_to(code) == Reaction::kFail) {
       if (!answer) co_return fail(answer.error());
-      co_return fail(code, fmt::format("the broker gives no producer id: {}", name_of(code)));
+      co_return fail(code, fmt::format("cannot obtain a producer id: {}", name_of(code)));
     }
     WEIR_CO_CHECK(co_await cluster.back_off(attempt, Error(code), patience));
   }

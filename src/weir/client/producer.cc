@@ -57,7 +57,7 @@ Producer::Producer(Cluster& cluster, ProducerOptions options)
   WEIR_ASSERT(!options_.idempotent || (options_.acks == -1 && options_.in_flight_max <= kInFlightOfIdempotentMax));
   if (is_transactional()) {
     WEIR_ASSERT(options_.idempotent && options_.ends_at_failure);
-    fatal_ = Error(ErrorCode::kInvalidTxnState, "no transaction has begun");
+    fatal_ = Error(ErrorCode::kInvalidTxnState, "no transaction is in progress");
   }
   tasks_.spawn(&send_loop, this);
 }
@@ -87,7 +87,7 @@ Task<Result<Delivery>> Producer::send(OutRecord record, Patience patience) {
   WEIR_CO_CHECK(check_partition(*topic, record));
   const size_t bytes = record::BatchBuilder::record_bytes_max(record.key, record.value, record.headers);
   if (bytes + record::kHeaderBytes > options_.buffer_bytes) {
-    co_return fail(ErrorCode::kRecordListTooLarge, fmt::format("a record of {} bytes, above the producer's buffer of {}", bytes, options_.buffer_bytes));
+    co_return fail(ErrorCode::kRecordListTooLarge, fmt::format("a record of {} bytes exceeds the producer's buffer of {} bytes", bytes, options_.buffer_bytes));
   }
   if (!room_.try_acquire(static_cast<int64_t>(bytes))) {
     const Counted waiting(starved_);
@@ -110,7 +110,7 @@ Result<void> Producer::check_partition(const OutTopic& topic, const OutRecord& r
   if (count == 0) return fail(ErrorCode::kLeaderNotAvailable, fmt::format("topic \"{}\" has no partitions", record.topic));
   if (!record.partition || static_cast<size_t>(record.partition->value()) < count) return {};
   return fail(ErrorCode::kInvalidArgument,
-              fmt::format("topic \"{}\" has {} partitions: there is no partition {}", record.topic, count, *record.partition));
+              fmt::format("topic \"{}\" has {} partitions; partition {} does not exist", record.topic, count, *record.partition));
 }
 
 Delivery Producer::append(OutTopic& topic, const OutRecord& record, size_t bytes) {
@@ -243,7 +243,7 @@ void Producer::finish(PartitionQueue& queue, BatchPtr batch, Result<Offset> outc
     queue.has_stored = true;
   } else if (options_.ends_at_failure && !fatal_) {
     failure_ = outcome.error();
-    fatal_ = Error(ErrorCode::kCancelled, "another record was refused");
+    fatal_ = Error(ErrorCode::kCancelled, "an earlier record was rejected");
   }
   batch->outcome = std::move(outcome);
   batch->bytes = SharedBytes();

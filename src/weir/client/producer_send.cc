@@ -26,8 +26,8 @@ bool says_not_stored(ErrorCode code) {
 
 // What a broker's refusal means to who reads it.
 std::string reason_of(ErrorCode code) {
-  if (code == ErrorCode::kKafkaStorageError) return fmt::format("{}: the broker cannot write, its disk may be full", name_of(code));
-  if (code == ErrorCode::kInvalidProducerEpoch) return "the transaction is over: it took longer than its timeout, or another producer has its id";
+  if (code == ErrorCode::kKafkaStorageError) return fmt::format("{}: the broker cannot write; its disk may be full", name_of(code));
+  if (code == ErrorCode::kInvalidProducerEpoch) return "the transaction timed out, or the producer was fenced by another producer";
   return std::string(name_of(code));
 }
 
@@ -266,7 +266,7 @@ Task<void> Producer::send_request(Producer* self, BrokerId leader, std::vector<S
             if (same && row.index == sent.queue->index) mine = &row;
           }
         }
-        if (mine == nullptr) self->settle(sent, ErrorCode::kUnknownTopicOrPartition, "the broker did not answer for the partition", kNoOffset);
+        if (mine == nullptr) self->settle(sent, ErrorCode::kUnknownTopicOrPartition, "the produce response does not include the partition", kNoOffset);
         else self->settle(sent, mine->error_code, mine->error_message.value_or(""), mine->base_offset);
       }
     }
@@ -328,9 +328,9 @@ void Producer::retry_later(PartitionQueue& queue, ErrorCode code) {
     queue.not_before = env_.executor.now() + CoordinatorLink::kMarkersBackoff.after(++queue.failures);
     return;
   }
-  env_.log.debug("{}-{}: {}, sending again", queue.topic->name, queue.index, name_of(code));
+  env_.log.debug("{}-{}: {}; retrying", queue.topic->name, queue.index, name_of(code));
   if (queue.failures == kFailuresTold) {  // after some seconds: nobody should wonder for two minutes what is going on
-    env_.log.error("{}-{}: nothing is stored ({}); sending again for {} s at most", queue.topic->name, queue.index, reason_of(code),
+    env_.log.error("{}-{}: records are not being stored ({}); retrying for up to {} s", queue.topic->name, queue.index, reason_of(code),
                    options_.delivery_timeout / 1s);
   }
   queue.recovering = true;

@@ -57,7 +57,7 @@ Task<Result<std::map<PartitionIndex, LogTail>>> ReplayProducer::read_tails(std::
     }
     if (!*batch) {
       if (cluster_.environment().executor.now() < patience.deadline.when) continue;
-      outcome = fail(ErrorCode::kDeadlineExceeded, "the end of the topic could not be read");
+      outcome = fail(ErrorCode::kDeadlineExceeded, "timed out reading to the end of the topic");
       break;
     }
     const record::BatchHeader header = record::BatchHeader::unchecked((*batch)->bytes);

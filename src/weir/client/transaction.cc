@@ -60,17 +60,14 @@ Error transaction_error(const std::string& id, ErrorCode code) {
   switch (code) {
     case ErrorCode::kProducerFenced:
     case ErrorCode::kInvalidProducerEpoch:
-      return {ErrorCode::kProducerFenced,
-              fmt::format(
-                  "transactional id \"{}\": another producer has taken it, or its transaction took longer than its timeout", id)};
-    case ErrorCode::kInvalidTxnState:
       return {
-          code,
-          fmt::format(
-              "transactional id \"{}\": the cluster has ended the transaction already; it may have taken longer than its timeout",
-              id)};
+          ErrorCode::kProducerFenced,
+          fmt::format("transactional id \"{}\": the producer was fenced by another producer, or its transaction timed out", id)};
+    case ErrorCode::kInvalidTxnState:
+      return {code, fmt::format(
+                        "transactional id \"{}\": the coordinator has already ended the transaction; it may have timed out", id)};
     case ErrorCode::kInvalidTransactionTimeout:
-      return {code, "the timeout of transactions is longer than the brokers allow (transaction.max.timeout.ms)"};
+      return {code, "the transaction timeout exceeds the broker's transaction.max.timeout.ms"};
     default: return {code, fmt::format("transactional id \"{}\": {}", id, name_of(code))};
   }
 }
@@ -107,13 +104,16 @@ std::unexpected<Error> Transaction::failed(Error error, bool by_coordinator) {
 
 std::unexpected<Error> Transaction::invalid_state(std::string_view wanted) const {
   switch (state_) {
-    case TransactionState::kNone: return fail(ErrorCode::kInvalidTxnState, fmt::format("{}: no transaction has begun", wanted));
-    case TransactionState::kOpen: return fail(ErrorCode::kInvalidTxnState, fmt::format("{}: a transaction is open", wanted));
+    case TransactionState::kNone:
+      return fail(ErrorCode::kInvalidTxnState, fmt::format("{}: no transaction is in progress", wanted));
+    case TransactionState::kOpen:
+      return fail(ErrorCode::kInvalidTxnState, fmt::format("{}: a transaction is already in progress", wanted));
     case TransactionState::kFailed:
-      return fail(ErrorCode::kInvalidTxnState, fmt::format("{}: the transaction has failed, abort it", wanted));
+      return fail(ErrorCode::kInvalidTxnState, fmt::format("{}: the transaction has failed and must be aborted", wanted));
     case TransactionState::kUndecided:
-      return fail(ErrorCode::kInvalidTxnState, fmt::format("{}: it is not known yet whether the transaction was {}; ask again",
-                                                           wanted, commits_ ? "committed" : "aborted"));
+      return fail(ErrorCode::kInvalidTxnState,
+                  fmt::format("{}: it is unknown whether the transaction was {}; retry that operation first", wanted,
+                              commits_ ? "committed" : "aborted"));
     case TransactionState::kLost: return fail(transaction_error(options_.id, ErrorCode::kProducerFenced));
   }
   return fail(ErrorCode::kInternal);
@@ -216,9 +216,9 @@ Task<Result<void>> Transaction::send_offsets(Committer committer, CommittedOffse
   if (!response) co_return failed(response.error(), false);
   const ErrorCode code = code_of_offsets(*response);
   if (code == ErrorCode::kNone) co_return Result<void>();
-  co_return failed(Error(code, fmt::format("positions of group \"{}\" were not taken into the transaction: {}", committer.group,
-                                           name_of(code))),
-                   false);
+  co_return failed(
+      Error(code, fmt::format("cannot add the offsets of group \"{}\" to the transaction: {}", committer.group, name_of(code))),
+      false);
 }
 
 Task<Result<void>> Transaction::flush(Patience patience) {

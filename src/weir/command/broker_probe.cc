@@ -39,18 +39,18 @@ std::optional<sockaddr_storage> loopback_of(const runtime::Endpoint& at) {
 Result<BrokerProbe> BrokerProbe::find(std::optional<int32_t> pid, const runtime::Endpoint& at) {
   if (pid) {
     const runtime::Holder holder = runtime::holder_with_pid(*pid);
-    if (holder.name.empty()) return fail(ErrorCode::kInvalidArgument, fmt::format("--pid {}: there is no such process", *pid));
+    if (holder.name.empty()) return fail(ErrorCode::kInvalidArgument, fmt::format("--pid {}: no such process", *pid));
     return BrokerProbe(holder.pid, holder.name);
   }
   if (const auto address = loopback_of(at)) {
     if (const auto holder = runtime::holder_of_port(*address)) return BrokerProbe(holder->pid, holder->name);
   }
-  return fail(ErrorCode::kNotFound, fmt::format("no process on this machine is seen to listen at {}", at.text()));
+  return fail(ErrorCode::kNotFound, fmt::format("no local process was found listening on {}", at.text()));
 }
 
 Result<ProcessSample> BrokerProbe::sample() const {
   const std::string stat = proc_text(fmt::format("/proc/{}/stat", pid_));
-  if (stat.empty()) return fail(ErrorCode::kNotFound, fmt::format("process {} has ended", pid_));
+  if (stat.empty()) return fail(ErrorCode::kNotFound, fmt::format("process {} has exited", pid_));
   ProcessSample sample;
   const uint64_t ticks = stat_field(stat, kUserTicks) + stat_field(stat, kSystemTicks);
   sample.cpu_seconds = static_cast<double>(ticks) / static_cast<double>(::sysconf(_SC_CLK_TCK));

@@ -22,7 +22,7 @@ Task<Error> explain_topic_error(ClientContext& context, std::string name, Error 
   if (name.find_first_of("*?[,") != std::string::npos) {
     co_return Error(
         error.code(),
-        sentence + "\na name is taken as it stands: no patterns, no lists with commas; weir topic list shows what there is");
+        sentence + "\nnames are matched literally; patterns and comma-separated lists are not supported; see weir topic list");
   }
   const auto topics = co_await context.cluster.all_topics(context.patience());
   std::vector<std::string> names;
@@ -34,7 +34,7 @@ Task<Error> explain_topic_error(ClientContext& context, std::string name, Error 
     const size_t count = (*found)->partitions.size();
     sentence += fmt::format("; nearest: \"{}\" ({} partition{})", nearest, count, count == 1 ? "" : "s");
   } else {
-    sentence += fmt::format("\nweir topic list shows what there is, weir topic create {} makes it", name);
+    sentence += fmt::format("\nsee weir topic list, or create it with weir topic create {}", name);
   }
   co_return Error(error.code(), sentence);
 }
@@ -72,11 +72,11 @@ Task<Result<void>> first_contact(ClientContext& context) {
   if (connection.error().code() == ErrorCode::kConnectionClosed) {
     co_return fail(
         connection.error().code(),
-        what + "\nit may speak TLS, or ask who comes: --command-config FILE names a client.properties (weir user add), weir login HOST keeps one");
+        what + "\nthe broker may require TLS or authentication; use --command-config FILE (see weir user add) or weir login HOST");
   }
   if (connection.error().code() == ErrorCode::kSaslAuthenticationFailed) co_return fail(connection.error().code(), what);
   co_return fail(connection.error().code(),
-                 what + "\n--bootstrap-server HOST:PORT names another broker; weir serve starts one here");
+                 what + "\nspecify a broker with --bootstrap-server HOST:PORT, or start a local one with weir serve");
 }
 
 namespace {
@@ -125,7 +125,7 @@ int run_client(const ClusterArgs& where, const ClientCommand& command, OnInterru
         }
         client::Cluster cluster(env, std::move(options));
         ClientContext context{env, cluster, client::Admin(cluster), way->bootstrap_text, stop.token(), way->state_dir, &plain};
-        if (!way->login.empty() && ::isatty(STDERR_FILENO) == 1) report_hint(fmt::format("at {}, by weir login", way->bootstrap_text));
+        if (!way->login.empty() && ::isatty(STDERR_FILENO) == 1) report_hint(fmt::format("using the saved login for {}", way->bootstrap_text));
         Result<void> done = co_await first_contact(context);
         if (done) done = co_await (*command)(context);
         co_await cluster.shut_down();
@@ -142,7 +142,7 @@ int run_client(const ClusterArgs& where, const ClientCommand& command, OnInterru
         else
           report(done.error());
         if (done.error().code() == ErrorCode::kSaslAuthenticationFailed && !way->login.empty())
-          report_hint(fmt::format("{} says who you are: weir login {} asks again", way->login, way->bootstrap_text));
+          report_hint(fmt::format("the credentials were read from {}; run weir login {} to replace them", way->login, way->bootstrap_text));
         co_return done.error().code() == ErrorCode::kInvalidArgument ? kUsage : kFailed;
       },
       client::ClientOptions{.bootstrap = way->bootstrap,

@@ -64,7 +64,7 @@ std::string text_of(const ClientFile& file) {
 Result<auth::Secret> read_password(const std::string& path) {
   WEIR_TRY(const std::string text, path == "-" ? read_text_input(kPasswordFileMax) : read_text_file(path, kPasswordFileMax));
   const std::string line = text.substr(0, text.find_first_of("\r\n"));
-  if (line.empty()) return fail(ErrorCode::kInvalidArgument, "--password-file: its first line is empty");
+  if (line.empty()) return fail(ErrorCode::kInvalidArgument, "--password-file: the first line is empty");
   return auth::Secret(line);
 }
 

@@ -47,8 +47,8 @@ Result<std::shared_ptr<const auth::Identity>> identity_of(const Values& values) 
   if (identity->mechanism == auth::kOauthBearer) return oauth::identity_of(values);
   const auto known = auth::mechanisms();
   if (std::ranges::find(known, identity->mechanism) == known.end()) {
-    return bad_properties(fmt::format("sasl.mechanism={} is not served; PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 and OAUTHBEARER are",
-                                      identity->mechanism));
+    return bad_properties(fmt::format(
+        "unsupported sasl.mechanism={}: expected PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER", identity->mechanism));
   }
   const Result<auth::JaasEntry> entry = auth::parse_jaas(value("sasl.jaas.config", ""));
   if (!entry) return fail(entry.error().within("sasl.jaas.config"));
@@ -56,7 +56,7 @@ Result<std::shared_ptr<const auth::Identity>> identity_of(const Values& values) 
   identity->password = auth::Secret(std::string(entry->option("password")));
   identity->by_token = entry->option("tokenauth") == "true";
   if (identity->user.empty() || identity->password.empty())
-    return bad_properties("sasl.jaas.config has no username or no password");
+    return bad_properties("sasl.jaas.config must contain a username and a password");
   return identity;
 }
 
@@ -64,7 +64,7 @@ Result<ClientSecurity> security_of(const Values& values) {
   constexpr std::string_view kProtocols[] = {"PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"};
   const std::string protocol = protocol_in(values);
   if (std::ranges::find(kProtocols, protocol) == std::end(kProtocols)) {
-    return bad_properties(fmt::format("security.protocol={} is none of {}", protocol, fmt::join(kProtocols, ", ")));
+    return bad_properties(fmt::format("invalid security.protocol={}: expected one of {}", protocol, fmt::join(kProtocols, ", ")));
   }
   ClientSecurity security;
   if (const auto servers = values.find("bootstrap.servers"); servers != values.end()) security.bootstrap = servers->second;

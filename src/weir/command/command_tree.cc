@@ -65,7 +65,8 @@ std::vector<std::string> command_names(const CLI::App& app) {
 std::vector<std::string> option_names(const CLI::App& app) {
   std::vector<std::string> names;
   for (const CLI::Option* one : app.get_options([](const CLI::Option*) { return true; })) {
-    for (const std::string& name : one->get_lnames()) names.push_back("--" + name);
+    // Further long names are aliases kept for compatibility.
+    if (!one->get_lnames().empty()) names.push_back("--" + one->get_lnames().front());
     for (const std::string& name : one->get_snames()) names.push_back("-" + name);
   }
   return names;

@@ -12,7 +12,9 @@ Result<bool> confirm(const std::string& question, bool assume_yes) {
   if (assume_yes) return true;
   flush_output();
   if (::isatty(STDIN_FILENO) != 1) {
-    return fail(ErrorCode::kInvalidArgument, "nothing was changed: nobody can be asked here\n--yes does it without asking");
+    return fail(ErrorCode::kInvalidArgument,
+                "cannot ask for confirmation because standard input is not a terminal; nothing was changed\n"
+                "use --yes to proceed without confirmation");
   }
   std::fputs((question + " [y/N] ").c_str(), stderr);
   const int first = std::getchar();

@@ -27,7 +27,7 @@ Result<ConnectionOptions> resolve_connection(const ClusterArgs& args) {
     }
     if (!args.data_dir.empty()) {
       return fail(ErrorCode::kInvalidArgument,
-                  fmt::format("--data-dir {}: no node of yours runs there that asks who comes", args.data_dir));
+                  fmt::format("--data-dir {}: no running node with authentication enabled uses this directory", args.data_dir));
     }
   }
   if (args.config.empty()) connection.login = saved_login_for_brokers(args.bootstrap);

@@ -23,7 +23,7 @@ Task<Result<client::GroupDescription>> find_group(ClientContext& context, std::s
     const auto near = std::ranges::find(*groups, nearest, &client::ListedGroup::name);
     sentence += fmt::format("; nearest: \"{}\"{}", nearest, near->state.empty() ? "" : fmt::format(" ({})", near->state));
   } else {
-    sentence += "\nweir group list shows what there is";
+    sentence += "\nsee weir group list";
   }
   co_return fail(ErrorCode::kGroupIdNotFound, std::move(sentence));
 }
@@ -45,7 +45,7 @@ Task<Result<client::PartitionSet>> find_partitions(ClientContext& context, std::
 
 Error in_use_error(const client::GroupDescription& group, std::string_view undone) {
   return Error(ErrorCode::kNonEmptyGroup,
-               fmt::format("group \"{}\" is in use ({}, {} member{}): {}\nstop its members first; weir group describe {} shows who they are",
+               fmt::format("group \"{}\" is in use ({}, {} member{}): {}\nstop its members first; weir group describe {} lists them",
                            group.name, group.state, group.members.size(), group.members.size() == 1 ? "" : "s", undone, group.name));
 }
 

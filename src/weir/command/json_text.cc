@@ -40,7 +40,7 @@ Result<Bytes> from_base64(std::string_view text) {
     for (const int shift : {16, 8, 0}) out.push_back(static_cast<std::byte>(word >> shift));
     word = 0;
   }
-  if (is_wrong) return fail(ErrorCode::kInvalidArgument, "this is no base64");
+  if (is_wrong) return fail(ErrorCode::kInvalidArgument, "invalid base64");
   const size_t rest = digits % 4;
   if (rest == 2) out.push_back(static_cast<std::byte>(word >> 4));
   if (rest == 3) for (const int shift : {10, 2}) out.push_back(static_cast<std::byte>(word >> shift));

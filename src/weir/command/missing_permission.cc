@@ -100,10 +100,10 @@ std::optional<std::string> explain_missing_permission(std::string_view command, 
   const bool has_name = resource->type != "cluster";
   const std::string name = has_name ? resource_name_in(std::string_view(message).substr(0, line)) : "";
   const std::string what = !has_name      ? "the cluster"
-                           : name.empty() ? fmt::format("a {} that this needs", resource->type)
+                           : name.empty() ? fmt::format("a required {}", resource->type)
                                           : fmt::format("{} \"{}\"", resource->type, name);
   const std::string words = !has_name ? "" : name.empty() ? " NAME" : " " + shell_quoted(name);
-  return fmt::format("{} the right \"{}\" on {} ({})\nwho may alter the cluster gives it: weir acl allow {} {} {}{}{}",
+  return fmt::format("{} the \"{}\" permission on {} ({})\nan administrator can grant it with: weir acl allow {} {} {}{}{}",
                      user.empty() ? "you lack" : fmt::format("{} lacks", user), operation, what, name_of(error.code()),
                      user.empty() ? "USER" : shell_quoted(user), operation, resource->type, words, message.substr(line));
 }

@@ -10,8 +10,8 @@ namespace {
 TEST(MissingPermission, is_named_with_its_remedy) {
   const Error of_topic(ErrorCode::kTopicAuthorizationFailed, "topic \"orders\": TOPIC_AUTHORIZATION_FAILED\nnothing was stored");
   EXPECT_EQ(explain_missing_permission("produce", "eve", of_topic),
-            "eve lacks the right \"write\" on topic \"orders\" (TOPIC_AUTHORIZATION_FAILED)\n"
-            "who may alter the cluster gives it: weir acl allow eve write topic orders\nnothing was stored");
+            "eve lacks the \"write\" permission on topic \"orders\" (TOPIC_AUTHORIZATION_FAILED)\n"
+            "an administrator can grant it with: weir acl allow eve write topic orders\nnothing was stored");
   const Error of_partition(ErrorCode::kTopicAuthorizationFailed, "shop-orders-12: TOPIC_AUTHORIZATION_FAILED");
   EXPECT_NE(explain_missing_permission("consume", "eve", of_partition)->find("allow eve read topic shop-orders"),
             std::string::npos);
@@ -20,9 +20,9 @@ TEST(MissingPermission, is_named_with_its_remedy) {
             std::string::npos);
   const Error of_cluster(ErrorCode::kClusterAuthorizationFailed);
   EXPECT_EQ(explain_missing_permission("quota list", "", of_cluster),
-            "you lack the right \"describe-configs\" on the cluster (CLUSTER_AUTHORIZATION_FAILED)\n"
-            "who may alter the cluster gives it: weir acl allow USER describe-configs cluster");
-  const Error of_producer(ErrorCode::kClusterAuthorizationFailed, "topic \"orders\": the broker gives no producer id");
+            "you lack the \"describe-configs\" permission on the cluster (CLUSTER_AUTHORIZATION_FAILED)\n"
+            "an administrator can grant it with: weir acl allow USER describe-configs cluster");
+  const Error of_producer(ErrorCode::kClusterAuthorizationFailed, "topic \"orders\": cannot obtain a producer id");
   EXPECT_NE(explain_missing_permission("produce", "eve", of_producer)->find("allow eve write topic orders"), std::string::npos);
   EXPECT_EQ(explain_missing_permission("produce", "eve", Error(ErrorCode::kUnknownTopicOrPartition)), std::nullopt);
 }

@@ -63,7 +63,7 @@ Result<NodeConnection> resolve_node(const NodeArgs& args) {
     if (socket) return NodeConnection{.at = {*socket, 0}, .tls = {}, .identity = {}};
     if (!args.data_dir.empty()) {
       return fail(ErrorCode::kInvalidArgument,
-                  fmt::format("--data-dir {}: no node of yours runs there that asks who comes", args.data_dir));
+                  fmt::format("--data-dir {}: no running node with authentication enabled uses this directory", args.data_dir));
     }
   }
   ClientSecurity security;
@@ -85,9 +85,8 @@ Result<NodeConnection> resolve_node(const NodeArgs& args) {
   if (url->is_encrypted) connection.tls = security.tls.value_or(tls::Settings());
   if (security.identity == nullptr) return connection;
   if (!url->is_encrypted && !is_loopback_host(url->at.host)) {
-    return fail(
-        ErrorCode::kInvalidArgument,
-        fmt::format("--url {}: the login would be sent in the clear; https:// sends it so that nobody can read it", typed));
+    return fail(ErrorCode::kInvalidArgument,
+                fmt::format("--url {}: credentials cannot be sent over plain HTTP to another machine; use https://", typed));
   }
   connection.identity = std::move(security.identity);
   return connection;
@@ -96,9 +95,9 @@ Result<NodeConnection> resolve_node(const NodeArgs& args) {
 std::string_view hint_after(ErrorCode code) {
   switch (code) {
     case ErrorCode::kConnectionRefused:
-      return "\n--url HTTP-ADDRESS names another weir; weir serve starts one here and says where its pages are";
+      return "\nspecify the node's HTTP address with --url, or start a local node with weir serve";
     case ErrorCode::kSaslAuthenticationFailed:
-      return "\n--command-config FILE names a client.properties that says who asks (weir user add)";
+      return "\nspecify a client.properties file with credentials (see weir user add) with --command-config FILE";
     default: return "";
   }
 }
@@ -163,7 +162,7 @@ Result<NodeUrl> parse_node_url(const std::string& url) {
   if (text.find(':') == std::string::npos || text.ends_with(']')) text += fmt::format(":{}", kHttpPort);
   const std::optional<runtime::Endpoint> endpoint = runtime::Endpoint::parse(text);
   if (!endpoint || endpoint->host.empty())
-    return fail(ErrorCode::kInvalidArgument, fmt::format("\"{}\" is no address like {}", url, kDefaultUrl));
+    return fail(ErrorCode::kInvalidArgument, fmt::format("invalid address \"{}\": expected a URL like {}", url, kDefaultUrl));
   return NodeUrl{*endpoint, is_encrypted};
 }
 
@@ -191,8 +190,8 @@ Task<Result<codec::JsonValue>> NodeClient::get(std::string target) const {
   WEIR_CO_TRY(const std::string body, co_await call("GET", target, "", ""));
   Result<codec::JsonValue> parsed = codec::parse_json(body);
   if (!parsed)
-    co_return fail(ErrorCode::kMalformedFrame,
-                   fmt::format("{} does not answer as weir does: {}", target, parsed.error().message()));
+    co_return fail(ErrorCode::kMalformedFrame, fmt::format("unexpected response for {}; the server may not be a Weir node: {}",
+                                                           target, parsed.error().message()));
   co_return parsed;
 }
 

@@ -25,8 +25,8 @@ std::string typed_name(std::string_view name) {
 // What was typed for option `name` as a number; what is wrong with it is the command line's error.
 template <typename Number>
 Number checked(const char* name, const Result<Number>& number, Number max, std::string_view max_text) {
-  if (!number) throw CLI::ValidationError(fmt::format("{} {}", name, number.error().message()));
-  if (*number > max) throw CLI::ValidationError(fmt::format("{} is too large: at most {}", name, max_text));
+  if (!number) throw CLI::ValidationError(fmt::format("invalid value for {}: {}", name, number.error().message()));
+  if (*number > max) throw CLI::ValidationError(fmt::format("invalid value for {}: the maximum is {}", name, max_text));
   return *number;
 }
 
@@ -100,7 +100,7 @@ Option OptionList::number(const char* name, Number& into, typename NumberIn<Numb
   using Plain = typename NumberIn<Number>::Type;
   return Option(app_.add_option_function<std::string>(name, [&into, name, min, max](const std::string& text) {
     const Result<Plain> number = parse_number<Plain>(text, {min, max});
-    if (!number) throw CLI::ValidationError(fmt::format("{} {}", typed_name(name), number.error().message()));
+    if (!number) throw CLI::ValidationError(fmt::format("invalid value for {}: {}", typed_name(name), number.error().message()));
     into = *number;
   }));
 }

@@ -56,7 +56,7 @@ bool write_output(std::string_view text) {
 
 int checked_exit_code(int code) {
   if (flush_output() || output_error == EPIPE) return code;
-  report(fmt::format("cannot write the output: {}", std::generic_category().message(output_error)));
+  report(fmt::format("cannot write to standard output: {}", std::generic_category().message(output_error)));
   return code == kDone ? kFailed : code;
 }
 

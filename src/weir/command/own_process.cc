@@ -24,7 +24,7 @@ Result<void> make_room_for_connections(uint64_t connections) {
   const uint64_t limit = raise_descriptor_limit();
   if (limit >= connections + kOwn) return {};
   return fail(ErrorCode::kInvalidArgument,
-              fmt::format("{} connections need as many descriptors, and this process may have {}\nraise the limit: ulimit -n", connections, limit));
+              fmt::format("{} connections exceed this process's file descriptor limit of {}\nraise the limit with ulimit -n", connections, limit));
 }
 
 uint64_t raise_descriptor_limit() {

@@ -32,10 +32,10 @@ Result<std::vector<PartitionIndex>> parse_partitions(const std::vector<std::stri
       int32_t first = 0;
       int32_t last = 0;
       if (!parse_range(text.substr(0, comma), first, last)) {
-        return fail(ErrorCode::kInvalidArgument, fmt::format("--partition \"{}\" is neither a number nor a list like 0,2-5", text.substr(0, comma)));
+        return fail(ErrorCode::kInvalidArgument, fmt::format("invalid value \"{}\" for --partition: expected a number or a list like 0,2-5", text.substr(0, comma)));
       }
       if (last >= count) {
-        return fail(ErrorCode::kInvalidArgument, fmt::format("topic \"{}\" has {} partition{}: there is no partition {}", topic.name, count,
+        return fail(ErrorCode::kInvalidArgument, fmt::format("topic \"{}\" has {} partition{}; partition {} does not exist", topic.name, count,
                                                              count == 1 ? "" : "s", last));
       }
       for (int32_t index = first; index <= last; ++index) partitions.push_back(PartitionIndex(index));

@@ -93,12 +93,12 @@ std::optional<Number> number_of(std::string_view text) {
 
 template <typename Number>
 std::string what_is_wanted(NumberRange<Number> range) {
-  const std::string what = std::is_floating_point_v<Number> ? "a number" : "a whole number";
+  const std::string what = std::is_floating_point_v<Number> ? "a number" : "an integer";
   const bool has_min = range.min > std::numeric_limits<Number>::lowest() || range.min == Number{};
   const bool has_max = range.max < std::numeric_limits<Number>::max();
   if (has_min && has_max) return fmt::format("{} from {} to {}", what, range.min, range.max);
-  if (has_min) return fmt::format("{}, {} or more", what, range.min);
-  return has_max ? fmt::format("{}, {} at most", what, range.max) : what;
+  if (has_min) return fmt::format("{} of at least {}", what, range.min);
+  return has_max ? fmt::format("{} of at most {}", what, range.max) : what;
 }
 
 }  // namespace
@@ -119,7 +119,7 @@ template Result<double> parse_number(std::string_view, NumberRange<double>);
 
 Result<int64_t> parse_timespan(std::string_view text) {
   if (const auto ms = timespan_of(text)) return *ms;
-  return fail(ErrorCode::kInvalidArgument, fmt::format("\"{}\" is no duration; like 90m, 2h30m, 1d or PT1H30M", text));
+  return fail(ErrorCode::kInvalidArgument, fmt::format("\"{}\" is not a valid duration; examples: 90m, 2h30m, 1d, PT1H30M", text));
 }
 
 Result<uint64_t> parse_byte_count(std::string_view text) {
@@ -130,7 +130,7 @@ Result<uint64_t> parse_byte_count(std::string_view text) {
   for (const auto& [unit, factor] : kUnits) {
     if (number && word == unit && *number * factor <= static_cast<double>(kByteCountMax)) return static_cast<uint64_t>(*number * factor);
   }
-  return fail(ErrorCode::kInvalidArgument, fmt::format("\"{}\" is no number of bytes; like 4096, 16k, 1m or 2g", text));
+  return fail(ErrorCode::kInvalidArgument, fmt::format("\"{}\" is not a valid size; examples: 4096, 16k, 1m, 2g", text));
 }
 
 }  // namespace weir::command

@@ -36,12 +36,12 @@ TEST(Units, numbers) {
   EXPECT_EQ(parse_number<uint64_t>("0x1F", {}), 31u);
   EXPECT_EQ(parse_number<double>("2.5", {0}), 2.5);
   const auto why = [](const auto& number) { return number ? "taken" : number.error().message(); };
-  EXPECT_EQ(why(parse_number<uint64_t>("5g", {})), "\"5g\" is not a whole number, 0 or more");
-  EXPECT_EQ(why(parse_number<int32_t>("-1", {1})), "\"-1\" is not a whole number, 1 or more");
-  EXPECT_EQ(why(parse_number<int64_t>("1.5", {})), "\"1.5\" is not a whole number");
-  EXPECT_EQ(why(parse_number<uint16_t>("70000", {0, 65'534})), "\"70000\" is not a whole number from 0 to 65534");
-  EXPECT_EQ(why(parse_number<double>("nan", {0})), "\"nan\" is not a number, 0 or more");
-  EXPECT_EQ(why(parse_number<int32_t>("", {})), "\"\" is not a whole number");
+  EXPECT_EQ(why(parse_number<uint64_t>("5g", {})), "\"5g\" is not an integer of at least 0");
+  EXPECT_EQ(why(parse_number<int32_t>("-1", {1})), "\"-1\" is not an integer of at least 1");
+  EXPECT_EQ(why(parse_number<int64_t>("1.5", {})), "\"1.5\" is not an integer");
+  EXPECT_EQ(why(parse_number<uint16_t>("70000", {0, 65'534})), "\"70000\" is not an integer from 0 to 65534");
+  EXPECT_EQ(why(parse_number<double>("nan", {0})), "\"nan\" is not a number of at least 0");
+  EXPECT_EQ(why(parse_number<int32_t>("", {})), "\"\" is not an integer");
 }
 
 }  // namespace

@@ -44,7 +44,7 @@ const CLI::Option* option_of(const CLI::App& at, const std::string& name) {
 
 std::string unknown_option(const CLI::App& at, const std::string& word) {
   const std::string name = word.substr(0, word.find('='));
-  std::string message = fmt::format("{} has no option {}", command_path(&at), name);
+  std::string message = fmt::format("unrecognized option {1} for {0}", command_path(&at), name);
   const std::vector<std::string> names = option_names(at);
   const auto kafka = std::ranges::find(kKafkaOptions, name, &KafkaOption::name);
   if (kafka != std::end(kKafkaOptions)) {
@@ -62,7 +62,7 @@ std::optional<std::string> too_many(const CLI::App& at) {
     const std::vector<std::string>& typed = one->results();
     if (is_positional(*one))
       return fmt::format("{} takes one {}, not \"{}\"", command_path(&at), display_name(*one), fmt::join(typed, "\" and \""));
-    return fmt::format("{} is given {}: \"{}\"", display_name(*one),
+    return fmt::format("{} was specified {}: \"{}\"", display_name(*one),
                        typed.size() == 2 ? "twice" : fmt::format("{} times", typed.size()), fmt::join(typed, "\" and \""));
   }
   return std::nullopt;
@@ -81,8 +81,9 @@ std::optional<std::string> invalid_choice(const CLI::App& at, const std::string&
     choices.emplace_back(rest.substr(0, end));
     rest.remove_prefix(end + 1);
   }
-  return fmt::format("{} \"{}\" is none of {}{}", option == nullptr ? what.substr(0, colon) : display_name(*option), typed,
-                     fmt::join(choices, ", "), nearest_hint(typed, choices));
+  return fmt::format("invalid value \"{1}\" for {0}: expected one of {2}{3}",
+                     option == nullptr ? what.substr(0, colon) : display_name(*option), typed, fmt::join(choices, ", "),
+                     nearest_hint(typed, choices));
 }
 
 std::string message_of(const CLI::App& at, const CLI::ParseError& error) {
@@ -92,13 +93,13 @@ std::string message_of(const CLI::App& at, const CLI::ParseError& error) {
       std::ranges::find_if(extras, [](const std::string& word) { return word.size() > 1 && word.starts_with('-'); });
   if (option != extras.end() && !has_code(error, CLI::ExitCodes::RequiredError)) return unknown_option(at, *option);
   if (has_code(error, CLI::ExitCodes::ExtrasError) && !extras.empty())
-    return fmt::format("{} has no use for \"{}\"", command_path(&at), extras.front());
+    return fmt::format("unexpected argument \"{1}\" for {0}", command_path(&at), extras.front());
   if (has_code(error, CLI::ExitCodes::RequiredError) && !at.get_subcommands({}).empty()) {
     // A word that is no command, or none at all.
     const std::vector<std::string> words = at.remaining(false);
-    if (words.empty()) return fmt::format("{} wants a command", command_path(&at));
+    if (words.empty()) return fmt::format("{} requires a subcommand", command_path(&at));
     const std::string nearest = nearest_word(words.front(), command_names(at));
-    return fmt::format("there is no command \"{} {}\"{}", command_path(&at), words.front(),
+    return fmt::format("unknown command \"{} {}\"{}", command_path(&at), words.front(),
                        nearest.empty() ? "" : fmt::format("; nearest: {}", nearest));
   }
   std::string what = error.what();
@@ -107,24 +108,24 @@ std::string message_of(const CLI::App& at, const CLI::ParseError& error) {
   const size_t required = what.find(" is required");
   if (has_code(error, CLI::ExitCodes::RequiredError) && required != std::string::npos && what.find(' ') == required) {
     const CLI::Option* const wanted = option_of(at, what.substr(0, required));
-    return fmt::format("{} wants {}", command_path(&at), wanted == nullptr ? what.substr(0, required) : display_name(*wanted));
+    return fmt::format("{} requires {}", command_path(&at), wanted == nullptr ? what.substr(0, required) : display_name(*wanted));
   }
   if (has_code(error, CLI::ExitCodes::ArgumentMismatch)) {
     if (what.starts_with('-') && what.ends_with("missing"))
-      return fmt::format("{} wants a value", what.substr(0, what.find(':')));
+      return fmt::format("{} requires a value", what.substr(0, what.find(':')));
     if (const auto message = too_many(at)) return *message;
   }
   // "Could not convert: --json = x": only flags are converted by CLI11.
   constexpr std::string_view kNoFlag = "Could not convert: ";
   if (has_code(error, CLI::ExitCodes::ConversionError) && what.starts_with(kNoFlag))
-    return fmt::format("{} takes no value", what.substr(kNoFlag.size(), what.find(" = ") - kNoFlag.size()));
+    return fmt::format("{} does not take a value", what.substr(kNoFlag.size(), what.find(" = ") - kNoFlag.size()));
   return invalid_choice(at, what).value_or(what);
 }
 
 }  // namespace
 
 std::string usage_error(const CLI::App& at, const CLI::ParseError& error) {
-  return fmt::format("{}\n{} --help lists what there is", message_of(at, error), command_path(&at));
+  return fmt::format("{}\nsee {} --help", message_of(at, error), command_path(&at));
 }
 
 }  // namespace weir::command

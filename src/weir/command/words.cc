@@ -75,7 +75,7 @@ Result<Pairs> parse_options(const std::vector<std::string>& texts, const std::ve
   }
   std::ranges::sort(names);
   const auto twice = std::ranges::adjacent_find(names);
-  if (twice != names.end()) return fail(ErrorCode::kInvalidArgument, fmt::format("{} is given twice: nothing was changed", *twice));
+  if (twice != names.end()) return fail(ErrorCode::kInvalidArgument, fmt::format("{} was specified twice; nothing was changed", *twice));
   return pairs;
 }
 

@@ -65,7 +65,7 @@ Task<Result<bool>> check(runtime::Environment& env, DemoSession& session, const 
   print_verification(*verification);
   if (sql_kills > 0) fmt::print("kills: {} of the broker, {} of the SQL process\n", kills - sql_kills, sql_kills);
   if (verification->is_exact()) {
-    fmt::print("exact: {} events, {} kills, {} events a second from the first event to equal numbers\n",
+    fmt::print("exact: {} events, {} kills, {} events per second from the first event to verified results\n",
                with_commas(producer.sent()), kills,
                with_commas(static_cast<uint64_t>(static_cast<double>(producer.sent()) / seconds)));
   }
@@ -73,18 +73,20 @@ Task<Result<bool>> check(runtime::Environment& env, DemoSession& session, const 
 }
 
 constexpr std::string_view kCheckPage =
-    R"(weir demo check: as many shop events as you like, with kills in between; then every number must be right
+    R"(weir demo check: run the shop demo at full speed with crashes, and verify the results
 
 usage: weir demo check [options]
 
-  --events N                  how many (default 1000000), as fast as they are taken
-  --kills N                   SIGKILLs on the way (default 0), of the broker and of its SQL process in turn; each restarts
-  -b, --bootstrap-server LIST use the topics of this Kafka; the process is weir sql run then (default: a broker of its own)
-  --seed N                    which story (default 1)
-  --keep                      leave the directory with data and log
+  --events N                  number of events (default 1000000)
+  --kills N                   number of SIGKILLs (default 0), alternating between the broker and its SQL process;
+                              the process restarts after each
+  -b, --bootstrap-server LIST run weir sql run against this Kafka cluster (default: start a temporary broker)
+  --seed N                    random seed for the events (default 1)
+  --keep                      keep the temporary directory with the data and the log
 
-Compares the views of each shopper, their carts, the conversion of each hour and who got an e-mail with what the generator of the
-events knows. The last line says "exact" and the rate; exit code 1 when something differs.
+Compares each shopper's page views and cart, the hourly conversion and the emails sent with the results expected
+from the generated events. On success, the last line starts with "exact" and gives the event rate. If anything
+differs, the exit code is 1.
 )";
 
 int run_check(const DemoCheckArgs& args) {

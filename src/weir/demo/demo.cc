@@ -7,15 +7,15 @@ using command::Command;
 
 namespace {
 
-constexpr std::string_view kDemoPage = R"(weir demo: see it at work, and data to try things with
+constexpr std::string_view kDemoPage = R"(weir demo: run demos and generate sample data
 
-usage: weir demo run [options]      a shop's events become live numbers and an e-mail
-       weir demo check [options]    as fast as it goes, with kills; every number is compared
-       weir demo events [options]   a stream of shop events
-       weir demo member [options]   a member of the group that keeps the shop's numbers
-       weir demo shop [options]     what the group has kept
+usage: weir demo run [options]      run an online shop demo with a live dashboard and email alerts
+       weir demo check [options]    run the demo at full speed with crashes, and verify the results
+       weir demo events [options]   generate shop events
+       weir demo member [options]   aggregate shop events as a member of a consumer group
+       weir demo shop [options]     show the totals that the group has saved
 
-./dev demo --broker runs the last three together, and kills some.
+./dev demo --broker runs the last three together and kills some of the processes.
 )";
 
 }  // namespace

@@ -35,7 +35,7 @@ Task<Result<Duration>> DemoNode::start(runtime::StopToken stop) {
     const auto response =
         co_await http::fetch(env_, http_, {.method = "GET", .target = "/readyz", .fields = {}, .body = ""}, soon);
     if (response && response->status == 200) co_return executor.now() - began;
-    if (child_->has_ended()) co_return fail(ErrorCode::kUnavailable, fmt::format("weir ended at its start:\n{}", log_tail()));
+    if (child_->has_ended()) co_return fail(ErrorCode::kUnavailable, fmt::format("weir exited during startup:\n{}", log_tail()));
     if (executor.now() - began > kStartMax)
       co_return fail(ErrorCode::kUnavailable, fmt::format("weir is not ready after a minute:\n{}", log_tail()));
   }

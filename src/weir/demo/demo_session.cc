@@ -40,7 +40,7 @@ Result<void> DemoSession::make_directory() {
   std::string pattern = fmt::format("{}/weir-demo.XXXXXX", given == nullptr || *given == '\0' ? "/tmp" : given);
   if (::mkdtemp(pattern.data()) == nullptr) {
     return fail(ErrorCode::kPermissionDenied,
-                fmt::format("cannot make a directory like {}: {}", pattern, std::generic_category().message(errno)));
+                fmt::format("cannot create the temporary directory {}: {}", pattern, std::generic_category().message(errno)));
   }
   dir_ = pattern;
   return {};

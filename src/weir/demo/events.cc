@@ -28,24 +28,24 @@ using command::write_output;
 
 namespace {
 
-constexpr std::string_view kEventsPage = R"(weir demo events: a stream of shop events, one a line: key, TAB, JSON
+constexpr std::string_view kEventsPage = R"(weir demo events: generate shop events, one per line as key, TAB, JSON
 
 usage: weir demo events [options]
 
-Users look at products, click, put them into their cart and sometimes buy. The key is the user, so that the events of one
-user stay in order. Each event carries its number in the stream (seq). The same options give the same bytes, but for the
-field "sent_ms", which says when the line was written; --no-clock leaves it out.
+Users view products, click, add them to a cart and sometimes buy. The key is the user, so each user's events stay
+in order. Each event has a sequence number (seq). The same options produce the same output, except for the field
+"sent_ms", which holds the time at which the line was written.
 
-  --seed N                  which stream (default 1)
-  --count N                 how many events (default 1000000); 0: without end
-  --first N                 begin with event N of the stream (default 0)
-  --rate N                  events a second (default: as fast as they are taken)
-  --users N                 how many users (default 1000)
-  --no-clock                without the field sent_ms
-  --share I/N               only users whose number divided by N leaves I; at a rate, when they would come among all
-  --summary                 instead of events what they add up to, user by user, as weir demo shop --users
-  --story                   instead the events of demo/shop.sql, with the time of each: up to now, or from now on at a rate; takes
-                            --seed, --count and --rate
+  --seed N                  random seed (default 1)
+  --count N                 number of events (default 1000000); 0 means unlimited
+  --first N                 start at event N of the stream (default 0)
+  --rate N                  events per second (default: unlimited)
+  --users N                 number of users (default 1000)
+  --no-clock                omit the field sent_ms
+  --share I/N               emit only users whose number modulo N is I; --rate applies to the full stream
+  --summary                 print per-user totals instead of events, in the format of weir demo shop --users
+  --scenario                generate the timestamped events for demo/shop.sql instead; they end at the current time
+                            or, with --rate, start at it; supports --seed, --count and --rate
 
 example
   weir demo events --rate 5000 --count 50000 | kcat -b localhost:9092 -P -t shop -K '\t'
@@ -122,7 +122,7 @@ int write_events(const EventsArgs& args, const AppendEvents& append) {
 // The events of the last seconds or hours, up to now; at a rate: from now on.
 int write_story(const EventsArgs& args) {
   if (args.rate == 0 && args.count == 0) {
-    report("--story without end wants --rate: its events have times");
+    report("--scenario with --count 0 requires --rate");
     return kUsage;
   }
   const double rate = args.rate > 0 ? static_cast<double>(args.rate) : kStoryEventsPerSecond;
@@ -145,14 +145,14 @@ Result<void> parse_share(const std::string& text, EventsArgs& into) {
   const bool has_slash = no_share == std::errc() && slash != end && *slash == '/';
   const auto [last, no_shares] = std::from_chars(has_slash ? slash + 1 : end, end, into.shares);
   if (has_slash && no_shares == std::errc() && last == end && into.share < into.shares) return {};
-  return fail(ErrorCode::kInvalidArgument, "--share wants I/N, like 0/2");
+  return fail(ErrorCode::kInvalidArgument, "invalid value for --share: expected I/N, such as 0/2");
 }
 
 int print_events(const EventsArgs& args) {
   if (args.story) return write_story(args);
   if (args.summary) {
     if (args.count > 0) return print_summary(args);
-    report("--summary wants --count: a stream without end adds up to nothing");
+    report("--summary requires a nonzero --count");
     return kUsage;
   }
   ShopEvents events(args.seed, args.users);
@@ -175,7 +175,7 @@ std::function<int()> declare_events(OptionList& options) {
   options.number("--users", args->users, 1, 10'000'000);
   options.flag("!--no-clock", args->clock);
   options.flag("--summary", args->summary);
-  options.flag("--story", args->story);
+  options.flag("--scenario,--story", args->story);
   options.parsed("--share", [args](const std::string& text) { return parse_share(text, *args); });
   return [args] { return print_events(*args); };
 }

@@ -20,19 +20,19 @@ using command::run_client;
 
 namespace {
 
-constexpr std::string_view kMemberPage = R"(weir demo member: one of a group that keeps the shop's numbers, until Ctrl-C
+constexpr std::string_view kMemberPage = R"(weir demo member: aggregate shop events as a member of a consumer group, until Ctrl-C
 
 usage: weir demo member [options]
 
-  --name NAME                 the member's client id, by which weir group describe names it
-  --group NAME                default shop
-  --topic NAME                where the events are (default shop)
-  --state-topic NAME          where the numbers are kept (default shop-state): as many partitions as the events' topic
-  --session TIME              how long the group waits for a member that is gone (default 10s)
+  --name NAME                 client ID, shown by weir group describe
+  --group NAME                consumer group (default shop)
+  --topic NAME                topic with the events (default shop)
+  --state-topic NAME          topic for the totals (default shop-state); needs as many partitions as --topic
+  --session TIME              session timeout (default 10s)
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
 
-A member counts each partition that it owns by itself. It writes the numbers into the state topic, then commits its
-position together with where they lie: whoever takes the partition over goes on from both.
+A member aggregates each assigned partition separately. It writes the totals to the state topic, then commits its
+offset with a reference to those totals, so that the next owner of the partition resumes from both.
 )";
 
 struct MemberArgs {
@@ -93,7 +93,7 @@ class ShopMember final : public client::RebalanceListener {
   }
   Task<void> revoked(std::vector<client::PartitionKey> partitions) override {
     const Result<void> kept = co_await checkpoint();
-    if (!kept) report_warning(fmt::format("{}: not kept before a rebalance, the next owner counts again: {}", args_.cluster.client_id, kept.error().describe()));
+    if (!kept) report_warning(fmt::format("{}: cannot save the totals before the rebalance; the next owner will recount: {}", args_.cluster.client_id, kept.error().describe()));
     for (const client::PartitionKey& key : partitions) kept_.erase(key.index);
   }
   Task<void> lost(std::vector<client::PartitionKey> partitions) override {
@@ -129,7 +129,7 @@ class ShopMember final : public client::RebalanceListener {
       next = executor_.now() + kCheckpointInterval;
       const Result<void> stored = co_await checkpoint();
       // A rebalance comes first; the next time is early enough.
-      if (!stored) context_.env.log.info("not kept: {}", stored.error().describe());
+      if (!stored) context_.env.log.info("cannot save the totals: {}", stored.error().describe());
     }
     co_return fail(*broken_);
   }

@@ -65,7 +65,7 @@ class LiveDemo {
 
   Task<Result<bool>> run() {
     WEIR_CO_TRY(const Duration took, co_await session_.open(stop_));
-    fmt::print("weir started in {} ms, on an empty directory\n\n", took.count() / 1'000'000);
+    fmt::print("weir started in {} ms with an empty data directory\n\n", took.count() / 1'000'000);
     fmt::print("  Dashboard   {}\n", session_.node().url("/shop"));
     fmt::print("  Inbox       {}\n", session_.node().url("/inbox"));
     fmt::print("  Kafka       {}, topic {}\n\n", session_.bootstrap(), session_.topic());
@@ -105,8 +105,8 @@ class LiveDemo {
   Task<Result<bool>> run_live(EventProducer& producer) {
     began_ = executor_.now();
     WEIR_CO_CHECK(co_await send_due(producer));
-    print_status(
-        fmt::format("{} events of the last half hour are in; {} a second from now on", with_commas(producer.sent()), args_.rate));
+    print_status(fmt::format("loaded {} events for the last 30 minutes; now sending {} per second", with_commas(producer.sent()),
+                             args_.rate));
     const std::optional<int64_t> length = length_ms();
     const Duration kill_after = length ? std::min<Duration>(kKillAfter, Duration(*length * 500'000)) : kKillAfter;
     MonoTime next_mail_poll = executor_.now();
@@ -116,23 +116,24 @@ class LiveDemo {
       if (!has_killed && executor_.now() - began_ >= kill_after) {
         has_killed = true;
         WEIR_CO_TRY(const Duration took, co_await session_.kill_and_restart(stop_));
-        print_status(fmt::format("the process was killed with SIGKILL and serves again after {} ms; the dashboard goes on",
+        print_status(fmt::format("the node was killed with SIGKILL and recovered in {} ms; the dashboard continues",
                                  took.count() / 1'000'000));
       }
       if (executor_.now() >= next_mail_poll) {
         next_mail_poll = executor_.now() + kMailPollInterval;
-        if (const auto mail = co_await newest_mail(env_, session_.node(), last_mail_)) print_status("e-mail to " + *mail);
+        if (const auto mail = co_await newest_mail(env_, session_.node(), last_mail_)) print_status("email to " + *mail);
       }
-      progress_.show_text(fmt::format("{} events   {}   Ctrl-C ends", with_commas(producer.sent()), session_.node().url("/shop")),
-                          executor_.now());
+      progress_.show_text(
+          fmt::format("{} events   {}   Ctrl-C to stop", with_commas(producer.sent()), session_.node().url("/shop")),
+          executor_.now());
       (void)co_await runtime::sleep_until(executor_, executor_.now() + kTick, stop_);
     }
     progress_.finish();
     if (stop_.stop_requested()) {
-      fmt::print("\nended after {} events\n", with_commas(producer.sent()));
+      fmt::print("\nstopped after {} events\n", with_commas(producer.sent()));
       co_return true;
     }
-    print_status("comparing what the views say with what was sent");
+    print_status("verifying the views against the events sent");
     WEIR_CO_TRY(const Verification verification, co_await session_.compare(producer, kCatchUpMax, stop_));
     print_verification(verification);
     if (verification.is_exact()) fmt::print("exact: {} events\n", with_commas(producer.sent()));
@@ -163,18 +164,18 @@ int run_demo(const DemoRunArgs& args) {
                         });
 }
 
-constexpr std::string_view kPage = R"(weir demo run: a shop's events become live numbers and an e-mail, in your browser
+constexpr std::string_view kPage = R"(weir demo run: run an online shop demo with a live dashboard and email alerts
 
 usage: weir demo run [options]
 
-  --seconds TIME   end after that long and compare every number (default: until Ctrl-C; a minute without a terminal)
-  --rate N         events a second (default 200)
-  --port N         of the broker (default 9092, or the next free one)
-  --no-kill        leave the process alone; else it is killed with SIGKILL after half a minute and starts again
-  --seed N         which story (default 1)
-  --keep           leave the directory with data and log
+  --seconds TIME   stop after this time and verify the results (default: until Ctrl-C; 1m without a terminal)
+  --rate N         events per second (default 200)
+  --port N         broker port (default 9092, or the next free port)
+  --no-kill        do not kill the node; by default it gets SIGKILL after 30 seconds and is restarted
+  --seed N         random seed for the events (default 1)
+  --keep           keep the temporary directory with the data and the log
 
-Everything lies in a directory of its own, which goes at the end. The SQL behind it: demo/shop.sql.
+The demo runs in a temporary directory that is deleted at the end. Its SQL is in demo/shop.sql.
 )";
 
 std::function<int()> declare_run(OptionList& options) {

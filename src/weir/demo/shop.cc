@@ -19,17 +19,17 @@ using command::run_client;
 
 namespace {
 
-constexpr std::string_view kShopPage = R"(weir demo shop: the numbers that the members have kept, and their lag
+constexpr std::string_view kShopPage = R"(weir demo shop: show the totals saved by the group's members, and their lag
 
 usage: weir demo shop [options]
 
-  --users                     user by user: user, events, views, carts filled, purchases, pieces in the cart, revenue in cents
-  --group NAME                default shop
-  --topic NAME                default shop
-  --state-topic NAME          default shop-state
+  --users                     print per user: user, events, views, carts, purchases, items in cart, revenue in cents
+  --group NAME                consumer group (default shop)
+  --topic NAME                topic with the events (default shop)
+  --state-topic NAME          topic with the totals (default shop-state)
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
 
-Compare with weir demo events --summary, which knows the same numbers without any broker.
+weir demo events --summary computes the same totals without a broker, for comparison.
 )";
 
 struct ShopArgs {

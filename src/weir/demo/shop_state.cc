@@ -24,7 +24,7 @@ Result<Offset> parse_state_reference(std::string_view metadata) {
   int64_t offset = -1;
   const char* end = metadata.data() + metadata.size();
   const bool is_one = metadata.starts_with(kStateMark) && std::from_chars(metadata.data() + kStateMark.size(), end, offset).ptr == end && offset >= 0;
-  if (!is_one) return fail(ErrorCode::kCorruptMessage, fmt::format("a position of the group refers to no state: \"{}\"", metadata));
+  if (!is_one) return fail(ErrorCode::kCorruptMessage, fmt::format("a committed offset of the group has no state reference in its metadata: \"{}\"", metadata));
   return Offset(offset);
 }
 
@@ -36,7 +36,7 @@ Task<Result<ShopTally>> read_state(client::Cluster& cluster, std::string state_t
   auto batch = co_await consumer.poll(patience);
   co_await consumer.close();
   if (!batch) co_return fail(batch.error());
-  if (!*batch) co_return fail(ErrorCode::kDeadlineExceeded, fmt::format("{}-{} gave nothing at offset {}", state_topic, partition, at));
+  if (!*batch) co_return fail(ErrorCode::kDeadlineExceeded, fmt::format("{}-{}: timed out reading offset {}", state_topic, partition, at));
   const record::Record& first = (*batch)->records.front();
   if (first.offset != at || !first.value) co_return fail(ErrorCode::kNotFound, fmt::format("{}-{} has no state at offset {}", state_topic, partition, at));
   co_return ShopTally::parse(as_text(*first.value));

@@ -44,7 +44,7 @@ bool read_cents(std::string_view text, uint32_t& cents) {
 }
 
 std::unexpected<Error> not_an_event(std::string_view json, std::string_view what) {
-  return fail(ErrorCode::kCorruptMessage, fmt::format("no shop event, as it has no {}: {}", what, json.substr(0, 100)));
+  return fail(ErrorCode::kCorruptMessage, fmt::format("invalid shop event without {}: {}", what, json.substr(0, 100)));
 }
 
 }  // namespace
@@ -115,7 +115,7 @@ Result<ShopTally> ShopTally::parse(std::string_view text) {
       line.remove_prefix(std::min(line.size(), word.size() + 1));
     }
     if (count != std::size(numbers) || !line.empty() || numbers[0] > UINT32_MAX) {
-      return fail(ErrorCode::kCorruptMessage, fmt::format("no line of a tally: {}", whole.substr(0, 100)));
+      return fail(ErrorCode::kCorruptMessage, fmt::format("invalid line in the saved totals: {}", whole.substr(0, 100)));
     }
     tally.users_[static_cast<uint32_t>(numbers[0])] = {numbers[1], numbers[2], numbers[3], numbers[4], numbers[5], numbers[6]};
   }

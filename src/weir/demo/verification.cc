@@ -19,7 +19,7 @@ class Comparison {
 
   void expect(std::string_view what, std::string_view field, int64_t wanted, std::optional<int64_t> found) {
     if (found && *found == wanted) return;
-    add(fmt::format("{}: {} is {}, the events say {}", what, field, found ? fmt::format("{}", *found) : "missing", wanted));
+    add(fmt::format("{}: {} is {}, expected {}", what, field, found ? fmt::format("{}", *found) : "missing", wanted));
   }
   void add(std::string message) {
     if (verification_.differences.size() < Verification::kDifferencesMax) verification_.differences.push_back(std::move(message));
@@ -50,7 +50,7 @@ runtime::Task<Result<JsonValue>> get_json(runtime::Environment& env, runtime::En
   WEIR_CO_TRY(const http::Response response,
               co_await http::fetch(env, http, {.method = "GET", .target = target, .fields = {}, .body = ""}, deadline));
   if (response.status != 200)
-    co_return fail(ErrorCode::kUnavailable, fmt::format("{} answered {}: {}", target, response.status, response.body));
+    co_return fail(ErrorCode::kUnavailable, fmt::format("{} returned status {}: {}", target, response.status, response.body));
   Result<JsonValue> parsed = codec::parse_json(response.body);
   if (!parsed) co_return fail(ErrorCode::kMalformedFrame, fmt::format("{}: {}", target, parsed.error().message()));
   co_return parsed;
@@ -63,7 +63,7 @@ runtime::Task<Result<JsonValue>> rows_of(runtime::Environment& env, runtime::End
   for (codec::JsonField& field : response.fields) {
     if (field.name == "rows" && field.value.kind == JsonValue::Kind::kArray) co_return std::move(field.value);
   }
-  co_return fail(ErrorCode::kMalformedFrame, fmt::format("the answer for view \"{}\" has no rows", view));
+  co_return fail(ErrorCode::kMalformedFrame, fmt::format("the response for view \"{}\" has no rows", view));
 }
 
 void compare_users(const JsonValue& rows, const ExpectedResults& expected, Verification& verification) {
@@ -76,7 +76,7 @@ void compare_users(const JsonValue& rows, const ExpectedResults& expected, Verif
     const auto user = expected.users().find(id);
     const std::string what = fmt::format("views_per_user of {}", id);
     if (user == expected.users().end()) {
-      compare.add(what + ": there is no such shopper");
+      compare.add(what + ": unexpected shopper");
       continue;
     }
     compare.expect(what, "views", static_cast<int64_t>(user->second.views), whole(row, "views"));
@@ -95,7 +95,7 @@ void compare_carts(const JsonValue& rows, const ExpectedResults& expected, Verif
     const auto user = expected.users().find(id);
     const std::string what = fmt::format("carts of {}", id);
     if (user == expected.users().end()) {
-      compare.add(what + ": there is no such shopper");
+      compare.add(what + ": unexpected shopper");
       continue;
     }
     compare.expect(what, "items", user->second.items, whole(row, "items"));
@@ -114,7 +114,7 @@ void compare_hours(const JsonValue& rows, const ExpectedResults& expected, Verif
     const auto hour = expected.hours().find(columnar::parse_timestamptz(text).value_or(-1));
     const std::string what = fmt::format("conversion of {}", text);
     if (hour == expected.hours().end()) {
-      compare.add(what + ": there is no such hour");
+      compare.add(what + ": unexpected hour");
       continue;
     }
     const auto count = [](size_t number) { return static_cast<int64_t>(number); };
@@ -133,7 +133,7 @@ void compare_mails(const JsonValue& response, const ExpectedResults& expected, i
   std::set<ExpectedResults::Pair> left = expected.mails(until_us);
   const JsonValue* const firings = response.field("firings");
   if (firings == nullptr) {
-    compare.add("the answer about alerts has no firings");
+    compare.add("the alert response has no firings");
     return;
   }
   for (const JsonValue& firing : firings->items) {
@@ -142,18 +142,18 @@ void compare_mails(const JsonValue& response, const ExpectedResults& expected, i
     if (state == nullptr || row == nullptr) continue;
     if (state->text != "sent" && state->text != "missed") {
       if (state->text != "cancelled")
-        compare.add(fmt::format("an alert of shopper {} is {}", whole(*row, "user_id").value_or(-1), state->text));
+        compare.add(fmt::format("the firing for shopper {} has state {}", whole(*row, "user_id").value_or(-1), state->text));
       continue;
     }
     ++(state->text == "sent" ? verification.mails : verification.missed);
     const ExpectedResults::Pair pair{whole(*row, "user_id").value_or(-1),
                                      static_cast<uint32_t>(whole(*row, "product_id").value_or(0) - 1)};
     if (left.erase(pair) == 0)
-      compare.add(fmt::format("shopper {} got an e-mail about product {} that was not due, or a second one", pair.first,
-                              pair.second + 1));
+      compare.add(
+          fmt::format("shopper {} received an unexpected or duplicate email about product {}", pair.first, pair.second + 1));
   }
   for (const ExpectedResults::Pair& pair : left)
-    compare.add(fmt::format("shopper {} got no e-mail about product {}", pair.first, pair.second + 1));
+    compare.add(fmt::format("shopper {} received no email about product {}", pair.first, pair.second + 1));
 }
 
 }  // namespace

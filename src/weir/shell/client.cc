@@ -126,7 +126,7 @@ Result<void> Client::execute_once(const std::string& sql, ResultHandler& handler
   PendingQuery query{
       .connection = connection_.get(), .loop = &process_.loop(), .sql = &sql, .handler = &handler, .timeout = timeout};
   process_.run(&PendingQuery::run, &query);
-  if (query.is_interrupted) return fail(ErrorCode::kCancelled, "stopped");
+  if (query.is_interrupted) return fail(ErrorCode::kCancelled, "query canceled");
   return query.outcome;
 }
 
@@ -136,9 +136,10 @@ Result<void> Client::execute(std::string sql, bool is_read_only, ResultHandler& 
   const bool may_repeat = is_read_only && !connection_->has_partial_result();
   const Result<void> connected = connect(address_, kReconnectTimeout);
   if (connected && may_repeat) return execute_once(sql, handler, timeout);
-  std::string text = fmt::format("the connection to {} was lost{}", address_.at.text(),
-                                 is_read_only ? "" : " before it answered: look whether this was done");
-  text += connected ? "\nthere is a new one" : "\n" + connected.error().message();
+  std::string text =
+      fmt::format("the connection to {} was lost{}", address_.at.text(),
+                  is_read_only ? "" : " before the server responded; the statement may or may not have been executed");
+  text += connected ? "\nreconnected" : "\n" + connected.error().message();
   return fail(ErrorCode::kConnectionClosed, std::move(text));
 }
 

@@ -10,18 +10,18 @@ namespace weir::shell {
 namespace {
 
 constexpr CommandRow kRows[] = {
-    {"\\d", "[NAME]", "sources, views and alerts; the columns of one"},
-    {"\\dt", "", "sources and tables"},
-    {"\\dv", "", "views"},
-    {"\\x", "", "one column a line, or tables again"},
-    {"\\timing", "", "how long each statement took, or no longer"},
-    {"\\g", "", "runs the statement, as a semicolon does; \\gx one column a line"},
+    {"\\d", "[NAME]", "list sources, views and alerts, or the columns of NAME"},
+    {"\\dt", "", "list sources and tables"},
+    {"\\dv", "", "list views"},
+    {"\\x", "", "toggle expanded display (one column per line)"},
+    {"\\timing", "", "toggle timing of statements"},
+    {"\\g", "", "run the statement, like a semicolon; \\gx uses expanded display"},
     {"\\gx", "", ""},
-    {"\\r", "", "forgets the unfinished statement, as Ctrl-C does"},
-    {"\\i", "FILE", "runs the statements of a file"},
-    {"\\l", "", "where this is"},
-    {"\\?", "", "this list"},
-    {"\\q", "", "leaves, as Ctrl-D does"},
+    {"\\r", "", "discard the current statement, like Ctrl-C"},
+    {"\\i", "FILE", "run the statements in a file"},
+    {"\\l", "", "show the server address"},
+    {"\\?", "", "show this help"},
+    {"\\q", "", "quit, like Ctrl-D"},
 };
 
 // What psql has beyond it, and what does the same here.
@@ -30,21 +30,21 @@ struct PsqlAlternative {
   std::string_view what;
 };
 constexpr PsqlAlternative kPsqlAlternatives[] = {
-    {"\\!", "leave with \\q, or stop with Ctrl-Z and come back with fg"},
-    {"\\a", "weir sql --format tabs leaves the lines out"},
-    {"\\c", "weir sql --server HOST:PORT asks another server"},
-    {"\\connect", "weir sql --server HOST:PORT asks another server"},
-    {"\\conninfo", "\\l says where this is"},
-    {"\\copy", "weir sql --format csv -c 'SELECT ...' > FILE writes rows, weir produce TOPIC FILE reads them"},
-    {"\\df", "docs/sql.md lists the functions"},
-    {"\\du", "there are no users yet"},
-    {"\\e", "Up brings the last statement back, with all its lines"},
-    {"\\h", "docs/sql.md has the statements; TAB completes them"},
-    {"\\help", "docs/sql.md has the statements; TAB completes them"},
-    {"\\o", "weir sql -c 'SELECT ...' > FILE writes rows"},
-    {"\\pset", "\\x turns tables, weir sql --format has the other forms"},
-    {"\\set", "there are no variables"},
-    {"\\watch", "a page of weir shows a view live: http://localhost:8080"},
+    {"\\!", "quit with \\q, or suspend with Ctrl-Z and resume with fg"},
+    {"\\a", "use weir sql --format tabs for unaligned output"},
+    {"\\c", "use weir sql --server HOST:PORT to connect to another server"},
+    {"\\connect", "use weir sql --server HOST:PORT to connect to another server"},
+    {"\\conninfo", "use \\l to show the server address"},
+    {"\\copy", "export with weir sql --format csv -c 'SELECT ...' > FILE; import with weir produce TOPIC FILE"},
+    {"\\df", "see docs/sql.md for the list of functions"},
+    {"\\du", "use weir user list to list users"},
+    {"\\e", "press Up to edit the previous statement, with all its lines"},
+    {"\\h", "see docs/sql.md for the syntax; press Tab to complete keywords"},
+    {"\\help", "see docs/sql.md for the syntax; press Tab to complete keywords"},
+    {"\\o", "use weir sql -c 'SELECT ...' > FILE to write results to a file"},
+    {"\\pset", "use \\x for expanded display, or weir sql --format for other formats"},
+    {"\\set", "variables are not supported"},
+    {"\\watch", "the web console shows live views: http://localhost:8080"},
 };
 
 }  // namespace
@@ -57,15 +57,15 @@ std::string command_help() {
     if (*row.what != '\0') text += fmt::format("  {:<12} {}\n", fmt::format("{} {}", row.name, row.argument), row.what);
   }
   return text + R"(
-Statements end with a semicolon. A line that begins with a blank is not remembered.
-TAB completes, Up brings back, Ctrl-R searches, Ctrl-C stops a query or drops the line.
+Statements end with a semicolon. A line that starts with a space is not saved in the history.
+Tab completes, Up recalls, Ctrl-R searches the history, and Ctrl-C cancels a query or discards the line.
 )";
 }
 
 std::string unknown_command(std::string_view name) {
   const auto found = std::ranges::find(kPsqlAlternatives, name, &PsqlAlternative::name);
-  return fmt::format("there is no {} here\n{}", command::printable(name),
-                     found == std::end(kPsqlAlternatives) ? "\\? lists what there is" : found->what);
+  return fmt::format("unsupported command {}\n{}", command::printable(name),
+                     found == std::end(kPsqlAlternatives) ? "type \\? for a list of commands" : found->what);
 }
 
 }  // namespace weir::shell

@@ -55,7 +55,7 @@ ServerMessage message_of(ByteView fields) {
 }
 
 std::unexpected<Error> protocol_violation() {
-  return fail(ErrorCode::kMalformedFrame, "the server's answer is none of PostgreSQL's protocol");
+  return fail(ErrorCode::kMalformedFrame, "the server's response does not follow the PostgreSQL protocol");
 }
 
 }  // namespace
@@ -69,9 +69,10 @@ Task<Result<std::unique_ptr<Connection>>> Connection::open(runtime::Environment*
   const Result<void> started = co_await connection->start_up();
   if (started) co_return connection;
   if (close_timer.has_fired)
-    co_return fail(ErrorCode::kDeadlineExceeded, fmt::format("{} does not answer", connection->server().text()));
+    co_return fail(ErrorCode::kDeadlineExceeded, fmt::format("{} did not respond", connection->server().text()));
   if (started.error().code() == ErrorCode::kConnectionClosed)
-    co_return fail(ErrorCode::kMalformedFrame, fmt::format("{} hangs up on an SQL client", connection->server().text()));
+    co_return fail(ErrorCode::kMalformedFrame,
+                   fmt::format("{} closed the connection during startup", connection->server().text()));
   co_return fail(started.error());
 }
 
@@ -137,7 +138,8 @@ Task<Result<Connection::Message>> Connection::read_message() {
   if (length < 4 || static_cast<size_t>(length) > most) {
     const bool is_http = as_text(ByteView(in_).subspan(read_)).starts_with("HTTP");
     if (!is_http) co_return protocol_violation();
-    co_return fail(ErrorCode::kMalformedFrame, fmt::format("{} answers in HTTP: SQL has a port of its own", address_.at.text()));
+    co_return fail(ErrorCode::kMalformedFrame,
+                   fmt::format("{} is an HTTP listener; SQL uses a separate port", address_.at.text()));
   }
   const size_t size = static_cast<size_t>(length) - 4;
   if (in_.size() - read_ < kHead + size) WEIR_CO_CHECK(co_await fill(kHead + size));
@@ -180,7 +182,7 @@ Task<Result<void>> Connection::execute(std::string sql, ResultHandler* handler) 
       Writer refusal;
       refusal.i8('f');
       refusal.i32(0);
-      add_text(refusal, "weir sql sends no data for COPY");
+      add_text(refusal, "weir sql does not support COPY FROM STDIN");
       refusal.patch(1, static_cast<int32_t>(refusal.size() - 1));
       WEIR_CO_CHECK(co_await send(std::move(refusal).take()));
       continue;

@@ -55,7 +55,7 @@ Task<Result<void>> Connection::begin_tls() {
   WEIR_CO_TRY(const size_t count, co_await stream_->read_some({&received, 1}));
   if (count == 0 || static_cast<char>(received) != 'S')
     co_return fail(ErrorCode::kUnsupportedFeature,
-                   fmt::format("{} speaks no TLS, and the password is not sent without", address_.at.text()));
+                   fmt::format("{} does not support TLS; the password was not sent", address_.at.text()));
   stream_ = address_.secure->dial(std::move(stream_), address_.at.host);
   co_return Result<void>();
 }
@@ -66,9 +66,10 @@ Task<Result<void>> Connection::authenticate(ByteView request) {
   const std::string_view received = as_text(reader.rest());
   if (kind == kAuthenticationOk) co_return Result<void>();
   if (address_.password.empty()) {
-    co_return fail(
-        ErrorCode::kSaslAuthenticationFailed,
-        fmt::format("{} asks who comes\n--command-config FILE names a client.properties (weir user add)", address_.at.text()));
+    co_return fail(ErrorCode::kSaslAuthenticationFailed,
+                   fmt::format("{} requires authentication\n"
+                               "specify a client.properties file with credentials (see weir user add) with --command-config FILE",
+                               address_.at.text()));
   }
   const std::string& host = address_.at.host;
   const bool is_confidential = address_.secure != nullptr || host == "localhost" || host == "::1" || host.starts_with("127.");
@@ -88,8 +89,9 @@ Task<Result<void>> Connection::authenticate(ByteView request) {
     co_return co_await send(sasl_response(last, false));
   }
   if (kind == kSaslFinal && scram_) co_return scram_->check(received);
-  co_return fail(ErrorCode::kUnsupportedFeature,
-                 fmt::format("{} wants a login that weir sql does not know: psql does", address_.at.text()));
+  co_return fail(
+      ErrorCode::kUnsupportedFeature,
+      fmt::format("{} requires an authentication method that weir sql does not support; use psql", address_.at.text()));
 }
 
 }  // namespace weir::shell

@@ -130,14 +130,14 @@ TEST(SqlConnection, answers_in_pieces) {
 // or takes memory for what was claimed.
 TEST(SqlConnection, servers_of_other_kinds) {
   const std::pair<std::string, const char*> cases[] = {
-      {"HTTP/1.1 400 Bad Request\r\n\r\n", "answers in HTTP"},
-      {message('R', "\0\0\0\3"sv), "asks who comes"},
+      {"HTTP/1.1 400 Bad Request\r\n\r\n", "is an HTTP listener"},
+      {message('R', "\0\0\0\3"sv), "requires authentication"},
       {message('E', "SFATAL\0C53300\0Mtoo many\0\0"sv), "too many (53300)"},
-      {"R\x7f\xff\xff\xff", "none of PostgreSQL's protocol"},
-      {"R\xff\xff\xff\xff", "none of PostgreSQL's protocol"},
-      {message('?', ""), "none of PostgreSQL's protocol"},
-      {std::string("R\0\0", 3), "db:5433 does not answer"},
-      {"", "hangs up"},
+      {"R\x7f\xff\xff\xff", "does not follow the PostgreSQL protocol"},
+      {"R\xff\xff\xff\xff", "does not follow the PostgreSQL protocol"},
+      {message('?', ""), "does not follow the PostgreSQL protocol"},
+      {std::string("R\0\0", 3), "db:5433 did not respond"},
+      {"", "closed the connection during startup"},
   };
   for (const auto& [response, expected] : cases) {
     SqlWorld one({.greeting = response, .response = {}, .received = {}});

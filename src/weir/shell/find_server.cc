@@ -42,7 +42,8 @@ Result<runtime::Endpoint> parse_server(const std::string& text) {
   const bool has_port = text.find(':') != std::string::npos && !text.ends_with(']');
   const std::optional<runtime::Endpoint> at = runtime::Endpoint::parse(has_port ? text : fmt::format("{}:{}", text, kSqlPort));
   if (!at || at->host.empty())
-    return fail(ErrorCode::kInvalidArgument, fmt::format("\"{}\" is no address like localhost:5433", text));
+    return fail(ErrorCode::kInvalidArgument,
+                fmt::format("invalid address \"{}\": expected HOST[:PORT], like localhost:5433", text));
   return *at;
 }
 
@@ -67,11 +68,12 @@ Result<void> connect_to_local(Client& client, const std::string& data_dir) {
   // Not another one than was meant.
   if (!data_dir.empty()) {
     return fail(ErrorCode::kInvalidArgument,
-                fmt::format("--data-dir {}: no node of yours runs there that asks who comes and answers SQL", data_dir));
+                fmt::format("--data-dir {}: no running node with authentication and SQL enabled uses this directory", data_dir));
   }
   const std::vector<uint16_t> ports = likely_ports(runtime::local_ports_of("weir"));
   Error failure(ErrorCode::kNotFound,
-                "no weir is seen to run on this machine\nweir serve starts one, --server HOST:PORT names one elsewhere");
+                "no running node was found on this machine\n"
+                "start one with weir serve, or specify a server with --server HOST:PORT");
   for (const uint16_t port : ports) {
     const Result<void> connected = client.connect({.at = {"localhost", port}}, kLocalConnectTimeout);
     if (connected && is_weir(client)) return {};

@@ -59,7 +59,7 @@ std::string list_of(const std::vector<std::string>& words) {
     }
     text += '\n';
   }
-  if (count < words.size()) text += "... and others\n";
+  if (count < words.size()) text += "... and more\n";
   return text;
 }
 
@@ -149,8 +149,8 @@ LineEditor::LineEditor(std::string history_file, Completer complete) : library_(
   el_set(line, EL_HIST, history, library.history);
   el_set(line, EL_SETTY, "-d", "-isig", nullptr);
   el_set(line, EL_ADDFN, "weir-complete", "complete the word", &Library::tab);
-  el_set(line, EL_ADDFN, "weir-interrupt", "drop the line", &Library::interrupt);
-  el_set(line, EL_ADDFN, "weir-suspend", "stop until fg", &Library::suspend);
+  el_set(line, EL_ADDFN, "weir-interrupt", "discard the line", &Library::interrupt);
+  el_set(line, EL_ADDFN, "weir-suspend", "suspend the shell", &Library::suspend);
   el_set(line, EL_BIND, "^R", "em-inc-search-prev", nullptr);
   el_set(line, EL_BIND, "\\e[1;5C", "em-next-word", nullptr);
   el_set(line, EL_BIND, "\\e[1;5D", "ed-prev-word", nullptr);

@@ -36,7 +36,7 @@ Shell::Outcome Shell::run_file(const std::string& path) {
 
 Shell::Outcome Shell::run_script(std::string text, const std::string& name) {
   if (script_depth_ >= kScriptDepthMax)
-    return report_error(fmt::format("{}: {} files run each other already", name, kScriptDepthMax));
+    return report_error(fmt::format("{}: files are nested more than {} levels deep", name, kScriptDepthMax));
   ++script_depth_;
   // The last statement needs no semicolon.
   Input input{.text = std::move(text) + "\n;\n", .name = name, .is_script = true};
@@ -111,7 +111,7 @@ Shell::Outcome Shell::run_up_to(Input& input, size_t end) {
   std::string place = is_at_terminal_ ? "" : "weir: ";
   if (!input.name.empty()) place += input.name + ": ";
   if (input.is_script && line > kLinesSentMax)
-    place += fmt::format("from line {} on: ", line);
+    place += fmt::format("starting at line {}: ", line);
   else if (input.is_script)
     sql.insert(0, line - 1, '\n');
   printer_.set_error_prefix(std::move(place));
@@ -129,7 +129,7 @@ Shell::Outcome Shell::run_statement(const std::string& sql) {
   // Whoever read it has seen enough, or the disk is full: run_command_line says which.
   if (!command::flush_output()) return Outcome::kQuit;
   if (!executed && executed.error().code() == ErrorCode::kCancelled) {
-    if (!printer_.has_failed()) command::report_hint("stopped");
+    if (!printer_.has_failed()) command::report_hint("query canceled");
     return Outcome::kInterrupted;
   }
   if (!executed) return report_error(executed.error().message());

@@ -18,8 +18,7 @@ Shell::Outcome Shell::run_command(Input& input, const std::string& name, const s
     return Outcome::kDone;
   }
   if (name == "\\g" || name == "\\gx") {
-    if (!input.scan.has_words())
-      return report_error(fmt::format("{} stands behind a statement, in the place of its semicolon", name));
+    if (!input.scan.has_words()) return report_error(fmt::format("{} must follow a statement, in place of its semicolon", name));
     const Format format = printer_.format();
     if (name == "\\gx") printer_.set_format(Format::kExpanded);
     const Outcome outcome = run_up_to(input, end);
@@ -30,12 +29,12 @@ Shell::Outcome Shell::run_command(Input& input, const std::string& name, const s
     if (printer_.format() != Format::kExpanded && printer_.format() != Format::kTable) return Outcome::kDone;  // for programs
     const bool is_expanded = argument.empty() ? printer_.format() != Format::kExpanded : argument == "on";
     printer_.set_format(is_expanded ? Format::kExpanded : Format::kTable);
-    if (is_at_terminal_) command::report_hint(is_expanded ? "one column a line from here on" : "tables from here on");
+    if (is_at_terminal_) command::report_hint(is_expanded ? "Expanded display is on." : "Expanded display is off.");
     return Outcome::kDone;
   }
   if (name == "\\timing") {
     is_timed_ = argument.empty() ? !is_timed_ : argument == "on";
-    if (is_at_terminal_) command::report_hint(is_timed_ ? "the time of each statement is shown" : "times are shown no longer");
+    if (is_at_terminal_) command::report_hint(is_timed_ ? "Timing is on." : "Timing is off.");
     return Outcome::kDone;
   }
   if (name == "\\?") {
@@ -43,10 +42,10 @@ Shell::Outcome Shell::run_command(Input& input, const std::string& name, const s
     return Outcome::kDone;
   }
   if (name == "\\l") {
-    fmt::print("{}: one weir is one database, and \\d lists what is in it\n", client_.connection().server().text());
+    fmt::print("{}: Weir has a single database; use \\d to list its objects\n", client_.connection().server().text());
     return Outcome::kDone;
   }
-  if (name == "\\i") return argument.empty() ? report_error("\\i wants the name of a file") : run_file(argument);
+  if (name == "\\i") return argument.empty() ? report_error("\\i requires a file name") : run_file(argument);
   if (name == "\\d" && !argument.empty()) return list_columns(argument);
   if (name == "\\d" || name == "\\dt" || name == "\\dv") return list_relations(name);
   return report_error(unknown_command(name));

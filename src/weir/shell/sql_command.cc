@@ -28,32 +28,33 @@ namespace {
 
 constexpr Duration kRemoteConnectTimeout = 5s;
 
-constexpr std::string_view kSqlPage = R"(weir sql: asks a running weir in SQL
+constexpr std::string_view kSqlPage = R"(weir sql: run SQL on a running node
 
-usage: weir sql [options]                     a shell: history, completion, tables that fit the terminal
-       weir sql -c 'SELECT ...' [options]     runs statements and ends
-       weir sql -f FILE [options]             the same with a file
-       weir sql run FILE [options]            keeps the views and alerts of a file up to date, beside any Kafka cluster
-       weir sql load FILE [options]           gives a file to a running weir, in the place of what the file made before
+usage: weir sql [options]                     open an interactive shell with history and completion
+       weir sql -c 'SELECT ...' [options]     run statements and exit
+       weir sql -f FILE [options]             run a file and exit
+       weir sql load FILE [options]           deploy a file, replacing the objects of its previous version
+       weir sql run FILE [options]            run the views and alerts of a file against any Kafka cluster
 
-  -c, --command SQL      may come several times
-  -f, --file FILE        may come several times; - is standard input, which is read anyway when it is no terminal
-  --server HOST:PORT     where weir answers SQL (its weir.postgres.listener). Without it: a weir that runs on this machine
-  --command-config FILE  a client.properties: who asks, where weir wants to know (weir user add)
-  --data-dir DIR         of a node of yours on this machine, which asks you nothing
-  --format FORM          table and expanded are for people. For programs: tabs (values with tabs between them, NULL as \N), csv (names
-                         first), json (one object a line). Without it: table on a terminal, else tabs
-  --json                 the same as --format json
+  -c, --command SQL           statements to run; repeatable
+  -f, --file FILE             file to run; repeatable; - means standard input, which is also the default when
+                              standard input is not a terminal
+  --server HOST:PORT          the node's weir.postgres.listener (default: a node running on this machine)
+  --command-config FILE       client.properties file with credentials and TLS settings
+  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  --format FORMAT             table, expanded, tabs (tab-separated, NULL as \N), csv (with a header line) or
+                              json (one object per line); default: table on a terminal, otherwise tabs
+  --json                      same as --format json
 
-The first error ends a file, and the exit code is 1; what came before it stays done. CREATE and DROP that follow each other are done
-together, or not at all. They make new things only: a file of views that changes is for weir sql load.
+A file stops at the first error, with exit code 1; earlier statements are not rolled back. Consecutive CREATE and
+DROP statements are applied atomically. To update the views of a file that has changed, use weir sql load.
 
 examples
   weir sql -c 'SELECT * FROM topics.shop LIMIT 10'
   weir sql --format csv -c 'SELECT * FROM revenue' > revenue.csv
   count=$(weir sql -c 'SELECT count(*) FROM topics.shop')
 
-docs/sql.md says what can be written; \? in the shell lists its commands.
+See docs/sql.md for the SQL reference. In the shell, \? lists the backslash commands.
 )";
 
 struct SqlArgs {
@@ -70,9 +71,9 @@ struct SqlArgs {
 int reject_argument(const std::string& word) {
   const std::string nearest = command::nearest_word(word, {"run", "load"});
   if (!nearest.empty())
-    report(fmt::format("there is no command \"weir sql {}\"; nearest: {}\nweir sql --help lists what there is", word, nearest));
+    report(fmt::format("unknown command \"weir sql {}\"; nearest: {}\nsee weir sql --help", word, nearest));
   else
-    report("weir sql takes statements behind -c: weir sql -c 'SELECT ...'\nweir sql --help lists what there is");
+    report("pass statements with -c: weir sql -c 'SELECT ...'\nsee weir sql --help");
   return kUsage;
 }
 
@@ -122,7 +123,7 @@ Result<void> connect(Client& client, const SqlArgs& args) {
                                    connected.error().code() == ErrorCode::kSaslAuthenticationFailed;
   if (is_self_explanatory) return connected;
   return fail(connected.error().code(),
-              connected.error().message() + "\nweir serve says at its start where it answers SQL; --server HOST:PORT names that");
+              connected.error().message() + "\nspecify the SQL address with --server HOST:PORT; weir serve logs it at startup");
 }
 
 int exit_code_of(Shell::Outcome outcome) {

@@ -34,7 +34,7 @@ void Shell::run_terminal(std::string history_file) {
   Input input;
   LineEditor editor(std::move(history_file),
                     [&](std::string_view before, std::string_view after) { return complete(input, before, after); });
-  command::report_hint(fmt::format("{} at {}; \\? lists the commands, \\q leaves", product_of(client_.connection()),
+  command::report_hint(fmt::format("{} at {}; type \\? for help, \\q to quit", product_of(client_.connection()),
                                    client_.connection().server().text()));
   std::string typed;  // since the last statement was complete
   for (Outcome outcome = Outcome::kDone; outcome != Outcome::kQuit;) {

@@ -7,17 +7,17 @@ using command::Command;
 
 namespace {
 
-constexpr std::string_view kAclPage = R"(weir acl: who may do what on a cluster, Weir's or Kafka's
+constexpr std::string_view kAclPage = R"(weir acl: manage the ACLs of a Weir or Kafka cluster
 
 usage: weir acl COMMAND [options]
 
-  allow USER OPERATION TYPE NAME   adds a rule
-  deny USER OPERATION TYPE NAME    adds one that wins over all that allow
-  list [USER]                      the rules there are
-  remove USER [OPERATION TYPE NAME]
-  why USER OPERATION TYPE NAME     whether it is allowed, and by which rule
+  allow USER OPERATION TYPE NAME     add an allow rule
+  deny USER OPERATION TYPE NAME      add a deny rule, which overrides allow rules
+  list [USER]                        list ACLs
+  remove USER [OPERATION TYPE NAME]  remove ACLs
+  why USER OPERATION TYPE NAME       check a permission and show the rule that decides it
 
-Rules count where the cluster has an authorizer: docs/security.md.
+ACLs are enforced only if the cluster has an authorizer; see docs/security.md.
 
 examples
   weir acl allow alice read topic 'orders.*'

@@ -16,39 +16,39 @@ using runtime::Task;
 
 namespace {
 
-constexpr std::string_view kAclAllowPage = R"(weir acl allow: lets a user do something
+constexpr std::string_view kAclAllowPage = R"(weir acl allow: grant a permission to a user
 
 usage: weir acl allow USER OPERATION[,OPERATION...] TYPE NAME [options]
 
-  USER                        alice; '*' is everybody
+  USER                        user name; '*' matches all users
   OPERATION                   read, write, create, delete, alter, describe, all...
-  TYPE                        topic, group, transactional-id, cluster (without a name), user, delegation-token
-  NAME                        orders; 'orders.*' is each name that begins with "orders."; '*' is all
+  TYPE                        topic, group, transactional-id, cluster (takes no name), user, delegation-token
+  NAME                        resource name; 'orders.*' matches the prefix "orders."; '*' matches all names
 
-  --host ADDRESS              only from there
+  --host ADDRESS              apply only to clients at this IP address
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --command-config FILE       a client.properties that says who you are
-  --data-dir DIR              ask the node of yours that keeps its data there
-  --json                      the rules as JSON, one a line
+  --command-config FILE       client.properties file with credentials and TLS settings
+  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  --json                      print one JSON object per line
 
-Who may read, write, alter or delete may describe as well.
+The read, write, alter and delete permissions imply describe.
 
 examples
   weir acl allow alice read topic 'orders.*'
   weir acl allow alice read group reports
 )";
 
-constexpr std::string_view kAclDenyPage = R"(weir acl deny: forbids a user something, whatever else allows it
+constexpr std::string_view kAclDenyPage = R"(weir acl deny: deny a permission to a user, overriding any allow rule
 
 usage: weir acl deny USER OPERATION[,OPERATION...] TYPE NAME [options]
 
-  --host ADDRESS              only from there
+  --host ADDRESS              apply only to clients at this IP address
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --command-config FILE       a client.properties that says who you are
-  --data-dir DIR              ask the node of yours that keeps its data there
-  --json                      the rules as JSON, one a line
+  --command-config FILE       client.properties file with credentials and TLS settings
+  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  --json                      print one JSON object per line
 
-The words are those of weir acl allow.
+The arguments are the same as for weir acl allow.
 
 example
   weir acl deny '*' read topic salaries

@@ -17,14 +17,14 @@ using runtime::Task;
 
 namespace {
 
-constexpr std::string_view kAclListPage = R"(weir acl list: the access rules there are
+constexpr std::string_view kAclListPage = R"(weir acl list: list ACLs
 
 usage: weir acl list [USER] [options]
 
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --command-config FILE       a client.properties that says who you are
-  --data-dir DIR              ask the node of yours that keeps its data there
-  --json                      one JSON object a line
+  --command-config FILE       client.properties file with credentials and TLS settings
+  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  --json                      print one JSON object per line
 
 example
   weir acl list alice
@@ -40,7 +40,7 @@ Task<Result<void>> list_access_rules(ClientContext& context, AclListArgs args) {
   if (!args.user.empty()) filter.principal = principal_named(args.user);
   WEIR_CO_TRY(const std::vector<client::AclBinding> rules,
               co_await client::describe_acls(context.cluster, std::move(filter), context.patience()));
-  command::Table table({"RULE", "USER", "OPERATION", "OF", "FROM"});
+  command::Table table({"RULE", "USER", "OPERATION", "RESOURCE", "HOST"});
   for (const client::AclBinding& rule : rules) {
     if (args.cluster.json) {
       fmt::print("{}\n", json_of(rule));

@@ -16,19 +16,19 @@ using runtime::Task;
 
 namespace {
 
-constexpr std::string_view kAclRemovePage = R"(weir acl remove: takes access rules away
+constexpr std::string_view kAclRemovePage = R"(weir acl remove: remove ACLs
 
 usage: weir acl remove USER OPERATION[,OPERATION...] TYPE NAME [options]
        weir acl remove USER --all [options]
 
-  --all                       every rule of the user
-  --host ADDRESS              of the rule that holds only from there
+  --all                       remove all of the user's ACLs
+  --host ADDRESS              remove the ACLs for this IP address
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --command-config FILE       a client.properties that says who you are
-  --data-dir DIR              ask the node of yours that keeps its data there
-  --json                      the rules that went as JSON, one a line
+  --command-config FILE       client.properties file with credentials and TLS settings
+  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  --json                      print each removed ACL as a JSON object
 
-The words are those of weir acl allow, and of weir acl list. Rules that allow and rules that deny both go.
+The arguments are the same as for weir acl allow. Matching allow and deny rules are both removed.
 
 example
   weir acl remove alice read topic 'orders.*'
@@ -42,13 +42,13 @@ struct AclRemoveArgs {
 
 Result<std::vector<client::AclFilter>> filters_of(const AclRemoveArgs& args) {
   if (args.all && !args.rule.operations.empty())
-    return fail(ErrorCode::kInvalidArgument, "--all takes every rule: name only the user");
+    return fail(ErrorCode::kInvalidArgument, "--all cannot be combined with an operation; specify only the user");
   if (args.all) {
     client::AclFilter every{.principal = principal_named(args.rule.user)};
     if (!args.rule.host.empty()) every.host = args.rule.host;
     return std::vector{std::move(every)};
   }
-  if (args.rule.type.empty()) return fail(ErrorCode::kInvalidArgument, "which rule? OPERATION TYPE NAME, or --all");
+  if (args.rule.type.empty()) return fail(ErrorCode::kInvalidArgument, "no ACL specified; give OPERATION TYPE NAME, or --all");
   WEIR_TRY(const std::vector<client::AclBinding> rules, args.rule.rules(security::Permission::kAllow));
   std::vector<client::AclFilter> filters;
   for (const client::AclBinding& rule : rules) {
@@ -66,7 +66,7 @@ Task<Result<void>> remove_access_rules(ClientContext& context, AclRemoveArgs arg
   WEIR_CO_TRY(std::vector<client::AclFilter> filters, filters_of(args));
   WEIR_CO_TRY(const std::vector<client::AclBinding> removed,
               co_await client::delete_acls(context.cluster, std::move(filters), context.patience()));
-  if (removed.empty()) co_return fail(ErrorCode::kNotFound, "there is no such rule: weir acl list shows them");
+  if (removed.empty()) co_return fail(ErrorCode::kNotFound, "no matching ACL found; see weir acl list");
   for (const client::AclBinding& rule : removed)
     fmt::print("{}\n", args.cluster.json ? json_of(rule) : "removed: " + text_of(rule));
   co_return Result<void>();

@@ -54,10 +54,10 @@ Result<std::vector<Operation>> operations_named(std::string_view text, ResourceT
       if ((security::operations_of(type) & 1U << static_cast<unsigned>(number)) == 0) continue;
       names += fmt::format(", {}", security::name_of(static_cast<Operation>(number)));
     }
-    return fail(ErrorCode::kInvalidArgument,
-                fmt::format("\"{}\" is nothing that can be done with a {}: {}", word, security::name_of(type), names));
+    return fail(ErrorCode::kInvalidArgument, fmt::format("invalid operation \"{}\" for resource type {}: expected one of {}",
+                                                         word, security::name_of(type), names));
   }
-  if (operations.empty()) return fail(ErrorCode::kInvalidArgument, "what may be done? for example read or read,write");
+  if (operations.empty()) return fail(ErrorCode::kInvalidArgument, "no operation specified; for example, read or read,write");
   return operations;
 }
 
@@ -76,12 +76,14 @@ Result<std::vector<AclBinding>> RuleArgs::rules(Permission permission) const {
   if (!kind) {
     return fail(
         ErrorCode::kInvalidArgument,
-        fmt::format("\"{}\" is no kind of thing: topic, group, transactional-id, cluster, user or delegation-token", type));
+        fmt::format("invalid resource type \"{}\": expected topic, group, transactional-id, cluster, user or delegation-token",
+                    type));
   }
   const bool is_cluster = *kind == ResourceType::kCluster;
-  if (name.empty() && !is_cluster) return fail(ErrorCode::kInvalidArgument, fmt::format("which {}? '*' is all of them", type));
+  if (name.empty() && !is_cluster)
+    return fail(ErrorCode::kInvalidArgument, fmt::format("missing {} name; use '*' to match all names", type));
   if (is_cluster && !name.empty() && name != security::kClusterName) {
-    return fail(ErrorCode::kInvalidArgument, "there is one cluster: it needs no name");
+    return fail(ErrorCode::kInvalidArgument, "resource type cluster does not take a name");
   }
   WEIR_TRY(const std::vector<Operation> operations, operations_named(this->operations, *kind));
   std::vector<AclBinding> rules;

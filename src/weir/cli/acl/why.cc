@@ -22,15 +22,15 @@ using security::Permission;
 
 namespace {
 
-constexpr std::string_view kAclWhyPage = R"(weir acl why: whether a user may do something, and by which rule
+constexpr std::string_view kAclWhyPage = R"(weir acl why: check a permission and show the rule that decides it
 
 usage: weir acl why USER OPERATION TYPE NAME [options]
 
-  --host ADDRESS              from there: rules can be for one address
+  --host ADDRESS              check for a client at this IP address
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --command-config FILE       a client.properties that says who you are
-  --data-dir DIR              ask the node of yours that keeps its data there
-  --json                      one JSON object
+  --command-config FILE       client.properties file with credentials and TLS settings
+  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  --json                      print one JSON object
 
 examples
   weir acl why alice write topic invoices
@@ -73,10 +73,10 @@ Task<std::optional<Verdict>> verdict_without_rules(ClientContext& context, const
   for (const client::ConfigEntry& option : options) {
     if (option.name == "super.users" &&
         (";" + option.value.value_or("") + ";").find(";" + principal + ";") != std::string::npos) {
-      co_return Verdict{.is_allowed = true, .why = "super.users names this user, for whom no rule counts"};
+      co_return Verdict{.is_allowed = true, .why = "the user is listed in super.users, so ACLs do not apply"};
     }
     if (option.name == "allow.everyone.if.no.acl.found" && option.value == "true" && !has_rules) {
-      co_return Verdict{.is_allowed = true, .why = "no rule is about it, and allow.everyone.if.no.acl.found=true"};
+      co_return Verdict{.is_allowed = true, .why = "the resource has no ACLs, and allow.everyone.if.no.acl.found=true"};
     }
   }
   co_return std::nullopt;
@@ -88,7 +88,7 @@ Task<Result<Verdict>> find_verdict(ClientContext& context, const AclBinding& req
                            .pattern_type = static_cast<int8_t>(security::PatternType::kMatch)};
   const auto rules = co_await client::describe_acls(context.cluster, std::move(filter), context.patience());
   if (!rules && rules.error().code() == ErrorCode::kSecurityDisabled) {
-    co_return Verdict{.is_allowed = true, .why = "this cluster has no authorizer: everybody may do everything"};
+    co_return Verdict{.is_allowed = true, .why = "the cluster has no authorizer, so all operations are allowed"};
   }
   if (!rules) co_return fail(rules.error());
   if (const auto above = co_await verdict_without_rules(context, request.principal, !rules->empty())) co_return *above;
@@ -104,10 +104,10 @@ Task<Result<Verdict>> find_verdict(ClientContext& context, const AclBinding& req
 
 Task<Result<void>> explain_access(ClientContext& context, AclWhyArgs args) {
   WEIR_CO_TRY(const std::vector<AclBinding> rules, args.rule.rules(Permission::kAllow));
-  if (rules.size() != 1) co_return fail(ErrorCode::kInvalidArgument, "one operation at a time");
+  if (rules.size() != 1) co_return fail(ErrorCode::kInvalidArgument, "only one operation can be checked at a time");
   const AclBinding& request = rules.front();
   if (request.pattern_type != static_cast<int8_t>(security::PatternType::kLiteral)) {
-    co_return fail(ErrorCode::kInvalidArgument, "the name of one thing, not a pattern");
+    co_return fail(ErrorCode::kInvalidArgument, "NAME must be a resource name, not a pattern");
   }
   WEIR_CO_TRY(Verdict verdict, co_await find_verdict(context, request));
   const bool makes_topic = request.resource_type == static_cast<int8_t>(security::ResourceType::kTopic) &&
@@ -127,7 +127,7 @@ Task<Result<void>> explain_access(ClientContext& context, AclWhyArgs args) {
   fmt::print("{}: {}", verdict.is_allowed ? "yes" : "no", verdict.why);
   if (verdict.rule) fmt::print(" \"{}\"", text_of(*verdict.rule));
   fmt::print("\n");
-  if (!verdict.is_allowed && !verdict.rule) fmt::print("weir acl {} would\n", text_of(request));
+  if (!verdict.is_allowed && !verdict.rule) fmt::print("to allow it, run: weir acl {}\n", text_of(request));
   co_return Result<void>();
 }
 

@@ -23,21 +23,22 @@ using runtime::Task;
 
 namespace {
 
-constexpr std::string_view kAuditPage = R"(weir audit: who did what
+constexpr std::string_view kAuditPage = R"(weir audit: show the audit log
 
 usage: weir audit [options]
-       weir audit verify            whether the log is whole
+       weir audit verify      verify the integrity of the audit log
 
-Each change of topics, options, groups, users and rules, with its user; logins and refusals, counted by the minute. A node
-keeps the log where clients log in, in the topic __weir_audit.
+The audit log records each change to topics, configuration, groups, users and ACLs, with the user who made it.
+Logins and denied requests are counted per minute. Nodes with authentication enabled write it to the topic
+__weir_audit.
 
-  --since WHEN                -2h, 2026-11-28, 2026-11-28T10:00Z, beginning (default -1d)
-  --user USER                 what this one did
-  --follow, -f                go on with what comes, until Ctrl-C
+  --since WHEN                start at this time: -2h, 2026-11-28, 2026-11-28T10:00Z or beginning (default -1d)
+  --user USER                 show only this user's actions
+  --follow, -f                keep printing new records until Ctrl-C
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --command-config FILE       a client.properties that says who you are
-  --data-dir DIR              ask the node of yours that keeps its data there
-  --json                      the records as they are, one a line
+  --command-config FILE       client.properties file with credentials and TLS settings
+  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  --json                      print the stored JSON records, one per line
 
 example
   weir audit --since -7d --user alice
@@ -67,7 +68,7 @@ bool is_about(const security::AuditRecord& record, const std::string& user) {
 
 void print_record(const security::AuditRecord& record) {
   const security::AuditEntry& entry = record.entry;
-  std::string line = fmt::format("{}  {}", record.at, entry.who.empty() ? "somebody" : entry.who);
+  std::string line = fmt::format("{}  {}", record.at, entry.who.empty() ? "unknown user" : entry.who);
   if (!entry.from.empty()) line += " from " + entry.from;
   line += fmt::format(": {}", entry.did);
   if (!entry.to.empty()) line += " " + entry.to;
@@ -82,7 +83,7 @@ Task<Result<void>> show_audit(ClientContext& context, AuditArgs args) {
   co_return co_await read_audit(&context, start_of(since), args.follow, [&](Offset offset, std::string_view value) {
     const auto record = security::parse_audit_record(value);
     if (!record) {
-      fmt::print(stderr, "weir audit: record {} is none of ours: {}\n", offset, printable(record.error().message()));
+      fmt::print(stderr, "weir audit: invalid audit record at offset {}: {}\n", offset, printable(record.error().message()));
       return;
     }
     if (!is_about(*record, args.user)) return;
@@ -104,19 +105,19 @@ std::function<int()> declare_audit(OptionList& options) {
 }
 
 constexpr std::string_view kAuditVerifyPage =
-    R"(weir audit verify: whether anybody changed, removed or added records of the audit log
+    R"(weir audit verify: detect changed, removed or inserted records in the audit log
 
 usage: weir audit verify [options]
 
-Each record has the hash of the one that its node wrote before. The newest hash of each node is printed: kept somewhere else, it
-tells later whether the whole log was written anew.
+Each record contains the hash of the previous record from the same node. The command prints each node's latest
+hash. Store these hashes elsewhere to detect later whether the whole log was rewritten.
 
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --command-config FILE       a client.properties that says who you are
-  --data-dir DIR              ask the node of yours that keeps its data there
-  --json                      one JSON object a line
+  --command-config FILE       client.properties file with credentials and TLS settings
+  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  --json                      print one JSON object per line
 
-exit codes: 0 it is whole, 1 it is not, or cannot be read
+exit codes: 0 the log is intact, 1 verification failed or the log cannot be read
 )";
 
 struct AuditVerifyArgs {
@@ -142,8 +143,8 @@ Task<Result<void>> verify_audit(ClientContext& context, AuditVerifyArgs args) {
     else
       fmt::print("node {}: record {}, {}\n", node, end.number, end.hash);
   }
-  if (faults > 0) co_return fail(ErrorCode::kInvalidRecord, "the audit log is not as it was written");
-  if (!args.cluster.json) fmt::print("{} records, each as it was written\n", check.checked());
+  if (faults > 0) co_return fail(ErrorCode::kInvalidRecord, "audit log verification failed");
+  if (!args.cluster.json) fmt::print("{} records verified\n", check.checked());
   co_return Result<void>();
 }
 

@@ -19,7 +19,8 @@ Task<Result<void>> read_audit(command::ClientContext* context, client::Start sta
   const auto found = co_await context->cluster.topic(topic, context->patience());
   if (!found && found.error().code() == ErrorCode::kUnknownTopicOrPartition) {
     co_return fail(ErrorCode::kUnknownTopicOrPartition,
-                   "there is no audit log that you may read: a node keeps one where clients log in (docs/security.md)");
+                   "the audit log does not exist or you lack permission to read it; it requires authentication to be enabled "
+                   "(see docs/security.md)");
   }
   if (!found) co_return fail(found.error());
   WEIR_CO_TRY(const auto ends, co_await context->admin.list_offsets(topic, {kOnly}, client::kLatest, context->patience()));

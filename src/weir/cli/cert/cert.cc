@@ -7,14 +7,14 @@ using command::Command;
 
 namespace {
 
-constexpr std::string_view kCertPage = R"(weir cert: certificates, of this node and of others
+constexpr std::string_view kCertPage = R"(weir cert: manage TLS certificates
 
 usage: weir cert COMMAND [options]
 
-  show [HOST:PORT|FILE]       for whom, by whom and how long; the fingerprint that weir login asks to compare
-  issue NAME                  one for a client, or for a server beside Weir, signed by this node's authority
-  import FILE                 this node shows its clients a certificate of yours in the place of its own
-  trust                       this machine's programs and browsers trust the node
+  show [HOST:PORT|FILE]       show the subject, issuer, validity and fingerprint of a certificate chain
+  issue NAME                  issue a client or server certificate signed by this node's CA
+  import FILE                 serve your own certificate instead of the generated one
+  trust                       add the node's CA to the system and browser trust stores
 
 examples
   weir cert show

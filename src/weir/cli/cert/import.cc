@@ -25,19 +25,20 @@ using runtime::Task;
 namespace {
 
 constexpr std::string_view kCertImportPage =
-    R"(weir cert import: this node shows its clients a certificate of yours in the place of its own
+    R"(weir cert import: serve your own certificate instead of the generated one
 
 usage: weir cert import FILE [options]
-       weir cert import --own
+       weir cert import --revert
 
-FILE is PEM or PKCS12, with the chain of those who signed it. A running node takes it within 10 seconds, for Kafka, SQL and HTTP, and
-keeps it over restarts. Nodes of the cluster go on knowing each other by their own. Import the next one before this one ends: certbot's
-deploy hook can do it.
+FILE is a PEM or PKCS12 file that includes the certificate chain. A running node starts serving it within
+10 seconds on its Kafka, SQL and HTTP listeners, and keeps it across restarts. Connections between nodes continue
+to use the generated certificates. Import a renewed certificate before this one expires, for example from a
+certbot deploy hook.
 
-  --key FILE                  the private key, when it is not in FILE
-  --password-file FILE        that opens FILE or the key
-  --own                       back to the certificate that the node makes itself
-  --data-dir DIR              where the node keeps its data
+  --key FILE                  private key, if it is not in the certificate file
+  --password-file FILE        file that contains the password of the certificate file or the key
+  --revert                    go back to the certificate that the node generates
+  --data-dir DIR              the node's data directory
 
 examples
   weir cert import kafka1.p12 --password-file password
@@ -58,7 +59,8 @@ struct CertImportArgs {
 void chown_to_node(const std::string& file, const std::string& state_dir) {
   struct stat dir{};
   if (::geteuid() != 0 || ::stat(state_dir.c_str(), &dir) != 0) return;
-  if (::chown(file.c_str(), dir.st_uid, dir.st_gid) != 0) command::report_warning(fmt::format("{} stays root's", file));
+  if (::chown(file.c_str(), dir.st_uid, dir.st_gid) != 0)
+    command::report_warning(fmt::format("cannot change the owner of {}; it remains owned by root", file));
 }
 
 // What is wrong with a file is told in the words of server.properties.
@@ -80,7 +82,7 @@ Task<Result<std::string>> host_of_node(runtime::Environment env, std::string sta
   WEIR_CO_TRY(const Bytes content, co_await runtime::read_file(env.disk, file, kServerFileMax));
   WEIR_CO_TRY(const std::vector<Bytes> chain, tls::certificates_in(content, "", file, ""));
   WEIR_CO_TRY(const tls::CertificateInfo facts, tls::certificate_info(chain.front()));
-  if (facts.names.empty()) co_return fail(ErrorCode::kNotFound, fmt::format("{} is for no host", file));
+  if (facts.names.empty()) co_return fail(ErrorCode::kNotFound, fmt::format("certificate {} contains no host name", file));
   co_return facts.names.front();
 }
 
@@ -106,8 +108,7 @@ Task<Result<void>> update_trusted_file(runtime::Environment env, std::string sta
 
 Task<Result<void>> import_certificate(runtime::Environment env, const CertImportArgs* args) {
   if (args->file.empty() && !args->is_own) {
-    co_return fail(ErrorCode::kInvalidArgument,
-                   "weir cert import wants FILE, or --own\nweir cert import --help lists what there is");
+    co_return fail(ErrorCode::kInvalidArgument, "weir cert import requires FILE or --revert\nsee weir cert import --help");
   }
   WEIR_CO_TRY(const std::string state_dir, local_state_dir(args->data_dir));
   WEIR_CO_CHECK(co_await served_certificate_file(env, state_dir));
@@ -115,7 +116,7 @@ Task<Result<void>> import_certificate(runtime::Environment env, const CertImport
   if (args->is_own) {
     WEIR_CO_CHECK(co_await env.disk.remove(imported));
     WEIR_CO_CHECK(co_await update_trusted_file(env, state_dir));
-    fmt::print("the node shows its own certificate again, within 10 seconds\n");
+    fmt::print("the node will serve its generated certificate within 10 seconds\n");
     co_return Result<void>();
   }
   WEIR_CO_TRY(const std::string pem, co_await checked_certificate(env, args, state_dir));
@@ -124,9 +125,12 @@ Task<Result<void>> import_certificate(runtime::Environment env, const CertImport
   WEIR_CO_CHECK(co_await update_trusted_file(env, state_dir));
   WEIR_CO_TRY(const std::vector<Bytes> chain, tls::certificates_in(as_bytes(pem), "", imported, ""));
   WEIR_CO_TRY(const tls::CertificateInfo facts, tls::certificate_info(chain.front()));
-  fmt::print("the node shows it within 10 seconds; it lasts until {}\n", command::iso_text(facts.until).substr(0, 10));
-  command::report_hint(fmt::format("clients that trust this node's own authority alone must learn who signed it\n{} names both",
-                                   command::trusted_file(state_dir)));
+  fmt::print("the node will serve the certificate within 10 seconds; it expires on {}\n",
+             command::iso_text(facts.until).substr(0, 10));
+  command::report_hint(
+      fmt::format("clients that trust only this node's CA must also trust the new certificate's CA\n"
+                  "{} contains both",
+                  command::trusted_file(state_dir)));
   co_return Result<void>();
 }
 
@@ -142,7 +146,7 @@ std::function<int()> declare_cert_import(OptionList& options) {
   const auto file = options.text("file", args->file);
   options.text("--key", args->key_file).needs(file);
   options.text("--password-file", args->password_file).needs(file);
-  options.flag("--own", args->is_own).excludes(file);
+  options.flag("--revert,--own", args->is_own).excludes(file);
   options.text("--data-dir", args->data_dir);
   return [args] {
     runtime::RealProcess process({.log_level = LogLevel::kError});

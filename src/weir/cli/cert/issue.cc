@@ -21,19 +21,21 @@ using runtime::Task;
 
 namespace {
 
-constexpr std::string_view kCertIssuePage = R"(weir cert issue: a key and its certificate, signed by this node's authority
+constexpr std::string_view kCertIssuePage = R"(weir cert issue: generate a key and a certificate signed by this node's CA
 
 usage: weir cert issue NAME [options]
 
-For a client, which a listener of SSL then knows as User:CN=NAME: that is the name for weir acl allow. With --host for a server beside
-Weir, a registry or a proxy, which clients of the cluster trust without further ado. Whoever has the file is NAME until it ends.
+An SSL listener authenticates a client with this certificate as User:CN=NAME; use that principal in
+weir acl allow. With --host, the certificate is valid for a server, such as a schema registry or a proxy, and the
+cluster's clients already trust it. Anyone with the file can authenticate as NAME until the certificate expires.
 
-  --host HOST                 a name or address by which that server is reached; may be given many times
-  --days N                    how long it lasts (default 365)
-  --data-dir DIR              where the node keeps its data
-  --json                      one JSON object
+  --host HOST                 host name or IP address of the server; repeatable
+  --days N                    validity period (default 365)
+  --data-dir DIR              the node's data directory
+  --json                      print one JSON object
 
-Key, certificate and chain are PEM, as Kafka's clients take them (ssl.keystore.type=PEM, ssl.keystore.location=FILE).
+The output is the key, certificate and chain in PEM format. Kafka clients read it with ssl.keystore.type=PEM and
+ssl.keystore.location=FILE.
 
 examples
   weir cert issue payments > payments.pem
@@ -61,13 +63,13 @@ bool is_host(std::string_view text) {
 Result<void> check_names(const CertIssueArgs& args) {
   if (args.name.empty() || args.name.size() > kNameBytesMax || command::printable(args.name) != args.name) {
     return fail(ErrorCode::kInvalidArgument,
-                fmt::format("a certificate cannot be for \"{}\": a name has 1 to {} bytes, and no control characters",
+                fmt::format("invalid certificate name \"{}\": expected 1 to {} bytes without control characters",
                             command::printable(args.name), kNameBytesMax));
   }
   const auto wrong = std::ranges::find_if_not(args.hosts, &is_host);
   if (wrong == args.hosts.end()) return {};
   return fail(ErrorCode::kInvalidArgument,
-              fmt::format("--host \"{}\" is no name or address of a host", command::printable(*wrong)));
+              fmt::format("invalid value \"{}\" for --host: expected a host name or IP address", command::printable(*wrong)));
 }
 
 Task<Result<void>> issue_certificate(runtime::Environment env, const CertIssueArgs* args) {
@@ -86,7 +88,9 @@ Task<Result<void>> issue_certificate(runtime::Environment env, const CertIssueAr
   fmt::print("{}", pem);
   if (args->hosts.empty()) {
     command::report_hint(
-        fmt::format("a listener of SSL knows its owner as User:{0}\nweir acl allow '{0}' read topic NAME", facts.subject));
+        fmt::format("SSL listeners authenticate this certificate as User:{0}\n"
+                    "to grant access, run: weir acl allow '{0}' read topic NAME",
+                    facts.subject));
   }
   co_return Result<void>();
 }

@@ -53,7 +53,7 @@ Result<void> run_program(const std::vector<std::string>& words) {
   ::close(output[1]);
   const std::string last_output = error == 0 ? last_line(read_output(output[0])) : std::string();
   ::close(output[0]);
-  if (error == ENOENT) return fail(ErrorCode::kNotFound, fmt::format("there is no {} on this machine", words.front()));
+  if (error == ENOENT) return fail(ErrorCode::kNotFound, fmt::format("{}: command not found", words.front()));
   if (error != 0)
     return fail(ErrorCode::kUnavailable, fmt::format("{}: {}", words.front(), std::generic_category().message(error)));
   int status = 0;

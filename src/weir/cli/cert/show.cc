@@ -32,18 +32,19 @@ using runtime::Task;
 namespace {
 
 constexpr std::string_view kCertShowPage =
-    R"(weir cert show: for whom a certificate is, who signed it, how long it lasts, and its fingerprint
+    R"(weir cert show: show the subject, issuer, validity and fingerprint of a certificate chain
 
 usage: weir cert show [HOST[:PORT]|FILE] [options]
 
-Without a name: those that this node shows its clients; where no node of yours runs, those of the cluster that weir login names. The last
-one is the authority's: its fingerprint is what weir login asks to compare.
+Without an argument, shows the chain that the local node serves to clients or, if there is no local node, the chain
+of the cluster saved by weir login. The last certificate is the CA's; weir login asks you to confirm its
+fingerprint.
 
-  --password-file FILE        of a PKCS12 file
-  --data-dir DIR              where the node keeps its data
-  --json                      one JSON object a line
+  --password-file FILE        file that contains the password of a PKCS12 file
+  --data-dir DIR              the node's data directory
+  --json                      print one JSON object per line
 
-exit codes: 0 they are valid, 1 one of them has ended, or cannot be read
+exit codes: 0 all certificates are valid, 1 a certificate has expired or cannot be read
 
 examples
   weir cert show
@@ -65,7 +66,7 @@ struct CertShowArgs {
 std::string expiry_text(const tls::CertificateInfo& facts, TimestampMs now) {
   const std::string day = command::iso_text(facts.until).substr(0, 10);
   const int64_t days = (facts.until - now) / kDayMs;
-  if (now >= facts.until) return fmt::format("{}: it has ended", day);
+  if (now >= facts.until) return fmt::format("{} (expired)", day);
   return fmt::format("{} ({} day{} left)", day, days, days == 1 ? "" : "s");
 }
 
@@ -79,10 +80,11 @@ std::vector<std::string_view> uses_of(const tls::CertificateInfo& facts) {
 
 void print_certificate(const tls::CertificateInfo& facts, TimestampMs now) {
   fmt::print("{}\n", printable(facts.subject));
-  if (!facts.names.empty()) fmt::print("  for         {}\n", printable(fmt::format("{}", fmt::join(facts.names, ", "))));
+  if (!facts.names.empty()) fmt::print("  hosts       {}\n", printable(fmt::format("{}", fmt::join(facts.names, ", "))));
   fmt::print("  use         {}\n  signed by   {}\n  from        {}\n  until       {}\n  SHA-256     {}\n",
-             fmt::join(uses_of(facts), ", "), facts.issuer == facts.subject ? "itself" : printable(facts.issuer),
-             command::iso_text(facts.from).substr(0, 10), expiry_text(facts, now), facts.fingerprint);
+             facts.is_authority ? "CA" : fmt::to_string(fmt::join(uses_of(facts), ", ")),
+             facts.issuer == facts.subject ? "itself" : printable(facts.issuer), command::iso_text(facts.from).substr(0, 10),
+             expiry_text(facts, now), facts.fingerprint);
 }
 
 void print_json(const tls::CertificateInfo& facts) {

@@ -20,19 +20,20 @@ using command::OptionList;
 
 namespace {
 
-constexpr std::string_view kCertTrustPage = R"(weir cert trust: this machine's programs and browsers trust the node's authority
+constexpr std::string_view kCertTrustPage = R"(weir cert trust: add the node's CA to the system and browser trust stores
 
 usage: weir cert trust [FILE] [options]
 
-The authority of the node of yours that runs here, else of the cluster that weir login names, else the one in FILE: a ca.pem or a
-client.properties. It goes into the system's store, which only root may change, and into those of this user's Chromium and Firefox (with
-certutil, of libnss3-tools). Whoever has that authority's key can then pass for any site in these browsers.
+FILE is a ca.pem or client.properties file. Without FILE, the CA is that of the local node, or else that of the
+cluster saved by weir login. The CA is added to the system trust store (requires root) and to the current user's
+Chromium and Firefox stores (requires certutil from libnss3-tools). Anyone with the CA key can then impersonate
+any site in these browsers.
 
-  --remove                    they trust it no more
-  --store DIR                 only into DIR, for an image that is being built; no program is run
-  --data-dir DIR              where the node keeps its data
+  --remove                    remove the CA from the trust stores
+  --store DIR                 only write the CA to DIR and run no update command, as when building an image
+  --data-dir DIR              the node's data directory
 
-exit codes: 0 done, 1 nothing could be changed
+exit codes: 0 success, 1 no trust store was changed
 
 examples
   weir cert trust
@@ -62,7 +63,8 @@ Result<std::string> read_ca_pem(const std::string& source) {
   if (!source.ends_with(".properties")) return command::read_text_file(source, kTrustFileMax);
   WEIR_TRY(const command::ClientSecurity client, command::read_client_security(source));
   if (!client.tls || client.tls->trusted.empty()) {
-    return fail(ErrorCode::kNotFound, fmt::format("{} names no authority: this machine trusts that cluster already", source));
+    return fail(ErrorCode::kNotFound,
+                fmt::format("{} contains no CA certificate; this machine already trusts that cluster", source));
   }
   return client.tls->trusted.text.empty() ? command::read_text_file(client.tls->trusted.file, kTrustFileMax)
                                           : Result<std::string>(client.tls->trusted.text);
@@ -97,7 +99,7 @@ class TrustUpdater {
     if (const SystemStore* const store = system_store())
       change_system(*store);
     else
-      print_outcome("the system's store", fail(ErrorCode::kNotFound, "it is none that weir knows"));
+      print_outcome("the system trust store", fail(ErrorCode::kNotFound, "no supported trust store was found"));
     const char* const home = std::getenv("HOME");
     const std::vector<std::string> browsers = browser_stores(home == nullptr ? "" : home);
     for (const std::string& dir : browsers) {
@@ -105,7 +107,7 @@ class TrustUpdater {
                       return args_.removes ? remove_from_browser(dir, one) : done(add_to_browser(dir, one));
                     }));
     }
-    if (browsers.empty()) fmt::print("no Chromium or Firefox of this user keeps certificates here\n");
+    if (browsers.empty()) fmt::print("no Chromium or Firefox certificate store was found for this user\n");
     return is_changed_ ? command::kDone : command::kFailed;
   }
 
@@ -117,7 +119,7 @@ class TrustUpdater {
         change([&](const TrustedCa& one) { return args_.removes ? remove_from(store, one) : done(add_to(store, one)); });
     if (!changed && changed.error().code() == ErrorCode::kPermissionDenied && args_.store.empty()) {
       changed = fail(ErrorCode::kPermissionDenied,
-                     fmt::format("only root may: sudo weir cert trust {}{}", source_, args_.removes ? " --remove" : ""));
+                     fmt::format("permission denied; run: sudo weir cert trust {}{}", source_, args_.removes ? " --remove" : ""));
     }
     print_outcome(store.dir, changed);
   }
@@ -140,7 +142,7 @@ class TrustUpdater {
     else if (*changed)
       fmt::print("{} {}\n", args_.removes ? "removed from" : "added to", where);
     else
-      fmt::print("{} did not have it\n", where);
+      fmt::print("{} does not contain the CA\n", where);
   }
 
   const CertTrustArgs& args_;

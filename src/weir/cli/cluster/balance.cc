@@ -21,22 +21,25 @@ using runtime::Task;
 
 namespace {
 
-constexpr std::string_view kClusterBalancePage = R"(weir cluster balance: every node holds and leads as much as the others
+constexpr std::string_view kClusterBalancePage = R"(weir cluster balance: distribute replicas and leaders evenly across brokers
 
 usage: weir cluster balance [options]
 
-Topics with fewer copies than new ones get are given more; then copies are spread evenly, in different racks where there are any,
-with as few moves as possible; then leaders. It shows what it is about to do, and asks.
+First adds replicas to topics below the default replication factor. Then distributes replicas evenly, across racks
+if they are configured, with as few moves as possible. Finally balances partition leadership. The command prints
+its plan and asks for confirmation.
 
-  --copies N                  that every topic shall have at least (default: what new topics get; 1: only spread)
-  --yes                       do not ask
-  --dry-run                   only show it
+  --replicas N                minimum replication factor (default: that of new topics; 1 adds no replicas)
+  --yes                       do not ask for confirmation
+  --dry-run                   print the plan and change nothing
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --json                      one JSON object: what was done
+  --command-config FILE       client.properties file with credentials and TLS settings
+  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  --json                      print one JSON object
 
 examples
   weir cluster balance
-  weir cluster balance --copies 1 --yes
+  weir cluster balance --replicas 1 --yes
 )";
 
 constexpr std::string_view kMinInSync = "min.insync.replicas";
@@ -106,7 +109,7 @@ Task<Result<BalancePlan>> make_plan(ClientContext& context, ClusterState state, 
       replica_count ? static_cast<size_t>(*replica_count) : std::min(state.default_replication_factor, nodes.size());
   if (plan.replica_count > nodes.size()) {
     co_return fail(ErrorCode::kInvalidArgument,
-                   fmt::format("--copies {} needs as many nodes, and {} serve", *replica_count, nodes.size()));
+                   fmt::format("--replicas {} exceeds the number of available brokers ({})", *replica_count, nodes.size()));
   }
   plan.placement = plan_balance(nodes, state.placements(), plan.replica_count);
   plan.raised = topics_to_raise(state, plan.replica_count);
@@ -117,14 +120,13 @@ Task<Result<BalancePlan>> make_plan(ClientContext& context, ClusterState state, 
 
 void show_plan(const BalancePlan& plan) {
   if (!plan.raised.empty())
-    fmt::print("{} to {} copies: {}\n", counted(plan.raised.size(), "topic"), plan.replica_count, abbreviated_list(plan.raised));
-  if (!plan.pairs.empty()) fmt::print("their own {}=1 goes from: {}\n", kMinInSync, abbreviated_list(plan.pairs));
-  if (plan.placement.copied > 0)
-    fmt::print("{} of partitions to make on other nodes\n",
-               plan.placement.copied == 1 ? "1 copy" : fmt::format("{} copies", plan.placement.copied));
-  if (plan.new_leaders > 0) fmt::print("{} to be led by another node\n", counted(plan.new_leaders, "partition"));
+    fmt::print("increase the replication factor of {} to {}: {}\n", counted(plan.raised.size(), "topic"), plan.replica_count,
+               abbreviated_list(plan.raised));
+  if (!plan.pairs.empty()) fmt::print("remove the topic override {}=1 from: {}\n", kMinInSync, abbreviated_list(plan.pairs));
+  if (plan.placement.copied > 0) fmt::print("create {} on other brokers\n", counted(plan.placement.copied, "replica"));
+  if (plan.new_leaders > 0) fmt::print("change the leader of {}\n", counted(plan.new_leaders, "partition"));
   if (plan.has_work() && plan.new_leaders == 0 && plan.placement.copied == 0)
-    fmt::print("{} to keep the leader that it has\n", counted(plan.placement.wanted.size(), "partition"));
+    fmt::print("make the current leader the preferred leader of {}\n", counted(plan.placement.wanted.size(), "partition"));
 }
 
 Task<Result<void>> execute_balance(ClientContext& context, BalancePlan plan) {
@@ -145,7 +147,7 @@ Task<Result<void>> balance_cluster(ClientContext& context, ClusterBalanceArgs ar
   const bool is_done = plan.has_work() && !args.dry_run;
   if (!args.cluster.json) show_plan(plan);
   if (is_done) {
-    WEIR_CO_TRY(const bool is_wanted, command::confirm("Do it?", args.yes));
+    WEIR_CO_TRY(const bool is_wanted, command::confirm("Proceed?", args.yes));
     if (!is_wanted) co_return Result<void>();
     WEIR_CO_CHECK(co_await execute_balance(context, plan));
   }
@@ -153,9 +155,9 @@ Task<Result<void>> balance_cluster(ClientContext& context, ClusterBalanceArgs ar
     fmt::print("{{\"done\":{},\"topics_raised\":{},\"replicas_copied\":{},\"new_leaders\":{}}}\n", is_done, plan.raised.size(),
                plan.placement.copied, plan.new_leaders);
   } else if (!plan.has_work()) {
-    fmt::print("nothing to do: copies and leaders are spread evenly\n");
+    fmt::print("nothing to do: replicas and leaders are balanced\n");
   } else if (is_done) {
-    fmt::print("done: copies and leaders are spread evenly\n");
+    fmt::print("done: replicas and leaders are balanced\n");
   }
   co_return Result<void>();
 }
@@ -163,7 +165,7 @@ Task<Result<void>> balance_cluster(ClientContext& context, ClusterBalanceArgs ar
 std::function<int()> declare_cluster_balance(OptionList& options) {
   const auto args = std::make_shared<ClusterBalanceArgs>();
   options.cluster(args->cluster);
-  options.number("--copies", args->replica_count, 1, INT16_MAX);
+  options.number("--replicas,--copies", args->replica_count, 1, INT16_MAX);
   options.flag("--yes", args->yes);
   options.flag("--dry-run", args->dry_run);
   return [args] { return run_client(*args, args->cluster, &balance_cluster); };

@@ -27,18 +27,20 @@ using runtime::Task;
 
 namespace {
 
-constexpr std::string_view kClusterPage = R"(weir cluster: the nodes of a cluster, what they lead, and what is not as it should be
+constexpr std::string_view kClusterPage = R"(weir cluster: show a cluster's nodes, log directories and under-replicated partitions
 
 usage: weir cluster [options]
        weir cluster COMMAND [options]
 
-  invite                      a secret that lets new nodes in
-  wait                        until every partition has all its copies in sync: between two restarts
-  balance                     more copies for topics that have fewer than new ones get; copies and leaders evenly spread
-  remove ID                   give what a node holds to others, and strike it off
+  invite                      create a secret that lets new nodes join
+  wait                        wait until all replicas are in sync, as during a rolling restart
+  balance                     add missing replicas and distribute replicas and leaders evenly
+  remove ID                   decommission a node
 
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --json                      one JSON object
+  --command-config FILE       client.properties file with credentials and TLS settings
+  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  --json                      print one JSON object
 
 examples
   weir cluster --bootstrap-server kafka1:9092
@@ -133,7 +135,7 @@ std::string roles_of(const ClusterState& state, BrokerId id) {
   std::string roles = state.broker(id) != nullptr ? "broker" : "";
   const auto add = [&](std::string_view role) { roles += fmt::format("{}{}", roles.empty() ? "" : ", ", role); };
   if (id == state.quorum.leader)
-    add("leading controller");
+    add("active controller");
   else if (state.quorum.voter(id) != nullptr)
     add("controller");
   return roles.empty() ? "observer" : roles;  // follows the quorum, and is registered as nothing
@@ -145,7 +147,7 @@ void print_nodes(const ClusterReport& report) {
   for (const client::RegisteredBroker& broker : state.brokers) ids.insert(broker.id);
   for (const client::QuorumReplica& voter : state.quorum.voters) ids.insert(voter.id);
   for (const client::QuorumReplica& observer : state.quorum.observers) ids.insert(observer.id);
-  Table table({">NODE", "ADDRESS", "RACK", "ROLES", "STATE", ">LEADS", ">REPLICAS", ">LAG"});
+  Table table({">NODE", "ADDRESS", "RACK", "ROLES", "STATE", ">LEADERS", ">REPLICAS", ">LAG"});
   for (const BrokerId id : ids) {
     const client::RegisteredBroker* const broker = state.broker(id);
     const client::QuorumReplica* const voter = state.quorum.voter(id);
@@ -165,7 +167,7 @@ void print_nodes(const ClusterReport& report) {
 }
 
 void print_dirs(const ClusterReport& report) {
-  Table dirs({">BROKER", "LOG DIRECTORY", ">RECORDS TAKE", ">FREE", ">OF", "STATE"});
+  Table dirs({">BROKER", "LOG DIRECTORY", ">USED", ">FREE", ">TOTAL", "STATE"});
   bool has_dirs = false;
   for (const auto& [id, facts] : report.facts) {
     for (const client::LogDir& dir : facts.dirs) {
@@ -185,8 +187,8 @@ void print_dirs(const ClusterReport& report) {
 void print_problems(const ClusterState& state) {
   const std::vector<UnderReplicatedPartition> under_replicated = under_replicated_partitions(state);
   if (!under_replicated.empty()) {
-    fmt::print("\n{} without all copies in sync\n", counted(under_replicated.size(), "partition"));
-    Table table({"TOPIC", ">PARTITION", ">LEADER", "REPLICAS", "IN SYNC"});
+    fmt::print("\n{} offline or under-replicated\n", counted(under_replicated.size(), "partition"));
+    Table table({"TOPIC", ">PARTITION", ">LEADER", "REPLICAS", "ISR"});
     for (size_t i = 0; i < std::min(under_replicated.size(), kPartitionsShownMax); ++i) {
       const client::Partition& one = under_replicated[i].partition;
       table.add({under_replicated[i].topic, fmt::to_string(one.index),
@@ -199,7 +201,7 @@ void print_problems(const ClusterState& state) {
   for (const auto& [topic, replica_count] : topics_below_default_replication(state))
     few.push_back(fmt::format("{} ({})", topic, replica_count));
   if (few.empty()) return;
-  fmt::print("\n{} with fewer copies than new ones get ({}): {}\nweir cluster balance gives them more\n",
+  fmt::print("\n{} below the default replication factor ({}): {}\nrun weir cluster balance to add replicas\n",
              counted(few.size(), "topic"), state.default_replication_factor, abbreviated_list(few));
 }
 
@@ -231,7 +233,7 @@ Task<Result<void>> describe_cluster(ClientContext& context, ClusterArgs args) {
              counted(report.partitions, "partition"));
   fmt::print("controller {}\nfeatures {}\n",
              report.controller == kNoBroker ? std::string("none") : fmt::to_string(report.controller),
-             report.features.empty() ? "none told" : report.features);
+             report.features.empty() ? "none reported" : report.features);
   print_nodes(report);
   print_dirs(report);
   print_problems(report.state);

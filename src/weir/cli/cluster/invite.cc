@@ -26,28 +26,29 @@ using runtime::Task;
 
 namespace {
 
-constexpr std::string_view kClusterInvitePage = R"(weir cluster invite: prints a secret that lets new nodes into the cluster
+constexpr std::string_view kClusterInvitePage = R"(weir cluster invite: create a secret that lets new nodes join the cluster
 
 usage: weir cluster invite [options]
 
-On the machine of a node, as the user that runs it. The secret ends by itself, lets in any number of nodes until then, and names the
-authority of this cluster, so that a new node shows it to no other. Whoever has it can be a node: hand it over as a password.
+Run this command on a node of the cluster, as the user that runs the node. Any number of nodes can join with the
+secret until it expires. The secret identifies the cluster's CA, so a joining node sends it only to this cluster.
+Anyone with the secret can join as a node: treat it like a password.
 
-  --for DURATION              how long it lasts: 30m, 8h (default 8h)
-  --data-dir DIR              where that node keeps its data
-  --json                      one JSON object
+  --for DURATION              validity period, such as 30m or 8h (default 8h)
+  --data-dir DIR              the node's data directory
+  --json                      print one JSON object
 
 example
   n1$ weir cluster invite > secret
   n2$ weir serve --host n2 --join n1 --secret-file secret
 )";
 
-constexpr int64_t kDayMs = 86'400'000;
-constexpr int64_t kLongestMs = 30 * kDayMs;
+constexpr int64_t kInviteDayMs = 86'400'000;
+constexpr int64_t kLongestMs = 30 * kInviteDayMs;
 
 struct ClusterInviteArgs {
   std::string data_dir;
-  int64_t lasts_ms = kDayMs / 3;
+  int64_t lasts_ms = kInviteDayMs / 3;
   bool is_json = false;
 };
 
@@ -57,7 +58,8 @@ Task<Result<auth::Secret>> make_invitation(runtime::Environment env, std::string
   WEIR_CO_TRY(const std::vector<runtime::DirEntry> found, co_await env.disk.list(state_dir));
   if (std::ranges::find(found, tls::CertificateAuthority::kFile, &runtime::DirEntry::name) == found.end()) {
     co_return fail(ErrorCode::kNotFound,
-                   "this node's certificates are not its own: others join its cluster with Kafka's options (docs/security.md)");
+                   "this node does not use generated certificates; configure new nodes with Kafka's security options instead "
+                   "(see docs/security.md)");
   }
   WEIR_CO_TRY(const std::unique_ptr<tls::CertificateAuthority> authority,
               co_await tls::CertificateAuthority::open(env, std::move(state_dir), ""));
@@ -82,7 +84,8 @@ Task<int> print_invitation(runtime::Environment& env, const ClusterInviteArgs* a
   }
   fmt::print("{}\n", secret->reveal());
   report_hint(
-      fmt::format("for {}, on each new machine, with that line in FILE:\nweir serve --host NAME --join {} --secret-file FILE",
+      fmt::format("the secret is valid for {}; save it to FILE on each new machine and run:\n"
+                  "weir serve --host NAME --join {} --secret-file FILE",
                   duration_text(std::chrono::milliseconds(args->lasts_ms)), address));
   co_return command::kDone;
 }
@@ -91,8 +94,9 @@ int invite_nodes(const ClusterInviteArgs& args) {
   std::optional<std::string> state_dir = command::running_node_state_dir(args.data_dir);
   if (!state_dir) {
     report(
-        "no node of yours that asks who comes runs here\n"
-        "ask on the machine of one that was started with --host, as the user that runs it; --data-dir DIR names its data");
+        "no running local node with authentication enabled was found\n"
+        "run this command on a node that was started with --host, as the user that runs it; use --data-dir DIR if its data is "
+        "not in the default directory");
     return command::kUsage;
   }
   runtime::RealProcess process({.log_level = LogLevel::kError});

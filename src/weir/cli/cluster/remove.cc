@@ -20,16 +20,19 @@ using runtime::Task;
 
 namespace {
 
-constexpr std::string_view kClusterRemovePage = R"(weir cluster remove: gives what a node holds to others, and strikes it off
+constexpr std::string_view kClusterRemovePage = R"(weir cluster remove: decommission a node
 
 usage: weir cluster remove ID [options]
 
-Its copies move to other nodes first; then it stops voting, and is no longer a member. A node that is down for good is removed in
-the same way: what it held is copied from the others. Nothing is begun when a copy or the majority of the controllers would be lost.
+Moves the node's replicas to other brokers, removes it from the controller quorum and unregisters it. This also
+works for a node that has failed permanently: its partitions are replicated from the remaining replicas. The command
+changes nothing if a partition would lose a replica or the controller quorum would lose its majority.
 
-  --yes                       do not ask
+  --yes                       do not ask for confirmation
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --json                      one JSON object: what was done
+  --command-config FILE       client.properties file with credentials and TLS settings
+  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  --json                      print one JSON object
 
 example
   weir cluster remove 4
@@ -58,7 +61,7 @@ Result<void> check_member(const ClusterState& state, BrokerId id) {
   std::vector<std::string> ids;
   for (const client::RegisteredBroker& broker : state.brokers) ids.push_back(fmt::to_string(broker.id));
   return fail(ErrorCode::kInvalidArgument,
-              fmt::format("the cluster has no node {}; its brokers are {}", id, abbreviated_list(ids)));
+              fmt::format("node {} does not exist; the cluster's brokers are {}", id, abbreviated_list(ids)));
 }
 
 // The others must be able to decide alone.
@@ -67,8 +70,8 @@ Result<void> check_vote(const ClusterState& state, BrokerId id) {
   if (voter == nullptr) return {};
   if (voter->directory_id == kZeroUuid) {
     return fail(ErrorCode::kInvalidRequest,
-                fmt::format("controller {} cannot be removed: the voters of this cluster are fixed (kraft.version 0)\n"
-                            "they stand in controller.quorum.voters of every node",
+                fmt::format("cannot remove controller {}: the cluster has a static quorum (kraft.version 0)\n"
+                            "its voters are set in controller.quorum.voters on every node",
                             id));
   }
   const size_t left = state.quorum.voters.size() - 1;
@@ -76,24 +79,24 @@ Result<void> check_vote(const ClusterState& state, BrokerId id) {
     return other.id != id && state.quorum.is_caught_up(other);
   }));
   if (left == 0) {
-    return fail(ErrorCode::kInvalidRequest,
-                fmt::format("node {} is the only controller that votes: without it there is no cluster\n"
-                            "let others join first: weir serve --join",
-                            id));
+    return fail(ErrorCode::kInvalidRequest, fmt::format("cannot remove node {}: it is the only voter in the controller quorum\n"
+                                                        "add other nodes first with weir serve --join",
+                                                        id));
   }
   if (good > left / 2) return {};
-  return fail(ErrorCode::kInvalidRequest,
-              fmt::format("without controller {} there is no majority: {} of the other {} {} caught up\n"
-                          "weir cluster wait says when they have",
-                          id, good, left, good == 1 ? "has" : "have"));
+  return fail(
+      ErrorCode::kInvalidRequest,
+      fmt::format("cannot remove controller {}: the quorum would have no majority, because only {} of the other {} {} caught up\n"
+                  "run weir cluster wait, then try again",
+                  id, good, left, good == 1 ? "has" : "have"));
 }
 
 // Every partition has another node for the copy, and somebody to copy from.
 Result<void> check_replicas(const ClusterState& state, const PlacementPlan& plan, BrokerId id) {
   if (!plan.stuck.empty()) {
     return fail(ErrorCode::kInvalidRequest,
-                fmt::format("{} would lose a copy: there is no other node for what node {} holds of {}\n"
-                            "let another node join first: weir serve --join",
+                fmt::format("{} would lose a replica: no other broker can replace node {} for {}\n"
+                            "add another node first with weir serve --join",
                             counted(plan.stuck.size(), "partition"), id, abbreviated_list(names_of(plan.stuck))));
   }
   std::vector<std::string> lost;
@@ -105,7 +108,7 @@ Result<void> check_replicas(const ClusterState& state, const PlacementPlan& plan
   }
   if (lost.empty()) return {};
   return fail(ErrorCode::kInvalidRequest,
-              fmt::format("{} without a leader: node {} may have the only good copy of {}\nstart it again",
+              fmt::format("{} without a leader: node {} may have the only up-to-date replica of {}\nrestart the node first",
                           counted(lost.size(), "partition"), id, abbreviated_list(lost)));
 }
 
@@ -128,7 +131,8 @@ Task<Result<void>> await_empty(ClientContext& context, BrokerId id) {
     WEIR_CO_TRY(const ClusterState now, co_await fetch_cluster_state(context, context.patience()));
     if (std::ranges::none_of(now.placements(), is_on_node)) co_return Result<void>();
     if (context.env.executor.now() >= until)
-      co_return fail(ErrorCode::kUnavailable, fmt::format("node {} was given new partitions meanwhile: run this again", id));
+      co_return fail(ErrorCode::kUnavailable,
+                     fmt::format("new partitions were assigned to node {} during the removal; run the command again", id));
     WEIR_CO_CHECK(co_await sleep_until(context.env.executor, context.env.executor.now() + kMetadataPollInterval, context.stop));
   }
 }
@@ -154,9 +158,9 @@ Task<Result<void>> remove_node(ClientContext& context, ClusterRemoveArgs args) {
   WEIR_CO_CHECK(check_replicas(state, plan, id));
   const bool is_voter = state.quorum.voter(id) != nullptr;
   if (!args.cluster.json) {
-    fmt::print("{} of node {} to copy to others\n", counted(plan.copied, "partition"), id);
+    fmt::print("move {} from node {} to other brokers\n", counted(plan.copied, "partition"), id);
     if (is_voter && state.quorum.voters.size() == kFaultTolerantVoters)
-      fmt::print("2 controllers are left to vote, and neither may fail until a third has joined\n");
+      fmt::print("only 2 voters will remain; the quorum cannot tolerate a failure until a third joins\n");
   }
   WEIR_CO_TRY(const bool is_wanted, command::confirm(fmt::format("Remove node {}?", id), args.yes));
   if (!is_wanted) co_return Result<void>();
@@ -164,7 +168,7 @@ Task<Result<void>> remove_node(ClientContext& context, ClusterRemoveArgs args) {
   if (args.cluster.json) {
     fmt::print("{{\"removed\":{},\"replicas_copied\":{}}}\n", id, plan.copied);
   } else {
-    fmt::print("node {} is no member any more and holds nothing: stop it if it still runs\n", id);
+    fmt::print("node {} was removed from the cluster; stop it if it is still running\n", id);
   }
   co_return Result<void>();
 }

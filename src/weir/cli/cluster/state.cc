@@ -25,7 +25,7 @@ constexpr Duration kReassignmentPollInterval = 500ms;
 // One that died a moment ago still seems to serve: then the next one is asked.
 Task<Result<std::vector<client::ConfigEntry>>> options_of_a_broker(ClientContext& context, std::vector<PlacementNode> serving,
                                                                    Patience patience) {
-  Result<std::vector<client::ConfigEntry>> options = fail(ErrorCode::kBrokerNotAvailable, "no broker of the cluster serves");
+  Result<std::vector<client::ConfigEntry>> options = fail(ErrorCode::kBrokerNotAvailable, "no broker is available");
   for (const PlacementNode& node : serving) {
     const client::Resource one{client::ResourceType::kBroker, fmt::to_string(node.id)};
     options = co_await context.admin.describe_configs(one, patience);
@@ -128,11 +128,11 @@ std::string sync_problems(const ClusterState& state) {
       std::ranges::count_if(partitions, [](const UnderReplicatedPartition& one) { return one.partition.leader == kNoBroker; }));
   if (leaderless > 0) missing.push_back(fmt::format("{} without a leader", counted(leaderless, "partition")));
   if (partitions.size() > leaderless)
-    missing.push_back(fmt::format("{} with copies that are not in sync", counted(partitions.size() - leaderless, "partition")));
+    missing.push_back(fmt::format("{} under-replicated", counted(partitions.size() - leaderless, "partition")));
   for (const client::QuorumReplica& voter : state.quorum.voters) {
     if (!state.quorum.is_caught_up(voter))
       missing.push_back(
-          fmt::format("voter {} lacks {}", voter.id, counted(static_cast<uint64_t>(state.quorum.lag_of(voter)), "record")));
+          fmt::format("voter {} lags by {}", voter.id, counted(static_cast<uint64_t>(state.quorum.lag_of(voter)), "record")));
   }
   std::string text;
   for (const std::string& one : missing) text += (text.empty() ? "" : ", ") + one;

@@ -20,17 +20,19 @@ using runtime::Task;
 
 namespace {
 
-constexpr std::string_view kClusterWaitPage = R"(weir cluster wait: until every partition has all its copies in sync
+constexpr std::string_view kClusterWaitPage = R"(weir cluster wait: wait until all replicas are in sync
 
 usage: weir cluster wait [options]
 
-Also until every controller that votes has caught up. Then the next node may be restarted.
+Also waits until every voter in the controller quorum has caught up. Run it between the steps of a rolling restart.
 
-  --timeout DURATION          30s, 5m, 2h (default 10m)
+  --timeout DURATION          maximum wait, such as 30s, 5m or 2h (default 10m)
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --json                      one JSON object at the end
+  --command-config FILE       client.properties file with credentials and TLS settings
+  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  --json                      print one JSON object
 
-exit codes: 0 all is in sync, 1 the time is over or the cluster cannot be reached, 2 wrong usage
+exit codes: 0 in sync, 1 timed out or the cluster is unreachable, 2 usage error
 
 example
   systemctl restart weir && weir cluster wait
@@ -74,7 +76,7 @@ Task<Result<void>> wait_for_cluster(ClientContext& context, ClusterWaitArgs args
   }
   if (!missing.empty())
     co_return fail(ErrorCode::kDeadlineExceeded, fmt::format("still not in sync after {}: {}", duration_text(took), missing));
-  if (!args.cluster.json) fmt::print("all copies are in sync\n");
+  if (!args.cluster.json) fmt::print("all replicas are in sync\n");
   co_return Result<void>();
 }
 

@@ -7,7 +7,8 @@ using command::Command;
 
 namespace {
 
-constexpr std::string_view kConfigPage = R"(weir config: options of topics, brokers, groups and client metrics while they run
+constexpr std::string_view kConfigPage =
+    R"(weir config: show and change the configuration of topics, brokers, groups and client metrics
 
 usage: weir config get topic|broker|group|client-metrics NAME [OPTION...]
        weir config set topic|broker|group|client-metrics NAME KEY=VALUE...

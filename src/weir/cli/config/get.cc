@@ -20,15 +20,17 @@ using command::run_client;
 
 namespace {
 
-constexpr std::string_view kConfigGetPage = R"(weir config get: shows options
+constexpr std::string_view kConfigGetPage = R"(weir config get: show configuration options
 
 usage: weir config get topic|broker|group|client-metrics NAME [OPTION...] [options]
 
-  NAME                        of the topic; the number of the broker
-  OPTION                      only these (default: those that are not at their default)
-  --all, -a                   defaults too
+  NAME                        resource name, or the broker ID
+  OPTION                      show only these options (default: all options with a non-default value)
+  --all, -a                   include options with default values
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --json                      one JSON object a line
+  --command-config FILE       client.properties file with credentials and TLS settings
+  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  --json                      print one JSON object per line
 
 examples
   weir config get topic clicks

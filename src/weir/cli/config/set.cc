@@ -16,17 +16,19 @@ using command::run_client;
 
 namespace {
 
-constexpr std::string_view kConfigSetPage = R"(weir config set: changes options
+constexpr std::string_view kConfigSetPage = R"(weir config set: change configuration options
 
 usage: weir config set topic|broker|group|client-metrics NAME KEY=VALUE... [options]
 
-  --reset KEY                 back to the default; may be given many times
+  --reset KEY                 reset an option to its default; repeatable
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --json                      one JSON object
+  --command-config FILE       client.properties file with credentials and TLS settings
+  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  --json                      print one JSON object
 
 examples
   weir config set topic clicks retention.ms=3600000
-  weir config set client-metrics all metrics=* interval.ms=10000      clients send their metrics to /metrics
+  weir config set client-metrics all metrics=* interval.ms=10000      expose client metrics at /metrics
 )";
 
 struct ConfigSetArgs {
@@ -43,7 +45,7 @@ Task<Result<void>> set_options(ClientContext& context, ConfigSetArgs args) {
     changes.push_back({name, value});
   }
   for (const std::string& key : args.resets) changes.push_back({key, std::nullopt});
-  if (changes.empty()) co_return fail(ErrorCode::kInvalidArgument, "nothing to change: KEY=VALUE or --reset KEY");
+  if (changes.empty()) co_return fail(ErrorCode::kInvalidArgument, "nothing to change; specify KEY=VALUE or --reset KEY");
   const size_t count = changes.size();
   const auto altered = co_await context.admin.alter_configs(args.target.resource(), std::move(changes), context.patience());
   if (!altered) {

@@ -37,21 +37,23 @@ using runtime::Task;
 
 namespace {
 
-constexpr std::string_view kDoctorPage = R"(weir doctor: looks for what is wrong with a cluster, or soon will be
+constexpr std::string_view kDoctorPage = R"(weir doctor: check a cluster for problems
 
 usage: weir doctor [options]
 
-Checks that every broker can be reached at the address it advertises, versions, clocks, partitions without leader or with too
-few copies, room on disks, risky options, doors that stand open, access rules that never hold, and, for a broker on this machine, its limits and memory.
-Also lists views, sinks and alerts that are stopped, catching up or missing rows.
+Checks advertised addresses, versions, clocks, offline and under-replicated partitions, disk space, risky
+configuration, unauthenticated listeners and ACLs that can never match. For a local broker it also checks resource
+limits and memory. It lists views, sinks and alerts that are stopped, catching up or missing rows.
 
-  --all, -a                   what is right too
-  --pid PID                   the broker's process (default: the one on this machine that listens there)
-  --url URL                   a node's HTTP address, for its views (default: derived from the broker's options)
+  --all, -a                   also show checks that passed
+  --pid PID                   broker process to inspect (default: the local process on that port)
+  --url URL                   HTTP address for checking a node's views (default: from the broker's configuration)
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --json                      one JSON object a finding
+  --command-config FILE       client.properties file with credentials and TLS settings
+  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  --json                      print one JSON object per finding
 
-exit codes: 0 nothing is wrong (there may be warnings), 1 something is wrong or the cluster cannot be reached, 2 wrong usage
+exit codes: 0 no errors (there may be warnings), 1 errors found or the cluster is unreachable, 2 usage error
 
 examples
   weir doctor
@@ -76,7 +78,7 @@ class Doctor {
   Task<Result<void>> run() {
     WEIR_CO_TRY(topics_, co_await context_.cluster.all_topics(context_.patience()));
     if (context_.cluster.controller() == kNoBroker) {
-      add(Severity::kError, "cluster", "there is no controller: topics and options cannot be changed", "start the controllers; a majority of them must run");
+      add(Severity::kError, "cluster", "no active controller: topics and configuration cannot be changed", "start a majority of the controllers");
     }
     check_partitions(topics_, findings_);
     const std::vector<client::Broker> brokers = context_.cluster.brokers();
@@ -108,7 +110,7 @@ class Doctor {
     progress_.finish();
     print();
     const bool is_sick = std::ranges::any_of(findings_, [](const Finding& one) { return one.severity == Severity::kError; });
-    if (is_sick) co_return fail(ErrorCode::kUnavailable, "something is wrong with this cluster");
+    if (is_sick) co_return fail(ErrorCode::kUnavailable, "the cluster has errors");
     co_return Result<void>();
   }
 
@@ -127,10 +129,10 @@ class Doctor {
       const bool goes_far = !typed.host.starts_with("127.") && typed.host != "localhost";
       const bool stays = std::ranges::all_of(brokers, [](const client::Broker& broker) { return broker.endpoint.host == "localhost" || broker.endpoint.host.starts_with("127."); });
       if (goes_far && stays) {
-        add(Severity::kError, "cluster", fmt::format("you came by {}, but the brokers send clients to {}: from another machine that leads nowhere", typed.text(), advertised),
+        add(Severity::kError, "cluster", fmt::format("connected through {}, but the brokers advertise {}, which is unreachable from other machines", typed.text(), advertised),
             "set advertised.listeners to addresses that clients can reach");
       } else {
-        add(Severity::kOk, "cluster", fmt::format("{} is not advertised (a proxy or another name?); the brokers send clients to {}", typed.text(), advertised));
+        add(Severity::kOk, "cluster", fmt::format("{} is not an advertised address (it may be a proxy or an alias); the brokers advertise {}", typed.text(), advertised));
       }
     }
   }
@@ -142,10 +144,10 @@ class Doctor {
     const Deadline deadline = Deadline::at(began + kFirstContactTimeout);
     const auto connection = co_await context_.cluster.broker(broker.id, rpc::Lane::kQuick, {deadline, context_.stop});
     if (!connection) {
-      add(Severity::kError, name_of_broker(broker), fmt::format("cannot be reached where it sends clients, {}: {}", broker.endpoint.text(), connection.error().message()),
-          "is it running? else set its advertised.listeners to an address that clients can reach");
+      add(Severity::kError, name_of_broker(broker), fmt::format("unreachable at its advertised address {}: {}", broker.endpoint.text(), connection.error().message()),
+          "check that the broker is running and that clients can reach its advertised.listeners");
     } else {
-      add(Severity::kOk, name_of_broker(broker), fmt::format("answers at {}", broker.endpoint.text()));
+      add(Severity::kOk, name_of_broker(broker), fmt::format("reachable at {}", broker.endpoint.text()));
     }
     co_return connection;
   }
@@ -154,19 +156,19 @@ class Doctor {
     const auto told = co_await client::describe_versions(connection, context_.cluster.one_attempt(context_.patience()));
     if (!told) co_return;
     features_[broker.id] = told->features;
-    add(Severity::kOk, name_of_broker(broker), fmt::format("serves {} APIs, features: {}", told->apis, told->features.empty() ? "none told" : told->features));
+    add(Severity::kOk, name_of_broker(broker), fmt::format("supports {} APIs, features: {}", told->apis, told->features.empty() ? "none reported" : told->features));
   }
   void compare_features() {
     const auto differs = [&](const auto& one) { return one.second != features_.begin()->second; };
     if (features_.empty() || std::ranges::none_of(features_, differs)) return;
     std::string text;
     for (const auto& [id, features] : features_) text += fmt::format("{}broker {}: {}", text.empty() ? "" : "; ", id, features);
-    add(Severity::kWarning, "cluster", fmt::format("the brokers tell of different features: {}", text), "wait a moment and ask again; if it stays, one of them does not follow the controller");
+    add(Severity::kWarning, "cluster", fmt::format("the brokers report different feature levels: {}", text), "run the check again; if the difference persists, a broker is not receiving metadata from the controller");
   }
 
   Task<void> look_at_disks(client::Broker broker, client::ConnectionPtr connection, Options options) {
     const auto dirs = co_await client::describe_log_dirs(connection, false, context_.cluster.one_attempt(context_.patience()));
-    if (!dirs) add(Severity::kOk, name_of_broker(broker), "does not tell of its disks");
+    if (!dirs) add(Severity::kOk, name_of_broker(broker), "does not report its log directories");
     else for (const client::LogDir& dir : *dirs) check_disk(name_of_broker(broker), dir, options, findings_);
   }
 
@@ -174,7 +176,7 @@ class Doctor {
     Options options;
     const auto entries = co_await context_.admin.describe_configs({client::ResourceType::kBroker, fmt::to_string(broker.id)}, context_.patience());
     if (!entries) {
-      add(Severity::kWarning, name_of_broker(broker), fmt::format("its options cannot be read: {}", entries.error().describe()), "run weir doctor as somebody who may describe the cluster's options");
+      add(Severity::kWarning, name_of_broker(broker), fmt::format("cannot read its configuration: {}", entries.error().describe()), "run weir doctor as a user with the DescribeConfigs permission on the cluster");
       co_return options;
     }
     for (const client::ConfigEntry& one : *entries) options[one.name] = one.value.value_or("");
@@ -207,16 +209,16 @@ class Doctor {
       const client::Patience patience{Deadline::at(context_.env.executor.now() + kTimestampTimeout), context_.stop};
       const auto youngest = co_await context_.admin.list_offsets(topic->name, {}, client::kMaxTimestamp, patience);
       if (!youngest) {
-        add(Severity::kWarning, fmt::format("topic {}", topic->name), fmt::format("the time of its newest record cannot be told: {}", youngest.error().describe()),
-            fmt::format("look at its records with weir consume {} --from beginning", topic->name));
+        add(Severity::kWarning, fmt::format("topic {}", topic->name), fmt::format("cannot determine the timestamp of its newest record: {}", youngest.error().describe()),
+            fmt::format("inspect the records with weir consume {} --from beginning", topic->name));
         continue;
       }
       TimestampMs most = kNoTimestamp;
       for (const client::PartitionOffset& one : *youngest) most = std::max(most, one.timestamp);
       check_timestamp(topic->name, most, now, options, findings_);
     }
-    if (looked_at > kTopicsLookedAtMax) add(Severity::kWarning, "cluster", fmt::format("only {} of {} topics were looked at", kTopicsLookedAtMax, topics_.size()), "");
-    else if (findings_.size() == before) add(Severity::kOk, "cluster", fmt::format("nothing is risky about {} topic{}", looked_at, looked_at == 1 ? "" : "s"));
+    if (looked_at > kTopicsLookedAtMax) add(Severity::kWarning, "cluster", fmt::format("only {} of {} topics were checked", kTopicsLookedAtMax, topics_.size()), "");
+    else if (findings_.size() == before) add(Severity::kOk, "cluster", fmt::format("no problems found in {} topic{}", looked_at, looked_at == 1 ? "" : "s"));
   }
 
   void print() const {
@@ -235,7 +237,7 @@ class Doctor {
       fmt::print("{}{:<8}{} {}: {}\n", coloured ? kColours[level] : "", kWords[level], coloured ? "\x1b[0m" : "", one.about, printable(one.what));
       if (!one.advice.empty()) fmt::print("         {}\n", one.advice);
     }
-    if (!args_.cluster.json) fmt::print("{} checks: {} fine, {} warnings, {} errors{}\n", findings_.size(), counts[0], counts[1], counts[2], args_.all || counts[0] == 0 ? "" : " (--all shows what is fine)");
+    if (!args_.cluster.json) fmt::print("{} checks: {} passed, {} warnings, {} errors{}\n", findings_.size(), counts[0], counts[1], counts[2], args_.all || counts[0] == 0 ? "" : " (--all shows the checks that passed)");
   }
 
   ClientContext& context_;

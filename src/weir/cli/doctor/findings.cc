@@ -101,22 +101,22 @@ void check_partitions(const std::vector<client::TopicPtr>& topics, Findings& fin
   }
   if (!leaderless.empty()) {
     say(findings, Severity::kError, "cluster", fmt::format("{} of {} partitions have no leader: {}", leaderless.size(), count, some_names(leaderless)),
-        "start the brokers that hold them, or look at their disks; nothing can be written or read there until then");
+        "start the brokers that host them or check their disks; these partitions are unavailable until then");
   }
   if (!behind.empty()) {
-    say(findings, Severity::kWarning, "cluster", fmt::format("{} of {} partitions have fewer copies in step than they should: {}", behind.size(), count, some_names(behind)),
-        "a broker is down, or too slow to follow: weir cluster shows which lead how much");
+    say(findings, Severity::kWarning, "cluster", fmt::format("{} of {} partitions are under-replicated: {}", behind.size(), count, some_names(behind)),
+        "a broker is down or lagging; weir cluster shows the state of each broker");
   }
-  if (leaderless.empty() && behind.empty()) say(findings, Severity::kOk, "cluster", fmt::format("all {} partitions have a leader and all their copies", count));
+  if (leaderless.empty() && behind.empty()) say(findings, Severity::kOk, "cluster", fmt::format("all {} partitions have a leader and are fully replicated", count));
 }
 
 void check_disk(std::string about, const client::LogDir& dir, const Options& options, Findings& findings) {
   if (dir.is_offline) {
-    say(findings, Severity::kError, about, fmt::format("log directory {} is offline", dir.path), "look for disk errors (dmesg), mend the disk, start the broker again");
+    say(findings, Severity::kError, about, fmt::format("log directory {} is offline", dir.path), "check for disk errors (dmesg), repair the disk and restart the broker");
     return;
   }
   if (dir.total_bytes <= 0 || dir.usable_bytes < 0) {
-    say(findings, Severity::kOk, about, fmt::format("{}: the broker does not tell how much room there is", dir.path));
+    say(findings, Severity::kOk, about, fmt::format("{}: the broker does not report free disk space", dir.path));
     return;
   }
   // Only Weir keeps a part of the disk free.
@@ -125,9 +125,9 @@ void check_disk(std::string about, const client::LogDir& dir, const Options& opt
   const int64_t reserve = told_bytes >= 0 ? told_bytes : storage::disk_reserve(dir.total_bytes);
   const int64_t usable_bytes = dir.usable_bytes;
   const double share = static_cast<double>(usable_bytes) / static_cast<double>(dir.total_bytes);
-  const std::string text = fmt::format("{}: {} of {} are free ({:.0f} %)", dir.path, bytes_text(static_cast<double>(usable_bytes)), bytes_text(static_cast<double>(dir.total_bytes)), share * 100);
-  constexpr std::string_view kAdvice = "free space, add a disk, or let less be kept: weir config set topic NAME retention.bytes=N";
-  if (usable_bytes <= reserve) say(findings, Severity::kError, about, text + ": writes stop here", std::string(kAdvice));
+  const std::string text = fmt::format("{}: {} of {} free ({:.0f} %)", dir.path, bytes_text(static_cast<double>(usable_bytes)), bytes_text(static_cast<double>(dir.total_bytes)), share * 100);
+  constexpr std::string_view kAdvice = "free disk space, add a disk, or reduce retention: weir config set topic NAME retention.bytes=N";
+  if (usable_bytes <= reserve) say(findings, Severity::kError, about, text + ": writes are rejected", std::string(kAdvice));
   else if (share < kLowDiskShare) say(findings, Severity::kWarning, about, text, std::string(kAdvice));
   else say(findings, Severity::kOk, about, text);
 }
@@ -135,24 +135,24 @@ void check_disk(std::string about, const client::LogDir& dir, const Options& opt
 void check_options(std::string about, const Options& options, size_t brokers, Findings& findings) {
   const size_t before = findings.size();
   if (value_of(options, "unclean.leader.election.enable") == "true") {
-    say(findings, Severity::kWarning, about, "unclean.leader.election.enable=true: a copy that lags may become leader, and acknowledged records are lost",
+    say(findings, Severity::kWarning, about, "unclean.leader.election.enable=true: an out-of-sync replica can become leader, which loses acknowledged records",
         fmt::format("weir config set {} --reset unclean.leader.election.enable", about));
   }
   for (const std::string& listener : open_listeners(options)) {
-    say(findings, Severity::kWarning, about, fmt::format("listener {} is reachable from other machines and asks nobody who they are", listener),
-        "bind it to localhost, or give it SASL or TLS with client certificates");
+    say(findings, Severity::kWarning, about, fmt::format("listener {} is reachable from other machines without authentication", listener),
+        "bind it to localhost, or enable SASL or TLS client authentication");
   }
   if (brokers >= 3) {
     for (const std::string_view name : {"default.replication.factor", "offsets.topic.replication.factor", "transaction.state.log.replication.factor"}) {
       if (value_of(options, name) == "1") {
-        say(findings, Severity::kWarning, about, fmt::format("{}=1 with {} brokers: what is made so has one copy", name, brokers), fmt::format("set {}=3", name));
+        say(findings, Severity::kWarning, about, fmt::format("{}=1 with {} brokers: topics created with this setting have only one replica", name, brokers), fmt::format("set {}=3", name));
       }
     }
   }
   if (value_of(options, "auto.create.topics.enable") == "true") {
-    say(findings, Severity::kWarning, about, "auto.create.topics.enable=true: a name that is misspelt makes a topic", "set auto.create.topics.enable=false and make topics with weir topic create");
+    say(findings, Severity::kWarning, about, "auto.create.topics.enable=true: a misspelled topic name creates a topic", "set auto.create.topics.enable=false and create topics with weir topic create");
   }
-  if (findings.size() == before) say(findings, Severity::kOk, about, "no risky option");
+  if (findings.size() == before) say(findings, Severity::kOk, about, "no risky configuration found");
 }
 
 void check_topic_options(const client::Topic& topic, const Options& options, Findings& findings) {
@@ -163,16 +163,16 @@ void check_topic_options(const client::Topic& topic, const Options& options, Fin
   const bool is_weir = options.contains("weir.flush.on.ack");
   const bool flushes = is_weir ? flush != "false" : value_of(options, "flush.messages") == "1";
   if (copies == 1 && !flushes) {
-    say(findings, Severity::kWarning, about, fmt::format("one copy, and acknowledged before it is on disk: a power cut may lose acknowledged records"),
-        is_weir ? fmt::format("weir config set topic {} --reset weir.flush.on.ack", topic.name) : std::string("give it more copies, or flush.messages=1"));
+    say(findings, Severity::kWarning, about, fmt::format("one replica, and writes are acknowledged before fsync: a power failure can lose acknowledged records"),
+        is_weir ? fmt::format("weir config set topic {} --reset weir.flush.on.ack", topic.name) : std::string("increase the replication factor, or set flush.messages=1"));
   }
   const std::string insync = value_of(options, "min.insync.replicas");
   if (copies >= 3 && insync == "1") {
-    say(findings, Severity::kWarning, about, fmt::format("{} copies, but min.insync.replicas=1: acks=all may mean one copy", copies),
+    say(findings, Severity::kWarning, about, fmt::format("{} replicas, but min.insync.replicas=1: a write with acks=all may reach only one replica", copies),
         fmt::format("weir config set topic {} min.insync.replicas=2", topic.name));
   }
   if (!insync.empty() && insync != "1" && static_cast<size_t>(std::atoi(insync.c_str())) > copies) {
-    say(findings, Severity::kError, about, fmt::format("min.insync.replicas={} with {} cop{}: nobody can write with acks=all", insync, copies, copies == 1 ? "y" : "ies"),
+    say(findings, Severity::kError, about, fmt::format("min.insync.replicas={} with {} replica{}: writes with acks=all are rejected", insync, copies, copies == 1 ? "" : "s"),
         fmt::format("weir config set topic {} min.insync.replicas={}", topic.name, copies));
   }
   if (value_of(options, "unclean.leader.election.enable") == "true") {
@@ -185,31 +185,31 @@ void check_timestamp(std::string_view topic, TimestampMs youngest, TimestampMs n
   const std::string about = fmt::format("topic {}", topic);
   if (const auto odd = youngest >= 0 ? timestamp_warning(youngest, now, time_retention_ms(options)) : std::nullopt; odd && youngest < now) {
     const size_t end = odd->find('\n');
-    say(findings, Severity::kWarning, about, fmt::format("even the youngest record is old: {}", odd->substr(0, end)),
-        end == std::string::npos ? "let them be kept longer: weir config set topic NAME retention.ms=N" : odd->substr(end + 1));
+    say(findings, Severity::kWarning, about, fmt::format("the newest record is old: {}", odd->substr(0, end)),
+        end == std::string::npos ? "increase retention: weir config set topic NAME retention.ms=N" : odd->substr(end + 1));
   }
   if (youngest <= now + kAheadMaxMs) return;
   say(findings, Severity::kWarning, about,
-      fmt::format("has a record from {}, {} ahead of the clock here: it is kept until that time has passed and retention.ms more", iso_text(youngest),
+      fmt::format("has a record with timestamp {}, {} ahead of the local clock; it is retained until retention.ms after that time", iso_text(youngest),
                   duration_text(Duration((youngest - now) * 1'000'000))),
-      "compare the clocks of producers, brokers and this machine (timedatectl); message.timestamp.after.max.ms refuses such records");
+      "check the clocks of the producers, the brokers and this machine (timedatectl); set message.timestamp.after.max.ms to reject such records");
 }
 
 void check_process(std::string about, const ProcessLimits& limits, Findings& findings) {
   const size_t before = findings.size();
   const auto share = [](uint64_t used, uint64_t most) { return most == 0 ? 0.0 : static_cast<double>(used) / static_cast<double>(most); };
   if (share(limits.descriptors, limits.descriptors_max) > kNearlyAll) {
-    say(findings, Severity::kError, about, fmt::format("{} of {} descriptors are in use", limits.descriptors, limits.descriptors_max), "raise LimitNOFILE of its service (ulimit -n), start it again");
+    say(findings, Severity::kError, about, fmt::format("{} of {} file descriptors are in use", limits.descriptors, limits.descriptors_max), "raise LimitNOFILE in the service unit (ulimit -n) and restart the broker");
   } else if (limits.descriptors_max > 0 && limits.descriptors_max < kDescriptorsWanted) {
-    say(findings, Severity::kWarning, about, fmt::format("may have {} descriptors only; each connection and open segment takes one", limits.descriptors_max), "raise LimitNOFILE of its service (ulimit -n), start it again");
+    say(findings, Severity::kWarning, about, fmt::format("the file descriptor limit is only {}; each connection and open segment uses one", limits.descriptors_max), "raise LimitNOFILE in the service unit (ulimit -n) and restart the broker");
   }
   if (share(limits.maps, limits.maps_max) > kNearlyAll) {
     say(findings, Severity::kError, about, fmt::format("{} of {} memory maps are in use", limits.maps, limits.maps_max), "raise vm.max_map_count");
   }
   if (limits.swapped_bytes > 0) {
-    say(findings, Severity::kWarning, about, fmt::format("{} of its memory are swapped out", bytes_text(static_cast<double>(limits.swapped_bytes))), "give the machine more memory, or the broker less; set vm.swappiness=1");
+    say(findings, Severity::kWarning, about, fmt::format("{} of its memory is swapped out", bytes_text(static_cast<double>(limits.swapped_bytes))), "add memory or reduce the broker's memory use; set vm.swappiness=1");
   }
-  if (findings.size() == before) say(findings, Severity::kOk, about, fmt::format("{} of {} descriptors, nothing swapped out", limits.descriptors, limits.descriptors_max));
+  if (findings.size() == before) say(findings, Severity::kOk, about, fmt::format("{} of {} file descriptors in use, no memory swapped out", limits.descriptors, limits.descriptors_max));
 }
 
 }  // namespace weir::cli

@@ -12,7 +12,7 @@ namespace weir::cli {
 namespace {
 
 constexpr size_t kRulesNamedMax = 20;
-constexpr int64_t kDayMs = 86'400'000;
+constexpr int64_t kMillisecondsPerDay = 86'400'000;
 constexpr int64_t kCertificateDaysMin = 30;  // a node's own is renewed earlier
 
 std::string_view option_of(const Options& options, std::string_view name) {
@@ -45,15 +45,14 @@ bool has_listener_of(std::string_view protocol, std::string_view listeners, std:
 // Logins by an identity provider.
 void check_tokens(const std::string& about, const Options& options, bool has_plaintext_sasl, Findings& findings) {
   if (has_plaintext_sasl) {
-    findings.push_back({Severity::kWarning, about,
-                        "OAUTHBEARER over SASL_PLAINTEXT: whoever listens on the network learns the tokens",
-                        "let that listener speak SASL_SSL"});
+    findings.push_back(
+        {Severity::kWarning, about, "OAUTHBEARER over SASL_PLAINTEXT sends tokens unencrypted", "use SASL_SSL on that listener"});
   }
   const bool has_audience = std::ranges::any_of(
       options, [](const auto& one) { return one.first.ends_with("sasl.oauthbearer.expected.audience") && !one.second.empty(); });
   if (has_audience) return;
   findings.push_back({Severity::kWarning, about,
-                      "tokens that the identity provider made for other services are taken, too: no audience is expected",
+                      "no token audience is configured, so tokens issued for other services are accepted",
                       "set sasl.oauthbearer.expected.audience"});
 }
 
@@ -62,13 +61,13 @@ std::string why_unmatchable(const client::AclBinding& rule) {
   constexpr std::string_view kUser = "User:";
   constexpr std::string_view kRole = "Role:";
   if (!rule.principal.starts_with(kUser) && !rule.principal.starts_with(kRole)) {
-    return fmt::format("\"{}\" is nobody: users are written User:NAME", rule.principal);
+    return fmt::format("\"{}\" is not a valid principal; use User:NAME", rule.principal);
   }
   if (rule.host.find('/') != std::string::npos)
-    return fmt::format("\"{}\" is no address, and networks are not understood", rule.host);
+    return fmt::format("\"{}\" is not an IP address; network ranges are not supported", rule.host);
   const bool is_address = rule.host == "*" || rule.host.find(':') != std::string::npos ||
                           rule.host.find_first_not_of("0123456789.") == std::string::npos;
-  if (!is_address) return fmt::format("\"{}\" is a name, and rules know addresses", rule.host);
+  if (!is_address) return fmt::format("\"{}\" is a host name; ACLs match only IP addresses", rule.host);
   return {};
 }
 
@@ -83,23 +82,23 @@ void check_listeners(const std::string& about, const Options& options, Findings&
   const bool has_plaintext_sasl = has_listener_of("SASL_PLAINTEXT", listeners, protocols);
   const bool takes_plain = has_word(option_of(options, "sasl.enabled.mechanisms"), "PLAIN");
   if (has_plaintext_sasl && takes_plain) {
-    warn("PLAIN over SASL_PLAINTEXT: whoever listens on the network learns the passwords",
-         "let that listener speak SASL_SSL, or SCRAM");
+    warn("PLAIN over SASL_PLAINTEXT sends passwords unencrypted", "use SASL_SSL on that listener, or use SCRAM");
   }
   if (has_word(option_of(options, "sasl.enabled.mechanisms"), "OAUTHBEARER"))
     check_tokens(about, options, has_plaintext_sasl, findings);
   const bool has_rules = !option_of(options, "authorizer.class.name").empty();
   const bool authenticates = has_plaintext_sasl || has_listener_of("SASL_SSL", listeners, protocols);
   if (authenticates && !has_rules) {
-    warn("users log in, and each of them may everything: there is no authorizer",
+    warn("no authorizer is configured, so every authenticated user has full access",
          "set authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer and super.users");
   }
   if (has_rules && has_word(option_of(options, "super.users"), "User:ANONYMOUS")) {
-    warn("super.users has User:ANONYMOUS: who comes by a listener that asks nobody may everything",
-         "take it out, and let the other nodes log in");
+    warn("super.users contains User:ANONYMOUS, so unauthenticated clients have full access",
+         "remove User:ANONYMOUS and configure authentication between nodes");
   }
   if (has_rules && option_of(options, "allow.everyone.if.no.acl.found") == "true") {
-    warn("allow.everyone.if.no.acl.found=true: what no rule names is everybody's", "set it to false once the rules are there");
+    warn("allow.everyone.if.no.acl.found=true: all users can access resources that have no ACLs",
+         "set it to false after creating the ACLs");
   }
   for (const std::string_view listener : {"weir.http.listener", "weir.postgres.listener"}) {
     std::string_view address = option_of(options, listener);
@@ -107,46 +106,48 @@ void check_listeners(const std::string& about, const Options& options, Findings&
     if (address.starts_with("http://")) address.remove_prefix(std::string_view("http://").size());
     const std::string_view host = address.substr(0, address.rfind(':'));
     if (!has_rules && !authenticates && !node::is_loopback(host)) {
-      warn(fmt::format("{}={} is reachable from other machines and asks nobody who they are", listener, address),
-           "bind it to localhost, or let clients log in: docs/security.md");
+      warn(fmt::format("{}={} is reachable from other machines without authentication", listener, address),
+           "bind it to localhost or enable authentication; see docs/security.md");
     }
   }
 }
 
 void check_certificate(const std::string& about, TimestampMs expiry, TimestampMs now, Findings& findings) {
-  const int64_t days = (expiry - now) / kDayMs;
+  const int64_t days = (expiry - now) / kMillisecondsPerDay;
   if (days >= kCertificateDaysMin) {
-    findings.push_back({Severity::kOk, about, fmt::format("its certificate lasts {} days", days), ""});
+    findings.push_back({Severity::kOk, about, fmt::format("the certificate is valid for {} more days", days), ""});
     return;
   }
-  findings.push_back({Severity::kWarning, about, fmt::format("its certificate ends in {} days: then nobody can connect", days),
-                      "put a new one in the place of ssl.keystore.location, or weir cert import one; the log of a node that "
-                      "makes its own says why it did not"});
+  findings.push_back({Severity::kWarning, about,
+                      fmt::format("the certificate expires in {} days; clients cannot connect after that", days),
+                      "replace the file in ssl.keystore.location or run weir cert import; if the node generates its certificate, "
+                      "check its log for the renewal error"});
 }
 
 void check_audit(const std::string& about, const Options& options, const client::Topic* log, const std::set<BrokerId>& full,
                  Findings& findings) {
   if (option_of(options, "weir.audit.required") != "true") return;
   const auto report_rejecting = [&](std::string why, std::string advice) {
-    findings.push_back(
-        {Severity::kError, about, fmt::format("refuses changes, as weir.audit.required=true says: {}", why), std::move(advice)});
+    findings.push_back({Severity::kError, about, fmt::format("rejects changes because weir.audit.required=true and {}", why),
+                        std::move(advice)});
   };
   if (log != nullptr && !log->partitions.empty()) {
     const client::Partition& only = log->partitions.front();
     const std::string min_isr(option_of(options, "min.insync.replicas"));
     if (only.leader == kNoBroker) {
-      return report_rejecting("the audit log has no leader", "start the brokers that hold __weir_audit");
+      return report_rejecting("the audit log has no leader", "start the brokers that host __weir_audit");
     }
     if (full.contains(only.leader)) {
-      return report_rejecting(fmt::format("the disk of broker {}, which leads the audit log, takes no records", only.leader),
-                              "free space there");
+      return report_rejecting(fmt::format("the disk of broker {}, the audit log's leader, is full", only.leader),
+                              "free disk space on that broker");
     }
     if (only.isr.size() < std::strtoull(min_isr.c_str(), nullptr, 10)) {
-      return report_rejecting(fmt::format("{} of {} copies of the audit log are in step", only.isr.size(), only.replicas.size()),
-                              "start the brokers that hold __weir_audit");
+      return report_rejecting(
+          fmt::format("only {} of {} replicas of the audit log are in sync", only.isr.size(), only.replicas.size()),
+          "start the brokers that host __weir_audit");
     }
   }
-  findings.push_back({Severity::kOk, about, "makes no change that the audit log does not have", ""});
+  findings.push_back({Severity::kOk, about, "every change is recorded in the audit log before it is applied", ""});
 }
 
 void check_acls(const std::vector<client::AclBinding>& rules, Findings& findings) {
@@ -156,14 +157,15 @@ void check_acls(const std::vector<client::AclBinding>& rules, Findings& findings
     if (why.empty()) continue;
     if (++found > kRulesNamedMax) continue;
     const std::string text = text_of(rule);  // begins with allow or deny
-    findings.push_back({Severity::kWarning, "access rules", fmt::format("\"{}\" never holds: {}", text, why),
+    findings.push_back({Severity::kWarning, "access rules", fmt::format("\"{}\" can never match: {}", text, why),
                         fmt::format("weir acl remove{}", text.substr(text.find(' ')))});
   }
   if (found > kRulesNamedMax) {
-    findings.push_back({Severity::kWarning, "access rules", fmt::format("{} more never hold", found - kRulesNamedMax), ""});
+    findings.push_back(
+        {Severity::kWarning, "access rules", fmt::format("{} more ACLs can never match", found - kRulesNamedMax), ""});
   }
   if (found == 0 && !rules.empty()) {
-    findings.push_back({Severity::kOk, "access rules", fmt::format("each of {} can hold", rules.size()), ""});
+    findings.push_back({Severity::kOk, "access rules", fmt::format("all {} ACLs are well-formed", rules.size()), ""});
   }
 }
 

@@ -35,11 +35,12 @@ TEST(DoctorSecurity, doors) {
   EXPECT_THAT(warnings_about(sound), testing::IsEmpty());
   Options changed = sound;
   changed["listeners"] = "SASL_PLAINTEXT://:9092";
-  EXPECT_THAT(warnings_about(changed), testing::ElementsAre(HasSubstr("learns the passwords")));
+  EXPECT_THAT(warnings_about(changed), testing::ElementsAre(HasSubstr("sends passwords unencrypted")));
   changed["sasl.enabled.mechanisms"] = "SCRAM-SHA-256";
   EXPECT_THAT(warnings_about(changed), testing::IsEmpty());
   changed["sasl.enabled.mechanisms"] = "OAUTHBEARER";
-  EXPECT_THAT(warnings_about(changed), testing::ElementsAre(HasSubstr("learns the tokens"), HasSubstr("no audience")));
+  EXPECT_THAT(warnings_about(changed),
+              testing::ElementsAre(HasSubstr("sends tokens unencrypted"), HasSubstr("no token audience")));
   changed["listeners"] = "SASL_SSL://:9092";
   changed["listener.name.sasl_ssl.oauthbearer.sasl.oauthbearer.expected.audience"] = "kafka";
   EXPECT_THAT(warnings_about(changed), testing::IsEmpty());
@@ -49,7 +50,7 @@ TEST(DoctorSecurity, doors) {
   changed = sound;
   changed["super.users"] = "User:admin;User:ANONYMOUS";
   changed["allow.everyone.if.no.acl.found"] = "true";
-  EXPECT_THAT(warnings_about(changed), testing::ElementsAre(HasSubstr("ANONYMOUS"), HasSubstr("everybody's")));
+  EXPECT_THAT(warnings_about(changed), testing::ElementsAre(HasSubstr("ANONYMOUS"), HasSubstr("all users can access")));
   EXPECT_THAT(warnings_about({{"listeners", "PLAINTEXT://localhost:9092"},
                               {"listener.security.protocol.map", kMap},
                               {"weir.http.listener", "0.0.0.0:8080"}}),
@@ -63,7 +64,7 @@ TEST(DoctorSecurity, certificates) {
   check_certificate("broker 1", 31 * kDay, kDay, findings);
   EXPECT_THAT(warnings_of(findings), testing::IsEmpty());
   check_certificate("broker 1", 30 * kDay, kDay, findings);
-  EXPECT_THAT(warnings_of(findings), testing::ElementsAre(HasSubstr("ends in 29 days")));
+  EXPECT_THAT(warnings_of(findings), testing::ElementsAre(HasSubstr("expires in 29 days")));
 }
 
 // Property: a broker that makes no change without the audit log is called sick exactly while that log cannot be written. Fails
@@ -79,9 +80,9 @@ TEST(DoctorSecurity, changes_that_wait_for_the_log) {
   };
   EXPECT_EQ(told(nullptr, {}), "");
   EXPECT_EQ(told(&log, {BrokerId(2)}), "");
-  EXPECT_THAT(told(&log, {BrokerId(1)}), HasSubstr("takes no records"));
+  EXPECT_THAT(told(&log, {BrokerId(1)}), HasSubstr("is full"));
   log.partitions.front().isr.pop_back();
-  EXPECT_THAT(told(&log, {}), HasSubstr("1 of 2 copies"));
+  EXPECT_THAT(told(&log, {}), HasSubstr("1 of 2 replicas"));
   log.partitions.front().leader = kNoBroker;
   EXPECT_THAT(told(&log, {}), HasSubstr("no leader"));
   Findings none;

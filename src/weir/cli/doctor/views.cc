@@ -40,7 +40,7 @@ Task<Result<BrokerId>> check_node_views(command::ClientContext* context, command
     check_views(name, *list, *findings);
   } else {
     findings->push_back(
-        {Severity::kWarning, name, fmt::format("its views cannot be listed: {}", list.error().message()), "see the node's log"});
+        {Severity::kWarning, name, fmt::format("cannot list views: {}", list.error().message()), "see the node's log"});
   }
   co_return id;
 }
@@ -96,7 +96,7 @@ Task<Findings> check_cluster_views(command::ClientContext* context, const std::m
     if (!node && !typed.url.empty()) {
       findings.push_back({Severity::kWarning, "cluster",
                           fmt::format("views were not checked at --url: {}", node.error().message()),
-                          "give the HTTP address of a node of this cluster"});
+                          "specify the HTTP address of a node of this cluster"});
     }
   }
   const std::vector<client::Broker> brokers = context->cluster.brokers();
@@ -111,7 +111,7 @@ Task<Findings> check_cluster_views(command::ClientContext* context, const std::m
     }
     if (checked.contains(broker.id)) continue;
     findings.push_back({Severity::kOk, fmt::format("broker {}", broker.id),
-                        "its views were not checked: its HTTP listener was not reached; --url gives the address", ""});
+                        "views were not checked because the HTTP listener is unreachable; specify its address with --url", ""});
   }
   co_return findings;
 }

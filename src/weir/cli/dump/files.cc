@@ -53,12 +53,12 @@ void for_each_entry(ByteView bytes, DumpOutput& output, Show show) {
     const bool is_unused = std::ranges::all_of(bytes.subspan(at), [](std::byte b) { return b == std::byte{0}; });
     if (is_unused && at > 0) {
       output.note(
-          fmt::format("{} bytes behind the last entry are zero: a Kafka broker has it open, or crashed", bytes.size() - at));
+          fmt::format("{} bytes after the last entry are zero; the file is open in a Kafka broker, or the broker crashed", bytes.size() - at));
       return;
     }
     show(at, entry);
   }
-  if (at < bytes.size()) output.problem(at, fmt::format("{} bytes are too few for an entry", bytes.size() - at));
+  if (at < bytes.size()) output.problem(at, fmt::format("incomplete entry of {} bytes", bytes.size() - at));
 }
 
 std::string_view kind_of(storage::SegmentFileName name) {
@@ -104,7 +104,7 @@ void dump_offset_index(ByteView bytes, int64_t base_offset, DumpOutput& output) 
   int64_t before = -1;
   bool falls = false;
   for_each_entry<storage::OffsetEntry>(bytes, output, [&](size_t at, const storage::OffsetEntry& entry) {
-    if (entry.relative_offset <= before && !falls) output.problem(at, "the entries do not rise from here on");
+    if (entry.relative_offset <= before && !falls) output.problem(at, "entries are not in ascending order");
     falls = falls || entry.relative_offset <= before;
     before = entry.relative_offset;
     output.row("offset index",

@@ -25,13 +25,15 @@ using runtime::Task;
 
 namespace {
 
-constexpr std::string_view kGroupDeletePage = R"(weir group delete: deletes groups and their positions
+constexpr std::string_view kGroupDeletePage = R"(weir group delete: delete consumer groups or their committed offsets
 
 usage: weir group delete NAME... [options]
 
-  --topic TOPIC[:LIST]        only the positions in this topic, or these partitions of it; may be given many times
+  --topic TOPIC[:LIST]        delete only the offsets for this topic, or for the listed partitions; repeatable
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --json                      one JSON object a group
+  --command-config FILE       client.properties file with credentials and TLS settings
+  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  --json                      print one JSON object per group
 
 examples
   weir group delete billing
@@ -52,14 +54,15 @@ Task<Result<void>> delete_group_offsets(ClientContext& context, std::string name
   if (!deleted && deleted.error().code() == ErrorCode::kGroupSubscribedToTopic) {
     co_return fail(
         deleted.error().code(),
-        fmt::format("group \"{}\" still reads that topic: {}\nstop its members first; weir group describe {} shows who they are",
-                    name, deleted.error().message(), name));
+        fmt::format(
+            "group \"{}\" is still subscribed to the topic: {}\nstop its members first; weir group describe {} lists them", name,
+            deleted.error().message(), name));
   }
   WEIR_CO_CHECK(Result<void>(deleted));
   if (args.cluster.json)
     fmt::print("{{\"group\":{},\"positions_deleted\":{}}}\n", json_string(name), partitions.size());
   else
-    fmt::print("deleted {} position{} of group {}\n", partitions.size(), partitions.size() == 1 ? "" : "s", printable(name));
+    fmt::print("deleted {} offset{} of group {}\n", partitions.size(), partitions.size() == 1 ? "" : "s", printable(name));
   co_return Result<void>();
 }
 

@@ -32,14 +32,17 @@ using runtime::Task;
 
 namespace {
 
-constexpr std::string_view kGroupDescribePage = R"(weir group describe: members, positions and lag of groups
+constexpr std::string_view kGroupDescribePage = R"(weir group describe: show the members, committed offsets and lag of groups
 
 usage: weir group describe NAME... [options]
 
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --json                      one JSON object a group
+  --command-config FILE       client.properties file with credentials and TLS settings
+  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  --json                      print one JSON object per group
 
-COMMITTED is where the group goes on, LAG how many offsets lie between it and END that were not deleted yet.
+COMMITTED is the offset at which the group resumes. LAG is the number of offsets between COMMITTED and END,
+excluding those that have been deleted.
 
 example
   weir group describe billing
@@ -117,10 +120,10 @@ void print_group(const GroupDescription& group, const Progresses& progresses) {
   const std::string protocol = group.protocol.empty() ? "" : ", " + printable(group.protocol);
   fmt::print("group {}\nstate {}, {} member{}{}\ncoordinator {}\nlag {}\n", printable(group.name), group.state, count, count == 1 ? "" : "s", protocol,
              group.coordinator.text(), count_text(static_cast<uint64_t>(lag_of(progresses, nullptr))));
-  if (group.epoch >= 0) fmt::print("epoch {}, assignment of epoch {}\n", group.epoch, group.target_epoch);
+  if (group.epoch >= 0) fmt::print("epoch {}, assignment epoch {}\n", group.epoch, group.target_epoch);
   const bool moves = std::ranges::any_of(group.members, [](const client::GroupMember& one) { return one.target != one.assigned; });
   if (moves) {
-    Table members({"MEMBER", "HOST", ">EPOCH", ">LAG", "ASSIGNED", "TO HAVE"});
+    Table members({"MEMBER", "HOST", ">EPOCH", ">LAG", "ASSIGNED", "TARGET"});
     for (const client::GroupMember& member : group.members) {
       members.add({name_of_member(member), printable(member.host), fmt::to_string(member.epoch), fmt::to_string(lag_of(progresses, &member)),
                    printable(partitions_text(member.assigned)), printable(partitions_text(member.target))});

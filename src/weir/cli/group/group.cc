@@ -7,13 +7,13 @@ using command::Command;
 
 namespace {
 
-constexpr std::string_view kGroupPage = R"(weir group: consumer groups
+constexpr std::string_view kGroupPage = R"(weir group: manage consumer groups
 
-usage: weir group list
-       weir group describe NAME...   who reads what, and how far behind
-       weir group why NAME           what made it rebalance, who did it, how long it took
-       weir group reset NAME         sets where the group goes on
-       weir group delete NAME...
+usage: weir group list               list groups
+       weir group describe NAME...   show members, committed offsets and lag
+       weir group why NAME           show the cause and duration of recent rebalances
+       weir group reset NAME         reset committed offsets
+       weir group delete NAME...     delete groups or their committed offsets
 )";
 
 }  // namespace

@@ -24,13 +24,15 @@ using runtime::Task;
 
 namespace {
 
-constexpr std::string_view kGroupListPage = R"(weir group list: the groups of a cluster
+constexpr std::string_view kGroupListPage = R"(weir group list: list the groups of a cluster
 
 usage: weir group list [options]
 
-  --state STATE               only these: Stable, Empty, PreparingRebalance...; may be given many times
+  --state STATE               list only groups in this state (Stable, Empty, PreparingRebalance...); repeatable
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --json                      one JSON object a group
+  --command-config FILE       client.properties file with credentials and TLS settings
+  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  --json                      print one JSON object per group
 
 example
   weir group list --state Stable

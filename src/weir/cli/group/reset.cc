@@ -38,26 +38,29 @@ using runtime::Task;
 
 namespace {
 
-constexpr std::string_view kGroupResetPage = R"(weir group reset: sets where a group goes on reading
+constexpr std::string_view kGroupResetPage = R"(weir group reset: reset the committed offsets of a consumer group
 
-usage: weir group reset NAME WHERE [--topic TOPIC[:LIST]]... [--execute]
+usage: weir group reset NAME TARGET [--topic TOPIC[:LIST]]... [--execute]
 
-WHERE is one of
-  --to-earliest               the first record that there is
-  --to-latest                 the end
-  --to-offset N
-  --shift-by N                from the committed position; below 0: back
-  --to-datetime TIME          the first record at or after it: 2026-11-28T03:00:00 (UTC), ...T04:00:00+01:00, or @MILLISECONDS
-  --by-duration TIME          so long ago: 90m, 2h, 1d, or PT1H30M
+TARGET is one of
+  --to-earliest               the log start offset
+  --to-latest                 the log end offset
+  --to-offset N               offset N
+  --shift-by N                the committed offset plus N; N can be negative
+  --to-datetime TIME          the first record at or after TIME: 2026-11-28T03:00:00 (UTC),
+                              2026-11-28T04:00:00+01:00 or @MILLISECONDS
+  --by-duration TIME          the first record in the last TIME: 90m, 2h, 1d or PT1H30M
 
-  --topic TOPIC[:LIST]        only this topic, or only these partitions of it (0,2-5); may be given many times
-                              (default: everything that the group has a position in)
-  --execute                   does it; without, the plan is only shown (--dry-run says so, too)
+  --topic TOPIC[:LIST]        reset only this topic, or the listed partitions (0,2-5); repeatable
+                              (default: all partitions with a committed offset)
+  --execute                   apply the change; by default, or with --dry-run, only print the plan
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --json                      one JSON object a partition
+  --command-config FILE       client.properties file with credentials and TLS settings
+  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  --json                      print one JSON object per partition
 
-Positions before the first record or after the end move to it. Members must have left the group: they would go on from
-where they are, and commit that.
+New offsets are limited to the range of the log. The group must have no active members, because they would continue
+from their current positions and overwrite the new offsets.
 
 examples
   weir group reset billing --to-earliest
@@ -88,8 +91,7 @@ Result<void> check_target(const GroupResetArgs& args) {
                     (args.to_datetime ? 1 : 0) + (args.by_duration ? 1 : 0);
   if (given == 1) return {};
   return fail(ErrorCode::kInvalidArgument,
-              fmt::format("{} of --to-earliest, --to-latest, --to-offset, --shift-by, --to-datetime and --by-duration is wanted\n"
-                          "weir group reset --help explains them",
+              fmt::format("specify {} of --to-earliest, --to-latest, --to-offset, --shift-by, --to-datetime and --by-duration\nsee weir group reset --help",
                           given == 0 ? "one" : "only one"));
 }
 
@@ -98,8 +100,8 @@ Result<std::optional<int64_t>> target_time(const GroupResetArgs& args, int64_t n
   if (args.to_datetime) {
     const auto when = parse_when("--to-datetime", *args.to_datetime, now_ms);
     if (when && when->kind == When::Kind::kTime) return std::optional(when->value);
-    return fail(ErrorCode::kInvalidArgument, fmt::format("--to-datetime \"{}\" is no point in time; like 2026-11-28T03:00:00 (UTC), "
-                                                         "2026-11-28T04:00:00+01:00 or @1795834800000",
+    return fail(ErrorCode::kInvalidArgument, fmt::format("invalid value \"{}\" for --to-datetime\n"
+                                                         "expected a time like 2026-11-28T03:00:00 (UTC), 2026-11-28T04:00:00+01:00 or @1795834800000",
                                                          *args.to_datetime));
   }
   if (!args.by_duration) return std::optional<int64_t>();
@@ -119,7 +121,7 @@ Task<Result<Moves>> plan(ClientContext& context, GroupResetArgs args, PartitionS
     const auto end = ends.find(key);
     if (start == starts.end() || end == ends.end()) {
       co_return fail(ErrorCode::kUnknownTopicOrPartition,
-                     fmt::format("{}-{} does not exist or has no leader: nothing was changed\n--topic names what to reset", key.topic, key.index));
+                     fmt::format("{}-{} does not exist or has no leader; nothing was changed\nuse --topic to select the partitions to reset", key.topic, key.index));
     }
     Move& move = moves[key];
     const auto position = committed.find(key);
@@ -130,13 +132,13 @@ Task<Result<Moves>> plan(ClientContext& context, GroupResetArgs args, PartitionS
     if (args.shift_by) {
       if (!move.from) {
         co_return fail(ErrorCode::kInvalidArgument,
-                       fmt::format("the group has no position in {}-{} that could be shifted: nothing was changed", key.topic, key.index));
+                       fmt::format("the group has no committed offset to shift for {}-{}; nothing was changed", key.topic, key.index));
       }
       if (__builtin_add_overflow(move.from->value(), *args.shift_by, &to)) to = *args.shift_by < 0 ? 0 : INT64_MAX;
     }
     // A time without its @ would skip everything.
     if (const std::string hint = args.to_offset && to > end->second.value() ? time_hint(to, context.env.clock.wall_ms()) : ""; !hint.empty()) {
-      co_return fail(ErrorCode::kInvalidArgument, fmt::format("--to-offset {}: {}-{} ends at {}{}\nnothing was changed; --to-datetime takes times", to,
+      co_return fail(ErrorCode::kInvalidArgument, fmt::format("--to-offset {}: {}-{} ends at {}{}\nnothing was changed; use --to-datetime to reset to a time", to,
                                                               key.topic, key.index, end->second, hint));
     }
     // No record that young: the end.
@@ -147,7 +149,7 @@ Task<Result<Moves>> plan(ClientContext& context, GroupResetArgs args, PartitionS
 }
 
 void print_plan(const Moves& moves, const GroupResetArgs& args) {
-  Table table({"TOPIC", ">PARTITION", ">COMMITTED", ">NEW", ">BY"});
+  Table table({"TOPIC", ">PARTITION", ">COMMITTED", ">NEW", ">CHANGE"});
   for (const auto& [key, move] : moves) {
     const std::string from = move.from ? fmt::to_string(*move.from) : "-";
     if (args.cluster.json) {
@@ -175,13 +177,13 @@ Task<Result<void>> reset_group(ClientContext& context, GroupResetArgs args) {
   } else if (args.topics.empty()) {
     WEIR_CO_TRY(group, co_await find_group(context, name));
   }
-  if (group && group->is_in_use() && args.execute) co_return fail(in_use_error(*group, "its positions were not changed"));
+  if (group && group->is_in_use() && args.execute) co_return fail(in_use_error(*group, "its offsets were not changed"));
   WEIR_CO_TRY(const CommittedOffsets committed, co_await admin.offsets(name, context.patience()));
   if (args.topics.empty()) {
     for (const auto& [key, position] : committed) partitions.insert(key);
   }
   if (partitions.empty()) {
-    co_return fail(ErrorCode::kNotFound, fmt::format("group \"{}\" has no positions: name topics with --topic", name));
+    co_return fail(ErrorCode::kNotFound, fmt::format("group \"{}\" has no committed offsets; specify topics with --topic", name));
   }
   WEIR_CO_TRY(const Moves moves, co_await plan(context, args, partitions, committed));
   if (args.execute) {
@@ -189,15 +191,15 @@ Task<Result<void>> reset_group(ClientContext& context, GroupResetArgs args) {
     for (const auto& [key, move] : moves) wanted[key].offset = move.to;
     const Result<void> stored = co_await admin.set_offsets(name, std::move(wanted), context.patience());
     if (!stored && stored.error().code() == ErrorCode::kUnknownMemberId && group) {  // somebody joined meanwhile
-      co_return fail(in_use_error(*group, "its positions were not changed"));
+      co_return fail(in_use_error(*group, "its offsets were not changed"));
     }
     WEIR_CO_CHECK(Result<void>(stored));
   }
   print_plan(moves, args);
   if (args.cluster.json) co_return Result<void>();
-  if (args.execute) fmt::print("set {} position{} of group {}\n", moves.size(), moves.size() == 1 ? "" : "s", printable(name));
-  else if (group && group->is_in_use()) fmt::print("nothing is changed: the group is in use; stop its members, then use --execute\n");
-  else fmt::print("nothing is changed yet: the same with --execute does it\n");
+  if (args.execute) fmt::print("reset {} offset{} of group {}\n", moves.size(), moves.size() == 1 ? "" : "s", printable(name));
+  else if (group && group->is_in_use()) fmt::print("dry run: the group is in use; stop its members, then add --execute\n");
+  else fmt::print("dry run: add --execute to apply the change\n");
   co_return Result<void>();
 }
 

@@ -18,16 +18,16 @@ using runtime::Task;
 
 namespace {
 
-constexpr std::string_view kGroupWhyPage = R"(weir group why: what made a group rebalance, who did it, and how long it took
+constexpr std::string_view kGroupWhyPage = R"(weir group why: show the cause and duration of a group's recent rebalances
 
 usage: weir group why NAME [options]
 
-  --json                 as JSON
-  --url URL              the HTTP address of the weir that coordinates the group (default http://localhost:8080)
-  --command-config FILE  a client.properties: who asks, where weir wants to know (weir user add)
-  --data-dir DIR         of a node of yours on this machine, which asks you nothing
+  --json                      print one JSON object
+  --url URL                   HTTP address of the group's coordinator (default http://localhost:8080)
+  --command-config FILE       client.properties file with credentials and TLS settings
+  --data-dir DIR              connect as the owner of the local node that uses this data directory
 
-The latest 32 rebalances are kept, in the memory of the node that coordinates the group.
+The group's coordinator keeps the last 32 rebalances in memory.
 
 example
   weir group why billing
@@ -57,16 +57,17 @@ Task<Result<void>> why(NodeClient& node, const GroupWhyArgs& args) {
   }
   const codec::JsonValue* const rebalances = response.field("rebalances");
   if (rebalances == nullptr || rebalances->items.empty()) {
-    fmt::print("group {} has not rebalanced since this node coordinates it\n", printable(args.name));
+    fmt::print("group {} has not rebalanced since this node became its coordinator\n", printable(args.name));
     co_return Result<void>();
   }
-  command::Table table({"BEGAN", ">EPOCH", ">TOOK", "WHY"});
+  command::Table table({"STARTED", ">EPOCH", ">DURATION", "REASON"});
   for (const codec::JsonValue& one : rebalances->items) {
     const codec::JsonValue* const began = one.field("began");
     const std::string took = text_in(one, "took_ms");
     const std::string who = text_in(one, "who");
     table.add({command::iso_text(began == nullptr ? 0 : began->whole.value_or(0)), text_in(one, "epoch"),
-               took.empty() ? "under way" : took + " ms", who.empty() ? text_in(one, "what") : who + " " + text_in(one, "what")});
+               took.empty() ? "in progress" : took + " ms",
+               who.empty() ? text_in(one, "what") : who + " " + text_in(one, "what")});
   }
   table.print();
   co_return Result<void>();

@@ -27,25 +27,26 @@ using runtime::Task;
 
 namespace {
 
-constexpr std::string_view kLoginPage = R"(weir login: logs this user in at a cluster, Weir's or Kafka's, for all commands to come
+constexpr std::string_view kLoginPage = R"(weir login: save credentials for a Weir or Kafka cluster
 
 usage: weir login HOST[:PORT][,...] [options]
 
-Asks for user and password, tries them, and keeps them where only you can read them: ~/.config/weir/client.properties, or below
-$XDG_CONFIG_HOME. Commands take that login when they are told of no other cluster, and no node of yours runs on this machine. weir logout
-forgets it.
+Prompts for a user name and password, verifies them, and saves them in ~/.config/weir/client.properties (or under
+$XDG_CONFIG_HOME), readable only by you. Later commands use the saved login unless you specify another cluster or
+one of your nodes is running on this machine. weir logout deletes it.
 
-  --user NAME                 who you are (default: it asks)
-  --password-file FILE        the password, in its first line; - is standard input, which is read anyway when it is no terminal
-  --fingerprint SHA256        the authority that signs for the cluster, as weir cert show says it on a node
-  --authority FILE            the same as a file: the node's ca.pem
+  --user NAME                 user name (default: prompt)
+  --password-file FILE        read the password from the first line of FILE; - means standard input, which is
+                              also the default when standard input is not a terminal
+  --fingerprint SHA256        expected fingerprint of the cluster's CA, as printed by weir cert show on a node
+  --ca FILE                   the cluster's CA certificate, such as the node's ca.pem
 
-An authority that this machine does not trust is shown before anything secret is sent: compare its fingerprint. Scripts say which one is
-right by --fingerprint or --authority.
+If this machine does not trust the cluster's CA, you are asked to confirm its fingerprint before any credentials
+are sent. In scripts, use --fingerprint or --ca.
 
 examples
   weir login kafka1.corp
-  weir login kafka1.corp --user alice --password-file alice.password --authority ca.pem
+  weir login kafka1.corp --user alice --password-file alice.password --ca ca.pem
 )";
 
 constexpr size_t kCaFileMax = 1 << 20;
@@ -81,23 +82,25 @@ Result<void> confirm_ca(const ServerCa& ca, const runtime::Endpoint& server, con
     if (bare_fingerprint(args.fingerprint) == bare_fingerprint(ca.fingerprint)) return {};
     return fail(
         ErrorCode::kPermissionDenied,
-        fmt::format("{} is signed by another authority than --fingerprint names\nit is {}, SHA-256 {}\nnothing was sent to it",
+        fmt::format("the CA of {} does not match --fingerprint\nthe server's CA is {}, SHA-256 {}\nno credentials were sent",
                     server.text(), printable(ca.name), ca.fingerprint));
   }
   if (ca.is_system_trusted || is_known(ca)) return {};
   if (!has_terminal()) {
     return fail(ErrorCode::kInvalidArgument,
-                fmt::format("{} is signed by an authority that this machine does not know, and nobody can be asked here\n"
-                            "--fingerprint or --authority says which one is right: weir cert show, on the node, prints it",
+                fmt::format("the certificate of {} is signed by an unknown CA, and standard input is not a terminal\n"
+                            "specify the CA with --fingerprint or --ca; weir cert show on the node prints the fingerprint",
                             server.text()));
   }
   command::report_hint(
-      fmt::format("{} is signed by an authority that this machine does not know:\n{}\nSHA-256 {}\n"
-                  "weir cert show, on the node, prints the right one",
+      fmt::format("the certificate of {} is signed by an unknown CA:\n"
+                  "{}\n"
+                  "SHA-256 {}\n"
+                  "compare this fingerprint with the output of weir cert show on the node",
                   server.text(), printable(ca.name), ca.fingerprint));
-  WEIR_TRY(const bool is_right, command::confirm("Is it the same?", false));
+  WEIR_TRY(const bool is_right, command::confirm("Do the fingerprints match?", false));
   if (is_right) return {};
-  return fail(ErrorCode::kCancelled, "nothing was sent to it, and nothing is kept");
+  return fail(ErrorCode::kCancelled, "login canceled; no credentials were sent or saved");
 }
 
 // By whom the server must be signed.
@@ -109,9 +112,8 @@ Task<Result<tls::Settings>> choose_ca(runtime::Environment env, const LoginArgs*
   }
   WEIR_CO_TRY(const ServerCa ca, co_await fetch_server_ca(env, server));
   if (ca.name.empty() && !args->fingerprint.empty()) {
-    co_return fail(
-        ErrorCode::kPermissionDenied,
-        fmt::format("{} does not show which authority signed its certificate\n--authority FILE names it", server.text()));
+    co_return fail(ErrorCode::kPermissionDenied,
+                   fmt::format("{} does not send its CA certificate\nspecify the CA with --ca FILE", server.text()));
   }
   if (ca.name.empty()) co_return tls;  // the next connection says what is wrong with its certificate
   WEIR_CO_CHECK(confirm_ca(ca, server, *args));
@@ -128,7 +130,7 @@ Task<Result<auth::Identity>> authenticate_user(runtime::Environment env, const L
                                                tls::Settings tls, std::vector<std::string> mechanisms) {
   std::string user = args->user;
   if (user.empty() && !has_terminal())
-    co_return fail(ErrorCode::kInvalidArgument, "--user says who you are: nobody can be asked here");
+    co_return fail(ErrorCode::kInvalidArgument, "--user is required when standard input is not a terminal");
   if (user.empty()) {
     WEIR_CO_TRY(user, prompt_line("user: "));
   }
@@ -147,10 +149,11 @@ Task<Result<void>> log_in(runtime::Environment env, const LoginArgs* args) {
   const runtime::Endpoint& server = servers.front();
   Result<tls::Settings> tls = co_await choose_ca(env, args, server);
   if (!tls && tls.error().code() == ErrorCode::kUnsupportedFeature) {
-    co_return fail(tls.error().code(),
-                   tls.error().message() +
-                       ", and a password is not sent without\n"
-                       "-b HOST:PORT names a cluster that asks nobody; --command-config FILE says how to reach others");
+    co_return fail(
+        tls.error().code(),
+        tls.error().message() +
+            "; weir login does not send passwords without TLS\n"
+            "use -b HOST:PORT for a cluster without authentication, or --command-config FILE for other security settings");
   }
   if (!tls) co_return fail(tls.error());
   WEIR_CO_TRY(const std::vector<std::string> mechanisms, co_await fetch_mechanisms(env, server, *tls));
@@ -165,9 +168,9 @@ Task<Result<void>> log_in(runtime::Environment env, const LoginArgs* args) {
   }
   WEIR_CO_CHECK(co_await save_login(env.disk, login));
   if (identity)
-    fmt::print("logged in to {} as {}: weir's commands go there from now on\n", all, printable(identity->user));
+    fmt::print("logged in to {} as {}; weir commands now use this cluster by default\n", all, printable(identity->user));
   else
-    fmt::print("{} asks nobody who comes: weir's commands go there from now on\n", all);
+    fmt::print("{} does not require authentication; weir commands now use this cluster by default\n", all);
   co_return Result<void>();
 }
 
@@ -180,7 +183,7 @@ Task<int> run_login(runtime::Environment& env, const LoginArgs* args) {
 
 int login(const LoginArgs& args) {
   if (command::login_file().empty()) {
-    report("there is no place to keep a login: set HOME or XDG_CONFIG_HOME");
+    report("cannot save the login; set HOME or XDG_CONFIG_HOME");
     return command::kFailed;
   }
   runtime::RealProcess process({.log_level = LogLevel::kError});
@@ -193,7 +196,7 @@ std::function<int()> declare_login(OptionList& options) {
   options.text("--user", args->user);
   options.text("--password-file", args->password_file);
   const auto fingerprint = options.text("--fingerprint", args->fingerprint);
-  options.text("--authority", args->ca_file).excludes(fingerprint);
+  options.text("--ca,--authority", args->ca_file).excludes(fingerprint);
   return [args] { return login(*args); };
 }
 

@@ -17,11 +17,12 @@ using command::OptionList;
 
 namespace {
 
-constexpr std::string_view kLogoutPage = R"(weir logout: forgets the login that weir login keeps
+constexpr std::string_view kLogoutPage = R"(weir logout: delete the credentials saved by weir login
 
 usage: weir logout
 
-The user's password stays as it is, and other machines stay logged in: weir user add NAME gives a new one.
+The password remains valid, and logins on other machines are not affected. To change the password, run
+weir user add NAME.
 
 example
   weir logout
@@ -31,7 +32,7 @@ int logout() {
   const std::string file = command::login_file();
   const int failure = file.empty() ? ENOENT : ::unlink(file.c_str()) == 0 ? 0 : errno;
   if (failure == ENOENT) {
-    fmt::print("nobody was logged in\n");
+    fmt::print("not logged in\n");
     return command::kDone;
   }
   if (failure != 0) {

@@ -66,7 +66,8 @@ Task<Result<std::vector<std::string>>> fetch_mechanisms(runtime::Environment env
   }
   if (!known.empty()) co_return known;
   co_return fail(ErrorCode::kUnsupportedSaslMechanism,
-                 fmt::format("{} takes no passwords, but logins by {}", server.text(), fmt::join(response.mechanisms, ", ")));
+                 fmt::format("{} does not support password authentication; its SASL mechanisms are {}", server.text(),
+                             fmt::join(response.mechanisms, ", ")));
 }
 
 Task<Result<auth::Identity>> authenticate_at(runtime::Environment env, runtime::Endpoint server, tls::Settings tls,

@@ -61,7 +61,7 @@ Result<std::string> prompt_line(const std::string& prompt) {
   print_prompt(prompt);
   std::string text;
   for (int next = std::getchar(); next != '\n'; next = std::getchar()) {
-    if (next == EOF) return fail(ErrorCode::kCancelled, "nothing was answered");
+    if (next == EOF) return fail(ErrorCode::kCancelled, "no input was given");
     text += static_cast<char>(next);
   }
   return text;

@@ -18,13 +18,15 @@ using runtime::Task;
 
 namespace {
 
-constexpr std::string_view kQuotaDeletePage = R"(weir quota delete: takes away all quotas of a client, a user or an address
+constexpr std::string_view kQuotaDeletePage = R"(weir quota delete: delete all quotas of a client ID, user or IP address
 
 usage: weir quota delete --client ID|--user NAME|--ip ADDRESS [options]
 
-  --any-client                what holds for clients without a quota of their own; also --any-user, --any-ip
+  --any-client                delete the default quotas for client IDs; also --any-user, --any-ip
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --json                      one JSON object
+  --command-config FILE       client.properties file with credentials and TLS settings
+  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  --json                      print one JSON object
 
 example
   weir quota delete --client reports
@@ -41,8 +43,7 @@ Task<Result<void>> delete_quotas(ClientContext& context, QuotaDeleteArgs args) {
               co_await client::describe_quotas(context.cluster, context.patience()));
   const auto entry = std::ranges::find(entries, entity, &client::QuotaEntry::entity);
   if (entry == entries.end()) {
-    co_return fail(ErrorCode::kInvalidArgument,
-                   fmt::format("{} has no quota: weir quota list shows who has", quota_entity_text(entity)));
+    co_return fail(ErrorCode::kInvalidArgument, fmt::format("{} has no quota; see weir quota list", quota_entity_text(entity)));
   }
   std::vector<std::pair<std::string, std::optional<double>>> quotas;
   for (const auto& [name, value] : entry->quotas) quotas.emplace_back(name, std::nullopt);

@@ -13,7 +13,8 @@ Result<client::QuotaEntity> QuotaEntityArgs::entity() const {
   add("ip", ip, any_ip);
   add("user", user, any_user);
   if (entity.empty())
-    return fail(ErrorCode::kInvalidArgument, "whose quota? --client ID, --user NAME, --ip ADDRESS, or --any-client");
+    return fail(ErrorCode::kInvalidArgument,
+                "no quota entity specified; use --client ID, --user NAME, --ip ADDRESS or --any-client");
   return entity;
 }
 

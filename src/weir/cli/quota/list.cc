@@ -20,12 +20,14 @@ using runtime::Task;
 
 namespace {
 
-constexpr std::string_view kQuotaListPage = R"(weir quota list: who has which quota
+constexpr std::string_view kQuotaListPage = R"(weir quota list: list client quotas
 
 usage: weir quota list [options]
 
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --json                      one JSON object a line
+  --command-config FILE       client.properties file with credentials and TLS settings
+  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  --json                      print one JSON object per line
 
 example
   weir quota list
@@ -40,7 +42,7 @@ std::string amount_of(std::string_view quota, double value) {
 Task<Result<void>> list_quotas(ClientContext& context, ClusterArgs args) {
   WEIR_CO_TRY(const std::vector<client::QuotaEntry> entries,
               co_await client::describe_quotas(context.cluster, context.patience()));
-  Table table({"WHO", "QUOTA", ">AMOUNT"});
+  Table table({"ENTITY", "QUOTA", ">LIMIT"});
   for (const client::QuotaEntry& entry : entries) {
     if (args.json) {
       std::string line;

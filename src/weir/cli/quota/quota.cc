@@ -7,13 +7,13 @@ using command::Command;
 
 namespace {
 
-constexpr std::string_view kQuotaPage = R"(weir quota: how much clients may use of each broker of a cluster, Weir's or Kafka's
+constexpr std::string_view kQuotaPage = R"(weir quota: manage the client quotas of a Weir or Kafka cluster
 
 usage: weir quota COMMAND [options]
 
-  list                        who has which quota
-  set                         --produce, --consume, --requests, --changes, --connections of a client, a user or an address
-  delete                      takes away all quotas of one of them
+  list                        list quotas
+  set                         set per-broker limits: --produce, --consume, --requests, --mutations, --connections
+  delete                      delete all quotas of a client ID, user or IP address
 
 examples
   weir quota set --client reports --consume 5m

@@ -17,25 +17,27 @@ using runtime::Task;
 
 namespace {
 
-constexpr std::string_view kQuotaSetPage = R"(weir quota set: limits what a client, a user or an address may use of each broker
+constexpr std::string_view kQuotaSetPage = R"(weir quota set: set per-broker quotas for a client ID, user or IP address
 
 usage: weir quota set --client ID|--user NAME|--ip ADDRESS LIMIT... [options]
 
-whose
-  --client ID                 of this client id; with --user: of that user
-  --user NAME
-  --ip ADDRESS
-  --any-client                each client that has no quota of its own; also --any-user, --any-ip
+entity
+  --client ID                 a client ID; with --user, that user's clients with this ID
+  --user NAME                 a user
+  --ip ADDRESS                an IP address
+  --any-client                the default for client IDs without their own quota; also --any-user, --any-ip
 
 limits
-  --produce SIZE              bytes a second: 500k, 20m
-  --consume SIZE              bytes a second
-  --requests PERCENT          of one thread of the broker
-  --changes N                 partitions a second that it makes or deletes
-  --connections N             new ones a second, of an address
+  --produce SIZE              bytes produced per second, such as 500k or 20m
+  --consume SIZE              bytes fetched per second
+  --requests PERCENT          request processing time, as a percentage of one broker thread
+  --mutations N               partitions created or deleted per second
+  --connections N             new connections per second from an IP address
 
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --json                      one JSON object
+  --command-config FILE       client.properties file with credentials and TLS settings
+  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  --json                      print one JSON object
 
 examples
   weir quota set --client reports --consume 5m
@@ -64,13 +66,14 @@ Task<Result<void>> set_quotas(ClientContext& context, QuotaSetArgs args) {
   add("controller_mutation_rate", args.changes);
   add("connection_creation_rate", args.connections);
   if (quotas.empty())
-    co_return fail(ErrorCode::kInvalidArgument, "which limit? --produce, --consume, --requests, --changes or --connections");
+    co_return fail(ErrorCode::kInvalidArgument,
+                   "no limit specified; use --produce, --consume, --requests, --mutations or --connections");
   const size_t count = quotas.size();
   WEIR_CO_CHECK(co_await client::alter_quotas(context.cluster, entity, std::move(quotas), context.patience()));
   if (args.cluster.json)
     fmt::print("{{\"changed\":{}}}\n", count);
   else
-    fmt::print("set {} of {}\n", command::counted(count, "quota"), quota_entity_text(entity));
+    fmt::print("set {} for {}\n", command::counted(count, "quota"), quota_entity_text(entity));
   co_return Result<void>();
 }
 
@@ -81,7 +84,7 @@ std::function<int()> declare_quota_set(OptionList& options) {
   options.bytes("--produce", args->produce, INT64_MAX);
   options.bytes("--consume", args->consume, INT64_MAX);
   options.number("--requests", args->requests);
-  options.number("--changes", args->changes);
+  options.number("--mutations,--changes", args->changes);
   options.number("--connections", args->connections);
   return [args] { return run_client(*args, args->cluster, &set_quotas); };
 }

@@ -21,15 +21,17 @@ using runtime::Task;
 
 namespace {
 
-constexpr std::string_view kTopicAlterPage = R"(weir topic alter: gives a topic more partitions or other options
+constexpr std::string_view kTopicAlterPage = R"(weir topic alter: add partitions to a topic or change its configuration
 
 usage: weir topic alter NAME [options]
 
-  --partitions N              the new number, above the old one; keys go to other partitions from then on
-  --config KEY=VALUE          sets an option; may be given many times
-  --reset KEY                 back to the default; may be given many times
+  --partitions N              increase the partition count to N; this changes the mapping of keys to partitions
+  --config KEY=VALUE          set a topic option; repeatable
+  --reset KEY                 reset a topic option to its default; repeatable
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --json                      one JSON object
+  --command-config FILE       client.properties file with credentials and TLS settings
+  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  --json                      print one JSON object
 
 example
   weir topic alter clicks --partitions 24 --reset retention.ms
@@ -51,7 +53,7 @@ Task<Result<void>> alter_topic(ClientContext& context, TopicAlterArgs args) {
   }
   for (const std::string& key : args.resets) changes.push_back({key, std::nullopt});
   if (changes.empty() && !args.partitions) {
-    co_return fail(ErrorCode::kInvalidArgument, "nothing to change: --partitions N, --config KEY=VALUE or --reset KEY");
+    co_return fail(ErrorCode::kInvalidArgument, "nothing to change; specify --partitions N, --config KEY=VALUE or --reset KEY");
   }
   WEIR_CO_CHECK(co_await find_topic(context, args.name));
   if (args.partitions) {

@@ -20,16 +20,18 @@ using runtime::Task;
 
 namespace {
 
-constexpr std::string_view kTopicCreatePage = R"(weir topic create: makes topics
+constexpr std::string_view kTopicCreatePage = R"(weir topic create: create topics
 
 usage: weir topic create NAME... [options]
 
-  --partitions N              (default: the broker's num.partitions)
-  --replicas N                (default: the broker's default.replication.factor)
-  --config KEY=VALUE          an option of the topic; may be given many times
-  --dry-run                   only say whether it would work
+  --partitions N              number of partitions (default: the broker's num.partitions)
+  --replicas N                replication factor (default: the broker's default.replication.factor)
+  --config KEY=VALUE          set a topic option; repeatable
+  --dry-run                   validate the request without creating the topics
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --json                      one JSON object a topic
+  --command-config FILE       client.properties file with credentials and TLS settings
+  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  --json                      print one JSON object per topic
 
 examples
   weir topic create clicks

@@ -20,14 +20,16 @@ using runtime::Task;
 
 namespace {
 
-constexpr std::string_view kTopicDeletePage = R"(weir topic delete: deletes topics and all their records
+constexpr std::string_view kTopicDeletePage = R"(weir topic delete: delete topics and all their records
 
 usage: weir topic delete NAME... [options]
 
-Names are taken as they stand, without patterns. When one of them is none, nothing is deleted.
+Names are matched literally; patterns are not supported. If any of the topics does not exist, nothing is deleted.
 
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --json                      one JSON object a topic
+  --command-config FILE       client.properties file with credentials and TLS settings
+  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  --json                      print one JSON object per topic
 
 example
   weir topic delete clicks

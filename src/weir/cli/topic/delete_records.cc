@@ -30,22 +30,24 @@ using runtime::Task;
 
 namespace {
 
-constexpr std::string_view kDeleteRecordsPage = R"(weir topic delete-records: deletes what lies before a place in the log
+constexpr std::string_view kDeleteRecordsPage = R"(weir topic delete-records: delete the records before an offset or time
 
 usage: weir topic delete-records NAME --before WHERE [options]
 
-  --before WHERE              an offset (it stays), end (everything goes), -N (all but the last N), a time: 2026-11-28T10:00,
-                              -1h, @MILLISECONDS since 1970; in each partition
-  --partition LIST, -p LIST   only these: 3 or 0,2-5
-  --dry-run                   only say what would go
+  --before WHERE              in each partition, delete the records before: an offset, end (all records),
+                              -N (all but the last N), or a time (2026-11-28T10:00, -1h, @MILLISECONDS since 1970)
+  --partition LIST, -p LIST   only these partitions, such as 3 or 0,2-5
+  --dry-run                   show what would be deleted
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --json                      one JSON object a partition
+  --command-config FILE       client.properties file with credentials and TLS settings
+  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  --json                      print one JSON object per partition
 
 examples
   weir topic delete-records clicks --before -7d
   weir topic delete-records clicks --before 120000 --partition 3 --dry-run
 
-An offset behind the end, or a time to come, is refused: everything would go, and --before end says that.
+An offset past the end of the log or a time in the future is rejected. To delete all records, use --before end.
 )";
 
 struct DeleteRecordsArgs {
@@ -61,9 +63,10 @@ Result<void> check_place(const DeleteRecordsArgs& args, const When& before, Time
   const bool is_behind = before.kind == When::Kind::kOffset && Offset(before.value) > end.offset;
   const bool is_to_come = before.kind == When::Kind::kTime && before.value > now;
   if (!is_behind && !is_to_come) return {};
-  const std::string why = is_to_come ? fmt::format("{} is still to come", iso_text(before.value))
+  const std::string why = is_to_come ? fmt::format("{} is in the future", iso_text(before.value))
                                      : fmt::format("{}-{} ends at {}{}", args.name, end.partition, end.offset, time_hint(before.value, now));
-  return fail(ErrorCode::kInvalidArgument, fmt::format("--before {}: {}\nnothing was deleted; --before end deletes everything, --partition names where", args.before, why));
+  return fail(ErrorCode::kInvalidArgument, fmt::format("--before {}: {}\n"
+                                                       "nothing was deleted; use --before end to delete all records, or --partition to select partitions", args.before, why));
 }
 
 Task<Result<void>> delete_records(ClientContext& context, DeleteRecordsArgs args) {
@@ -78,7 +81,7 @@ Task<Result<void>> delete_records(ClientContext& context, DeleteRecordsArgs args
   if (before.kind == When::Kind::kTime) {
     WEIR_CO_TRY(at_time, co_await context.admin.list_offsets(name, partitions, before.value, context.patience()));
   }
-  if (starts.size() != ends.size() || at_time.size() != ends.size()) co_return fail(ErrorCode::kLeaderNotAvailable, fmt::format("topic \"{}\": not every partition has answered", name));
+  if (starts.size() != ends.size() || at_time.size() != ends.size()) co_return fail(ErrorCode::kLeaderNotAvailable, fmt::format("topic \"{}\": cannot fetch the offsets of all partitions", name));
   std::map<PartitionIndex, Offset> targets;
   for (size_t i = 0; i < ends.size(); ++i) {
     Offset target = ends[i].offset;

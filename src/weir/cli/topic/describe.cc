@@ -23,12 +23,14 @@ using runtime::Task;
 
 namespace {
 
-constexpr std::string_view kTopicDescribePage = R"(weir topic describe: leaders, offsets and replicas of each partition
+constexpr std::string_view kTopicDescribePage = R"(weir topic describe: show each partition's leader, offsets and replicas
 
 usage: weir topic describe NAME... [options]
 
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --json                      one JSON object a topic
+  --command-config FILE       client.properties file with credentials and TLS settings
+  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  --json                      print one JSON object per topic
 
 example
   weir topic describe clicks

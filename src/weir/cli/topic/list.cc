@@ -21,13 +21,15 @@ using runtime::Task;
 
 namespace {
 
-constexpr std::string_view kTopicListPage = R"(weir topic list: every topic of the cluster
+constexpr std::string_view kTopicListPage = R"(weir topic list: list the topics of a cluster
 
 usage: weir topic list [options]
 
-  --all, -a                   internal topics too
+  --all, -a                   include internal topics
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --json                      one JSON object a line
+  --command-config FILE       client.properties file with credentials and TLS settings
+  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  --json                      print one JSON object per line
 
 examples
   weir topic list

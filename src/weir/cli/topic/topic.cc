@@ -7,19 +7,21 @@ using command::Command;
 
 namespace {
 
-constexpr std::string_view kTopicPage = R"(weir topic: topics of a cluster, Weir's or Kafka's
+constexpr std::string_view kTopicPage = R"(weir topic: manage the topics of a Weir or Kafka cluster
 
 usage: weir topic COMMAND [options]
 
-  list                        every topic, with its partitions and replicas
-  describe NAME...            leaders, offsets and replicas of each partition, and options that were set
-  create NAME...              --partitions N, --replicas N, --config KEY=VALUE
-  delete NAME...
-  alter NAME                  more partitions, other options
-  delete-records NAME         what lies before an offset or a time
+  list                        list topics with their partition count and replication factor
+  describe NAME...            show each partition's leader, offsets and replicas, and the topic's configuration
+  create NAME...              create topics: --partitions N, --replicas N, --config KEY=VALUE
+  delete NAME...              delete topics
+  alter NAME                  add partitions or change the configuration
+  delete-records NAME         delete the records before an offset or time
 
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --json                      one JSON object a line
+  --command-config FILE       client.properties file with credentials and TLS settings
+  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  --json                      print one JSON object per line
 
 examples
   weir topic create clicks --partitions 12 --config retention.ms=86400000

@@ -30,16 +30,18 @@ using runtime::Task;
 
 namespace {
 
-constexpr std::string_view kTxnAbortPage = R"(weir txn abort: ends an open transaction
+constexpr std::string_view kTxnAbortPage = R"(weir txn abort: abort an open transaction
 
 usage: weir txn abort ID|TOPIC-PARTITION [options]
 
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --json                      the result as a JSON object
+  --command-config FILE       client.properties file with credentials and TLS settings
+  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  --json                      print one JSON object
 
-Its records are dropped in every partition, and the producer that has the transactional id is fenced: it must begin anew. For a partition
-that is the oldest open transaction in it, which weir txn why shows. One that no coordinator knows is ended in that partition alone, when it
-is older than any transaction can be (transaction.max.timeout.ms).
+Aborts the transaction in all of its partitions and fences its producer, which must then be reinitialized. Given a
+partition, aborts the oldest open transaction in it (see weir txn why). A hanging transaction, which no coordinator
+knows, is aborted only in that partition, and only once it is older than transaction.max.timeout.ms.
 
 examples
   weir txn abort billing-1
@@ -55,11 +57,12 @@ struct TxnAbortArgs {
 
 Task<Result<void>> abort_by_id(ClientContext& context, TransactionDescription one, bool as_json) {
   if (!client::is_open_state(one.state)) {
-    co_return fail(ErrorCode::kInvalidTxnState, fmt::format("transactional id \"{}\" has nothing open ({})", one.id, one.state));
+    co_return fail(ErrorCode::kInvalidTxnState,
+                   fmt::format("transactional id \"{}\" has no open transaction (state {})", one.id, one.state));
   }
   if (one.state == "PrepareCommit") {
     co_return fail(ErrorCode::kInvalidTxnState,
-                   fmt::format("the transaction of \"{}\" is committed already, its partitions are being told", one.id));
+                   fmt::format("the transaction of \"{}\" is already committed; its commit markers are being written", one.id));
   }
   WEIR_CO_CHECK(co_await client::TransactionAdmin(context.cluster).fence(one, context.patience()));
   if (as_json)
@@ -89,28 +92,30 @@ Task<Result<void>> abort_orphan(ClientContext& context, PartitionKey key, OpenTr
   WEIR_CO_TRY(const Duration longest, co_await max_transaction_timeout(context, key));
   const Duration age = (context.env.clock.wall_ms() - orphan.last_written) * 1ms;
   if (age <= longest) {
-    co_return fail(ErrorCode::kInvalidTxnState,
-                   fmt::format("{}: no coordinator knows the transaction of producer {} now, but one may soon: it was written to "
-                               "{} ago\ntry again when that is more than {}",
-                               name, orphan.producer.id, duration_text(age), duration_text(longest)));
+    co_return fail(
+        ErrorCode::kInvalidTxnState,
+        fmt::format(
+            "{}: no coordinator knows the transaction of producer {}, but it may still be active: its last write was {} ago\n"
+            "try again when it has been idle for more than {}",
+            name, orphan.producer.id, duration_text(age), duration_text(longest)));
   }
   WEIR_CO_TRY(const std::optional<std::string> owner, co_await admin.find_in_log(orphan.producer.id, context.patience()));
   if (owner) {
     co_return fail(ErrorCode::kCoordinatorNotAvailable,
-                   fmt::format("{}: the transaction is that of \"{}\", whose coordinator does not answer for it\ntry again when "
-                               "all brokers are up: weir doctor",
+                   fmt::format("{}: the transaction belongs to \"{}\", whose coordinator is unavailable\n"
+                               "try again when all brokers are up; check with weir doctor",
                                name, *owner));
   }
   WEIR_CO_TRY(const auto open, co_await admin.open_transactions(key, context.patience()));
   if (open.empty() || !(open.front() == orphan))
-    co_return fail(ErrorCode::kInvalidTxnState, fmt::format("{}: that transaction has just ended", name));
+    co_return fail(ErrorCode::kInvalidTxnState, fmt::format("{}: the transaction has already ended", name));
   WEIR_CO_CHECK(co_await admin.write_abort(key, orphan, context.patience()));
   if (as_json)
     fmt::print("{{\"topic\":{},\"partition\":{},\"producer\":{},\"aborted\":true}}\n", json_string(key.topic), key.index,
                orphan.producer.id);
   else
-    fmt::print("aborted what producer {} had left open in {} since offset {}\n", orphan.producer.id, printable(name),
-               orphan.first);
+    fmt::print("aborted the hanging transaction of producer {} in {}, which started at offset {}\n", orphan.producer.id,
+               printable(name), orphan.first);
   co_return Result<void>();
 }
 
@@ -120,7 +125,7 @@ Task<Result<void>> abort_transaction(ClientContext& context, TxnAbortArgs args) 
   const PartitionKey key = *target.partition;
   WEIR_CO_TRY(PartitionTxnState state, co_await fetch_txn_state(context, key));
   if (state.open.empty())
-    co_return fail(ErrorCode::kInvalidTxnState, fmt::format("{}-{}: no transaction is open there", key.topic, key.index));
+    co_return fail(ErrorCode::kInvalidTxnState, fmt::format("{}-{} has no open transaction", key.topic, key.index));
   if (state.holder) co_return co_await abort_by_id(context, std::move(*state.holder), args.cluster.json);
   co_return co_await abort_orphan(context, key, state.open.front(), args.cluster.json);
 }

@@ -22,12 +22,14 @@ using runtime::Task;
 
 namespace {
 
-constexpr std::string_view kTxnDescribePage = R"(weir txn describe: state, producer and partitions of transactional ids
+constexpr std::string_view kTxnDescribePage = R"(weir txn describe: show the state, producer and partitions of transactional IDs
 
 usage: weir txn describe ID... [options]
 
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --json                      one JSON object an id
+  --command-config FILE       client.properties file with credentials and TLS settings
+  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  --json                      print one JSON object per ID
 
 example
   weir txn describe billing-1

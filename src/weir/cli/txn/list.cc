@@ -21,15 +21,17 @@ using runtime::Task;
 
 namespace {
 
-constexpr std::string_view kTxnListPage = R"(weir txn list: the transactional ids of a cluster
+constexpr std::string_view kTxnListPage = R"(weir txn list: list the transactional IDs of a cluster
 
 usage: weir txn list [options]
 
-  --open                      only those with an open transaction
+  --open                      list only IDs with an open transaction
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --json                      one JSON object an id
+  --command-config FILE       client.properties file with credentials and TLS settings
+  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  --json                      print one JSON object per ID
 
-An id stays listed for a week after its last transaction (transactional.id.expiration.ms).
+By default, an ID expires a week after its last transaction (transactional.id.expiration.ms).
 
 example
   weir txn list --open

@@ -33,8 +33,8 @@ Task<Error> no_such_id(ClientContext& context, std::string id, std::string what)
   if (known)
     for (const client::ListedTransaction& one : *known) names.push_back(one.id);
   const std::string hint = command::nearest_hint(id, names);
-  co_return Error(ErrorCode::kTransactionalIdNotFound, fmt::format("{} on {}{}", what, context.bootstrap,
-                                                                   hint.empty() ? "\nweir txn list shows what there is" : hint));
+  co_return Error(ErrorCode::kTransactionalIdNotFound,
+                  fmt::format("{} on {}{}", what, context.bootstrap, hint.empty() ? "\nsee weir txn list" : hint));
 }
 
 }  // namespace
@@ -56,8 +56,8 @@ Task<Result<TxnTarget>> find_txn_target(ClientContext& context, std::string text
     if (topic && (*topic)->partition(partition->index) != nullptr) co_return TxnTarget{std::nullopt, partition};
     if (!topic && topic.error().code() != ErrorCode::kUnknownTopicOrPartition) co_return fail(topic.error());
   }
-  const Error error =
-      co_await no_such_id(context, text, fmt::format("\"{}\" is no transactional id and no partition (TOPIC-PARTITION)", text));
+  const Error error = co_await no_such_id(
+      context, text, fmt::format("\"{}\" is neither a transactional id nor a partition (TOPIC-PARTITION)", text));
   co_return fail(error);
 }
 

@@ -7,12 +7,12 @@ using command::Command;
 
 namespace {
 
-constexpr std::string_view kTxnPage = R"(weir txn: transactions
+constexpr std::string_view kTxnPage = R"(weir txn: manage transactions
 
-usage: weir txn list                       transactional ids and what they are doing
-       weir txn describe ID...             state, producer and partitions
-       weir txn why ID|TOPIC-PARTITION     what readers with --read-committed wait for
-       weir txn abort ID|TOPIC-PARTITION   ends an open transaction
+usage: weir txn list                       list transactional IDs and their states
+       weir txn describe ID...             show the state, producer and partitions
+       weir txn why ID|TOPIC-PARTITION     show which transaction blocks read_committed consumers
+       weir txn abort ID|TOPIC-PARTITION   abort an open transaction
 )";
 
 }  // namespace

@@ -27,15 +27,18 @@ using runtime::Task;
 
 namespace {
 
-constexpr std::string_view kTxnWhyPage = R"(weir txn why: what readers with --read-committed wait for
+constexpr std::string_view kTxnWhyPage = R"(weir txn why: show which transaction blocks read_committed consumers
 
 usage: weir txn why ID|TOPIC-PARTITION [options]
 
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --json                      the answer as a JSON object
+  --command-config FILE       client.properties file with credentials and TLS settings
+  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  --json                      print one JSON object
 
-Such readers see a partition up to its oldest open transaction. For a partition: who has that one open, since when, and when it ends by
-itself. For a transactional id: the partitions that wait for it, or for somebody before it.
+A read_committed consumer reads only up to the last stable offset (LSO), where the partition's oldest open
+transaction begins. Given a partition, shows that transaction's producer, start time and timeout. Given a
+transactional ID, shows the partitions of its transaction and the transaction that blocks each of them.
 
 examples
   weir txn why orders-3
@@ -49,10 +52,10 @@ struct TxnWhyArgs {
 
 // "ends by itself in 55 s at the latest".
 std::string end_text(const TransactionDescription& one, TimestampMs now) {
-  if (one.state != "Ongoing") return fmt::format("is ending now ({})", one.state);
+  if (one.state != "Ongoing") return fmt::format("completing ({})", one.state);
   const auto left = one.started * 1ms + one.timeout - now * 1ms;
-  if (left <= Duration::zero()) return "is due to be aborted now";
-  return fmt::format("ends by itself in {} at the latest, after {}", duration_text(left), duration_text(one.timeout));
+  if (left <= Duration::zero()) return "timed out; the coordinator is about to abort it";
+  return fmt::format("times out in {} (timeout {})", duration_text(left), duration_text(one.timeout));
 }
 
 std::string holder_name(const PartitionTxnState& state) {
@@ -63,22 +66,22 @@ std::string holder_name(const PartitionTxnState& state) {
 void print_partition(const PartitionKey& key, const PartitionTxnState& state, TimestampMs now) {
   const std::string name = fmt::format("{}-{}", printable(key.topic), key.index);
   if (state.open.empty()) {
-    fmt::print("{}: nothing is open, readers see all of it up to {}\n", name, state.end);
+    fmt::print("{}: no open transaction; all records up to offset {} are readable\n", name, state.end);
     return;
   }
   const client::OpenTransaction& oldest = state.open.front();
-  fmt::print("{}: readers with --read-committed see nothing from offset {} on; it ends at {}\n", name, state.stable, state.end);
+  fmt::print("{}: read_committed consumers are blocked at offset {}; the log ends at {}\n", name, state.stable, state.end);
   if (state.holder) {
     fmt::print("held by transactional id {}, producer {} epoch {}\nopen since {}\n{}\n", printable(state.holder->id),
                oldest.producer.id, oldest.producer.epoch, since_text(state.holder->started, now), end_text(*state.holder, now));
   } else {
-    fmt::print("held by producer {} epoch {}, which no coordinator knows: nobody will end it\nlast written {}\n",
+    fmt::print("held by producer {} epoch {}: a hanging transaction, which no coordinator knows\nlast written {}\n",
                oldest.producer.id, oldest.producer.epoch, since_text(oldest.last_written, now));
   }
   if (state.open.size() > 1)
-    fmt::print("behind it {} open\n",
-               state.open.size() == 2 ? "another one is" : fmt::format("{} others are", state.open.size() - 1));
-  fmt::print("weir txn abort {} ends it now\n", state.holder ? printable(state.holder->id) : name);
+    fmt::print("{} also open\n", state.open.size() == 2 ? "1 later transaction is"
+                                                        : fmt::format("{} later transactions are", state.open.size() - 1));
+  fmt::print("to abort it now, run: weir txn abort {}\n", state.holder ? printable(state.holder->id) : name);
 }
 
 std::string json_of_state(const PartitionKey& key, const PartitionTxnState& state) {
@@ -109,13 +112,13 @@ Task<Result<void>> explain_id(ClientContext& context, TransactionDescription one
     co_return Result<void>();
   }
   if (!client::is_open_state(one.state)) {
-    fmt::print("{}: nothing is open ({}), nobody waits for it\n", printable(one.id), one.state);
+    fmt::print("{}: no open transaction (state {})\n", printable(one.id), one.state);
     co_return Result<void>();
   }
   const TimestampMs now = context.env.clock.wall_ms();
   fmt::print("{}: open since {}\n{}\n", printable(one.id), since_text(one.started, now), end_text(one, now));
   if (states.empty()) co_return Result<void>();
-  Table table({"TOPIC", ">PARTITION", ">READABLE TO", ">END", "HELD BY"});
+  Table table({"TOPIC", ">PARTITION", ">LSO", ">END", "HELD BY"});
   for (const auto& [key, state] : states) {
     table.add({printable(key.topic), fmt::to_string(key.index), fmt::to_string(state.stable), fmt::to_string(state.end),
                holder_name(state)});

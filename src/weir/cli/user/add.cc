@@ -27,22 +27,25 @@ using runtime::Task;
 namespace {
 
 constexpr std::string_view kUserAddPage =
-    R"(weir user add: gives a user a password, and prints the file that the user's clients need
+    R"(weir user add: create a user or change a password, and print the user's client.properties
 
 usage: weir user add NAME [options]
 
-  --password-file FILE        the password, in its first line; - is standard input (default: one is made up)
-  --read TOPIC                lets the user read it; 'orders.*' is each that begins so. May be given many times, as --write and --group
-  --write TOPIC               lets the user write to it
-  --group GROUP               with --read: consumer groups (default: each whose name begins with the user's)
-  --end-tokens                with a new password: the user's delegation tokens end, too
+  --password-file FILE        read the password from the first line of FILE; - means standard input
+                              (default: generate a password)
+  --read TOPIC                allow reading the topic; 'orders.*' matches a prefix; repeatable
+  --write TOPIC               allow writing to the topic; repeatable
+  --group GROUP               allow using the consumer group; repeatable (default with --read: all groups whose
+                              names start with NAME)
+  --expire-tokens             when changing a password, also expire the user's delegation tokens
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --command-config FILE       a client.properties that says who you are
-  --data-dir DIR              ask the node of yours that keeps its data there
-  --json                      one JSON object
+  --command-config FILE       client.properties file with credentials and TLS settings
+  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  --json                      print one JSON object
 
-Kafka's own clients take the file unchanged. A user that is there gets the new password, and the old one opens nothing any more;
-its open connections end within a second. Delegation tokens go on, so that programs do: --end-tokens is for a password that was stolen.
+Kafka clients can use the output unchanged. If the user exists, the new password replaces the old one and the user's
+open connections are closed within a second. Delegation tokens remain valid so that applications keep running; use
+--expire-tokens if the password was compromised.
 
 examples
   weir user add alice > alice.properties
@@ -61,15 +64,16 @@ struct UserAddArgs {
   bool ends_tokens = false;
 };
 
-constexpr std::string_view kExpireHint = "kafka-delegation-tokens.sh --expire ends them";
+constexpr std::string_view kExpireHint = "expire them with kafka-delegation-tokens.sh --expire";
 
 // For the person: the file that clients need is what the command prints.
 void report_tokens(const UserAddArgs& args, std::optional<int32_t> left) {
   if (!left && args.ends_tokens) {
-    fmt::print(stderr, "weir: the delegation tokens of {} go on, if there are any: {}\n", args.name, kExpireHint);
+    fmt::print(stderr, "weir: any delegation tokens of {} remain valid; {}\n", args.name, kExpireHint);
   } else if (left.value_or(0) > 0) {
-    fmt::print(stderr, "weir: {} of {} {} on with the new password: --end-tokens ends {}\n",
-               command::counted(*left, "delegation token"), args.name, *left == 1 ? "goes" : "go", *left == 1 ? "it" : "them");
+    fmt::print(stderr, "weir: {} of {} {} valid after the password change; use --expire-tokens to expire {}\n",
+               command::counted(*left, "delegation token"), args.name, *left == 1 ? "remains" : "remain",
+               *left == 1 ? "it" : "them");
   }
 }
 
@@ -127,7 +131,7 @@ Task<LoginListener> find_login_listener(ClientContext& context) {
 Task<Result<void>> add_user(ClientContext& context, UserAddArgs args) {
   if (args.name == "*" || args.name.find(':') != std::string::npos) {
     co_return fail(ErrorCode::kInvalidArgument,
-                   fmt::format("\"{}\" can be no user: rules take it for something else", args.name));
+                   fmt::format("invalid user name \"{}\": \"*\" and \":\" have a special meaning in ACLs", args.name));
   }
   auth::Secret password = generate_password(context.env.random);
   if (!args.password_file.empty()) {
@@ -162,7 +166,7 @@ std::function<int()> declare_user_add(OptionList& options) {
   options.texts("--read", args->reads);
   options.texts("--write", args->writes);
   options.texts("--group", args->groups);
-  options.flag("--end-tokens", args->ends_tokens);
+  options.flag("--expire-tokens,--end-tokens", args->ends_tokens);
   options.cluster(args->cluster);
   return [args] { return run_client(*args, args->cluster, &add_user); };
 }

@@ -19,14 +19,14 @@ using runtime::Task;
 
 namespace {
 
-constexpr std::string_view kUserListPage = R"(weir user list: who may log in with a password
+constexpr std::string_view kUserListPage = R"(weir user list: list the users that have a password
 
 usage: weir user list [options]
 
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --command-config FILE       a client.properties that says who you are
-  --data-dir DIR              ask the node of yours that keeps its data there
-  --json                      one JSON object a line
+  --command-config FILE       client.properties file with credentials and TLS settings
+  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  --json                      print one JSON object per line
 
 example
   weir user list

@@ -19,17 +19,17 @@ using runtime::Task;
 
 namespace {
 
-constexpr std::string_view kUserRemovePage = R"(weir user remove: takes a user's password away
+constexpr std::string_view kUserRemovePage = R"(weir user remove: delete a user's credentials
 
 usage: weir user remove NAME [options]
 
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --command-config FILE       a client.properties that says who you are
-  --data-dir DIR              ask the node of yours that keeps its data there
-  --json                      one JSON object
+  --command-config FILE       client.properties file with credentials and TLS settings
+  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  --json                      print one JSON object
 
-Open connections of the user end within a second, and so do delegation tokens. Views, alerts and sinks that the user made are paused until
-somebody else owns them: REASSIGN OWNED BY alice TO bob, in SQL.
+The user's connections are closed and delegation tokens expire within a second. Views, alerts and sinks owned by the
+user are paused until they are transferred to another user with the SQL statement REASSIGN OWNED BY alice TO bob.
 
 example
   weir user remove alice
@@ -44,7 +44,7 @@ Task<Result<void>> remove_user(ClientContext& context, UserRemoveArgs args) {
   WEIR_CO_TRY(const std::vector<client::User> users, co_await client::list_users(context.cluster, context.patience()));
   const auto found = std::ranges::find(users, args.name, &client::User::name);
   if (found == users.end()) {
-    co_return fail(ErrorCode::kInvalidArgument, fmt::format("there is no user {}: weir user list shows who there is", args.name));
+    co_return fail(ErrorCode::kInvalidArgument, fmt::format("user \"{}\" does not exist; see weir user list", args.name));
   }
   WEIR_CO_CHECK(co_await client::remove_user(context.cluster, *found, context.patience()));
   if (args.cluster.json)

@@ -7,15 +7,15 @@ using command::Command;
 
 namespace {
 
-constexpr std::string_view kUserPage = R"(weir user: who may log in to a cluster, Weir's or Kafka's
+constexpr std::string_view kUserPage = R"(weir user: manage the users of a Weir or Kafka cluster
 
 usage: weir user COMMAND [options]
 
-  add NAME                    gives a user a password, a new one too; prints what the user's clients need
-  list                        who there is
-  remove NAME                 takes the password away
+  add NAME                    create a user or change a password, and print the user's client.properties
+  list                        list users
+  remove NAME                 delete a user's credentials
 
-Listeners of SASL_PLAINTEXT ask for it: docs/security.md.
+Users authenticate on SASL_SSL and SASL_PLAINTEXT listeners; see docs/security.md.
 
 examples
   weir user add alice > alice.properties

@@ -109,11 +109,11 @@ bool Member::take_common(ErrorCode code, MonoTime now) {
     case ErrorCode::kNetworkException:
     case ErrorCode::kRequestTimedOut: retry_later(now); return true;
     case ErrorCode::kUnknownMemberId:
-      joining_for_ = "the coordinator does not know the member any more";
+      joining_for_ = "the coordinator no longer knows the member id";
       lose_membership(true);
       return true;
     case ErrorCode::kIllegalGeneration:
-      joining_for_ = "the member's generation is over";
+      joining_for_ = "the member's generation is outdated";
       lose_membership(false);
       return true;
     case ErrorCode::kCancelled: return true;
@@ -167,7 +167,7 @@ void Member::synced(ErrorCode code, std::string_view message, PartitionSet assig
     return;
   }
   if (code == ErrorCode::kRebalanceInProgress) {
-    joining_for_ = "the group began another rebalance";
+    joining_for_ = "the group started another rebalance";
     phase_ = Phase::kOutside;
     return;
   }
