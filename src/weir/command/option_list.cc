@@ -1,12 +1,12 @@
 #include "weir/command/option_list.h"
 
 #include <algorithm>
-#include <cctype>
 
 #include <fmt/format.h>
 
 #include <CLI/CLI.hpp>
 
+#include "weir/base/text.h"
 #include "weir/codec/compression.h"
 #include "weir/command/client_command.h"
 #include "weir/command/command_tree.h"
@@ -16,10 +16,8 @@ namespace {
 
 // The first of "--max,-n"; "COUNT" for a word that is told by its place.
 std::string typed_name(std::string_view name) {
-  std::string first(name.substr(0, name.find(',')));
-  if (first.starts_with('-')) return first;
-  std::ranges::transform(first, first.begin(), [](unsigned char c) { return static_cast<char>(std::toupper(c)); });
-  return first;
+  const std::string_view first = name.substr(0, name.find(','));
+  return first.starts_with('-') ? std::string(first) : ascii_upper(first);
 }
 
 // What was typed for option `name` as a number; what is wrong with it is the command line's error.

@@ -9,6 +9,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/codec/json_writer.h"
 #include "weir/command/exit_code.h"
 #include "weir/command/report.h"
 
@@ -52,6 +53,11 @@ bool flush_output() {
 bool write_output(std::string_view text) {
   std::fwrite(text.data(), 1, text.size(), stdout);
   return flush_output();
+}
+
+void print_json_line(codec::JsonWriter& json) {
+  const std::string line = json.take_line();
+  std::fwrite(line.data(), 1, line.size(), stdout);
 }
 
 int checked_exit_code(int code) {

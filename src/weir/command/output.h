@@ -7,6 +7,10 @@
 
 #include <string_view>
 
+namespace weir::codec {
+class JsonWriter;
+}
+
 namespace weir::command {
 
 // From now on. Once, before anything is printed.
@@ -15,6 +19,8 @@ void watch_output();
 bool flush_output();
 // Prints `text`, and writes it out.
 bool write_output(std::string_view text);
+// Prints the finished value in `json` as one line, and resets the writer.
+void print_json_line(codec::JsonWriter& json);
 // The exit code of a command that would end with `code`: when its output is lost it has failed, and that is said. A reader that
 // went away has seen enough: that is no failure.
 int checked_exit_code(int code);

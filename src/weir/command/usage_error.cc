@@ -1,12 +1,12 @@
 #include "weir/command/usage_error.h"
 
 #include <algorithm>
-#include <cctype>
 #include <optional>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "weir/base/text.h"
 #include "weir/command/command_tree.h"
 #include "weir/command/words.h"
 
@@ -29,10 +29,7 @@ bool is_positional(const CLI::Option& option) { return option.get_lnames().empty
 
 // As it is typed: "--from"; "NAME" for a word that is told by its place.
 std::string display_name(const CLI::Option& option) {
-  std::string name = option.get_name(is_positional(option));
-  if (is_positional(option))
-    std::ranges::transform(name, name.begin(), [](unsigned char c) { return static_cast<char>(std::toupper(c)); });
-  return name;
+  return is_positional(option) ? ascii_upper(option.get_name(true)) : option.get_name(false);
 }
 
 const CLI::Option* option_of(const CLI::App& at, const std::string& name) {

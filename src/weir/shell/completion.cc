@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/text.h"
 #include "weir/shell/commands.h"
 #include "weir/shell/statement_scan.h"
 
@@ -28,12 +29,6 @@ constexpr std::string_view kFunctions[] = {"abs(",          "age(",      "avg(",
                                            "substring(",    "sum(",      "to_char(", "to_timestamp(", "trim(",
                                            "upper("};
 
-std::string lower(std::string_view text) {
-  std::string out(text);
-  for (char& c : out) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  return out;
-}
-
 bool is_of_word(char c) {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_' || c == '$' || c == '.' ||
          c == '"' || static_cast<unsigned char>(c) >= 0x80;
@@ -47,7 +42,7 @@ std::vector<std::string> words_of(std::string_view text) {
     bool is_quoted = false;
     for (; end < text.size() && (is_quoted || is_of_word(text[end])); ++end) is_quoted = is_quoted != (text[end] == '"');
     if (end > i)
-      words.push_back(lower(text.substr(i, end - i)));
+      words.push_back(ascii_lower(text.substr(i, end - i)));
     else if (text[i] > ' ')
       words.emplace_back(1, text[i]);
     i = std::max(end, i + 1);
@@ -56,7 +51,7 @@ std::vector<std::string> words_of(std::string_view text) {
 }
 
 std::string without_quotes(std::string_view name) {
-  std::string out = lower(name);
+  std::string out = ascii_lower(name);
   std::erase(out, '"');
   return out;
 }
@@ -69,8 +64,8 @@ class CompletionBuilder {
   void add_words(std::span<const std::string_view> words) {
     const bool is_lowercase = std::ranges::any_of(typed_, [](char c) { return c >= 'a' && c <= 'z'; });
     for (const std::string_view word : words) {
-      if (!typed_.empty() && lower(word).starts_with(lower(typed_)))
-        found_.push_back(is_lowercase ? lower(word) : std::string(word));
+      if (!typed_.empty() && ascii_lower(word).starts_with(ascii_lower(typed_)))
+        found_.push_back(is_lowercase ? ascii_lower(word) : std::string(word));
     }
   }
   // Also where nothing was typed yet.
@@ -82,10 +77,10 @@ class CompletionBuilder {
   void add_relations() {
     const std::string start = without_quotes(typed_);
     for (const Relation& relation : relations_) {
-      const std::string schema = relation.schema.empty() ? "" : lower(relation.schema) + ".";
+      const std::string schema = relation.schema.empty() ? "" : ascii_lower(relation.schema) + ".";
       const bool is_inside = schema.empty() || start.starts_with(schema);
       if (!is_inside && schema.starts_with(start)) found_.push_back(sql_name(relation.schema) + ".");
-      if (is_inside && (schema + lower(relation.name)).starts_with(start)) found_.push_back(qualified_name(relation));
+      if (is_inside && (schema + ascii_lower(relation.name)).starts_with(start)) found_.push_back(qualified_name(relation));
     }
   }
   // Of the relations that the statement names; behind "events." too.
@@ -94,9 +89,9 @@ class CompletionBuilder {
     const std::string_view before = dot == std::string_view::npos ? std::string_view() : typed_.substr(0, dot + 1);
     const std::string start = without_quotes(typed_.substr(before.size()));
     for (const Relation& relation : relations_) {
-      if (std::ranges::find(statement, lower(qualified_name(relation))) == statement.end()) continue;
+      if (std::ranges::find(statement, ascii_lower(qualified_name(relation))) == statement.end()) continue;
       for (const ColumnName& column : relation.columns) {
-        if (lower(column.name).starts_with(start)) found_.push_back(std::string(before) + sql_name(column.name));
+        if (ascii_lower(column.name).starts_with(start)) found_.push_back(std::string(before) + sql_name(column.name));
       }
     }
   }

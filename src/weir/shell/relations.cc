@@ -5,6 +5,8 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/text.h"
+
 namespace weir::shell {
 namespace {
 
@@ -18,11 +20,6 @@ Result<Rows> fetch_rows(Client& client, std::string sql) {
   WEIR_CHECK(client.execute(std::move(sql), true, handler, kCatalogTimeout));
   if (!handler.error.empty()) return fail(ErrorCode::kInvalidRequest, std::move(handler.error));
   return std::move(handler.rows);
-}
-
-std::string lower(std::string text) {
-  for (char& c : text) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  return text;
 }
 
 constexpr std::string_view kTables =
@@ -39,7 +36,7 @@ Result<std::vector<Relation>> relations_of_schema(Client& client) {
   std::map<std::pair<std::string, std::string>, size_t> places;
   for (const std::vector<std::string>& row : tables) {
     places.emplace(std::pair(row[0], row[1]), relations.size());
-    const std::string kind = lower(row[2]);
+    const std::string kind = ascii_lower(row[2]);
     relations.push_back({.schema = row[0] == "public" ? "" : row[0],
                          .name = row[1],
                          .kind = kind == "base table" ? "table" : kind,

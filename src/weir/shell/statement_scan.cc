@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "weir/base/text.h"
+
 namespace weir::shell {
 namespace {
 
@@ -92,10 +94,7 @@ std::string first_word(std::string_view statement) {
   StatementScan scan;
   scan.advance(statement);
   std::string word;
-  for (size_t i = scan.begin(); i < statement.size() && is_letter(statement[i]); ++i) {
-    const char c = statement[i];
-    word += c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  }
+  for (size_t i = scan.begin(); i < statement.size() && is_letter(statement[i]); ++i) word += ascii_lower(statement[i]);
   return word;
 }
 

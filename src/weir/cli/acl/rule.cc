@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "weir/command/json_text.h"
+#include "weir/codec/json_writer.h"
 #include "weir/command/text_width.h"
 
 namespace weir::cli {
@@ -132,10 +132,11 @@ std::string text_of(const AclBinding& rule) {
 
 std::string json_of(const AclBinding& rule) {
   const RuleFields fields = fields_of(rule);
-  return fmt::format(R"({{"permission":"{}","principal":{},"host":{},"operation":"{}","type":"{}","name":{},"prefix":{}}})",
-                     fields.permission, command::json_string(rule.principal), command::json_string(rule.host), fields.operation,
-                     security::name_of(static_cast<ResourceType>(rule.resource_type)), command::json_string(rule.resource),
-                     rule.pattern_type == static_cast<int8_t>(PatternType::kPrefixed));
+  codec::JsonWriter json;
+  json.begin_object().field("permission", fields.permission).field("principal", rule.principal).field("host", rule.host);
+  json.field("operation", fields.operation).field("type", security::name_of(static_cast<ResourceType>(rule.resource_type)));
+  json.field("name", rule.resource).field("prefix", rule.pattern_type == static_cast<int8_t>(PatternType::kPrefixed));
+  return json.end_object().take();
 }
 
 std::vector<AclBinding> rules_to_read(const std::string& user, const std::vector<std::string>& topics,

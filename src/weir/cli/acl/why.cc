@@ -4,8 +4,10 @@
 #include <fmt/format.h>
 
 #include "weir/cli/acl/rule.h"
+#include "weir/codec/json_writer.h"
 #include "weir/command/client_command.h"
 #include "weir/command/command.h"
+#include "weir/command/output.h"
 #include "weir/security/acl_index.h"
 
 namespace weir::cli {
@@ -120,8 +122,9 @@ Task<Result<void>> explain_access(ClientContext& context, AclWhyArgs args) {
     if (other.is_allowed) verdict = std::move(other);
   }
   if (args.cluster.json) {
-    fmt::print("{{\"allowed\":{},\"why\":\"{}\",\"rule\":{}}}\n", verdict.is_allowed, verdict.why,
-               verdict.rule ? json_of(*verdict.rule) : "null");
+    codec::JsonWriter json;
+    json.begin_object().field("allowed", verdict.is_allowed).field("why", verdict.why);
+    command::print_json_line(json.key("rule").raw(verdict.rule ? json_of(*verdict.rule) : "null").end_object());
     co_return Result<void>();
   }
   fmt::print("{}: {}", verdict.is_allowed ? "yes" : "no", verdict.why);

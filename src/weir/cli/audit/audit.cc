@@ -2,8 +2,9 @@
 #include <fmt/format.h>
 
 #include "weir/cli/audit/records.h"
+#include "weir/codec/json_writer.h"
 #include "weir/command/command.h"
-#include "weir/command/json_text.h"
+#include "weir/command/output.h"
 #include "weir/command/terminal_output.h"
 #include "weir/command/text_width.h"
 #include "weir/command/when.h"
@@ -132,14 +133,20 @@ Task<Result<void>> verify_audit(ClientContext& context, AuditVerifyArgs args) {
     if (taken) return;
     ++faults;
     if (args.cluster.json)
-      fmt::print("{{\"offset\":{},\"fault\":{}}}\n", offset, command::json_string(taken.error().message()));
+      command::print_json_line(
+          codec::JsonWriter().begin_object().field("offset", offset).field("fault", taken.error().message()).end_object());
     else
       fmt::print("offset {}: {}\n", offset, printable(taken.error().message()));
   };
   WEIR_CO_CHECK(co_await read_audit(&context, {.kind = client::Start::Kind::kBeginning}, false, take));
   for (const auto& [node, end] : check.ends()) {
     if (args.cluster.json)
-      fmt::print("{{\"node\":{},\"records\":{},\"hash\":\"{}\"}}\n", node, end.number, end.hash);
+      command::print_json_line(codec::JsonWriter()
+                                   .begin_object()
+                                   .field("node", node)
+                                   .field("records", end.number)
+                                   .field("hash", end.hash)
+                                   .end_object());
     else
       fmt::print("node {}: record {}, {}\n", node, end.number, end.hash);
   }

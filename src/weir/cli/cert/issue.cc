@@ -5,8 +5,9 @@
 
 #include "weir/base/utf8.h"
 #include "weir/cli/cert/local_node.h"
+#include "weir/codec/json_writer.h"
 #include "weir/command/command.h"
-#include "weir/command/json_text.h"
+#include "weir/command/output.h"
 #include "weir/command/report.h"
 #include "weir/command/text_width.h"
 #include "weir/runtime/real/process.h"
@@ -81,8 +82,9 @@ Task<Result<void>> issue_certificate(runtime::Environment env, const CertIssueAr
   WEIR_CO_TRY(const std::vector<Bytes> chain, tls::certificates_in(as_bytes(pem), "", "it", ""));
   WEIR_CO_TRY(const tls::CertificateInfo facts, tls::certificate_info(chain.front()));
   if (args->is_json) {
-    fmt::print("{{\"principal\":{},\"until_ms\":{},\"sha256\":\"{}\",\"pem\":{}}}\n",
-               command::json_string("User:" + facts.subject), facts.until, facts.fingerprint, command::json_string(pem));
+    codec::JsonWriter json;
+    json.begin_object().field("principal", "User:" + facts.subject).field("until_ms", facts.until);
+    command::print_json_line(json.field("sha256", facts.fingerprint).field("pem", pem).end_object());
     co_return Result<void>();
   }
   fmt::print("{}", pem);

@@ -8,10 +8,11 @@
 
 #include "weir/cli/cert/local_node.h"
 #include "weir/client/bootstrap.h"
+#include "weir/codec/json_writer.h"
 #include "weir/command/client_file.h"
 #include "weir/command/client_properties.h"
 #include "weir/command/command.h"
-#include "weir/command/json_text.h"
+#include "weir/command/output.h"
 #include "weir/command/report.h"
 #include "weir/command/saved_login.h"
 #include "weir/command/text_width.h"
@@ -24,7 +25,6 @@
 namespace weir::cli {
 
 using command::Command;
-using command::json_string;
 using command::OptionList;
 using command::printable;
 using runtime::Task;
@@ -82,19 +82,18 @@ void print_certificate(const tls::CertificateInfo& facts, TimestampMs now) {
   fmt::print("{}\n", printable(facts.subject));
   if (!facts.names.empty()) fmt::print("  hosts       {}\n", printable(fmt::format("{}", fmt::join(facts.names, ", "))));
   fmt::print("  use         {}\n  signed by   {}\n  from        {}\n  until       {}\n  SHA-256     {}\n",
-             facts.is_authority ? "CA" : fmt::to_string(fmt::join(uses_of(facts), ", ")),
+             facts.is_ca ? "CA" : fmt::to_string(fmt::join(uses_of(facts), ", ")),
              facts.issuer == facts.subject ? "itself" : printable(facts.issuer), command::iso_text(facts.from).substr(0, 10),
              expiry_text(facts, now), facts.fingerprint);
 }
 
 void print_json(const tls::CertificateInfo& facts) {
-  std::vector<std::string> names;
-  for (const std::string& name : facts.names) names.push_back(json_string(printable(name)));
-  std::vector<std::string> uses;
-  for (const std::string_view use : uses_of(facts)) uses.push_back(json_string(use));
-  fmt::print("{{\"subject\":{},\"issuer\":{},\"names\":[{}],\"uses\":[{}],\"from_ms\":{},\"until_ms\":{},\"sha256\":\"{}\"}}\n",
-             json_string(printable(facts.subject)), json_string(printable(facts.issuer)), fmt::join(names, ","),
-             fmt::join(uses, ","), facts.from, facts.until, facts.fingerprint);
+  codec::JsonWriter json;
+  json.begin_object().field("subject", printable(facts.subject)).field("issuer", printable(facts.issuer));
+  json.key("names").begin_array();
+  for (const std::string& name : facts.names) json.value(printable(name));
+  json.end_array().key("uses").array(uses_of(facts)).field("from_ms", facts.from).field("until_ms", facts.until);
+  command::print_json_line(json.field("sha256", facts.fingerprint).end_object());
 }
 
 Result<tls::Chain> in_file(const std::string& file, const CertShowArgs& args) {

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/text.h"
 #include "weir/cli/cert/local_node.h"
 #include "weir/cli/cert/trust_stores.h"
 #include "weir/command/client_properties.h"
@@ -79,7 +80,7 @@ Result<std::vector<TrustedCa>> read_cas(const std::string& source) {
     WEIR_TRY(std::string pem, tls::pem_of(one));
     std::string name = "weir-";
     for (const char c : facts.fingerprint) {
-      if (c != ':' && name.size() < 5 + kNameDigits) name += static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+      if (c != ':' && name.size() < 5 + kNameDigits) name += ascii_lower(c);
     }
     found.push_back({std::move(name), std::move(pem)});
   }

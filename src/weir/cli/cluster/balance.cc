@@ -5,9 +5,11 @@
 #include <fmt/format.h>
 
 #include "weir/cli/cluster/state.h"
+#include "weir/codec/json_writer.h"
 #include "weir/command/amounts.h"
 #include "weir/command/command.h"
 #include "weir/command/confirm.h"
+#include "weir/command/output.h"
 
 namespace weir::cli {
 
@@ -152,8 +154,10 @@ Task<Result<void>> balance_cluster(ClientContext& context, ClusterBalanceArgs ar
     WEIR_CO_CHECK(co_await execute_balance(context, plan));
   }
   if (args.cluster.json) {
-    fmt::print("{{\"done\":{},\"topics_raised\":{},\"replicas_copied\":{},\"new_leaders\":{}}}\n", is_done, plan.raised.size(),
-               plan.placement.copied, plan.new_leaders);
+    codec::JsonWriter json;
+    json.begin_object().field("done", is_done).field("topics_raised", plan.raised.size());
+    json.field("replicas_copied", plan.placement.copied).field("new_leaders", plan.new_leaders);
+    command::print_json_line(json.end_object());
   } else if (!plan.has_work()) {
     fmt::print("nothing to do: replicas and leaders are balanced\n");
   } else if (is_done) {

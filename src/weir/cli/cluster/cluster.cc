@@ -6,10 +6,11 @@
 
 #include "weir/cli/cluster/state.h"
 #include "weir/client/admin_brokers.h"
+#include "weir/codec/json_writer.h"
 #include "weir/command/amounts.h"
 #include "weir/command/client_command.h"
 #include "weir/command/command.h"
-#include "weir/command/json_text.h"
+#include "weir/command/output.h"
 #include "weir/command/table.h"
 
 namespace weir::cli {
@@ -19,7 +20,6 @@ using command::ClientContext;
 using command::ClusterArgs;
 using command::Command;
 using command::counted;
-using command::json_string;
 using command::OptionList;
 using command::run_client;
 using command::Table;
@@ -82,52 +82,42 @@ struct ClusterReport {
   size_t partitions = 0;
 };
 
-std::string ids_text(const std::vector<BrokerId>& ids) { return fmt::format("{}", fmt::join(ids, ",")); }
+std::string broker_list(const std::vector<BrokerId>& ids) { return fmt::format("{}", fmt::join(ids, ",")); }
 
-std::string brokers_json(const ClusterReport& report) {
-  std::string text;
-  for (const client::RegisteredBroker& broker : report.state.brokers) {
-    std::string dirs;
-    for (const client::LogDir& dir : report.facts.at(broker.id).dirs) {
-      dirs += fmt::format("{}{{\"dir\":{},\"offline\":{},\"cordoned\":{},\"bytes\":{},\"total_bytes\":{},\"usable_bytes\":{}}}",
-                          dirs.empty() ? "" : ",", json_string(dir.path), dir.is_offline, dir.is_cordoned, dir.bytes,
-                          dir.total_bytes, dir.usable_bytes);
-    }
-    const Counts& counts = report.counts.at(broker.id);
-    text += fmt::format(
-        "{}{{\"id\":{},\"host\":{},\"port\":{},\"rack\":{},\"fenced\":{},\"leads\":{},\"replicas\":{},\"log_dirs\":[{}]}}",
-        text.empty() ? "" : ",", broker.id, json_string(broker.endpoint.host), broker.endpoint.port,
-        broker.rack ? json_string(*broker.rack) : "null", broker.is_fenced, counts.leads, counts.replica_count, dirs);
+void write_broker(codec::JsonWriter& json, const ClusterReport& report, const client::RegisteredBroker& broker) {
+  const Counts& counts = report.counts.at(broker.id);
+  json.begin_object().field("id", broker.id).field("host", broker.endpoint.host).field("port", broker.endpoint.port);
+  json.field("rack", broker.rack).field("fenced", broker.is_fenced);
+  json.field("leads", counts.leads).field("replicas", counts.replica_count).key("log_dirs").begin_array();
+  for (const client::LogDir& dir : report.facts.at(broker.id).dirs) {
+    json.begin_object().field("dir", dir.path).field("offline", dir.is_offline).field("cordoned", dir.is_cordoned);
+    json.field("bytes", dir.bytes).field("total_bytes", dir.total_bytes).field("usable_bytes", dir.usable_bytes).end_object();
   }
-  return text;
-}
-
-std::string voters_json(const client::QuorumState& quorum) {
-  std::string text;
-  for (const client::QuorumReplica& voter : quorum.voters) {
-    text += fmt::format("{}{{\"id\":{},\"leader\":{},\"lag\":{},\"caught_up\":{}}}", text.empty() ? "" : ",", voter.id,
-                        voter.id == quorum.leader, quorum.lag_of(voter), quorum.is_caught_up(voter));
-  }
-  return text;
+  json.end_array().end_object();
 }
 
 void print_json(const ClusterReport& report) {
-  std::string under_replicated;
-  for (const auto& [topic, partition] : under_replicated_partitions(report.state)) {
-    under_replicated += fmt::format("{}{{\"topic\":{},\"partition\":{},\"leader\":{},\"replicas\":[{}],\"in_sync\":[{}]}}",
-                                    under_replicated.empty() ? "" : ",", json_string(topic), partition.index, partition.leader,
-                                    ids_text(partition.replicas), ids_text(partition.isr));
+  const ClusterState& state = report.state;
+  codec::JsonWriter json;
+  json.begin_object().field("cluster", report.cluster_id).field("controller", report.controller);
+  json.field("features", report.features).field("topics", state.topics.size()).field("partitions", report.partitions);
+  json.key("brokers").begin_array();
+  for (const client::RegisteredBroker& broker : state.brokers) write_broker(json, report, broker);
+  json.end_array().key("voters").begin_array();
+  for (const client::QuorumReplica& voter : state.quorum.voters) {
+    json.begin_object().field("id", voter.id).field("leader", voter.id == state.quorum.leader);
+    json.field("lag", state.quorum.lag_of(voter)).field("caught_up", state.quorum.is_caught_up(voter)).end_object();
   }
-  std::string few;
-  for (const auto& [topic, replica_count] : topics_below_default_replication(report.state)) {
-    few += fmt::format("{}{{\"topic\":{},\"replicas\":{}}}", few.empty() ? "" : ",", json_string(topic), replica_count);
+  json.end_array().key("not_in_sync").begin_array();
+  for (const auto& [topic, partition] : under_replicated_partitions(state)) {
+    json.begin_object().field("topic", topic).field("partition", partition.index).field("leader", partition.leader);
+    json.key("replicas").array(partition.replicas).key("in_sync").array(partition.isr).end_object();
   }
-  fmt::print(
-      "{{\"cluster\":{},\"controller\":{},\"features\":{},\"topics\":{},\"partitions\":{},\"brokers\":[{}],\"voters\":[{}],"
-      "\"not_in_sync\":[{}],\"replicas_of_new_topics\":{},\"topics_with_fewer\":[{}]}}\n",
-      json_string(report.cluster_id), report.controller, json_string(report.features), report.state.topics.size(),
-      report.partitions, brokers_json(report), voters_json(report.state.quorum), under_replicated,
-      report.state.default_replication_factor, few);
+  json.end_array().field("replicas_of_new_topics", state.default_replication_factor).key("topics_with_fewer").begin_array();
+  for (const auto& [topic, replica_count] : topics_below_default_replication(state)) {
+    json.begin_object().field("topic", topic).field("replicas", replica_count).end_object();
+  }
+  command::print_json_line(json.end_array().end_object());
 }
 
 // "broker, voter": a node may be several things.
@@ -192,7 +182,7 @@ void print_problems(const ClusterState& state) {
     for (size_t i = 0; i < std::min(under_replicated.size(), kPartitionsShownMax); ++i) {
       const client::Partition& one = under_replicated[i].partition;
       table.add({under_replicated[i].topic, fmt::to_string(one.index),
-                 one.leader == kNoBroker ? "none" : fmt::to_string(one.leader), ids_text(one.replicas), ids_text(one.isr)});
+                 one.leader == kNoBroker ? "none" : fmt::to_string(one.leader), broker_list(one.replicas), broker_list(one.isr)});
     }
     table.print();
     if (under_replicated.size() > kPartitionsShownMax) fmt::print("and {} more\n", under_replicated.size() - kPartitionsShownMax);

@@ -4,12 +4,13 @@
 #include <fmt/format.h>
 
 #include "weir/auth/invitation.h"
+#include "weir/codec/json_writer.h"
 #include "weir/command/amounts.h"
 #include "weir/command/client_properties.h"
 #include "weir/command/command.h"
 #include "weir/command/data_dir.h"
 #include "weir/command/exit_code.h"
-#include "weir/command/json_text.h"
+#include "weir/command/output.h"
 #include "weir/command/report.h"
 #include "weir/runtime/real/process.h"
 #include "weir/tls/certificate_authority.h"
@@ -18,7 +19,6 @@ namespace weir::cli {
 
 using command::Command;
 using command::duration_text;
-using command::json_string;
 using command::OptionList;
 using command::report;
 using command::report_hint;
@@ -79,7 +79,12 @@ Task<int> print_invitation(runtime::Environment& env, const ClusterInviteArgs* a
     co_return command::kFailed;
   }
   if (args->is_json) {
-    fmt::print("{{\"secret\":{},\"until_ms\":{},\"join\":{}}}\n", json_string(secret->reveal()), until, json_string(address));
+    command::print_json_line(codec::JsonWriter()
+                                 .begin_object()
+                                 .field("secret", secret->reveal())
+                                 .field("until_ms", until)
+                                 .field("join", address)
+                                 .end_object());
     co_return command::kDone;
   }
   fmt::print("{}\n", secret->reveal());

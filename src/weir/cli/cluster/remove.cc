@@ -4,9 +4,11 @@
 #include <fmt/format.h>
 
 #include "weir/cli/cluster/state.h"
+#include "weir/codec/json_writer.h"
 #include "weir/command/amounts.h"
 #include "weir/command/command.h"
 #include "weir/command/confirm.h"
+#include "weir/command/output.h"
 
 namespace weir::cli {
 
@@ -166,7 +168,8 @@ Task<Result<void>> remove_node(ClientContext& context, ClusterRemoveArgs args) {
   if (!is_wanted) co_return Result<void>();
   WEIR_CO_CHECK(co_await execute_removal(context, plan, id, state.broker(id) != nullptr, is_voter));
   if (args.cluster.json) {
-    fmt::print("{{\"removed\":{},\"replicas_copied\":{}}}\n", id, plan.copied);
+    command::print_json_line(
+        codec::JsonWriter().begin_object().field("removed", id).field("replicas_copied", plan.copied).end_object());
   } else {
     fmt::print("node {} was removed from the cluster; stop it if it is still running\n", id);
   }

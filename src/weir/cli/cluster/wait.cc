@@ -2,9 +2,10 @@
 #include <fmt/format.h>
 
 #include "weir/cli/cluster/state.h"
+#include "weir/codec/json_writer.h"
 #include "weir/command/amounts.h"
 #include "weir/command/command.h"
-#include "weir/command/json_text.h"
+#include "weir/command/output.h"
 #include "weir/command/progress.h"
 
 namespace weir::cli {
@@ -13,7 +14,6 @@ using command::ClientContext;
 using command::ClusterArgs;
 using command::Command;
 using command::duration_text;
-using command::json_string;
 using command::OptionList;
 using command::run_client;
 using runtime::Task;
@@ -71,8 +71,12 @@ Task<Result<void>> wait_for_cluster(ClientContext& context, ClusterWaitArgs args
   progress.finish();
   const Duration took = executor.now() - began;
   if (args.cluster.json) {
-    fmt::print("{{\"in_sync\":{},\"waited_ms\":{},\"missing\":{}}}\n", missing.empty(), took.count() / 1'000'000,
-               json_string(missing));
+    command::print_json_line(codec::JsonWriter()
+                                 .begin_object()
+                                 .field("in_sync", missing.empty())
+                                 .field("waited_ms", took.count() / 1'000'000)
+                                 .field("missing", missing)
+                                 .end_object());
   }
   if (!missing.empty())
     co_return fail(ErrorCode::kDeadlineExceeded, fmt::format("still not in sync after {}: {}", duration_text(took), missing));

@@ -2,8 +2,10 @@
 #include <fmt/format.h>
 
 #include "weir/cli/config/target.h"
+#include "weir/codec/json_writer.h"
 #include "weir/command/amounts.h"
 #include "weir/command/command.h"
+#include "weir/command/output.h"
 #include "weir/command/words.h"
 
 namespace weir::cli {
@@ -53,7 +55,7 @@ Task<Result<void>> set_options(ClientContext& context, ConfigSetArgs args) {
     co_return fail(std::move(explained));
   }
   if (args.cluster.json)
-    fmt::print("{{\"changed\":{}}}\n", count);
+    command::print_json_line(codec::JsonWriter().begin_object().field("changed", count).end_object());
   else
     fmt::print("changed {} of {} {}\n", counted(count, "option"), args.target.type, args.target.name);
   co_return Result<void>();

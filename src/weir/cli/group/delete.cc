@@ -4,9 +4,10 @@
 #include <fmt/format.h>
 
 #include "weir/client/admin_groups.h"
+#include "weir/codec/json_writer.h"
 #include "weir/command/command.h"
 #include "weir/command/group_command.h"
-#include "weir/command/json_text.h"
+#include "weir/command/output.h"
 #include "weir/command/text_width.h"
 
 namespace weir::cli {
@@ -17,7 +18,6 @@ using command::Command;
 using command::find_group;
 using command::find_partitions;
 using command::in_use_error;
-using command::json_string;
 using command::OptionList;
 using command::printable;
 using command::run_client;
@@ -60,7 +60,8 @@ Task<Result<void>> delete_group_offsets(ClientContext& context, std::string name
   }
   WEIR_CO_CHECK(Result<void>(deleted));
   if (args.cluster.json)
-    fmt::print("{{\"group\":{},\"positions_deleted\":{}}}\n", json_string(name), partitions.size());
+    command::print_json_line(
+        codec::JsonWriter().begin_object().field("group", name).field("positions_deleted", partitions.size()).end_object());
   else
     fmt::print("deleted {} offset{} of group {}\n", partitions.size(), partitions.size() == 1 ? "" : "s", printable(name));
   co_return Result<void>();
@@ -86,7 +87,7 @@ Task<Result<void>> delete_groups(ClientContext& context, GroupDeleteArgs args) {
       co_return fail(in_use_error(group, "it was not deleted"));
     WEIR_CO_CHECK(Result<void>(deleted));
     if (args.cluster.json)
-      fmt::print("{{\"group\":{},\"deleted\":true}}\n", json_string(name));
+      command::print_json_line(codec::JsonWriter().begin_object().field("group", name).field("deleted", true).end_object());
     else
       fmt::print("deleted group {}\n", printable(name));
   }

@@ -4,9 +4,10 @@
 #include <fmt/format.h>
 
 #include "weir/client/admin_groups.h"
+#include "weir/codec/json_writer.h"
 #include "weir/command/command.h"
 #include "weir/command/group_command.h"
-#include "weir/command/json_text.h"
+#include "weir/command/output.h"
 #include "weir/command/table.h"
 #include "weir/command/text_width.h"
 
@@ -15,7 +16,6 @@ namespace weir::cli {
 using command::ClientContext;
 using command::ClusterArgs;
 using command::Command;
-using command::json_string;
 using command::OptionList;
 using command::printable;
 using command::run_client;
@@ -50,8 +50,9 @@ Task<Result<void>> list_groups(ClientContext& context, GroupListArgs args) {
   for (const client::ListedGroup& group : groups) {
     if (!args.states.empty() && std::ranges::find(args.states, group.state) == args.states.end()) continue;
     if (args.cluster.json) {
-      fmt::print("{{\"group\":{},\"state\":{},\"type\":{},\"protocol\":{},\"coordinator\":{}}}\n", json_string(group.name),
-                 json_string(group.state), json_string(group.type), json_string(group.protocol_type), group.coordinator);
+      codec::JsonWriter json;
+      json.begin_object().field("group", group.name).field("state", group.state).field("type", group.type);
+      command::print_json_line(json.field("protocol", group.protocol_type).field("coordinator", group.coordinator).end_object());
       continue;
     }
     const auto word = [](const std::string& text) { return text.empty() ? std::string("-") : printable(text); };

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/text.h"
 #include "weir/cli/login/server_probe.h"
 #include "weir/cli/login/terminal.h"
 #include "weir/client/bootstrap.h"
@@ -63,7 +64,7 @@ struct LoginArgs {
 std::string bare_fingerprint(std::string_view typed) {
   std::string bare;
   for (const char c : typed) {
-    if (c != ':' && c != ' ') bare += static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
+    if (c != ':' && c != ' ') bare += ascii_upper(c);
   }
   return bare;
 }

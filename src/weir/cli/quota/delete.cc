@@ -4,8 +4,10 @@
 #include <fmt/format.h>
 
 #include "weir/cli/quota/entity.h"
+#include "weir/codec/json_writer.h"
 #include "weir/command/amounts.h"
 #include "weir/command/command.h"
+#include "weir/command/output.h"
 
 namespace weir::cli {
 
@@ -50,7 +52,7 @@ Task<Result<void>> delete_quotas(ClientContext& context, QuotaDeleteArgs args) {
   const size_t count = quotas.size();
   WEIR_CO_CHECK(co_await client::alter_quotas(context.cluster, entity, std::move(quotas), context.patience()));
   if (args.cluster.json)
-    fmt::print("{{\"deleted\":{}}}\n", count);
+    command::print_json_line(codec::JsonWriter().begin_object().field("deleted", count).end_object());
   else
     fmt::print("deleted {} of {}\n", command::counted(count, "quota"), quota_entity_text(entity));
   co_return Result<void>();

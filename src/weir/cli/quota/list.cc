@@ -2,9 +2,10 @@
 #include <fmt/format.h>
 
 #include "weir/cli/quota/entity.h"
+#include "weir/codec/json_writer.h"
 #include "weir/command/amounts.h"
 #include "weir/command/command.h"
-#include "weir/command/json_text.h"
+#include "weir/command/output.h"
 #include "weir/command/table.h"
 
 namespace weir::cli {
@@ -12,7 +13,6 @@ namespace weir::cli {
 using command::ClientContext;
 using command::ClusterArgs;
 using command::Command;
-using command::json_string;
 using command::OptionList;
 using command::run_client;
 using command::Table;
@@ -45,12 +45,11 @@ Task<Result<void>> list_quotas(ClientContext& context, ClusterArgs args) {
   Table table({"ENTITY", "QUOTA", ">LIMIT"});
   for (const client::QuotaEntry& entry : entries) {
     if (args.json) {
-      std::string line;
-      for (const auto& [type, name] : entry.entity)
-        line += fmt::format("{}:{},", json_string(type), name ? json_string(*name) : "null");
-      for (const auto& [quota, value] : entry.quotas) line += fmt::format("{}:{},", json_string(quota), value);
-      line.pop_back();
-      fmt::print("{{{}}}\n", line);
+      codec::JsonWriter json;
+      json.begin_object();
+      for (const auto& [type, name] : entry.entity) json.field(type, name);
+      for (const auto& [quota, value] : entry.quotas) json.field(quota, value);
+      command::print_json_line(json.end_object());
       continue;
     }
     for (const auto& [quota, value] : entry.quotas) table.add({quota_entity_text(entry.entity), quota, amount_of(quota, value)});

@@ -2,9 +2,10 @@
 #include <fmt/format.h>
 
 #include "weir/cli/quota/entity.h"
+#include "weir/codec/json_writer.h"
 #include "weir/command/amounts.h"
 #include "weir/command/command.h"
-#include "weir/command/json_text.h"
+#include "weir/command/output.h"
 
 namespace weir::cli {
 
@@ -71,7 +72,7 @@ Task<Result<void>> set_quotas(ClientContext& context, QuotaSetArgs args) {
   const size_t count = quotas.size();
   WEIR_CO_CHECK(co_await client::alter_quotas(context.cluster, entity, std::move(quotas), context.patience()));
   if (args.cluster.json)
-    fmt::print("{{\"changed\":{}}}\n", count);
+    command::print_json_line(codec::JsonWriter().begin_object().field("changed", count).end_object());
   else
     fmt::print("set {} for {}\n", command::counted(count, "quota"), quota_entity_text(entity));
   co_return Result<void>();

@@ -1,9 +1,10 @@
 // weir topic alter.
 #include <fmt/format.h>
 
+#include "weir/codec/json_writer.h"
 #include "weir/command/client_command.h"
 #include "weir/command/command.h"
-#include "weir/command/json_text.h"
+#include "weir/command/output.h"
 #include "weir/command/words.h"
 
 namespace weir::cli {
@@ -13,7 +14,6 @@ using command::ClusterArgs;
 using command::Command;
 using command::explain_topic_error;
 using command::find_topic;
-using command::json_string;
 using command::OptionList;
 using command::parse_options;
 using command::run_client;
@@ -72,7 +72,7 @@ Task<Result<void>> alter_topic(ClientContext& context, TopicAlterArgs args) {
     }
   }
   if (args.cluster.json)
-    fmt::print("{{\"altered\":{}}}\n", json_string(args.name));
+    command::print_json_line(codec::JsonWriter().begin_object().field("altered", args.name).end_object());
   else
     fmt::print("altered topic {}\n", args.name);
   co_return Result<void>();

@@ -1,9 +1,10 @@
 // weir topic create.
 #include <fmt/format.h>
 
+#include "weir/codec/json_writer.h"
 #include "weir/command/client_command.h"
 #include "weir/command/command.h"
-#include "weir/command/json_text.h"
+#include "weir/command/output.h"
 #include "weir/command/words.h"
 
 namespace weir::cli {
@@ -12,7 +13,6 @@ using command::ClientContext;
 using command::ClusterArgs;
 using command::Command;
 using command::explain_topic_error;
-using command::json_string;
 using command::OptionList;
 using command::parse_options;
 using command::run_client;
@@ -67,8 +67,9 @@ Task<Result<void>> create_topics(ClientContext& context, TopicCreateArgs args) {
     topic.name = name;
     WEIR_CO_TRY(const client::CreatedTopic made, co_await create_one(context, topic, args.dry_run));
     if (args.cluster.json) {
-      fmt::print("{{\"topic\":{},\"id\":\"{}\",\"partitions\":{},\"replicas\":{}}}\n", json_string(name), made.id,
-                 made.partitions, made.replication_factor);
+      codec::JsonWriter json;
+      json.begin_object().field("topic", name).field("id", made.id.text()).field("partitions", made.partitions);
+      command::print_json_line(json.field("replicas", made.replication_factor).end_object());
     } else {
       fmt::print("{} topic {}", args.dry_run ? "would create" : "created", name);
       if (made.partitions >= 0)

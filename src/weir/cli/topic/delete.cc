@@ -3,9 +3,10 @@
 
 #include <fmt/format.h>
 
+#include "weir/codec/json_writer.h"
 #include "weir/command/client_command.h"
 #include "weir/command/command.h"
-#include "weir/command/json_text.h"
+#include "weir/command/output.h"
 
 namespace weir::cli {
 
@@ -13,7 +14,6 @@ using command::ClientContext;
 using command::ClusterArgs;
 using command::Command;
 using command::explain_topic_error;
-using command::json_string;
 using command::OptionList;
 using command::run_client;
 using runtime::Task;
@@ -58,7 +58,7 @@ Task<Result<void>> delete_topics(ClientContext& context, TopicDeleteArgs args) {
       co_return fail(std::move(explained));
     }
     if (args.cluster.json)
-      fmt::print("{{\"deleted\":{}}}\n", json_string(name));
+      command::print_json_line(codec::JsonWriter().begin_object().field("deleted", name).end_object());
     else
       fmt::print("deleted topic {}\n", name);
   }

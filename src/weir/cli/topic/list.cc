@@ -3,9 +3,10 @@
 
 #include <fmt/format.h>
 
+#include "weir/codec/json_writer.h"
 #include "weir/command/client_command.h"
 #include "weir/command/command.h"
-#include "weir/command/json_text.h"
+#include "weir/command/output.h"
 #include "weir/command/table.h"
 
 namespace weir::cli {
@@ -13,7 +14,6 @@ namespace weir::cli {
 using command::ClientContext;
 using command::ClusterArgs;
 using command::Command;
-using command::json_string;
 using command::OptionList;
 using command::run_client;
 using command::Table;
@@ -57,11 +57,10 @@ Task<Result<void>> list_topics(ClientContext& context, TopicListArgs args) {
     const auto under_replicated = std::ranges::count_if(
         topic->partitions, [](const client::Partition& one) { return one.isr.size() < one.replicas.size(); });
     if (args.cluster.json) {
-      fmt::print(
-          "{{\"topic\":{},\"id\":\"{}\",\"partitions\":{},\"replicas\":{},\"internal\":{},\"offline\":{},\"under_replicated\":{}}"
-          "}\n",
-          json_string(topic->name), topic->id, topic->partitions.size(), replicas_of(*topic), topic->is_internal, offline,
-          under_replicated);
+      codec::JsonWriter json;
+      json.begin_object().field("topic", topic->name).field("id", topic->id.text()).field("partitions", topic->partitions.size());
+      json.field("replicas", replicas_of(*topic)).field("internal", topic->is_internal).field("offline", offline);
+      command::print_json_line(json.field("under_replicated", under_replicated).end_object());
       continue;
     }
     const std::string state = offline > 0            ? fmt::format("{} without leader", offline)

@@ -8,9 +8,10 @@
 #include <fmt/format.h>
 
 #include "weir/cli/txn/target.h"
+#include "weir/codec/json_writer.h"
 #include "weir/command/amounts.h"
 #include "weir/command/command.h"
-#include "weir/command/json_text.h"
+#include "weir/command/output.h"
 #include "weir/command/text_width.h"
 
 namespace weir::cli {
@@ -22,7 +23,6 @@ using command::ClientContext;
 using command::ClusterArgs;
 using command::Command;
 using command::duration_text;
-using command::json_string;
 using command::OptionList;
 using command::printable;
 using command::run_client;
@@ -66,7 +66,7 @@ Task<Result<void>> abort_by_id(ClientContext& context, TransactionDescription on
   }
   WEIR_CO_CHECK(co_await client::TransactionAdmin(context.cluster).fence(one, context.patience()));
   if (as_json)
-    fmt::print("{{\"id\":{},\"aborted\":true}}\n", json_string(one.id));
+    command::print_json_line(codec::JsonWriter().begin_object().field("id", one.id).field("aborted", true).end_object());
   else
     fmt::print("aborted the transaction of {}; its producer {} is fenced\n", printable(one.id), one.producer.id);
   co_return Result<void>();
@@ -110,12 +110,14 @@ Task<Result<void>> abort_orphan(ClientContext& context, PartitionKey key, OpenTr
   if (open.empty() || !(open.front() == orphan))
     co_return fail(ErrorCode::kInvalidTxnState, fmt::format("{}: the transaction has already ended", name));
   WEIR_CO_CHECK(co_await admin.write_abort(key, orphan, context.patience()));
-  if (as_json)
-    fmt::print("{{\"topic\":{},\"partition\":{},\"producer\":{},\"aborted\":true}}\n", json_string(key.topic), key.index,
-               orphan.producer.id);
-  else
+  if (as_json) {
+    codec::JsonWriter json;
+    json.begin_object().field("topic", key.topic).field("partition", key.index).field("producer", orphan.producer.id);
+    command::print_json_line(json.field("aborted", true).end_object());
+  } else {
     fmt::print("aborted the hanging transaction of producer {} in {}, which started at offset {}\n", orphan.producer.id,
                printable(name), orphan.first);
+  }
   co_return Result<void>();
 }
 

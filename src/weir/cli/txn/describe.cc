@@ -2,10 +2,11 @@
 #include <fmt/format.h>
 
 #include "weir/cli/txn/target.h"
+#include "weir/codec/json_writer.h"
 #include "weir/command/amounts.h"
 #include "weir/command/command.h"
 #include "weir/command/group_command.h"
-#include "weir/command/json_text.h"
+#include "weir/command/output.h"
 #include "weir/command/text_width.h"
 
 namespace weir::cli {
@@ -14,7 +15,6 @@ using client::TransactionDescription;
 using command::ClientContext;
 using command::ClusterArgs;
 using command::Command;
-using command::json_string;
 using command::OptionList;
 using command::printable;
 using command::run_client;
@@ -48,16 +48,15 @@ void print_transaction(const TransactionDescription& one, TimestampMs now) {
 }
 
 void print_transaction_json(const TransactionDescription& one) {
-  std::string partitions;
+  codec::JsonWriter json;
+  json.begin_object().field("id", one.id).field("state", one.state).field("producer", one.producer.id);
+  json.field("epoch", one.producer.epoch).field("timeout_ms", one.timeout / 1ms);
+  json.field("started", one.started == kNoTimestamp ? std::nullopt : std::optional(one.started));
+  json.field("coordinator", one.coordinator.text()).key("partitions").begin_array();
   for (const client::PartitionKey& key : one.partitions) {
-    partitions +=
-        fmt::format("{}{{\"topic\":{},\"partition\":{}}}", partitions.empty() ? "" : ",", json_string(key.topic), key.index);
+    json.begin_object().field("topic", key.topic).field("partition", key.index).end_object();
   }
-  fmt::print(
-      "{{\"id\":{},\"state\":{},\"producer\":{},\"epoch\":{},\"timeout_ms\":{},\"started\":{},\"coordinator\":{},\"partitions\":["
-      "{}]}}\n",
-      json_string(one.id), json_string(one.state), one.producer.id, one.producer.epoch, one.timeout / 1ms,
-      one.started == kNoTimestamp ? "null" : fmt::to_string(one.started), json_string(one.coordinator.text()), partitions);
+  command::print_json_line(json.end_array().end_object());
 }
 
 Task<Result<void>> describe_transactions(ClientContext& context, TxnDescribeArgs args) {

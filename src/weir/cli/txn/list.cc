@@ -2,8 +2,9 @@
 #include <fmt/format.h>
 
 #include "weir/cli/txn/target.h"
+#include "weir/codec/json_writer.h"
 #include "weir/command/command.h"
-#include "weir/command/json_text.h"
+#include "weir/command/output.h"
 #include "weir/command/table.h"
 #include "weir/command/text_width.h"
 
@@ -12,7 +13,6 @@ namespace weir::cli {
 using command::ClientContext;
 using command::ClusterArgs;
 using command::Command;
-using command::json_string;
 using command::OptionList;
 using command::printable;
 using command::run_client;
@@ -49,8 +49,9 @@ Task<Result<void>> list_transactions(ClientContext& context, TxnListArgs args) {
   for (const client::ListedTransaction& one : known) {
     if (args.open && !client::is_open_state(one.state)) continue;
     if (args.cluster.json) {
-      fmt::print("{{\"id\":{},\"state\":{},\"producer\":{},\"coordinator\":{}}}\n", json_string(one.id), json_string(one.state),
-                 one.producer, one.coordinator);
+      codec::JsonWriter json;
+      json.begin_object().field("id", one.id).field("state", one.state).field("producer", one.producer);
+      command::print_json_line(json.field("coordinator", one.coordinator).end_object());
     } else {
       table.add({printable(one.id), one.state, fmt::to_string(one.producer), fmt::to_string(one.coordinator)});
     }

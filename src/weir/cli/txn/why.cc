@@ -2,9 +2,10 @@
 #include <fmt/format.h>
 
 #include "weir/cli/txn/target.h"
+#include "weir/codec/json_writer.h"
 #include "weir/command/amounts.h"
 #include "weir/command/command.h"
-#include "weir/command/json_text.h"
+#include "weir/command/output.h"
 #include "weir/command/table.h"
 #include "weir/command/text_width.h"
 #include "weir/command/when.h"
@@ -18,7 +19,6 @@ using command::ClusterArgs;
 using command::Command;
 using command::count_text;
 using command::duration_text;
-using command::json_string;
 using command::OptionList;
 using command::printable;
 using command::run_client;
@@ -84,18 +84,20 @@ void print_partition(const PartitionKey& key, const PartitionTxnState& state, Ti
   fmt::print("to abort it now, run: weir txn abort {}\n", state.holder ? printable(state.holder->id) : name);
 }
 
-std::string json_of_state(const PartitionKey& key, const PartitionTxnState& state) {
-  std::string holder = "null";
-  if (!state.open.empty()) {
-    const client::OpenTransaction& oldest = state.open.front();
-    const auto number = [&](auto value) { return state.holder ? fmt::to_string(value) : std::string("null"); };
-    holder = fmt::format("{{\"id\":{},\"producer\":{},\"epoch\":{},\"last_written\":{},\"started\":{},\"timeout_ms\":{}}}",
-                         state.holder ? json_string(state.holder->id) : "null", oldest.producer.id, oldest.producer.epoch,
-                         oldest.last_written, number(state.holder ? state.holder->started : 0),
-                         number(state.holder ? state.holder->timeout / 1ms : 0));
+void write_partition_state(codec::JsonWriter& json, const PartitionKey& key, const PartitionTxnState& state) {
+  json.begin_object().field("topic", key.topic).field("partition", key.index);
+  json.field("stable", state.stable).field("end", state.end).field("open", state.open.size()).key("held_by");
+  if (state.open.empty()) {
+    json.null().end_object();
+    return;
   }
-  return fmt::format("{{\"topic\":{},\"partition\":{},\"stable\":{},\"end\":{},\"open\":{},\"held_by\":{}}}",
-                     json_string(key.topic), key.index, state.stable, state.end, state.open.size(), holder);
+  const client::OpenTransaction& oldest = state.open.front();
+  const std::optional<TransactionDescription>& holder = state.holder;
+  json.begin_object().field("id", holder.transform([](const auto& one) { return one.id; }));
+  json.field("producer", oldest.producer.id).field("epoch", oldest.producer.epoch).field("last_written", oldest.last_written);
+  json.field("started", holder.transform([](const auto& one) { return one.started; }));
+  json.field("timeout_ms", holder.transform([](const auto& one) { return one.timeout / 1ms; }));
+  json.end_object().end_object();
 }
 
 Task<Result<void>> explain_id(ClientContext& context, TransactionDescription one, bool as_json) {
@@ -106,9 +108,10 @@ Task<Result<void>> explain_id(ClientContext& context, TransactionDescription one
     states.emplace_back(key, std::move(state));
   }
   if (as_json) {
-    std::string partitions;
-    for (const auto& [key, state] : states) partitions += (partitions.empty() ? "" : ",") + json_of_state(key, state);
-    fmt::print("{{\"id\":{},\"state\":{},\"partitions\":[{}]}}\n", json_string(one.id), json_string(one.state), partitions);
+    codec::JsonWriter json;
+    json.begin_object().field("id", one.id).field("state", one.state).key("partitions").begin_array();
+    for (const auto& [key, state] : states) write_partition_state(json, key, state);
+    command::print_json_line(json.end_array().end_object());
     co_return Result<void>();
   }
   if (!client::is_open_state(one.state)) {
@@ -133,10 +136,13 @@ Task<Result<void>> explain_wait(ClientContext& context, TxnWhyArgs args) {
   if (target.transaction) co_return co_await explain_id(context, std::move(*target.transaction), args.cluster.json);
   const PartitionKey key = *target.partition;
   WEIR_CO_TRY(const PartitionTxnState state, co_await fetch_txn_state(context, key));
-  if (args.cluster.json)
-    fmt::print("{}\n", json_of_state(key, state));
-  else
+  if (args.cluster.json) {
+    codec::JsonWriter json;
+    write_partition_state(json, key, state);
+    command::print_json_line(json);
+  } else {
     print_partition(key, state, context.env.clock.wall_ms());
+  }
   co_return Result<void>();
 }
 

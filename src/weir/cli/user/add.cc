@@ -7,12 +7,13 @@
 #include "weir/base/text.h"
 #include "weir/cli/acl/rule.h"
 #include "weir/client/admin_users.h"
+#include "weir/codec/json_writer.h"
 #include "weir/command/amounts.h"
 #include "weir/command/client_command.h"
 #include "weir/command/client_file.h"
 #include "weir/command/command.h"
 #include "weir/command/data_dir.h"
-#include "weir/command/json_text.h"
+#include "weir/command/output.h"
 #include "weir/command/whole_file.h"
 
 namespace weir::cli {
@@ -152,7 +153,8 @@ Task<Result<void>> add_user(ClientContext& context, UserAddArgs args) {
   const std::string properties =
       command::text_of({.bootstrap = listener.address, .protocol = listener.protocol, .identity = &identity, .ca_pem = ca_pem});
   if (args.cluster.json) {
-    fmt::print("{{\"user\":{},\"properties\":{}}}\n", command::json_string(args.name), command::json_string(properties));
+    command::print_json_line(
+        codec::JsonWriter().begin_object().field("user", args.name).field("properties", properties).end_object());
   } else {
     fmt::print("{}", properties);
   }

@@ -3,9 +3,10 @@
 #include <fmt/ranges.h>
 
 #include "weir/client/admin_users.h"
+#include "weir/codec/json_writer.h"
 #include "weir/command/client_command.h"
 #include "weir/command/command.h"
-#include "weir/command/json_text.h"
+#include "weir/command/output.h"
 #include "weir/command/table.h"
 
 namespace weir::cli {
@@ -37,8 +38,8 @@ Task<Result<void>> list_users(ClientContext& context, ClusterArgs args) {
   command::Table table({"USER", "MECHANISMS"});
   for (const client::User& user : users) {
     if (args.json) {
-      fmt::print("{{\"user\":{},\"mechanisms\":[\"{}\"]}}\n", command::json_string(user.name),
-                 fmt::join(user.mechanisms, "\",\""));
+      command::print_json_line(
+          codec::JsonWriter().begin_object().field("user", user.name).key("mechanisms").array(user.mechanisms).end_object());
     } else {
       table.add({user.name, fmt::format("{}", fmt::join(user.mechanisms, ", "))});
     }

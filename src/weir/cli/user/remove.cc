@@ -4,9 +4,10 @@
 #include <fmt/format.h>
 
 #include "weir/client/admin_users.h"
+#include "weir/codec/json_writer.h"
 #include "weir/command/client_command.h"
 #include "weir/command/command.h"
-#include "weir/command/json_text.h"
+#include "weir/command/output.h"
 
 namespace weir::cli {
 
@@ -48,7 +49,7 @@ Task<Result<void>> remove_user(ClientContext& context, UserRemoveArgs args) {
   }
   WEIR_CO_CHECK(co_await client::remove_user(context.cluster, *found, context.patience()));
   if (args.cluster.json)
-    fmt::print("{{\"removed\":{}}}\n", command::json_string(args.name));
+    command::print_json_line(codec::JsonWriter().begin_object().field("removed", args.name).end_object());
   else
     fmt::print("removed user {}\n", args.name);
   co_return Result<void>();
