@@ -90,9 +90,9 @@ def check_others(cluster, home, others):
     for node in others:
         for sql in ("SELECT * FROM sums", "DROP MATERIALIZED VIEW sums", "DESCRIBE sums", "SHOW CREATE tenth"):
             answer = ask(cluster, node, sql)
-            assert f": ask there, localhost:{home.port + 3}" in answer, f"{sql}: {answer}"
+            assert f"; connect to that node at localhost:{home.port + 3}" in answer, f"{sql}: {answer}"
         answer = ask(cluster, node, "CREATE TABLE sums (n int)")
-        assert f", localhost:{home.port + 3}: choose another name" in answer, answer
+        assert f" at localhost:{home.port + 3}; choose another name" in answer, answer
         try:
             with urllib.request.urlopen(f"http://localhost:{node.port + 2}/views/sums", timeout=ANSWER_LIMIT) as page:
                 raise AssertionError(f"node {node.number} shows a view of node {home.number}: {page.read()}")

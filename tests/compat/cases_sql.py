@@ -116,7 +116,7 @@ def sql_topics(t):
     assert asked.out.split("\n")[:2] == ['1|1.50|["a"]', '2|2.50|["a"]'], asked.out
     asked = psql(t, "-Atc", f'SELECT sum(price), max(userid) FROM topics."{shop}" AS s WHERE s.userid < 5')
     assert asked.out.strip() == "12.00|4", asked.out
-    assert "records left out that are no rows: 1; " in asked.err, asked.err
+    assert "skipped 1 record that does not match the source's schema; " in asked.err, asked.err
     assert psql(t, "-Atc", f'SELECT _offset, _value FROM topics."{notes}"').out.split() == ["0|one", "1|two"]
     part = (
         f"SELECT _offset FROM topics.\"{shop}\" WHERE _partition = 1 AND _offset >= 3 AND _timestamp > now() - INTERVAL '1 hour'"

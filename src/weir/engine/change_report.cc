@@ -24,8 +24,8 @@ std::string followed_views_notice(const sql::Prepared& statement, const ChangePl
   const DataflowDefinition* const dataflow = alert == nullptr ? nullptr : plan.next.dataflow(alert->object->name);
   if (dataflow == nullptr || dataflow->views.empty() || !plan.fresh.contains(dataflow->name)) return "";
   return fmt::format(
-      "alert \"{}\" reads a view that exists already: it starts from the view's current rows and sees its successive states, "
-      "not each record. To evaluate each record, create the alert and the view together, or read the source",
+      "alert \"{}\" reads an existing view: it starts from the view's current rows and sees its successive states, not each "
+      "record. To evaluate each record, create the alert and the view together, or read the source",
       dataflow->name);
 }
 

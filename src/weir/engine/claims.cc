@@ -111,9 +111,9 @@ std::map<std::string, std::string, std::less<>> Claims::redirects(BrokerId self,
 
 std::string redirect_message(const Claim& claim) {
   const ClaimedObject& object = claim.object;
-  return fmt::format("the {} \"{}\" belongs to node {}: ask there{}{}{}", object.kind, object.name, claim.node.value(),
-                     object.address.empty() ? "" : ", ", object.address,
-                     is_declaration(object.kind) ? fmt::format(", or make the {} here too", object.kind) : "");
+  return fmt::format("{} \"{}\" belongs to node {}; connect to that node{}{}{}", object.kind, object.name, claim.node.value(),
+                     object.address.empty() ? "" : " at ", object.address,
+                     is_declaration(object.kind) ? fmt::format(", or create the {} on this node too", object.kind) : "");
 }
 
 Error redirected(const Error& error, const std::map<std::string, std::string, std::less<>>& redirects) {

@@ -87,8 +87,8 @@ TEST_F(ClaimsTest, redirects) {
   has(kOne, "notes", "table");
   const auto redirects = claims_.redirects(kOne, kAll);
   EXPECT_EQ(redirects.size(), 1U);
-  EXPECT_EQ(redirects.at("sales"), "the materialized view \"sales\" belongs to node 2: ask there, localhost:9095");
-  EXPECT_THAT(claims_.redirects(kThree, kAll).at("notes"), testing::HasSubstr("or make the table here too"));
+  EXPECT_EQ(redirects.at("sales"), "materialized view \"sales\" belongs to node 2; connect to that node at localhost:9095");
+  EXPECT_THAT(claims_.redirects(kThree, kAll).at("notes"), testing::HasSubstr("or create the table on this node too"));
 }
 
 // Property: an error of SQL keeps its place in the text, and loses the advice that was meant for a mistyped name.

@@ -19,8 +19,8 @@ constexpr Duration kClaimsPoll = 500ms;
 std::unexpected<Error> claims_unavailable(const Error& error) {
   if (error.code() == ErrorCode::kCancelled) return fail(error);
   return fail(ErrorCode::kUnavailable,
-              fmt::format("the nodes of the cluster cannot agree on names, because topic {} does not answer: {}", kClaimsTopic,
-                          error.describe()));
+              fmt::format("cannot coordinate object names with the other nodes, because topic {} is unavailable: {}",
+                          kClaimsTopic, error.describe()));
 }
 
 // The records of the topic that lie before `end`.
@@ -123,7 +123,8 @@ Task<Result<void>> ClusterCatalog::write(std::vector<Change> changes, client::Pa
       return change.value ? claim != nullptr && Claims::value_of(claim->object) == *change.value : claim == nullptr;
     };
     if (std::ranges::all_of(changes, is_known)) co_return Result<void>();
-    WEIR_CO_CHECK(co_await cluster_.back_off(attempt, Error(ErrorCode::kUnavailable, "what was written is not there"), patience));
+    WEIR_CO_CHECK(
+        co_await cluster_.back_off(attempt, Error(ErrorCode::kUnavailable, "the written claims are not visible yet"), patience));
   }
 }
 
@@ -133,8 +134,8 @@ Result<void> ClusterCatalog::check_free(const std::vector<ClaimedObject>& object
     if (conflict == nullptr) continue;
     const std::string& address = conflict->object.address;
     return fail(SqlState::kDuplicateTable,
-                fmt::format("there is a {} \"{}\" already, which belongs to node {}{}{}: choose another name, or drop it there",
-                            conflict->object.kind, object.name, conflict->node.value(), address.empty() ? "" : ", ", address));
+                fmt::format("{} \"{}\" already exists on node {}{}{}; choose another name, or drop it on that node",
+                            conflict->object.kind, object.name, conflict->node.value(), address.empty() ? "" : " at ", address));
   }
   return {};
 }
@@ -172,8 +173,8 @@ Task<Result<void>> ClusterCatalog::publish(std::vector<ClaimedObject> present, c
   for (const ClaimedObject& object : present) {
     const Claim* const conflict = claims_.conflict(object.name, object.kind, membership_->node, membership_->nodes);
     if (conflict == nullptr || !is_first) continue;
-    environment_.log.warning("the {} \"{}\" is here, and node {} has one too: both go on until one is dropped", object.kind,
-                             object.name, conflict->node.value());
+    environment_.log.warning("{} \"{}\" exists on both this node and node {}; both keep running until one is dropped",
+                             object.kind, object.name, conflict->node.value());
   }
   co_return Result<void>();
 }

@@ -22,7 +22,8 @@ constexpr Duration kTopicTimeMax = 30s;  // for a topic to be made
 constexpr Duration kAnnounceTimeMax = 5s;
 constexpr Duration kOffsetsTimeMax = 10s;
 constexpr Duration kOwnerCheck = 1s;
-constexpr std::string_view kRedactedPause = "paused: its owner lacks a right";  // for users caller may not see what it reads
+constexpr std::string_view kRedactedPause =
+    "paused: its owner lacks a required permission";  // for users caller may not see what it reads
 
 // What a statement writes rows to.
 std::optional<RowTopic> topic_of(const sql::Prepared& prepared) {
@@ -78,7 +79,8 @@ Task<bool> has_lost_records(client::Cluster* cluster, std::string topic, client:
 // he may know, since he may make such names.
 Error without_names(const Error& error) {
   if (error.sql_state() == SqlState::kDuplicateTable) return error;
-  return {ErrorCode::kTopicAuthorizationFailed, "permission denied: what you may not see depends on what this would change"};
+  return {ErrorCode::kTopicAuthorizationFailed,
+          "permission denied: the change affects objects that you are not authorized to describe"};
 }
 
 }  // namespace
@@ -138,7 +140,7 @@ Task<Result<DdlExecutor::CheckedText>> DdlExecutor::check_text(const std::string
     }
     const auto* const change = std::get_if<sql::ChangeOwner>(&one.what);
     if (change != nullptr && !change->from.empty() && names_.has_other_nodes())
-      added.warning = "this was done at this node alone: ask the others of the cluster, too";
+      added.warning = "only objects on this node were reassigned; run the statement on the other nodes too";
   }
   co_return checked;
 }
@@ -223,7 +225,7 @@ Task<std::string> DdlExecutor::text_result(const sql::TextResult* result, const 
   const VisibleObjects visible = co_await privileges_.visible_objects(caller);
   const sql::ObjectPtr object = store_.objects().catalog.find(result->about);
   const bool may_know = object != nullptr && visible.can_see_dependencies(*object, store_.objects().catalog);
-  if (!may_know) why = is_unauthorized ? kRedactedPause : "paused: its owner can see why";
+  if (!may_know) why = is_unauthorized ? kRedactedPause : "paused: the reason is visible to its owner";
   co_return fmt::format("-- {}\n{}", why, result->text);
 }
 

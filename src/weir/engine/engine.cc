@@ -176,7 +176,7 @@ Result<ViewRows> Engine::read_here(const ReadQuery& query, const sql::Catalog& k
   const sql::ObjectPtr object = known.find(query.view);
   if (object == nullptr) {
     const std::string nearest = known.nearest(query.view);
-    return fail(ErrorCode::kNotFound, fmt::format("there is no view \"{}\"{}", query.view,
+    return fail(ErrorCode::kNotFound, fmt::format("view \"{}\" does not exist{}", query.view,
                                                   nearest.empty() ? "" : fmt::format("; nearest: \"{}\"", nearest)));
   }
   const RunningJob* const job = state_->jobs.serving(query.view);
@@ -185,7 +185,7 @@ Result<ViewRows> Engine::read_here(const ReadQuery& query, const sql::Catalog& k
     if (object->kind == sql::ObjectKind::kMaterializedView)
       return fail(ErrorCode::kUnavailable, fmt::format("view \"{}\" is starting", query.view));
     return fail(ErrorCode::kInvalidArgument,
-                fmt::format("\"{}\" is a {}: only materialized views have rows to read", query.view, sql::name_of(object->kind)));
+                fmt::format("\"{}\" is a {}; only materialized views can be read", query.view, sql::name_of(object->kind)));
   }
   const columnar::Schema& schema = view->schema();
   const auto column_named = [&](const std::string& name) -> Result<size_t> {
@@ -193,7 +193,8 @@ Result<ViewRows> Engine::read_here(const ReadQuery& query, const sql::Catalog& k
     if (column) return *column;
     std::string names;
     for (const columnar::Field& field : schema.fields) names += (names.empty() ? "" : ", ") + field.name;
-    return fail(ErrorCode::kInvalidArgument, fmt::format("view \"{}\" has no column \"{}\"; it has {}", query.view, name, names));
+    return fail(ErrorCode::kInvalidArgument,
+                fmt::format("view \"{}\" has no column \"{}\"; available columns: {}", query.view, name, names));
   };
   streams::ReadRequest request{.limit = query.limit};
   for (const auto& [name, text] : query.equals) {
@@ -252,7 +253,7 @@ Task<std::vector<alert::Firing>> Engine::firings(std::string alert, size_t limit
 Task<Result<alert::Firing>> Engine::firing(uint64_t id, auth::Caller caller) {
   State& state = *state_;
   const auto missing = [&] {
-    return fail(ErrorCode::kNotFound, fmt::format("there is no firing {:016x}: it may be older than what is kept", id));
+    return fail(ErrorCode::kNotFound, fmt::format("firing {:016x} does not exist; it may have expired", id));
   };
   std::optional<alert::Firing> found;
   std::string name;

@@ -98,7 +98,7 @@ struct ObjectStatus {
     job.last_bad_record.clear();
     job.failed_topic.clear();
     job.issues.clear();
-    if (job.failure) job.failure = Error(job.failure->code(), "it stands still: its owner can see why");
+    if (job.failure) job.failure = Error(job.failure->code(), "stopped; the reason is visible to its owner");
   }
   // Sources, tables and plain views keep nothing up to date.
   bool has_job() const { return kind == "materialized view" || kind == "alert" || kind == "sink"; }

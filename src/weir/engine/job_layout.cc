@@ -131,7 +131,7 @@ void add_member(JobSpec& spec, const JobMember& member) {
       add_once(spec.inputs, view);
     if (spec.paused.contains(view.name))
       spec.paused.emplace(
-          name, PauseReason{Error(ErrorCode::kUnavailable, fmt::format("paused: it reads \"{}\", which is paused", view.name))});
+          name, PauseReason{Error(ErrorCode::kUnavailable, fmt::format("paused: upstream view \"{}\" is paused", view.name))});
   }
   spec.dataflows.push_back(*member.dataflow);
 }

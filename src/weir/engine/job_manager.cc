@@ -55,7 +55,7 @@ streams::JobStatus JobManager::status(std::string_view name) const {
   const auto successor = entry != nullptr && entry->previous ? jobs_.find(entry->job) : jobs_.end();
   if (status.failure || successor == jobs_.end()) return status;
   if (const std::optional<Error> reason = successor->second->stop_reason(name))
-    status.failure = reason->within("these rows are of its previous definition, because the new one has stopped");
+    status.failure = reason->within("serving rows of the previous definition, because the new definition has stopped");
   return status;
 }
 
@@ -225,7 +225,7 @@ Task<void> JobManager::open_job(uint64_t id, JobSpec spec) {
   std::unique_ptr<RunningJob> job = make_job(id, std::move(spec));
   // A damaged job must not keep the others down.
   const Result<void> opened = co_await job->open();
-  if (!opened) context_.env.log.error("the objects of job {} are not served: {}", id, opened.error().describe());
+  if (!opened) context_.env.log.error("cannot open job {}; its objects are unavailable: {}", id, opened.error().describe());
   job->start();
   jobs_.emplace(id, std::move(job));
   context_.notifier.note();

@@ -54,7 +54,7 @@ std::optional<Objects> JobSupervisor::next_objects() {
       changed().previous_dataflows.erase(entry.name);
     }
     if (can_resume(entry)) {
-      context_.env.log.info("{} \"{}\" resumes: the memory limits allow it", entry.kind, entry.name);
+      context_.env.log.info("{} \"{}\" resumed: enough memory is available", entry.kind, entry.name);
       changed().entry(entry.name)->pause.reset();
     } else if (waits_for_budget(entry) && resumptions_.try_emplace(entry.name).second) {
       // It stopped before this start, possibly at another limit.

@@ -19,7 +19,7 @@ constexpr std::array<std::string_view, 4> kCauseNames = {"user", "memory", "cras
 Result<std::string> text_field(const codec::JsonValue& object, std::string_view name) {
   const codec::JsonValue* const field = object.field(name);
   if (field == nullptr || field->kind != codec::JsonValue::Kind::kText) {
-    return fail(ErrorCode::kMalformedFile, fmt::format("an object has no text \"{}\"", name));
+    return fail(ErrorCode::kMalformedFile, fmt::format("field \"{}\" is missing or is not a string", name));
   }
   return field->text;
 }
@@ -27,7 +27,7 @@ Result<std::string> text_field(const codec::JsonValue& object, std::string_view 
 Result<uint64_t> number_field(const codec::JsonValue& object, std::string_view name) {
   const codec::JsonValue* const field = object.field(name);
   if (field == nullptr || !field->whole || *field->whole < 0) {
-    return fail(ErrorCode::kMalformedFile, fmt::format("\"{}\" is missing or no number", name));
+    return fail(ErrorCode::kMalformedFile, fmt::format("field \"{}\" is missing or is not a non-negative integer", name));
   }
   return static_cast<uint64_t>(*field->whole);
 }
@@ -37,7 +37,7 @@ Result<int> planner_field(const codec::JsonValue& object) {
   if (planner >= 1 && planner <= sql::kPlannerVersion) return static_cast<int>(planner);
   return fail(
       ErrorCode::kUnsupportedVersion,
-      fmt::format("an object needs planner version {}; this release has versions up to {}", planner, sql::kPlannerVersion));
+      fmt::format("unsupported planner version {}; this release supports versions up to {}", planner, sql::kPlannerVersion));
 }
 
 // Writes the recipe as fields of the enclosing object.
@@ -70,7 +70,7 @@ Result<PlanRecipe> parse_recipe(const codec::JsonValue& object) {
 Result<Pause> parse_pause(const codec::JsonValue& object) {
   WEIR_TRY(const std::string cause, text_field(object, "cause"));
   const auto* const known = std::ranges::find(kCauseNames, cause);
-  if (known == kCauseNames.end()) return fail(ErrorCode::kMalformedFile, fmt::format("unknown cause of a pause: \"{}\"", cause));
+  if (known == kCauseNames.end()) return fail(ErrorCode::kMalformedFile, fmt::format("unknown pause cause \"{}\"", cause));
   Pause pause{.cause = static_cast<Pause::Cause>(known - kCauseNames.begin()), .reason = {}};
   WEIR_TRY(pause.reason, text_field(object, "reason"));
   WEIR_TRY(pause.bytes, number_field(object, "bytes"));
@@ -147,13 +147,13 @@ Result<ObjectsFile> parse_objects_file(std::string_view text) {
   WEIR_TRY(const uint64_t version, number_field(*parsed, "version"));
   if (version < 1 || version > kVersion) {
     return fail(ErrorCode::kUnsupportedVersion,
-                fmt::format("it has version {}, this Weir reads versions up to {}", version, kVersion));
+                fmt::format("unsupported file version {}; this release reads versions up to {}", version, kVersion));
   }
   ObjectsFile file;
   WEIR_TRY(file.next_job, number_field(*parsed, "next_job"));
   const codec::JsonValue* const objects = parsed->field("objects");
   if (objects == nullptr || objects->kind != codec::JsonValue::Kind::kArray)
-    return fail(ErrorCode::kMalformedFile, "it has no objects");
+    return fail(ErrorCode::kMalformedFile, "field \"objects\" is missing or is not an array");
   for (const codec::JsonValue& object : objects->items) {
     ObjectEntry entry;
     WEIR_TRY(entry.unit, text_field(object, "unit"));
@@ -170,7 +170,7 @@ Result<ObjectsFile> parse_objects_file(std::string_view text) {
     if (object.field("user") != nullptr) {
       WEIR_TRY(const std::string user, text_field(object, "user"));
       const std::optional<Uuid> id = Uuid::parse(user);
-      if (!id) return fail(ErrorCode::kMalformedFile, fmt::format("\"{}\" is no id of a user", user));
+      if (!id) return fail(ErrorCode::kMalformedFile, fmt::format("invalid user ID \"{}\"", user));
       entry.user = *id;
     }
     if (version >= 2) WEIR_CHECK(parse_plan_fields(object, entry));

@@ -113,7 +113,8 @@ Task<Result<Owners>> Privileges::owners_after(const std::vector<sql::Prepared>* 
 // What somebody owns runs with his rights: who could give his own to others could do what they may.
 Task<Result<NewOwner>> Privileges::new_owner_of(const sql::ChangeOwner* change, const auth::Caller* caller, const Owner* author) {
   if (context_.options.authorizer == nullptr) {
-    co_return fail(SqlState::kObjectNotInPrerequisiteState, "nothing has an owner here: this node asks nobody caller he is");
+    co_return fail(SqlState::kObjectNotInPrerequisiteState,
+                   "objects have no owners, because authentication is disabled on this node");
   }
   const bool is_to_caller = change->to.empty() || (!caller->is_owner && change->to == caller->who.name);
   const bool is_about_others = !is_to_caller || !change->from.empty();
@@ -121,7 +122,8 @@ Task<Result<NewOwner>> Privileges::new_owner_of(const sql::ChangeOwner* change, 
     const bool may = co_await context_.options.authorizer->may_alter_cluster(*caller);
     if (!may) {
       co_return fail(ErrorCode::kTopicAuthorizationFailed,
-                     fmt::format("permission denied: {} may not alter the cluster, as it takes to decide what others own",
+                     fmt::format("permission denied: {} is not authorized to alter the cluster, which is required to assign "
+                                 "objects to or from other users",
                                  caller->who.text()));
     }
   }
@@ -135,7 +137,7 @@ Task<Result<NewOwner>> Privileges::new_owner_of(const sql::ChangeOwner* change, 
   if (is_to_caller) co_return found;
   const auth::Principal new_owner{.name = change->to};
   const std::optional<Uuid> id = co_await context_.options.authorizer->user_id(new_owner);
-  if (!id) co_return fail(SqlState::kUndefinedObject, fmt::format("there is no user \"{}\": see weir user list", change->to));
+  if (!id) co_return fail(SqlState::kUndefinedObject, fmt::format("user \"{}\" does not exist; see weir user list", change->to));
   found.owner = {.name = new_owner.text(), .host = "", .user = *id};
   co_return found;
 }
@@ -174,11 +176,11 @@ Task<std::map<std::string, Error, std::less<>>> Privileges::unauthorized_objects
     const std::vector<bool> may = co_await context_.options.authorizer->are_allowed(caller, owned.required);
     for (size_t i = 0; i < may.size(); ++i) {
       if (!user_exists) {
-        pause(
-            owned.objects[i],
-            fmt::format(
-                "{}, caller made it or a view that it reads, was removed{}: REASSIGN OWNED BY {} TO ... gives it to somebody",
-                caller.who.text(), current_id ? ", and is not the user of that name today" : "", as_identifier(caller.who.name)));
+        pause(owned.objects[i],
+              fmt::format("{}, the owner of this object or of a view that it reads, was removed{}; run REASSIGN OWNED BY {} TO "
+                          "... to assign a new owner",
+                          caller.who.text(), current_id ? " (the current user of that name is a different user)" : "",
+                          as_identifier(caller.who.name)));
       } else if (!may[i] && !owned.required[i].name.empty()) {
         pause(owned.objects[i], permission_denied(caller, {owned.required[i].right, owned.required[i].name}).message());
       }

@@ -41,10 +41,10 @@ Result<void> QueryControl::check() const {
   if (!overrun) return fail(ErrorCode::kCancelled, "canceling statement due to user request");
   if (!overrun->is_of_budget)
     return fail(out_of_query_memory(overrun->describe(), "Select fewer rows or columns, or raise weir.sql.memory.max."));
-  return fail(out_of_query_memory(
-      fmt::format("all of SQL exceeds the {} that weir.sql.memory.budget allows, and this is the largest query, with {}",
-                  streams::memory_text(overrun->limit), streams::memory_text(overrun->bytes)),
-      "Close unused cursors, select fewer rows or columns, or raise weir.sql.memory.budget."));
+  return fail(
+      out_of_query_memory(fmt::format("total SQL memory exceeds weir.sql.memory.budget ({}), and this is the largest query ({})",
+                                      streams::memory_text(overrun->limit), streams::memory_text(overrun->bytes)),
+                          "Close unused cursors, select fewer rows or columns, or raise weir.sql.memory.budget."));
 }
 
 runtime::Task<Result<void>> QueryControl::pause() {
@@ -67,7 +67,7 @@ Result<std::shared_ptr<const void>> QueryControl::hand_over(uint64_t bytes) {
   if (budget == nullptr || bytes == 0) return nullptr;
   std::shared_ptr<const void> loan = budget->lend(bytes);
   if (loan != nullptr) return loan;
-  return fail(out_of_query_memory("results that clients have not read yet fill half of weir.sql.memory.budget",
+  return fail(out_of_query_memory("unread query results fill half of weir.sql.memory.budget",
                                   "Close unused cursors, or raise weir.sql.memory.budget."));
 }
 

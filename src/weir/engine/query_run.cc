@@ -218,8 +218,9 @@ Task<Result<void>> QueryRun::read(client::Cluster* cluster, std::vector<streams:
   if (failure) co_return fail(*failure);
   if (!ended) co_return ended;
   if (status.bad_records > 0) {
-    warn(warning_line(
-        fmt::format("records left out that are no rows: {}; the last one: {}", status.bad_records, status.last_bad_record)));
+    warn(warning_line(fmt::format("skipped {} {} the source's schema; last record: {}", status.bad_records,
+                                  status.bad_records == 1 ? "record that does not match" : "records that do not match",
+                                  status.last_bad_record)));
   }
   co_return Result<void>();
 }

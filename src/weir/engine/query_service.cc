@@ -163,8 +163,7 @@ Task<Result<PreparedQueries>> QueryService::prepare_queries(std::string sql, con
   if (privileges_.is_restricted(*caller) || !caller->who.is_anonymous())
     queries.known = std::make_shared<const sql::Catalog>(std::move(catalog));
   if (std::ranges::all_of(queries.statements, is_query)) co_return queries;
-  co_return fail(SqlState::kFeatureNotSupported,
-                 "a text either makes and drops objects, or reads and writes rows: send the two apart");
+  co_return fail(SqlState::kFeatureNotSupported, "cannot mix DDL with statements that read or write rows; send them separately");
 }
 
 Task<Result<void>> QueryService::authorize(RequestPtr request) {
@@ -253,8 +252,8 @@ Task<Result<void>> QueryService::run(QueryRun* query, const sql::SelectRows* sta
     } else if (sql::system_table(name) != nullptr) {
       system_tables.push_back(input);
     } else if (!is_as_planned(*statement->plan, name, store_.objects().catalog)) {
-      co_return fail(Error(ErrorCode::kNotFound, fmt::format("relation \"{}\" does not exist any more", name))
-                         .with(SqlState::kUndefinedTable));
+      co_return fail(
+          Error(ErrorCode::kNotFound, fmt::format("relation \"{}\" no longer exists", name)).with(SqlState::kUndefinedTable));
     } else if (const streams::SourceDefinition* const source = store_.objects().definitions.source(name)) {
       sources.push_back(*source);
     } else {
@@ -306,8 +305,8 @@ Task<Result<const streams::View*>> QueryService::view_with(std::string name, col
     if (view != nullptr && view->schema() == *columns) co_return view;
     if (job != nullptr && !job->is_open())
       co_return fail(SqlState::kObjectNotInPrerequisiteState,
-                     fmt::format("view \"{}\" cannot be read: SHOW CREATE says why", name));
-    const std::string_view state = view == nullptr ? "is starting" : "is being built with other columns: ask again soon";
+                     fmt::format("view \"{}\" cannot be read; run SHOW CREATE for the reason", name));
+    const std::string_view state = view == nullptr ? "is starting" : "is being rebuilt with different columns; try again later";
     if (!co_await context_.notifier.waiting.wait(context_.env.executor, patience, control->token())) {
       WEIR_CO_CHECK(control->check());
       co_return fail(ErrorCode::kUnavailable, fmt::format("view \"{}\" {}", name, state));
@@ -324,7 +323,7 @@ Task<void> QueryService::run_cursor(QueryService* self, Cursor* cursor) {
 Task<Result<FetchedRows>> QueryService::fetch(uint64_t id, Duration patience) {
   const auto found = cursors_.find(id);
   if (found == cursors_.end())
-    co_return fail(Error(ErrorCode::kNotFound, "the query is over").with(SqlState::kInvalidCursorName));
+    co_return fail(Error(ErrorCode::kNotFound, "cursor does not exist; the query has ended").with(SqlState::kInvalidCursorName));
   const std::shared_ptr<Cursor> cursor = found->second;
   Result<FoundRows> rows = co_await cursor->fetch(patience);
   if (rows && !cursor->is_first_fetch()) {
@@ -349,7 +348,7 @@ Task<Result<FetchedRows>> QueryService::open_cursor(std::string sql, bool prefer
                                                     auth::Caller caller, RequestPtr request) {
   constexpr size_t kCursorsMax = 10'000;
   if (cursors_.size() >= kCursorsMax)
-    co_return fail(Error(ErrorCode::kUnavailable, fmt::format("{} queries are open already", kCursorsMax))
+    co_return fail(Error(ErrorCode::kUnavailable, fmt::format("too many open queries (limit {})", kCursorsMax))
                        .with(SqlState::kConfigurationLimitExceeded));
   WEIR_CO_TRY(PreparedQueries queries, co_await prepare_queries(sql, &caller, std::move(request)));
   if (queries.statements.empty()) {  // it cannot be read, or changes something
@@ -357,7 +356,7 @@ Task<Result<FetchedRows>> QueryService::open_cursor(std::string sql, bool prefer
     WEIR_CO_CHECK(co_await names_.prepare(sql, &catalog, &caller));
   }
   if (queries.statements.size() != 1 || !std::holds_alternative<sql::SelectRows>(queries.statements.front().what))
-    co_return fail(ErrorCode::kInvalidArgument, "this is no query");
+    co_return fail(ErrorCode::kInvalidArgument, "expected a single query");
   uint64_t id = 0;                                                                 // nobody guesses that of another
   while (id == 0 || cursors_.contains(id)) id = context_.env.random.word() >> 11;  // whole in JSON, too
   Cursor* const cursor =

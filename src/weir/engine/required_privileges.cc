@@ -32,7 +32,8 @@ std::string remedy(const auth::Principal& principal, const RequiredPrivilege& pr
   constexpr std::string_view kPlain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-@";
   const auto is_word = [&](std::string_view text) { return text.find_first_not_of(kPlain) == std::string_view::npos; };
   if (principal.type != auth::kUser || !is_word(principal.name) || !is_word(privilege.name)) return "";
-  return fmt::format(": weir acl allow {} {} topic {}", principal.name, verb_of(privilege.right), privilege.name);
+  return fmt::format("; to grant the permission, run: weir acl allow {} {} topic {}", principal.name, verb_of(privilege.right),
+                     privilege.name);
 }
 
 bool is_topic_name(const sql::Object& object) { return object.kind == ObjectKind::kSource || object.kind == ObjectKind::kTable; }
@@ -135,11 +136,12 @@ Error permission_denied(const auth::Caller& caller, const RequiredPrivilege& pri
   const std::string principal = caller.who.text();
   if (!privilege.through.empty()) {
     return {ErrorCode::kTopicAuthorizationFailed,
-            fmt::format("permission denied for \"{}\": {} may not {} all that it stands for", privilege.through, principal,
-                        verb_of(privilege.right))};
+            fmt::format("permission denied for \"{}\": {} is not authorized to {} an underlying topic or object",
+                        privilege.through, principal, verb_of(privilege.right))};
   }
-  return {ErrorCode::kTopicAuthorizationFailed, fmt::format("permission denied for \"{}\": {} may not {} it{}", privilege.name,
-                                                            principal, verb_of(privilege.right), remedy(caller.who, privilege))};
+  return {ErrorCode::kTopicAuthorizationFailed,
+          fmt::format("permission denied for \"{}\": {} is not authorized to {} it{}", privilege.name, principal,
+                      verb_of(privilege.right), remedy(caller.who, privilege))};
 }
 
 }  // namespace weir::engine

@@ -30,20 +30,20 @@ Task<Result<void>> check_existing_topic(client::Admin* admin, client::Cluster* c
   WEIR_CO_TRY(const std::vector<client::TopicPtr> found, co_await cluster->refresh({wanted->name}, patience));
   const auto partitions = found.empty() ? -1 : static_cast<int32_t>(found.front()->partitions.size());
   if (wanted->partitions > 0 && partitions > 0 && partitions != wanted->partitions) {
-    co_return fail(SqlState::kObjectNotInPrerequisiteState,
-                   fmt::format("topic \"{}\" is there and has {} partitions, not {}: leave partitions out, or take another topic",
-                               wanted->name, partitions, wanted->partitions));
+    co_return fail(
+        SqlState::kObjectNotInPrerequisiteState,
+        fmt::format("topic \"{}\" already exists with {} partitions, not {}; omit the partitions option, or use another topic",
+                    wanted->name, partitions, wanted->partitions));
   }
   if (!wanted->has_key || !wanted->keeps_all_rows) co_return Result<void>();
   const auto configs = co_await admin->describe_configs({client::ResourceType::kTopic, wanted->name}, patience);
   if (!configs) co_return Result<void>();  // caller may not see them may still write
   const bool is_compacted = value_of(*configs, "cleanup.policy").contains("compact");
   if (is_compacted || has_unlimited_retention(*configs)) co_return Result<void>();
-  co_return fail(
-      SqlState::kObjectNotInPrerequisiteState,
-      fmt::format("topic \"{0}\" deletes records when they are old, and rows would go with them. Let it keep the newest of each "
-                  "key: weir topic alter {0} --config cleanup.policy=compact",
-                  wanted->name));
+  co_return fail(SqlState::kObjectNotInPrerequisiteState,
+                 fmt::format("topic \"{0}\" has a retention limit, which would delete rows; to enable compaction, run: weir "
+                             "topic alter {0} --config cleanup.policy=compact",
+                             wanted->name));
 }
 
 }  // namespace

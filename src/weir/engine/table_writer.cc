@@ -44,7 +44,7 @@ Result<size_t> append_row_records(const sql::InsertRows& insert, const std::vect
       row[column] = columns[column]->value(i);
       if (!insert.table->table->required[column] || !row[column].is_null()) continue;
       return fail(SqlState::kNotNullViolation,
-                  fmt::format("column \"{}\" of \"{}\" cannot be NULL, and the query gives a row where it is",
+                  fmt::format("null value in column \"{}\" of relation \"{}\" violates not-null constraint",
                               insert.table->plan->schema->fields[column].name, insert.table->name));
     }
     const RowRecord& record = records.emplace_back(record_of_row(insert, key, row));
@@ -68,10 +68,9 @@ Task<Result<void>> check_sizes(client::Cluster* cluster, std::string topic, cons
   if (largest == records->end() || bytes_of(*largest) <= kAlwaysAcceptedBytes) co_return Result<void>();
   const std::optional<size_t> most = co_await client::batch_bytes_max(*cluster, topic, patience);
   if (!most || bytes_of(*largest) <= *most) co_return Result<void>();
-  co_return fail(
-      SqlState::kProgramLimitExceeded,
-      fmt::format("row {} makes a record of {} bytes, and topic \"{}\" takes {} (max.message.bytes): no row was written",
-                  largest - records->begin() + 1, bytes_of(*largest), topic, *most));
+  co_return fail(SqlState::kProgramLimitExceeded, fmt::format("row {} is too large: its record has {} bytes, and topic \"{}\" "
+                                                              "accepts at most {} (max.message.bytes); no rows were written",
+                                                              largest - records->begin() + 1, bytes_of(*largest), topic, *most));
 }
 
 }  // namespace
@@ -131,7 +130,7 @@ Task<Result<StatementResult>> TableWriter::write_rows(const sql::InsertRows* ins
 Result<std::vector<size_t>> TableWriter::key_of(const sql::InsertRows& insert) const {
   const streams::SourceDefinition* const table = store_.objects().definitions.source(insert.table->name);
   if (table != nullptr && *table->schema == *insert.table->plan->schema && table->topic == insert.table->topic) return table->key;
-  return fail(Error(ErrorCode::kNotFound, fmt::format("table \"{}\" does not exist any more", insert.table->name))
+  return fail(Error(ErrorCode::kNotFound, fmt::format("table \"{}\" no longer exists", insert.table->name))
                   .with(SqlState::kUndefinedTable));
 }
 
@@ -147,7 +146,7 @@ Task<Result<uint64_t>> TableWriter::write_rows_now(const sql::InsertRows* insert
     WEIR_CO_TRY(const std::vector<size_t> key_now, key_of(*insert));
     if (key_now != key)
       co_return fail(SqlState::kObjectNotInPrerequisiteState,
-                     fmt::format("table \"{}\" was replaced: no row was written", insert->table->name));
+                     fmt::format("table \"{}\" was replaced; no rows were written", insert->table->name));
   } else {
     for (const Row& row : insert->rows) records.push_back(record_of_row(*insert, key, row));
   }

@@ -35,7 +35,7 @@ std::string issue_text(const RowIssue& issue, bool shows_details) {
 
 std::string failure_text(const Error& failure, const WarningSubject& subject, bool shows_details) {
   const std::string_view state = subject.is_paused ? "paused" : "stopped";
-  if (!shows_details) return fmt::format("is {}: its owner can see the reason", state);
+  if (!shows_details) return fmt::format("is {}: the reason is visible to its owner", state);
   const std::string reason = failure.message().empty() ? failure.describe() : failure.message();
   return subject.failure_names_state ? "is " + reason : fmt::format("is {}: {}", state, reason);
 }

@@ -45,7 +45,7 @@ TEST(ViewWarnings, name_what_a_result_lacks) {
 TEST(ViewWarnings, hide_details) {
   EXPECT_THAT(
       view_warnings(view_with_issues(), false),
-      ElementsAre("materialized view \"revenue\" is stopped: its owner can see the reason",
+      ElementsAre("materialized view \"revenue\" is stopped: the reason is visible to its owner",
                   "materialized view \"revenue\" skipped 37 records that could not be read",
                   "materialized view \"revenue\" skipped 1 late row for closed windows",
                   "materialized view \"revenue\" reads a view that lacks the results of 2 rows that could not be computed"));

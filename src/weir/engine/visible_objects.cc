@@ -35,7 +35,7 @@ sql::Catalog VisibleObjects::filter(const sql::Catalog& catalog) const {
       filtered.remove(name);
     } else if (!can_see_definition(*object)) {
       auto redacted = std::make_shared<sql::Object>(*object);
-      redacted->text = fmt::format("-- what makes {} \"{}\" is not for you to see", sql::name_of(object->kind), name);
+      redacted->text = fmt::format("-- permission denied for the definition of {} \"{}\"", sql::name_of(object->kind), name);
       redacted->reads.clear();
       redacted->topic.clear();
       filtered.add(std::move(redacted));

@@ -173,7 +173,7 @@ TEST_F(SqlJobsSim, a_paused_view_resumes_alone) {
   expect_soon("SELECT * FROM orders", {"4"});
   EXPECT_THAT(ask("SELECT * FROM best"), ElementsAre("7"));
   EXPECT_THAT(failure_of("best"), HasSubstr("ALTER MATERIALIZED VIEW best RESUME"));
-  EXPECT_THAT(failure_of("worst"), HasSubstr("\"totals\", which is paused"));
+  EXPECT_THAT(failure_of("worst"), HasSubstr("upstream view \"totals\" is paused"));
   EXPECT_THAT(failure_of("orders"), IsEmpty());
   execute("ALTER MATERIALIZED VIEW best RESUME");
   expect_soon("SELECT * FROM best", {"10"});

@@ -74,18 +74,18 @@ TEST_F(SqlNamesSim, others_name_the_node) {
   start(2);
   EXPECT_THAT(ask(1, "CREATE TABLE words (word text)"), ElementsAre("CREATE TABLE"));
   EXPECT_THAT(ask(2, "INSERT INTO words VALUES ('a')"),
-              ElementsAre(HasSubstr("the table \"words\" belongs to node 1: ask there, localhost:9095")));
+              ElementsAre(HasSubstr("table \"words\" belongs to node 1; connect to that node at localhost:9095")));
   EXPECT_THAT(ask(2, "CREATE TABLE words (word text)"), ElementsAre("CREATE TABLE"));
   EXPECT_THAT(ask(2, "INSERT INTO words VALUES ('a')"), ElementsAre("INSERT 0 1"));
   EXPECT_THAT(ask(1, kMakeTotal), ElementsAre("CREATE MATERIALIZED VIEW"));
 
-  const std::string directions = "the materialized view \"total\" belongs to node 1: ask there, localhost:9095";
+  const std::string directions = "materialized view \"total\" belongs to node 1; connect to that node at localhost:9095";
   for (const char* const sql : {"SELECT * FROM total", "DROP MATERIALIZED VIEW total", "DESCRIBE total", "SHOW CREATE total",
                                 "CREATE SINK out FROM total", "EXPLAIN SELECT * FROM total"}) {
     EXPECT_THAT(ask(2, sql), ElementsAre(HasSubstr(directions))) << sql;
   }
-  EXPECT_THAT(ask(2, kMakeTotal), ElementsAre(HasSubstr("\"total\" already, which belongs to node 1, localhost:9095")));
-  EXPECT_THAT(ask(2, "CREATE TABLE total (n int)"), ElementsAre(HasSubstr("already, which belongs to node 1")));
+  EXPECT_THAT(ask(2, kMakeTotal), ElementsAre(HasSubstr("\"total\" already exists on node 1 at localhost:9095")));
+  EXPECT_THAT(ask(2, "CREATE TABLE total (n int)"), ElementsAre(HasSubstr("already exists on node 1")));
   EXPECT_THAT(ask(2, "SELECT * FROM totally"), ElementsAre("!relation \"totally\" does not exist"));
 
   EXPECT_THAT(ask(1, "DROP MATERIALIZED VIEW total"), ElementsAre("DROP MATERIALIZED VIEW"));
@@ -109,7 +109,7 @@ TEST_F(SqlNamesSim, one_of_two_at_the_same_moment) {
     const int32_t winner = lines_of(*questions[0]).front() == "CREATE MATERIALIZED VIEW" ? 1 : 2;
     const int32_t loser = 3 - winner;
     EXPECT_THAT(lines_of(*questions[static_cast<size_t>(winner - 1)]), ElementsAre("CREATE MATERIALIZED VIEW"));
-    EXPECT_THAT(lines_of(*questions[static_cast<size_t>(loser - 1)]), ElementsAre(HasSubstr("already, which belongs to node")));
+    EXPECT_THAT(lines_of(*questions[static_cast<size_t>(loser - 1)]), ElementsAre(HasSubstr("already exists on node")));
     EXPECT_EQ(at(loser).life->engine.objects().size(), 1U);
     EXPECT_THAT(ask(winner, "DROP MATERIALIZED VIEW total"), ElementsAre("DROP MATERIALIZED VIEW"));
   }

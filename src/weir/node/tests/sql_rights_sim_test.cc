@@ -203,7 +203,8 @@ TEST_F(SqlRightsSim, rights_open_what_they_name) {
   EXPECT_THAT(ask("alice", "SELECT id FROM dear"), ElementsAre("2"));
   rules_.rules.insert("bob read dear");
   EXPECT_THAT(ask("bob", "SELECT id FROM dear"),
-              ElementsAre(HasSubstr("!permission denied for \"dear\": User:bob may not read all that it stands for")));
+              ElementsAre(HasSubstr(
+                  "!permission denied for \"dear\": User:bob is not authorized to read an underlying topic or object")));
   EXPECT_EQ(text_of_answer("bob", "SHOW CREATE dear").find("orders"), std::string::npos);
 
   ASSERT_THAT(ask("", "CREATE VIEW hidden AS SELECT id FROM orders"), ElementsAre("CREATE VIEW"));
@@ -233,7 +234,7 @@ TEST_F(SqlRightsSim, objects_go_under_way) {
                                         "INSERT INTO others SELECT id FROM notes"}) {
       ASSERT_THAT(ask("", make), ElementsAre("CREATE TABLE", "CREATE MATERIALIZED VIEW"));
       rules_.meanwhile = meanwhile;
-      EXPECT_THAT(text_of_answer("alice", statement), HasSubstr("does not exist any more")) << statement;
+      EXPECT_THAT(text_of_answer("alice", statement), HasSubstr("no longer exists")) << statement;
       ASSERT_THAT(ask("", drop), ElementsAre("DROP TABLE"));
     }
   }
@@ -265,14 +266,14 @@ TEST_F(SqlRightsSim, jobs_have_the_rights_of_their_owners) {
   EXPECT_TRUE(comes_to("SELECT n FROM total", "1"));
 
   rules_.rules.erase("alice read orders");
-  EXPECT_TRUE(stops_for("total", "User:alice may not read"));
+  EXPECT_TRUE(stops_for("total", "User:alice is not authorized to read"));
   ASSERT_THAT(ask("", "INSERT INTO orders VALUES (2)"), ElementsAre("INSERT 0 1"));
   world_.run_for(5s);
   EXPECT_EQ(text_of_answer("", "SELECT n FROM total"), "1");
   EXPECT_THAT(text_of_answer("", "SHOW CREATE total"), HasSubstr("-- paused: permission denied for \"orders\""));
   stop();
   start();
-  EXPECT_TRUE(stops_for("total", "User:alice may not read"));
+  EXPECT_TRUE(stops_for("total", "User:alice is not authorized to read"));
   EXPECT_EQ(text_of_answer("", "SELECT n FROM total"), "1");
 
   rules_.rules.insert("alice read orders");
@@ -302,15 +303,17 @@ TEST_F(SqlRightsSim, a_new_user_of_an_old_name_owns_nothing) {
   stop();
   rules_.users["alice"] = 11;
   start();
-  EXPECT_TRUE(stops_for("total", "was removed, and is not the user of that name today"));
+  EXPECT_TRUE(stops_for("total", "was removed (the current user of that name is a different user)"));
   EXPECT_TRUE(stops_for("big", "REASSIGN OWNED BY \"alice\" TO"));
   EXPECT_EQ(text_of_answer("alice", "SHOW CREATE big").find("hidden"), std::string::npos);
 
-  EXPECT_THAT(text_of_answer("bob", "ALTER MATERIALIZED VIEW total OWNER TO CURRENT_USER"), HasSubstr("bob may not alter it"));
+  EXPECT_THAT(text_of_answer("bob", "ALTER MATERIALIZED VIEW total OWNER TO CURRENT_USER"),
+              HasSubstr("bob is not authorized to alter it"));
   rules_.rules.insert("bob alter total");
-  EXPECT_THAT(text_of_answer("bob", "ALTER MATERIALIZED VIEW total OWNER TO alice"), HasSubstr("bob may not alter the cluster"));
-  EXPECT_THAT(text_of_answer("bob", "REASSIGN OWNED BY alice TO bob"), HasSubstr("bob may not alter the cluster"));
-  EXPECT_THAT(text_of_answer("", "REASSIGN OWNED BY alice TO carol"), HasSubstr("there is no user \"carol\""));
+  EXPECT_THAT(text_of_answer("bob", "ALTER MATERIALIZED VIEW total OWNER TO alice"),
+              HasSubstr("bob is not authorized to alter the cluster"));
+  EXPECT_THAT(text_of_answer("bob", "REASSIGN OWNED BY alice TO bob"), HasSubstr("bob is not authorized to alter the cluster"));
+  EXPECT_THAT(text_of_answer("", "REASSIGN OWNED BY alice TO carol"), HasSubstr("user \"carol\" does not exist"));
   EXPECT_THAT(ask("bob", "ALTER MATERIALIZED VIEW total OWNER TO CURRENT_USER"), ElementsAre("ALTER MATERIALIZED VIEW"));
   EXPECT_TRUE(goes_on("total"));
   EXPECT_FALSE(why_stopped("big").empty());

@@ -30,7 +30,7 @@ TEST_F(SqlSim, a_table_has_the_rows_that_were_written) {
                                       "3|none|NULL|NULL|NULL", "4|none|8.50|NULL|NULL"};
   EXPECT_EQ(ask("SELECT * FROM notes ORDER BY id"), rows);
   EXPECT_THAT(ask("INSERT INTO notes (id) VALUES (5), (NULL)"), ElementsAre(HasSubstr("violates not-null constraint")));
-  EXPECT_THAT(ask("INSERT INTO notes (id) SELECT NULL::int FROM notes"), ElementsAre(HasSubstr("cannot be NULL")));
+  EXPECT_THAT(ask("INSERT INTO notes (id) SELECT NULL::int FROM notes"), ElementsAre(HasSubstr("violates not-null constraint")));
   EXPECT_THAT(ask("INSERT INTO notes (id) SELECT 1 / (id - 1) FROM notes"), ElementsAre(HasSubstr("division by zero")));
   stop();
   start();
@@ -151,13 +151,13 @@ TEST_F(SqlSim, a_refused_record_holds_up_its_sink_alone) {
   allow("2000");
   EXPECT_THAT(ask("INSERT INTO words VALUES ('first'), (repeat('x', 5000)), ('last')"), ElementsAre("INSERT 0 3"));
   ASSERT_TRUE(world_.run_until_true([&] { return sink().job.failure.has_value(); }, 60s));
-  EXPECT_THAT(sink().job.failure->message(), HasSubstr("small-0 does not take a batch"));
+  EXPECT_THAT(sink().job.failure->message(), HasSubstr("small-0 rejected a batch"));
   EXPECT_GT(sink().unsent, 0U);
   EXPECT_THAT(ask("INSERT INTO words VALUES ('later')"), ElementsAre("INSERT 0 1"));
   expect_soon("SELECT n FROM total", {"4"});
   allow("1000000");
   EXPECT_THAT(ask("INSERT INTO words VALUES ('a'), (repeat('x', 3000000)); SELECT count(*) FROM words WHERE word = 'a'"),
-              ElementsAre(HasSubstr("row 2 makes a record of 3000")));
+              ElementsAre(HasSubstr("row 2 is too large: its record has 3000")));
   EXPECT_THAT(ask("SELECT count(*) FROM words WHERE word = 'a'"), ElementsAre("0"));
   ASSERT_TRUE(world_.run_until_true([&] { return !sink().job.failure && sink().unsent == 0; }, 180s));
   EXPECT_THAT(ask("SELECT length(_value) FROM topics.small"), ElementsAre("5", "5000", "4", "5"));

@@ -154,7 +154,7 @@ Task<Result<void>> JobInputs::wait_until_durable(runtime::Environment* env, runt
     if (upstream->is_lost(epoch) || env->executor.now() >= until) {
       needs_reopen_ = true;
       co_return fail(ErrorCode::kUnavailable,
-                     "restarting from its last stored epoch: a view that it reads did not store its changes");
+                     "an upstream view did not store its changes; restarting from the last stored epoch");
     }
     const runtime::StopToken interrupt = is_stopping ? runtime::StopToken() : stop;
     (void)co_await upstream->changes().wait(env->executor, Deadline::at(until), interrupt);

@@ -224,8 +224,8 @@ Task<Result<void>> Job::State::store(std::vector<StoredPosition> positions, runt
     const Result<void> written = co_await log.write();
     if (written) break;
     if (!is_retriable(written.error())) co_return written;
-    if (!disk_error) env.log.warning("the job in {} waits: {}", options.dir, written.error().describe());
-    disk_error = written.error().within("waiting for room to store what was read");
+    if (!disk_error) env.log.warning("job in {} cannot store its state; retrying: {}", options.dir, written.error().describe());
+    disk_error = written.error().within("waiting for disk space to store the state");
     const Result<void> slept = co_await sleep_until(env.executor, now() + kDiskRetryDelay, stop);
     if (!slept) co_return Result<void>();  // the records will be read again
   }
@@ -273,7 +273,7 @@ void Job::State::log_bad_records() {
     if (!source.counts().last_bad_record.empty()) last = &source.counts().last_bad_record;
   }
   if (bad == bad_records_logged || (bad_records_logged > 0 && now() < bad_records_logged_at + kBadRecordLogInterval)) return;
-  env.log.warning("{} records were left out that cannot be read as rows, the last of them {}", bad - bad_records_logged, *last);
+  env.log.warning("skipped {} records that do not match the source's schema; last record: {}", bad - bad_records_logged, *last);
   bad_records_logged = bad;
   bad_records_logged_at = now();
 }

@@ -136,10 +136,10 @@ TEST(Job, comes_back_with_fewer_parts) {
   // The state that was dropped is gone for good, and state of another plan is not taken.
   at.start(both, dataflows_of(counting("first", {"events"}), counting("second", {"mails", "events"})));
   ASSERT_FALSE(at.life->is_open);
-  EXPECT_EQ(at.stop().error().message(), "/job: \"first\" has no state there, and records were read without it");
+  EXPECT_EQ(at.stop().error().message(), "/job: \"first\" has no stored state, but its job has already read records");
   at.start(both, dataflows_of(counting("second", {"mails", "events"}, "sum")));
   ASSERT_FALSE(at.life->is_open);
-  EXPECT_EQ(at.stop().error().message(), "/job: the state of \"second\" there is of another plan");
+  EXPECT_EQ(at.stop().error().message(), "/job: the stored state of \"second\" belongs to a different plan");
 }
 
 // Property: a topic that is not there yet is waited for, and status says so. Fails when the job ends, or never looks again.
@@ -148,7 +148,7 @@ TEST(Job, waits_for_its_topic) {
   const CountingDataflow* const dataflow = at.start();
   at.world.run_for(5s);
   ASSERT_TRUE(at.status().failure);
-  EXPECT_EQ(at.status().failure->message(), "topic \"shop\" does not exist: waiting for it");
+  EXPECT_EQ(at.status().failure->message(), "topic \"shop\" does not exist; waiting for it to be created");
   at.server.create("shop");
   at.server.append("shop", 0, events(2));
   EXPECT_TRUE(at.wait([&] { return dataflow->table.size() == 2; }, 5s));
@@ -208,9 +208,9 @@ TEST(Job, stops_where_records_are_gone) {
     ASSERT_TRUE(at.wait([&] { return at.life->outcome.has_value(); }));
     const std::string message = at.stop().error().message();
     EXPECT_TRUE(
-        message.starts_with(is_recreated ? "topic \"shop\" was deleted and made anew" : "shop-0: offset 10 is not in the log"))
+        message.starts_with(is_recreated ? "topic \"shop\" was deleted and recreated" : "shop-0: offset 10 is not in the log"))
         << message;
-    EXPECT_TRUE(message.ends_with("drop what reads it and create it again to begin with what is there")) << message;
+    EXPECT_TRUE(message.ends_with("drop and recreate the objects that read it to start from the available records")) << message;
   }
 }
 

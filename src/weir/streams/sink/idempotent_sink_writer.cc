@@ -40,7 +40,7 @@ IdempotentSinkWriter::IdempotentSinkWriter(runtime::Environment& env, client::Cl
 void IdempotentSinkWriter::note(const Error& error) {
   const bool is_known = transient_error_ && transient_error_->message() == error.message();
   transient_error_ = error;
-  if (!is_known) env_.log.warning("sink {} waits: {}", sink_.name(), error.describe());
+  if (!is_known) env_.log.warning("sink {} cannot write; retrying: {}", sink_.name(), error.describe());
 }
 
 Task<void> IdempotentSinkWriter::run(runtime::StopToken stop) {
@@ -108,7 +108,7 @@ Result<void> IdempotentSinkWriter::take(const PendingBatches& pending_batches,
     } else if (!worst || !answer.is_retriable()) {
       const std::string what = answer.message.empty() ? std::string(name_of(answer.code)) : answer.message;
       worst = Error(answer.code,
-                    fmt::format("{}-{} does not take a batch: {}", sink_.definition().topic, pending_batches[i].partition, what));
+                    fmt::format("{}-{} rejected a batch: {}", sink_.definition().topic, pending_batches[i].partition, what));
     }
   }
   job_.wake();

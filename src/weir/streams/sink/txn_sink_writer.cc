@@ -51,7 +51,7 @@ Task<void> TxnSinkWriter::run(runtime::StopToken stop) {
     if (!is_retriable || ++failures_ >= kTxnFailuresBeforeReport) {
       const bool is_known = transient_error_ && transient_error_->message() == ended.error().message();
       transient_error_ = ended.error();
-      if (!is_known) env_.log.warning("sink {} waits: {}", sink_.name(), ended.error().describe());
+      if (!is_known) env_.log.warning("sink {} cannot write; retrying: {}", sink_.name(), ended.error().describe());
     }
     const Duration pause = is_retriable ? cluster_.options().retry_backoff.after(std::max(1, failures_)) : kRejectedRetryDelay;
     (void)co_await sleep_until(env_.executor, env_.executor.now() + pause, stop);

@@ -14,7 +14,7 @@ using runtime::Task;
 
 namespace {
 
-constexpr std::string_view kRecreateHint = "drop what reads it and create it again to begin with what is there";
+constexpr std::string_view kRecreateHint = "drop and recreate the objects that read it to start from the available records";
 
 client::ConsumerOptions feed_options(const std::vector<SourceDefinition>& sources) {
   constexpr Duration kEndWait = 5ms;
@@ -209,8 +209,7 @@ void SourceFeed::partition_failed(const Error& error) {
   if (error.code() == ErrorCode::kUnknownTopicId) return end_topic_recreated(key.topic);
   if (error.code() == ErrorCode::kOffsetOutOfRange && state.has_begun) {
     return end(key.topic, error.code(),
-               fmt::format("{}: records that were not read yet are gone, or others lie in their place: {}", error.message(),
-                           kRecreateHint));
+               fmt::format("{}: unread records were deleted, or the log was truncated; {}", error.message(), kRecreateHint));
   }
   // Where nothing was read, the beginning has moved. Everything else can pass.
   if (error.code() == ErrorCode::kOffsetOutOfRange) {
@@ -225,7 +224,7 @@ void SourceFeed::partition_failed(const Error& error) {
 }
 
 void SourceFeed::end_topic_recreated(const std::string& topic) {
-  end(topic, ErrorCode::kUnknownTopicId, fmt::format("topic \"{}\" was deleted and made anew: {}", topic, kRecreateHint));
+  end(topic, ErrorCode::kUnknownTopicId, fmt::format("topic \"{}\" was deleted and recreated; {}", topic, kRecreateHint));
 }
 
 void SourceFeed::end(const std::string& topic, ErrorCode code, std::string reason) {
@@ -346,7 +345,8 @@ std::optional<Error> SourceFeed::transient_error(Sources of) const {
   if (metadata_error_) return metadata_error_;
   for (const Topic& topic : topics_) {
     if (topic.is_among(of) && topic.is_looked_up && !topic.exists) {
-      return Error(ErrorCode::kUnknownTopicOrPartition, fmt::format("topic \"{}\" does not exist: waiting for it", topic.name));
+      return Error(ErrorCode::kUnknownTopicOrPartition,
+                   fmt::format("topic \"{}\" does not exist; waiting for it to be created", topic.name));
     }
   }
   return std::nullopt;

@@ -177,7 +177,7 @@ TEST(EpochLog, damage_is_no_torn_tail) {
     const auto recovered = world.run(node, read_back(node.environment(), &history));
     ASSERT_FALSE(recovered);
     EXPECT_EQ(recovered.error().code(), ErrorCode::kMalformedFile);
-    EXPECT_NE(recovered.error().message().find("is damaged at byte"), std::string::npos) << recovered.error().message();
+    EXPECT_NE(recovered.error().message().find("is corrupt at byte"), std::string::npos) << recovered.error().message();
   }
 }
 
@@ -191,7 +191,7 @@ TEST(EpochLog, state_of_another_plan_is_refused) {
   LoggedTables other(node.environment());
   const auto opened = world.run(node, other.open(test_catalog("sum")));
   ASSERT_FALSE(opened);
-  EXPECT_EQ(opened.error().message(), "/state: the state of \"views\" there is of another plan");
+  EXPECT_EQ(opened.error().message(), "/state: the stored state of \"views\" belongs to a different plan");
 }
 
 // Property: a full disk costs nothing but time. Fails when a torn record stays in the file, or the changes are forgotten.

@@ -64,14 +64,15 @@ StoredPosition get_position(Reader& in) {
 }
 
 std::unexpected<Error> malformed(const char* what) {
-  return fail(ErrorCode::kMalformedFile, fmt::format("a frame with {}", what));
+  return fail(ErrorCode::kMalformedFile, fmt::format("malformed frame: {}", what));
 }
 
 Result<void> read_catalog(Reader& in, FrameVisitor& visitor) {
   const auto format = in.integer<uint8_t>();
   if (format < kEpochLogFormatMin || format > kEpochLogFormat) {
-    return fail(ErrorCode::kUnsupportedFeature, fmt::format("its format is {}: this version of Weir reads {} to {}", format,
-                                                            kEpochLogFormatMin, kEpochLogFormat));
+    return fail(ErrorCode::kUnsupportedFeature,
+                fmt::format("unsupported epoch log format {}; this release reads formats {} to {}", format, kEpochLogFormatMin,
+                            kEpochLogFormat));
   }
   LogCatalog catalog;
   catalog.epoch = static_cast<uint64_t>(in.varlong());
@@ -85,7 +86,7 @@ Result<void> read_catalog(Reader& in, FrameVisitor& visitor) {
     dataflow.plan_text = get_text(in);
     for (uint32_t tables = in.unsigned_varint(); tables > 0 && !in.failed(); --tables) dataflow.tables.push_back(get_text(in));
   }
-  if (in.failed() || in.remaining() > 0) return malformed("a broken catalogue");
+  if (in.failed() || in.remaining() > 0) return malformed("invalid catalog");
   return visitor.catalog(std::move(catalog));
 }
 
@@ -191,16 +192,16 @@ Result<void> read_frame(ByteView body, FrameVisitor& visitor) {
   Reader in(body);
   const auto kind = static_cast<FrameKind>(in.integer<uint8_t>());
   if (kind == FrameKind::kCatalog) return read_catalog(in, visitor);
-  if (!is_epoch(kind)) return malformed("an unknown kind");
+  if (!is_epoch(kind)) return malformed("unknown frame kind");
   EpochHead head = get_head(in, kind);
-  if (in.failed()) return malformed("a broken head");
+  if (in.failed()) return malformed("invalid epoch header");
   WEIR_CHECK(visitor.epoch(std::move(head)));
   read_tables(in, visitor);
   for (uint32_t range = in.unsigned_varint(); range > 0 && !in.failed(); range = in.unsigned_varint()) {
     visitor.image(range - 1);
     read_tables(in, visitor);
   }
-  if (in.failed() || in.remaining() > 0) return malformed("broken rows");
+  if (in.failed() || in.remaining() > 0) return malformed("invalid rows");
   return {};
 }
 

@@ -99,12 +99,12 @@ class Recovery {
       WEIR_CO_TRY(const std::optional<ByteView> body, co_await frames->next());
       if (!body) break;
       if (!before) before = epoch_before(*body);
-      if (!before) co_return fail(ErrorCode::kMalformedFile, "it does not begin with a catalogue");
+      if (!before) co_return fail(ErrorCode::kMalformedFile, "file does not begin with a catalog frame");
       WEIR_CO_CHECK(replay_.apply(*body));
       if (time_slice_.is_over()) co_await time_slice_.yield_turn();
     }
     if (is_first && before.value_or(0) > 0 && replay_.images() < kRanges) {
-      co_return fail(ErrorCode::kMalformedFile, "the files before it are missing");
+      co_return fail(ErrorCode::kMalformedFile, "earlier files of the epoch log are missing");
     }
     co_return Result<void>();
   }
@@ -117,12 +117,11 @@ class Recovery {
       FrameReader rest(*file, i == index ? size_bytes_ : 0);
       WEIR_CO_TRY(const bool is_corrupt, co_await rest.has_later_durable_epoch(replay_.epoch()));
       if (!is_corrupt) continue;
-      co_return fail(ErrorCode::kMalformedFile,
-                     fmt::format("{} is damaged at byte {}: later records are there. Begin again from the topics by removing {}, "
-                                 "or put back a copy of it",
-                                 path, size_bytes_, dir_));
+      co_return fail(ErrorCode::kMalformedFile, fmt::format("{} is corrupt at byte {}, and valid records follow; remove {} to "
+                                                            "rebuild the state from the topics, or restore it from a backup",
+                                                            path, size_bytes_, dir_));
     }
-    env_.log.info("{}: the log goes on from byte {}, where a crash has torn it", path, size_bytes_);
+    env_.log.info("{}: truncating an incomplete write at byte {}", path, size_bytes_);
     for (; files_.size() > index + 1; files_.pop_back()) WEIR_CO_CHECK(co_await env_.disk.remove(path_of(files_.back())));
     WEIR_CO_CHECK(co_await env_.disk.sync_directory(dir_));
     WEIR_CO_TRY(const std::unique_ptr<File> file, co_await env_.disk.open(path, OpenMode::kReadWrite));

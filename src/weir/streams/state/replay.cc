@@ -44,7 +44,7 @@ void Replay::use_announced() {
 
 Result<void> Replay::epoch(EpochHead head) {
   if (head.epoch <= epoch_) {
-    return fail(ErrorCode::kMalformedFile, fmt::format("epoch {} comes after epoch {}", head.epoch, epoch_));
+    return fail(ErrorCode::kMalformedFile, fmt::format("epoch {} is out of order after epoch {}", head.epoch, epoch_));
   }
   if (announced_) use_announced();
   epoch_ = head.epoch;
@@ -119,10 +119,11 @@ Result<void> Replay::check() const {
     const auto stored = std::ranges::find(catalog_.dataflows, dataflow.name, &LogCatalog::DataflowState::name);
     if (stored == catalog_.dataflows.end()) {
       return fail(ErrorCode::kInvalidArgument,
-                  fmt::format("\"{}\" has no state there, and records were read without it", dataflow.name));
+                  fmt::format("\"{}\" has no stored state, but its job has already read records", dataflow.name));
     }
     if (!dataflow.plan_text.empty() && stored->plan_text != dataflow.plan_text) {
-      return fail(ErrorCode::kInvalidArgument, fmt::format("the state of \"{}\" there is of another plan", dataflow.name));
+      return fail(ErrorCode::kInvalidArgument,
+                  fmt::format("the stored state of \"{}\" belongs to a different plan", dataflow.name));
     }
   }
   // A source that is not there was read by none of these parts.
@@ -130,8 +131,9 @@ Result<void> Replay::check() const {
     const LogCatalog::Source& source = wanted_.sources[stored.position.source];
     const auto before = std::ranges::find(catalog_.sources, source.name, &LogCatalog::Source::name);
     if (before->topic == source.topic) continue;
-    return fail(ErrorCode::kInvalidArgument, fmt::format("source \"{}\" reads topic \"{}\": the state there is of \"{}\"",
-                                                         source.name, source.topic, before->topic));
+    return fail(ErrorCode::kInvalidArgument,
+                fmt::format("source \"{}\" reads topic \"{}\", but the stored state belongs to topic \"{}\"", source.name,
+                            source.topic, before->topic));
   }
   return {};
 }
