@@ -36,7 +36,7 @@ class ClaimsTest : public testing::Test {
 
 // Property: every node names the same owner of a name, the one that wrote first. Fails when who writes later, or writes again,
 // takes the name, or when both let it go.
-TEST_F(ClaimsTest, the_first_has_the_name) {
+TEST_F(ClaimsTest, the_first_claim_wins) {
   has(kTwo, "sales", "materialized view");
   has(kOne, "sales", "materialized view");
   has(kTwo, "sales", "materialized view");
@@ -61,7 +61,7 @@ TEST_F(ClaimsTest, declarations_share_a_name) {
 }
 
 // Property: a node that was removed from the cluster keeps no name from the others. Fails when its views block theirs for ever.
-TEST_F(ClaimsTest, a_removed_node_has_nothing) {
+TEST_F(ClaimsTest, claims_of_a_removed_node_are_ignored) {
   has(kThree, "sales", "sink");
   EXPECT_NE(claims_.elsewhere("sales", kOne, kAll), nullptr);
   EXPECT_EQ(claims_.elsewhere("sales", kOne, {kOne, kTwo}), nullptr);
@@ -70,18 +70,18 @@ TEST_F(ClaimsTest, a_removed_node_has_nothing) {
 }
 
 // Property: names may hold anything, and records that are no claims change nothing. Fails when a slash in a name cuts it.
-TEST_F(ClaimsTest, any_name_and_any_record) {
+TEST_F(ClaimsTest, accepts_any_name_and_ignores_malformed_records) {
   has(kOne, "a/b \"c\"", "view");
   claims_.apply(next(), "", "x");
   claims_.apply(next(), "1/", "{}");
   claims_.apply(next(), "one/x", R"({"kind":"view"})");
-  claims_.apply(next(), "1/x", "no JSON");
+  claims_.apply(next(), "1/x", "not JSON");
   claims_.apply(next(), "1/x", R"({"kind":7})");
   EXPECT_THAT(claims_.all_of(kOne), testing::ElementsAre(ClaimedObject{"a/b \"c\"", "view", "localhost:9095"}));
 }
 
 // Property: who asks the wrong node hears which is the right one. Fails when the sentence lacks the node or its address.
-TEST_F(ClaimsTest, redirects) {
+TEST_F(ClaimsTest, redirects_name_the_node_and_its_address) {
   has(kTwo, "sales", "materialized view");
   has(kTwo, "notes", "table");
   has(kOne, "notes", "table");
@@ -92,7 +92,7 @@ TEST_F(ClaimsTest, redirects) {
 }
 
 // Property: an error of SQL keeps its place in the text, and loses the advice that was meant for a mistyped name.
-TEST(ClaimsErrors, redirected) {
+TEST(ClaimsErrors, a_redirected_error_keeps_its_position) {
   const std::map<std::string, std::string, std::less<>> redirects{{"sales", "it belongs to node 2"}};
   const auto error_of = [&](std::string_view text) {
     sql::Catalog catalog;

@@ -6,7 +6,7 @@ namespace weir::engine {
 namespace {
 
 // Property: a file of before there were owners opens whole, and its objects belong to nobody. Fails when an upgrade stops them.
-TEST(ObjectsFile, without_owners) {
+TEST(ObjectsFile, reads_a_file_without_owners) {
   const auto file = parse_objects_file(
       R"({"version":1,"next_job":3,"objects":[{"unit":"","name":"a","kind":"view","sql":"CREATE VIEW a AS SELECT 1","job":2,"since":0}]})");
   ASSERT_TRUE(file) << file.error().message();

@@ -48,7 +48,7 @@ std::vector<std::string> privileges_for(std::string_view text) {
 
 // Property: each kind of statement asks for the right to what it changes and for READ on all that it reads, behind mere names,
 // too. Fails when a statement is added or changed and somebody without rights may use it.
-TEST(RequiredPrivileges, of_every_statement) {
+TEST(RequiredPrivileges, each_statement_requires_its_privileges) {
   const std::vector<std::pair<const char*, std::vector<std::string>>> expected = {
       {"SELECT 1", {}},
       {"SELECT * FROM pg_class", {}},
@@ -115,7 +115,7 @@ TEST(RequiredPrivileges, hidden_objects_leave_no_trace) {
 
 // Property: the text of an alert, which may hold keys of other services, is for who made it or may alter it. Fails when whoever
 // sees its firings can use them.
-TEST(RequiredPrivileges, texts_of_alerts_are_kept) {
+TEST(RequiredPrivileges, alert_definitions_are_hidden) {
   const sql::Catalog all = catalog_of(std::string(kObjects) + R"(
     CREATE ALERT calls AS SELECT n FROM total WHERE n > 5 NOTIFY webhook(url => 'https://crm.example', header_x_api_key => 'key');)");
   const Names known{"calls", "total", "paid", "shop.payments"};
@@ -126,7 +126,7 @@ TEST(RequiredPrivileges, texts_of_alerts_are_kept) {
 }
 
 // Property: a job needs all that its object reads, and a sink its topic. Fails when it goes on without one of them.
-TEST(RequiredPrivileges, of_a_job) {
+TEST(RequiredPrivileges, a_job_requires_its_inputs_and_its_sink_topic) {
   const sql::Catalog catalog = catalog_of(std::string(kObjects) + "CREATE SINK k FROM total WITH (topic = 'out');");
   std::vector<std::string> texts;
   std::ranges::transform(job_privileges(*catalog.find("k"), catalog), std::back_inserter(texts), text_of);

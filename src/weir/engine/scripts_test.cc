@@ -38,7 +38,7 @@ std::vector<Script> scripts_of(const std::filesystem::path& file) {
 
 // Property: each query of tests/sql gives the rows that stand behind it, or the error. Those rows are PostgreSQL's where it has
 // the query too: tests/sql/compare asks it.
-TEST(SqlScripts, give_their_rows) {
+TEST(SqlScripts, return_the_expected_rows) {
   const std::filesystem::path dir = std::filesystem::path(WEIR_SOURCE_DIR) / "tests" / "sql";
   LocalQueries queries(dir / "tables.sql");
   std::vector<std::filesystem::path> files;

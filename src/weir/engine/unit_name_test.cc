@@ -33,7 +33,7 @@ TEST(UnitName, files_of_one_name_do_not_collide) {
 
 // Property: a file that has moved, or that an earlier version loaded, replaces its unit; a unit that is named alone is used as it
 // is.
-TEST(UnitName, a_file_is_recognised_by_its_objects) {
+TEST(UnitName, a_file_is_recognized_by_its_objects) {
   for (const char* origin : {"/build-1/views.sql", ""}) {
     const std::vector<ObjectEntry> own{loaded_object("views.sql", "sales", origin)};
     EXPECT_EQ(unit_for_view(own, "/build-2/views.sql", "sales"), "views.sql");

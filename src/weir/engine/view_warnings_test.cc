@@ -14,7 +14,7 @@ WarningSubject revenue_view() { return {.kind = "materialized view", .name = "re
 WarningSubject view_with_issues() {
   WarningSubject view = revenue_view();
   view.status.failure = Error(ErrorCode::kUnknownTopicId, "topic \"sales\" was deleted");
-  view.status.issues = {{RowIssue::Kind::kSkipped, 37, "\"two\" is no integer", "topic \"sales\", partition 0, offset 73"},
+  view.status.issues = {{RowIssue::Kind::kSkipped, 37, "\"two\" is not an integer", "topic \"sales\", partition 0, offset 73"},
                         {RowIssue::Kind::kLate, 1},
                         {RowIssue::Kind::kFailed, 2, "division by zero", "", "prices"}};
   return view;
@@ -22,7 +22,7 @@ WarningSubject view_with_issues() {
 
 // Property: each thing that a result lacks has a warning with its count, last reason and offset; a complete result has none,
 // even with some lag. Fails when one is dropped, or a busy topic alone causes a warning.
-TEST(ViewWarnings, name_what_a_result_lacks) {
+TEST(ViewWarnings, describe_each_cause_of_an_incomplete_result) {
   WarningSubject view = revenue_view();
   view.status.behind_records = 50'000;
   EXPECT_THAT(view_warnings(view, true), ElementsAre());
@@ -32,13 +32,14 @@ TEST(ViewWarnings, name_what_a_result_lacks) {
   view.is_paused = true;
   view.failure_names_state = true;
   EXPECT_THAT(view_warnings(view, true), ElementsAre("materialized view \"revenue\" is paused: permission denied"));
-  EXPECT_THAT(view_warnings(view_with_issues(), true),
-              ElementsAre("materialized view \"revenue\" is stopped: topic \"sales\" was deleted",
-                          "materialized view \"revenue\" skipped 37 records that could not be read; last reason: \"two\" is no "
-                          "integer (topic \"sales\", partition 0, offset 73)",
-                          "materialized view \"revenue\" skipped 1 late row for closed windows",
-                          "materialized view \"revenue\" reads view \"prices\", which lacks the results of 2 rows that could not "
-                          "be computed; last reason: division by zero"));
+  EXPECT_THAT(
+      view_warnings(view_with_issues(), true),
+      ElementsAre("materialized view \"revenue\" is stopped: topic \"sales\" was deleted",
+                  "materialized view \"revenue\" skipped 37 records that could not be read; last reason: \"two\" is not an "
+                  "integer (topic \"sales\", partition 0, offset 73)",
+                  "materialized view \"revenue\" skipped 1 late row for closed windows",
+                  "materialized view \"revenue\" reads view \"prices\", which lacks the results of 2 rows that could not "
+                  "be computed; last reason: division by zero"));
 }
 
 // Property: a reader without access to the sources gets counts only. Fails when record text, a topic or another view is named.

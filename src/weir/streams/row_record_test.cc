@@ -45,7 +45,7 @@ std::string key_bytes(std::span<const Value> row, std::span<const size_t> key) {
 
 // Property: a row that is written as a record is read back as it was; rows have equal keys when their records do, and only then;
 // a record without a value says which key is gone. Fails when a value is written in a form that its type does not read.
-TEST(RowRecord, rows_come_back) {
+TEST(RowRecord, rows_round_trip) {
   std::vector<columnar::Field> fields;
   for (const Kind& kind : kKinds) fields.push_back({std::string(name_of(kind.type)), kind.type});
   SourceDefinition source{
@@ -97,7 +97,7 @@ TEST(RowRecord, rows_come_back) {
 }
 
 // Property: a NULL key is read back as NULL, whatever its type. Fails when a string column gets the key's JSON as its value.
-TEST(RowRecord, a_null_key_comes_back) {
+TEST(RowRecord, a_null_key_round_trips) {
   for (const Kind& kind : kKinds) {
     const columnar::Schema schema{{{"k", kind.type}}};
     const Value row[] = {{kind.type, {}}};
@@ -122,7 +122,7 @@ TEST(RowRecord, a_string_differs_from_the_null_key) {
 }
 
 // Property: a key that is none of the columns' is refused with what it should be, and cannot add a column.
-TEST(RowRecord, strange_keys_are_refused) {
+TEST(RowRecord, invalid_keys_are_rejected) {
   const columnar::Schema schema{{{"id", {TypeKind::kBigint}}, {"word", {TypeKind::kText}}}};
   const std::vector<size_t> id{0};
   const std::vector<size_t> both{0, 1};

@@ -32,7 +32,7 @@ using Times = std::pair<TimestampUs, TimestampUs>;
 
 // Property: streams that meet advance with the slowest; an idle one still keeps windows open but does not silence alerts.
 // Fails when one stream makes another's rows late, or a quiet or empty topic stops time.
-TEST(Watermark, streams_meet_at_their_minimum) {
+TEST(Watermark, merged_streams_use_the_minimum) {
   EXPECT_EQ(merged_times({stream_at(10), stream_at(20)}), Times(10, 10));
   EXPECT_EQ(merged_times({stream_at(10, true), stream_at(20)}), Times(10, 20));
   EXPECT_EQ(merged_times({stream_at(10, true), stream_at(20, true)}), Times(10, 20));

@@ -167,7 +167,7 @@ TEST_F(JobDataflowsTest, records_are_skipped_per_view) {
       {"over", sum_over(scan_of("pieces", pieces->schema, PlanNode::Kind::kView), "c0"), {}}};
   at_.server.create("sales");
   start({sales}, views);
-  send("sales", {"no json"});
+  send("sales", {"not json"});
   at_.crash();
   start({sales}, views);
   send("sales", {R"({"amount":10,"quantity":1})", R"({"quantity":"many","amount":40})", R"({"amount":1,"quantity":1})"});
@@ -180,7 +180,7 @@ TEST_F(JobDataflowsTest, records_are_skipped_per_view) {
 }
 
 // Property: a part gets NULL in the columns that only its neighbours read. Fails when they show: they would decide ties.
-TEST_F(JobDataflowsTest, columns_of_neighbours_do_not_show) {
+TEST_F(JobDataflowsTest, columns_of_other_dataflows_are_null) {
   const SourceDefinition events = counted_source("events", "shop");
   const PlanPtr scan = scan_of(events);
   auto dataflow = std::make_unique<CountingDataflow>("counts", std::vector<std::string>{"events"});
@@ -213,7 +213,7 @@ TEST_F(JobDataflowsTest, failed_rows_have_an_offset) {
 
 // Property: a missing topic concerns only the views that read it, and a job that ends because of a topic names it. Fails when
 // all views of the job report the failure.
-TEST_F(JobDataflowsTest, a_deleted_topic_concerns_its_readers) {
+TEST_F(JobDataflowsTest, a_deleted_topic_affects_only_its_readers) {
   const SourceDefinition trial = sales_source("trial");
   const SourceDefinition sales = sales_source("sales");
   at_.server.create("trial");
@@ -254,7 +254,7 @@ TEST_F(JobDataflowsTest, only_a_backlog_is_catching_up) {
 
 // Property: a part that reads a view of another job takes that view's watermark, lag and issues. Fails when a part without
 // inputs counts as complete.
-TEST_F(JobDataflowsTest, a_mirror_passes_its_status_on) {
+TEST_F(JobDataflowsTest, a_mirror_propagates_its_status) {
   auto dataflow = std::make_unique<MirrorStandIn>();
   MirrorStandIn& mirror = *dataflow;
   start({}, {{"over", sum_over(scan_of("upstream", sales_source("").schema, PlanNode::Kind::kView), "amount"), {}}},

@@ -121,7 +121,7 @@ class JobWorld {
     if (!life) return {};
     life->stop.request_stop();
     if (machine.is_up()) world.run_until_true([&] { return life->outcome.has_value(); }, 60s);
-    const Result<void> outcome = life->outcome.value_or(fail(ErrorCode::kDeadlineExceeded, "it does not end"));
+    const Result<void> outcome = life->outcome.value_or(fail(ErrorCode::kDeadlineExceeded, "the job did not stop"));
     life.reset();
     return outcome;
   }

@@ -92,7 +92,7 @@ TEST(JobMemory, bounds_wide_and_repeated_rows) {
 }
 
 // Property: when another account fills the budget, an idle job that is the largest consumer ends and gives its memory back.
-TEST(JobMemory, stops_the_largest_part_of_the_budget) {
+TEST(JobMemory, stops_the_largest_dataflow_when_the_budget_is_full) {
   constexpr size_t kRows = 20'000;
   MemoryBudget budget(14 << 20);
   JobWorld at;

@@ -18,7 +18,7 @@ size_t total(const std::map<std::string, int>& counts) {
 
 // Property: whatever crashes come, and whatever the disk loses then, every record counts exactly once. Fails when state and
 // positions are not of the same epoch.
-TEST(Job, counts_each_record_once_through_crashes) {
+TEST(Job, counts_each_record_once_across_crashes) {
   for (uint64_t seed = 1; seed <= 8; ++seed) {
     SCOPED_TRACE(fmt::format("seed {}", seed));
     JobWorld at(seed);
@@ -51,7 +51,7 @@ TEST(Job, counts_each_record_once_through_crashes) {
 
 // Property: an event is seen a few milliseconds after it was written when the job has caught up, and an old topic is read without
 // pauses. Fails when an epoch waits for its full time though records are there, or none.
-TEST(Job, sees_events_soon_and_reads_old_ones_fast) {
+TEST(Job, has_low_latency_and_backfills_without_pauses) {
   JobWorld at;
   at.server.create("shop");
   constexpr size_t kOld = 20'000;
@@ -60,7 +60,7 @@ TEST(Job, sees_events_soon_and_reads_old_ones_fast) {
   const MonoTime begin = at.world.now();
   ASSERT_TRUE(at.wait([&] { return dataflow->published.epoch > 0 && dataflow->table.size() == kOld; }));
   EXPECT_LT(at.world.now() - begin, 200ms);
-  EXPECT_FALSE(dataflow->saw_note) << "a column that nobody reads was parsed";
+  EXPECT_FALSE(dataflow->saw_note) << "an unread column was parsed";
   at.world.run_for(3s);
   EXPECT_EQ(at.status().behind_records, 0);
   for (int i = 0; i < 20; ++i) {
@@ -75,7 +75,7 @@ TEST(Job, sees_events_soon_and_reads_old_ones_fast) {
 
 // Property: a job that is stopped or crashes in the middle of an old topic goes on from there, and counts each record once. Fails
 // when what was not stored while it caught up is taken for stored, or is not stored at a stop.
-TEST(Job, catches_up_through_a_stop_and_a_crash) {
+TEST(Job, resumes_a_backfill_after_a_stop_and_a_crash) {
   JobWorld at;
   at.server.create("shop");
   constexpr size_t kOld = 4 * kEpochRowsMax;
@@ -87,7 +87,7 @@ TEST(Job, catches_up_through_a_stop_and_a_crash) {
   ASSERT_TRUE(at.stop());
 
   dataflow = at.start();
-  EXPECT_GE(dataflow->table.size(), before) << "a stop keeps what was read";
+  EXPECT_GE(dataflow->table.size(), before) << "a clean stop stores all progress";
   ASSERT_TRUE(at.wait([&] { return at.status().records > 0; }));
   at.crash();
 
@@ -110,7 +110,7 @@ std::unique_ptr<CountingDataflow> counting(std::string name, std::vector<std::st
 
 // Property: a job comes back with fewer parts and sources than it had, in another order, and those that are left go on from where
 // they were. Fails when state or positions are matched by number.
-TEST(Job, comes_back_with_fewer_parts) {
+TEST(Job, reopens_with_fewer_dataflows) {
   JobWorld at;
   at.server.create("shop", 2);
   at.server.create("mail");
@@ -160,7 +160,7 @@ TEST(Job, waits_for_its_topic) {
 TEST(Job, counts_bad_records) {
   JobWorld at;
   at.server.create("shop");
-  at.server.append("shop", 0, {R"({"user": 1})", "no json", "", R"({"user": "two"})", R"({"user": 3})"});
+  at.server.append("shop", 0, {R"({"user": 1})", "not json", "", R"({"user": "two"})", R"({"user": 3})"});
   const CountingDataflow* const dataflow = at.start();
   ASSERT_TRUE(at.wait([&] { return at.status().records == 5; }));
   EXPECT_EQ(dataflow->table.size(), 2U);
@@ -170,7 +170,7 @@ TEST(Job, counts_bad_records) {
 }
 
 // Property: a query for a few offsets reads those, and knows that it has them. Fails when it goes on to the topic's end.
-TEST(Job, reads_a_part_of_a_topic) {
+TEST(Job, reads_a_range_of_a_topic) {
   JobWorld at;
   at.server.create("shop", 2);
   for (int i = 0; i < 20; ++i) at.server.append("shop", 0, events(500));
@@ -193,7 +193,7 @@ TEST(Job, reads_a_part_of_a_topic) {
 
 // Property: where going on would leave records out, or count others in their place, the job stops and says what can be done.
 // Fails when it goes on in silence.
-TEST(Job, stops_where_records_are_gone) {
+TEST(Job, stops_when_unread_records_are_lost) {
   for (const bool is_recreated : {false, true}) {
     JobWorld at;
     at.server.create("shop");
@@ -243,7 +243,7 @@ TEST(Job, waits_while_the_disk_is_full) {
 
 // Property: what leaves the process leaves only once its epoch is on disk, and then without waiting for the next sync in turn.
 // Fails when parts hear of an epoch that a power cut can still take back.
-TEST(Job, parts_hear_what_is_durable) {
+TEST(Job, notifies_dataflows_of_durable_epochs) {
   JobWorld at;
   at.server.create("shop");
   CountingDataflow* const dataflow = at.start({.dir = "/job", .sync_interval = 60s});

@@ -16,7 +16,7 @@ using columnar::Numeric;
 
 // Property: the sum of doubles is the exact one, rounded once, in any order; what is taken away again leaves no trace. Fails
 // where doubles are simply added: 1e16 + 1 - 1e16 is 0 then.
-TEST(ExactSum, of_doubles_is_rounded_once) {
+TEST(ExactSum, float_sum_is_rounded_once) {
   for (uint64_t seed = 1; seed <= 300; ++seed) {
     Prng random(seed);
     FloatSum sum;
@@ -37,7 +37,7 @@ TEST(ExactSum, of_doubles_is_rounded_once) {
 }
 
 // Property: sums beyond all doubles, infinities and NaN are what PostgreSQL says, and pass when their values go.
-TEST(ExactSum, of_doubles_comes_back_from_anywhere) {
+TEST(ExactSum, float_sum_recovers_from_overflow_and_nan) {
   constexpr double kMost = std::numeric_limits<double>::max();
   constexpr double kInfinity = std::numeric_limits<double>::infinity();
   FloatSum sum;
@@ -62,7 +62,7 @@ TEST(ExactSum, of_doubles_comes_back_from_anywhere) {
 
 // Property: a sum of decimals is exact at the largest scale, and one with too many digits comes back when its rows go. Fails when
 // an overflow is remembered or wraps.
-TEST(ExactSum, of_decimals_comes_back_from_anywhere) {
+TEST(ExactSum, decimal_sum_recovers_from_overflow) {
   constexpr __int128 kMost = static_cast<__int128>(9'999'999'999'999'999'999u) * 10'000'000'000'000'000'000u;
   DecimalSum sum;
   sum.add(Numeric::of(-150, 2), 1);
@@ -79,7 +79,7 @@ TEST(ExactSum, of_decimals_comes_back_from_anywhere) {
 
 // Property: the scale of a sum is the largest of the values that are still in it. Fails when a value with many digits, long gone,
 // leaves digits behind, or no room for the sum of large ones.
-TEST(ExactSum, of_decimals_forgets_their_scale) {
+TEST(ExactSum, decimal_scale_shrinks_after_retraction) {
   ChangingDecimalSum sum;
   sum.add(Numeric::of(-150, 2), 1);
   sum.add(Numeric::of(-1, 38), 1);

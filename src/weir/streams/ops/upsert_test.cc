@@ -40,7 +40,7 @@ void add_record(columnar::BatchBuilder& builder, const PriceRecord& record) {
 
 // Property: what comes out adds up, epoch after epoch, to the newest row of each key, without those whose last record says that
 // they are gone. Fails when a row that changes twice in an epoch leaves something behind.
-TEST(Upsert, newest_row_of_each_key) {
+TEST(Upsert, keeps_the_newest_row_of_each_key) {
   const PlanNode node = upsert_plan();
   const SchemaPtr& schema = node.schema;
   Upsert upsert(node, "goods");

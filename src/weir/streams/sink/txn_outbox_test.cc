@@ -28,10 +28,10 @@ std::vector<std::string> texts_of(const TxnOutbox& outbox) {
 
 // Property: a load is all that changed since the one before, the newest of each key, and goes only when it is on disk. Fails when
 // a load under way grows, or a later epoch is split over two.
-TEST(TxnOutbox, each_is_the_end_of_an_epoch) {
+TEST(TxnOutbox, each_transaction_ends_at_an_epoch_boundary) {
   TxnOutbox outbox(true);
   run_epoch(outbox, 1, {"a=1", "b=1"});
-  EXPECT_FALSE(outbox.ready()) << "nobody is there to send it";
+  EXPECT_FALSE(outbox.ready()) << "no writer has opened the outbox";
   outbox.open({{1, 2}, {3, 4}});
   EXPECT_TRUE(outbox.wants_epoch());
   run_epoch(outbox, 2, {"b=2"}, false);
@@ -60,7 +60,7 @@ TEST(TxnOutbox, each_is_the_end_of_an_epoch) {
 
 // Property: after a restart the same load is there under the same number, so that its transaction can be looked up, and records
 // without keys keep their order. Fails when a number is used twice, or new records come before old ones.
-TEST(TxnOutbox, go_on_after_a_restart) {
+TEST(TxnOutbox, continues_after_a_restart) {
   TxnOutbox before(false);
   before.open({{1, 2}, {3, 4}});
   run_epoch(before, 1, {"=x"});

@@ -47,7 +47,7 @@ TEST(SourceWatermark, late_rows_are_the_same_in_any_reading_order) {
 
 // Property: the slowest partition that still has something to say holds the watermark. Fails when an unread partition counts as
 // idle.
-TEST(SourceWatermark, the_least_clock_is_the_watermark) {
+TEST(SourceWatermark, is_the_minimum_over_partitions) {
   SourceWatermark watermarks(1s);
   watermarks.add(5 * kSecond);
   EXPECT_EQ(watermarks.advance(), kNoTime);
@@ -56,11 +56,11 @@ TEST(SourceWatermark, the_least_clock_is_the_watermark) {
   EXPECT_EQ(watermarks.advance(), 95 * kSecond);
   watermarks.add(5 * kSecond);
   watermarks[0].observe(200 * kSecond);
-  EXPECT_EQ(watermarks.advance(), 95 * kSecond) << "nothing was read of the other one";
+  EXPECT_EQ(watermarks.advance(), 95 * kSecond) << "the second partition is unread";
   watermarks[1].observe(150 * kSecond);
   EXPECT_EQ(watermarks.advance(), 145 * kSecond);
   watermarks[1].observe(140 * kSecond);
-  EXPECT_EQ(watermarks.advance(), 145 * kSecond) << "it never goes back";
+  EXPECT_EQ(watermarks.advance(), 145 * kSecond) << "the watermark is monotonic";
 }
 
 // Property: one fast clock among correct ones does not move the watermark, old event times do, and a partition with only fast
@@ -91,7 +91,7 @@ TEST(SourceWatermark, event_times_ahead_of_their_records_are_not_trusted) {
 
 // Property: a window closes within its delay and 1.5 s although no event comes, with one partition never written and one silent.
 // Fails when an idle partition holds the watermark, or the last event of all does.
-TEST(SourceWatermark, silence_closes_windows) {
+TEST(SourceWatermark, advances_when_all_partitions_are_idle) {
   SourceWatermark watermarks(1s);
   for (int i = 0; i < 3; ++i) watermarks.add(5 * kSecond);
   watermarks[1].observe(60 * kSecond);
@@ -102,13 +102,13 @@ TEST(SourceWatermark, silence_closes_windows) {
     for (size_t partition = 0; partition < 3; ++partition) watermarks[partition].note_at_end(at(time));
     if (watermarks.advance() >= 100 * kSecond) closed = time;
   }
-  EXPECT_GT(closed, 5s) << "the delay was not waited for";
+  EXPECT_GT(closed, 5s) << "the window closed before the delay";
   EXPECT_LE(closed, 6500ms);
 }
 
 // Property: time stands still while a leader is away, and goes on by a second at most when it is back. Fails when silence of
 // the network is taken for silence of the shop.
-TEST(SourceWatermark, a_leader_that_is_away_holds_time) {
+TEST(SourceWatermark, stalls_while_a_leader_is_unavailable) {
   SourceWatermark watermarks(1s);
   watermarks.add(0);
   watermarks.add(0);

@@ -19,7 +19,7 @@ ExpressionPtr bigint_column(size_t index) { return make_column(index, {TypeKind:
 
 // Property: every column that a step looks at is read, whether its result is shown or not. Fails when a condition, a filter or a
 // window's time is forgotten: its column would be NULL.
-TEST(SourceColumns, all_that_a_plan_looks_at) {
+TEST(SourceColumns, includes_every_column_that_a_plan_reads) {
   const PlanPtr source = a_source(9);
   EXPECT_EQ(columns_read(*source, "events"), (std::vector<size_t>{0, 1, 2, 3, 4, 5, 6, 7, 8}));
   EXPECT_EQ(columns_read(*source, "others"), std::vector<size_t>());

@@ -89,7 +89,7 @@ Task<Result<Recovered>> read_back(Environment env, const History* history) {
   if (recovered.epoch >= history->epochs.size()) co_return recovered;
   EXPECT_EQ(rows_of(logged.groups), history->epochs[recovered.epoch].first) << "epoch " << recovered.epoch;
   EXPECT_EQ(rows_of(logged.sorted), history->epochs[recovered.epoch].second) << "epoch " << recovered.epoch;
-  EXPECT_EQ(logged.groups.changes() + logged.sorted.changes(), 0U) << "what was stored is written again";
+  EXPECT_EQ(logged.groups.changes() + logged.sorted.changes(), 0U) << "recovered rows are marked as changed";
   EXPECT_EQ(recovered.positions.size(), recovered.epoch == 0 ? 0U : 1U);
   if (recovered.epoch > 0) EXPECT_EQ(recovered.positions[0].position.next.value(), static_cast<int64_t>(recovered.epoch));
   co_return recovered;
@@ -118,7 +118,7 @@ Task<Result<void>> put_byte(Environment env, std::string path, uint64_t position
 
 // Property: a log that ends anywhere inside its last record comes back at the epoch before it. Fails when part of a record is
 // taken for a whole one, or stops recovery.
-TEST(EpochLog, a_tail_cut_at_every_byte_is_left_out) {
+TEST(EpochLog, a_torn_tail_is_truncated_at_any_byte) {
   SimWorld world(1, quiet());
   SimNode& node = world.add_node("job");
   History history;
@@ -165,7 +165,7 @@ TEST(EpochLog, power_cuts_leave_whole_epochs) {
 
 // Property: records that were on disk and cannot be read stop the job. Fails when damage is taken for a torn tail, which would
 // throw away what lies behind it.
-TEST(EpochLog, damage_is_no_torn_tail) {
+TEST(EpochLog, corruption_is_not_treated_as_a_torn_tail) {
   SimWorld world(1, quiet());
   SimNode& node = world.add_node("job");
   History history;
@@ -182,7 +182,7 @@ TEST(EpochLog, damage_is_no_torn_tail) {
 }
 
 // Property: state that belongs to another plan is not used. Fails when names alone decide.
-TEST(EpochLog, state_of_another_plan_is_refused) {
+TEST(EpochLog, state_of_another_plan_is_rejected) {
   SimWorld world(1, quiet());
   SimNode& node = world.add_node("job");
   History history;
@@ -195,7 +195,7 @@ TEST(EpochLog, state_of_another_plan_is_refused) {
 }
 
 // Property: a full disk costs nothing but time. Fails when a torn record stays in the file, or the changes are forgotten.
-TEST(EpochLog, a_full_disk_is_waited_out) {
+TEST(EpochLog, a_write_can_be_retried_after_a_full_disk) {
   runtime::SimOptions options = quiet();
   options.disk.capacity_bytes = 100'000;
   SimWorld world(1, options);
@@ -257,7 +257,7 @@ TEST(EpochLog, writes_little_more_than_what_changed) {
   }
   EXPECT_LT(static_cast<double>(logged.log.written_bytes() - before) / static_cast<double>(changed), 3.0);
   EXPECT_LE(files_in(world, node).size(), 3U);
-  EXPECT_NE(files_in(world, node).at(0), std::string(kDir) + "/" + epoch_file_name(1)) << "the first file is still there";
+  EXPECT_NE(files_in(world, node).at(0), std::string(kDir) + "/" + epoch_file_name(1)) << "the first file was not deleted";
 }
 
 }  // namespace

@@ -124,7 +124,7 @@ TEST(EpochRecord, watermarks_of_both_formats_are_restored) {
 
 // Property: a body that no writer made is refused, wherever it is cut: a checksum may be right by accident, or by a mistake.
 // Fails when half a frame is taken for a whole one, or a count in it is believed.
-TEST(EpochRecord, half_a_body_is_refused) {
+TEST(EpochRecord, a_truncated_body_is_rejected) {
   const Bytes log = example_log();
   const size_t catalog = frame_body(log)->size();
   for (const ByteView body : {*frame_body(log), *frame_body(ByteView(log).subspan(kFrameHeadBytes + catalog))}) {

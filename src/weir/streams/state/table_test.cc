@@ -45,7 +45,7 @@ std::string random_text(Prng& random, size_t size_max) {
 
 // Property: a table is a map that also tells what changed since it was last asked, each key once, with its row as it is then.
 // Fails when a row that grows loses its place, when an erased key comes back wrongly, or when the log would miss a change.
-TEST(Table, is_a_map_that_knows_its_changes) {
+TEST(Table, is_a_map_that_tracks_its_changes) {
   for (const Table::Order order : {Table::Order::kHashed, Table::Order::kSorted}) {
     for (uint64_t seed = 1; seed <= 12; ++seed) {
       Prng random(seed);
@@ -101,7 +101,7 @@ TEST(Table, is_a_map_that_knows_its_changes) {
 
 // Property: sorted tables are read in the order of their keys' bytes from any place on, and the reader may stop. Fails when bytes
 // above 127 sort as negative numbers or a prefix comes after what it begins.
-TEST(Table, sorted_rows_come_in_order) {
+TEST(Table, sorted_tables_scan_in_key_order) {
   Table table("t", Table::Order::kSorted);
   for (const char* key : {"b", "\xff", "a", "", "ab", "\x7f"}) table.put(key, key);
   std::vector<std::string> seen;
@@ -138,7 +138,7 @@ TEST(Table, counts_its_memory) {
 }
 
 // Property: a place taken by edit() stays good while other rows come, grow and go. Group relies on it for a whole epoch.
-TEST(Table, places_stay_while_others_change) {
+TEST(Table, row_references_stay_valid_while_other_rows_change) {
   Table table("t", Table::Order::kHashed);
   const Table::RowRef place = table.edit("mine", 4);
   for (int i = 0; i < 10'000; ++i) table.put(std::to_string(i), "row");

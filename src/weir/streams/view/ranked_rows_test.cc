@@ -11,7 +11,7 @@ namespace {
 
 // Property: what RankedRows says it has are the first rows of all that are there, whatever came and went. Fails when a row that
 // was pushed out is forgotten once others go, which would leave a gap in a live page.
-TEST(RankedRows, has_the_first_rows_or_says_so) {
+TEST(RankedRows, has_the_first_rows_or_reports_a_gap) {
   size_t answered = 0;
   for (uint64_t seed = 1; seed <= 50; ++seed) {
     Prng random(seed);

@@ -73,7 +73,7 @@ class RunningView {
   std::map<std::string, size_t> state() {
     std::map<std::string, size_t> sizes;
     for (const Table* table : view_->tables()) {
-      EXPECT_TRUE(sizes.emplace(table->name(), table->size()).second) << "two tables are called " << table->name();
+      EXPECT_TRUE(sizes.emplace(table->name(), table->size()).second) << "duplicate table name " << table->name();
     }
     return sizes;
   }

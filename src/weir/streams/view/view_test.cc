@@ -54,7 +54,7 @@ std::vector<std::string> rows_of(const View& view, const ReadRequest& request = 
 
 // Property: a total is one row, also over no rows; then counts are 0 and all else is NULL, after deletes too. Fails when an
 // emptied sum is 0 or keeps its last value.
-TEST(View, totals_over_nothing) {
+TEST(View, global_aggregate_over_no_rows) {
   const PlanPtr input = clicks(PlanNode::Kind::kView);
   RunningView view(group(input, {},
                          {aggregate("count", nullptr), aggregate("sum", column(input, "amount")),
@@ -80,7 +80,7 @@ TEST(View, equal_keys_are_one_group) {
 
 // Property: an epoch is seen whole or not at all, however many steps it takes, and what did not change is not said again. Fails
 // when a group's row is emitted before the epoch has settled, or readers see the table while it is written.
-TEST(View, epochs_are_seen_whole) {
+TEST(View, epochs_are_published_atomically) {
   constexpr int64_t kUsers = 20'000;
   const PlanPtr input = clicks();
   RunningView running(group(input, {column(input, "user")}, {aggregate("max", column(input, "amount"))}));
@@ -107,7 +107,7 @@ TEST(View, epochs_are_seen_whole) {
 
 // Property: the state of windows goes a day after their end, their results stay, and a row that comes later is counted and
 // changes nothing. Fails when state grows for ever, or when a late row begins its window anew and wipes out the result.
-TEST(View, state_of_old_windows_goes) {
+TEST(View, state_of_old_windows_expires) {
   const PlanPtr input = clicks();
   const PlanPtr windows = window(input, 2, 60 * kMinute);
   RunningView view(group(windows, {column(windows, "user"), column(windows, "window_end")},
@@ -137,7 +137,7 @@ TEST(View, state_of_old_windows_goes) {
 
 // Property: a row that cannot be computed is missing and said so, its group as long as it is in it; all else goes on. Fails when
 // one bad value stops a view, or when the group stays away after the value went.
-TEST(View, says_what_is_missing) {
+TEST(View, reports_rows_that_cannot_be_computed) {
   const PlanPtr input = clicks(PlanNode::Kind::kView);
   const ExpressionPtr share = call("/", {integer(100), column(input, "amount")});
   RunningView view(group(input, {column(input, "user")}, {aggregate("sum", share)}));
