@@ -83,7 +83,7 @@ Task<ConsumerGroupHeartbeatResponse> consumer_group_heartbeat(HandlerContext& co
   event.visibility = &visibility;
   coordinator::consumer::HeartbeatResponse result = co_await groups.consumer_heartbeat(request.group_id, std::move(event));
   if (result.error != ErrorCode::kNone) {
-    reject(result.error, std::move(result.why));
+    reject(result.error, std::move(result.error_message));
     co_return response;
   }
   response.member_id = std::move(result.member_id);

@@ -51,7 +51,7 @@ Task<ShareGroupHeartbeatResponse> share_group_heartbeat(HandlerContext& context,
                                       .client_host = "/" + context.request().session->peer->host};
   auto result = co_await context.services().groups.share_heartbeat(request.group_id, std::move(event));
   if (result.error != ErrorCode::kNone) {
-    reject(result.error, std::move(result.why));
+    reject(result.error, std::move(result.error_message));
     co_return response;
   }
   response.member_id = request.member_id;
