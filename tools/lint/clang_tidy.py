@@ -2,11 +2,11 @@
 
 usage: clang_tidy.py BUILD_FOLDER
 
-The release build compiles eight files of a module as one: checking such a unit reads their headers once. Findings
-in exempt files of a unit are left out.
+Most of clang-tidy's time goes into headers, so the files that the build compiles in unity batches are checked in still larger
+units: up to FILES_PER_UNIT of one target, without the exempt files. Names in anonymous namespaces are unique within a module.
 
-A unit that was clean is not checked again while all that the compiler reads of it stays the same, as ccache does it: its
-fingerprint lies in ~/.cache/weir/clang-tidy.
+A unit without findings is not checked again until its preprocessed text changes. Fingerprints are stored in
+~/.cache/weir/clang-tidy.
 """
 
 import hashlib
@@ -19,10 +19,18 @@ import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+from typing import NamedTuple
 
 ROOT = Path(__file__).resolve().parents[2]
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "weir/clang-tidy"
-KEPT_SECONDS = 30 * 24 * 3600
+RETENTION_SECONDS = 30 * 24 * 3600
+FILES_PER_UNIT = 64
+
+
+class Unit(NamedTuple):
+    file: Path
+    compiler: str
+    flags: list[str]
 
 
 def linted_files() -> set[str]:
@@ -39,13 +47,42 @@ def sources_of(unit: Path) -> list[str]:
     return [str(Path(path).relative_to(ROOT)) for path in included if Path(path).is_relative_to(ROOT)]
 
 
-def fingerprint(entry: dict[str, str], linted: set[str], rules: str) -> str | None:
-    """Of everything that a check of this unit depends on; None when the compiler cannot read it."""
-    words = [word for word in shlex.split(entry["command"]) if word != "-c"]
+def unit_of(entry: dict[str, str]) -> tuple[str, Unit]:
+    """The target and the compiler's arguments of an entry in compile_commands.json."""
+    words = shlex.split(entry["command"])
     compiler = next(at for at, word in enumerate(words) if "clang++" in word)
     output = words.index("-o")
-    command = [*words[compiler:output], *words[output + 2 :], "-E", "-CC"]
-    read = subprocess.run(command, cwd=entry["directory"], capture_output=True, text=True, check=False)
+    return words[output + 1].split(".dir/")[0].split("/")[-1], Unit(
+        Path(entry["file"]), words[compiler], words[compiler + 1 : output]
+    )
+
+
+def write_units(build: Path, linted: set[str]) -> list[Unit]:
+    """The units to check, largest first. Those that combine several files are written to the build folder."""
+    units: list[tuple[int, Unit]] = []
+    batched: dict[str, tuple[Unit, list[str]]] = {}
+    for entry in json.loads((build / "compile_commands.json").read_text()):
+        target, unit = unit_of(entry)
+        sources = sorted(linted.intersection(sources_of(unit.file))) if unit.file.exists() else []
+        if sources and unit.file.suffix == ".cc":
+            units.append((1, unit))
+        elif sources:
+            batched.setdefault(target, (unit, []))[1].extend(sources)
+    (build / "clang-tidy").mkdir(exist_ok=True)
+    for target, (unit, sources) in batched.items():
+        sources.sort()
+        for first in range(0, len(sources), FILES_PER_UNIT):
+            names = sources[first : first + FILES_PER_UNIT]
+            file = build / "clang-tidy" / f"{target}_{first}.cc"
+            file.write_text("".join(f'#include "{ROOT / name}"  // NOLINT(bugprone-suspicious-include)\n' for name in names))
+            units.append((len(names), unit._replace(file=file)))
+    return [unit for _, unit in sorted(units, reverse=True)]
+
+
+def fingerprint(build: Path, unit: Unit, linted: set[str], rules: str) -> str | None:
+    """A hash of everything that the check of this unit depends on; None if preprocessing fails."""
+    command = [unit.compiler, *unit.flags, str(unit.file), "-E", "-CC"]
+    read = subprocess.run(command, cwd=build, capture_output=True, text=True, check=False)
     if read.returncode != 0:
         return None
     text = read.stdout.replace(f"{ROOT}/", "")  # a clone elsewhere has the same files
@@ -53,15 +90,15 @@ def fingerprint(entry: dict[str, str], linted: set[str], rules: str) -> str | No
     return hashlib.sha256("\n".join([rules, *named, text]).encode()).hexdigest()
 
 
-def check(build: Path, entry: dict[str, str], linted: set[str], rules: str) -> str:
-    known = fingerprint(entry, linted, rules)
+def check(build: Path, unit: Unit, linted: set[str], rules: str) -> str:
+    known = fingerprint(build, unit, linted, rules)
     if known and (CACHE / known).exists():
         (CACHE / known).touch()
         return ""
     # Headers are checked where a source of their module is.
     lines = json.dumps([{"name": name} for name in sorted(linted)])
-    command = ["clang-tidy-19", "-p", str(build), "--quiet", f"--line-filter={lines}", entry["file"]]
-    done = subprocess.run(command, capture_output=True, text=True, check=False)
+    command = ["clang-tidy-19", "--quiet", f"--line-filter={lines}", str(unit.file), "--", *unit.flags]
+    done = subprocess.run(command, cwd=build, capture_output=True, text=True, check=False)
     if done.returncode != 0:
         return done.stdout + done.stderr
     if known:
@@ -69,9 +106,9 @@ def check(build: Path, entry: dict[str, str], linted: set[str], rules: str) -> s
     return ""
 
 
-def forget_old() -> None:
+def remove_expired() -> None:
     for one in CACHE.iterdir():
-        if time.time() - one.stat().st_mtime > KEPT_SECONDS:
+        if time.time() - one.stat().st_mtime > RETENTION_SECONDS:
             one.unlink(missing_ok=True)
 
 
@@ -81,14 +118,9 @@ def main() -> int:
     version = subprocess.run(["clang-tidy-19", "--version"], capture_output=True, text=True, check=True).stdout
     rules = version + (ROOT / ".clang-tidy").read_text()
     CACHE.mkdir(parents=True, exist_ok=True)
-    forget_old()
-    units: dict[str, dict[str, str]] = {}
-    for entry in json.loads((build / "compile_commands.json").read_text()):
-        unit = Path(entry["file"])
-        if unit.exists() and linted.intersection(sources_of(unit)):
-            units[entry["file"]] = entry
+    remove_expired()
     with ThreadPoolExecutor(os.cpu_count()) as pool:
-        checks = pool.map(lambda unit: check(build, units[unit], linted, rules), sorted(units))
+        checks = pool.map(lambda unit: check(build, unit, linted, rules), write_units(build, linted))
         findings = [text for text in checks if text]
     print("\n".join(findings), end="")
     return 1 if findings else 0
