@@ -55,7 +55,7 @@ std::vector<std::string> Catalog::dependents(std::string_view name) const {
 std::vector<std::string> Catalog::in_order() const {
   std::vector<std::string> order;
   std::set<std::string_view> done;
-  // Names that wait for what they read; a name is looked at once more when that is done.
+  // A depth-first stack. A name is visited again after the objects that it reads are done.
   std::vector<std::string_view> open;
   for (const auto& [name, object] : objects_) {
     open.push_back(name);

@@ -1,6 +1,6 @@
-// The relations that SQL text may name. A value: copy it to try something out.
+// The objects that SQL statements can name. Catalog is a value type: copy it to apply statements tentatively.
 //
-// Holds    names are unique over all kinds; lower case unless they were quoted
+// Invariants: names are unique across all kinds of objects, and lowercase unless they were quoted.
 #pragma once
 
 #include <map>
@@ -17,26 +17,26 @@ enum class ObjectKind : uint8_t { kSource, kTable, kView, kMaterializedView, kAl
 std::string_view name_of(ObjectKind kind);       // "materialized view"
 std::string kind_with_article(ObjectKind kind);  // "an alert"
 
-// What INSERT must know of a table's columns, by their numbers.
+// The constraints that INSERT applies, by column index.
 struct TableConstraints {
   std::vector<bool> required;         // NOT NULL
-  std::vector<std::string> defaults;  // DEFAULT: the expression as typed; empty: NULL
+  std::vector<std::string> defaults;  // the DEFAULT expression as written; empty for NULL
 };
 
 struct Object {
   ObjectKind kind = ObjectKind::kSource;
   std::string name;
-  std::string text;                // the statement as typed, without the semicolon
-  std::vector<std::string> reads;  // objects that it names
-  // What a FROM that names it reads: a kSource node, the plan of a view, a kView node. Null for alerts and sinks.
+  std::string text;                // the statement as written, without the semicolon
+  std::vector<std::string> reads;  // the objects that it refers to
+  // The plan that replaces its name in FROM: a kSource node, the plan of a view, or a kView node. Null for alerts and sinks.
   streams::PlanPtr plan;
-  size_t hidden = 0;                // of a system table: columns at the end that * leaves out
-  std::vector<size_t> key;          // of a materialized view, and of a table with a PRIMARY KEY
-  std::vector<size_t> event_times;  // columns that go with event time, so that windows can be made of them
+  size_t hidden = 0;                // system tables: the number of trailing columns that * omits
+  std::vector<size_t> key;          // materialized views, and tables with a PRIMARY KEY
+  std::vector<size_t> event_times;  // the columns derived from event time, on which windows can be defined
   std::shared_ptr<const TableConstraints> table = {};
-  std::string topic = {};               // of a source, a table, a sink
-  bool has_key = false;                 // `key` tells its rows apart, though it may be empty: there is one row then
-  bool is_append_only = false;          // no row of it ever changes or goes
+  std::string topic = {};               // sources, tables and sinks
+  bool has_key = false;                 // `key` identifies a row; an empty key then means a single row
+  bool is_append_only = false;          // no row is ever updated or deleted
   bool has_ambiguous_null_key = false;  // see Query
 };
 using ObjectPtr = std::shared_ptr<const Object>;
@@ -52,22 +52,22 @@ class Catalog {
   int planner_version() const { return planner_version_; }
   void set_planner_version(int version) { planner_version_ = version; }
 
-  // Whose view of the server it is: current_user.
+  // The user who sees this catalog: current_user.
   const std::string& user() const { return user_; }
   void set_user(std::string name) { user_ = std::move(name); }
   // Of the ad hoc statement that is being prepared. Null for stored objects.
   const std::shared_ptr<SessionContext>& session() const { return session_; }
   void set_session(std::shared_ptr<SessionContext> session) { session_ = std::move(session); }
 
-  // Also a system table (system_tables.h), which no other function here knows.
+  // Also finds system tables (system_tables.h). No other member function includes them.
   ObjectPtr find(std::string_view name) const;
   void add(ObjectPtr object);
   void remove(std::string_view name);
-  // Objects that read `name`, directly or through others, nearest first.
+  // The objects that read `name`, directly or indirectly, in breadth-first order.
   std::vector<std::string> dependents(std::string_view name) const;
-  // All names, each behind those that it reads.
+  // All names in dependency order: each comes after the objects that it reads.
   std::vector<std::string> in_order() const;
-  // "" when nothing is near.
+  // The name with the most similar spelling, or an empty string.
   std::string nearest(std::string_view name) const;
   const std::map<std::string, ObjectPtr, std::less<>>& all() const { return objects_; }
 

@@ -150,7 +150,7 @@ TEST(SqlErrorFields, object_and_hint_do_not_depend_on_wording) {
   EXPECT_EQ(rejection_of("SELECT 'x; nearest: y'::int").sql_detail()->hint, "");
 }
 
-// Property: a text over the limit is rejected without being lexed, and a script of any length can be cut into statements.
+// Property: a text over the limit is rejected without being lexed, and a script of any length can be split into statements.
 TEST(SqlErrorFields, size_is_checked_before_lexing) {
   const std::string large = "SELECT " + std::string(kTextBytesMax, ',');
   EXPECT_EQ(tokens_of(large).size(), 1U);

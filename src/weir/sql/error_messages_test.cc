@@ -1,5 +1,5 @@
-// Property: a typical mistake is shown where it is, with what to write instead. Each row has the text with » before the wrong
-// token, the sentence, and what stands behind the caret.
+// Property: a typical mistake is reported at its position, with a hint. Each row has the statement with » before the offending
+// token, the summary and the hint.
 #include <gtest/gtest.h>
 
 #include <string>
@@ -299,7 +299,7 @@ std::string error_of(std::string_view text) {
   return prepared ? "" : prepared.error().message();
 }
 
-// The message for a text with a mark.
+// The expected message for a statement that contains the » marker.
 std::string expected_message(std::string_view marked, std::string_view summary, std::string_view hint) {
   constexpr std::string_view kMark = "»";
   const size_t at = marked.find(kMark);
@@ -319,14 +319,14 @@ std::string unmarked(std::string_view marked) {
   return text;
 }
 
-// Property: the sentence, the place and the hint of each row above. Fails when a mistake is noticed later, or a hint is lost.
+// Property: each row above gives its summary, position and hint. Fails if a mistake is detected later or loses its hint.
 TEST(SqlMistakes, are_shown_where_they_are) {
   for (const Mistake& mistake : kMistakes) {
     EXPECT_EQ(error_of(unmarked(mistake.text)), expected_message(mistake.text, mistake.summary, mistake.hint));
   }
 }
 
-// Property: each mistake has a SQLSTATE, and its sentence, hint and position as separate fields.
+// Property: each error has a SQLSTATE, and its summary, hint and position as separate fields.
 TEST(SqlMistakes, have_fields) {
   Catalog shop;
   ASSERT_TRUE(prepare(kShop, shop));

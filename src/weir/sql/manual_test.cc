@@ -1,5 +1,5 @@
-// Property: docs/sql.md tells the truth. Its statements can be prepared one after the other, its functions give what the table
-// says, and its errors and plans are shown as they are. Fails when the language changes and the manual does not.
+// Property: docs/sql.md is accurate. Its statements can be prepared in order, its function examples return the listed results,
+// and its errors and plans match the real output. Fails if the language changes and the manual does not.
 #include <gtest/gtest.h>
 
 #include <fstream>
@@ -22,7 +22,7 @@ std::vector<std::string> manual() {
   return lines;
 }
 
-// Blocks between ```kind and ```, each with what stands indented behind it.
+// A fenced block of one kind, with the indented output that follows it.
 struct ManualExample {
   std::string text;
   std::string shown;
@@ -39,7 +39,7 @@ std::vector<ManualExample> examples(std::string_view kind) {
   return found;
 }
 
-// Everything that the manual makes, without what it drops.
+// All objects that the manual creates. Examples with DROP are skipped.
 Catalog objects_of_the_manual() {
   Catalog catalog;
   for (const ManualExample& example : examples("sql")) {
@@ -50,7 +50,7 @@ Catalog objects_of_the_manual() {
   return catalog;
 }
 
-// Property: every statement of the manual can be prepared behind those before it.
+// Property: every statement of the manual can be prepared after those that precede it.
 TEST(SqlManual, statements_can_be_prepared) {
   Catalog catalog;
   size_t statements = 0;
@@ -62,7 +62,7 @@ TEST(SqlManual, statements_can_be_prepared) {
   EXPECT_GT(statements, 15U);
 }
 
-// Property: errors and EXPLAIN say what the manual shows. Fails when a sentence of theirs changes.
+// Property: errors and EXPLAIN match the manual. Fails if their wording changes.
 TEST(SqlManual, errors_and_plans_look_like_this) {
   Catalog catalog = objects_of_the_manual();
   for (const ManualExample& example : examples("error")) {
@@ -77,7 +77,7 @@ TEST(SqlManual, errors_and_plans_look_like_this) {
   }
 }
 
-// What stands between ` and ` in a line.
+// The code spans of a line.
 std::vector<std::string> quoted_in(const std::string& line) {
   std::vector<std::string> parts;
   for (size_t begin = line.find('`'); begin != std::string::npos; begin = line.find('`', begin)) {
@@ -89,7 +89,7 @@ std::vector<std::string> quoted_in(const std::string& line) {
   return parts;
 }
 
-// Property: the table's examples have the results beside them.
+// Property: each example in the function table returns the result next to it.
 TEST(SqlManual, functions_give_what_the_table_says) {
   Catalog catalog = objects_of_the_manual();
   bool is_inside = false;
@@ -111,7 +111,7 @@ TEST(SqlManual, functions_give_what_the_table_says) {
   EXPECT_GT(rows, 20U);
 }
 
-// Property: no function is a secret. Operators and casts are in tables of their own.
+// Property: every function is documented. Operators and casts have their own tables.
 TEST(SqlManual, has_every_function) {
   std::set<std::string> words;
   for (const std::string& line : manual()) {

@@ -23,7 +23,7 @@ class Masker {
 
  private:
   void skip(size_t bytes) { rest_.remove_prefix(std::min(bytes, rest_.size())); }
-  // Behind the next `end`; everything, where there is none.
+  // Skips past the next `end`, or to the end of the text if it does not occur.
   void skip_behind(std::string_view end, size_t from) {
     const size_t at = rest_.find(end, from);
     skip(at == std::string_view::npos ? rest_.size() : at + end.size());
@@ -72,7 +72,7 @@ class Masker {
     out_ += kMask;
   }
 
-  // False: it is a parameter, $1.
+  // Returns false if the $ does not start a dollar-quoted string, as in $1.
   bool mask_dollars() {
     const size_t end = rest_.find('$', 1);
     if (end == std::string_view::npos) return false;

@@ -1,4 +1,4 @@
-// SQL as the audit log may keep it: names stay, and what stands in quotes, where passwords and tokens are, does not.
+// Masks SQL for the audit log: keeps identifiers and removes string literals, which may contain passwords and tokens.
 #pragma once
 
 #include <string>
@@ -6,10 +6,10 @@
 
 namespace weir::sql {
 
-// 'text', E'text' and $tag$text$tag$ become '...'; comments go, and spaces become one.
+// Replaces 'text', E'text' and $tag$text$tag$ with '...', removes comments and collapses whitespace.
 std::string masked_sql(std::string_view sql);
 
-// Whether it makes, drops or changes objects. Rows come and go with no note, as records do.
+// Whether `sql` creates, drops or alters objects. Changes to rows are not audited, just as produced records are not.
 bool defines_objects(std::string_view sql);
 
 }  // namespace weir::sql

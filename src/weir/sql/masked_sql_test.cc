@@ -5,8 +5,8 @@
 namespace weir::sql {
 namespace {
 
-// Property: what is quoted as text is never kept, whichever way it is quoted and also when the quote is not closed; names are.
-// Fails when a password in a statement gets into the audit log.
+// Property: string literals are masked in every form of quoting, even if unterminated, and identifiers are kept. Fails if a
+// password in a statement reaches the audit log.
 TEST(MaskedSql, keeps_names_alone) {
   EXPECT_EQ(masked_sql("CREATE ALERT \"it's\"\n  WITH (token = 'can''ary', u='x')"),
             "CREATE ALERT \"it's\" WITH (token = '...', u='...')");
@@ -20,8 +20,7 @@ TEST(MaskedSql, keeps_names_alone) {
   EXPECT_EQ(masked_sql("\""), "\"");
 }
 
-// Property: a text that makes or drops something is known for it however it is written, and no other is. Fails when a change
-// passes by the audit log.
+// Property: DDL is recognized however it is written, and nothing else is. Fails if a change bypasses the audit log.
 TEST(MaskedSql, knows_definitions) {
   const std::string long_query = "SELECT '" + std::string(size_t{3} << 20, 'x') + "';";
   EXPECT_TRUE(defines_objects(long_query + long_query + "DROP VIEW v"));

@@ -14,9 +14,10 @@ namespace weir::sql {
 
 namespace {
 
-constexpr size_t kTextResultBytesMax = size_t{16} << 20;  // of one text together
+constexpr size_t kTextResultBytesMax = size_t{16} << 20;  // for all statements of one text
 
-// EXPLAIN SELECT tells of a view; what cannot be one is asked once: it has an order, or reads a topic by its name.
+// EXPLAIN SELECT explains the query as a view. A query that cannot be a view, such as one with ORDER BY or topics.NAME, is
+// explained as an ad hoc query.
 bool convert_to_ad_hoc(Statement& statement) {
   auto* const view = std::get_if<CreateViewStatement>(&statement.what);
   if (view == nullptr || !view->name.text.empty()) return false;
@@ -69,7 +70,7 @@ Outline outline_of(std::string_view text) {
 Result<std::vector<Prepared>> prepare(std::string_view text, Catalog& catalog, std::vector<columnar::Type>* parameters,
                                       columnar::TimestampUs now) {
   SourceText source(text, parameters, now, catalog.user());
-  // The limits are constants and not the configured ones: a stored object must be planned the same way at every start.
+  // The limits are constants, not the configured ones, because a stored object must be planned the same way at every start.
   const bool is_bounded = catalog.planner_version() >= 2;
   PlanningBudget budget(text.size());
   if (is_bounded) source.set_budget(&budget);

@@ -1,8 +1,7 @@
-// From SQL text to what there is to do: parses, binds names and types, plans. Nothing is done here.
+// The entry point of the SQL front end: parses, binds and plans statements without executing them. Pure.
 //
-// Errors   kInvalidArgument with a SQLSTATE and SqlDetail. The message has a sentence, then the line, a caret under the token,
-//          what was expected and the nearest name. Only the first mistake is reported; nothing of the text is prepared then.
-// Pure.
+// Errors: kInvalidArgument with a SQLSTATE and a SqlDetail. The message has a summary, the source line, a caret under the token
+// and a hint. Only the first error is reported, and then no statement of the text is prepared.
 #pragma once
 
 #include <optional>
@@ -19,12 +18,12 @@
 
 namespace weir::sql {
 
-struct CreateSource {  // or a table, which is a source that can be written to
+struct CreateSource {  // also CREATE TABLE: a table is a writable source
   ObjectPtr object;
   streams::SourceDefinition source;
-  int32_t partitions = -1;  // of a table's topic, when it must be made; -1: as the brokers say
+  int32_t partitions = -1;  // used if a table's topic must be created; -1 for the broker's default
 };
-struct CreateView {  // a plain view: a name for a query
+struct CreateView {  // a plain view: a named query
   ObjectPtr object;
 };
 struct CreateMaterializedView {
@@ -34,7 +33,7 @@ struct CreateMaterializedView {
 struct CreateAlert {
   struct Notification {
     bool is_email = true;
-    std::vector<std::pair<std::string, std::string>> arguments;  // name, text with {{column}}; names and columns are checked
+    std::vector<std::pair<std::string, std::string>> arguments;  // name and {{column}} template; both are validated
   };
   ObjectPtr object;
   streams::PlanPtr plan;
@@ -46,17 +45,17 @@ struct CreateAlert {
 struct CreateSink {
   ObjectPtr object;
   streams::SinkDefinition sink;
-  int32_t partitions = -1;  // of its topic, when it must be made; -1: as the brokers say
+  int32_t partitions = -1;  // used if the topic must be created; -1 for the broker's default
 };
 struct DropObjects {
-  std::vector<std::string> names;   // with CASCADE their dependents too, those first that nothing reads
-  std::vector<std::string> absent;  // with IF EXISTS: those that are not there
+  std::vector<std::string> names;   // includes dependents with CASCADE; each precedes what it reads
+  std::vector<std::string> absent;  // with IF EXISTS: the names that do not exist
 };
-// An empty name of a user is whoever asks.
+// ALTER ... OWNER TO and REASSIGN OWNED. An empty user name means the current user.
 struct ChangeOwner {
-  std::vector<std::string> names;   // of objects
+  std::vector<std::string> names;   // the objects
   std::vector<std::string> absent;  // as in DropObjects
-  std::vector<std::string> from;    // users who lose what they own
+  std::vector<std::string> from;    // the users whose objects are reassigned
   std::string to;
 };
 // ALTER ... PAUSE | RESUME
@@ -64,7 +63,7 @@ struct SetPaused {
   std::string name;
   bool is_paused = true;
 };
-// A query that is asked once: its rows in order, of which the first columns, those with `names`, are wanted.
+// An ad hoc query. The result has the first `names.size()` columns of the plan; the others are only for sorting.
 struct SelectRows {
   struct Order {
     size_t column;
@@ -72,16 +71,16 @@ struct SelectRows {
     friend bool operator==(const Order&, const Order&) = default;
   };
   streams::PlanPtr plan;
-  std::vector<std::string> names;  // two columns may have one name
+  std::vector<std::string> names;  // may contain duplicates
   std::vector<Order> order;
-  bool is_ordered = false;        // by the person: else any rows will do for LIMIT
-  std::optional<uint64_t> limit;  // none: all rows
+  bool is_ordered = false;        // has ORDER BY; otherwise LIMIT may return any rows
+  std::optional<uint64_t> limit;  // nullopt for all rows
   uint64_t offset = 0;
-  streams::ScanRange part = {};  // of the topic, when it reads one
+  streams::ScanRange part = {};  // the range to scan, if the query reads a topic
 };
-// Rows for a table: of VALUES, or what `columns` make of the rows that a query gives. Both have all that the table declares.
+// Rows to write to a table: either `rows`, or `columns` evaluated over the result of `query`. Both cover all declared columns.
 struct InsertRows {
-  enum class Kind : uint8_t { kInsert, kUpdate, kDelete };  // kDelete: the rows that go
+  enum class Kind : uint8_t { kInsert, kUpdate, kDelete };  // kDelete: the rows to delete
   Kind kind = Kind::kInsert;
   ObjectPtr table;
   std::vector<std::vector<columnar::Value>> rows;
@@ -90,31 +89,31 @@ struct InsertRows {
 };
 struct TextResult {  // EXPLAIN, SHOW
   std::string text;
-  std::string about = {};                // of SHOW CREATE: the object
-  std::vector<std::string> listed = {};  // of SHOW VIEWS and the like: the objects
+  std::string about = {};                // SHOW CREATE: the object
+  std::vector<std::string> listed = {};  // SHOW VIEWS and similar: the objects
 };
 
 struct Prepared {
-  std::string tag;  // as PostgreSQL says it: "CREATE SOURCE", "DROP VIEW", "EXPLAIN"
+  std::string tag;  // PostgreSQL's command tag: "CREATE SOURCE", "DROP VIEW", "EXPLAIN"
   std::variant<SelectRows, CreateSource, CreateView, CreateMaterializedView, CreateAlert, DropObjects, TextResult, InsertRows,
                CreateSink, ChangeOwner, SetPaused>
       what;
-  bool is_skipped = false;              // IF NOT EXISTS, IF EXISTS: there is nothing to do
-  std::vector<std::string> reads = {};  // the objects that its query names, also under EXPLAIN
+  bool is_skipped = false;              // IF [NOT] EXISTS made the statement a no-op
+  std::vector<std::string> reads = {};  // the objects that its query refers to, also under EXPLAIN
 };
 
-// What a text is about, before anything is known of what it names; as far as it can be read.
+// A summary of a text from its syntax alone, up to the first syntax error.
 struct Outline {
-  bool has_query = false;                 // there is a SELECT or an INSERT by itself, or a topic that is described
-  std::vector<std::string> topics;        // relations that stand for topics: "topics.shop"
+  bool has_query = false;                 // has SELECT, INSERT, UPDATE or DELETE, or describes or explains a topic
+  std::vector<std::string> topics;        // the topics that it names, such as "topics.shop"
   std::vector<std::string> creates = {};  // the names in its CREATE statements
 };
 Outline outline_of(std::string_view text);
 
-// Statements see the objects of `catalog` and of the statements before them; `catalog` becomes what it is after all of them. On
+// Each statement sees the objects of `catalog` and of the statements before it. On success `catalog` reflects all statements; on
 // an error it is unchanged.
-// `parameters`: as SourceText has them. A query with parameters tells its columns and the types of these; it cannot be run.
-// `now`: what now() says in queries that are asked once.
+// `parameters` is as in SourceText. A query with parameters reports its columns and the parameters' types, but cannot be run.
+// `now` is the value of now() in ad hoc queries.
 Result<std::vector<Prepared>> prepare(std::string_view text, Catalog& catalog, std::vector<columnar::Type>* parameters = nullptr,
                                       columnar::TimestampUs now = 0);
 

@@ -1,4 +1,4 @@
-// What becomes of whole statements, as the engine gets them.
+// Tests of prepared statements as the engine receives them.
 #include "weir/sql/prepare.h"
 
 #include <gmock/gmock.h>
@@ -23,8 +23,8 @@ std::string shop_file() {
   return text.str();
 }
 
-// Property: every statement of the demo becomes the plan that a person would write: conditions at the source, only columns that
-// are wanted, each aggregate once. Fails when a rule of steps.h or simplify.cc is lost.
+// Property: every statement of the demo gets an optimal plan: conditions at the source, only the needed columns, each aggregate
+// once. Fails if a rule of steps.h or simplify.cc is lost, or if the stored plan text changes.
 TEST(SqlPrepare, plans_of_the_shop) {
   Catalog catalog;
   const auto prepared = prepare(shop_file(), catalog);
@@ -58,7 +58,7 @@ TEST(SqlPrepare, plans_of_the_shop) {
             "    source events\n");
 }
 
-// Property: what the statements say beside their queries arrives too.
+// Property: the clauses outside the queries are preserved.
 TEST(SqlPrepare, parts_of_the_shop) {
   Catalog catalog;
   const auto prepared = prepare(shop_file(), catalog);
@@ -88,8 +88,7 @@ Catalog shop() {
   return catalog;
 }
 
-// Property: without KEY and GROUP BY every row that differs is news of its own. Fails when the first record that fits is the only
-// one that is ever told.
+// Property: without KEY and GROUP BY, all columns form the key of an alert. Fails if only the first matching record ever fires.
 TEST(SqlAlerts, rows_are_told_apart) {
   Catalog catalog = shop();
   const auto key_of = [&](std::string_view query) {
@@ -104,7 +103,7 @@ TEST(SqlAlerts, rows_are_told_apart) {
   EXPECT_THAT(key_of("SELECT count(*) AS n FROM events HAVING count(*) > 100"), IsEmpty());
 }
 
-// Property: a query that is asked once may be ordered by what it shows, by a number of a column, and by what it does not show.
+// Property: an ad hoc query can be ordered by an output column, by its position, or by an expression that is not selected.
 TEST(SqlQueries, order_and_limits) {
   Catalog catalog = shop();
   const auto prepare_query = [&](std::string_view text) {
@@ -125,8 +124,8 @@ TEST(SqlQueries, order_and_limits) {
   EXPECT_EQ(prepare_query("SELECT event, count(*) FROM events GROUP BY event ORDER BY count(*)").order.front().column, 2u);
 }
 
-// Property: records come as they lie in their topic, unless the query says otherwise. Fails when rows are sorted by their values,
-// or a total has an order.
+// Property: without ORDER BY, records are returned in partition and offset order. Fails if rows are sorted by their values, or if
+// an aggregate gets an order.
 TEST(SqlQueries, records_come_in_their_order) {
   Catalog catalog;
   ASSERT_TRUE(prepare("CREATE SOURCE events (a int, b int) WITH (topic = 'e', format = 'json')", catalog));
@@ -145,7 +144,8 @@ TEST(SqlQueries, records_come_in_their_order) {
   EXPECT_EQ(order_of("SELECT count(*) FROM events"), "");
 }
 
-// Property: only what WHERE rules out is not read. Fails when a bound is taken from one side of OR, or rounded beyond itself.
+// Property: the scan skips only records that WHERE excludes. Fails if a bound is taken from one side of OR, or is rounded past
+// matching rows.
 TEST(SqlQueries, conditions_on_a_topic_s_columns_say_which_part_is_read) {
   Catalog catalog;
   ASSERT_TRUE(prepare("CREATE SOURCE events (a int) WITH (topic = 'e', format = 'json')", catalog));
@@ -166,7 +166,7 @@ TEST(SqlQueries, conditions_on_a_topic_s_columns_say_which_part_is_read) {
   EXPECT_EQ(part_of("_offset > 10.5 AND _offset > a AND NOT _partition = 1 AND _offset <= 9"), "- -..10 -");
 }
 
-// Property: what a text asks is known before its topics are. Fails when a topic in an inner query is overseen.
+// Property: the topics of a text are found without a catalog. Fails if a topic in a subquery is missed.
 TEST(SqlQueries, topics_are_found_before_anything_is_known_of_them) {
   const Outline inner = outline_of("WITH a AS (SELECT * FROM topics.shop.events) SELECT * FROM a, topics.\"My-topic\"");
   EXPECT_THAT(inner.topics, ElementsAre("topics.shop.events", "topics.My-topic"));
@@ -177,7 +177,7 @@ TEST(SqlQueries, topics_are_found_before_anything_is_known_of_them) {
   EXPECT_FALSE(outline_of("SHOW SOURCES").has_query);
 }
 
-// Property: a parameter has the type that its use gives it, as in PostgreSQL: drivers send it in that type's binary form.
+// Property: a parameter's type is inferred from its use, as in PostgreSQL, because drivers send it in that type's binary format.
 TEST(SqlQueries, parameters_are_what_their_use_says) {
   Catalog catalog = shop();
   std::vector<columnar::Type> types(5);

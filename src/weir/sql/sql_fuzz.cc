@@ -1,5 +1,5 @@
-// Any text as SQL. Property: no crash, and soon done; what is refused is refused with a sentence, a line and a caret; a query
-// that is taken means the same when it is printed with all its parentheses and read again.
+// Fuzzes prepare(). Property: it neither crashes nor hangs; every error has a summary, a line and a caret; and an accepted query
+// has the same meaning after it is printed with explicit parentheses and parsed again.
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -27,7 +27,7 @@ const sql::Catalog& known_objects() {
   return known;
 }
 
-// The plan of a view, or nothing.
+// The plan of a view, or an empty string.
 std::string plan_of(std::string_view text) {
   sql::Catalog catalog = known_objects();
   const auto prepared = sql::prepare(text, catalog);
@@ -40,7 +40,7 @@ void check_printed(const sql::Select& query) {
   const std::string text = "CREATE VIEW printed AS " + sql::print(query);
   const sql::SourceText source(text);
   const auto again = sql::parse_first_statement(source);
-  // Parentheses that are written out may nest deeper than the text that they come from.
+  // Explicit parentheses can nest deeper than the original text.
   if (!again && again.error().sql_state() == SqlState::kStatementTooComplex) return;
   WEIR_ASSERT(again.has_value(), text);
   const sql::Select& read = std::get<sql::CreateViewStatement>((*again)->what).query;

@@ -1,4 +1,4 @@
-// What a SQL text would change, from its syntax alone. Pure.
+// Determines from its syntax alone what a SQL text would change. Pure.
 #pragma once
 
 #include <string>
@@ -14,8 +14,8 @@ namespace weir::sql {
 // Errors: SQLSTATE 25006 at the first change; syntax errors.
 Result<void> require_read_only(std::string_view text);
 
-// The objects that `text` defines, up to its first syntax error. Sources and tables with IF NOT EXISTS are left out: several
-// files may declare the same one.
+// The objects that `text` defines, up to its first syntax error. Sources and tables with IF NOT EXISTS are omitted, because
+// several files may declare the same one.
 std::vector<std::string> defined_names(std::string_view text);
 
 }  // namespace weir::sql

@@ -8,7 +8,7 @@
 namespace weir::sql {
 namespace {
 
-// Property: a text that only reads passes, whatever its strings, comments and names say.
+// Property: a read-only text passes, whatever its strings, comments and names contain.
 TEST(StatementEffects, reading_passes) {
   for (const char* text : {"", "SELECT 1", "(SELECT 1); VALUES (2);", "WITH a AS (SELECT 1) SELECT * FROM a", "SHOW VIEWS",
                            "DESCRIBE t", "EXPLAIN SELECT * FROM t", "EXPLAIN CREATE VIEW v AS SELECT * FROM t",
@@ -35,7 +35,7 @@ TEST(StatementEffects, changes_are_rejected) {
   }
 }
 
-// Property: the names are those of the objects that belong to the text alone.
+// Property: only the objects that the text alone defines are listed.
 TEST(StatementEffects, defined_names) {
   EXPECT_THAT(defined_names("CREATE SOURCE IF NOT EXISTS shared (n int) WITH (topic = 't'); CREATE TABLE Own (n int);"
                             "EXPLAIN CREATE VIEW explained AS SELECT * FROM own; DROP VIEW old;"

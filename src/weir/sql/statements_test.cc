@@ -1,4 +1,4 @@
-// Views, names, replacing and dropping, as people type them.
+// Tests of views, names, CREATE OR REPLACE and DROP.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -48,7 +48,7 @@ std::string error(std::string_view text, Catalog& catalog) {
   return prepared ? "" : prepared.error().message();
 }
 
-// Property: plans are compared by text to keep stored state, so what does not change the meaning must not change the text.
+// Property: equivalent spellings of a query give the same plan text, which decides whether stored state is kept.
 TEST(SqlStatements, the_same_meaning_is_the_same_plan) {
   const std::string one =
       plan("SELECT lower(product) AS p, count(*) AS n FROM events WHERE quantity > 1 AND event = 'view' GROUP BY lower(product)");
@@ -69,17 +69,17 @@ TEST(SqlStatements, the_same_meaning_is_the_same_plan) {
   }
 }
 
-// Property: a condition is asked as early as its meaning allows, and no earlier.
+// Property: a condition is pushed down as far as its semantics allow, and no further.
 TEST(SqlStatements, conditions_move_down) {
   EXPECT_EQ(plan("SELECT user_id, count(*) AS n FROM events GROUP BY user_id HAVING user_id > 5 AND count(*) > 1"),
             "select user_id, n where (n > 1)\n"
             "  group by user_id: count(*) AS n; state grows with the number of user_id, for ever\n"
             "    select user_id where (user_id > 5)\n"
             "      source events\n");
-  // 1.0 and 1.00 are one group: which of them a row had must not decide.
+  // 1.0 and 1.00 are one group, so the result must not depend on which of them a row had.
   EXPECT_THAT(plan("SELECT price, count(*) AS n FROM events GROUP BY price HAVING price::text = '1.0'"),
               HasSubstr("select price, n where"));
-  // The division is asked only of rows that the first condition lets through.
+  // The division is evaluated only for rows that pass the first condition.
   EXPECT_THAT(plan("SELECT * FROM (SELECT * FROM events WHERE quantity <> 0) AS e WHERE price / quantity > 1"),
               HasSubstr("where ((quantity <> 0) AND ((price / quantity::numeric) > 1"));
   // Computed once, used twice.
@@ -87,8 +87,8 @@ TEST(SqlStatements, conditions_move_down) {
               HasSubstr("select p where ((p > 'a') AND (p < 'b'))\n  select md5(product) AS p"));
 }
 
-// Property: relations are joined by equal columns, whatever the order in which they are named. Fails when every pair of two
-// relations is made though a third one connects them.
+// Property: relations are joined on equalities, in whatever order they are listed. Fails if a cross product is built although a
+// third relation connects the two.
 TEST(SqlStatements, joins_begin_where_columns_are_equal) {
   const std::string wanted =
       plan("SELECT a.items FROM carts a JOIN events e ON e.user_id = a.user_id JOIN big b ON b.items = e.quantity");
@@ -98,7 +98,7 @@ TEST(SqlStatements, joins_begin_where_columns_are_equal) {
   EXPECT_EQ(std::ranges::count(listed, '\n'), std::ranges::count(wanted, '\n'));
 }
 
-// Property: a view's key is made of all columns of GROUP BY, or there is none.
+// Property: a view's key consists of all GROUP BY columns, or the view has no key.
 TEST(SqlStatements, keys_of_views) {
   EXPECT_THAT(key("SELECT count(*) AS n, product, user_id FROM events GROUP BY user_id, product"), ElementsAre(2, 1));
   EXPECT_THAT(key("SELECT count(*) AS n, product FROM events GROUP BY user_id, product"), IsEmpty());
@@ -109,8 +109,7 @@ TEST(SqlStatements, keys_of_views) {
   EXPECT_THAT(key("SELECT user_id, product FROM events"), IsEmpty());
 }
 
-// Property: windows are made of event time, or of what follows it row by row. Fails when a row could leave a window that is
-// closed.
+// Property: windows require event time, or a column derived from it row by row. Fails if a row could leave a closed window.
 TEST(SqlStatements, windows_need_event_time) {
   Catalog catalog = small_shop();
   EXPECT_EQ(
@@ -123,7 +122,7 @@ TEST(SqlStatements, windows_need_event_time) {
               HasSubstr("is not an event time column"));
 }
 
-// Property: a byte order mark, Windows' line ends and empty statements do no harm, and lines are counted right.
+// Property: a byte order mark, CRLF line endings and empty statements are accepted, and line numbers stay correct.
 TEST(SqlStatements, text_as_editors_write_it) {
   Catalog catalog = small_shop();
   const auto prepared =
@@ -137,7 +136,7 @@ TEST(SqlStatements, text_as_editors_write_it) {
             "VIEWS, SINKS, ALERTS or CREATE and a name; did you mean \"views\"?");
 }
 
-// Property: nothing of a text is done when one statement of it is wrong.
+// Property: if one statement of a text is invalid, none is applied.
 TEST(SqlStatements, all_or_nothing) {
   Catalog catalog = small_shop();
   EXPECT_NE(
@@ -146,7 +145,7 @@ TEST(SqlStatements, all_or_nothing) {
   EXPECT_NE(catalog.find("big"), nullptr);
 }
 
-// Property: nothing is dropped before what reads it, and nothing that is read without CASCADE.
+// Property: dependents are dropped first, and an object with dependents is dropped only with CASCADE.
 TEST(SqlStatements, drops_readers_first) {
   Catalog catalog = small_shop();
   EXPECT_THAT(error("DROP MATERIALIZED VIEW carts", catalog), HasSubstr("because view big depends on it"));
@@ -158,7 +157,7 @@ TEST(SqlStatements, drops_readers_first) {
   EXPECT_TRUE(catalog.all().empty());
 }
 
-// Property: what reads a replaced view follows it, or the replacement is refused.
+// Property: the dependents of a replaced view use the new definition, or the replacement is rejected.
 TEST(SqlStatements, readers_follow_a_replaced_view) {
   Catalog catalog = small_shop();
   EXPECT_THAT(
@@ -174,7 +173,7 @@ TEST(SqlStatements, readers_follow_a_replaced_view) {
               HasSubstr("relation \"carts\" already exists"));
 }
 
-// Property: IF NOT EXISTS leaves what is there.
+// Property: IF NOT EXISTS leaves an existing object unchanged.
 TEST(SqlStatements, created_once_if_asked) {
   Catalog catalog = small_shop();
   const auto prepared = prepare("CREATE VIEW IF NOT EXISTS big AS SELECT product FROM events", catalog);
@@ -183,8 +182,7 @@ TEST(SqlStatements, created_once_if_asked) {
   EXPECT_THAT(catalog.find("big")->text, HasSubstr("items > 10"));
 }
 
-// Property: texts that grow without end are refused, or done, soon. Fails when something is walked by recursion, or once for each
-// pair.
+// Property: very long texts are planned or rejected quickly. Fails on unbounded recursion or quadratic work.
 TEST(SqlStatements, long_texts) {
   const auto many = [](std::string_view one, size_t times) {
     std::string text;

@@ -1,4 +1,4 @@
-// Values for the columns of a table: converted as PostgreSQL does it for an assignment.
+// Converts values to the types of a table's columns, by PostgreSQL's rules for assignment casts.
 #pragma once
 
 #include <string>
@@ -7,12 +7,10 @@
 
 namespace weir::sql {
 
-// `value` as one of the column's type, for something that is written into it. Errors: it does not convert by itself.
+// Casts `value` to the type of `column`. Fails if no assignment cast exists.
 Result<ExpressionPtr> cast_for_assignment(const SourceText& text, Span at, ExpressionPtr value, const columnar::Field& column);
 
-// What DEFAULT says, `otherwise` as it was typed, for the statement in `asked`.
+// Evaluates the DEFAULT expression `default_text` with the time, user and budget of the statement in `statement_text`.
 Result<columnar::Value> default_value(const std::string& default_text, const columnar::Field& column, const SourceText& inner);
-
-// Of an error with a line and a caret: its sentence.
 
 }  // namespace weir::sql

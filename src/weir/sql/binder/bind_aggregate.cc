@@ -1,4 +1,4 @@
-// Aggregates: the plain ones, and those that are made of them.
+// Binds aggregate calls: those that columnar implements, and those that are composed of them.
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -58,7 +58,7 @@ Result<ExpressionPtr> Binder::add_aggregate(const Expr& expr, Result<Aggregate> 
                           "an aggregate of the outer query's columns is not supported in a subquery",
                           "compute it in a subquery in FROM");
   }
-  // What is asked for twice is counted once.
+  // Identical aggregates are computed once.
   const size_t key_count = grouping_->keys.size();
   const auto [place, is_new] = grouping_->places.try_emplace(one->text(), key_count + grouping_->aggregates.size());
   if (is_new) grouping_->aggregates.push_back(std::move(*one));
@@ -109,7 +109,7 @@ Result<Aggregate> Binder::aggregate_of(const Expr& expr) {
   return result;
 }
 
-// An array of all values of the group.
+// Collects the values of the group into an array.
 Result<ExpressionPtr> Binder::collect_values(const Expr& expr, ExpressionPtr value, std::vector<SortKey> order, bool has_nulls) {
   ExpressionPtr filter;
   if (expr.filter != nullptr) {
@@ -198,7 +198,7 @@ Result<ExpressionPtr> Binder::string_aggregate(const Expr& expr, ExpressionPtr v
   return apply("substr", {std::move(whole), std::move(start)});
 }
 
-// Names and values in the same order, whatever their types.
+// json_object_agg: collects the keys and the values in the same order, whatever their types.
 Result<ExpressionPtr> Binder::json_object_aggregate(const Expr& expr) {
   if (expr.operands.size() != 2)
     return text_.error_at(expr.words[0].at, SqlState::kUndefinedFunction,
@@ -213,7 +213,7 @@ Result<ExpressionPtr> Binder::json_object_aggregate(const Expr& expr) {
   return call(expr, expr.words[0].at, "json_object_of_arrays", {std::move(names), std::move(values)});
 }
 
-// corr(y, x) and its like: of both columns' values, in one order, where both are there.
+// corr(y, x) and similar: collects both columns in the same order, over the rows where neither is NULL.
 Result<ExpressionPtr> Binder::regression_aggregate(const Expr& expr) {
   const Identifier& name = expr.words[0];
   if (expr.operands.size() != 2)
@@ -292,7 +292,7 @@ Result<ExpressionPtr> Binder::variance(const Expr& expr) {
     WEIR_TRY(result, call(expr, name.at, "sqrt", {std::move(result)}));
   }
   WEIR_TRY(const ExpressionPtr has_enough, apply(">", std::move(count), number(is_whole ? 0 : 1)));
-  WEIR_TRY(ExpressionPtr is_same, apply("=", squares_apart, number(0)));  // a numeric 0 has no digits behind the point then
+  WEIR_TRY(ExpressionPtr is_same, apply("=", squares_apart, number(0)));  // a numeric 0 then has no fractional digits
   WEIR_TRY(is_same, apply("and", has_enough, std::move(is_same)));
   return locate_error(expr, name.at,
                       columnar::make_case({{std::move(is_same), number(0)}, {has_enough, std::move(result)}}, nullptr));

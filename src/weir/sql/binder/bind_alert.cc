@@ -1,4 +1,4 @@
-// CREATE ALERT: the query, what tells firings apart, when they are due and who hears of them.
+// Binds CREATE ALERT: its query, key, delay, cooldown and notifications.
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -24,7 +24,7 @@ std::vector<std::string_view> names_of(const columnar::Schema& schema) {
   return names;
 }
 
-// Every {{column}} of a text is a column of the alert's query.
+// Checks that every {{column}} in a template names a column of the alert's query.
 Result<void> check_template(const SourceText& text, const Identifier& value, const columnar::Schema& schema) {
   for (size_t at = value.text.find("{{"); at != std::string::npos; at = value.text.find("{{", at + 2)) {
     const size_t end = value.text.find("}}", at);
@@ -33,7 +33,7 @@ Result<void> check_template(const SourceText& text, const Identifier& value, con
                            "write a placeholder as {{column}}");
     const std::string_view name = trim(std::string_view(value.text).substr(at + 2, end - at - 2), " ");
     if (schema.find(name)) continue;
-    // Between the quotes the name stands as typed, unless something is escaped before it.
+    // Point at the placeholder if it appears verbatim in the literal, that is, without escapes.
     Span place = value.at;
     if (const size_t typed = text.at(value.at).find(value.text.substr(at, end - at)); typed != std::string_view::npos) {
       place = {value.at.begin + static_cast<uint32_t>(typed), value.at.end};

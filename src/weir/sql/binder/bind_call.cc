@@ -1,4 +1,4 @@
-// Functions, aggregates, casts and types.
+// Binds function calls, casts and type names.
 #include <algorithm>
 #include <charconv>
 
@@ -14,7 +14,7 @@ namespace {
 using columnar::Type;
 using columnar::TypeKind;
 
-// What clients ask when they connect. Some read PostgreSQL's name and number out of the version.
+// Functions that clients call when they connect. Some clients parse PostgreSQL's name and version number from version().
 constexpr std::pair<std::string_view, std::string_view> kIdentity[] = {
     {"version", "PostgreSQL 15.4 (Weir)"}, {"current_database", "weir"},    {"current_catalog", "weir"},
     {"current_schema", "public"},          {"getdatabaseencoding", "UTF8"},
@@ -25,7 +25,7 @@ constexpr std::string_view kUserNames[] = {"current_user", "session_user", "user
 constexpr std::string_view kWindowOnlyFunctions[] = {"row_number", "rank", "dense_rank",  "percent_rank", "cume_dist", "ntile",
                                                      "lag",        "lead", "first_value", "last_value",   "nth_value"};
 
-// Each of their elements is a row, in SELECT and behind FROM.
+// Functions that return one row per element, in a select list or in FROM.
 constexpr std::string_view kSetReturningFunctions[] = {
     "unnest",
     "generate_series",
@@ -46,7 +46,7 @@ constexpr std::string_view kSetReturningFunctions[] = {
     "_pg_expandarray",
 };
 
-// What a name of the present moment gives; the parser lets them through where there is one.
+// The result type of a current date/time function. The parser accepts these only outside stored queries.
 std::optional<TypeKind> type_of_clock(std::string_view name) {
   if (name == "current_date") return TypeKind::kDate;
   if (name == "localtimestamp") return TypeKind::kTimestamp;
@@ -56,7 +56,7 @@ std::optional<TypeKind> type_of_clock(std::string_view name) {
   return TypeKind::kTimestamptz;
 }
 
-// What other engines call their types.
+// Type names of other systems, with the Weir type to suggest instead.
 constexpr std::pair<std::string_view, std::string_view> kForeignTypeNames[] = {
     {"real", "double precision"},
     {"float4", "double precision"},
@@ -84,7 +84,7 @@ constexpr std::pair<std::string_view, std::string_view> kForeignTypeNames[] = {
 constexpr std::string_view kTypeHint =
     "supported types: boolean, smallint, integer, bigint, numeric, float8, text, date, timestamp, timestamptz, interval, jsonb";
 
-// Characters that varchar(n) and char(n) keep; char alone is char(1).
+// The length that varchar(n) and char(n) truncate to. A plain char is char(1).
 std::optional<int32_t> length_of(const TypeName& type) {
   if (type.parameters.empty()) return type.name == "char" || type.name == "character" ? std::optional(1) : std::nullopt;
   int32_t length = 0;
@@ -227,7 +227,7 @@ Result<ExpressionPtr> Binder::function(const Expr& expr) {
     const std::string& side = expr.words[1].text;
     function = side == "leading" ? "ltrim" : side == "trailing" ? "rtrim" : "btrim";
   }
-  // trim('x' FROM a) and position(a IN b) name the other argument first.
+  // trim('x' FROM a) and position(a IN b) list their arguments in reverse order.
   const bool is_swapped = (name.text == "trim" && expr.has_last) || (name.text == "position" && expr.has_last);
   if (is_swapped && arguments.size() == 2) std::swap(arguments[0], arguments[1]);
   // format() prints a boolean as t or f, unlike a cast to text.

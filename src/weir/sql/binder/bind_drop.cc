@@ -1,4 +1,4 @@
-// DROP, ALTER and SHOW: statements about objects that are there.
+// Binds DROP, ALTER and SHOW, the statements on existing objects.
 #include <algorithm>
 #include <map>
 #include <set>
@@ -32,7 +32,7 @@ std::string description_of(const Object& object) {
   return text;
 }
 
-// Null: it is not there, and need not be. `verb`: what is done with it.
+// Returns null if the object does not exist and `if_exists` is set. `verb` is the command, for the hint.
 Result<ObjectPtr> object_named(const StatementContext& context, const Identifier& name, const std::string& kind, bool if_exists,
                                std::string_view verb) {
   ObjectPtr object = context.catalog.find(name.text);
@@ -44,7 +44,7 @@ Result<ObjectPtr> object_named(const StatementContext& context, const Identifier
                                fmt::format("use {} {} {}", verb, ascii_upper(name_of(object->kind)), name.text));
 }
 
-// Those first that nothing else of them reads.
+// Orders `names` so that each object comes before those that it reads.
 std::vector<std::string> dependents_first(const Catalog& catalog, const std::set<std::string>& names) {
   std::vector<std::string> order = catalog.in_order();
   std::erase_if(order, [&](const std::string& name) { return !names.contains(name); });

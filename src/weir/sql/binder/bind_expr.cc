@@ -1,4 +1,4 @@
-// Terms with operators, literals and names.
+// Binds operators, literals and column references.
 #include <algorithm>
 #include <charconv>
 #include <utility>
@@ -17,7 +17,7 @@ namespace {
 using columnar::TypeKind;
 using columnar::Value;
 
-// By PostgreSQL's rule: integer if it fits, then bigint, then numeric; what has more digits than that is a float8.
+// Types a numeric literal as PostgreSQL does: integer if it fits, then bigint, then numeric. Longer numbers become float8.
 Result<ExpressionPtr> number(const std::string& written) {
   int64_t whole = 0;
   const auto [end, problem] = std::from_chars(written.data(), written.data() + written.size(), whole);
@@ -35,8 +35,8 @@ bool is_text_and_number(const std::vector<ExpressionPtr>& sides) {
   return (a == TypeKind::kText && is_number(b)) || (b == TypeKind::kText && is_number(a));
 }
 
-// For PlanningBudget: a name is looked up among the columns, a call among the functions. `compared`: the size of an expression
-// that is compared with the keys of a grouping.
+// The cost charged to PlanningBudget: a name is looked up among the columns, a call among the functions. `compared` is the size
+// of an expression that is compared with the grouping keys.
 uint64_t binding_work(const Expr& expr, const Scope& scope, uint64_t compared) {
   constexpr uint64_t kColumnsPerUnit = 32;
   constexpr uint64_t kCallWork = 10;
@@ -176,7 +176,7 @@ Result<ExpressionPtr> Binder::subquery(const Expr& expr) {
   return context_->bind_subquery(expr, *this, &expr == condition_ && !expr.is_negated);
 }
 
-// (information_schema._pg_expandarray(column)).n: pairs of an element and its number, of which jsonb is made.
+// (information_schema._pg_expandarray(column)).n: the function returns pairs of an element and its index, represented as jsonb.
 Result<ExpressionPtr> Binder::field(const Expr& expr) {
   WEIR_TRY(ExpressionPtr value, bind(*expr.operands[0]));
   const std::string& name = expr.words[0].text;
@@ -207,7 +207,7 @@ Result<ExpressionPtr> Binder::infix(const Expr& expr) {
   for (size_t i = 1; i < expr.operands.size(); ++i) {
     WEIR_TRY(ExpressionPtr right, bind(*expr.operands[i]));
     const Identifier& word = expr.words[i - 1];
-    // In a view it is a mistake. Programs ask with it: their parameters may be NULL.
+    // In a stored object this is a mistake. Ad hoc queries may contain it, because drivers substitute NULL for parameters.
     const bool is_stored_object = text_.now() == 0 && text_.parameters() == nullptr;
     const bool is_comparison = is_stored_object && (word.text == "=" || word.text == "<>");
     if (is_comparison && (expr.operands[i]->kind == Expr::Kind::kNull || expr.operands[i - 1]->kind == Expr::Kind::kNull)) {

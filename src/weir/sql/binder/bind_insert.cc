@@ -1,4 +1,4 @@
-// INSERT, UPDATE and DELETE: rows for a table, checked before anything is written.
+// Binds INSERT, UPDATE and DELETE. Rows of VALUES are checked before anything is written.
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -51,7 +51,7 @@ Result<ObjectPtr> table_of(const StatementContext& context, const Identifier& na
                 : "its rows are computed by its query; change a table that it reads");
 }
 
-// The table's columns that values are given for, in the order of the values.
+// The target columns, in the order of the values.
 Result<std::vector<size_t>> targets_of(const StatementContext& context, const InsertStatement& statement,
                                        const columnar::Schema& schema, size_t declared) {
   std::vector<size_t> targets;
@@ -77,7 +77,7 @@ Result<std::vector<size_t>> targets_of(const StatementContext& context, const In
   return targets;
 }
 
-// What a query gives for its column `i`. A constant is taken as it was typed: in a column of dates '2026-03-29' is a date.
+// Output column `i` of a query. A string constant is treated as untyped, so that '2026-03-29' can be assigned to a date column.
 ExpressionPtr given(const streams::PlanNode& query, size_t i) {
   const bool is_constant = query.kind == streams::PlanNode::Kind::kMap && query.columns[i]->literal() != nullptr;
   if (!is_constant) return column_of(*query.schema, i);

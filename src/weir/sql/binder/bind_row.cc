@@ -1,4 +1,4 @@
-// Comparisons of rows: (a, b) < (1, 2) is a < 1 OR (a = 1 AND b < 2), as pages of a sorted list are asked for.
+// Binds row comparisons, as used in keyset pagination: (a, b) < (1, 2) is a < 1 OR (a = 1 AND b < 2).
 #include <algorithm>
 
 #include "weir/sql/binder/binder.h"

@@ -1,4 +1,4 @@
-// A query that is asked once.
+// Binds an ad hoc query.
 #include "weir/sql/binder/statements.h"
 #include "weir/sql/planner/query_planner.h"
 

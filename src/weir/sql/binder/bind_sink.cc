@@ -1,4 +1,4 @@
-// CREATE SINK: what a query gives, kept up to date in a topic.
+// Binds CREATE SINK, which keeps a topic up to date with the result of a query.
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -11,7 +11,7 @@ namespace weir::sql {
 
 namespace {
 
-// The source or table among what `reads` names, directly or through views, that reads `topic`; "" for none.
+// The source or table that reads `topic` and is reachable from `reads`, directly or through views. Empty if none is.
 std::string reader_of(const std::string& topic, const std::vector<std::string>& reads, const Catalog& catalog) {
   for (const std::string& name : reads) {
     const ObjectPtr object = catalog.find(name);
@@ -22,7 +22,7 @@ std::string reader_of(const std::string& topic, const std::vector<std::string>& 
   return "";
 }
 
-// The one column of text that is no key, for records that are nothing but text.
+// The only non-key column, which becomes the record value with format = 'text'.
 Result<size_t> text_column(const SourceText& text, const Query& query, Span at) {
   std::vector<size_t> others;
   for (size_t i = 0; i < query.plan->schema->fields.size(); ++i) {

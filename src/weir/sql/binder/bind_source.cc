@@ -1,4 +1,4 @@
-// CREATE SOURCE: the columns, the event time, and where the records are.
+// Binds CREATE SOURCE: its columns, event time and topic.
 #include <algorithm>
 
 #include <fmt/format.h>

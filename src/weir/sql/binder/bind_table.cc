@@ -1,4 +1,4 @@
-// CREATE TABLE: a source whose records Weir itself writes, and which have a key if the table has one.
+// Binds CREATE TABLE. A table is a source that Weir writes to; its primary key, if any, is the record key.
 #include <algorithm>
 
 #include <fmt/format.h>

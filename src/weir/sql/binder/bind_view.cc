@@ -1,4 +1,4 @@
-// CREATE VIEW and CREATE MATERIALIZED VIEW.
+// Binds CREATE VIEW and CREATE MATERIALIZED VIEW.
 #include "weir/sql/binder/statements.h"
 #include "weir/sql/planner/query_planner.h"
 
@@ -30,7 +30,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateVie
     return Prepared{tag, CreateView{std::move(object)}};
   }
   object->plan = leaf(PlanNode::Kind::kView, object->name, query.plan->schema);
-  if (query.has_ambiguous_null_key) query.key.clear();  // stored by key, one of the two rows would replace the other
+  if (query.has_ambiguous_null_key) query.key.clear();  // if stored by key, one of the two rows would replace the other
   streams::ViewDefinition view{object->name, std::move(query.plan), std::move(query.key)};
   return Prepared{tag, CreateMaterializedView{std::move(object), std::move(view)}};
 }

@@ -13,7 +13,7 @@ namespace weir::sql {
 
 namespace {
 
-// Steps put conditions together: room for that is left below columnar::kExpressionDepthMax.
+// The optimizer combines conditions, so leave some room below columnar::kExpressionDepthMax.
 constexpr uint32_t kBoundDepthMax = columnar::kExpressionDepthMax - 10;
 
 void split(const Expr& expr, std::vector<const Expr*>& into) {
@@ -38,7 +38,7 @@ bool Grouping::add_key(ExpressionPtr key) {
   return true;
 }
 
-// A part of a term that is a key of the grouping stands for that key, and what it reads is then read by right.
+// Replaces a subexpression that equals a grouping key with that key. The columns that it reads then count as grouped.
 ExpressionPtr Binder::as_key(ExpressionPtr result, size_t ungrouped_before) {
   if (grouping_->keys.empty() || result->literal() != nullptr) return result;
   const auto found = grouping_->places.find(result->text());
@@ -67,7 +67,7 @@ Result<ExpressionPtr> Binder::value(const Expr& expr) {
                           fmt::format("expression is nested more than {} levels deep", kBoundDepthMax),
                           "compute the inner part in a view");
   }
-  // What reads no column and fails, fails for every row.
+  // An expression that reads no column and fails would fail for every row, so report the error now.
   if (result->literal() == nullptr && columns_read(*result).empty()) {
     Result<std::optional<columnar::Value>> known = columnar::folded_value(*result);
     if (!known && is_deferred_effect(known.error())) return result;

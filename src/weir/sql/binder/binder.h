@@ -1,7 +1,9 @@
-// Terms as expressions: names become columns, functions are found by their arguments' types, constants are computed.
+// Binds the syntax tree of an expression to a typed columnar expression: resolves names to columns, resolves functions by their
+// argument types, and folds constants.
 //
-// Owner    the planner of one query; a Binder reads one scope.
-// Errors   kInvalidArgument, at the place of the term that is wrong
+// Owner: the planner of one query. A Binder reads one scope.
+//
+// Errors: kInvalidArgument, positioned at the invalid expression.
 #pragma once
 
 #include <map>
@@ -19,69 +21,68 @@ namespace weir::sql {
 
 using columnar::ExpressionPtr;
 
-// What GROUP BY makes of a query. While terms are bound, the keys and then the aggregates lie behind the columns of the scope.
+// The keys and aggregates of a grouped query. During binding they are numbered after the columns of the scope, keys first.
 struct Grouping {
   std::vector<ExpressionPtr> keys;
   std::vector<columnar::Aggregate> aggregates;
-  std::map<std::string, size_t, std::less<>> places;  // by what they read like: of keys, then of aggregates
+  std::map<std::string, size_t, std::less<>> places;  // the position of each key and aggregate, by expression text
 
-  // False: there is such a key already.
+  // Returns false if the key is already present.
   bool add_key(ExpressionPtr key);
 };
 
 class Binder;
 
-// What terms may need that is no expression over columns: a query of their own, the rows beside this one. Each becomes a column
-// of the plan once the clause is bound (stage.h); where a clause has none of it, they are refused.
+// Binds the constructs that are not expressions over the current row, such as subqueries and window functions. Each becomes a
+// column of the plan after the clause is bound (clause_planner.h). A Binder without a context rejects them.
 class BindContext {
  public:
   virtual ~BindContext() = default;
-  // `term` is of a kind with a query. `is_condition`: only the rows for which it is true are wanted.
+  // `expr` contains a subquery. `is_condition` means that only the rows for which it is true are needed.
   virtual Result<ExpressionPtr> bind_subquery(const Expr& expr, Binder& binder, bool is_condition) = 0;
   // A call with OVER.
   virtual Result<ExpressionPtr> bind_window_call(const Expr& expr, Binder& binder) = 0;
-  // A function that gives several rows: unnest, generate_series.
+  // A set-returning function, such as unnest or generate_series.
   virtual Result<ExpressionPtr> bind_set_function(const Expr& expr, ExpressionPtr array, Binder& binder) = 0;
-  // A column of a query around this one; null: there is none.
+  // Resolves a name in the enclosing queries. Returns null if they have no such column.
   virtual Result<ExpressionPtr> outer_column(const Expr& name) = 0;
-  // Whether a stored object is planned as planner version 1 did, mistakes included: its state depends on that plan.
+  // Whether to plan as planner version 1 did, including its bugs. The state of a stored object depends on that plan.
   virtual bool is_planner_v1() const = 0;
-  // What looks into the catalog: pg_get_viewdef(), ::regclass. Null: the name is nothing of that kind.
+  // Functions and casts that read the catalog, such as pg_get_viewdef() and ::regclass. They return null for any other name.
   virtual Result<ExpressionPtr> catalog_call(std::string_view name, std::vector<ExpressionPtr>& arguments) = 0;
   virtual Result<ExpressionPtr> catalog_cast(const ExpressionPtr& value, std::string_view type) = 0;
 };
 
 class Binder {
  public:
-  // `place` is the clause, for errors: "WHERE". With `grouping` aggregates may stand in terms, and are added to it.
+  // `clause` names the clause in errors, such as "WHERE". With a `grouping`, aggregates are allowed and are added to it.
   Binder(const SourceText& text, const Scope& scope, std::string_view clause, Grouping* grouping = nullptr,
          BindContext* context = nullptr)
       : text_(text), scope_(scope), clause_(clause), grouping_(grouping), context_(context) {}
 
-  // Any value; a literal of unknown type may stay one.
+  // Binds any expression. An untyped literal may remain untyped.
   Result<ExpressionPtr> value(const Expr& expr);
-  // A value that can be a column: text where nothing says its type.
+  // Binds an output column. An untyped literal becomes text.
   Result<ExpressionPtr> column_value(const Expr& expr);
-  // A condition, as what must all be true.
+  // Binds a condition and returns its conjuncts.
   Result<std::vector<ExpressionPtr>> conditions(const Expr& expr);
-  // The column that a name means.
+  // Resolves a column reference to its index.
   Result<size_t> column(const Expr& name) const;
-  // ORDER BY within a term.
+  // Binds an ORDER BY inside an expression.
   Result<std::vector<columnar::SortKey>> order(const std::vector<OrderItem>& items);
-  // A part of the term at hand, for Surroundings; with all that it may hold.
+  // Binds a subexpression of the expression that is being bound. For use by BindContext.
   Result<ExpressionPtr> bind_operand(const Expr& expr) { return bind(expr); }
-  // The aggregate that a call names, with its arguments: for a window function.
+  // Binds the aggregate and the arguments of a window function call.
   Result<columnar::Aggregate> aggregate_of(const Expr& expr);
-  // The array of a function that gives several rows.
-  // `function`: by another name than the term has.
+  // Binds a set-returning function as the array of its rows. A non-empty `function` replaces the name in `expr`.
   Result<ExpressionPtr> set_function_array(const Expr& expr, std::string_view function = {});
 
-  // Columns behind those of the scope: those that grouping adds.
+  // The keys and aggregates that follow the columns of the scope, or null.
   const Grouping* grouping() const { return grouping_; }
   const SourceText& text() const { return text_; }
 
  private:
-  struct UngroupedColumn {  // a column outside of aggregates
+  struct UngroupedColumn {  // a column reference outside any aggregate
     Span at;
     size_t column;
   };
@@ -110,7 +111,7 @@ class Binder {
   Result<ExpressionPtr> aggregate(const Expr& expr);
   Result<void> check_aggregate(const Expr& expr) const;
   Result<ExpressionPtr> add_aggregate(const Expr& expr, Result<columnar::Aggregate> one);
-  // An aggregate in terms of others.
+  // An aggregate that is computed from other aggregates.
   Result<ExpressionPtr> composite_aggregate(const Expr& expr);
   Result<ExpressionPtr> collect_values(const Expr& expr, ExpressionPtr value, std::vector<columnar::SortKey> order,
                                        bool has_nulls);
@@ -131,18 +132,18 @@ class Binder {
   Grouping* grouping_;
   BindContext* context_;
   bool in_aggregate_ = false;
-  const Expr* condition_ = nullptr;  // of which only true rows are wanted
+  const Expr* condition_ = nullptr;  // the current conjunct; only the rows for which it is true are needed
   std::vector<UngroupedColumn> ungrouped_;
 };
 
-// The type that a name stands for.
+// Resolves a type name.
 Result<columnar::Type> bind_type(const SourceText& text, const TypeName& name);
-// What kind of function a name is, without its arguments.
+// These classify a function by its name alone.
 bool is_aggregate_name(std::string_view name);
 bool is_window_function_name(std::string_view name);
 bool returns_set(std::string_view function);
-// Of those: a name and a value in each row.
+// A set-returning function whose rows have a key and a value.
 bool returns_pairs(std::string_view function);
-inline constexpr std::string_view kRegexpMatches = "regexp_matches";  // its rows are arrays, given as their texts
+inline constexpr std::string_view kRegexpMatches = "regexp_matches";  // returns arrays, which the plan carries as text
 
 }  // namespace weir::sql

@@ -1,4 +1,4 @@
-// CREATE OR REPLACE: what read the object before must work with what comes after it.
+// CREATE OR REPLACE: the objects that depend on the old definition must be valid with the new one.
 #include <algorithm>
 
 #include <fmt/format.h>

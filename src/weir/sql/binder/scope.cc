@@ -38,7 +38,7 @@ std::vector<std::string_view> Scope::relations() const {
   return names;
 }
 
-// schema.relation.column, as some clients write it, means the relation.
+// In schema.relation.column, as some clients write it, the schema is ignored.
 Result<std::optional<size_t>> Scope::find(const SourceText& text, const Expr& name) const {
   const std::string& wanted = name.words.back().text;
   const std::string* const relation = name.words.size() > 1 ? &name.words[name.words.size() - 2].text : nullptr;

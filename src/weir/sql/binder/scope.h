@@ -1,4 +1,4 @@
-// What the names in a query may mean: the columns of everything behind FROM.
+// The columns that the names in a query can refer to: those of all relations in FROM.
 #pragma once
 
 #include <optional>
@@ -13,33 +13,33 @@
 namespace weir::sql {
 
 struct ScopeColumn {
-  std::string relation;  // before the dot; empty: it has no such name
+  std::string relation;  // the qualifier; empty if it has none
   std::string name;
-  size_t column = 0;            // of the schema
-  bool is_visible = true;       // * stands for it, too
-  bool needs_relation = false;  // the name alone means another one: that of USING
-  bool is_outer = false;        // of a query around this one, whose own columns come first
+  size_t column = 0;            // the index in the schema
+  bool is_visible = true;       // included in *
+  bool needs_relation = false;  // the unqualified name refers to the merged column of USING
+  bool is_outer = false;        // belongs to an enclosing query; the query's own columns take precedence
 };
 
 struct Scope {
   columnar::SchemaPtr schema;
-  std::vector<ScopeColumn> columns;                   // as * shows them
-  std::vector<std::string_view> output_aliases = {};  // names that SELECT gives, which only GROUP BY may use: for errors
-  bool is_topic_log = false;                          // rows are records of a topic
+  std::vector<ScopeColumn> columns;                   // in the order of *
+  std::vector<std::string_view> output_aliases = {};  // the names that the select list defines; only for hints
+  bool is_topic_log = false;                          // the rows are the records of a topic
 
-  // Where no column can be named.
+  // A scope without columns.
   static Scope empty();
-  // The columns of `schema`, the first `shown` of them for *.
+  // The columns of `schema`, of which * includes the first `visible`.
   static Scope of(std::string relation, columnar::SchemaPtr schema, size_t visible);
 
-  // None: there is no such column. Errors: there are several.
+  // Returns nullopt if no column matches. Fails if the name is ambiguous.
   Result<std::optional<size_t>> find(const SourceText& text, const Expr& name) const;
-  // Why there is none, with what was meant.
+  // The error for a name that `find` did not resolve, with a hint.
   std::unexpected<Error> missing_column(const SourceText& text, const Expr& name) const;
-  std::vector<std::string_view> relations() const;  // each once
+  std::vector<std::string_view> relations() const;  // without duplicates
 };
 
-// "nearest: b", "there are a, b, c".
+// A hint for an unknown name: the most similar of `names`, or else a list of them.
 std::string suggest_names(std::string_view wanted, std::vector<std::string_view> names);
 
 }  // namespace weir::sql

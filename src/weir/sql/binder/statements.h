@@ -1,6 +1,6 @@
-// Statements as what there is to do: each function binds one kind against the catalog, and changes nothing.
+// Binds statements. Each `bind_statement` checks one kind of statement against the catalog, and changes nothing.
 //
-// Errors   kInvalidArgument, at the place of what is wrong
+// Errors: kInvalidArgument, positioned at the invalid construct.
 #pragma once
 
 #include "weir/sql/parser/source_text.h"
@@ -28,20 +28,21 @@ Result<Prepared> bind_statement(const StatementContext& context, const OwnerStat
 Result<Prepared> bind_statement(const StatementContext& context, const PauseStatement& statement);
 Result<Prepared> bind_statement(const StatementContext& context, const ShowStatement& statement);
 
-// The object that a statement makes; null for others.
+// The object that a CREATE statement defines, or null for other statements.
 ObjectPtr object_of(const Prepared& prepared);
 
-// The declared columns, and those behind them that every source has.
+// The schema of a source or table: the declared columns, then the system columns.
 Result<columnar::SchemaPtr> bind_columns(const SourceText& text, const Identifier& name,
                                          const std::vector<ColumnDeclaration>& columns);
 
-// Whether no row of `plan` ever changes or goes.
+// Whether no row of `plan` is ever updated or deleted.
 bool is_append_only(const streams::PlanNode& plan, const Catalog& catalog);
 
-// Refuses a name that is taken, unless it is to be replaced. True: it is, and IF NOT EXISTS says that nothing is to be done.
+// Fails if the name is in use, unless OR REPLACE or IF NOT EXISTS applies. Returns true if IF NOT EXISTS makes the statement a
+// no-op.
 Result<bool> check_name_conflict(const StatementContext& context, const Identifier& name, ObjectKind kind, CreateMode creation);
 
-// `object` takes the place of the one of its name: what reads that is bound anew. Errors: one of them would not work any more.
+// Replaces the object of the same name and binds its dependents again. Fails if one of them would become invalid.
 Result<void> replace(const StatementContext& context, const ObjectPtr& object, Catalog& catalog);
 
 }  // namespace weir::sql

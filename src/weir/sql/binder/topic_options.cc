@@ -11,7 +11,7 @@ namespace weir::sql {
 
 namespace {
 
-constexpr std::string_view kTopicOptions[] = {"topic", "format", "partitions", "transactional"};  // the last one: of sinks
+constexpr std::string_view kTopicOptions[] = {"topic", "format", "partitions", "transactional"};  // the last is for sinks only
 constexpr int32_t kPartitionsMax = 100'000;
 
 Result<void> set_topic_option(const SourceText& text, const Option& option, bool is_sink, TopicOptions& into) {

@@ -1,4 +1,4 @@
-// WITH (...) of statements that write to a topic: where, and what it is to be when it must be made.
+// The WITH options of tables and sinks: the topic to write to, and how to create it if it does not exist.
 #pragma once
 
 #include <string>
@@ -10,14 +10,14 @@
 namespace weir::sql {
 
 struct TopicOptions {
-  std::string topic;     // the object's name unless another is given
+  std::string topic;     // defaults to the object's name
   bool is_text = false;  // format = 'text'
   Span format_at = {};
-  int32_t partitions = -1;  // as the brokers say
+  int32_t partitions = -1;  // -1 for the broker's default
   bool is_transactional = false;
 };
 
-// Of a sink: format may be text, besides json, and transactional is an option.
+// Only a sink accepts format = 'text' and the option transactional.
 Result<TopicOptions> bind_topic_options(const SourceText& text, const Identifier& name, const std::vector<Option>& options,
                                         bool is_sink);
 

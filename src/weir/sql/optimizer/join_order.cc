@@ -14,10 +14,10 @@ using streams::JoinKey;
 
 bool is_inner_join(const PlanNode& plan) { return plan.kind == PlanNode::Kind::kJoin && !plan.keeps_left && !plan.keeps_right; }
 
-// Inner joins of one another, taken apart. Keys speak of the columns of all parts, one after the other.
+// A flattened tree of inner joins. The keys refer to the concatenated columns of all parts.
 struct JoinGraph {
   std::vector<PlanPtr> parts;
-  std::vector<size_t> part_of;  // by column
+  std::vector<size_t> part_of;  // the part of each column
   std::vector<JoinKey> keys;
   bool has_cross_join = false;  // some join has no keys
 };
@@ -38,7 +38,7 @@ void flatten_joins(const PlanPtr& plan, const std::vector<ExpressionPtr>& column
   into.has_cross_join = into.has_cross_join || plan->join_keys.empty();
 }
 
-// Parts that were put together, and where their columns are now.
+// Joins the parts one at a time and tracks the position of each column.
 class JoinOrder {
  public:
   explicit JoinOrder(JoinGraph joined)
@@ -60,7 +60,7 @@ class JoinOrder {
       if (graph_.part_of[column] == part) places_[column] = first++;
     }
   }
-  // Whether all columns of `side` are of parts that are there, or of `part` alone.
+  // Whether `side` reads only parts that are already joined (is_known), or only `part` (is_of).
   bool is_known(const ExpressionPtr& side) const {
     return std::ranges::all_of(columns_read(*side), [&](size_t column) { return is_joined_[graph_.part_of[column]]; });
   }
@@ -108,7 +108,7 @@ class JoinOrder {
     const size_t before = plan_->schema->fields.size();
     plan_ = joined(plan_, added, std::move(keys), false, false);
     place(part, before);
-    // Keys whose sides came together otherwise.
+    // Remaining keys whose sides are both available now become filters.
     const std::vector<ExpressionPtr> now = columns_now();
     std::vector<ExpressionPtr> conditions;
     std::erase_if(graph_.keys, [&](const JoinKey& key) {
@@ -123,7 +123,7 @@ class JoinOrder {
   }
 
   JoinGraph graph_;
-  std::vector<std::optional<size_t>> places_;  // of each column in `plan_`
+  std::vector<std::optional<size_t>> places_;  // the position of each column in `plan_`
   std::vector<bool> is_joined_;
   PlanPtr plan_;
 };

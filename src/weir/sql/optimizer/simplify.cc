@@ -1,4 +1,4 @@
-// What is left of a plan when every step gives only what is wanted of it, and steps that only pass rows on are gone.
+// Simplifies a plan: prunes unused columns, and merges or removes steps that only pass rows on.
 #include <algorithm>
 
 #include "weir/base/assert.h"
@@ -14,7 +14,7 @@ namespace {
 using columnar::Schema;
 using Kind = PlanNode::Kind;
 
-// A plan with some of the columns that it had: those are `columns`, null for one that is gone.
+// A plan after column pruning. `columns` maps each original column to its new reference, or to null if it was pruned.
 struct PrunedPlan {
   PlanPtr plan;
   std::vector<ExpressionPtr> columns;
@@ -31,7 +31,7 @@ ExpressionPtr rebased(const ExpressionPtr& expression, const std::vector<Express
   return expression == nullptr ? nullptr : expression->substitute(columns);
 }
 
-// Places `kept` of the old schema, in their order.
+// Maps the original columns at the indexes `retained` to the columns of `schema`, in order.
 std::vector<ExpressionPtr> columns_at(const Schema& schema, const std::vector<size_t>& retained, size_t before) {
   std::vector<ExpressionPtr> columns(before);
   for (size_t i = 0; i < retained.size(); ++i) columns[retained[i]] = column_of(schema, i);
@@ -46,7 +46,7 @@ columnar::SchemaPtr part_of(const Schema& schema, const std::vector<size_t>& ret
 
 PrunedPlan pruned_map(const PlanNode& map, std::vector<bool> wanted) {
   for (size_t i = 0; i < wanted.size(); ++i) wanted[i] = wanted[i] || has_effect(*map.columns[i]);
-  // Rows that only count still need a column, unless they never had one: a query without FROM.
+  // Rows that are only counted still need one column, unless they never had one, as in a query without FROM.
   if (!wanted.empty() && std::ranges::find(wanted, true) == wanted.end()) {
     const std::vector<size_t> filter_columns = map.condition == nullptr ? std::vector<size_t>{} : columns_read(*map.condition);
     const auto is_filter_column = [&](const ExpressionPtr& column) {
@@ -86,7 +86,7 @@ PrunedPlan pruned_window(const PlanNode& window, const std::vector<bool>& wanted
   return {std::move(node), std::move(input.columns)};
 }
 
-// The keys stay: without one there would be other groups.
+// All keys are retained, since removing one would change the groups.
 PrunedPlan pruned_group(const PlanNode& group, const std::vector<bool>& wanted) {
   std::vector<bool> needed(group.inputs[0]->schema->fields.size());
   std::vector<size_t> retained;
@@ -95,7 +95,7 @@ PrunedPlan pruned_group(const PlanNode& group, const std::vector<bool>& wanted) 
     mark_used(needed, group.columns[i]);
   }
   for (size_t i = 0; i < group.aggregates.size(); ++i) {
-    // A total has a row although nobody may want what it says.
+    // An aggregate without GROUP BY still produces a row if none of its values is used.
     if (!wanted[group.columns.size() + i] && !(group.columns.empty() && retained.empty() && i + 1 == group.aggregates.size()))
       continue;
     retained.push_back(group.columns.size() + i);
@@ -117,7 +117,7 @@ PrunedPlan pruned_group(const PlanNode& group, const std::vector<bool>& wanted) 
   return {node, columns_at(*node->schema, retained, wanted.size())};
 }
 
-// An input that nobody wants a column of still says how many rows there are.
+// An input whose columns are all unused still determines the number of rows.
 void keep_one_column(std::vector<bool>& needed) {
   if (!needed.empty() && std::ranges::find(needed, true) == needed.end()) needed[0] = true;
 }
@@ -235,7 +235,7 @@ PrunedPlan pruned(const PlanPtr& plan, const std::vector<bool>& wanted) {
   return {plan, columns_of(*plan->schema)};
 }
 
-// A map whose input is a map can ask and compute everything there, unless that would compute something twice.
+// Two consecutive maps can be merged unless an expression would then be computed twice.
 bool can_merge(const PlanNode& outer, const PlanNode& inner) {
   if (std::ranges::any_of(inner.columns, [](const ExpressionPtr& column) { return has_effect(*column); })) return false;
   const auto is_simple = [](const ExpressionPtr& column) { return as_column(*column) || column->literal() != nullptr; };
@@ -272,7 +272,7 @@ PlanPtr merged_map(const PlanNode& map) {
   return renamed;
 }
 
-// A group reads what it needs: a map that only picks columns for it can go.
+// A group reads only the columns that it needs, so a map below it that only selects columns can be removed.
 PlanPtr merged_group(const PlanNode& group) {
   auto node = std::make_shared<PlanNode>(group);
   node->inputs[0] = merged(group.inputs[0]);
@@ -298,7 +298,7 @@ PlanPtr merged(const PlanPtr& plan) {
   return node;
 }
 
-// Whether the column is a window's start or end; of another view's windows this is not known.
+// Whether the column is window_start or window_end. This is not known for the windows of another materialized view.
 bool is_window_edge(const PlanNode& plan, size_t column) {
   if (plan.inputs.empty()) return false;
   const PlanNode& input = *plan.inputs[0];

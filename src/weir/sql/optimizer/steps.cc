@@ -28,13 +28,13 @@ bool is_true(const columnar::Expression& condition) {
   return known != nullptr && !known->is_null() && std::get<bool>(known->datum);
 }
 
-// Equal values of these types look alike, so that a condition on a group's key holds for all of its rows or for none.
+// Equal values of these types have one representation, so a condition on a group key holds for all rows of the group or for none.
 bool has_canonical_form(columnar::TypeKind kind) {
   using enum columnar::TypeKind;
   return kind != kNumeric && kind != kFloat8 && kind != kInterval && kind != kJsonb;
 }
 
-// What the columns of `node` are made of, in terms of input `input`; null: `condition` cannot be asked below this step.
+// Each column of `node` as an expression over its input `input`, or null if a condition on it cannot be pushed below this step.
 std::vector<ExpressionPtr> columns_below(const PlanNode& node, size_t input) {
   const auto is_simple = [](const ExpressionPtr& column) { return as_column(*column) || column->literal() != nullptr; };
   std::vector<ExpressionPtr> below(node.schema->fields.size());
@@ -46,11 +46,11 @@ std::vector<ExpressionPtr> columns_below(const PlanNode& node, size_t input) {
     case Kind::kUnnest:
     case Kind::kUnion: pass(0); break;
     case Kind::kJoin:
-      // A row that a side keeps without a partner has NULL for the other side's columns.
+      // The preserved side of an outer join has NULL for the other side's columns in unmatched rows.
       if (input == 0 && !node.keeps_right) pass(0);
       if (input == 1 && !node.keeps_left) pass(node.inputs[0]->schema->fields.size());
       break;
-    case Kind::kRank:  // a partition stays whole, or goes
+    case Kind::kRank:  // only whole partitions may be filtered out
       for (const ExpressionPtr& by : node.columns) {
         const std::optional<size_t> column = as_column(*by);
         if (column && has_canonical_form(by->type().kind)) below[*column] = by;
@@ -68,7 +68,7 @@ std::vector<ExpressionPtr> columns_below(const PlanNode& node, size_t input) {
   return below;
 }
 
-// The two sides of an equality that pairs of rows must have.
+// Converts an equality between the two sides of an inner join to a join key.
 std::optional<streams::JoinKey> join_key_of(const PlanNode& join, const Expression& condition) {
   if (join.kind != Kind::kJoin || join.keeps_left || join.keeps_right) return std::nullopt;
   const auto sides = condition.operands();
@@ -85,7 +85,7 @@ std::optional<streams::JoinKey> join_key_of(const PlanNode& join, const Expressi
   return streams::JoinKey{.left = sides[left], .right = sides[1 - left]->substitute(to_right)};
 }
 
-// How many rows of each partition can have a row_number() for which `condition` is true.
+// The maximum number of rows per partition whose row_number() can satisfy `condition`.
 std::optional<uint64_t> row_number_limit(const PlanNode& rank, const Expression& condition) {
   const auto sides = condition.operands();
   const std::string_view sign = condition.function();
@@ -101,7 +101,7 @@ std::optional<uint64_t> row_number_limit(const PlanNode& rank, const Expression&
   return static_cast<uint64_t>(std::max<int64_t>(*most - (sign == "<" ? 1 : 0), 0));
 }
 
-// Field names once each: later ones get a number.
+// Makes the field names unique by adding a number to duplicates.
 void make_unique(Schema& schema) {
   std::set<std::string_view> names;
   for (Field& field : schema.fields) {

@@ -8,7 +8,7 @@ namespace weir::sql {
 
 namespace {
 
-// Each list is in order.
+// Each list is sorted.
 constexpr std::string_view kReservedWords[] = {
     "all",          "analyse",
     "analyze",      "and",

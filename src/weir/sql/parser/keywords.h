@@ -1,4 +1,4 @@
-// Words with a meaning, and where they may be names all the same: PostgreSQL 15's lists (its oracle is the test), and our own.
+// Keywords and where they may be used as names: PostgreSQL 15's lists, which oracle_test.cc checks, and Weir's own.
 #pragma once
 
 #include <cstdint>
@@ -8,17 +8,17 @@
 namespace weir::sql {
 
 enum class KeywordCategory : uint8_t {
-  kUnreserved,    // may be any name
-  kColumnName,    // of a column or a relation, not of a function: int, values
-  kFunctionName,  // of a function or a type, not of a column: left, join
+  kUnreserved,    // valid as any name
+  kColumnName,    // valid for a column or a relation, but not for a function: int, values
+  kFunctionName,  // valid for a function or a type, but not for a column: left, join
   kReserved,
 };
 
 KeywordCategory keyword_category(std::string_view word);
-std::span<const std::string_view> keywords_in(KeywordCategory kind);  // none for kFree
-// As the name of a column in SELECT it must stand behind AS.
+std::span<const std::string_view> keywords_in(KeywordCategory kind);  // empty for kUnreserved
+// Whether the word requires AS when it is used as a column alias.
 bool needs_as(std::string_view word);
-// What begins a clause of ours is never the name of what stands before it, unless AS says so: KEY, DELAY, NOTIFY, EMIT.
+// Whether the word starts a clause of Weir's, such as KEY, DELAY, NOTIFY or EMIT. Such a word is an alias only after AS.
 bool begins_clause(std::string_view word);
 
 }  // namespace weir::sql

@@ -13,7 +13,7 @@ namespace weir::sql {
 
 namespace {
 
-// Characters that word processors and web pages put in the place of those that SQL knows.
+// Characters that word processors and web pages substitute for SQL's ASCII characters.
 struct Lookalike {
   uint32_t code;
   std::string_view name;
@@ -52,7 +52,7 @@ const Lookalike* find_lookalike(uint32_t code) {
   return found == std::end(kLookalikes) ? nullptr : found;
 }
 
-// No-break and other spaces that come with pasted text, and marks without width.
+// No-break spaces, other Unicode spaces and zero-width marks, which are common in pasted text.
 bool is_pasted_space(uint32_t code) {
   return code == 0xa0 || (code >= 0x2000 && code <= 0x200f) || code == 0x2028 || code == 0x2029 || code == 0x202f ||
          code == 0x2060 || code == 0x3000 || code == 0xfeff;
@@ -107,7 +107,7 @@ class Lexer {
     return false;
   }
 
-  // Over white space and comments.
+  // Skips whitespace and comments.
   bool skip_blanks() {
     while (at_ < text_.size()) {
       if (is_space(peek())) {
@@ -192,8 +192,8 @@ class Lexer {
     return add(TokenKind::kNumber, begin, std::string(written));
   }
 
-  // As PostgreSQL: the longest run, that ends before a comment, and before + or - unless it has a character that arithmetic
-  // lacks.
+  // As in PostgreSQL, an operator is the longest run of operator characters before a comment. It can end in + or - only if it
+  // contains a character that SQL's standard operators do not use.
   bool operation() {
     const size_t begin = at_;
     while (is_operator(peek()) && !rest().starts_with("--") && !rest().starts_with("/*")) ++at_;
@@ -226,7 +226,7 @@ class Lexer {
     return add(TokenKind::kName, begin, std::move(folded));
   }
 
-  // What begins no token.
+  // Reports a character that cannot start a token.
   bool invalid_character() {
     const Character one = first_character(rest());
     if (!one.is_valid)

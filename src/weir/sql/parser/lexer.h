@@ -1,7 +1,8 @@
-// SQL text as tokens, by PostgreSQL's rules.
+// Splits SQL text into tokens by PostgreSQL's rules.
 //
-// Holds    - the last token is kEnd, or kBad where the text cannot be read on; tokens before it are right
-//          - kEnd lies directly behind the last token, so that an error there points at something
+// Invariants:
+// - The last token is kEnd, or kError where lexing failed. All earlier tokens are valid.
+// - kEnd is positioned directly after the last token, so that an error at the end points at visible text.
 #pragma once
 
 #include <string>
@@ -14,10 +15,10 @@ namespace weir::sql {
 
 enum class TokenKind : uint8_t {
   kEnd,
-  kError,       // text: what is wrong
-  kName,        // text: in lower case; a keyword is one too
-  kQuotedName,  // text: as it stands between the quotes
-  kString,      // text: the value; pieces on lines of their own are joined
+  kError,       // text: the error message
+  kName,        // text: in lowercase; includes keywords
+  kQuotedName,  // text: the name without its quotes
+  kString,      // text: the value; literals continued on later lines are joined
   kNumber,      // text: as written
   kSymbol,      // operator or punctuation; != is <>
   kParameter,   // $1
@@ -27,8 +28,8 @@ struct Token {
   TokenKind kind = TokenKind::kEnd;
   Span at;
   std::string text;
-  std::string_view hint = {};               // kBad
-  SqlState state = SqlState::kSyntaxError;  // kBad
+  std::string_view hint = {};               // for kError
+  SqlState state = SqlState::kSyntaxError;  // for kError
 
   bool is_word(std::string_view word) const { return kind == TokenKind::kName && text == word; }
   bool is_symbol(std::string_view symbol) const { return kind == TokenKind::kSymbol && text == symbol; }
@@ -36,10 +37,10 @@ struct Token {
 
 inline constexpr size_t kTextBytesMax = size_t{4} << 20;
 
-// A text longer than kTextBytesMax is not read: it gives one kBad token. Tokens take many times the memory of their text.
+// A text longer than kTextBytesMax gives a single kError token, because tokens take many times the memory of their text.
 std::vector<Token> tokens_of(std::string_view text);
 
-// For a text of any length.
+// Accepts a text of any length.
 Token first_token(std::string_view text);
 
 // The offset of the semicolon that ends the statement at `begin`, for a text of any length and without storing tokens.

@@ -8,7 +8,7 @@ std::string_view nearest(std::string_view wanted, std::span<const std::string_vi
   constexpr size_t kLengthMax = 64;
   std::string_view found;
   if (wanted.size() > kLengthMax) return found;
-  size_t best = wanted.size() / 3 + 2;  // farther than a third of the letters, and one, is another word
+  size_t best = wanted.size() / 3 + 2;  // allows one edit, plus one for every three characters
   for (const std::string_view word : words) {
     if (word.size() > kLengthMax) continue;
     const size_t distance = edit_distance(wanted, word);

@@ -1,4 +1,4 @@
-// The word that somebody may have meant.
+// Spelling suggestions for names and keywords.
 #pragma once
 
 #include <span>
@@ -7,7 +7,7 @@
 
 namespace weir::sql {
 
-// The one of `words` that is nearest to `wanted`; empty when each is another word altogether.
+// The element of `words` with the least edit distance to `wanted`, or empty if none is similar.
 std::string_view nearest(std::string_view wanted, std::span<const std::string_view> words);
 
 // The hint that suggests `word`. The web console recognizes it (web/src/lib/mistake.ts).

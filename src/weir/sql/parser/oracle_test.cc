@@ -1,6 +1,5 @@
-// Property: our tree of a text is PostgreSQL's. Both read the original and what print() makes of our tree, in which every
-// parenthesis is written out; PostgreSQL must find the same tree in both. Fails when an operator binds otherwise here, or a word
-// is read as another thing.
+// Property: Weir parses a text as PostgreSQL does. print() writes Weir's tree with explicit parentheses, and PostgreSQL must
+// build the same tree from that as from the original. Fails if an operator has another precedence or a keyword another role.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <pg_query.h>
@@ -54,7 +53,7 @@ void expect_same(const std::string& query) {
   EXPECT_EQ(oracle_tree(query), oracle_tree(ours)) << query << "\n" << ours;
 }
 
-// Property: operators bind as tightly as there. Fails when a level in precedence.h is wrong.
+// Property: operators have PostgreSQL's precedence. Fails if a level in precedence.h is wrong.
 TEST(SqlOracle, operators_bind_as_in_postgresql) {
   for (const std::string_view expr : {
            "a + b * c",
@@ -164,7 +163,7 @@ TEST(SqlOracle, operators_bind_as_in_postgresql) {
   }
 }
 
-// Property: clauses are read as there. Fails when a word that may be a name is taken for a clause.
+// Property: clauses are parsed as in PostgreSQL. Fails if a valid name is mistaken for the start of a clause.
 TEST(SqlOracle, clauses_are_read_as_in_postgresql) {
   for (const std::string query : {
            "SELECT *, e.* FROM events e",
@@ -189,8 +188,7 @@ TEST(SqlOracle, clauses_are_read_as_in_postgresql) {
   }
 }
 
-// Property: a word is a keyword here exactly where it is one there. Fails for a word that is missing in keywords.cc, or one too
-// many.
+// Property: a word is a keyword exactly where it is one in PostgreSQL. Fails if keywords.cc lacks a word or has an extra one.
 TEST(SqlOracle, words_are_names_where_postgresql_takes_them) {
   for (const std::string_view word :
        {"all",     "and",     "any",       "array",   "as",       "asc",      "between",  "bigint",    "binary",    "bit",
@@ -217,7 +215,7 @@ TEST(SqlOracle, words_are_names_where_postgresql_takes_them) {
   }
 }
 
-// Terms of random shape, printed with as few parentheses as chance wills.
+// Generates random expressions with parentheses at random.
 class RandomExprs {
  public:
   explicit RandomExprs(uint64_t seed) : random_(seed) {}
@@ -245,7 +243,7 @@ class RandomExprs {
   Prng random_;
 };
 
-// Property: whatever PostgreSQL can read of these terms, we read the same way, and what it refuses we refuse.
+// Property: Weir parses a random expression as PostgreSQL does, and rejects it if PostgreSQL does.
 TEST(SqlOracle, random_terms_are_read_as_in_postgresql) {
   size_t read = 0;
   for (uint64_t seed = 0; seed < 4000; ++seed) {

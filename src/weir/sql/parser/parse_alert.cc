@@ -24,7 +24,7 @@ Result<NotificationCall> parse_notification(TokenStream& in) {
 
 }  // namespace
 
-// The clauses behind the query may come in any order, each once.
+// The clauses after the query may appear in any order, each at most once.
 Result<CreateAlertStatement> parse_create_alert(TokenStream& in, ParseState& state, CreateMode creation) {
   CreateAlertStatement alert;
   WEIR_CHECK(parse_if_not_exists(in, creation));

@@ -10,7 +10,7 @@ namespace weir::sql {
 
 namespace {
 
-// `value` is null when the option stands alone.
+// `value` is null if the option has no value.
 Result<bool> explain_flag(const SourceText& text, const Token& name, const Token* value) {
   if (value == nullptr) return true;
   const std::string word = ascii_lower(value->text);
@@ -96,7 +96,7 @@ Result<Statement> parse_explain(TokenStream& in, ParseState& state) {
   WEIR_TRY(explained, parse_create(in, state));
   explained.is_explained = true;
   explained.explain = options;
-  // What is there already can be explained, too.
+  // Treat it as OR REPLACE, so that an existing object can be explained too.
   if (auto* source = std::get_if<CreateSourceStatement>(&explained.what)) source->creation = CreateMode::kOrReplace;
   if (auto* table = std::get_if<CreateTableStatement>(&explained.what)) table->creation = CreateMode::kOrReplace;
   if (auto* sink = std::get_if<CreateSinkStatement>(&explained.what)) sink->creation = CreateMode::kOrReplace;

@@ -1,4 +1,4 @@
-// Expressions by precedence, as in PostgreSQL's grammar (section 4.1.6 of its manual).
+// Parses expressions by precedence climbing, with PostgreSQL's precedence (section 4.1.6 of its manual).
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -148,7 +148,7 @@ Result<ExprPtr> parse_infix(TokenStream& in, ParseState& state, ExprPtr left, Le
   return finish_expr(in, std::move(expr));
 }
 
-// `left` and what stands behind it at this level.
+// Parses the operators of `level` that follow `left`.
 Result<ExprPtr> parse_operator_tail(TokenStream& in, ParseState& state, ExprPtr left, Level level) {
   if (level == kIsLevel) return parse_is_test(in, state, std::move(left));
   if (level == kRangeLevel) {

@@ -1,4 +1,4 @@
-// What stands between operators: literals, columns, calls, CASE, and what is in parentheses.
+// Parses operands: literals, column references, calls, CASE and parenthesized expressions.
 #include <algorithm>
 #include <utility>
 
@@ -20,7 +20,7 @@ bool is_unit(const Token& token) {
   return false;
 }
 
-// Those by which text sorts as it does here anyway.
+// Accepts only the collations that sort by bytes, as Weir always does.
 Result<void> parse_collation(TokenStream& in) {
   const Token& first = in.take();
   if (in.take_words("pg_catalog")) WEIR_CHECK(in.expect_symbol("."));
@@ -30,7 +30,7 @@ Result<void> parse_collation(TokenStream& in) {
   return in.error_at(first, SqlState::kUndefinedObject, "only collation \"C\" is supported", "strings are sorted by their bytes");
 }
 
-// EXISTS, ARRAY and what stands in parentheses: at the first word of the query.
+// EXISTS (...), ARRAY(...) or a scalar subquery. The next token is the opening parenthesis.
 Result<ExprPtr> parse_subquery_expr(TokenStream& in, ParseState& state, Expr::Kind kind, Span begin) {
   ExprPtr expr = make_expr(kind, begin);
   const uint32_t outer = std::exchange(state.exists_depth, kind == Expr::Kind::kExists ? state.depth + 1 : 0);
@@ -71,7 +71,7 @@ Result<ExprPtr> parse_current_time(TokenStream& in) {
   ExprPtr expr = make_expr(Expr::Kind::kCall, in.peek().at);
   expr->words.push_back(identifier_of(in.take()));
   if (in.take_symbol("(")) {
-    if (in.peek().kind == TokenKind::kNumber) in.take();  // digits of the seconds: all are shown
+    if (in.peek().kind == TokenKind::kNumber) in.take();  // the precision is ignored
     WEIR_CHECK(in.expect_symbol(")"));
   }
   return finish_expr(in, std::move(expr));
@@ -131,7 +131,7 @@ Result<ExprPtr> parse_case(TokenStream& in, ParseState& state) {
   return finish_expr(in, std::move(expr));
 }
 
-// Functions with words between their arguments: has_last says that they were used.
+// Functions with keywords between their arguments. `has_last` records that the keywords were used.
 Result<ExprPtr> parse_special_call(TokenStream& in, ParseState& state) {
   ExprPtr expr = make_expr(Expr::Kind::kCall, in.peek().at);
   expr->words.push_back(identifier_of(in.take()));
@@ -169,7 +169,7 @@ Result<ExprPtr> parse_special_call(TokenStream& in, ParseState& state) {
       WEIR_TRY(ExprPtr number, parse_expression(in, state));
       expr->operands.push_back(std::move(number));
     } while (expr->operands.size() < 4 && in.take_words("for"));
-  } else if (function == "substring" && in.take_words("for")) {  // from the first character on
+  } else if (function == "substring" && in.take_words("for")) {  // starts at the first character
     expr->has_last = true;
     expr->operands.push_back(make_expr(Expr::Kind::kNumber, expr->at));
     expr->operands.back()->words.push_back({"1", expr->at});
@@ -193,7 +193,7 @@ Result<ExprPtr> parse_special_call(TokenStream& in, ParseState& state) {
   return finish_expr(in, std::move(expr));
 }
 
-// What an aggregate or a window function has behind its parentheses.
+// The WITHIN GROUP, FILTER and OVER clauses of a call.
 Result<void> parse_call_suffix(TokenStream& in, ParseState& state, Expr& expr) {
   if (in.take_words("within")) {
     WEIR_CHECK(in.expect_words("group"));
@@ -255,7 +255,7 @@ Result<ExprPtr> parse_column_reference(TokenStream& in, ParseState& state) {
     expr->words.push_back(identifier_of(in.take()));
   }
   if (in.is_at_symbol("(")) {
-    // As drivers write it.
+    // Drivers qualify functions with their schema.
     const std::string& schema = expr->words[0].text;
     const bool is_ours = expr->words.size() == 2 && (schema == "pg_catalog" || schema == "information_schema");
     if (!is_ours)
@@ -332,7 +332,7 @@ Result<ExprPtr> parse_operand(TokenStream& in, ParseState& state) {
   return parse_suffixes(in, state, std::move(expr));
 }
 
-// Over ::type, [number] and COLLATE, as often as they stand there.
+// Parses any number of ::type, [index] and COLLATE suffixes.
 Result<ExprPtr> parse_suffixes(TokenStream& in, ParseState& state, ExprPtr expr) {
   for (;;) {
     if (in.is_at_symbol("::")) {
@@ -440,7 +440,7 @@ Result<TypeName> parse_type_name(TokenStream& in) {
     if (type.is_array)
       return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "multidimensional arrays are not supported",
                          "use jsonb for nested arrays");
-    if (in.peek().kind == TokenKind::kNumber) in.take();  // the length is not checked, in PostgreSQL neither
+    if (in.peek().kind == TokenKind::kNumber) in.take();  // the length is ignored, as in PostgreSQL
     if (!in.take_symbol("]")) return in.unexpected("\"]\"");
     type.is_array = true;
   }

@@ -1,4 +1,4 @@
-// What stands behind FROM.
+// Parses the FROM clause.
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -12,7 +12,7 @@ namespace weir::sql {
 
 namespace {
 
-constexpr size_t kRelationsMax = 100;  // joined with one another
+constexpr size_t kRelationsMax = 100;  // in one join
 
 Relation join_of(Relation left, Relation right, Join join) {
   const Span at{left.at.begin, right.at.end};
@@ -244,7 +244,7 @@ Result<Identifier> parse_relation_name(TokenStream& in, ParseState& state, std::
     return in.error_at(in.peek(), SqlState::kUndefinedTable, fmt::format("schema \"{}\" does not exist", word.text),
                        "use an unqualified name, or topics.NAME for a topic");
   std::string text = is_topic ? std::string(kTopicsSchema) : "";
-  // Names of topics have dots themselves.
+  // Topic names may contain dots.
   for (bool is_first = true; (is_first || is_topic) && in.take_symbol("."); is_first = false) {
     WEIR_TRY(const Identifier part, in.expect_name("a name"));
     text += (is_first ? "" : ".") + part.text;

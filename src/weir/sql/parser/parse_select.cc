@@ -1,4 +1,4 @@
-// Queries: WITH, SELECT, VALUES, UNION and its like, ORDER BY, LIMIT.
+// Parses queries: WITH, SELECT, VALUES, set operations, ORDER BY and LIMIT.
 #include <fmt/format.h>
 
 #include "weir/sql/parser/grammar.h"
@@ -133,7 +133,7 @@ Result<Select> parse_select(TokenStream& in, ParseState& state) {
   return query;
 }
 
-// INTERSECT binds more tightly than UNION and EXCEPT, which are read from the left.
+// INTERSECT binds more tightly than UNION and EXCEPT, which are left-associative.
 Result<Select> parse_set_operation(TokenStream& in, ParseState& state, SetOperation strongest) {
   constexpr size_t kPartsMax = 1000;
   const bool is_product = strongest == SetOperation::kIntersect;
@@ -218,7 +218,7 @@ Result<void> parse_order_and_limit(TokenStream& in, ParseState& state, Select& q
 
 bool is_at_query(const TokenStream& in) { return in.is_at("select") || in.is_at("with") || in.is_at("values"); }
 
-// In parentheses.
+// A query in parentheses.
 Result<Select> parse_subquery(TokenStream& in, ParseState& state) {
   if (state.depth >= kDepthMax) {
     return in.error_at(in.peek(), SqlState::kStatementTooComplex,

@@ -19,7 +19,7 @@ constexpr KindWords kKinds[] = {{"source", "sources"}, {"table", "tables"},
                                 {"view", "views"},     {"materialized view", "materialized views"},
                                 {"alert", "alerts"},   {"sink", "sinks"}};
 
-// "materialized view", also from MATERIALIZED VIEWS.
+// Returns the singular in lowercase, such as "materialized view" for MATERIALIZED VIEWS.
 Result<std::string> parse_object_kind(TokenStream& in, bool is_plural) {
   for (const KindWords& kind : kKinds) {
     if (in.take_words(is_plural ? kind.many : kind.one)) return std::string(kind.one);
@@ -163,7 +163,7 @@ Result<Statement> parse_statement_body(TokenStream& in, ParseState& state) {
                                    meant.empty() ? "" : "; " + did_you_mean(meant)));
 }
 
-// A query that is asked once, with what only such a one may have behind it.
+// An ad hoc query, which may omit FROM and use the current time.
 Result<Statement> parse_ad_hoc_query(TokenStream& in, ParseState& state) {
   SelectStatement ad_hoc_query;
   state.is_stored_query = false;

@@ -1,4 +1,4 @@
-// CREATE TABLE, and what writes to one: INSERT, UPDATE, DELETE.
+// Parses CREATE TABLE, INSERT, UPDATE and DELETE.
 #include <fmt/format.h>
 
 #include "weir/sql/parser/grammar.h"
@@ -40,7 +40,7 @@ Result<ColumnDeclaration> parse_table_column(TokenStream& in, ParseState& state,
     } else if (in.is_at("default")) {
       in.take();
       const Span begin = in.peek().at;
-      state.is_stored_query = false;  // now() is that of the INSERT
+      state.is_stored_query = false;  // now() is evaluated by each INSERT
       const Result<ExprPtr> value = parse_expression(in, state);
       state.is_stored_query = true;
       if (!value) return fail(value.error());
@@ -171,10 +171,10 @@ Result<Statement> parse_update(TokenStream& in, ParseState& state) {
   WEIR_TRY(update.table, parse_relation_name(in, state, "a table"));
   query.from.name = update.table;
   query.from.at = update.table.at;
-  if (!in.is_at("set")) {  // which could be a name, too
+  if (!in.is_at("set")) {  // SET would also be a valid alias
     WEIR_TRY(query.from.alias, parse_alias(in));
   }
-  state.is_stored_query = false;  // now() is that of the statement
+  state.is_stored_query = false;  // now() is the time of the statement
   if (!update.is_deletion) {
     WEIR_CHECK(in.expect_words("set"));
     do {

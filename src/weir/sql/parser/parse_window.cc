@@ -7,7 +7,7 @@
 namespace weir::sql {
 namespace {
 
-// Nothing for UNBOUNDED.
+// Returns the offset in rows, or nullopt for UNBOUNDED.
 Result<std::optional<int64_t>> parse_frame_bound(TokenStream& in, bool is_begin) {
   if (in.take_words("current row")) return std::optional<int64_t>(0);
   if (in.take_words("unbounded")) {
@@ -71,7 +71,7 @@ Result<std::shared_ptr<WindowSpec>> parse_window_spec(TokenStream& in, ParseStat
   return window;
 }
 
-// WINDOW name AS (...), ...: gives them to the terms from number `first` on that name them.
+// Parses WINDOW name AS (...), ... and resolves the window references from index `first` on.
 Result<void> parse_window_clause(TokenStream& in, ParseState& state, size_t first) {
   std::vector<std::pair<std::string, std::shared_ptr<WindowSpec>>> known;
   if (in.is_at("window") && in.peek(2).is_word("as")) {

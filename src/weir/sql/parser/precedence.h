@@ -1,4 +1,4 @@
-// How tightly operators bind, as in PostgreSQL's grammar: the higher, the tighter. All are read from the left.
+// Operator precedence, as in PostgreSQL's grammar: a higher level binds more tightly. Binary operators are left-associative.
 #pragma once
 
 #include "weir/sql/parser/lexer.h"
@@ -6,24 +6,24 @@
 namespace weir::sql {
 
 enum Level : int {
-  kNoLevel = -1,  // the token is no operator between two values
+  kNoLevel = -1,  // the token is not a binary operator
   kAnyLevel = 0,
   kOrLevel,
   kAndLevel,
   kNotLevel,
   kIsLevel,
-  kCompareLevel,   // these do not follow one another
+  kCompareLevel,   // non-associative
   kRangeLevel,     // BETWEEN, IN, LIKE
-  kOperatorLevel,  // ||, ->, and all that have no level of their own
+  kOperatorLevel,  // ||, -> and every operator without a level of its own
   kSumLevel,
   kProductLevel,
   kPowerLevel,
   kZoneLevel,  // AT TIME ZONE
-  kSignLevel,  // before a value: -a ^ 2 is (-a) ^ 2
+  kSignLevel,  // unary + and -: -a ^ 2 is (-a) ^ 2
 };
 
 inline Level above(Level level) { return static_cast<Level>(level + 1); }
-// Of what stands at `token`; `next` is the one behind it.
+// The level of the operator that starts at `token`. `next` is the token after it.
 Level level_of(const Token& token, const Token& next);
 
 }  // namespace weir::sql

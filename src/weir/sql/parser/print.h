@@ -1,6 +1,6 @@
-// A tree as SQL text with every parenthesis that its shape implies: `a + b * c` is "(a + (b * c))".
+// Prints a syntax tree as fully parenthesized SQL: `a + b * c` becomes "(a + (b * c))".
 //
-// PostgreSQL's parser reads the same from it as from the original: the test of our parser.
+// The parser's test checks that PostgreSQL builds the same tree from this text as from the original.
 #pragma once
 
 #include <string>
@@ -13,10 +13,10 @@ namespace weir::sql {
 std::string print(const Expr& expr);
 std::string print(const Select& query);
 std::string print(const std::vector<OrderItem>& order);  // without ORDER BY
-// In double quotes where it needs them.
+// Adds double quotes if the name needs them.
 std::string print_name(std::string_view name);
 std::string print_quoted_name(std::string_view name);
-// In single quotes.
+// Prints a string literal.
 std::string print_string(std::string_view text);
 
 }  // namespace weir::sql

@@ -1,4 +1,4 @@
-// Queries as text.
+// Prints queries as SQL.
 #include <fmt/format.h>
 
 #include "weir/sql/parser/print.h"

@@ -19,7 +19,7 @@ Quoted malformed(size_t at, std::string problem, std::string_view hint, SqlState
   return out;
 }
 
-// The digits of `base` at `at`, at most `most` of them; `at` goes behind them.
+// Reads at most `most` digits of `base` at `at`, and advances `at` past them.
 uint32_t digits(std::string_view sql, size_t& at, int base, size_t most) {
   uint32_t value = 0;
   for (size_t i = 0; i < most && at < sql.size(); ++i, ++at) {
@@ -31,7 +31,7 @@ uint32_t digits(std::string_view sql, size_t& at, int base, size_t most) {
   return value;
 }
 
-// What \ and the characters behind it stand for; `at` is on the \ and goes behind them. False: no character has that number.
+// Decodes the escape sequence whose backslash is at `at`, and advances `at` past it. Returns false for an invalid code point.
 bool append_escape(std::string& out, std::string_view sql, size_t& at) {
   const char c = sql[++at];
   const size_t begin = at++;
@@ -68,7 +68,8 @@ bool append_escape(std::string& out, std::string_view sql, size_t& at) {
   }
 }
 
-// Where a literal goes on in a later line: only blanks and comments between, and a line end among them. Else npos.
+// The offset of the quote that continues a string literal, or npos. Only whitespace and comments may precede it, and they must
+// include a newline.
 size_t continuation(std::string_view sql, size_t at) {
   bool has_line_end = false;
   for (; at < sql.size(); ++at) {
@@ -87,7 +88,7 @@ size_t continuation(std::string_view sql, size_t at) {
   return std::string_view::npos;
 }
 
-// `at` is behind the opening quote.
+// `at` is the offset after the opening quote.
 Quoted between(std::string_view sql, size_t begin, size_t at, char quote, bool has_escapes) {
   Quoted out;
   while (true) {

@@ -1,4 +1,4 @@
-// What stands between quotes: 'text', E'te\nxt', "name", $$text$$, $tag$text$tag$.
+// Lexes quoted tokens: 'text', E'te\nxt', "name", $$text$$, $tag$text$tag$.
 #pragma once
 
 #include <optional>
@@ -11,14 +11,14 @@ namespace weir::sql {
 
 struct Quoted {
   std::string text;
-  size_t end = 0;       // behind the closing quote
-  std::string problem;  // not empty: it cannot be read
+  size_t end = 0;       // the offset after the closing quote
+  std::string problem;  // the error message; empty on success
   size_t problem_at = 0;
   std::string_view hint = {};
   SqlState state = SqlState::kSyntaxError;
 };
 
-// `sql` at `begin`; nothing when no quote begins there ($1).
+// Reads the quoted token at offset `begin`. Returns nullopt if none starts there, as with $1.
 std::optional<Quoted> read_quoted(std::string_view sql, size_t begin);
 
 }  // namespace weir::sql

@@ -11,7 +11,7 @@ namespace weir::sql {
 
 namespace {
 
-// A longer line is shown from near the place on.
+// A long line is truncated around the position.
 constexpr size_t kBeforeMax = 80;
 constexpr size_t kShownMax = 160;
 
@@ -27,7 +27,7 @@ size_t line_number(std::string_view before) {
   return lines;
 }
 
-// `text` as a terminal may show it, and below it as many columns of blanks.
+// The text with control characters replaced, and blanks of the same display width.
 struct DisplayText {
   std::string text;
   std::string blanks;
@@ -54,7 +54,7 @@ DisplayText displayed(std::string_view text) {
 
 bool begins_character(char c) { return (static_cast<unsigned char>(c) & 0xc0) != 0x80; }
 
-// Never half a character.
+// Moves `at` back to the start of a UTF-8 character.
 size_t character_start(std::string_view text, size_t at) {
   while (at > 0 && at < text.size() && !begins_character(text[at])) --at;
   return at;

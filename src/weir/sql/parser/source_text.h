@@ -1,6 +1,6 @@
-// The SQL text that a person gave, as errors show it: a sentence, then the line, and a caret below the place.
+// The SQL text of a request, and the errors that quote it: a summary, the source line, and a caret under the position.
 //
-// Owner    prepare(); everything that reads the text has a reference. Positions are bytes from its beginning.
+// Owner: prepare(). The parser, binder and planner hold references. Positions are byte offsets from the start of the text.
 #pragma once
 
 #include <cstdint>
@@ -22,8 +22,8 @@ class PlanningBudget;
 
 class SourceText {
  public:
-  // `parameters`: types of $1, $2 ..., or unknown, to become what their use says. None: there may be no parameters.
-  // `now`: when it was asked. `user`: by whom; outlives this.
+  // `parameters` holds the types of $1, $2, ...; unknown ones are inferred from their use. If it is null, parameters are
+  // rejected. `now` is the time of the request. `user` must outlive this object.
   explicit SourceText(std::string_view text, std::vector<columnar::Type>* parameters = nullptr, columnar::TimestampUs now = 0,
                       std::string_view user = "weir")
       : text_(text), parameters_(parameters), now_(now), user_(user) {}
@@ -33,16 +33,16 @@ class SourceText {
   columnar::TimestampUs now() const { return now_; }
   std::string_view user() const { return user_; }
 
-  // Null: planning has no limits.
+  // Null if planning has no limits.
   PlanningBudget* budget() const { return budget_; }
   void set_budget(PlanningBudget* budget) { budget_ = budget; }
 
   std::string_view all() const { return text_; }
   std::string_view at(Span span) const { return text_.substr(span.begin, span.end - span.begin); }
-  // An error with SqlDetail. Its message has the sentence, the line, a caret and `hint`: what was expected, the nearest name.
+  // Builds an error with a SqlDetail. Its message has the summary, the source line, a caret and `hint`.
   [[nodiscard]] std::unexpected<Error> error_at(Span at, SqlState state, std::string_view summary,
                                                 std::string_view hint = {}) const;
-  // The same for `relation`, which is missing or exists already.
+  // Like `error_at`, and records `relation` as the object that is missing or already exists.
   [[nodiscard]] std::unexpected<Error> relation_error_at(Span at, std::string_view relation, SqlState state,
                                                          std::string_view summary, std::string_view hint = {}) const;
   // Gives an error a position. It keeps its SQLSTATE, and its hint unless `hint` is given.

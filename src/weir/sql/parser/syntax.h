@@ -1,8 +1,9 @@
-// What the person wrote, as a tree: the parser makes it, the binder gives it meaning. Values; nothing is checked against a
+// The syntax tree, which the parser builds and the binder resolves. These are plain values; nothing has been checked against a
 // catalog.
 //
-// Holds    - depth of a term <= kDepthMax, so that it can be walked by recursion
-//          - operators of one precedence that follow one another (a + b - c) are one term with many operands, however many
+// Invariants:
+// - The depth of an expression is at most kDepthMax, so it can be walked recursively.
+// - A chain of operators of one precedence (a + b - c) is a single expression with any number of operands.
 #pragma once
 
 #include <memory>
@@ -16,7 +17,7 @@
 namespace weir::sql {
 
 inline constexpr uint32_t kDepthMax = 200;
-// What stands before the name of a topic where a relation is expected.
+// The prefix that makes a relation name refer to a topic.
 inline constexpr std::string_view kTopicsSchema = "topics.";
 
 struct Identifier {
@@ -25,7 +26,7 @@ struct Identifier {
   bool is_quoted = false;
 };
 
-// "numeric(10,2)": `name` is in lower case and of one spelling ("double precision"), `parameters` as written.
+// A type such as numeric(10,2). `name` is lowercase with single spaces ("double precision"); `parameters` are as written.
 struct TypeName {
   std::string name;
   std::vector<std::string> parameters;
@@ -39,10 +40,10 @@ struct OrderItem;
 struct WindowSpec;
 struct Select;
 
-// An expression.
+// An expression. `words` holds its names, operators or literal text, depending on `kind`.
 struct Expr {
   enum class Kind : uint8_t {
-    kName,  // words: a column, perhaps with its relation
+    kName,  // words: a column, optionally qualified
     kStar,  // *, or words.*
     kNull,
     kBoolean,    // words[0]: true, false
@@ -50,25 +51,25 @@ struct Expr {
     kString,     // words[0]
     kParameter,  // words[0]: its number
     kCast,       // operands[0] as `type`
-    kInfix,      // operands joined by `words`, from the left
+    kInfix,      // operands joined by the operators in `words`, left-associative
     kPrefix,     // words[0] before operands[0]
     kAnd,
     kOr,
     kNot,
     kIs,          // words[0]: null, true, false, unknown
     kDistinct,    // IS DISTINCT FROM
-    kLike,        // words[0]: like, ilike; operands: value, pattern and perhaps the escape character
+    kLike,        // words[0]: like, ilike, similar; operands: value, pattern, optional escape character
     kBetween,     // value, low, high
     kIn,          // value, then the list
-    kCase,        // operands: with has_first the value, then condition and result in turn, with has_last what ELSE says
+    kCase,        // operands: the value if has_first, then conditions and results alternately, then ELSE if has_last
     kCall,        // words: the function's name; has_first: *
     kQuantified,  // words[0]: the comparison; value, array; has_first: ALL, not ANY
-    kField,       // words[0]: of the value
+    kField,       // words[0]: a field of operands[0]
     kRow,         // (a, b): in comparisons only
-    // With a query of its own:
-    kQuery,       // its one value
-    kExists,      // whether it has a row
-    kInQuery,     // whether the value is in it
+    // Subqueries:
+    kQuery,       // a scalar subquery
+    kExists,      // EXISTS (query)
+    kInQuery,     // value IN (query), = ANY (query), <> ALL (query)
     kArrayQuery,  // ARRAY(SELECT ...)
   };
   Kind kind = Kind::kNull;
@@ -77,13 +78,13 @@ struct Expr {
   bool has_first = false;
   bool has_last = false;
   uint32_t depth = 1;
-  Span at;  // the whole
+  Span at;  // the whole expression
   std::vector<Identifier> words;
   std::vector<ExprPtr> operands;
   ExprPtr filter;                    // of an aggregate
-  std::vector<OrderItem> order;      // of an aggregate, within its parentheses or in WITHIN GROUP
+  std::vector<OrderItem> order;      // of an aggregate, inside its parentheses or in WITHIN GROUP
   std::shared_ptr<WindowSpec> over;  // of a window function
-  std::shared_ptr<Select> query;     // shared, since Select is known later only
+  std::shared_ptr<Select> query;     // shared_ptr, because Select is incomplete here
   TypeName type;
 };
 
@@ -107,15 +108,15 @@ struct WindowSpec {
 
 struct Join;
 
-// Something behind FROM. Neither of the first four: there is no FROM, which is one row without columns.
+// An item of FROM. If none of the first four members is set, the query has no FROM and reads one row without columns.
 struct Relation {
   Identifier name;
   std::unique_ptr<Select> query;
-  ExprPtr function;            // unnest(...), generate_series(...): a row for each element
-  std::shared_ptr<Join> join;  // shared, since Join is known later only
+  ExprPtr function;            // unnest(...), generate_series(...): one row per element
+  std::shared_ptr<Join> join;  // shared_ptr, because Join is incomplete here
   bool has_ordinal = false;    // WITH ORDINALITY
-  ExprPtr window;              // TUMBLE, HOP: its length
-  ExprPtr slide;               // HOP: how often one begins
+  ExprPtr window;              // TUMBLE, HOP: the window size
+  ExprPtr slide;               // HOP: the interval between window starts
   Identifier time_column;
   std::optional<Identifier> alias;
   std::vector<Identifier> column_names;  // alias (name, ...)
@@ -127,11 +128,11 @@ struct Join {
   Relation left;
   Relation right;
   JoinKind kind = JoinKind::kInner;
-  ExprPtr condition;                      // ON; null: every pair
+  ExprPtr condition;                      // ON; null if absent
   std::vector<Identifier> using_columns;  // USING
   bool is_natural = false;
   bool is_comma_join = false;  // a comma, not JOIN
-  Span at;                     // of the word JOIN
+  Span at;                     // the JOIN keyword
 };
 
 struct SelectItem {
@@ -147,18 +148,18 @@ struct NamedQuery {
 };
 
 enum class SetOperation : uint8_t { kUnion, kIntersect, kExcept };
-// One query of several: SELECT ... UNION SELECT ...
+// One branch of a set operation: SELECT ... UNION SELECT ...
 struct SetPart {
-  SetOperation operation = SetOperation::kUnion;  // with those before it; of no matter for the first
+  SetOperation operation = SetOperation::kUnion;  // combines it with the preceding branches; unused in the first
   bool is_all = false;
   std::unique_ptr<Select> query;
-  Span at;  // of the word
+  Span at;  // the operator keyword
 };
 
-// A query: SELECT, VALUES, or several put together, with what stands around it.
+// A query: SELECT, VALUES or a set operation, with its WITH, ORDER BY and LIMIT clauses.
 struct Select {
   std::vector<NamedQuery> with;
-  std::vector<SetPart> parts;              // then it has none of what follows up to `order`
+  std::vector<SetPart> parts;              // a set operation; if set, the members below are unused up to `order`
   std::vector<std::vector<ExprPtr>> rows;  // VALUES; likewise
   bool is_distinct = false;
   std::vector<ExprPtr> distinct_on;
@@ -169,31 +170,31 @@ struct Select {
   ExprPtr having;
 
   std::vector<OrderItem> order;
-  ExprPtr limit;   // null: all rows
-  ExprPtr offset;  // null: from the first
-  Span order_at;   // of the first word of these three
+  ExprPtr limit;   // null for all rows
+  ExprPtr offset;  // null for no offset
+  Span order_at;   // the first keyword of these three clauses
   Span at;
 };
 
 struct ColumnDeclaration {
   Identifier name;
   TypeName type;
-  // Of a table.
+  // For tables only.
   bool is_required = false;       // NOT NULL
-  std::string default_text = {};  // DEFAULT: the expression as typed
+  std::string default_text = {};  // the DEFAULT expression as written
 };
 struct Option {
   Identifier name;
   Identifier value;
 };
 
-// What CREATE does when the name is taken.
+// The behavior of CREATE if the name is in use.
 enum class CreateMode : uint8_t { kPlain, kIfNotExists, kOrReplace };
 
 struct CreateSourceStatement {
   Identifier name;
   std::vector<ColumnDeclaration> columns;
-  std::optional<Identifier> watermark;  // the column of event time
+  std::optional<Identifier> watermark;  // the event time column
   ExprPtr watermark_value;
   std::vector<Option> options;
   Span options_at;
@@ -207,21 +208,21 @@ struct CreateTableStatement {
   Span options_at;
   CreateMode creation = CreateMode::kPlain;
 };
-// A query that is asked once.
+// An ad hoc query.
 struct SelectStatement {
   Select query;
 };
 struct InsertStatement {
   Identifier table;
-  std::vector<Identifier> columns;         // none: all, in their order
-  std::vector<std::vector<ExprPtr>> rows;  // VALUES; null: DEFAULT
-  std::optional<SelectStatement> query;    // instead of them
+  std::vector<Identifier> columns;         // empty for all columns, in their declared order
+  std::vector<std::vector<ExprPtr>> rows;  // VALUES; a null expression is DEFAULT
+  std::optional<SelectStatement> query;    // instead of `rows`
 };
-// UPDATE, and DELETE, which sets nothing.
+// UPDATE or DELETE.
 struct UpdateStatement {
   Identifier table;
-  std::vector<Identifier> columns;  // that are set
-  SelectStatement query;            // their values, then the rows' columns, of the rows that WHERE chooses
+  std::vector<Identifier> columns;  // the assigned columns; empty for DELETE
+  SelectStatement query;            // selects the assigned values, then all columns, of the rows that match WHERE
   bool is_deletion = false;
 };
 struct CreateViewStatement {
@@ -232,7 +233,7 @@ struct CreateViewStatement {
 };
 struct CreateSinkStatement {
   Identifier name;
-  Select query;  // FROM relation is SELECT * FROM it
+  Select query;  // FROM relation is stored as SELECT * FROM relation
   std::vector<Option> options;
   Span options_at;
   CreateMode creation = CreateMode::kPlain;
@@ -256,9 +257,9 @@ struct DropStatement {
   bool if_exists = false;
   bool is_cascade = false;
 };
-// ALTER ... OWNER TO, REASSIGN OWNED BY. An empty name of a user is whoever asks.
+// ALTER ... OWNER TO or REASSIGN OWNED BY. An empty user name means the current user.
 struct OwnerStatement {
-  std::string kind;  // as in DropStatement; empty: what the users `from` own
+  std::string kind;  // as in DropStatement; empty for all objects of the users in `from`
   std::vector<Identifier> names;
   bool if_exists = false;
   std::vector<std::string> from;
@@ -272,18 +273,18 @@ struct PauseStatement {
   bool is_resume = false;
 };
 struct ShowStatement {
-  std::string kind;  // as in DropStatement; empty: of `name`
+  std::string kind;  // as in DropStatement; empty to show the object `name`
   Identifier name;
   bool is_description = false;  // DESCRIBE, not SHOW CREATE
 };
 struct ExplainOptions {
   bool is_verbose = false;
-  bool has_costs = false;  // COSTS was asked for
+  bool has_costs = false;  // COSTS was requested
   bool is_json = false;
 };
 struct Statement {
   Span at;                    // without the semicolon
-  bool is_explained = false;  // EXPLAIN before it; a query alone is then a view without a name
+  bool is_explained = false;  // preceded by EXPLAIN; a bare query is then an unnamed view
   std::variant<SelectStatement, CreateSourceStatement, CreateViewStatement, CreateAlertStatement, DropStatement, ShowStatement,
                CreateTableStatement, InsertStatement, UpdateStatement, CreateSinkStatement, OwnerStatement, PauseStatement>
       what;

@@ -79,7 +79,7 @@ std::unexpected<Error> TokenStream::unexpected(std::string_view expected) const 
   const Token& here = peek();
   if (here.kind == TokenKind::kError) return error_at(here, here.state, here.text, here.hint);
   if (bare_alias_ && *bare_alias_ + 1 == position_) {
-    // SELECT a FORM events, SELECT a count(*): the word was taken for a name, and what is wrong is seen too late.
+    // In SELECT a FORM events or SELECT a count(*), the word was parsed as an alias, so the error is detected one token late.
     constexpr std::string_view kAfterNames[] = {"from", "where", "group", "having", "delay", "cooldown", "notify"};
     const Token& alias = tokens_[*bare_alias_];
     const std::string_view meant = here.is_symbol("(") || here.is_symbol(".") ? "" : nearest(alias.text, kAfterNames);

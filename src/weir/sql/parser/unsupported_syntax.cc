@@ -22,7 +22,7 @@ constexpr UnsupportedSyntax kStatements[] = {
     {"print", "PRINT is ksqlDB syntax and is not supported", "use weir consume TOPIC", SqlState::kSyntaxError},
 };
 
-// Behind CREATE.
+// After CREATE.
 constexpr UnsupportedSyntax kCreations[] = {
     {"stream", "CREATE STREAM is ksqlDB syntax and is not supported", kSourceHint, SqlState::kSyntaxError},
     {"index", "indexes are not supported", "for fast lookups, create a materialized view grouped by the column"},

@@ -1,4 +1,4 @@
-// What people type that does not work here: words of later versions and of other engines, each with what to write instead.
+// Syntax of PostgreSQL and of other streaming engines that Weir does not support, with an error message and a hint for each.
 #pragma once
 
 #include <span>
@@ -9,15 +9,15 @@
 namespace weir::sql {
 
 struct UnsupportedSyntax {
-  std::string_view words;  // in lower case, one space between
+  std::string_view words;  // lowercase, separated by single spaces
   std::string_view summary;
   std::string_view hint;                            // what to do instead
-  SqlState state = SqlState::kFeatureNotSupported;  // kSyntaxError where PostgreSQL does not know the words either
+  SqlState state = SqlState::kFeatureNotSupported;  // kSyntaxError if PostgreSQL rejects the syntax too
 };
 
-// For the tokens from the first on; null when nothing is known of them.
+// Each function matches the start of `tokens` and returns null if no entry matches.
 const UnsupportedSyntax* unsupported_statement(std::span<const Token> tokens);
-const UnsupportedSyntax* unsupported_object_kind(std::span<const Token> tokens);  // behind CREATE
+const UnsupportedSyntax* unsupported_object_kind(std::span<const Token> tokens);  // after CREATE
 const UnsupportedSyntax* unsupported_clause(std::span<const Token> tokens);
 const UnsupportedSyntax* unsupported_expression(std::span<const Token> tokens);
 

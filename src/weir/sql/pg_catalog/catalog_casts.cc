@@ -1,4 +1,4 @@
-// Casts to and from the types that number the catalog's objects.
+// Casts to and from the OID alias types, such as regclass.
 #include <algorithm>
 
 #include "weir/columnar/array.h"
@@ -25,7 +25,7 @@ constexpr OidAliasType kOidAliasTypes[] = {
     {"regclass", OidAlias::kRelation},      {"regtype", OidAlias::kType},        {"regproc", OidAlias::kFunction},
     {"regprocedure", OidAlias::kSignature}, {"regnamespace", OidAlias::kSchema}, {"regrole", OidAlias::kRole},
 };
-// What other types of the catalog are here. Of operators, collations and text search there are no names.
+// Other catalog types and their representation. The OIDs of operators, collations and text search objects have no names.
 constexpr std::pair<std::string_view, TypeKind> kPlainTypes[] = {
     {"oid", TypeKind::kBigint},          {"xid", TypeKind::kBigint},       {"cid", TypeKind::kBigint},
     {"xid8", TypeKind::kBigint},         {"regoper", TypeKind::kBigint},   {"regoperator", TypeKind::kBigint},
@@ -83,7 +83,7 @@ bool is_text(const ExpressionPtr& value) {
   return value->type().kind == TypeKind::kText || value->type().kind == TypeKind::kUnknown;
 }
 
-// '{orders,payments}'::regclass[] is shown as it was written; arrays of numbers as names.
+// '{orders,payments}'::regclass[] is displayed as written. An array of OIDs is displayed as names.
 Result<ExpressionPtr> cast_array(const Catalog& catalog, const ExpressionPtr& value, OidAlias what) {
   const Type type = value->type();
   if (type.kind != TypeKind::kArray || !is_integer(type.element)) {
@@ -133,7 +133,7 @@ Result<ExpressionPtr> cast_by_catalog(const Catalog& catalog, const ExpressionPt
   if (type == "int2vector" || type == "oidvector") {
     return columnar::make_cast(value, columnar::array_of(type == "oidvector" ? TypeKind::kBigint : TypeKind::kSmallint));
   }
-  if (type == "char" && !is_array) {  // one letter
+  if (type == "char" && !is_array) {  // a single character
     WEIR_TRY(ExpressionPtr text, columnar::make_cast(value, {TypeKind::kText}));
     return columnar::make_call("left", {std::move(text), columnar::make_literal({{TypeKind::kInteger}, int64_t{1}})});
   }

@@ -26,7 +26,7 @@ using columnar::Value;
 
 using Found = decltype(Value::datum);
 
-// One row of a call.
+// The arguments of a call for one row.
 struct CatalogCall {
   const OidMap& oids;
   std::span<const Value> arguments;
@@ -45,7 +45,7 @@ std::string list_of_texts(std::initializer_list<std::string_view> texts) {
   return columnar::array_from(*elements.finish());
 }
 
-// --- What cannot be found here: there are no comments, triggers, partitions.
+// --- Constant results: Weir has no comments, triggers or partitioned tables
 Result<Found> always_null(const CatalogCall&) { return Found(); }
 Result<Found> always_false(const CatalogCall&) { return Found(false); }
 Result<Found> always_true(const CatalogCall&) { return Found(true); }
@@ -64,7 +64,7 @@ Result<Found> relation_is_visible(const CatalogCall& call) {
   if (relation == nullptr) return Found();
   return Found(call.oids.find_in_search_path(relation->name) == relation);
 }
-// Views have no size of their own, and what tables take is not known here.
+// Views have no size, and the size of a table is not known here.
 Result<Found> relation_size(const CatalogCall& call) { return call.relation(0) == nullptr ? Found() : Found(int64_t{0}); }
 Result<Found> column_sequence(const CatalogCall& call) {
   const RelationEntry* const relation = call.relation(0);
@@ -78,7 +78,7 @@ Result<Found> column_sequence(const CatalogCall& call) {
 Result<Found> index_definition(const CatalogCall& call) {
   const RelationEntry* const index = call.relation(0);
   if (index == nullptr || !index->is_index()) return Found();
-  const int64_t column = call.has(1) ? call.number(1) : 0;  // 0: the whole
+  const int64_t column = call.has(1) ? call.number(1) : 0;  // 0: the whole definition
   if (column == 0) return Found(index_text(*index));
   const std::vector<Attribute> attributes = index->attributes();
   if (column < 0 || static_cast<size_t>(column) > attributes.size()) return Found(std::string());
@@ -108,7 +108,7 @@ Result<Found> function_result(const CatalogCall& call) {
   return Found((function->returns_set ? "SETOF " : "") + type_text(function->result->oid, std::nullopt));
 }
 
-// Null where a name means nothing: what to_regclass and its like differ in from casts.
+// to_regclass and similar functions return NULL for an unknown name, whereas the casts fail.
 template <OidAlias kWhat>
 Result<Found> oid_or_null(const CatalogCall& call) {
   const Result<int64_t> number = resolve_oid(kWhat, call.text(0), call.oids);
@@ -156,7 +156,7 @@ Result<Found> setting_value(const CatalogCall& call) {
   if (call.has(1) && call.boolean(1)) return Found();
   return no_such_setting(call.text(0));
 }
-// In a stored object, which has no session to change. A name with a dot belongs to the application.
+// set_config() in a stored object, which has no session to change. A name with a dot is a custom setting.
 Result<Found> new_setting_value(const CatalogCall& call) {
   const SystemSetting* const setting = system_setting(call.text(0));
   if (setting == nullptr && !call.text(0).contains('.')) return no_such_setting(call.text(0));
@@ -164,12 +164,12 @@ Result<Found> new_setting_value(const CatalogCall& call) {
   return fail(SqlState::kCantChangeRuntimeParam, fmt::format("parameter \"{}\" cannot be changed", call.text(0)));
 }
 
-// --- What may be done: everything can be read, and only tables written.
+// --- Privileges: everything is readable, and only tables are writable
 constexpr std::string_view kReading[] = {"select", "usage", "connect", "execute", "member", "set"};
 constexpr std::string_view kWriting[] = {"insert",  "update", "delete",    "truncate", "references",
                                          "trigger", "create", "temporary", "temp",     "alter system"};
 
-// `privileges`: "SELECT, INSERT WITH GRANT OPTION"; one of them is enough.
+// `privileges` is a list such as "SELECT, INSERT WITH GRANT OPTION". Holding any one of them is enough.
 Result<Found> is_allowed(std::string_view privileges, bool can_write) {
   bool is_one = false;
   for (size_t at = 0; at <= privileges.size();) {
@@ -187,7 +187,7 @@ Result<Found> is_allowed(std::string_view privileges, bool can_write) {
   }
   return Found(is_one);
 }
-// The relation may stand behind a user; the privilege is last.
+// The relation is argument `kRelation`, since a user may precede it. The privilege is the last argument.
 template <size_t kRelation>
 Result<Found> has_relation_privilege(const CatalogCall& call) {
   const RelationEntry* const relation = call.relation(kRelation);
@@ -203,8 +203,8 @@ constexpr Type oid_alias(OidAlias what) { return {.kind = TypeKind::kBigint, .oi
 
 struct CatalogFunction {
   std::string_view name;
-  // A letter for each: a number of a 'r'elation, 't'ype, 'f'unction, 'n'amespace or 'u'ser, for which a name may stand; 'o' any
-  // number; 'i'nteger, 's' a text, 'b'oolean, 'a'nything. Those behind | may be left out.
+  // One letter per parameter: the OID or name of a 'r'elation, 't'ype, 'f'unction, 'n'amespace or 'u'ser; any 'o'id; 'i'nteger;
+  // 's'tring; 'b'oolean; 'a'ny type. Parameters after | are optional.
   std::string_view parameters;
   Type result;
   CatalogEvaluator evaluate;

@@ -1,5 +1,5 @@
-// What a term may ask of the catalog: pg_get_viewdef(oid), 'orders'::regclass, format_type(type, modifier). For queries that are
-// asked once.
+// Functions and casts that read the catalog in ad hoc queries: pg_get_viewdef(oid), 'orders'::regclass, format_type(type,
+// modifier).
 #pragma once
 
 #include <string_view>
@@ -10,13 +10,13 @@
 
 namespace weir::sql {
 
-// Null: `name` is no function of that kind. It may take the arguments away when it gives a result.
+// Returns null if `name` is not a catalog function. Otherwise it may move from `arguments`.
 Result<columnar::ExpressionPtr> call_catalog(const Catalog& catalog, std::string_view name,
                                              std::vector<columnar::ExpressionPtr>& arguments);
-// CAST(value AS type) for types that only the catalog knows: "regclass", "regtype[]". Null: `type` is none of them.
+// CAST(value AS type) for catalog types, such as "regclass" and "regtype[]". Returns null for any other `type`.
 Result<columnar::ExpressionPtr> cast_by_catalog(const Catalog& catalog, const columnar::ExpressionPtr& value,
                                                 std::string_view type);
-// Numbers of the catalog's objects (columnar::Numbered) in the first `shown` columns of `plan` as people see them: by name.
+// Converts the columns of an OID alias type, among the first `visible` columns of `plan`, to the names that clients display.
 Result<streams::PlanPtr> with_oids_as_names(const Catalog& catalog, streams::PlanPtr plan, size_t visible);
 
 }  // namespace weir::sql

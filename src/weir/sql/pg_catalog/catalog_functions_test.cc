@@ -1,4 +1,4 @@
-// Functions and casts that look into the catalog. The expected values are those of PostgreSQL 15, where the view looks is in
+// Tests of the catalog functions and casts. The expected values are those of PostgreSQL 15 with the view "looks" in schema
 // public.
 #include "weir/sql/pg_catalog/catalog_functions.h"
 
@@ -25,7 +25,7 @@ Catalog small_catalog() {
   return catalog;
 }
 
-// The value of a term without columns, as a client sees it: NULL as "-", an error as "!" and its first line.
+// The value of a constant expression as a client sees it. NULL is "-", and an error is "!" followed by its first line.
 std::string evaluate(std::string_view expr, const Catalog& catalog) {
   Catalog copy = catalog;
   const auto prepared = prepare("SELECT " + std::string(expr), copy);
@@ -40,7 +40,7 @@ struct ExprAndValue {
   const char* value;
 };
 
-// Property: names become numbers and numbers names, as regclass and its like do it. Each line was asked there too.
+// Property: the OID alias types convert between names and OIDs. Each line was also run on PostgreSQL.
 TEST(CatalogFunctions, casts) {
   const Catalog catalog = small_catalog();
   constexpr ExprAndValue kExamples[] = {
@@ -88,7 +88,7 @@ TEST(CatalogFunctions, casts) {
   for (const auto& [expr, value] : kExamples) EXPECT_EQ(evaluate(expr, catalog), value) << expr;
 }
 
-// Property: what clients ask about the catalog has PostgreSQL's answers.
+// Property: the catalog functions return PostgreSQL's results.
 TEST(CatalogFunctions, functions) {
   const Catalog catalog = small_catalog();
   constexpr ExprAndValue kExamples[] = {
@@ -150,7 +150,7 @@ TEST(CatalogFunctions, functions) {
   for (const auto& [expr, value] : kExamples) EXPECT_EQ(evaluate(expr, catalog), value) << expr;
 }
 
-// Property: over a column each row has its own answer, NULL where the argument is, and an error stays with its row.
+// Property: each row of a column has its own result, NULL for a NULL argument, and an error affects only its row.
 TEST(CatalogFunctions, row_by_row) {
   const Catalog catalog = small_catalog();
   columnar::ColumnBuilder numbers({columnar::TypeKind::kBigint});
@@ -182,7 +182,7 @@ TEST(CatalogFunctions, row_by_row) {
   EXPECT_EQ(errors[0].reason, "relation \"nope\" does not exist");
 }
 
-// Property: int2vector counts from 0, as clients that read pg_index do, and is shown without braces.
+// Property: an int2vector is indexed from 0, as clients that read pg_index expect, and is displayed without braces.
 TEST(CatalogFunctions, vectors) {
   const Catalog catalog = small_catalog();
   const auto indexes = rows_of_system_table("pg_catalog.pg_index", catalog);
@@ -204,12 +204,12 @@ TEST(CatalogFunctions, vectors) {
   EXPECT_EQ(show(columnar::make_call("array_length", {keys, number(1)})), "2");
 }
 
-// Property: what the catalog does not know is left to others.
+// Property: names that are not catalog functions or types are left to the binder.
 TEST(CatalogFunctions, unknown_names) {
   const Catalog catalog;
   std::vector<columnar::ExpressionPtr> none;
   EXPECT_EQ(*call_catalog(catalog, "lower", none), nullptr);
-  EXPECT_EQ(*call_catalog(catalog, "pg_get_viewdef", none), nullptr);  // it takes an argument
+  EXPECT_EQ(*call_catalog(catalog, "pg_get_viewdef", none), nullptr);  // it requires an argument
   EXPECT_EQ(*cast_by_catalog(catalog, columnar::make_literal({}), "geometry"), nullptr);
 }
 

@@ -1,4 +1,4 @@
-// information_schema: the same as pg_catalog says, in the words of the SQL standard.
+// Rows of information_schema, which presents the contents of pg_catalog in the terms of the SQL standard.
 #include <fmt/format.h>
 
 #include "weir/sql/pg_catalog/system_rows.h"
@@ -31,7 +31,7 @@ void fill_standard_tables(const OidMap& oids, SystemRows& rows) {
 struct Digits {
   int64_t type;
   int64_t precision;
-  int64_t scale;  // -1: it has none
+  int64_t scale;  // -1 if it has none
 };
 constexpr Digits kBinaryDigits[] = {{21, 16, 0}, {23, 32, 0}, {20, 64, 0}, {700, 24, -1}, {701, 53, -1}};
 constexpr int64_t kNumericOid = 1700;

@@ -36,7 +36,7 @@ Result<int64_t> relation_oid(std::string_view text, const OidMap& oids) {
              : undefined_object(SqlState::kInvalidSchemaName, "schema", name.schema);
 }
 
-// "Timestamp  (3) with time zone" is "timestamp with time zone".
+// Normalizes "Timestamp  (3) with time zone" to "timestamp with time zone".
 std::string plain_type_name(std::string_view text) {
   std::string plain;
   bool is_quoted = false;

@@ -1,4 +1,4 @@
-// Names and numbers of what the catalog knows, as PostgreSQL's regclass, regtype and their like turn one into the other.
+// Conversions between the names and the OIDs of catalog objects, as PostgreSQL's regclass, regtype and similar types do them.
 #pragma once
 
 #include <cstdint>
@@ -12,16 +12,17 @@
 
 namespace weir::sql {
 
-// "Orders", public.orders: as names in SQL are read. Errors: it is no name, or one of more than two parts.
+// A name such as "Orders" or public.orders, parsed by SQL's rules. `name_from` fails for invalid syntax or too many parts.
 struct QualifiedName {
-  std::string schema;  // empty: there is none
+  std::string schema;  // empty if unqualified
   std::string name;
 };
 Result<QualifiedName> name_from(std::string_view text);
 
-// A number in digits, "-" for 0, or a name. Errors: kNotFound when nothing has that name, kInvalidArgument when it can be none.
+// `text` is an OID in digits, "-" for 0, or a name. Fails with kNotFound for an unknown name and kInvalidArgument for a malformed
+// one.
 Result<int64_t> resolve_oid(columnar::OidAlias what, std::string_view text, const OidMap& oids);
-// With its schema where the name alone would not find it; the number itself when nothing has it.
+// The name is qualified if the search path would not find it. An unknown OID is returned in digits.
 std::string name_of(columnar::OidAlias what, int64_t number, const OidMap& oids);
 
 }  // namespace weir::sql

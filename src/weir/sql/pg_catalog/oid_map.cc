@@ -34,18 +34,18 @@ constexpr SystemRole kRoles[] = {
     {6182, "pg_write_all_data"},
 };
 
-// PostgreSQL counts from here what people make. Numbers are positive for clients that take them for an int4.
+// User objects start at this OID, as in PostgreSQL. OIDs stay positive for clients that read them as int4.
 constexpr uint64_t kFirstOid = 16384;
 constexpr uint64_t kLastOid = INT32_MAX;
 
-// FNV-1a: the same in every build.
+// FNV-1a, so that the result is the same in every build.
 uint64_t hash_of_name(std::string_view name) {
   uint64_t hash = 0xcbf29ce484222325;
   for (const char c : name) hash = (hash ^ static_cast<unsigned char>(c)) * 0x100000001b3;
   return hash;
 }
 
-// Of two names with one number the later gets the next one that is free.
+// On a collision, the later name gets the next free OID.
 int64_t new_oid(std::string_view name, std::set<int64_t>& taken) {
   uint64_t oid = kFirstOid + hash_of_name(name) % (kLastOid - kFirstOid);
   while (!taken.insert(static_cast<int64_t>(oid)).second) oid = oid == kLastOid ? kFirstOid : oid + 1;

@@ -1,7 +1,6 @@
-// Everything in the catalog that the system tables number: relations, schemas, the role that owns them. A number stays the same
-// as long as the name does.
+// The OIDs of the relations, schemas and roles that the system tables list. An object keeps its OID as long as it keeps its name.
 //
-// Owner    whoever asks: it is made for one query and keeps the objects that it shows
+// Owner: one query. An OidMap keeps the objects that it lists alive.
 #pragma once
 
 #include <cstdint>
@@ -27,24 +26,24 @@ struct SystemRole {
   int64_t oid;
   std::string_view name;
 };
-// The owner of everything, then the roles that PostgreSQL has from the beginning and clients ask about.
+// The owner of all objects, followed by the predefined roles of PostgreSQL that clients look up.
 std::span<const SystemRole> system_roles();
 
 struct SystemSchema {
   int64_t oid;
   std::string_view name;
-  bool is_in_search_path;  // its relations may be named without it
+  bool is_in_search_path;  // its relations need no qualification
 };
 std::span<const SystemSchema> system_schemas();
-const SystemSchema* system_schema(std::string_view name);  // null: there is none
+const SystemSchema* system_schema(std::string_view name);  // null if unknown
 
 struct Attribute {
-  int16_t number;  // from 1; hidden columns from -1 down
+  int16_t number;  // from 1; hidden columns count down from -1
   std::string_view name;
-  int64_t type;  // its oid
+  int64_t type;  // the type's OID
   int32_t modifier;
   bool is_nullable;
-  std::string_view default_text = {};  // DEFAULT; empty: NULL
+  std::string_view default_text = {};  // the DEFAULT expression; empty for NULL
 };
 
 struct RelationEntry {
@@ -54,9 +53,9 @@ struct RelationEntry {
   char kind;                               // as in pg_class: 'r' a table, 'v' a view, 'i' the index of a PRIMARY KEY
   ObjectPtr object = nullptr;              // null for system tables
   const SystemRelation* system = nullptr;  // null for all others
-  int64_t rule = 0;                        // the number of a view's query, in pg_rewrite
-  int64_t table = 0;                       // of an index: the table
-  int64_t constraint = 0;                  // of an index: the number of the PRIMARY KEY, in pg_constraint
+  int64_t rule = 0;                        // views: the OID of the rule in pg_rewrite
+  int64_t table = 0;                       // indexes: the OID of the table
+  int64_t constraint = 0;                  // indexes: the OID of the PRIMARY KEY in pg_constraint
 
   std::vector<Attribute> attributes() const;
   bool is_index() const { return kind == 'i'; }
@@ -66,23 +65,23 @@ struct RelationEntry {
 class OidMap {
  public:
   explicit OidMap(const Catalog& catalog);
-  OidMap(const OidMap&) = delete;  // names point into it
+  OidMap(const OidMap&) = delete;  // by_name_ points into relations_
 
-  // Who asks.
+  // The current user.
   const std::string& user() const { return user_; }
   const SessionContext* session() const { return session_.get(); }  // null for stored objects
-  // The session's value, else the server's. None: there is no such setting.
+  // The session's value, or else the server's. Returns nullopt for an unknown setting.
   std::optional<std::string> setting(std::string_view name) const;
-  std::span<const RelationEntry> relations() const { return relations_; }  // by oid
-  const RelationEntry* relation(int64_t oid) const;                        // null: there is none
+  std::span<const RelationEntry> relations() const { return relations_; }  // sorted by OID
+  const RelationEntry* relation(int64_t oid) const;                        // null if unknown
   const RelationEntry* relation(std::string_view schema, std::string_view name) const;
-  // The index of the PRIMARY KEY with this number.
+  // The index of the PRIMARY KEY constraint with this OID.
   const RelationEntry* primary_key(int64_t constraint) const;
-  // Where its name alone finds it.
+  // Resolves an unqualified name.
   const RelationEntry* find_in_search_path(std::string_view name) const;
 
  private:
-  using Name = std::pair<std::string_view, std::string_view>;  // the schema, the relation; as relations_ holds them
+  using Name = std::pair<std::string_view, std::string_view>;  // schema and relation; points into relations_
 
   void add(const ObjectPtr& object, std::set<int64_t>& taken);
 

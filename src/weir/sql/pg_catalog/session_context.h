@@ -1,7 +1,7 @@
-// What an ad hoc statement knows of its session, and what it asks the session to do. One per statement.
+// The session state that an ad hoc statement can read, and the effects that it requests. One per statement.
 //
-// Owner    the session, which shares it with the engine: the session fills it before the call, the engine uses it until the
-//          statement has ended, and then the session reads `effects`. Stored objects never see one.
+// Owner: the session, which shares it with the engine. The session fills it before the call, the engine uses it until the
+// statement ends, and then the session reads `effects`. Stored objects never see one.
 #pragma once
 
 #include <cstdint>
@@ -46,7 +46,7 @@ struct SessionEffects {
 struct SessionContext {
   // From the session.
   int32_t pid = 0;
-  std::map<std::string, std::string, std::less<>> settings;  // by lowercase name; they hide the server's
+  std::map<std::string, std::string, std::less<>> settings;  // by lowercase name; they override the server's
   std::vector<std::shared_ptr<const SessionActivity>> sessions;
   std::vector<PreparedStatementRow> prepared;
 
@@ -54,7 +54,8 @@ struct SessionContext {
   uint32_t sleep_calls = 0;
   bool has_signal_call = false;
   bool has_setting_call = false;
-  // The least LIMIT plus OFFSET above such a call. The calls run below LIMIT, so for more rows than the statement returns.
+  // The least LIMIT plus OFFSET above such a call. The calls are evaluated below LIMIT, so for more rows than the statement
+  // returns.
   std::optional<uint64_t> rows_max;
   bool has_offset = false;
 

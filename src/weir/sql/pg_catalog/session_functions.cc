@@ -18,7 +18,7 @@ using columnar::ExpressionPtr;
 using columnar::TypeKind;
 using columnar::Value;
 
-// One row of a call.
+// The arguments of a call for one row.
 struct EffectRow {
   SessionContext& session;
   const std::string& user;

@@ -11,7 +11,7 @@
 
 namespace weir::sql {
 
-// Null: `name` is not such a function. Errors: 0A000 in a stored object.
+// Returns null if `name` is not such a function. Fails with 0A000 in a stored object.
 Result<columnar::ExpressionPtr> call_session(const Catalog& catalog, std::string_view name,
                                              const std::vector<columnar::ExpressionPtr>& arguments);
 
@@ -21,7 +21,7 @@ bool has_effect(const columnar::Expression& expression);
 bool is_deferred_effect(const Error& error);
 // The planner calls it for each query, after it has bound the query's expressions.
 void note_row_limit(const Catalog& catalog, std::optional<uint64_t> limit, uint64_t offset);
-// After the statement has run. Errors: 0A000, when LIMIT or OFFSET dropped a row that has signalled a session.
+// Called after the statement has run. Fails with 0A000 if LIMIT or OFFSET dropped a row that signaled a session.
 Result<void> check_effects(const SessionContext& session);
 
 }  // namespace weir::sql

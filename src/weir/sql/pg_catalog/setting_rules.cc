@@ -248,7 +248,7 @@ Result<CheckedSetting> check_setting(std::string_view name, std::string_view val
     return set.reject(SqlState::kCantChangeRuntimeParam, fmt::format("parameter \"{}\" cannot be changed", name), "");
   const auto* const rule = std::ranges::find(kSettingRules, name, &SettingRule::name);
   if (rule != std::end(kSettingRules)) return rule->check(set);
-  // A name with a dot belongs to the application.
+  // A name with a dot is a custom setting.
   if (known != nullptr || name.contains('.') || is_inert_setting(name)) return any_setting_value(set);
   return set.reject(SqlState::kUndefinedObject, fmt::format("unrecognized configuration parameter \"{}\"", name),
                     "SHOW ALL lists the settings. The name of an application's own setting contains a dot.");

@@ -9,8 +9,8 @@
 namespace weir::sql {
 namespace {
 
-// A name, then each function that has it: number, result and arguments. Letters behind: 'a' aggregate, 'w' window function, 's'
-// stable, 'v' volatile, '?' not strict, '*' gives rows, '+' takes the last argument many times.
+// A name, then each overload as oid:result(arguments). Suffixes: 'a' aggregate, 'w' window function, 's' stable, 'v' volatile,
+// '?' not strict, '*' set-returning, '+' variadic.
 constexpr std::string_view kFunctionList = R"(
 abs 1394:float4(float4) 1395:float8(float8) 1396:int8(int8) 1397:int4(int4) 1398:int2(int2) 1705:numeric(numeric) acldefault
 3943:_aclitem(char,oid) aclexplode 1689:record(_aclitem)s* aclitemin 1031:aclitem(cstring)s aclitemout 1032:cstring(aclitem)s age

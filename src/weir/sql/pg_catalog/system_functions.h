@@ -1,7 +1,6 @@
-// Functions with the numbers that PostgreSQL 15 has for them: those that can be called here, and those that its types are made
-// of.
+// The rows of pg_proc, with PostgreSQL 15's OIDs: the functions that Weir supports, and the support functions of the types.
 //
-// Owner    constants: made once, never changed
+// Owner: static data, built once and never modified.
 #pragma once
 
 #include <cstdint>
@@ -21,15 +20,15 @@ struct SystemFunction {
   const SystemType* result;
   char kind = 'f';        // as in pg_proc: also 'a' for an aggregate, 'w' for a window function
   char volatility = 'i';  // 's', 'v'
-  bool is_strict = true;  // NULL when an argument is NULL
+  bool is_strict = true;  // returns NULL if any argument is NULL
   bool returns_set = false;
-  bool is_variadic = false;  // the last argument may come many times
+  bool is_variadic = false;  // the last argument may be repeated
 
   std::string arguments_text() const;  // "text, integer"
 };
 
-std::span<const SystemFunction> system_functions();  // by name
-const SystemFunction* system_function(int64_t oid);  // null: there is none
+std::span<const SystemFunction> system_functions();  // sorted by name
+const SystemFunction* system_function(int64_t oid);  // null if unknown
 std::span<const SystemFunction> system_functions(std::string_view name);
 
 }  // namespace weir::sql

@@ -1,4 +1,4 @@
-// The PRIMARY KEYs of tables, each of which is a constraint and an index.
+// Rows for the primary keys of tables. Each key is both a constraint and an index.
 #include <algorithm>
 
 #include "weir/sql/pg_catalog/system_rows.h"
@@ -7,7 +7,7 @@
 namespace weir::sql {
 namespace {
 
-// How the values of a type are ordered in an index.
+// A row of pg_opclass: the ordering of a type in an index.
 struct OperatorClass {
   int64_t oid;
   std::string_view name;
@@ -38,7 +38,7 @@ std::vector<const RelationEntry*> indexes_of(const OidMap& oids) {
   return indexes;
 }
 
-// The numbers of the table's columns.
+// The attribute numbers of the key columns in the table.
 std::vector<int64_t> key_columns(const RelationEntry& index) {
   std::vector<int64_t> columns;
   for (const size_t column : index.object->key) columns.push_back(static_cast<int64_t>(column) + 1);

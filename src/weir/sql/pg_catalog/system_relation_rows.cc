@@ -1,4 +1,4 @@
-// Relations and their columns, as pg_catalog has them.
+// Rows of pg_catalog for relations and their columns.
 #include "weir/sql/pg_catalog/system_rows.h"
 #include "weir/sql/pg_catalog/view_text.h"
 
@@ -45,7 +45,7 @@ void fill_attrdef(const OidMap& oids, SystemRows& rows) {
   }
 }
 
-// A view is a rule of its relation, and what the rule reads the view depends on.
+// As in PostgreSQL, a view has a rewrite rule, and its dependencies are recorded as those of the rule.
 void fill_rewrite(const OidMap& oids, SystemRows& rows) {
   for (const RelationEntry& relation : oids.relations()) {
     if (relation.rule == 0) continue;

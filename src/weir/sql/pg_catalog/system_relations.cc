@@ -16,10 +16,10 @@ struct ColumnList {
   std::string_view schema;
   std::string_view text;
   bool is_view;
-  std::string_view type;  // of columns for which it says none
+  std::string_view type;  // the default column type
 };
 
-// The domains of information_schema, and the one row that is a value.
+// The base types of information_schema's domains, and a substitute for the only composite column type.
 constexpr std::pair<std::string_view, std::string_view> kDomains[] = {
     {"sql_identifier", "name"}, {"character_data", "varchar"}, {"cardinal_number", "int4"},
     {"yes_or_no", "varchar"},   {"time_stamp", "timestamptz"}, {"pg_statistic[]", "text[]"},

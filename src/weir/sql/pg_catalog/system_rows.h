@@ -1,6 +1,6 @@
-// Rows of system tables, column by column by name.
+// Builds the rows of a system table, setting columns by name.
 //
-// Owner    whoever fills one table for one query
+// Owner: the function that fills one table for one query.
 #pragma once
 
 #include <concepts>
@@ -17,9 +17,9 @@ class SystemRows {
  public:
   explicit SystemRows(const SystemRelation& relation);
 
-  // A new row. Its columns are NULL where they may be, else 0, false or ''.
+  // Starts a row. Nullable columns default to NULL, and others to 0, false or ''.
   SystemRows& add();
-  // In the row that was added last. `column` is one of the table's.
+  // Sets a column of the current row. `column` must exist in the table.
   SystemRows& set(std::string_view column, bool value) { return put(column, value); }
   SystemRows& set(std::string_view column, std::integral auto value) { return put(column, static_cast<int64_t>(value)); }
   SystemRows& set(std::string_view column, double value) { return put(column, value); }
@@ -42,17 +42,16 @@ class SystemRows {
   std::vector<columnar::Batch> full_;
 };
 
-// What each table has behind its columns, and * leaves out: its own number, and the transaction that wrote a row, of which there
-// is none.
+// The hidden columns at the end of each table, which * omits: the table's OID and the inserting transaction, which is always 0.
 inline constexpr std::string_view kHiddenSystemColumns[] = {"tableoid", "xmin"};
-// The columns as they lie here, the hidden ones last.
+// The relation's columns with Weir's types, the hidden ones last.
 columnar::SchemaPtr schema_of(const SystemRelation& relation);
 
 struct SystemTableFiller {
-  std::string_view table;  // its full name
+  std::string_view table;  // the qualified name
   void (*fill)(const OidMap& oids, SystemRows& rows);
 };
-// Those that ever have rows, by what they are about.
+// The tables that can have rows, by subject.
 std::span<const SystemTableFiller> relation_tables();            // pg_class, pg_attribute, pg_rewrite
 std::span<const SystemTableFiller> key_tables();                 // pg_index, pg_constraint
 std::span<const SystemTableFiller> type_tables();                // pg_type, pg_proc

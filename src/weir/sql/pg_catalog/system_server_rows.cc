@@ -1,4 +1,4 @@
-// Schemas, the role, the database and what else belongs to the server.
+// Rows for schemas, roles, the database and other server-wide objects.
 #include <algorithm>
 
 #include "weir/sql/parser/keywords.h"
@@ -7,7 +7,7 @@
 namespace weir::sql {
 namespace {
 
-constexpr int64_t kUtf8 = 6;  // as PostgreSQL numbers encodings
+constexpr int64_t kUtf8 = 6;  // PostgreSQL's number for the encoding
 constexpr int64_t kDefaultSpace = 1663;
 
 void fill_namespace(const OidMap&, SystemRows& rows) {
@@ -30,8 +30,8 @@ void fill_roles(const OidMap& oids, SystemRows& rows) {
     }
   };
   for (const SystemRole& role : system_roles()) add(role.oid, role.name);
-  // Clients look themselves up.
-  constexpr int64_t kUserOid = 16383;  // people have those above, PostgreSQL those below
+  // Clients look up their own role.
+  constexpr int64_t kUserOid = 16383;  // between PostgreSQL's OIDs and those of user objects
   if (std::ranges::find(system_roles(), oids.user(), &SystemRole::name) != system_roles().end()) return;
   add(kUserOid, oids.user());
   rows.set("rolcanlogin", true);
@@ -71,7 +71,7 @@ void fill_timezone_names(const OidMap&, SystemRows& rows) {
   rows.add().set("name", "UTC").set("abbrev", "UTC").set("is_dst", false);
 }
 
-// Words with a meaning; PostgreSQL names others too, which may stand anywhere.
+// Lists the restricted keywords only. PostgreSQL also lists the unreserved ones.
 void fill_keywords(const OidMap&, SystemRows& rows) {
   const auto add = [&](KeywordCategory kind, char letter, std::string_view description) {
     for (const std::string_view word : keywords_in(kind)) {

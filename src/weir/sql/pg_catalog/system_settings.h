@@ -1,4 +1,4 @@
-// The settings that PostgreSQL's clients ask for, as the server has them; a session may have others.
+// The server's values of the settings that PostgreSQL clients read. A session can override them.
 #pragma once
 
 #include <span>
@@ -11,12 +11,12 @@ struct SystemSetting {
   std::string_view name;
   std::string_view value;
   std::string_view type = "string";   // as in pg_settings
-  std::string_view context = "user";  // "internal": nobody can change it
+  std::string_view context = "user";  // "internal" is read-only
 };
 
 std::span<const SystemSetting> system_settings();
-const SystemSetting* system_setting(std::string_view name);  // in any case; null: there is none
-// "15.4 (Weir 0.2)": PostgreSQL's number first, for clients that read it.
+const SystemSetting* system_setting(std::string_view name);  // case-insensitive; null if unknown
+// "15.4 (Weir 0.2)". PostgreSQL's version comes first, because clients parse it.
 const std::string& server_version();
 
 }  // namespace weir::sql

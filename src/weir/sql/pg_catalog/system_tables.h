@@ -1,4 +1,4 @@
-// The tables in which clients look up what there is: pg_catalog and information_schema, as PostgreSQL 15 has them.
+// The system tables through which clients inspect the catalog: pg_catalog and information_schema, as in PostgreSQL 15.
 #pragma once
 
 #include <string_view>
@@ -9,10 +9,10 @@
 
 namespace weir::sql {
 
-// By the name with its schema, or one of pg_catalog by itself: "pg_catalog.pg_class", "pg_class", "information_schema.tables".
-// Null: there is no such table. The object's name is the whole one.
+// Finds "pg_catalog.pg_class", "pg_class" or "information_schema.tables"; only pg_catalog is implicit. Returns null if the table
+// does not exist. The object's name is always qualified.
 ObjectPtr system_table(std::string_view name);
-// Its rows, as `catalog` is. `name`: the object's.
+// The table's rows for `catalog`. `name` is the object's name.
 std::vector<columnar::Batch> rows_of_system_table(std::string_view name, const Catalog& catalog);
 
 }  // namespace weir::sql

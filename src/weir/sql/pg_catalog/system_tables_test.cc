@@ -1,4 +1,4 @@
-// What clients read in pg_catalog and information_schema. The expected values are those of PostgreSQL 15.
+// Tests of the contents of pg_catalog and information_schema. The expected values are those of PostgreSQL 15.
 #include "weir/sql/pg_catalog/system_tables.h"
 
 #include <gmock/gmock.h>
@@ -55,8 +55,8 @@ SystemRow row_where(std::string_view table, std::string_view column, std::string
   return {};
 }
 
-// Property: each table has rows of its own columns, of which only those that may be NULL are. Fails when a filler forgets what
-// has no default.
+// Property: each table's rows match its schema, with NULL only in nullable columns. Fails if a filler omits a column that has no
+// default.
 TEST(SystemTables, all_can_be_read) {
   const Catalog catalog = catalog_of(kObjects);
   ASSERT_THAT(system_relations(), SizeIs(210));
@@ -74,7 +74,7 @@ TEST(SystemTables, all_can_be_read) {
   }
 }
 
-// Property: a table is found by its name with the schema; one of pg_catalog by its name alone too.
+// Property: a table is found by its qualified name, and a table of pg_catalog also by its unqualified name.
 TEST(SystemTables, names) {
   EXPECT_EQ(system_table("pg_class"), system_table("pg_catalog.pg_class"));
   EXPECT_EQ(system_table("pg_class")->name, "pg_catalog.pg_class");
@@ -84,7 +84,7 @@ TEST(SystemTables, names) {
   }
 }
 
-// Property: columns stand in PostgreSQL's order, with its types, since tools ask for SELECT *. The last two are hidden.
+// Property: columns have PostgreSQL's order and types, because tools use SELECT *. The last two are hidden.
 TEST(SystemTables, columns_of_pg_index) {
   std::vector<std::string> columns;
   for (const columnar::Field& field : system_table("pg_index")->plan->schema->fields) {
@@ -98,7 +98,7 @@ TEST(SystemTables, columns_of_pg_index) {
                                    "indoption smallint[]", "indexprs text", "indpred text", "tableoid bigint", "xmin bigint"));
 }
 
-// Property: what can be read is a relation, in the schema where its name finds it; an alert is none.
+// Property: every readable object is a relation in the schema that its name resolves to. An alert is not a relation.
 TEST(SystemTables, relations_of_the_catalog) {
   const Catalog catalog = catalog_of(kObjects);
   std::map<std::string, std::string> kinds;
@@ -110,7 +110,7 @@ TEST(SystemTables, relations_of_the_catalog) {
   EXPECT_EQ(row_where("pg_class", "relname", "pg_class", catalog)["relkind"], "r");
 }
 
-// Property: a relation keeps its number while others come and go, and no two have one. Fails when numbers are counted.
+// Property: OIDs are unique, and a relation keeps its OID when others are created or dropped. Fails if OIDs come from a counter.
 TEST(SystemTables, numbers_stay) {
   const Catalog few = catalog_of(kObjects);
   std::string more(kObjects);
@@ -125,7 +125,7 @@ TEST(SystemTables, numbers_stay) {
   EXPECT_EQ(numbers.size(), rows.size());
 }
 
-// Property: hidden columns are numbered as PostgreSQL's system columns are, so that clients leave them out as * does.
+// Property: hidden columns are numbered like PostgreSQL's system columns, so that clients omit them as * does.
 TEST(SystemTables, attributes) {
   const Catalog catalog = catalog_of(kObjects);
   const std::string events = row_where("pg_class", "relname", "events", catalog)["oid"];
@@ -138,7 +138,7 @@ TEST(SystemTables, attributes) {
                                    "-2 _partition 23 -1", "-3 _offset 20 -1", "-4 _timestamp 1184 -1", "-5 _headers 3802 -1"));
 }
 
-// Property: a view depends on what it reads: how dbt finds the order of views.
+// Property: a view depends on the relations that it reads. dbt uses this to order views.
 TEST(SystemTables, dependencies) {
   const Catalog catalog = catalog_of(kObjects);
   const std::string rule =
@@ -150,7 +150,7 @@ TEST(SystemTables, dependencies) {
   EXPECT_THAT(reads, ElementsAre(row_where("pg_class", "relname", "events", catalog)["oid"]));
 }
 
-// Property: a view's definition is its query as it was typed.
+// Property: a view's definition is its query as written.
 TEST(SystemTables, definitions_of_views) {
   const Catalog catalog = catalog_of(kObjects);
   EXPECT_EQ(row_where("pg_views", "viewname", "looks", catalog)["definition"],
@@ -159,7 +159,7 @@ TEST(SystemTables, definitions_of_views) {
               ::testing::StartsWith(" CREATE SOURCE events ("));
 }
 
-// Property: types have PostgreSQL's numbers and traits; those of arrays are derived from their elements'.
+// Property: types have PostgreSQL's OIDs and attributes. Those of array types are derived from the element type.
 TEST(SystemTables, types) {
   const Catalog catalog;
   SystemRow integer = row_where("pg_type", "oid", "23", catalog);
@@ -178,7 +178,7 @@ TEST(SystemTables, types) {
   EXPECT_EQ(row_where("pg_type", "typname", "varchar", catalog)["typmodin"], "2915");
 }
 
-// Property: information_schema says of a column's size what the standard asks.
+// Property: information_schema reports a column's precision and scale as the standard requires.
 TEST(SystemTables, standard_columns) {
   const Catalog catalog = catalog_of(kObjects);
   std::vector<std::string> columns;
@@ -193,8 +193,8 @@ TEST(SystemTables, standard_columns) {
   EXPECT_EQ(looks["table_catalog"] + "." + looks["table_schema"] + " " + looks["table_type"], "weir.public VIEW");
 }
 
-// Property: a table's PRIMARY KEY is a constraint and an index over its columns in the order of the key, and what DEFAULT and NOT
-// NULL say is there. Fails when the numbers that join these tables differ.
+// Property: a PRIMARY KEY is a constraint and an index with the columns in key order, and DEFAULT and NOT NULL are reported.
+// Fails if the OIDs that join these tables differ.
 TEST(SystemTables, tables) {
   const Catalog catalog =
       catalog_of(R"(CREATE TABLE products (id bigint, product text NOT NULL DEFAULT 'none', shop text, PRIMARY KEY (shop, id));

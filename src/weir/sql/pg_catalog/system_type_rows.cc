@@ -1,4 +1,4 @@
-// Types and functions, as pg_catalog has them.
+// Rows of pg_catalog for types and functions.
 #include <fmt/format.h>
 
 #include "weir/sql/pg_catalog/system_functions.h"
@@ -7,10 +7,10 @@
 namespace weir::sql {
 namespace {
 
-constexpr int64_t kCatalogOid = 11;  // of the schema
+constexpr int64_t kCatalogOid = 11;  // the OID of pg_catalog
 constexpr int64_t kInternalLanguage = 12;
 
-// The number of the only function with that name; 0: there is none.
+// The OID of the only function with this name, or 0.
 int64_t function_named(std::string_view name) {
   const std::span<const SystemFunction> found = system_functions(name);
   return found.empty() ? 0 : found.front().oid;
@@ -73,7 +73,7 @@ void fill_proc(const OidMap&, SystemRows& rows) {
     for (const SystemType* argument : function.arguments) arguments.push_back(argument->oid);
     rows.add().set("oid", function.oid).set("proname", function.name).set("pronamespace", kCatalogOid).set("proowner", kOwnerOid);
     rows.set("prolang", kInternalLanguage).set("procost", 1.0).set("prorows", function.returns_set ? 1000.0 : 0.0);
-    if (function.is_variadic) {  // each of an array's elements, or any value
+    if (function.is_variadic) {  // the element type of an array, or else the type itself
       const SystemType& last = *function.arguments.back();
       rows.set("provariadic", last.element == 0 ? last.oid : last.element);
     }

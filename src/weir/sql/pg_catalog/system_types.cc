@@ -12,7 +12,7 @@ namespace {
 using columnar::OidAlias;
 using columnar::TypeKind;
 
-// Without the arrays that each of these has beside it.
+// Array types are derived from these.
 constexpr SystemType kBaseTypes[] = {
     {16, "bool", 1, "bBcp*", 1000, 0, 0, "bool"},
     {17, "bytea", -1, "bUix", 1001, 0, 0, "bytea"},
@@ -127,7 +127,7 @@ struct TypeSpelling {
   int64_t oid;
   std::string_view text;
 };
-// Where SQL does not say it as pg_type does.
+// The types whose SQL name differs from their name in pg_type.
 constexpr TypeSpelling kSpellings[] = {
     {16, "boolean"},
     {18, "\"char\""},
@@ -146,7 +146,7 @@ constexpr TypeSpelling kSpellings[] = {
     {1562, "bit varying"},
     {2276, "\"any\""},
 };
-// Further names that may stand in SQL.
+// Other names that SQL accepts.
 constexpr TypeSpelling kOtherSpellings[] = {
     {23, "int"}, {701, "float"}, {1700, "decimal"}, {1700, "dec"}, {1083, "time"}, {1114, "timestamp"}, {1042, "char"},
 };
@@ -156,7 +156,7 @@ struct TypeMapping {
   columnar::Type type;
 };
 constexpr columnar::Type oid_alias_type(OidAlias what) { return {.kind = TypeKind::kBigint, .oid_alias = what}; }
-// The first of a kind is the type that it is in PostgreSQL. All that are not named are text.
+// The first entry of each kind is its PostgreSQL type. Types that are not listed are represented as text.
 constexpr TypeMapping kTypeMappings[] = {
     {16, {TypeKind::kBoolean}},
     {20, {TypeKind::kBigint}},
@@ -183,7 +183,7 @@ constexpr TypeMapping kTypeMappings[] = {
     {4096, oid_alias_type(OidAlias::kRole)},
 };
 
-// The arrays of kBaseTypes have all else in common.
+// kBaseTypes and their array types, whose attributes follow from the element type.
 std::vector<SystemType> with_arrays() {
   static const std::vector<std::string> names = [] {
     std::vector<std::string> result;
@@ -203,9 +203,9 @@ std::vector<SystemType> with_arrays() {
   return types;
 }
 
-// What a modifier says, as it stands behind the type's name. Of those with digits of the second it stands within.
+// A type modifier as it is written after the type name, or inside it for time types.
 std::string modifier_text(int64_t oid, int32_t modifier) {
-  constexpr int32_t kHeader = 4;  // counted in the length of texts
+  constexpr int32_t kHeader = 4;  // included in the modifier of character and numeric types
   switch (oid) {
     case 1042:
     case 1043: return modifier > kHeader ? fmt::format("({})", modifier - kHeader) : "";
@@ -299,7 +299,7 @@ std::string type_text(int64_t oid, std::optional<int32_t> modifier) {
   if (type == nullptr) return "???";
   if (type->is_array()) return type_text(type->element, modifier) + "[]";
   std::string text(spelling_of(*type));
-  // With no modifier the standard's CHARACTER would have one letter.
+  // A plain CHARACTER would mean character(1).
   if (oid == 1042 && modifier && *modifier < 0) return "bpchar";
   if (oid == 1560 && modifier && *modifier < 0) return "\"bit\"";
   if (!modifier || *modifier < 0) return text;

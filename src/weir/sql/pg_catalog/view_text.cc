@@ -14,7 +14,7 @@ std::string definition_text(const Object& object) {
   size_t begin = 0;
   if (is_view) {
     const std::vector<Token> tokens = tokens_of(object.text);
-    // Nothing before the query can be the word AS: as a name it stands in quotes.
+    // The first AS precedes the query, because AS must be quoted when it is used as a name.
     const auto as = std::ranges::find_if(tokens, [](const Token& token) { return token.is_word("as"); });
     if (as != tokens.end()) begin = (as + 1)->at.begin;
   }

@@ -1,4 +1,4 @@
-// What relations are made of, as pg_get_viewdef() and its like say it.
+// The definitions of relations, as pg_get_viewdef() and similar functions return them.
 #pragma once
 
 #include <string>
@@ -8,10 +8,10 @@
 
 namespace weir::sql {
 
-// The query of a view, as it was typed, with a semicolon. Of what has no query: the whole statement.
+// A view's query as written, with a semicolon. For other objects, the whole statement.
 std::string definition_text(const Object& object);
 
-// Of the index of a PRIMARY KEY: "shop, id"; the whole statement that would make it.
+// For the index of a PRIMARY KEY: its column list ("shop, id"), and its CREATE INDEX statement.
 std::string key_text(const RelationEntry& index);
 std::string index_text(const RelationEntry& index);
 

@@ -34,7 +34,7 @@ Result<ExpressionPtr> ClausePlanner::outer_column(const Expr& name) {
   if (outer_ == nullptr) return nullptr;
   Result<ExpressionPtr> found = outer_->around->bind_operand(name);
   if (!found) return nullptr;
-  if ((*found)->literal() != nullptr) return found;  // of a query further out, which is in its first pass
+  if ((*found)->literal() != nullptr) return found;  // from a query further out that is in its first pass
   // In the second pass, the scope has the outer columns. They are joined to the result of FROM, so ON cannot see them.
   if (outer_->domain != nullptr) {
     if (clause_ == "ON") return outer_reference_in_on(planner_.text(), name.at);
@@ -45,7 +45,7 @@ Result<ExpressionPtr> ClausePlanner::outer_column(const Expr& name) {
   const auto is_same = [&](const OuterReferences::Column& one) { return one.relation == relation && one.name == column; };
   const columnar::Type type = (*found)->type();
   if (std::ranges::none_of(outer_->columns, is_same)) outer_->columns.push_back({relation, column, std::move(*found)});
-  // The query is planned again once all of them are known: until then any value will do.
+  // The subquery is planned again once all outer references are known. Until then, any value of the type will do.
   return columnar::make_literal({type, {}});
 }
 
@@ -86,7 +86,7 @@ Result<ExpressionPtr> ClausePlanner::bind_subquery(const Expr& expr, Binder& bin
   return columnar::make_call("not", {std::move(value)});
 }
 
-// Both sides as = takes them.
+// Casts both sides as the = operator would.
 Result<void> ClausePlanner::bind_in(const Expr& expr, Binder& binder, Subquery& subquery) const {
   const size_t later_steps = windows_.size() + arrays_.size();
   WEIR_TRY(ExpressionPtr value, binder.bind_operand(*expr.operands[0]));
@@ -143,7 +143,7 @@ PlanPtr ClausePlanner::apply(PlanPtr plan, const std::vector<ExpressionPtr>& by,
   for (Subquery& subquery : subqueries_) plan = attach(plan, is_version_1 ? plan : input, by, subquery);
   std::vector<Window*> open;
   for (Window& window : windows_) open.push_back(&window);
-  while (!open.empty()) {  // one step for all that look at the same rows in the same order
+  while (!open.empty()) {  // one step for all functions with the same partitioning and order
     const Window& first = *open[0];
     std::vector<Window*> same;
     std::vector<Window*> others;

@@ -1,8 +1,9 @@
-// What the terms of one clause need beside the columns of the query: the results of queries of their own, window functions,
-// functions that give several rows. Each becomes a column behind those of the plan.
+// Plans the subqueries, window functions and set-returning functions in the expressions of one clause. Each becomes a column that
+// is appended to the plan.
 //
-// Owner    the planner, while it binds a clause
-// Order    bind terms; apply; then substitute() in every bound expression
+// Owner: QueryPlanner, while it binds the clause.
+//
+// Invariants: the caller binds all expressions, then calls `apply`, then calls substitute() on every bound expression.
 #pragma once
 
 #include <memory>
@@ -16,7 +17,7 @@ namespace weir::sql {
 
 class ClausePlanner final : public BindContext {
  public:
-  // `has_windows`: window functions and functions of several rows may stand here.
+  // `has_windows` allows window functions and set-returning functions in the clause.
   ClausePlanner(QueryPlanner& planner, OuterReferences* outer, bool has_windows, std::string_view clause)
       : planner_(planner), outer_(outer), has_windows_(has_windows), clause_(clause) {}
 
@@ -28,10 +29,10 @@ class ClausePlanner final : public BindContext {
   Result<ExpressionPtr> catalog_call(std::string_view name, std::vector<ExpressionPtr>& arguments) override;
   Result<ExpressionPtr> catalog_cast(const ExpressionPtr& value, std::string_view type) override;
 
-  // `by`: what the columns that terms were bound to are in `plan`. Window functions run for each value of `carried`, columns of
-  // it.
+  // `by` maps the columns that the expressions were bound to onto the columns of `plan`. Window functions are also partitioned by
+  // `outer_columns`, which are columns of `plan`.
   PlanPtr apply(PlanPtr plan, const std::vector<ExpressionPtr>& by, const std::vector<size_t>& outer_columns = {});
-  // Whether a row may become several.
+  // Whether one input row can produce several.
   bool has_set_returning_calls() const { return !arrays_.empty(); }
   bool is_empty() const { return subqueries_.empty() && windows_.empty() && arrays_.empty(); }
 
@@ -43,8 +44,8 @@ class ClausePlanner final : public BindContext {
     bool is_condition;
     Query query;
     OuterReferences outer;
-    std::string domain;  // the leaf of its plan that stands for the columns around it
-    ExpressionPtr left;  // value IN (query): both sides as one type, the right one in terms of the query
+    std::string domain;  // the name of the leaf of its plan that supplies the outer columns
+    ExpressionPtr left;  // value IN (query): both sides cast to one type; `right` is bound in the subquery
     ExpressionPtr right;
     columnar::Type type;  // of the result
     Slot slot;
@@ -53,7 +54,7 @@ class ClausePlanner final : public BindContext {
     std::vector<ExpressionPtr> partition;
     std::vector<columnar::SortKey> order;
     streams::RankFunction function;
-    std::vector<ExpressionPtr> arguments;  // those that `function` names by number, in turn
+    std::vector<ExpressionPtr> arguments;  // the arguments that `function` refers to by column index, in order
     Slot slot;
   };
   struct Rows {
@@ -65,7 +66,7 @@ class ClausePlanner final : public BindContext {
   ExpressionPtr placeholder(const columnar::Type& type, std::string text, Slot slot) const;
   Result<void> bind_in(const Expr& expr, Binder& binder, Subquery& subquery) const;
   // stage_nested.cc
-  // `outer_rows`: a plan with the first columns of `plan` and at least its rows.
+  // `outer_rows` is a plan with the leading columns of `plan` and at least its rows.
   PlanPtr attach(PlanPtr plan, const PlanPtr& outer_rows, const std::vector<ExpressionPtr>& by, Subquery& subquery) const;
   PlanPtr attach_in(PlanPtr plan, Subquery& subquery, const std::vector<streams::JoinKey>& keys,
                     const std::vector<ExpressionPtr>& by) const;

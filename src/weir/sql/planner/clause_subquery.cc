@@ -1,7 +1,7 @@
-// The result of a query within a term, beside the rows that it is for.
+// Joins the result of a subquery to the rows of the enclosing query.
 //
-// A query that looks at columns around it is asked for all their values at once: its plan reads them as one more relation, the
-// domain, and gives them back with each row. Then its result is joined to the rows by those columns.
+// A correlated subquery is evaluated for all outer values at once. Its plan reads them as an extra relation, the domain, and
+// returns them with each row. The result is then joined to the outer rows on those columns.
 #include "weir/base/assert.h"
 #include "weir/sql/planner/clause_planner.h"
 #include "weir/sql/planner/columns.h"
@@ -14,7 +14,7 @@ using columnar::Aggregate;
 using columnar::TypeKind;
 using streams::JoinKey;
 
-// `plan` with `by` in place of the leaf `name`.
+// Returns `plan` with the leaf `name` replaced by `by`.
 PlanPtr with_leaf(const PlanPtr& plan, const std::string& name, const PlanPtr& by) {
   if (plan->inputs.empty()) return plan->name == name ? by : plan;
   auto node = std::make_shared<PlanNode>(*plan);
@@ -46,7 +46,7 @@ Aggregate array_of_values(const Query& query) {
   return std::move(*all);
 }
 
-// The columns of the queries around, which are the last ones.
+// The outer columns, which are the last columns of the query.
 std::vector<ExpressionPtr> outer_columns_of(const Query& query) {
   const columnar::Schema& schema = *query.plan->schema;
   std::vector<ExpressionPtr> columns;
@@ -67,7 +67,7 @@ PlanPtr ClausePlanner::attach(PlanPtr plan, const PlanPtr& outer_rows, const std
     for (const columnar::Field& field : subquery.outer.domain->schema->fields) names.push_back(field.name);
     query.plan = with_leaf(query.plan, subquery.domain, grouped(outer_rows, around, {}, std::move(names)));
   }
-  // The results have the carried columns first.
+  // In the grouped results below, the outer columns come first.
   std::vector<JoinKey> keys;
   const std::vector<ExpressionPtr> outer_columns = outer_columns_of(query);
   for (size_t i = 0; i < around.size(); ++i) {
@@ -110,7 +110,7 @@ PlanPtr ClausePlanner::attach(PlanPtr plan, const PlanPtr& outer_rows, const std
   return plan;
 }
 
-// value IN (query) is NULL where it might be true: for a NULL, or when the query gave one.
+// value IN (query) without a match is NULL if the value is NULL or the subquery returned a NULL, and false for an empty subquery.
 PlanPtr ClausePlanner::attach_in(PlanPtr plan, Subquery& subquery, const std::vector<JoinKey>& keys,
                                  const std::vector<ExpressionPtr>& by) const {
   const Query& query = subquery.query;
@@ -128,7 +128,7 @@ PlanPtr ClausePlanner::attach_in(PlanPtr plan, Subquery& subquery, const std::ve
   value_keys.push_back({.left = value, .right = column_of(*values->schema, outer_columns)});
   const size_t before = plan->schema->fields.size();
   plan = joined(plan, values, std::move(value_keys), !subquery.is_condition, false);
-  if (subquery.is_condition) {  // rows without a partner are not wanted
+  if (subquery.is_condition) {  // rows without a match can be dropped
     *subquery.slot = boolean_literal(true);
     return plan;
   }

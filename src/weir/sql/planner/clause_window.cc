@@ -1,4 +1,4 @@
-// Window functions: rank, lag, sums over the rows beside this one.
+// Plans window functions: ranking, lag and lead, and aggregates over a frame.
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -18,7 +18,7 @@ using FunctionKind = Function::Kind;
 struct WindowFunctionEntry {
   std::string_view name;
   FunctionKind kind;
-  TypeKind type;  // unknown: that of the argument
+  TypeKind type;  // kUnknown for the type of the argument
   size_t arguments_min;
   size_t arguments_max;
 };
@@ -36,7 +36,7 @@ constexpr WindowFunctionEntry kFunctions[] = {
     {"nth_value", FunctionKind::kNth, TypeKind::kUnknown, 2, 2},
 };
 
-// The other rows have NULL instead, which aggregates pass over.
+// Rewrites FILTER as CASE: the excluded rows get NULL, which aggregates ignore.
 void fold_filter_into_argument(columnar::Aggregate& aggregate) {
   ExpressionPtr value = aggregate.argument;
   if (aggregate.kind == columnar::AggregateKind::kCountRows) {
@@ -49,7 +49,7 @@ void fold_filter_into_argument(columnar::Aggregate& aggregate) {
   aggregate.filter = nullptr;
 }
 
-// A number that is the same for every row.
+// Evaluates a constant number of rows.
 Result<int64_t> constant_row_count(const SourceText& text, const Expr& expr) {
   const Scope no_columns = Scope::empty();
   WEIR_TRY(const ExpressionPtr bound, Binder(text, no_columns, "OVER").value(expr));
@@ -174,7 +174,7 @@ Result<void> ClausePlanner::bind_function(const Expr& expr, Binder& binder, Wind
   return {};
 }
 
-// `windows` look at the same rows in the same order.
+// All `windows` have the same partitioning and order.
 PlanPtr ClausePlanner::rank(PlanPtr plan, const std::vector<ExpressionPtr>& by, const std::vector<size_t>& outer_columns,
                             std::vector<Window*> windows) {
   std::vector<ExpressionPtr> columns = columns_of(*plan->schema);

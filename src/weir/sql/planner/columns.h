@@ -1,4 +1,4 @@
-// Columns of a step of a plan as expressions, and the other way round.
+// Conversions between the columns of a plan step and expressions.
 #pragma once
 
 #include <optional>
@@ -7,12 +7,12 @@
 
 namespace weir::sql {
 
-// Column `index` of `schema`. Its text is the name, in double quotes where it could be taken for something else.
+// A reference to column `index` of `schema`. Its text is the column's name, quoted if it would be ambiguous.
 columnar::ExpressionPtr column_of(const columnar::Schema& schema, size_t index);
 std::vector<columnar::ExpressionPtr> columns_of(const columnar::Schema& schema);
-// The number of the column that `expression` is, when it is nothing more.
+// The column's index if `expression` is a plain column reference.
 std::optional<size_t> as_column(const columnar::Expression& expression);
-// Numbers of the columns that it reads, each once.
+// The indexes of the columns that `expression` reads, without duplicates.
 std::vector<size_t> columns_read(const columnar::Expression& expression);
 
 }  // namespace weir::sql

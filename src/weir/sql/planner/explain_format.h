@@ -1,4 +1,5 @@
-// The output of EXPLAIN with options. The plan text that stored state is compared by does not depend on them.
+// The output of EXPLAIN: the steps of the plan, then notes on keys, order and state. It is independent of the plan text that
+// identifies stored state.
 #pragma once
 
 #include <string>
@@ -8,7 +9,7 @@
 
 namespace weir::sql {
 
-// Without options it is explained() of statements.h. JSON is one line, so that a client receives it as one row.
+// JSON output is a single line, so that a client receives it as one row.
 std::string format_explain(const Prepared& prepared, const ExplainOptions& options);
 
 }  // namespace weir::sql

@@ -54,7 +54,7 @@ TEST(SqlExplain, steps_and_notes) {
   for (const auto& [statement, line] : kLines) EXPECT_THAT(explain_with("", statement), testing::HasSubstr(line)) << statement;
 }
 
-// Property: VERBOSE adds the columns of each step, and COSTS says that there are no estimates.
+// Property: VERBOSE adds the columns of each step, and COSTS reports that costs are not estimated.
 TEST(SqlExplain, verbose_and_costs) {
   EXPECT_THAT(explain_with("VERBOSE"),
               testing::StartsWith("select a where (a > 1)\n  output: a integer\n  source s\n    output: a integer, _key text"));
@@ -76,7 +76,7 @@ TEST(SqlExplain, json) {
   }
 }
 
-// Property: an option that is not honored is rejected.
+// Property: an unsupported option is rejected.
 TEST(SqlExplain, rejected_options) {
   for (const std::string_view options : {"ANALYZE", "ANALYSE VERBOSE", "(ANALYZE)", "(COSTS off, BUFFERS)", "(FORMAT XML)"}) {
     EXPECT_EQ(explain_with(options), "0A000") << options;

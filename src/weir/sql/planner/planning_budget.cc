@@ -16,11 +16,11 @@ constexpr int64_t kTextWork = 4 * kStatementWork;
 constexpr int64_t kWorkPerByte = 8;
 constexpr uint64_t kWorkPerStep = 4;
 
-// Of a plan as a tree.
+// The size of a plan when it is expanded to a tree.
 struct PlanSize {
   uint64_t steps = 0;
   uint64_t nodes = 0;
-  uint64_t extra_branches = 0;  // of unions: each gets a copy of a condition
+  uint64_t extra_branches = 0;  // each extra branch of a union gets a copy of a pushed-down condition
 
   void add(const PlanSize& other) {
     constexpr uint64_t kSaturated = uint64_t{1} << 50;
@@ -56,7 +56,7 @@ Result<void> spend_work(const SourceText& text, Span at, uint64_t work) {
                        "nest fewer subqueries, or send fewer statements at a time");
 }
 
-// The work that walking the plan takes.
+// Checks the plan's size and returns the cost of walking it.
 Result<uint64_t> checked_work(const SourceText& text, Span at, const PlanNode& plan, std::span<const ExpressionPtr> conditions) {
   constexpr std::string_view kHint = "a WITH query or view counts once for each use; store it in a materialized view or a table";
   std::unordered_map<const PlanNode*, PlanSize> known;

@@ -1,9 +1,11 @@
 // Bounds the time and memory that planning takes, which could otherwise be exponential in the statement's length: a plan is
 // optimized and executed as a tree, so a WITH query, view or subexpression that is used twice counts twice.
 //
-// Owner    prepare(); the binder and the planner reach it through SourceText.
-// Holds    the limits depend on the statement and the catalog only, so a stored statement passes them again at the next start
-// Errors   kStatementTooComplex
+// Owner: prepare(). The binder and the planner reach it through SourceText.
+//
+// Invariants: the limits depend only on the statement and the catalog, so a stored statement passes them again at the next start.
+//
+// Errors: kStatementTooComplex.
 #pragma once
 
 #include <cstdint>
@@ -18,7 +20,7 @@ inline constexpr uint64_t kPlanStepsMax = 50'000;
 // The columns and expression nodes of all steps of a plan.
 inline constexpr uint64_t kPlanNodesMax = 2'000'000;
 inline constexpr uint64_t kExpressionNodesMax = 1'000'000;
-// Of one statement. Larger constants are computed during execution.
+// Per statement. Larger constants are computed during execution.
 inline constexpr size_t kFoldedBytesMax = size_t{16} << 20;
 // A value that must be known while the statement is planned, such as one of INSERT ... VALUES.
 inline constexpr size_t kConstantBytesMax = size_t{64} << 20;
@@ -28,7 +30,7 @@ class PlanningBudget {
  public:
   explicit PlanningBudget(size_t text_bytes);
   void begin_statement(size_t statement_bytes);
-  // False from the first time on that the statement or the whole text has too little left.
+  // Returns false once the budget of the statement or of the whole text is exhausted.
   bool spend(uint64_t work);
 
  private:
@@ -38,7 +40,7 @@ class PlanningBudget {
 
 // These pass when `text` has no budget: objects of planner version 1 were stored without limits and must load.
 
-// Call it with each expression before anything walks it. `work`: what binding it took.
+// Call this for each expression before anything walks it. `work` is the cost of binding it.
 Result<void> check_expression(const SourceText& text, Span at, const columnar::Expression& expression, uint64_t work);
 // Call it before anything walks a plan that may have grown by sharing. `conditions` are about to be pushed into it.
 Result<void> check_plan(const SourceText& text, Span at, const streams::PlanNode& plan,

@@ -24,7 +24,7 @@ std::string_view planning_outcome(const std::string& text) {
   return prepared ? "planned" : code_of(prepared.error().sql_state());
 }
 
-// `pattern` `times` times around `inner`: {0} is the text so far, {1} the level, {2} the level before.
+// Wraps `inner` in `pattern` `times` times: {0} is the text so far, {1} the level, {2} the previous level.
 std::string wrapped(std::string inner, std::string_view pattern, int times) {
   for (int level = 1; level <= times; ++level) inner = fmt::format(fmt::runtime(pattern), inner, level, level - 1);
   return inner;
@@ -89,14 +89,15 @@ TEST(PlanningBudget, correlated_subqueries) {
   EXPECT_GT(plan_lines(1, query(4)), 27 * plan_lines(1, query(1)));
 }
 
-// Property: an object that an earlier release stored is planned whatever its size.
+// Property: an object that an earlier release stored is planned regardless of its size.
 TEST(PlanningBudget, planner_version_1_has_no_limits) {
   const std::string view = "CREATE VIEW v AS SELECT count(*) FROM (" + doubling_with(13) + ") q";
   EXPECT_EQ(planning_outcome(view), "54001");
   EXPECT_TRUE(prepared_by(1, view));
 }
 
-// Property: a large constant is left to execution, where the query's memory limit applies. INSERT ... VALUES is bounded in sum.
+// Property: a large constant is left to execution, where the query's memory limit applies. The total size of INSERT ... VALUES is
+// bounded.
 TEST(PlanningBudget, large_constants) {
   const auto doubled = prepared_by(kPlannerVersion, wrapped("SELECT 'ab' AS t", "SELECT t || t AS t FROM ({0}) q", 60));
   ASSERT_TRUE(doubled) << doubled.error().message();

@@ -1,4 +1,4 @@
-// GROUP BY and aggregates.
+// Plans GROUP BY and aggregates.
 #include <algorithm>
 #include <charconv>
 
@@ -14,7 +14,7 @@ namespace weir::sql {
 
 using columnar::AggregateKind;
 
-// A key may be an ordinal of SELECT, a column, or a name that SELECT gives.
+// A key can be a position in the select list, an output column name or an expression.
 Result<void> QueryPlanner::add_keys(const Select& query, const Scope& scope, Items& items, Grouping& grouping,
                                     BindContext& around) {
   constexpr size_t kKeysMax = 1600;
@@ -51,7 +51,7 @@ Result<void> QueryPlanner::add_keys(const Select& query, const Scope& scope, Ite
   return {};
 }
 
-// A total over no rows is a row: also for those columns around it that no row goes with.
+// An aggregate without GROUP BY returns one row even for no input, so add a row for each outer value that has no group.
 PlanPtr QueryPlanner::with_empty_groups(PlanPtr group, const Grouping& grouping) const {
   const PlanPtr& domain = outer_->domain;
   std::vector<streams::JoinKey> keys;
@@ -84,7 +84,7 @@ PlanPtr QueryPlanner::with_empty_groups(PlanPtr group, const Grouping& grouping)
 Result<Query> QueryPlanner::grouped_query(const Select& query, const Input& input, Items items) {
   const size_t before = input.scope.schema->fields.size();
   Grouping grouping;
-  // The columns of the queries around come first: each of their values has groups of its own.
+  // The outer columns are the first keys, so that each outer value has its own groups.
   size_t outer_columns = 0;
   for (const ScopeColumn& column : input.scope.columns) {
     if (column.is_outer && grouping.add_key(column_of(*input.scope.schema, column.column))) ++outer_columns;
@@ -103,7 +103,7 @@ Result<Query> QueryPlanner::grouped_query(const Select& query, const Input& inpu
       columns.push_back(columnar::make_column(before + *item.key, key->type(), key->text()));
       continue;
     }
-    Expr star;  // a column that * stands for
+    Expr star;  // a column expanded from *
     star.kind = Expr::Kind::kName;
     star.at = item.at;
     star.words.push_back({item.name, item.at});
@@ -114,7 +114,7 @@ Result<Query> QueryPlanner::grouped_query(const Select& query, const Input& inpu
     WEIR_TRY(conditions, Binder(text_, input.scope, "HAVING", &grouping, &having_clause).conditions(*query.having));
   }
 
-  // What the group's columns are called: as SELECT says, else by what they are.
+  // Name each column of the group as the select list does, or else after its expression.
   std::vector<std::string> names(grouping.keys.size() + grouping.aggregates.size());
   std::set<std::string> taken;
   for (size_t i = 0; i < items.all.size(); ++i) {

@@ -1,4 +1,4 @@
-// What stands behind FROM.
+// Plans the relations of the FROM clause.
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -71,7 +71,7 @@ Result<int64_t> bind_duration(const SourceText& text, Span at, const columnar::V
 }
 
 Result<QueryPlanner::Input> QueryPlanner::named_input(const Identifier& name) {
-  // public.name is never a query that WITH names.
+  // public.name never refers to a WITH query.
   const bool has_schema = !name.is_quoted && text_.at(name.at).contains('.') && !is_planner_v1();
   for (size_t i = has_schema ? 0 : with_.size(); i-- > 0;) {
     if (with_[i].first == name.text) return with_[i].second;
@@ -136,7 +136,7 @@ Result<QueryPlanner::Input> QueryPlanner::input(const Relation& from) {
     outer_ = outer;
     if (!planned) return fail(planned.error());
     input.query = std::move(*planned);
-    // What only its ORDER BY names stays behind.
+    // Columns that only its ORDER BY uses are not visible.
     input.scope = Scope::of("", input.query.plan->schema, input.query.visible);
     input.scope.columns.resize(input.query.visible);
   } else if (from.name.text.empty()) {
@@ -167,8 +167,8 @@ Result<void> QueryPlanner::rename(const Relation& from, Input& input) const {
                         "remove the extra column names");
 }
 
-// A function that gives rows: by itself, or for each row of `before`, whose columns it may read. `keeps_empty`: a
-// row for which it gives none stays, as in LEFT JOIN.
+// Plans a function in FROM, either alone or laterally for each row of `before`. With `keeps_empty`, a row for which the function
+// returns nothing is kept, as in LEFT JOIN.
 Result<QueryPlanner::Input> QueryPlanner::function_input(const Relation& from, const Input* before, bool keeps_empty) {
   const Expr& expr = *from.function;
   const std::string& function = expr.words[0].text;
@@ -180,7 +180,7 @@ Result<QueryPlanner::Input> QueryPlanner::function_input(const Relation& from, c
     input.scope = Scope::empty();
   }
   input.scope.is_topic_log = false;
-  add_domain(input);  // its arguments may be columns of the query around
+  add_domain(input);  // its arguments may refer to the outer query
   ClausePlanner clause_planner(*this, outer_, false, "FROM");
   Binder binder(text_, input.scope, "FROM", nullptr, &clause_planner);
   ExpressionPtr array;
@@ -191,7 +191,7 @@ Result<QueryPlanner::Input> QueryPlanner::function_input(const Relation& from, c
       WEIR_TRY(ExpressionPtr keys, binder.set_function_array(expr, "jsonb_object_keys"));
       arrays.push_back(std::move(keys));
     }
-  } else {  // any other function gives one row
+  } else {  // a scalar function returns one row
     WEIR_TRY(array, binder.column_value(expr));
   }
   if (!clause_planner.is_empty()) {  // subqueries among the arguments
@@ -289,7 +289,7 @@ Result<void> QueryPlanner::add_windows(const Relation& from, Input& input) const
     }
   }
   input.query.plan = windowed(input.query.plan, time, window_us, slide_us);
-  // A row is in several windows of HOP.
+  // With HOP, a row belongs to several windows.
   const bool has_overlaps = slide_us != 0 && slide_us != window_us;
   if (has_overlaps && input.query.is_keyed && !is_planner_v1()) input.query.key.push_back(schema.fields.size());
   input.scope.schema = input.query.plan->schema;

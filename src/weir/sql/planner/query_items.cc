@@ -1,4 +1,4 @@
-// What SELECT computes: its items, and what only ORDER BY and DISTINCT ON ask for.
+// Builds the select list, including the hidden items that only ORDER BY and DISTINCT ON use.
 #include <algorithm>
 #include <charconv>
 
@@ -79,7 +79,7 @@ Result<QueryPlanner::Items> QueryPlanner::items(const Select& query, const Scope
   }
   items.visible = items.all.size();
   std::set<std::string_view> names;
-  for (const Item& item : items.all) {  // a view is read by them
+  for (const Item& item : items.all) {  // the columns of a view must have unique names
     if (role != QueryRole::kView || names.insert(item.name).second) continue;
     return text_.error_at(item.at, SqlState::kDuplicateColumn, fmt::format("column \"{}\" specified more than once", item.name),
                           "rename one of them with AS");
@@ -89,7 +89,7 @@ Result<QueryPlanner::Items> QueryPlanner::items(const Select& query, const Scope
   return items;
 }
 
-// Each is an ordinal of SELECT, a name that it gives, or a term of its own.
+// Each key is a position in the select list, an output column name or an expression.
 Result<void> QueryPlanner::add_order(const Select& query, Items& items) const {
   constexpr size_t kOrderKeysMax = 10'000;  // each is looked up among the others
   if (text_.budget() != nullptr && query.order.size() + query.distinct_on.size() > kOrderKeysMax) {
@@ -128,7 +128,7 @@ Result<void> QueryPlanner::add_order(const Select& query, Items& items) const {
   return {};
 }
 
-// Without ORDER BY, records of a topic come as they lie in it.
+// Without ORDER BY, the records of a topic are returned in partition and offset order.
 void QueryPlanner::add_offset_order(const Select& query, const Scope& scope, Items& items) const {
   const bool is_grouped = query.is_distinct || !query.distinct_on.empty() || !query.group_by.empty() || query.having != nullptr ||
                           std::ranges::any_of(items.all, [](const Item& item) { return item.expr && has_aggregate(*item.expr); });

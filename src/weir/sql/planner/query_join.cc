@@ -1,8 +1,8 @@
-// Relations joined with one another.
+// Plans joins.
 //
-// An outer join takes only conditions that say which rows are partners. One that looks at one side alone becomes a part of that
-// side's key, NULL where it does not hold: such a row has no partner. One that compares the sides otherwise than by = makes a
-// join of its own, and the rows that it left over are added.
+// The outer join operator supports only equality keys. A condition on one side becomes part of that side's key and is NULL where
+// it is false, so that the row has no match. Any other condition is planned as an inner join, to which the unmatched rows are
+// added.
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -22,10 +22,10 @@ using streams::JoinKey;
 
 ExpressionPtr true_value() { return columnar::make_literal({{TypeKind::kBoolean}, true}); }
 
-// Conditions of ON by what they look at.
+// The conjuncts of ON, split into equality keys and the rest.
 struct JoinConditions {
   std::vector<JoinKey> keys;
-  std::vector<ExpressionPtr> residual;  // of both sides together
+  std::vector<ExpressionPtr> residual;  // read both sides and are not equalities
 };
 
 JoinConditions split_join_conditions(const std::vector<ExpressionPtr>& conditions, const PlanNode& left, const PlanNode& right) {
@@ -64,7 +64,7 @@ JoinConditions split_join_conditions(const std::vector<ExpressionPtr>& condition
   return parts;
 }
 
-// A left join whose partners are told by more than equal columns: the pairs, and the rows that are in none.
+// A left join with conditions other than equalities: the union of the matching pairs and the unmatched left rows.
 PlanPtr left_join_with_residual(const PlanPtr& left, const PlanPtr& right, JoinConditions parts, const std::string& mark) {
   const PlanPtr pairs = filtered(joined(left, right, std::move(parts.keys), false, false), parts.residual);
   const size_t before = left->schema->fields.size();
@@ -94,14 +94,14 @@ PlanPtr left_join_with_residual(const PlanPtr& left, const PlanPtr& right, JoinC
   return union_all({pairs, mapped(alone, std::move(filled), std::move(visible))});
 }
 
-// Whether the column is one of a table's PRIMARY KEY, and so never NULL.
+// Whether the column belongs to a table's PRIMARY KEY, and so is never NULL.
 bool is_primary_key(const PlanNode& plan, size_t column) {
   if (plan.kind == PlanNode::Kind::kUpsert) return std::ranges::find(plan.key, column) != plan.key.end();
   const std::optional<size_t> below = plan.kind == PlanNode::Kind::kMap ? as_column(*plan.columns[column]) : std::nullopt;
   return below && is_primary_key(*plan.inputs[0], *below);
 }
 
-// The columns of both sides in the order in which they were named, after sides were exchanged.
+// Restores the original column order after the sides of a join were swapped.
 PlanPtr with_sides_swapped(const PlanPtr& plan, size_t first) {
   const std::vector<ExpressionPtr> columns = columns_of(*plan->schema);
   std::vector<ExpressionPtr> order(columns.begin() + static_cast<ptrdiff_t>(first), columns.end());
@@ -119,13 +119,13 @@ bool is_undefined_name(const Error& error) {
 
 Result<QueryPlanner::Input> QueryPlanner::joined_input(const Join& join) {
   WEIR_TRY(Input left, input(join.left));
-  if (join.right.function != nullptr) {  // it may read the columns before it
+  if (join.right.function != nullptr) {  // it may refer to the columns on its left
     const bool is_plain = join.kind == JoinKind::kInner || join.kind == JoinKind::kLeft;
     if (!is_plain || !join.using_columns.empty() || join.is_natural)
       return text_.error_at(join.at, SqlState::kFeatureNotSupported,
                             "RIGHT JOIN, FULL JOIN, USING and NATURAL are not supported with a function",
                             "use FROM relation, function(...)");
-    // One that reads no column before it is a relation like others, which may be joined in any order.
+    // A function without lateral references is an ordinary relation, which can be joined in any order.
     const bool may_be_alone = join.kind == JoinKind::kInner && outer_ == nullptr;
     Result<Input> alone = may_be_alone ? function_input(join.right, nullptr) : fail(ErrorCode::kInvalidArgument);
     if (alone) return joined_inputs(join, std::move(left), *alone);
@@ -162,7 +162,7 @@ Result<QueryPlanner::Input> QueryPlanner::joined_inputs(const Join& join, Input 
   }
   Input both;
   WEIR_CHECK(join_on(join, left, right, both));
-  // A row of one side that has at most one partner keeps its key.
+  // If each row of one side has at most one match, the key of that side identifies the joined row.
   const auto is_found_by_key = [&](const Input& side, bool is_left) {
     if (!side.query.is_keyed || both.query.plan->kind != PlanNode::Kind::kJoin) return false;
     return std::ranges::all_of(side.query.key, [&](size_t column) {
@@ -174,7 +174,7 @@ Result<QueryPlanner::Input> QueryPlanner::joined_inputs(const Join& join, Input 
   };
   both.query.is_keyed = left.query.is_keyed && right.query.is_keyed;
   both.query.key = left.query.key;
-  // Without partners, the left row whose key is NULL and the right row whose key is NULL look alike in the key's columns.
+  // An unmatched left row and an unmatched right row whose keys are both NULL have identical key columns.
   const auto may_be_null = [](const Input& side) {
     return std::ranges::none_of(side.query.key, [&](size_t column) { return is_primary_key(*side.query.plan, column); });
   };
@@ -212,7 +212,7 @@ Result<void> QueryPlanner::join_on(const Join& join, Input& left, const Input& r
     both.query.plan = filtered(pairs, conditions);
     return {};
   }
-  if (join.kind == JoinKind::kRight) {  // a left join with its sides exchanged
+  if (join.kind == JoinKind::kRight) {  // a left join with the sides swapped
     const size_t after = right.query.plan->schema->fields.size();
     std::vector<ExpressionPtr> exchanged;
     const PlanPtr other = joined(right.query.plan, left.query.plan, {}, false, false);
@@ -241,7 +241,7 @@ Result<void> QueryPlanner::join_on(const Join& join, Input& left, const Input& r
   return {};
 }
 
-// USING and NATURAL: columns of one name are equal, and are one column from then on.
+// USING and NATURAL: columns with the same name must be equal, and are merged into one.
 Result<void> QueryPlanner::merge_columns(const Join& join, const Input& left, const Input& right, Input& both,
                                          std::vector<ExpressionPtr>& conditions) const {
   std::vector<Identifier> names = join.using_columns;

@@ -14,7 +14,7 @@ namespace weir::sql {
 
 namespace {
 
-// Where SELECT shows the columns of `key`: all of them, or nothing.
+// The positions of the `key` columns in the select list, or nullopt unless all of them are selected.
 std::optional<std::vector<size_t>> visible_key(const std::vector<size_t>& key, std::span<const ExpressionPtr> columns) {
   std::vector<size_t> visible;
   for (const size_t column : key) {
@@ -60,7 +60,7 @@ Result<QueryPlanner::AdHocQuery> QueryPlanner::plan_ad_hoc(const SelectStatement
 }
 
 Result<Query> QueryPlanner::plan_subquery(const Select& query, Binder& around, OuterReferences& outer) {
-  constexpr size_t kNestingMax = 10;  // each level is planned twice when it looks at columns around it
+  constexpr size_t kNestingMax = 10;  // each correlated level is planned twice
   if (nesting_ == kNestingMax) {
     return text_.error_at(query.at, SqlState::kStatementTooComplex,
                           fmt::format("subqueries in expressions are nested more than {} levels deep", kNestingMax),
@@ -122,7 +122,7 @@ Result<Query> QueryPlanner::plan_select(const Select& query, QueryRole role) {
   Result<Query> planned = fail(ErrorCode::kInvalidArgument);
   const std::vector<columnar::Type>* const wanted = is_planner_v1() ? nullptr : std::exchange(wanted_, nullptr);
   const Result<void> with = plan_with(query);
-  if (wanted != nullptr) wanted_ = wanted;  // they are the types of this query's columns, not of those that WITH names
+  if (wanted != nullptr) wanted_ = wanted;  // the types apply to this query's columns, not to its WITH queries
   if (!with) {
     planned = fail(with.error());
   } else if (!query.parts.empty() || !query.rows.empty()) {
@@ -136,10 +136,10 @@ Result<Query> QueryPlanner::plan_select(const Select& query, QueryRole role) {
   return planned;
 }
 
-// The columns of the queries around, for each of whose values the query is asked.
+// Joins the domain, the distinct values of the outer columns, so that the subquery is evaluated for each of them.
 void QueryPlanner::add_domain(Input& input) const {
   if (outer_ == nullptr || outer_->domain == nullptr) return;
-  if (std::ranges::any_of(input.scope.columns, &ScopeColumn::is_outer)) return;  // a function behind FROM needed them
+  if (std::ranges::any_of(input.scope.columns, &ScopeColumn::is_outer)) return;  // already added for a function in FROM
   const size_t before = input.query.plan->schema->fields.size();
   input.query.plan = joined(input.query.plan, outer_->domain, {}, false, false);
   input.query.outer_columns = outer_->columns.size();
@@ -247,7 +247,7 @@ Result<void> QueryPlanner::check_order(const Select& query, QueryRole role) cons
                         "sort when querying the view, or add LIMIT to keep the top rows");
 }
 
-// DISTINCT, ORDER BY and LIMIT of what SELECT has computed.
+// Applies DISTINCT, ORDER BY and LIMIT to the select list.
 Result<Query> QueryPlanner::apply_distinct_and_limit(const Select& query, QueryRole role, Query result, const Items& items) {
   result.visible = items.visible;
   result.order = items.order;
@@ -278,7 +278,7 @@ Result<Query> QueryPlanner::apply_distinct_and_limit(const Select& query, QueryR
     result.is_single_row = false;
   }
   if (role != QueryRole::kView || result.visible == schema->fields.size()) return result;
-  // What only ORDER BY names is no column of a view.
+  // Drop the columns that only ORDER BY uses; they are not part of the view.
   std::vector<ExpressionPtr> columns = columns_of(*result.plan->schema);
   columns.resize(result.visible);
   std::vector<std::string> names;

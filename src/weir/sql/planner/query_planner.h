@@ -1,6 +1,6 @@
-// A query as a plan.
+// Plans a query: turns its syntax tree into a tree of streams::PlanNode.
 //
-// Errors   kInvalidArgument, at the place of what is wrong
+// Errors: kInvalidArgument, positioned at the invalid construct.
 #pragma once
 
 #include <set>
@@ -20,55 +20,55 @@ struct ResultOrder {
   friend bool operator==(const ResultOrder&, const ResultOrder&) = default;
 };
 
-// Its columns: those that are shown, those that only ORDER BY names, then those of the queries around it that it looked at.
+// A planned query. Its columns are the visible ones, then those used only by ORDER BY, then the outer columns that it refers to.
 struct Query {
   PlanPtr plan;
-  std::vector<size_t> key;  // columns that tell its rows apart; empty: all of them, or there is one row
-  bool is_keyed = false;    // false: rows come twice, or GROUP BY has columns that SELECT does not show
+  std::vector<size_t> key;  // the columns that identify a row; empty for all columns or a single row
+  bool is_keyed = false;    // false if rows can repeat, or if the select list omits a GROUP BY column
   size_t visible = 0;
   std::vector<ResultOrder> order = {};
-  size_t outer_columns = 0;             // how many of the queries around it
-  bool is_single_row = false;           // an aggregate over all rows: there is exactly one
-  std::vector<std::string> names = {};  // of the shown columns as SELECT gives them; those of the plan are unique
-  std::vector<bool> is_untyped = {};    // of the shown columns: a literal that can still be anything
+  size_t outer_columns = 0;             // the number of trailing outer columns
+  bool is_single_row = false;           // an aggregate without GROUP BY returns exactly one row
+  std::vector<std::string> names = {};  // of the visible columns, as selected; the plan's names are made unique
+  std::vector<bool> is_untyped = {};    // per visible column: whether it is an untyped literal
   bool has_ambiguous_null_key = false;  // a FULL JOIN may give two rows whose key columns are all NULL
 };
 
-// Columns of the query around, as a query within looks at them.
+// The columns of the enclosing query that a correlated subquery refers to.
 struct OuterReferences {
   struct Column {
     std::string relation;
     std::string name;
-    ExpressionPtr value;  // in terms of the query around
+    ExpressionPtr value;  // bound in the enclosing query
   };
   Binder* around = nullptr;
   std::vector<Column> columns;  // found so far
-  PlanPtr domain;               // their values, once all are known
+  PlanPtr domain;               // their distinct values; set after the first pass
 };
 
 class QueryPlanner {
  public:
   QueryPlanner(const SourceText& text, const Catalog& catalog) : text_(text), catalog_(catalog) {}
 
-  // Of a view: it has no order.
+  // Plans a stored query, whose result has no order.
   Result<Query> plan(const Select& query);
-  // What is asked once: order, LIMIT and OFFSET are for the reader.
+  // An ad hoc query. The caller applies the order, LIMIT and OFFSET.
   struct AdHocQuery {
     Query query;
-    streams::ScanRange part;  // of the topic that it reads, if it does
+    streams::ScanRange part;  // the range to scan, if the query reads a topic
     std::optional<uint64_t> limit;
     uint64_t offset = 0;
   };
   Result<AdHocQuery> plan_ad_hoc(const SelectStatement& statement);
-  // The objects that the queries so far name, each once.
+  // The objects that the queries planned so far refer to, without duplicates.
   const std::vector<std::string>& reads() const { return reads_; }
 
-  // For Stage. A query within a term of `around`; the columns of it that it looks at are added to `outer`.
+  // For ClausePlanner. Plans a subquery of an expression that `around` is binding, and adds its outer references to `outer`.
   Result<Query> plan_subquery(const Select& query, Binder& around, OuterReferences& outer);
   const SourceText& text() const { return text_; }
   const Catalog& catalog() const { return catalog_; }
   bool is_planner_v1() const { return catalog_.planner_version() == 1; }
-  // A name for a column that nobody typed, each time another.
+  // A unique name for a generated column. These names are part of the stored plan text.
   std::string fresh_name(std::string_view what);
 
  private:
@@ -78,17 +78,17 @@ class QueryPlanner {
   };
   struct Item {
     std::string name;
-    const Expr* expr = nullptr;  // null: column `column` of the input, from *
+    const Expr* expr = nullptr;  // null for input column `column`, expanded from *
     size_t column = 0;
     Span at;
-    std::optional<size_t> key = {};  // of GROUP BY, when that names the item
+    std::optional<size_t> key = {};  // the GROUP BY key that refers to this item
   };
-  // What SELECT computes: the items that are shown, then hidden ones.
+  // The select list: the visible items, then the hidden ones.
   struct Items {
     std::vector<Item> all;
     size_t visible = 0;
-    std::vector<ResultOrder> order;   // places in `all`
-    std::vector<size_t> distinct_on;  // likewise
+    std::vector<ResultOrder> order;   // indexes into `all`
+    std::vector<size_t> distinct_on;  // indexes into `all`
   };
   struct Limits {
     std::optional<uint64_t> limit;
@@ -136,22 +136,23 @@ class QueryPlanner {
   const Catalog& catalog_;
   AdHocQuery ad_hoc_;
   std::vector<std::string> reads_;
-  std::vector<std::pair<std::string_view, Input>> with_;  // queries that WITH names, the nearest last
-  const std::vector<columnar::Type>* wanted_ = nullptr;   // of the query that is planned next: what its untyped columns become
-  OuterReferences* outer_ = nullptr;                      // of the query that is planned; null: it may look at nothing around it
-  bool is_view_ = false;                                  // what is planned lasts
+  std::vector<std::pair<std::string_view, Input>> with_;  // the WITH queries in scope, innermost last
+  const std::vector<columnar::Type>* wanted_ = nullptr;   // the types for the untyped columns of the next query to plan
+  OuterReferences* outer_ = nullptr;                      // of the current subquery; null if outer references are not allowed
+  bool is_view_ = false;                                  // a stored query is being planned
   size_t names_ = 0;
-  size_t nesting_ = 0;  // queries in terms of one another
+  size_t nesting_ = 0;  // the depth of subqueries in expressions
 };
 
-// The columns of `plan` that go with event time: a source's own, or what is computed from it alone. One that changes while its
-// row stays (the greatest time of a group) does not: the row would have to leave a window that is closed.
+// The columns of `plan` that follow event time: a source's event time column, or a value computed from it alone. A column that
+// can change within a row, such as a group's latest time, does not qualify, because the row would have to leave a closed window.
 std::vector<size_t> event_times_of(const PlanNode& plan, const Catalog& catalog);
 
-// A length of time, in microseconds. Errors: no interval, months (their length differs), not above 0 unless `may_be_zero`.
+// Converts an interval to microseconds. Fails for another type, for months (their length varies), above 100 years, below zero,
+// and for zero unless `may_be_zero`.
 Result<int64_t> bind_duration(const SourceText& text, Span at, const columnar::Value& value, bool may_be_zero);
 
-// `name`, or with a number where `taken` has it already.
+// Returns `name`, with a numeric suffix if it is in `taken`, and adds the result to `taken`.
 std::string unique_name(const std::string& name, std::set<std::string>& taken);
 bool has_aggregate(const Expr& expr);
 std::vector<size_t> first_columns(size_t count);

@@ -1,4 +1,4 @@
-// UNION, INTERSECT, EXCEPT and VALUES; LIMIT of queries within others.
+// Plans UNION, INTERSECT, EXCEPT, VALUES, and the LIMIT of subqueries.
 #include <algorithm>
 #include <charconv>
 
@@ -33,7 +33,8 @@ PlanPtr distinct(PlanPtr plan) {
   return grouped(std::move(plan), columns_of(*schema), {}, field_names(*schema));
 }
 
-// The rows of `left` that `right` has too, or has not: both counted together by all of their columns.
+// The distinct rows of `left` that are in `right` (INTERSECT) or are not (EXCEPT). Both inputs are grouped together by all
+// columns.
 PlanPtr intersect_or_except(const PlanPtr& left, const PlanPtr& right, bool is_wanted_in_both) {
   const auto marked = [](const PlanPtr& plan, bool is_right) {
     std::vector<ExpressionPtr> columns = columns_of(*plan->schema);
@@ -71,7 +72,7 @@ PlanPtr intersect_or_except(const PlanPtr& left, const PlanPtr& right, bool is_w
 
 }  // namespace
 
-// The shown columns and those carried, each part's as the types that all have in common.
+// Each branch is reduced to its visible and outer columns, cast to the common types.
 Result<Query> QueryPlanner::plan_set_operation(const Select& query) {
   std::vector<Query> parts;
   for (const SetPart& part : query.parts) {
@@ -98,7 +99,7 @@ Result<Query> QueryPlanner::plan_set_operation(const Select& query) {
     if (!common) return text_.error_at(query.parts[1].at, common.error());
     types.push_back(*common);
   }
-  for (size_t i = 0; i < parts.size(); ++i) {  // NULL and 'text' become what the others are
+  for (size_t i = 0; i < parts.size(); ++i) {  // untyped literals take the types of the other branches
     if (std::ranges::find(parts[i].is_untyped, true) == parts[i].is_untyped.end()) continue;
     wanted_ = &types;
     WEIR_TRY(parts[i], plan_select(*query.parts[i].query, QueryRole::kNested));
@@ -123,7 +124,7 @@ Result<Query> QueryPlanner::plan_set_operation(const Select& query) {
     const SetPart& part = query.parts[i];
     WEIR_TRY(PlanPtr next, aligned(parts[i]));
     if (part.operation == SetOperation::kUnion) {
-      // Parts that only follow one another are one step, however many.
+      // Consecutive UNIONs become one step.
       const bool extends_union = all->kind == PlanNode::Kind::kUnion;
       std::vector<PlanPtr> inputs = extends_union ? all->inputs : std::vector{all};
       inputs.push_back(std::move(next));
@@ -146,7 +147,7 @@ Result<Query> QueryPlanner::plan_set_operation(const Select& query) {
   return result;
 }
 
-// VALUES: each column as an array, then a row for each element.
+// VALUES: builds one array per column and unnests them together.
 Result<Query> QueryPlanner::plan_values(const Select& query) {
   const Scope no_columns = Scope::empty();
   const size_t count = query.rows.front().size();
@@ -156,7 +157,7 @@ Result<Query> QueryPlanner::plan_values(const Select& query) {
   for (size_t column = 0; column < count; ++column) {
     std::vector<ExpressionPtr> values;
     for (const std::vector<ExprPtr>& row : query.rows) {
-      ClausePlanner clause_planner(*this, nullptr, false, "VALUES");  // for casts and functions of the catalog
+      ClausePlanner clause_planner(*this, nullptr, false, "VALUES");  // for catalog functions and casts
       WEIR_TRY(ExpressionPtr value, Binder(text_, no_columns, "VALUES", nullptr, &clause_planner).value(*row[column]));
       if (!clause_planner.is_empty())
         return text_.error_at(row[column]->at, SqlState::kFeatureNotSupported, "subqueries are not supported in VALUES",
@@ -193,7 +194,7 @@ Result<Query> QueryPlanner::plan_values(const Select& query) {
   return std::move(input.query);
 }
 
-// ORDER BY behind several queries takes the columns that they give.
+// The ORDER BY of a set operation or of VALUES can refer only to output columns.
 Result<Query> QueryPlanner::order_set_result(const Select& query, QueryRole role, Query result) {
   WEIR_CHECK(check_order(query, role));
   for (const OrderItem& by : query.order) {
@@ -227,7 +228,7 @@ Result<Query> QueryPlanner::order_set_result(const Select& query, QueryRole role
   return result;
 }
 
-// LIMIT and OFFSET: whole numbers that read no column. NULL is none.
+// LIMIT and OFFSET are constant integers. NULL is the same as omitting the clause.
 Result<QueryPlanner::Limits> QueryPlanner::limits(const Select& query) const {
   const auto count_of = [&](const ExprPtr& expr, std::string_view clause) -> Result<std::optional<uint64_t>> {
     if (expr == nullptr) return std::nullopt;

@@ -13,12 +13,12 @@ bool is_column(const Expr& expr, std::string_view name) {
   return expr.kind == Expr::Kind::kName && expr.words.back().text == name;
 }
 
-// Nothing when it reads a column, or is of another type.
+// Returns nullopt if `expr` reads a column or has another type.
 std::optional<int64_t> constant_of(const SourceText& text, const Expr& expr, TypeKind wanted) {
   const Scope no_columns = Scope::empty();
   const Result<ExpressionPtr> bound = Binder(text, no_columns, "WHERE").value(expr);
   if (!bound || (*bound)->parameter() != nullptr) return std::nullopt;
-  // A fraction would be rounded, and 10.5 to beyond itself.
+  // A fraction would be rounded, which could move the bound past matching rows.
   const TypeKind is = (*bound)->type().kind;
   if (wanted == TypeKind::kBigint && !columnar::is_integer(is)) return std::nullopt;
   const Result<ExpressionPtr> cast = columnar::make_cast(*bound, {wanted});
@@ -29,7 +29,7 @@ std::optional<int64_t> constant_of(const SourceText& text, const Expr& expr, Typ
 
 void raise(std::optional<int64_t>& bound, int64_t to) { bound = std::max(bound.value_or(to), to); }
 
-// `column` is at least `value`, or more.
+// Applies `column` >= `value`. This also covers >.
 void begin_at(const SourceText& text, const Expr& column, const Expr& value, streams::ScanRange& part) {
   if (is_column(column, "_offset")) {
     if (const std::optional<int64_t> offset = constant_of(text, value, TypeKind::kBigint))
@@ -41,7 +41,8 @@ void begin_at(const SourceText& text, const Expr& column, const Expr& value, str
   }
 }
 
-// `column` is below `value`, or perhaps the same. Times have no such end: a later record may be an older one.
+// Applies `column` < `value`, or <= if `is_included`. Timestamps give no upper bound, because a later record may have an earlier
+// timestamp.
 void end_at(const SourceText& text, const Expr& column, const Expr& value, bool is_included, streams::ScanRange& part) {
   if (!is_column(column, "_offset")) return;
   const std::optional<int64_t> offset = constant_of(text, value, TypeKind::kBigint);

@@ -1,4 +1,4 @@
-// Which part of a topic can hold what a query asks for. Pure.
+// Derives from a WHERE clause the range of a topic that a query must scan. Pure.
 #pragma once
 
 #include "weir/sql/binder/binder.h"
@@ -6,7 +6,7 @@
 
 namespace weir::sql {
 
-// From conditions of WHERE on _partition, _offset and _timestamp that all must be true. What cannot be told asks for everything.
+// Uses the conjuncts on _partition, _offset and _timestamp. Any other condition leaves the range unrestricted.
 streams::ScanRange scan_range_of(const SourceText& text, const Expr& where);
 
 }  // namespace weir::sql
