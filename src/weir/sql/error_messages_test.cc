@@ -320,14 +320,14 @@ std::string unmarked(std::string_view marked) {
 }
 
 // Property: each row above gives its summary, position and hint. Fails if a mistake is detected later or loses its hint.
-TEST(SqlMistakes, are_shown_where_they_are) {
+TEST(SqlErrorMessages, have_position_and_hint) {
   for (const Mistake& mistake : kMistakes) {
     EXPECT_EQ(error_of(unmarked(mistake.text)), expected_message(mistake.text, mistake.summary, mistake.hint));
   }
 }
 
 // Property: each error has a SQLSTATE, and its summary, hint and position as separate fields.
-TEST(SqlMistakes, have_fields) {
+TEST(SqlErrorMessages, have_fields) {
   Catalog shop;
   ASSERT_TRUE(prepare(kShop, shop));
   for (const Mistake& mistake : kMistakes) {

@@ -63,7 +63,7 @@ TEST(SqlManual, statements_can_be_prepared) {
 }
 
 // Property: errors and EXPLAIN match the manual. Fails if their wording changes.
-TEST(SqlManual, errors_and_plans_look_like_this) {
+TEST(SqlManual, errors_and_plans_match) {
   Catalog catalog = objects_of_the_manual();
   for (const ManualExample& example : examples("error")) {
     const auto prepared = prepare(example.text, catalog);
@@ -90,7 +90,7 @@ std::vector<std::string> quoted_in(const std::string& line) {
 }
 
 // Property: each example in the function table returns the result next to it.
-TEST(SqlManual, functions_give_what_the_table_says) {
+TEST(SqlManual, function_examples_match) {
   Catalog catalog = objects_of_the_manual();
   bool is_inside = false;
   size_t rows = 0;

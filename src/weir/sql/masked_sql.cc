@@ -24,7 +24,7 @@ class Masker {
  private:
   void skip(size_t bytes) { rest_.remove_prefix(std::min(bytes, rest_.size())); }
   // Skips past the next `end`, or to the end of the text if it does not occur.
-  void skip_behind(std::string_view end, size_t from) {
+  void skip_past(std::string_view end, size_t from) {
     const size_t at = rest_.find(end, from);
     skip(at == std::string_view::npos ? rest_.size() : at + end.size());
   }
@@ -33,7 +33,7 @@ class Masker {
   void step() {
     const char c = rest_.front();
     if (rest_.starts_with("--") || rest_.starts_with("/*")) {
-      rest_.starts_with("--") ? skip(rest_.find_first_of("\n\r")) : skip_behind("*/", 2);
+      rest_.starts_with("--") ? skip(rest_.find_first_of("\n\r")) : skip_past("*/", 2);
       return add_space();
     }
     if (c == '\'') return mask_text(false);
@@ -80,7 +80,7 @@ class Masker {
     const std::string_view name = tag.substr(1, tag.size() - 2);
     if (!std::ranges::all_of(name, is_word) || (!name.empty() && std::isdigit(static_cast<unsigned char>(name.front())) != 0))
       return false;
-    skip_behind(tag, tag.size());
+    skip_past(tag, tag.size());
     out_ += kMask;
     return true;
   }

@@ -7,7 +7,7 @@ namespace {
 
 // Property: string literals are masked in every form of quoting, even if unterminated, and identifiers are kept. Fails if a
 // password in a statement reaches the audit log.
-TEST(MaskedSql, keeps_names_alone) {
+TEST(MaskedSql, masks_strings_and_keeps_identifiers) {
   EXPECT_EQ(masked_sql("CREATE ALERT \"it's\"\n  WITH (token = 'can''ary', u='x')"),
             "CREATE ALERT \"it's\" WITH (token = '...', u='...')");
   EXPECT_EQ(masked_sql("SELECT E'a\\'canary' , e'canary'"), "SELECT '...' , '...'");
@@ -21,7 +21,7 @@ TEST(MaskedSql, keeps_names_alone) {
 }
 
 // Property: DDL is recognized however it is written, and nothing else is. Fails if a change bypasses the audit log.
-TEST(MaskedSql, knows_definitions) {
+TEST(MaskedSql, recognizes_ddl) {
   const std::string long_query = "SELECT '" + std::string(size_t{3} << 20, 'x') + "';";
   EXPECT_TRUE(defines_objects(long_query + long_query + "DROP VIEW v"));
   for (const char* const sql :

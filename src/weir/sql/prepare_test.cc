@@ -59,7 +59,7 @@ TEST(SqlPrepare, plans_of_the_shop) {
 }
 
 // Property: the clauses outside the queries are preserved.
-TEST(SqlPrepare, parts_of_the_shop) {
+TEST(SqlPrepare, clauses_of_the_shop) {
   Catalog catalog;
   const auto prepared = prepare(shop_file(), catalog);
   ASSERT_TRUE(prepared) << prepared.error().message();
@@ -89,7 +89,7 @@ Catalog shop() {
 }
 
 // Property: without KEY and GROUP BY, all columns form the key of an alert. Fails if only the first matching record ever fires.
-TEST(SqlAlerts, rows_are_told_apart) {
+TEST(SqlAlerts, default_key_identifies_rows) {
   Catalog catalog = shop();
   const auto key_of = [&](std::string_view query) {
     const auto prepared = prepare(fmt::format("CREATE ALERT a AS {}", query), catalog);
@@ -126,7 +126,7 @@ TEST(SqlQueries, order_and_limits) {
 
 // Property: without ORDER BY, records are returned in partition and offset order. Fails if rows are sorted by their values, or if
 // an aggregate gets an order.
-TEST(SqlQueries, records_come_in_their_order) {
+TEST(SqlQueries, records_are_in_offset_order) {
   Catalog catalog;
   ASSERT_TRUE(prepare("CREATE SOURCE events (a int, b int) WITH (topic = 'e', format = 'json')", catalog));
   const auto order_of = [&](std::string_view sql) {
@@ -146,7 +146,7 @@ TEST(SqlQueries, records_come_in_their_order) {
 
 // Property: the scan skips only records that WHERE excludes. Fails if a bound is taken from one side of OR, or is rounded past
 // matching rows.
-TEST(SqlQueries, conditions_on_a_topic_s_columns_say_which_part_is_read) {
+TEST(SqlQueries, conditions_limit_the_scan_range) {
   Catalog catalog;
   ASSERT_TRUE(prepare("CREATE SOURCE events (a int) WITH (topic = 'e', format = 'json')", catalog));
   const auto part_of = [&](std::string_view where) {
@@ -167,7 +167,7 @@ TEST(SqlQueries, conditions_on_a_topic_s_columns_say_which_part_is_read) {
 }
 
 // Property: the topics of a text are found without a catalog. Fails if a topic in a subquery is missed.
-TEST(SqlQueries, topics_are_found_before_anything_is_known_of_them) {
+TEST(SqlQueries, outline_finds_topics_without_a_catalog) {
   const Outline inner = outline_of("WITH a AS (SELECT * FROM topics.shop.events) SELECT * FROM a, topics.\"My-topic\"");
   EXPECT_THAT(inner.topics, ElementsAre("topics.shop.events", "topics.My-topic"));
   EXPECT_TRUE(outline_of("SELECT 1 FROM (SELECT * FROM topics.\"My-topic\") AS x").has_query);
@@ -178,7 +178,7 @@ TEST(SqlQueries, topics_are_found_before_anything_is_known_of_them) {
 }
 
 // Property: a parameter's type is inferred from its use, as in PostgreSQL, because drivers send it in that type's binary format.
-TEST(SqlQueries, parameters_are_what_their_use_says) {
+TEST(SqlQueries, parameter_types_are_inferred) {
   Catalog catalog = shop();
   std::vector<columnar::Type> types(5);
   const auto prepared = prepare("SELECT $1, $2::date FROM events WHERE user_id = $3 AND event LIKE $4 LIMIT $5", catalog, &types);

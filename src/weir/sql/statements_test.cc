@@ -49,7 +49,7 @@ std::string error(std::string_view text, Catalog& catalog) {
 }
 
 // Property: equivalent spellings of a query give the same plan text, which decides whether stored state is kept.
-TEST(SqlStatements, the_same_meaning_is_the_same_plan) {
+TEST(SqlStatements, equivalent_queries_have_the_same_plan) {
   const std::string one =
       plan("SELECT lower(product) AS p, count(*) AS n FROM events WHERE quantity > 1 AND event = 'view' GROUP BY lower(product)");
   EXPECT_THAT(one, HasSubstr("group by lower(product) AS p: count(*) AS n"));
@@ -70,7 +70,7 @@ TEST(SqlStatements, the_same_meaning_is_the_same_plan) {
 }
 
 // Property: a condition is pushed down as far as its semantics allow, and no further.
-TEST(SqlStatements, conditions_move_down) {
+TEST(SqlStatements, conditions_are_pushed_down) {
   EXPECT_EQ(plan("SELECT user_id, count(*) AS n FROM events GROUP BY user_id HAVING user_id > 5 AND count(*) > 1"),
             "select user_id, n where (n > 1)\n"
             "  group by user_id: count(*) AS n; state grows with the number of user_id, for ever\n"
@@ -89,7 +89,7 @@ TEST(SqlStatements, conditions_move_down) {
 
 // Property: relations are joined on equalities, in whatever order they are listed. Fails if a cross product is built although a
 // third relation connects the two.
-TEST(SqlStatements, joins_begin_where_columns_are_equal) {
+TEST(SqlStatements, join_order_avoids_cross_products) {
   const std::string wanted =
       plan("SELECT a.items FROM carts a JOIN events e ON e.user_id = a.user_id JOIN big b ON b.items = e.quantity");
   const std::string listed =
@@ -123,7 +123,7 @@ TEST(SqlStatements, windows_need_event_time) {
 }
 
 // Property: a byte order mark, CRLF line endings and empty statements are accepted, and line numbers stay correct.
-TEST(SqlStatements, text_as_editors_write_it) {
+TEST(SqlStatements, byte_order_mark_and_crlf) {
   Catalog catalog = small_shop();
   const auto prepared =
       prepare("\xef\xbb\xbf-- made on Windows\r\nCREATE VIEW a AS SELECT product FROM events;\r\n\r\n;SHOW VIEWS;\r\n", catalog);
@@ -146,7 +146,7 @@ TEST(SqlStatements, all_or_nothing) {
 }
 
 // Property: dependents are dropped first, and an object with dependents is dropped only with CASCADE.
-TEST(SqlStatements, drops_readers_first) {
+TEST(SqlStatements, drops_dependents_first) {
   Catalog catalog = small_shop();
   EXPECT_THAT(error("DROP MATERIALIZED VIEW carts", catalog), HasSubstr("because view big depends on it"));
   const auto prepared = prepare("DROP SOURCE IF EXISTS events, nothing CASCADE; DROP VIEW IF EXISTS big", catalog);
@@ -158,7 +158,7 @@ TEST(SqlStatements, drops_readers_first) {
 }
 
 // Property: the dependents of a replaced view use the new definition, or the replacement is rejected.
-TEST(SqlStatements, readers_follow_a_replaced_view) {
+TEST(SqlStatements, dependents_follow_a_replaced_view) {
   Catalog catalog = small_shop();
   EXPECT_THAT(
       error("CREATE OR REPLACE MATERIALIZED VIEW carts AS SELECT user_id, count(*) AS n FROM events GROUP BY user_id", catalog),
@@ -174,7 +174,7 @@ TEST(SqlStatements, readers_follow_a_replaced_view) {
 }
 
 // Property: IF NOT EXISTS leaves an existing object unchanged.
-TEST(SqlStatements, created_once_if_asked) {
+TEST(SqlStatements, if_not_exists_keeps_the_object) {
   Catalog catalog = small_shop();
   const auto prepared = prepare("CREATE VIEW IF NOT EXISTS big AS SELECT product FROM events", catalog);
   ASSERT_TRUE(prepared) << prepared.error().message();

@@ -11,6 +11,7 @@ namespace weir::sql {
 Result<ExpressionPtr> cast_for_assignment(const SourceText& text, Span at, ExpressionPtr value, const columnar::Field& column);
 
 // Evaluates the DEFAULT expression `default_text` with the time, user and budget of the statement in `statement_text`.
-Result<columnar::Value> default_value(const std::string& default_text, const columnar::Field& column, const SourceText& inner);
+Result<columnar::Value> default_value(const std::string& default_text, const columnar::Field& column,
+                                      const SourceText& statement_text);
 
 }  // namespace weir::sql

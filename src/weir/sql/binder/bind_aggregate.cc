@@ -278,21 +278,21 @@ Result<ExpressionPtr> Binder::variance(const Expr& expr) {
   WEIR_TRY(const ExpressionPtr sum, add("sum", value));
   WEIR_TRY(const ExpressionPtr squares, sum_of_squares(expr, value, filter));
   WEIR_TRY(const ExpressionPtr wide, columnar::make_cast(count, {kind}));
-  const bool is_whole = name.text.ends_with("_pop");
+  const bool is_population = name.text.ends_with("_pop");
   const auto apply = [&](std::string_view sign, ExpressionPtr a, ExpressionPtr b) {
     return call(expr, name.at, sign, {std::move(a), std::move(b)});
   };
   WEIR_TRY(ExpressionPtr left, apply("*", wide, squares));
   WEIR_TRY(ExpressionPtr right, apply("*", sum, sum));
-  WEIR_TRY(const ExpressionPtr squares_apart, apply("-", std::move(left), std::move(right)));
-  WEIR_TRY(ExpressionPtr others, apply("-", wide, number(is_whole ? 0 : 1)));
-  WEIR_TRY(ExpressionPtr below, apply("*", wide, std::move(others)));
-  WEIR_TRY(ExpressionPtr result, apply("/", squares_apart, std::move(below)));
+  WEIR_TRY(const ExpressionPtr numerator, apply("-", std::move(left), std::move(right)));
+  WEIR_TRY(ExpressionPtr others, apply("-", wide, number(is_population ? 0 : 1)));
+  WEIR_TRY(ExpressionPtr denominator, apply("*", wide, std::move(others)));
+  WEIR_TRY(ExpressionPtr result, apply("/", numerator, std::move(denominator)));
   if (name.text.starts_with("std")) {
     WEIR_TRY(result, call(expr, name.at, "sqrt", {std::move(result)}));
   }
-  WEIR_TRY(const ExpressionPtr has_enough, apply(">", std::move(count), number(is_whole ? 0 : 1)));
-  WEIR_TRY(ExpressionPtr is_same, apply("=", squares_apart, number(0)));  // a numeric 0 then has no fractional digits
+  WEIR_TRY(const ExpressionPtr has_enough, apply(">", std::move(count), number(is_population ? 0 : 1)));
+  WEIR_TRY(ExpressionPtr is_same, apply("=", numerator, number(0)));  // a numeric 0 then has no fractional digits
   WEIR_TRY(is_same, apply("and", has_enough, std::move(is_same)));
   return locate_error(expr, name.at,
                       columnar::make_case({{std::move(is_same), number(0)}, {has_enough, std::move(result)}}, nullptr));

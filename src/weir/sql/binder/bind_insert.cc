@@ -78,7 +78,7 @@ Result<std::vector<size_t>> targets_of(const StatementContext& context, const In
 }
 
 // Output column `i` of a query. A string constant is treated as untyped, so that '2026-03-29' can be assigned to a date column.
-ExpressionPtr given(const streams::PlanNode& query, size_t i) {
+ExpressionPtr output_value(const streams::PlanNode& query, size_t i) {
   const bool is_constant = query.kind == streams::PlanNode::Kind::kMap && query.columns[i]->literal() != nullptr;
   if (!is_constant) return column_of(*query.schema, i);
   columnar::Value value = *query.columns[i]->literal();
@@ -124,11 +124,12 @@ Result<ExpressionPtr> cast_for_assignment(const SourceText& text, Span at, Expre
   return result;
 }
 
-Result<columnar::Value> default_value(const std::string& default_text, const columnar::Field& column, const SourceText& inner) {
+Result<columnar::Value> default_value(const std::string& default_text, const columnar::Field& column,
+                                      const SourceText& statement_text) {
   if (default_text.empty()) return columnar::Value{column.type, {}};
   const std::string query = "SELECT " + default_text;
-  SourceText text(query, nullptr, inner.now(), inner.user());
-  text.set_budget(inner.budget());
+  SourceText text(query, nullptr, statement_text.now(), statement_text.user());
+  text.set_budget(statement_text.budget());
   WEIR_TRY(const std::optional<Statement> statement, parse_first_statement(text));
   const Expr& expr = *std::get<SelectStatement>(statement->what).query.items.at(0).value;
   const Scope no_columns = Scope::empty();
@@ -161,7 +162,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const InsertSta
     for (columnar::Value& value : others) insert.columns.push_back(columnar::make_literal(std::move(value)));
     for (size_t i = 0; i < query.names.size(); ++i) {
       WEIR_TRY(insert.columns[targets[i]],
-               cast_for_assignment(text, statement.query->query.at, given(*query.plan, i), schema.fields[targets[i]]));
+               cast_for_assignment(text, statement.query->query.at, output_value(*query.plan, i), schema.fields[targets[i]]));
     }
     insert.query = std::move(query);
     return Prepared{"INSERT", std::move(insert), false, std::move(inner.reads)};
@@ -229,7 +230,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const UpdateSta
   for (size_t i = 0; i < declared; ++i) rows.columns.push_back(column_of(found, set.size() + i));
   for (size_t i = 0; i < set.size(); ++i) {
     const Span at = statement.query.query.items[i].value->at;
-    WEIR_TRY(rows.columns[set[i]], cast_for_assignment(text, at, given(*rows.query->plan, i), schema.fields[set[i]]));
+    WEIR_TRY(rows.columns[set[i]], cast_for_assignment(text, at, output_value(*rows.query->plan, i), schema.fields[set[i]]));
   }
   return Prepared{statement.is_deletion ? "DELETE" : "UPDATE", std::move(rows), false, std::move(inner.reads)};
 }

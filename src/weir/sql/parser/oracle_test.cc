@@ -164,7 +164,7 @@ TEST(SqlOracle, operators_bind_as_in_postgresql) {
 }
 
 // Property: clauses are parsed as in PostgreSQL. Fails if a valid name is mistaken for the start of a clause.
-TEST(SqlOracle, clauses_are_read_as_in_postgresql) {
+TEST(SqlOracle, clauses_are_parsed_as_in_postgresql) {
   for (const std::string query : {
            "SELECT *, e.* FROM events e",
            "SELECT DISTINCT a x, b AS \"select\" FROM events AS e WHERE a GROUP BY 1, x, lower(b) HAVING count(*) > 1",
@@ -189,7 +189,7 @@ TEST(SqlOracle, clauses_are_read_as_in_postgresql) {
 }
 
 // Property: a word is a keyword exactly where it is one in PostgreSQL. Fails if keywords.cc lacks a word or has an extra one.
-TEST(SqlOracle, words_are_names_where_postgresql_takes_them) {
+TEST(SqlOracle, keywords_match_postgresql) {
   for (const std::string_view word :
        {"all",     "and",     "any",       "array",   "as",       "asc",      "between",  "bigint",    "binary",    "bit",
         "both",    "case",    "cast",      "char",    "check",    "coalesce", "collate",  "column",    "create",    "cross",
@@ -244,7 +244,7 @@ class RandomExprs {
 };
 
 // Property: Weir parses a random expression as PostgreSQL does, and rejects it if PostgreSQL does.
-TEST(SqlOracle, random_terms_are_read_as_in_postgresql) {
+TEST(SqlOracle, random_expressions_are_parsed_as_in_postgresql) {
   size_t read = 0;
   for (uint64_t seed = 0; seed < 4000; ++seed) {
     const std::string query = fmt::format("SELECT {} FROM t", RandomExprs(seed).expr(1 + static_cast<int>(seed % 4)));

@@ -111,7 +111,7 @@ TEST(SystemTables, relations_of_the_catalog) {
 }
 
 // Property: OIDs are unique, and a relation keeps its OID when others are created or dropped. Fails if OIDs come from a counter.
-TEST(SystemTables, numbers_stay) {
+TEST(SystemTables, oids_are_stable) {
   const Catalog few = catalog_of(kObjects);
   std::string more(kObjects);
   for (int i = 0; i < 300; ++i) more += "CREATE VIEW a" + std::to_string(i) + " AS SELECT user_id FROM events;";

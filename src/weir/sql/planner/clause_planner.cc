@@ -32,7 +32,7 @@ std::unexpected<Error> outer_reference_in_on(const SourceText& text, Span at) {
 
 Result<ExpressionPtr> ClausePlanner::outer_column(const Expr& name) {
   if (outer_ == nullptr) return nullptr;
-  Result<ExpressionPtr> found = outer_->around->bind_operand(name);
+  Result<ExpressionPtr> found = outer_->enclosing->bind_operand(name);
   if (!found) return nullptr;
   if ((*found)->literal() != nullptr) return found;  // from a query further out that is in its first pass
   // In the second pass, the scope has the outer columns. They are joined to the result of FROM, so ON cannot see them.

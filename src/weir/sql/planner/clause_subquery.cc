@@ -60,18 +60,18 @@ std::vector<ExpressionPtr> outer_columns_of(const Query& query) {
 PlanPtr ClausePlanner::attach(PlanPtr plan, const PlanPtr& outer_rows, const std::vector<ExpressionPtr>& by,
                               Subquery& subquery) const {
   Query& query = subquery.query;
-  std::vector<ExpressionPtr> around;
-  for (const OuterReferences::Column& column : subquery.outer.columns) around.push_back(column.value->substitute(by));
+  std::vector<ExpressionPtr> outer_values;
+  for (const OuterReferences::Column& column : subquery.outer.columns) outer_values.push_back(column.value->substitute(by));
   if (!subquery.domain.empty()) {
     std::vector<std::string> names;
     for (const columnar::Field& field : subquery.outer.domain->schema->fields) names.push_back(field.name);
-    query.plan = with_leaf(query.plan, subquery.domain, grouped(outer_rows, around, {}, std::move(names)));
+    query.plan = with_leaf(query.plan, subquery.domain, grouped(outer_rows, outer_values, {}, std::move(names)));
   }
   // In the grouped results below, the outer columns come first.
   std::vector<JoinKey> keys;
   const std::vector<ExpressionPtr> outer_columns = outer_columns_of(query);
-  for (size_t i = 0; i < around.size(); ++i) {
-    keys.push_back({.left = around[i],
+  for (size_t i = 0; i < outer_values.size(); ++i) {
+    keys.push_back({.left = outer_values[i],
                     .right = columnar::make_column(i, outer_columns[i]->type(), outer_columns[i]->text()),
                     .is_null_a_value = true});
   }
@@ -120,7 +120,7 @@ PlanPtr ClausePlanner::attach_in(PlanPtr plan, Subquery& subquery, const std::ve
   for (size_t i = 0; i < each.size(); ++i) names.push_back(planner_.fresh_name("outer"));
   std::vector<std::string> more_names = names;
   const size_t outer_columns = each.size();
-  const std::vector<ExpressionPtr> around = each;
+  const std::vector<ExpressionPtr> outer_values = each;
   each.push_back(subquery.right);
   names.push_back(planner_.fresh_name("found"));
   const PlanPtr values = grouped(query.plan, std::move(each), {}, std::move(names));
@@ -137,7 +137,7 @@ PlanPtr ClausePlanner::attach_in(PlanPtr plan, Subquery& subquery, const std::ve
   more_names.push_back(planner_.fresh_name("rows"));
   more_names.push_back(planner_.fresh_name("values"));
   for (size_t i = 0; i < outer_columns; ++i) more_names[i] = planner_.fresh_name("outer");
-  const PlanPtr counts = grouped(query.plan, around, {count_of(nullptr), count_of(subquery.right)}, std::move(more_names));
+  const PlanPtr counts = grouped(query.plan, outer_values, {count_of(nullptr), count_of(subquery.right)}, std::move(more_names));
   const size_t between = plan->schema->fields.size();
   plan = joined(plan, counts, keys, true, false);
   const ExpressionPtr none = columnar::make_literal({{TypeKind::kBigint}, int64_t{0}});

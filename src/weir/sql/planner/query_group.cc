@@ -16,9 +16,9 @@ using columnar::AggregateKind;
 
 // A key can be a position in the select list, an output column name or an expression.
 Result<void> QueryPlanner::add_keys(const Select& query, const Scope& scope, Items& items, Grouping& grouping,
-                                    BindContext& around) {
+                                    BindContext& context) {
   constexpr size_t kKeysMax = 1600;
-  Binder binder(text_, scope, "GROUP BY", nullptr, &around);
+  Binder binder(text_, scope, "GROUP BY", nullptr, &context);
   for (const ExprPtr& expr : query.group_by) {
     Item* item = nullptr;
     if (expr->kind == Expr::Kind::kNumber) {

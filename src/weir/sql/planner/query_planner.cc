@@ -59,14 +59,14 @@ Result<QueryPlanner::AdHocQuery> QueryPlanner::plan_ad_hoc(const SelectStatement
   return std::move(ad_hoc_);
 }
 
-Result<Query> QueryPlanner::plan_subquery(const Select& query, Binder& around, OuterReferences& outer) {
+Result<Query> QueryPlanner::plan_subquery(const Select& query, Binder& enclosing, OuterReferences& outer) {
   constexpr size_t kNestingMax = 10;  // each correlated level is planned twice
   if (nesting_ == kNestingMax) {
     return text_.error_at(query.at, SqlState::kStatementTooComplex,
                           fmt::format("subqueries in expressions are nested more than {} levels deep", kNestingMax),
                           "move the inner query to a view");
   }
-  outer.around = &around;
+  outer.enclosing = &enclosing;
   OuterReferences* const before = std::exchange(outer_, &outer);
   ++nesting_;
   Result<Query> planned = plan_select(query, QueryRole::kNested);

@@ -41,7 +41,7 @@ struct OuterReferences {
     std::string name;
     ExpressionPtr value;  // bound in the enclosing query
   };
-  Binder* around = nullptr;
+  Binder* enclosing = nullptr;
   std::vector<Column> columns;  // found so far
   PlanPtr domain;               // their distinct values; set after the first pass
 };
@@ -63,8 +63,8 @@ class QueryPlanner {
   // The objects that the queries planned so far refer to, without duplicates.
   const std::vector<std::string>& reads() const { return reads_; }
 
-  // For ClausePlanner. Plans a subquery of an expression that `around` is binding, and adds its outer references to `outer`.
-  Result<Query> plan_subquery(const Select& query, Binder& around, OuterReferences& outer);
+  // For ClausePlanner. Plans a subquery of an expression that `enclosing` is binding, and adds its outer references to `outer`.
+  Result<Query> plan_subquery(const Select& query, Binder& enclosing, OuterReferences& outer);
   const SourceText& text() const { return text_; }
   const Catalog& catalog() const { return catalog_; }
   bool is_planner_v1() const { return catalog_.planner_version() == 1; }
@@ -111,7 +111,7 @@ class QueryPlanner {
   void add_offset_order(const Select& query, const Scope& scope, Items& items) const;
   // query_group.cc
   Result<Query> grouped_query(const Select& query, const Input& input, Items items);
-  Result<void> add_keys(const Select& query, const Scope& scope, Items& items, Grouping& grouping, BindContext& around);
+  Result<void> add_keys(const Select& query, const Scope& scope, Items& items, Grouping& grouping, BindContext& context);
   PlanPtr with_empty_groups(PlanPtr group, const Grouping& grouping) const;
   // query_set.cc
   Result<Query> plan_set_operation(const Select& query);
