@@ -55,7 +55,7 @@ class Catalog {
   // The user who sees this catalog: current_user.
   const std::string& user() const { return user_; }
   void set_user(std::string name) { user_ = std::move(name); }
-  // Of the ad hoc statement that is being prepared. Null for stored objects.
+  // The session of the ad hoc statement that is being prepared. Null for stored objects.
   const std::shared_ptr<SessionContext>& session() const { return session_; }
   void set_session(std::shared_ptr<SessionContext> session) { session_ = std::move(session); }
 

@@ -318,7 +318,7 @@ Result<ExpressionPtr> Binder::percentile(const Expr& expr) {
   WEIR_TRY(ExpressionPtr all, collect_values(expr, std::move(value), std::move(by), false));
   std::vector<ExpressionPtr> arguments = {std::move(all)};
   if (wanted == 1) {
-    in_aggregate_ = false;  // the fraction is one value for the group: it may read grouped columns only
+    in_aggregate_ = false;  // the fraction is evaluated once per group, so it can read only grouped columns
     WEIR_TRY(ExpressionPtr part, bind(*expr.operands[0]));
     arguments.push_back(std::move(part));
   }

@@ -87,7 +87,7 @@ class Binder {
     size_t column;
   };
 
-  // bind_term.cc
+  // bind_expr.cc
   Result<ExpressionPtr> bind(const Expr& expr);
   Result<ExpressionPtr> bind_node(const Expr& expr);
   Result<ExpressionPtr> name(const Expr& expr);

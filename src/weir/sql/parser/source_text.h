@@ -58,7 +58,7 @@ class SourceText {
 
 // The error's message without the quoted line and the hint.
 std::string summary_of(const Error& error);
-// For an error in another text than the client's statement, such as a stored view's.
+// Removes the position from an error in a text that the client did not send, such as the definition of a stored view.
 Error without_position(const Error& error);
 
 }  // namespace weir::sql

@@ -65,12 +65,12 @@ class ClausePlanner final : public BindContext {
   static bool has_same_window(const Window& a, const Window& b);
   ExpressionPtr placeholder(const columnar::Type& type, std::string text, Slot slot) const;
   Result<void> bind_in(const Expr& expr, Binder& binder, Subquery& subquery) const;
-  // stage_nested.cc
+  // clause_subquery.cc
   // `outer_rows` is a plan with the leading columns of `plan` and at least its rows.
   PlanPtr attach(PlanPtr plan, const PlanPtr& outer_rows, const std::vector<ExpressionPtr>& by, Subquery& subquery) const;
   PlanPtr attach_in(PlanPtr plan, Subquery& subquery, const std::vector<streams::JoinKey>& keys,
                     const std::vector<ExpressionPtr>& by) const;
-  // stage_window.cc
+  // clause_window.cc
   Result<void> bind_function(const Expr& expr, Binder& binder, Window& window) const;
   PlanPtr rank(PlanPtr plan, const std::vector<ExpressionPtr>& by, const std::vector<size_t>& outer_columns,
                std::vector<Window*> windows);

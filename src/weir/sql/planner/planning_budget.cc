@@ -99,7 +99,7 @@ Result<void> check_expression(const SourceText& text, Span at, const columnar::E
 Result<void> check_plan(const SourceText& text, Span at, const PlanNode& plan, std::span<const ExpressionPtr> conditions) {
   if (text.budget() == nullptr) return {};
   WEIR_TRY(const uint64_t work, checked_work(text, at, plan, conditions));
-  return spend_work(text, at, work / 4);  // most walks look at few of the columns
+  return spend_work(text, at, work / 4);  // most walks visit few of the columns
 }
 
 Result<PlanPtr> checked_simplified(const SourceText& text, Span at, const PlanPtr& plan) {

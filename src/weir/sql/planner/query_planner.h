@@ -96,7 +96,7 @@ class QueryPlanner {
   };
   enum class QueryRole : uint8_t { kNested, kView, kAdHoc };
 
-  // query.cc
+  // query_planner.cc
   Result<Query> plan_select(const Select& query, QueryRole role);
   Result<void> plan_with(const Select& query);
   Result<Query> plan_body(const Select& query, QueryRole role);
