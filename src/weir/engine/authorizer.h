@@ -1,6 +1,8 @@
-// Who may do what with topics and SQL objects: an object is allowed as a topic of its name is.
+// The interface through which the engine checks ACLs. An SQL object is authorized like a topic of the same name.
 //
-// Implemented by node over the broker's rules (auth/access_control.h), which live on another shard. Shard    the engine's.
+// Owner: node, which implements it over the broker's ACLs (auth/access_control.h) on another shard.
+//
+// Shard: called on the engine's shard.
 #pragma once
 
 #include <optional>
@@ -15,7 +17,7 @@ namespace weir::engine {
 struct RequiredPrivilege {
   auth::Permission right;
   std::string name;  // of a topic or an object
-  // What the person named, where that alone leads to `name`; empty: it is `name` itself.
+  // The object that the user named, if `name` is reached only through it. Empty if the user named `name` itself.
   std::string through = {};
   friend bool operator==(const RequiredPrivilege&, const RequiredPrivilege&) = default;
 };
@@ -23,15 +25,15 @@ struct RequiredPrivilege {
 class Authorizer {
  public:
   virtual ~Authorizer() = default;
-  // One answer for each need.
+  // Returns one result for each element of `required`.
   virtual runtime::Task<std::vector<bool>> are_allowed(auth::Caller caller, std::vector<RequiredPrivilege> required) = 0;
-  // As Gate::user_id.
+  // See auth::AccessControl::user_id.
   virtual runtime::Task<std::optional<Uuid>> user_id(auth::Principal user) = 0;
-  // Whether he may decide what others may.
+  // Whether the caller may alter the cluster, and therefore manage the permissions of other users.
   virtual runtime::Task<bool> may_alter_cluster(auth::Caller caller) = 0;
 };
 
-// This process itself, and its owner: may everything.
+// The caller for this process and its owner, to which everything is allowed.
 inline auth::Caller internal_caller() { return {.who = {}, .host = {}, .is_owner = true}; }
 
 }  // namespace weir::engine

@@ -1,4 +1,4 @@
-// Readers of any job wait for one number: it grows whenever something that they see has changed.
+// A counter that readers of all jobs wait on. It is incremented whenever anything visible to readers changes.
 #pragma once
 
 #include <cstdint>

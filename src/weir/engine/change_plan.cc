@@ -6,10 +6,10 @@
 namespace weir::engine {
 namespace {
 
-// Of an alert's plan with the views of its job inlined. A larger alert follows those views instead.
+// The maximum size of an alert's plan with the views of its job inlined. A larger alert follows those views instead.
 constexpr size_t kInlinedStepsMax = 100'000;
 
-// The result signature that the current planner gives these statements; that of `part` if it rejects them.
+// The result signature that the current planner gives these statements, or that of `dataflow` if the planner rejects them.
 std::string current_signature(const DataflowDefinition& dataflow, PlanRecipe recipe) {
   for (StoredStatement& statement : recipe.statements) statement.planner = sql::kPlannerVersion;
   const Result<DataflowDefinition> planned = plan_recipe(dataflow.name, recipe);
@@ -56,10 +56,10 @@ class ChangePlanner {
     entry.recipe = std::move(*recipe);
   }
 
-  // None: the part must be rebuilt.
+  // Returns nullopt if the dataflow must be rebuilt.
   std::optional<PlanRecipe> recipe_that_keeps_state(const ObjectEntry& old, const ObjectEntry& entry) const {
     const DataflowDefinition* const running = before_.dataflow(old.name);
-    // An invalid part that can be planned again continues from its state, unless its statement changes.
+    // An invalid dataflow that can be planned again continues from its state, unless its statement changes.
     if (running == nullptr) return old.sql == entry.sql ? std::optional(old.recipe) : std::nullopt;
     if (reads_rebuilt_view_of_own_job(old)) return std::nullopt;
     if (old.recipe.not_inlined && is_too_large(entry.name, *old.recipe.not_inlined)) return std::nullopt;
@@ -84,8 +84,8 @@ class ChangePlanner {
     });
   }
 
-  // Parts that the text does not name stay with their former neighbours. They never join the job of a view that another
-  // statement created: there they would see the history of that view.
+  // Dataflows that the text does not name stay with the other members of their former job. They never join the job of a view that
+  // another statement created, because they would see the history of that view there.
   uint64_t new_job_for(const ObjectEntry& entry, const ObjectEntry* old) {
     const bool is_stated = old == nullptr || stated_.contains(entry.name);
     const uint64_t group = is_stated ? 0 : old->job;
@@ -130,7 +130,7 @@ class ChangePlanner {
   const Names& stated_;
   const int64_t now_us_;
   ChangePlan plan_;
-  std::map<uint64_t, uint64_t> new_jobs_;  // by the former job of their parts; 0: the job of the text
+  std::map<uint64_t, uint64_t> new_jobs_;  // by former job; key 0 is the job of the text
 };
 
 }  // namespace

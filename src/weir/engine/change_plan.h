@@ -1,9 +1,9 @@
-// Decides what a change of the statements means for the stored state: which parts keep it, and which start in a new job. Pure.
+// Decides which dataflows keep their stored state after a DDL change, and which start in a new job. Pure.
 //
-// Rules   - a part keeps its state if it computes the same rows as before; if necessary it keeps its old plan too (PlanRecipe)
-//         - a part is rebuilt with a view that it reads in the same job. One that follows a view of another job keeps its state
-//           and receives the difference, unless that view's columns or key change
-//         - the new parts of one text share a job. An alert recomputes the views of its own job and follows all others
+// - A dataflow keeps its state if it computes the same rows as before. If necessary, it keeps its old plan too (PlanRecipe).
+// - A dataflow is rebuilt together with any view that it reads in the same job. A dataflow that follows a view of another job
+//   keeps its state and receives the difference, unless the columns or the key of that view change.
+// - The new dataflows of one SQL text share a job. An alert recomputes the views of its own job and follows all others.
 #pragma once
 
 #include <vector>
@@ -16,7 +16,7 @@ namespace weir::engine {
 
 struct ChangePlan {
   Objects next;
-  Names fresh;                        // parts that start without state
+  Names fresh;                        // dataflows that start without state
   std::vector<ObjectChange> changes;  // of the objects that the text names or affects
 };
 

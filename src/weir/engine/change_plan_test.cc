@@ -14,7 +14,7 @@ using testing::IsEmpty;
 
 class ChangePlanTest : public testing::Test {
  protected:
-  // Returns the parts that start without state. The objects go through their stored form, as at a restart.
+  // Returns the dataflows that start without state. The objects are serialized and parsed again, as in a restart.
   Names execute(const std::string& sql, const std::string& unit = "", const std::string& user = "") {
     Remainder rest = without_unit(objects_, unit, user, sql::outline_of(sql).creates);
     const auto prepared = sql::prepare(sql, rest.catalog);
@@ -51,7 +51,7 @@ TEST_F(ChangePlanTest, a_new_column_rebuilds_only_its_readers) {
               ElementsAre("everything", "sums"));
 }
 
-// Property: a replaced view takes the readers of its own job along. A follower keeps its state unless the columns change, and
+// Property: replacing a view rebuilds its readers in the same job. A follower keeps its state unless the columns change, and
 // never joins the view's job, where an alert would see the view's history.
 TEST_F(ChangePlanTest, followers_survive_a_replacement) {
   execute(sales_source() + kSums + "CREATE MATERIALIZED VIEW beside AS SELECT max(v) FROM sums");
@@ -75,7 +75,7 @@ TEST_F(ChangePlanTest, an_alert_recomputes_the_view_of_its_text) {
   EXPECT_EQ(objects_.dataflow("high")->sources.size(), 1U);
 }
 
-// Property: a paused view leaves its job with its readers, and the new job gets the state of the old one.
+// Property: a paused view and its readers move to a new job, which gets the state of the old job.
 TEST_F(ChangePlanTest, a_paused_view_is_split_off) {
   execute(sales_source() + kSums +
           "CREATE MATERIALIZED VIEW best AS SELECT max(v) FROM sums; CREATE MATERIALIZED VIEW other AS SELECT count(*) FROM s");

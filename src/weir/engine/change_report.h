@@ -1,4 +1,4 @@
-// Tells the user what a DDL text does beyond its command tags: the list of changes, and warnings. Pure.
+// Reports the effects of a DDL text beyond its command tags: the list of changes, and warnings. Pure.
 #pragma once
 
 #include <vector>
@@ -8,7 +8,7 @@
 
 namespace weir::engine {
 
-// `results` has one entry for each of `prepared`; an empty list gets one.
+// `results` has one entry for each element of `prepared`. If it is empty, one entry is added.
 void report_change(const ChangePlan& plan, const std::vector<sql::Prepared>& prepared, const ExecuteOptions& options,
                    std::vector<StatementResult>& results);
 

@@ -1,10 +1,11 @@
-// Which node of a cluster has which SQL object, told from the records in which every node writes down its own.
+// Tracks which node of a cluster owns each SQL object name, from the claim records that the nodes write. Pure.
 //
-// Format   a record for each node and name. Key: the node's number, a slash, the name: "2/orders_per_user". Value: JSON
-//          {"kind":"materialized view","address":"localhost:9195"}; none: that node has it no more
-// Holds    - of two nodes with one name the one whose record came first has it
-//          - a node that writes a name again keeps its place, unless the object is of another kind now
-// Pure.
+// Format: one record per node and name. The key is the node ID, a slash and the name: "2/orders_per_user". The value is JSON,
+// {"kind":"materialized view","address":"localhost:9195"}. A tombstone releases the claim.
+//
+// Invariants:
+// - If two nodes claim the same name, the claim with the lower offset wins.
+// - A repeated claim keeps its original offset, unless the kind of the object has changed.
 #pragma once
 
 #include <map>
@@ -21,18 +22,18 @@ namespace weir::engine {
 
 struct ClaimedObject {
   std::string name;
-  std::string kind;     // as ObjectEntry has it
-  std::string address;  // where the node answers SQL; empty: nowhere
+  std::string kind;     // as in ObjectEntry
+  std::string address;  // the node's SQL listener; empty if it has none
   friend bool operator==(const ClaimedObject&, const ClaimedObject&) = default;
 };
 
 struct Claim {
   BrokerId node;
   ClaimedObject object;
-  Offset since;  // of the record that counts
+  Offset since;  // the offset that decides precedence
 };
 
-// Declarations keep nothing: any node may have its own of the same name.
+// Declarations (sources, tables and plain views) have no state, so several nodes may declare the same name.
 bool is_declaration(std::string_view kind);
 
 class Claims {
@@ -40,27 +41,27 @@ class Claims {
   static std::string key_of(BrokerId node, std::string_view name);
   static std::string value_of(const ClaimedObject& object);
 
-  // In the order of their offsets. What is no claim is passed over.
+  // Records must be applied in offset order. Records that are not valid claims are ignored.
   void apply(Offset offset, std::string_view key, std::optional<std::string_view> value);
 
   const Claim* find(BrokerId node, std::string_view name) const;
   std::vector<ClaimedObject> all_of(BrokerId node) const;
-  // The first claim to `name` by another than `self` of `nodes`. Null: nobody has it.
+  // The earliest claim to `name` by a member of `nodes` other than `self`, or null.
   const Claim* elsewhere(std::string_view name, BrokerId self, const std::set<BrokerId>& nodes) const;
-  // What keeps `self` from having an object of this name and kind.
+  // The claim that prevents `self` from having an object of this name and kind, or null.
   const Claim* conflict(std::string_view name, std::string_view kind, BrokerId self, const std::set<BrokerId>& nodes) const;
-  // The names that `self` lacks and others have, each with the sentence for who asks for it here.
+  // The names that only other nodes have, each with the message that redirects a client to that node.
   std::map<std::string, std::string, std::less<>> redirects(BrokerId self, const std::set<BrokerId>& nodes) const;
 
  private:
   std::map<std::string, std::map<BrokerId, Claim>, std::less<>> by_name_;
 };
 
-// `the materialized view "sales" belongs to node 2: ask there, localhost:9195`
+// `materialized view "sales" belongs to node 2; connect to that node at localhost:9195`
 std::string redirect_message(const Claim& claim);
 
-// `error` of SQL that names what does not exist here, with the directions in the place of that sentence and of its hint; the line
-// and the caret stay. Any other error as it is.
+// If `error` reports an undefined relation that another node has, replaces its summary and hint with the redirect and keeps the
+// quoted line and caret. Returns any other error unchanged.
 Error redirected(const Error& error, const std::map<std::string, std::string, std::less<>>& redirects);
 
 }  // namespace weir::engine

@@ -15,14 +15,14 @@ constexpr BrokerId kTwo{2};
 constexpr BrokerId kThree{3};
 const std::set<BrokerId> kAll{kOne, kTwo, kThree};
 
-// The topic, as nodes write it.
+// Simulates the claims topic.
 class ClaimsTest : public testing::Test {
  protected:
   void has(BrokerId node, const std::string& name, const std::string& kind) {
     claims_.apply(next(), Claims::key_of(node, name), Claims::value_of({name, kind, "localhost:9095"}));
   }
   void release(BrokerId node, const std::string& name) { claims_.apply(next(), Claims::key_of(node, name), std::nullopt); }
-  // Who keeps `self` from having it: a node's number, 0 for nobody.
+  // The ID of the node whose claim conflicts with that of `self`, or 0.
   int32_t conflict(BrokerId self, const std::string& name, const std::string& kind = "materialized view") const {
     const Claim* const claim = claims_.conflict(name, kind, self, kAll);
     return claim == nullptr ? 0 : claim->node.value();
@@ -34,8 +34,8 @@ class ClaimsTest : public testing::Test {
   Offset next_{0};
 };
 
-// Property: every node names the same owner of a name, the one that wrote first. Fails when who writes later, or writes again,
-// takes the name, or when both let it go.
+// Property: all nodes agree that the first claim to a name wins. Fails if a later or repeated claim takes the name, or if both
+// nodes give it up.
 TEST_F(ClaimsTest, the_first_claim_wins) {
   has(kTwo, "sales", "materialized view");
   has(kOne, "sales", "materialized view");
@@ -48,19 +48,19 @@ TEST_F(ClaimsTest, the_first_claim_wins) {
   EXPECT_EQ(conflict(kThree, "sales"), 1);
 }
 
-// Property: declarations may be made at each node; what keeps state has its name alone. Fails when a table that is declared twice
-// is refused, or when a view comes to stand beside a table of its name.
+// Property: every node may declare the same name, but an object with state has its name exclusively. Fails if a table that is
+// declared twice is rejected, or if a view can share its name with a table.
 TEST_F(ClaimsTest, declarations_share_a_name) {
   has(kOne, "notes", "table");
   EXPECT_EQ(conflict(kTwo, "notes", "table"), 0);
   EXPECT_EQ(conflict(kTwo, "notes", "source"), 0);
   EXPECT_EQ(conflict(kTwo, "notes", "alert"), 1);
   has(kTwo, "notes", "table");
-  has(kOne, "notes", "sink");  // it is another object now, and came later
+  has(kOne, "notes", "sink");  // a different kind counts as a new, later claim
   EXPECT_EQ(conflict(kOne, "notes", "sink"), 2);
 }
 
-// Property: a node that was removed from the cluster keeps no name from the others. Fails when its views block theirs for ever.
+// Property: the claims of a node that was removed from the cluster are ignored. Fails if they block those names forever.
 TEST_F(ClaimsTest, claims_of_a_removed_node_are_ignored) {
   has(kThree, "sales", "sink");
   EXPECT_NE(claims_.elsewhere("sales", kOne, kAll), nullptr);
@@ -69,7 +69,7 @@ TEST_F(ClaimsTest, claims_of_a_removed_node_are_ignored) {
   EXPECT_TRUE(claims_.redirects(kOne, {kOne, kTwo}).empty());
 }
 
-// Property: names may hold anything, and records that are no claims change nothing. Fails when a slash in a name cuts it.
+// Property: names may contain any character, and malformed records are ignored. Fails if a slash in a name truncates it.
 TEST_F(ClaimsTest, accepts_any_name_and_ignores_malformed_records) {
   has(kOne, "a/b \"c\"", "view");
   claims_.apply(next(), "", "x");
@@ -80,7 +80,7 @@ TEST_F(ClaimsTest, accepts_any_name_and_ignores_malformed_records) {
   EXPECT_THAT(claims_.all_of(kOne), testing::ElementsAre(ClaimedObject{"a/b \"c\"", "view", "localhost:9095"}));
 }
 
-// Property: who asks the wrong node hears which is the right one. Fails when the sentence lacks the node or its address.
+// Property: a client of the wrong node is redirected to the right one. Fails if the message lacks the node or its address.
 TEST_F(ClaimsTest, redirects_name_the_node_and_its_address) {
   has(kTwo, "sales", "materialized view");
   has(kTwo, "notes", "table");
@@ -91,7 +91,7 @@ TEST_F(ClaimsTest, redirects_name_the_node_and_its_address) {
   EXPECT_THAT(claims_.redirects(kThree, kAll).at("notes"), testing::HasSubstr("or create the table on this node too"));
 }
 
-// Property: an error of SQL keeps its place in the text, and loses the advice that was meant for a mistyped name.
+// Property: a redirected SQL error keeps its position and drops the spelling hint.
 TEST(ClaimsErrors, a_redirected_error_keeps_its_position) {
   const std::map<std::string, std::string, std::less<>> redirects{{"sales", "it belongs to node 2"}};
   const auto error_of = [&](std::string_view text) {

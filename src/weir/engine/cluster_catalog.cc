@@ -23,7 +23,7 @@ std::unexpected<Error> claims_unavailable(const Error& error) {
                           kClaimsTopic, error.describe()));
 }
 
-// The records of the topic that lie before `end`.
+// Applies the records of the topic up to offset `end`.
 Task<Result<void>> take_claims(client::Consumer* consumer, runtime::Executor* executor, Offset end, client::Patience patience,
                                Claims* into) {
   const std::string topic(kClaimsTopic);
@@ -69,7 +69,7 @@ Task<Result<void>> ClusterCatalog::refresh(client::Patience patience) {
   co_return done;
 }
 
-// All of it each time: it holds little, and nothing has to be remembered of a topic that may be made anew.
+// Reads the whole topic each time. It is small, and no state has to survive a recreation of the topic.
 Task<Result<void>> ClusterCatalog::read(client::Patience patience) {
   const std::string topic(kClaimsTopic);
   WEIR_CO_TRY(const std::vector<client::TopicPtr> existing, co_await cluster_.refresh({topic}, patience));
@@ -115,7 +115,7 @@ Task<Result<void>> ClusterCatalog::write(std::vector<Change> changes, client::Pa
   }
   co_await producer.close();
   WEIR_CO_CHECK(outcome);
-  // Another leader may need a moment before it shows them.
+  // After a leader change, the records may take a moment to become visible.
   for (int attempt = 0;; ++attempt) {
     WEIR_CO_CHECK(co_await read(patience));
     const auto is_known = [&](const Change& change) {
@@ -153,16 +153,16 @@ Task<Result<void>> ClusterCatalog::claim(std::vector<ClaimedObject> objects, cli
   if (!has_any() || objects.empty()) co_return Result<void>();
   WEIR_CO_CHECK(co_await refresh(patience));
   WEIR_CO_CHECK(check_free(objects));
-  is_published_ = false;  // until the objects are there
+  is_published_ = false;  // until the objects have been created
   const Result<void> written = co_await write(missing(objects), patience);
   if (!written) co_return claims_unavailable(written.error());
-  co_return check_free(objects);  // somebody may have been quicker
+  co_return check_free(objects);  // another node may have claimed a name first
 }
 
 Task<Result<void>> ClusterCatalog::publish(std::vector<ClaimedObject> present, client::Patience patience) {
   if (is_published()) co_return Result<void>();
   const bool is_first = !has_read_;
-  if (is_first) WEIR_CO_CHECK(co_await refresh(patience));  // else nobody but this node has changed what it has
+  if (is_first) WEIR_CO_CHECK(co_await refresh(patience));  // otherwise our claims are known: only we write them
   std::vector<Change> changes = missing(present);
   for (const ClaimedObject& old : claims_.all_of(membership_->node)) {
     if (std::ranges::find(present, old.name, &ClaimedObject::name) == present.end()) changes.push_back({old.name, std::nullopt});

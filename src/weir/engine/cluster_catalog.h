@@ -1,10 +1,17 @@
-// What this node and the others of its cluster tell each other of their SQL objects, through one compacted topic.
+// Shares the names of SQL objects between the nodes of a cluster, through one compacted topic.
 //
-// Owner    the engine, which changes objects one statement at a time. Shard    the engine's.
-// Format   claims.h; partition 0 of kClaimsTopic, which is made with the first object of a cluster of several nodes
-// Holds    - a node alone neither makes the topic nor asks for it
-//          - what is known is as old as the last look()
-// Errors   kInvalidArgument: another node has the name; kUnavailable: the topic cannot be read or written in time, with why
+// Owner: ClusterNames. The engine changes objects one statement at a time.
+//
+// Shard: the engine's.
+//
+// Format: see claims.h. The records are in partition 0 of kClaimsTopic, which is created with the first object of a cluster that
+// has several nodes.
+//
+// Invariants:
+// - A single node neither creates nor reads the topic.
+// - The claims of other nodes are as of the last read of the topic; nothing follows it.
+//
+// Errors: 42P07 if another node has the name; kUnavailable, with the cause, if the topic cannot be read or written in time.
 #pragma once
 
 #include <optional>
@@ -26,33 +33,33 @@ inline constexpr std::string_view kClaimsTopic = kSqlObjectsTopic;
 
 class ClusterCatalog {
  public:
-  // `home` none: the engine stands alone whatever the cluster is.
+  // Without `membership`, the engine is standalone and ignores other nodes.
   ClusterCatalog(runtime::Environment& environment, client::Cluster& cluster, std::optional<ClusterMembership> membership);
 
   void set_nodes(std::set<BrokerId> nodes);
   bool has_any() const { return membership_ && membership_->nodes.size() > 1; }
 
-  // Learns what every node has now.
+  // Reads the current claims of all nodes.
   Task<Result<void>> refresh(client::Patience patience);
-  // Takes the names, all or none.
+  // Claims the names, and fails if another node has any of them.
   Task<Result<void>> claim(std::vector<ClaimedObject> objects, client::Patience patience);
-  // Makes the topic say that this node has `present`, and nothing else.
+  // Updates the topic so that the claims of this node are exactly `present`.
   Task<Result<void>> publish(std::vector<ClaimedObject> present, client::Patience patience);
-  // False: the topic may say something else, as after a start, after a change, and when other nodes came.
+  // False if the topic may be out of date: after a start, after a change, and after the set of nodes has changed.
   bool is_published() const { return is_published_ || !has_any(); }
   void mark_stale() { is_published_ = false; }
 
-  // Names that only others have, each with the sentence that says who.
+  // The names that only other nodes have, each with its redirect message.
   std::map<std::string, std::string, std::less<>> redirects() const;
   std::string address() const { return membership_ ? membership_->address : ""; }
 
  private:
   struct Change {
     std::string name;
-    std::optional<std::string> value;  // none: the claim ends
+    std::optional<std::string> value;  // nullopt releases the claim
   };
   Task<Result<void>> read(client::Patience patience);
-  // Resolves when all are stored and known here.
+  // Resolves when all changes are stored and have been read back.
   Task<Result<void>> write(std::vector<Change> changes, client::Patience patience);
   Result<void> check_free(const std::vector<ClaimedObject>& objects) const;
   std::vector<Change> missing(const std::vector<ClaimedObject>& objects) const;
@@ -61,7 +68,7 @@ class ClusterCatalog {
   client::Cluster& cluster_;
   std::optional<ClusterMembership> membership_;
   Claims claims_;
-  bool has_read_ = false;  // since the start, or since other nodes came
+  bool has_read_ = false;  // since the start, or since the set of nodes changed
   bool is_published_ = false;
 };
 

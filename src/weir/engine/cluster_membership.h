@@ -1,4 +1,4 @@
-// A node of a cluster, as its engine must know it.
+// The identity of a node and the members of its cluster, as the engine needs them.
 #pragma once
 
 #include <set>
@@ -10,8 +10,8 @@ namespace weir::engine {
 
 struct ClusterMembership {
   BrokerId node;
-  std::string address;       // where it answers SQL; empty: nowhere
-  std::set<BrokerId> nodes;  // all that are registered with the cluster, this one among them
+  std::string address;       // the node's SQL listener; empty if it has none
+  std::set<BrokerId> nodes;  // all registered nodes, including this one
 };
 
 }  // namespace weir::engine

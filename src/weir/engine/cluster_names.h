@@ -1,6 +1,6 @@
-// The object names that the nodes of a cluster share: claims them, announces them, and redirects callers to their node.
+// Manages the object names that the nodes of a cluster share: claims them, announces them, and redirects callers to their node.
 //
-// Owner    Engine, on its shard. claim() and announce() are called under the DDL lock.
+// Owner: Engine, on its shard. claim() and announce() are called under the DDL lock.
 #pragma once
 
 #include <map>
@@ -14,7 +14,7 @@ namespace weir::engine {
 
 class ClusterNames {
  public:
-  // Name -> the message that says which node has it.
+  // Maps a name to the message that identifies the node that has it.
   using Redirects = std::map<std::string, std::string, std::less<>>;
 
   ClusterNames(EngineContext& context, const ObjectStore& store, Privileges& privileges)
@@ -26,7 +26,7 @@ class ClusterNames {
   void set_nodes(std::set<BrokerId> nodes) { cluster_catalog_.set_nodes(std::move(nodes)); }
   bool has_other_nodes() const { return cluster_catalog_.has_any(); }
 
-  // sql::prepare. If it fails on a name that another node has, the error names that node.
+  // Calls sql::prepare. If that fails on a name that another node has, the error names that node.
   Task<Result<std::vector<sql::Prepared>>> prepare(std::string_view sql, sql::Catalog* catalog, const auth::Caller* caller,
                                                    std::vector<columnar::Type>* parameters = nullptr,
                                                    columnar::TimestampUs now = 0);
@@ -39,7 +39,7 @@ class ClusterNames {
   bool is_announcement_due() const {
     return !cluster_catalog_.is_published() && context_.env.executor.now() >= next_announcement_;
   }
-  // Tells the other nodes which objects exist here, unless they know already.
+  // Publishes the objects of this node, unless the published claims are up to date.
   Task<Result<void>> announce(Duration time_max, runtime::StopToken stopping);
 
  private:

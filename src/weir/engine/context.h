@@ -1,4 +1,4 @@
-// The services that all parts of the engine share. Owned by Engine; used on the engine's shard only.
+// The services that all components of the engine share. Owned by Engine; used on the engine's shard only.
 #pragma once
 
 #include "weir/engine/change_notifier.h"

@@ -9,7 +9,7 @@ namespace weir::engine {
 namespace {
 
 constexpr size_t kFetchedBytesMax = size_t{1} << 20;
-// Rows that are computed before the client asks for them: at most this much, and at most this share of the query's limit.
+// Limits on the rows that are computed ahead of the client: an absolute size, and a share of the query's memory limit.
 constexpr uint64_t kReadyBytesMax = uint64_t{2} << 20;
 constexpr uint64_t kReadyShare = 8;
 
@@ -27,7 +27,7 @@ Cursor::Cursor(runtime::Environment& env, PreparedQueries queries, streams::Memo
   control_.cancel_on(queries_.request->stop.token());
 }
 
-// A cursor that is stopped for the budget frees its memory without waiting for its client. One that still runs does so in end().
+// A cursor that is stopped by the budget frees its memory without waiting for its client. If it is still running, end() does so.
 void Cursor::on_stop() {
   if (has_ended_.is_set()) run_.discard();
   run_.notify();
@@ -54,7 +54,7 @@ Task<Result<FoundRows>> Cursor::fetch(Duration patience) {
   if (!ended_) co_return fail(ended_.error());
   FoundRows found{.columns = run_.rows().schema(), .batches = {}, .warning = {}, .progress = {run_.records(), run_.behind()}};
   size_t bytes = 0;
-  // Rows without columns take no memory here, but do as text.
+  // Rows without columns use no memory here, but do once they are formatted.
   for (size_t rows = 0; !withholds_rows() && bytes + rows < kFetchedBytesMax;) {
     std::optional<columnar::Batch> batch = run_.take();
     if (!batch) break;

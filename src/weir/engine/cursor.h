@@ -1,8 +1,9 @@
-// A query whose rows are fetched piece by piece while it runs; it waits when they are not.
+// A running query whose rows are fetched incrementally. The query waits while its rows are not fetched.
 //
-// Owner    the engine. Shard    the engine's.
-// Order    the engine runs query() in the background and tells end(); fetch() as long as there is more; close() before it is
-// destroyed
+// Owner: QueryService, which runs query() in the background and calls end() with the outcome. Call fetch() until the result is
+// complete, and close() before destruction.
+//
+// Shard: the engine's.
 #pragma once
 
 #include "weir/engine/found_rows.h"
@@ -14,7 +15,7 @@ namespace weir::engine {
 
 class Cursor {
  public:
-  // `questions` are of one query.
+  // `queries` holds exactly one SELECT.
   Cursor(runtime::Environment& env, PreparedQueries queries, streams::MemoryLimits limits, bool prefers_log_order);
 
   const PreparedQueries& queries() const { return queries_; }
@@ -22,9 +23,9 @@ class Cursor {
   QueryControl& control() { return control_; }
   // Whether fetch() has been called at most once.
   bool is_first_fetch() const { return fetches_ <= 1; }
-  // What `run` came to.
+  // Records the outcome of the query.
   void end(Result<void> ended);
-  // Rows as soon as there are some, or it is over, or after `patience`.
+  // Resolves as soon as rows are ready, the query has ended, or `patience` has passed.
   Task<Result<FoundRows>> fetch(Duration patience);
   Task<void> close();
 

@@ -18,14 +18,14 @@
 namespace weir::engine {
 namespace {
 
-constexpr Duration kTopicTimeMax = 30s;  // for a topic to be made
+constexpr Duration kTopicTimeMax = 30s;  // for creating a topic
 constexpr Duration kAnnounceTimeMax = 5s;
 constexpr Duration kOffsetsTimeMax = 10s;
 constexpr Duration kOwnerCheck = 1s;
 constexpr std::string_view kRedactedPause =
-    "paused: its owner lacks a required permission";  // for users caller may not see what it reads
+    "paused: its owner lacks a required permission";  // for users who may not see the object's inputs
 
-// What a statement writes rows to.
+// The topic of the table or sink that a statement creates.
 std::optional<RowTopic> topic_of(const sql::Prepared& prepared) {
   if (const auto* const sink = std::get_if<sql::CreateSink>(&prepared.what))
     return RowTopic{.name = sink->sink.topic, .has_key = sink->sink.key.has_value(), .partitions = sink->partitions};
@@ -49,7 +49,7 @@ Result<void> check_new_alerts(const ChangePlan& plan, const Objects& before) {
   return {};
 }
 
-// Of a statement that replaces a sink whose keys cannot be deleted from the topic. Empty otherwise.
+// The warning for a statement that replaces a sink whose keys cannot be deleted from the topic. Empty otherwise.
 std::string old_keys_warning(const sql::Prepared& prepared, const ChangePlan& plan, const JobManager& jobs) {
   const auto* const create = std::get_if<sql::CreateSink>(&prepared.what);
   if (create == nullptr) return "";
@@ -75,8 +75,8 @@ Task<bool> has_lost_records(client::Cluster* cluster, std::string topic, client:
       std::ranges::any_of(*starts, [](const client::PartitionOffset& start) { return start.offset.value() > 0; });
 }
 
-// An error that somebody gets although all was well as far as he can see: it is about what he may not see. That a name is taken
-// he may know, since he may make such names.
+// Redacts an error that occurs only against the full catalog, because it concerns objects that the caller may not see. A
+// duplicate name is still reported: the caller is allowed to create that name.
 Error without_names(const Error& error) {
   if (error.sql_state() == SqlState::kDuplicateTable) return error;
   return {ErrorCode::kTopicAuthorizationFailed,
@@ -99,7 +99,7 @@ Task<Result<void>> DdlExecutor::create_topics(CheckedText* text) {
   co_return Result<void>();
 }
 
-// All that can be said against the text, and of it, without telling of what `who` may not see.
+// Prepares and authorizes the text against the catalog that the caller may see, so that no error reveals a hidden object.
 Task<Result<std::vector<sql::Prepared>>> DdlExecutor::check_change(const std::string* sql, const Remainder* rest,
                                                                    const auth::Caller* caller) {
   sql::Catalog known = co_await privileges_.catalog_for(caller);
@@ -187,7 +187,7 @@ Task<void> DdlExecutor::mark_lost_records(ChangePlan* plan) {
   for (ObjectChange& change : plan->changes) {
     const DataflowDefinition* const dataflow = plan->next.dataflow(change.name);
     if (change.action != ObjectChange::Action::kRebuilt || dataflow == nullptr) continue;
-    // An alert or a sink that only passes records on needs no history.
+    // An alert or a sink that only forwards records needs no history.
     if (!dataflow->is_view() && streams::is_append_only(*dataflow->plan())) continue;
     for (const streams::SourceDefinition& source : dataflow->sources) {
       if (!has_lost.contains(source.topic))
@@ -233,7 +233,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute(std::string sql,
                                                                 const auth::Caller* caller) {
   WEIR_CO_CHECK(co_await lock_.acquire(context_.env.executor, 1, Deadline::never(), context_.stop.token()));
   auto results = co_await execute_locked(std::move(sql), std::move(options), caller);
-  // Dropped names are released before the response. If the other nodes cannot be told now, maintain() retries.
+  // Dropped names are released before the response. If the announcement fails, maintain() retries it.
   (void)co_await names_.announce(kAnnounceTimeMax, context_.stop.token());
   lock_.release();
   co_return results;

@@ -1,7 +1,8 @@
 // Executes statements that create, change and drop objects, one at a time.
 //
-// Owner       Engine, on its shard.
-// Invariants  - the objects and the set of jobs change only under this class's lock, the DDL lock
+// Owner: Engine, on its shard.
+//
+// Invariants: the objects and the set of jobs change only under this class's lock, the DDL lock.
 #pragma once
 
 #include <string>
@@ -22,8 +23,8 @@ class DdlExecutor {
       : context_(context), store_(store), privileges_(privileges), names_(names), jobs_(jobs) {}
 
   Task<Result<std::vector<StatementResult>>> execute(std::string sql, ExecuteOptions options, const auth::Caller* caller);
-  // Periodic work under the DDL lock: supervision of jobs, announcements, the owners' permissions. Skipped while the lock is
-  // held.
+  // Periodic work under the DDL lock: supervises jobs, announces names and checks the permissions of owners. Skipped while the
+  // lock is held.
   Task<void> maintain(runtime::StopToken stopping);
   // Waits for the current change and blocks all later ones.
   Task<void> close();

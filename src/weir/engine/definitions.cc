@@ -53,7 +53,7 @@ std::string schema_text(const columnar::Schema& schema) {
   return text;
 }
 
-// How a source reads its topic, apart from the list of columns.
+// The options with which a source reads its topic, without the list of columns.
 std::string source_options_text(const streams::SourceDefinition& source) {
   std::string text = fmt::format("\nsource {} of {} delay {} unit {} time {}{}", source.name, source.topic, source.delay_us,
                                  static_cast<int>(source.time_unit),
@@ -63,7 +63,7 @@ std::string source_options_text(const streams::SourceDefinition& source) {
   return text;
 }
 
-// Everything that determines a part's rows, except its sources.
+// Everything that determines a dataflow's rows, except its sources.
 std::string dataflow_text(const DataflowDefinition& dataflow) {
   std::string text = streams::text_of(*dataflow.plan()) + schema_text(*dataflow.plan()->schema);
   if (const auto* const alert = std::get_if<alert::Definition>(&dataflow.what)) {

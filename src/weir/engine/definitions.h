@@ -1,4 +1,4 @@
-// What each job must run, derived from the prepared statements. Pure.
+// The definitions of sources and dataflows, derived from prepared statements. Pure.
 #pragma once
 
 #include <map>
@@ -20,20 +20,20 @@ namespace weir::engine {
 struct DataflowDefinition {
   std::string name;
   std::variant<streams::ViewDefinition, alert::Definition, streams::SinkDefinition> what;
-  std::vector<streams::SourceDefinition> sources = {};  // that its plan reads, sorted by name
-  std::vector<streams::ViewLayout> views = {};          // whose changes its plan follows, sorted by name
+  std::vector<streams::SourceDefinition> sources = {};  // the sources that the plan reads, sorted by name
+  std::vector<streams::ViewLayout> views = {};          // the views that the plan follows, sorted by name
 
   const streams::PlanPtr& plan() const;
   bool is_alert() const { return std::holds_alternative<alert::Definition>(what); }
   bool is_view() const { return std::holds_alternative<streams::ViewDefinition>(what); }
 };
 
-// Equal for two parts if either can continue from the stored state of the other.
+// Equal for two dataflows if either can continue from the stored state of the other.
 std::string state_signature(const DataflowDefinition& dataflow);
-// Equal for two parts that compute the same rows. Columns of a source that a part does not read are ignored.
+// Equal for two dataflows that compute the same rows. Source columns that a dataflow does not read are ignored.
 std::string result_signature(const DataflowDefinition& dataflow);
 
-// Everything that a list of statements defines.
+// The sources and dataflows that a list of statements defines.
 class Definitions {
  public:
   void add(const sql::Prepared& prepared);

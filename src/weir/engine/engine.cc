@@ -13,7 +13,7 @@
 namespace weir::engine {
 namespace {
 
-// How often it looks whether what was built beside older objects has caught up with them.
+// The interval of maintenance, which among other things checks whether replacement views have caught up.
 constexpr Duration kReplacementCheck = 200ms;
 
 void redact(alert::Firing& firing, const VisibleObjects& visible) {

@@ -1,14 +1,21 @@
-// The SQL objects that live: sources, views, alerts, and the jobs that keep them up to date.
+// The SQL engine: manages sources, tables, views, alerts and sinks, runs the jobs that maintain them, and executes queries.
 //
-// Owner    node, or `weir sql run`. Shard    its own; others call over (runtime/shard.h) and get values.
-// Dir      made with the first object: `objects`, and a directory for each job (streams/job/job.h)
-// Units    what was executed together is one unit and one job: its views agree with each other at every read. A unit with a
-//          name (a file) is replaced by the next one of that name: views whose plan is unchanged keep their state, others are
-//          built beside the old ones and take their place once they have caught up.
-// Rights   each call is made for somebody (`who`), and does only what he may: other names than those that he may describe do not
-//          exist for him. A job runs with the rights of whoever made its objects, and stands still while one is missing
-// Errors   execute: kInvalidArgument with the line, a caret and what was expected; kTopicAuthorizationFailed. Then nothing of the
-//          text was done.
+// Objects that are created together form one unit and run in one job, so their views are consistent with each other at every
+// read. A named unit (a file) is replaced by the next unit of that name. Views whose plan is unchanged keep their state; the
+// others are built alongside the old versions and replace them once they have caught up.
+//
+// Every call is made on behalf of a `caller` and is subject to that caller's ACLs. Objects that the caller may not describe
+// appear not to exist. A job runs with the permissions of the owners of its objects, and is paused while a permission is missing.
+//
+// Owner: node, or `weir sql run`.
+//
+// Shard: its own. Other shards call in through runtime/shard.h and receive values.
+//
+// Format: the directory is created with the first object. It holds the file `objects` and one directory per job
+// (streams/job/job.h).
+//
+// Errors: execute() returns kInvalidArgument, with the line, a caret and what was expected, or kTopicAuthorizationFailed. In both
+// cases no statement of the text has taken effect.
 #pragma once
 
 #include <map>
@@ -41,10 +48,10 @@ struct EngineOptions {
   std::string dir;
   uint64_t memory_max = 0;  // weir.sql.memory.max
   alert::SenderOptions sender;
-  std::optional<ClusterMembership> membership =
-      {};                            // the node that it is part of; then names are those of the whole cluster (neighbours.h)
-  Authorizer* authorizer = nullptr;  // none: everybody may everything. Outlives the engine
-  uint64_t budget_bytes = 0;         // weir.sql.memory.budget, with its default resolved; 0: no limit
+  // If set, object names are shared with the other nodes of the cluster (cluster_catalog.h).
+  std::optional<ClusterMembership> membership = {};
+  Authorizer* authorizer = nullptr;                 // outlives the engine; null allows everything
+  uint64_t budget_bytes = 0;                        // weir.sql.memory.budget, with its default resolved; 0: no limit
   std::map<std::string, std::string> crashed = {};  // object -> reason; open() pauses them
 };
 
@@ -53,7 +60,7 @@ struct ViewRows {
   std::vector<size_t> key;
   std::vector<std::vector<columnar::Value>> rows;
   streams::Frontier frontier;
-  std::string warning = {};                 // why they are not complete; one warning per line
+  std::string warning = {};                 // why the rows are incomplete; one warning per line
   std::shared_ptr<const void> memory = {};  // the rows count against the budget while this lives
 };
 
@@ -68,17 +75,17 @@ struct StatementResult {
   std::string tag;                    // "CREATE MATERIALIZED VIEW", "SELECT 3"
   std::string text;                   // of EXPLAIN and SHOW
   std::optional<ViewRows> rows = {};  // of SELECT
-  std::string warning = {};           // of one without rows
-  // In the last result of a DDL text. A text without statements that changes something has one result, with an empty tag.
+  std::string warning = {};           // of a statement that returns no rows
+  // Set in the last result of a DDL text. A text that has no statements but drops objects has one result, with an empty tag.
   std::vector<ObjectChange> changes = {};
   std::string unit = {};
 };
 
-// EXPLAIN and SHOW answer with a text, which clients that want rows get as one column, a row a line.
+// The schema for the text of EXPLAIN or SHOW, for clients that expect rows: one column, with one row per line.
 columnar::Schema text_columns(std::string_view tag);
 
 struct Described {
-  std::optional<columnar::Schema> columns;  // none: it gives no rows
+  std::optional<columnar::Schema> columns;  // nullopt if the statement returns no rows
   std::vector<columnar::Type> parameters;
 };
 
@@ -87,20 +94,20 @@ struct ObjectStatus {
   std::string name;
   std::string unit;
   std::string sql;
-  std::string owner = {};  // "User:alice", with whose rights it runs; empty: it may everything
+  std::string owner = {};  // "User:alice", whose permissions apply; empty: unrestricted
   uint64_t rows = 0;       // of a view
-  uint64_t unsent = 0;     // of an alert: firings with a message that is still to be sent; of a sink: records
+  uint64_t unsent = 0;     // an alert's firings with an unsent message, or a sink's unsent records
   streams::JobStatus job;
-  std::vector<std::string> warnings = {};  // why its result is not complete, worded for the caller (view_warnings.h)
+  std::vector<std::string> warnings = {};  // why the result is incomplete, worded for the caller (view_warnings.h)
 
-  // For somebody who may not know what it reads.
+  // Redacts the status for a user who may not see the object's inputs.
   void hide_sources() {
     job.last_bad_record.clear();
     job.failed_topic.clear();
     job.issues.clear();
     if (job.failure) job.failure = Error(job.failure->code(), "stopped; the reason is visible to its owner");
   }
-  // Sources, tables and plain views keep nothing up to date.
+  // Sources, tables and plain views have no state to maintain.
   bool has_job() const { return kind == "materialized view" || kind == "alert" || kind == "sink"; }
 };
 
@@ -109,34 +116,34 @@ class Engine {
   Engine(runtime::Environment& env, client::Cluster& cluster, EngineOptions options);
   ~Engine();
 
-  // Takes the directory and brings back its objects. Errors: kLocked, kDiskError, kMalformedFile.
+  // Locks the directory and restores its objects. Errors: kLocked, kDiskError, kMalformedFile.
   Task<Result<void>> open();
   Task<Result<void>> run(runtime::StopToken stop);
 
-  // Changes what there is, or answers queries: a text does one of both.
+  // Executes a text of DDL statements, or a text of queries and writes. The two cannot be mixed.
   Task<Result<std::vector<StatementResult>>> execute(std::string sql, ExecuteOptions options,
                                                      auth::Caller caller = internal_caller());
   Task<Result<std::vector<StatementResult>>> execute(std::string sql, std::string unit, auth::Caller caller = internal_caller()) {
     return execute(std::move(sql), ExecuteOptions{.unit = std::move(unit)}, std::move(caller));
   }
-  // A query whose rows are fetched piece by piece: the first of them. `prefers_log_order`: without ORDER BY, few records come as
-  // they lie in their topic; false: as soon as they are found. Errors: kInvalidArgument for what is no query.
+  // Starts a query and returns its first rows. With `prefers_log_order`, a small result without ORDER BY is returned in log
+  // order; otherwise rows are returned as soon as they are found. Errors: kInvalidArgument if `sql` is not a single query.
   Task<Result<FetchedRows>> open_cursor(std::string sql, bool prefers_log_order, Duration patience = Duration::max(),
                                         auth::Caller caller = internal_caller(), std::shared_ptr<Request> request = {});
-  // More of them, as soon as there are some, or nothing after `patience`. Errors: kNotFound once all have come;
+  // Returns the next rows as soon as some are ready, or none after `patience`. Errors: kNotFound after the last rows;
   // kTopicAuthorizationFailed, which ends the query, once a permission has been revoked.
   Task<Result<FetchedRows>> fetch(uint64_t cursor, Duration patience = Duration::max());
   // Whether the caller still has the permissions that the query of `request` needs. Errors: kTopicAuthorizationFailed.
   Task<Result<void>> authorize(std::shared_ptr<Request> request);
-  // The rest is not wanted.
+  // Cancels the query and discards its remaining rows.
   Task<void> close_cursor(uint64_t cursor);
-  // What the last statement of `sql` would give. Nothing is done. `parameters`: types of $1, $2 ..., or unknown.
+  // Describes the result of the last statement of `sql` without executing it. `parameters`: the types of $1, $2 ..., or unknown.
   Task<Result<Described>> describe(std::string sql, std::vector<columnar::Type> parameters,
                                    auth::Caller caller = internal_caller(), std::shared_ptr<Request> request = {});
   std::vector<ObjectStatus> objects() const;
   streams::MemoryUsage memory_usage() const;
   Task<std::vector<ObjectStatus>> objects_for(auth::Caller caller);
-  // Those that are registered with the cluster now.
+  // Sets the nodes that are currently registered with the cluster.
   void set_nodes(std::set<BrokerId> nodes);
 
   struct ReadOrder {
@@ -149,15 +156,15 @@ class Engine {
     std::vector<ReadOrder> order;
     size_t limit = 1000;
   };
-  // Errors: kNotFound (no such view, with the node that has it or the nearest), kInvalidArgument (no such column, a value of
-  // another type).
+  // Errors: kNotFound for an unknown view, naming the node that has it or the closest name; kInvalidArgument for an unknown
+  // column or a value of the wrong type.
   Task<Result<ViewRows>> read(ReadQuery query, auth::Caller caller = internal_caller());
-  // Each by itself, all in one step: views of one unit agree with each other.
+  // Reads all views in one step, so views of one unit are consistent with each other. Each read succeeds or fails separately.
   Task<std::vector<Result<ViewRows>>> read_all(std::vector<ReadQuery> queries, auth::Caller caller);
-  // Resolves when something that readers see has changed since `change`, with its number. Errors: kDeadlineExceeded, kCancelled.
+  // Resolves with the new change number once readers can see a change after `change`. Errors: kDeadlineExceeded, kCancelled.
   Task<Result<uint64_t>> changed(uint64_t change, Deadline deadline, runtime::StopToken stop = {});
 
-  // Newest first; `alert` empty: of all.
+  // Newest first. If `alert` is empty, returns the firings of all alerts.
   Task<std::vector<alert::Firing>> firings(std::string alert, size_t limit, auth::Caller caller = internal_caller());
   // Errors: kNotFound.
   Task<Result<alert::Firing>> firing(uint64_t id, auth::Caller caller = internal_caller());

@@ -17,7 +17,7 @@ void set_owner(ObjectEntry& entry, const Owner& owner) {
   entry.user = owner.user;
 }
 
-// Of what users of a name made who are gone, if there is any, else of what its user has.
+// Reassigns the objects of deleted users of that name if there are any, and otherwise the objects of the current user.
 void reassign_owned(const OldOwner& old_owner, const Owner& new_owner, ObjectsFile& file) {
   const auto is_of_current_user = [&](const ObjectEntry& entry) { return is_same_user(entry.user, old_owner.current_id); };
   const bool has_orphans = std::ranges::any_of(
@@ -41,7 +41,7 @@ void drop_entry(const std::string& name, Remainder& rest) {
   rest.file.objects.erase(found);
 }
 
-// False after a statement has let an object read one that was created later.
+// False if a statement has made an object read an object that was created later.
 bool is_in_dependency_order(const sql::Catalog& catalog, const ObjectsFile& file) {
   Names earlier;
   for (const ObjectEntry& entry : file.objects) {
@@ -106,7 +106,7 @@ Names apply_statements(const std::vector<sql::Prepared>& prepared, const Execute
                          .origin = options.origin};
         entry = entries.insert(entries.begin() + static_cast<ptrdiff_t>(rest.place++), std::move(made));
       }
-      // A statement that is repeated as it was keeps its planner version, and so its columns.
+      // A statement that is repeated unchanged keeps its planner version, and therefore its columns.
       const auto removed = std::ranges::find(rest.removed, object->name, &ObjectEntry::name);
       const ObjectEntry& old = removed == rest.removed.end() ? *entry : *removed;
       entry->planner = old.sql == object->text ? old.planner : sql::kPlannerVersion;
@@ -138,7 +138,7 @@ bool apply_crashes(const std::map<std::string, std::string>& crashed, ObjectsFil
   for (ObjectEntry& entry : file.objects) {
     const auto crash = crashed.find(entry.name);
     if (crash == crashed.end()) continue;
-    // What does not run can only have crashed while it was loaded.
+    // An object that was not running can only have crashed the process while being loaded.
     const Pause::Cause cause = entry.pause || entry.job == 0 ? Pause::Cause::kCrashWhileLoad : Pause::Cause::kCrash;
     const std::string remedy = entry.job == 0 ? "drop or replace it" : resume_statement(entry) + " tries again";
     entry.pause = Pause{cause, fmt::format("paused: {}; {}", crash->second, remedy)};

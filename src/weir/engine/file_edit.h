@@ -11,16 +11,16 @@
 
 namespace weir::engine {
 
-// The objects without those that a text replaces: a unit that is loaded again defines all of its objects.
+// The objects that remain after removing the unit that a text replaces. A reloaded unit must define all of its objects again.
 struct Remainder {
   ObjectsFile file;
   sql::Catalog catalog;
-  size_t place = 0;  // in the file, where the unit's objects were
+  size_t place = 0;  // the index in the file at which the unit's objects were
   std::vector<ObjectEntry> removed;
 };
 
-// Takes out the objects of `unit` that belong to `owner`. Another user's objects of a unit of that name stay, unless the text
-// creates them again: `creates` has its names.
+// Removes the objects of `unit` that belong to `owner`. Another user's objects in a unit of the same name stay, unless the text
+// creates them again, that is, unless they are in `creates`.
 Remainder without_unit(const Objects& objects, const std::string& unit, const std::string& owner,
                        const std::vector<std::string>& creates);
 
@@ -28,7 +28,7 @@ Remainder without_unit(const Objects& objects, const std::string& unit, const st
 Names apply_statements(const std::vector<sql::Prepared>& prepared, const ExecuteOptions& options, const Owners& owners,
                        Remainder& rest);
 void apply_pauses(const std::vector<sql::Prepared>& prepared, ObjectsFile& file);
-// Pauses the objects of EngineOptions::crashed. False: none of them exists.
+// Pauses the objects of EngineOptions::crashed. Returns false if none of them exists.
 bool apply_crashes(const std::map<std::string, std::string>& crashed, ObjectsFile& file);
 
 }  // namespace weir::engine

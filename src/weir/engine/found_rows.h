@@ -1,4 +1,4 @@
-// Rows of a query that are fetched piece by piece.
+// The results of fetching from a cursor.
 #pragma once
 
 #include <memory>
@@ -9,24 +9,24 @@
 
 namespace weir::engine {
 
-// How far a query has read the topics that it reads.
+// The progress of a query through its topics.
 struct QueryProgress {
   uint64_t records = 0;
-  int64_t behind = -1;  // records up to their present ends; -1: not known yet
+  int64_t behind = -1;  // records left up to the end offsets; -1 if not known yet
 };
 
-// What was found since the last time.
+// The rows found since the previous fetch.
 struct FoundRows {
   columnar::SchemaPtr columns;
   std::vector<columnar::Batch> batches;
-  bool is_over = false;  // those were all
+  bool is_over = false;  // these are the last rows
   std::string warning;
   QueryProgress progress;
   std::shared_ptr<const void> memory = {};  // the batches count against the budget while this lives
 };
 
 struct FetchedRows : FoundRows {
-  uint64_t cursor = 0;  // to fetch more by; 0: those were all
+  uint64_t cursor = 0;  // the ID for the next fetch; 0 after the last rows
 };
 
 }  // namespace weir::engine

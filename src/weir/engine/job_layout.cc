@@ -10,7 +10,7 @@
 namespace weir::engine {
 namespace {
 
-// One version of a part, in its job.
+// One version of a dataflow, as a member of a job.
 struct JobMember {
   size_t index;  // in the file
   const ObjectEntry* entry;
@@ -26,7 +26,7 @@ struct JobMember {
 };
 using JobMembers = std::vector<JobMember>;
 
-// Previous versions were planned from earlier statements, so the order of the file may not be theirs.
+// Previous versions were planned from earlier statements, so the order of the file may not be their dependency order.
 void sort_by_dependencies(JobMembers& members) {
   for (auto next = members.begin(); next != members.end(); ++next) {
     const auto ready = std::find_if(next, members.end(), [&](const JobMember& member) {
@@ -87,8 +87,8 @@ bool follows_itself(const JobEdges& edges, uint64_t job) {
   return seen.contains(job);
 }
 
-// A part's depth is the largest number of job boundaries between it and a source. Splitting the jobs of a cycle by depth leaves
-// only edges to a smaller depth.
+// The depth of a dataflow is the largest number of job boundaries between it and a source. Splitting the jobs of a cycle by depth
+// leaves only edges to a smaller depth.
 void break_cycles(Objects& objects) {
   JobEdges edges;
   std::map<std::string_view, size_t> depths;
@@ -142,7 +142,7 @@ std::map<uint64_t, JobSpec> jobs_of(const Objects& objects) {
   std::map<uint64_t, JobSpec> jobs;
   for (const auto& [id, members] : members_by_job(objects)) {
     JobSpec& spec = jobs[id];
-    // Only when a split could not be stored does a job mix valid and invalid parts. It must not run then.
+    // A job mixes valid and invalid dataflows only if a split could not be stored. Such a job must not run.
     if (std::ranges::any_of(members, [](const JobMember& member) { return member.dataflow == nullptr; })) continue;
     for (const JobMember& member : members) add_member(spec, member);
     std::ranges::sort(spec.sources, {}, &streams::SourceDefinition::name);
@@ -159,7 +159,7 @@ void normalize_jobs(Objects& objects) {
   split_off_where(objects, [](const JobMember& member) { return member.dataflow == nullptr; });
   split_off_where(objects, [](const JobMember& member) { return member.is_paused(); });
   break_cycles(objects);
-  // Breaking a cycle can separate a part from the paused view that it reads, and leave it beside another paused part.
+  // Breaking a cycle can separate a dataflow from the paused view that it reads, and leave it with another paused dataflow.
   split_off_where(objects, [](const JobMember& member) { return member.is_paused(); });
 }
 

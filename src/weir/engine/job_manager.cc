@@ -30,7 +30,7 @@ bool builds_replacement(const Objects& objects, uint64_t id) {
 
 }  // namespace
 
-// Jobs are left only after a simulated crash. They are destroyed in any order.
+// Jobs remain only after a simulated crash. They are destroyed in any order.
 JobManager::~JobManager() {
   for (const auto& [id, job] : jobs_) job->unfollow_all();
 }
@@ -49,7 +49,7 @@ streams::JobStatus JobManager::status(std::string_view name) const {
   streams::JobStatus status = job == nullptr ? streams::JobStatus() : job->status(name);
   if (const auto invalid = objects.invalid.find(name); invalid != objects.invalid.end()) status.failure = invalid->second;
   const ObjectEntry* const entry = objects.entry(name);
-  // While its job is being reopened.
+  // The job is being reopened.
   if (!status.failure && job == nullptr && entry != nullptr && entry->pause)
     status.failure = Error(ErrorCode::kUnavailable, entry->pause->reason);
   const auto successor = entry != nullptr && entry->previous ? jobs_.find(entry->job) : jobs_.end();
@@ -138,7 +138,7 @@ Task<Result<void>> JobManager::commit(Objects next, Names fresh) {
   normalize_jobs(next);
   Result<void> done = co_await write_new_jobs(&next, &fresh);
   if (done) {
-    // If this fails, the file may have been replaced all the same: the new directories stay until the next start.
+    // If this fails, the file may still have been replaced, so the new directories stay until the next start.
     done = co_await store_.commit(std::move(next));
   } else {
     (void)co_await remove_unused_directories();
@@ -223,7 +223,7 @@ void JobManager::destroy_job(uint64_t id) {
 
 Task<void> JobManager::open_job(uint64_t id, JobSpec spec) {
   std::unique_ptr<RunningJob> job = make_job(id, std::move(spec));
-  // A damaged job must not keep the others down.
+  // A corrupt job must not prevent the others from starting.
   const Result<void> opened = co_await job->open();
   if (!opened) context_.env.log.error("cannot open job {}; its objects are unavailable: {}", id, opened.error().describe());
   job->start();

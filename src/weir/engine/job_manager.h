@@ -1,9 +1,11 @@
-// Keeps the running jobs equal to the stored objects.
+// Keeps the running jobs in line with the stored objects.
 //
-// Owner       Engine, on its shard. All functions but the const ones are called under the DDL lock.
-// Invariants  - a change is atomic: the state of new jobs is written, then the file `objects` is replaced, then jobs start and
-//               obsolete state is removed. A start removes the directories that the file does not name
-//             - a job starts only after the jobs that it replaces have stopped, so a sink never has two writers
+// Owner: Engine, on its shard. All non-const functions are called under the DDL lock.
+//
+// Invariants:
+// - A change is atomic: the state of new jobs is written, then the file `objects` is replaced, then jobs start and obsolete state
+//   is removed. Startup removes the directories that the file does not name.
+// - A job starts only after the jobs that it replaces have stopped, so a sink never has two writers.
 #pragma once
 
 #include <map>
@@ -28,18 +30,18 @@ class JobManager {
 
   // The job that serves reads of an object. Null if it has none, or while it starts. Not valid after a co_await.
   const RunningJob* serving(std::string_view name) const;
-  // Of an object. Its failure also tells of an object that is invalid, and of a replacement that has stopped.
+  // The status of an object. Its failure also reports an invalid object, and a replacement that has stopped.
   streams::JobStatus status(std::string_view name) const;
   const std::map<uint64_t, std::unique_ptr<RunningJob>>& jobs() const { return jobs_; }
 
   Task<Result<void>> start_stored(Unauthorized unauthorized);
   Task<void> stop_all();
 
-  // Stores `next` and adjusts the jobs. `fresh`: its parts that start without state. After an error nothing has changed.
+  // Stores `next` and adjusts the jobs. `fresh`: the dataflows that start without state. After an error nothing has changed.
   Task<Result<void>> commit(Objects next, Names fresh = {});
   // Reopens the job from its last stored epoch.
   Task<void> restart(uint64_t id);
-  // Stops these objects, with those of their jobs that read them, and resumes the others.
+  // Pauses these objects and their readers in the same job, and resumes all others.
   Task<Result<void>> set_unauthorized(Unauthorized unauthorized);
 
  private:

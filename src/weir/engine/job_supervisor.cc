@@ -15,7 +15,7 @@ bool reads_topic(const DataflowDefinition& dataflow, std::string_view topic) {
   return std::ranges::find(dataflow.sources, topic, &streams::SourceDefinition::topic) != dataflow.sources.end();
 }
 
-// `name` is the part itself, or the job's copy of a view that the part follows.
+// Whether `name` is the dataflow itself, or the job's copy of a view that the dataflow follows.
 bool uses_memory_of(const DataflowDefinition& dataflow, const JobSpec& job, std::string_view name) {
   const auto has = [&](const std::vector<streams::ViewLayout>& views) {
     return std::ranges::find(views, name, &streams::ViewLayout::name) != views.end();
@@ -109,13 +109,13 @@ bool JobSupervisor::can_resume(const ObjectEntry& entry) const {
   if (!waits_for_budget(entry)) return false;
   const auto backoff = resumptions_.find(entry.name);
   if (backoff != resumptions_.end() && context_.env.executor.now() < backoff->second.next) return false;
-  // With a margin, or it would stop again at once.
+  // Require a margin, or the object would stop again at once.
   const uint64_t wanted = entry.pause->bytes + entry.pause->bytes / 4;
-  const uint64_t held = jobs_.status(entry.name).state_bytes;  // counts already
+  const uint64_t held = jobs_.status(entry.name).state_bytes;  // already counted in the budget
   return wanted - std::min(wanted, held) <= context_.budget.available();
 }
 
-// The views of one job replace their previous versions together, so that they agree at every read.
+// The views of one job replace their previous versions together, so that they are consistent at every read.
 bool JobSupervisor::is_replacement_ready(uint64_t id) const {
   const auto job = jobs_.jobs().find(id);
   if (job == jobs_.jobs().end()) return false;

@@ -1,7 +1,7 @@
-// Reacts to what happens to running jobs: isolates the parts that made a job fail, resumes parts that were stopped by a memory
-// limit, and retires the previous versions of replaced views.
+// Supervises running jobs: isolates the dataflows that made a job fail, resumes dataflows that a memory limit stopped, and
+// retires the previous versions of replaced views.
 //
-// Owner    DdlExecutor, which calls it periodically under the DDL lock.
+// Owner: DdlExecutor, which calls it periodically under the DDL lock.
 #pragma once
 
 #include <map>
@@ -26,11 +26,11 @@ class JobSupervisor {
     Duration delay{};
   };
 
-  // The objects as they should be. None: nothing is to be changed.
+  // The desired objects, or nullopt if nothing needs to change.
   std::optional<Objects> next_objects();
   void isolate_failure(uint64_t id, const RunningJob& job, Objects& next);
   void pause_for_memory(uint64_t id, const RunningJob& job, const streams::OverLimit& over, Objects& next);
-  // A memory limit stopped it, and its own limit is no obstacle.
+  // Whether a memory limit stopped the object and the per-object limit now allows it to run.
   bool waits_for_budget(const ObjectEntry& entry) const;
   bool can_resume(const ObjectEntry& entry) const;
   bool is_replacement_ready(uint64_t id) const;
@@ -38,7 +38,7 @@ class JobSupervisor {
   EngineContext& context_;
   const ObjectStore& store_;
   JobManager& jobs_;
-  std::set<uint64_t> handled_failures_;                      // jobs that have failed and are as small as they can be
+  std::set<uint64_t> handled_failures_;                      // failed jobs that cannot be split further
   std::map<std::string, Backoff, std::less<>> resumptions_;  // of objects that a memory limit stopped
   MonoTime retry_at_;                                        // after a change could not be stored
 };

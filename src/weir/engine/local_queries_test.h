@@ -1,4 +1,4 @@
-// Queries answered in one process, without a broker: by tests, and by tests/sql/answer.cc for a comparison with PostgreSQL.
+// Runs queries in one process, without a broker. Used by tests, and by tests/sql/answer.cc for a comparison with PostgreSQL.
 #pragma once
 
 #include <fstream>
@@ -14,7 +14,7 @@ namespace weir::engine {
 
 class LocalQueries {
  public:
-  // `tables`: a file with statements that make what the queries read.
+  // `tables`: a file of statements that create the relations that the queries read.
   explicit LocalQueries(const std::string& tables) {
     std::ifstream in(tables);
     const std::string text((std::istreambuf_iterator<char>(in)), std::istreambuf_iterator<char>());
@@ -22,7 +22,7 @@ class LocalQueries {
     WEIR_ASSERT(made.has_value(), made.error().message());
   }
 
-  // The rows, a line each, as psql shows them with -At; or "error: " and the first sentence.
+  // Returns one line per row, as `psql -At` prints them, or "error: " and the first line of the message.
   std::string execute(std::string query) {
     std::string output;
     process_ = std::make_unique<runtime::RealProcess>(runtime::RealProcessOptions{.shards = 1, .log_level = LogLevel::kError});

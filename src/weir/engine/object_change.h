@@ -1,4 +1,4 @@
-// What a DDL statement does to one object.
+// The effect of a DDL statement on one object.
 #pragma once
 
 #include <cstdint>

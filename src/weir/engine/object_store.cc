@@ -25,7 +25,7 @@ Task<Result<bool>> ObjectStore::open() {
   Result<ObjectsFile> file = parse_objects_file(as_text(*bytes));
   if (!file) co_return fail(file.error().within(path()));
   if (apply_crashes(context_.options.crashed, *file)) {
-    // Stored before anything is planned, in case that crashes too. Without it the pause still holds for this run.
+    // Stored before anything is planned, in case planning crashes too. If the write fails, the pause still applies to this run.
     const Result<void> stored = co_await runtime::write_file_atomically(disk, path(), to_bytes(text_of(*file)));
     if (!stored) context_.env.log.warning("cannot store the pause of crashed objects: {}", stored.error().describe());
   }

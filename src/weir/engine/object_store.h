@@ -1,8 +1,10 @@
 // The engine's directory and the objects that are stored in it.
 //
-// Owner       Engine, on its shard.
-// Invariants  - objects() is always what the file `objects` holds; the file is replaced by a rename
-//             - the directory is created with the first object
+// Owner: Engine, on its shard.
+//
+// Invariants:
+// - objects() always equals the content of the file `objects`. The file is replaced by a rename.
+// - The directory is created with the first object.
 #pragma once
 
 #include <memory>
@@ -17,8 +19,8 @@ class ObjectStore {
  public:
   explicit ObjectStore(EngineContext& context) : context_(context) {}
 
-  // Locks the directory and loads the objects, pausing EngineOptions::crashed. False: the directory does not exist. Errors:
-  // kLocked, kDiskError, kMalformedFile.
+  // Locks the directory and loads the objects, pausing those of EngineOptions::crashed. Returns false if the directory does not
+  // exist. Errors: kLocked, kDiskError, kMalformedFile.
   Task<Result<bool>> open();
   // Creates the directory if necessary, and locks it. Errors: kLocked, those of the disk.
   Task<Result<void>> lock_directory();

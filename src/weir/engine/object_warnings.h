@@ -1,7 +1,9 @@
-// Collects the warnings about views, sinks and alerts (view_warnings.h) for one reader, who gets details only about objects whose
-// sources they may read.
+// Collects the warnings about views, sinks and alerts (view_warnings.h) for one reader. The reader gets details only for objects
+// whose sources they may read.
 //
-// Owner    whoever needs it; it has no state of its own. Shard    the engine's.
+// Owner: any component of the engine; it has no state of its own.
+//
+// Shard: the engine's.
 #pragma once
 
 #include <string>
@@ -19,13 +21,13 @@ class ObjectWarnings {
   ObjectWarnings(const ObjectStore& store, Privileges& privileges, const JobManager& jobs)
       : store_(store), privileges_(privileges), jobs_(jobs) {}
 
-  // The object's state now. Take it in the same step as the rows that it is about.
+  // The current state of the object. Call it in the same step that reads the object's rows.
   WarningSubject subject(std::string_view name) const;
   // The warnings about each of `subjects`.
   Task<std::vector<std::vector<std::string>>> lines(std::vector<WarningSubject> subjects, const auth::Caller* caller) const;
-  // All of them, one per line.
+  // All warnings, one per line.
   Task<std::string> text(std::vector<WarningSubject> subjects, const auth::Caller* caller) const;
-  // For the objects that a SHOW statement shows or lists.
+  // The warnings about the objects that a SHOW statement shows or lists.
   Task<std::string> text_for(const sql::TextResult* shown, const auth::Caller* caller) const;
 
  private:

@@ -36,7 +36,7 @@ Result<DataflowDefinition> plan_dataflow(const Definitions& definitions, const O
   DataflowDefinition dataflow = definitions.for_job(entry.name, entry.recipe.not_inlined);
   if (!entry.recipe.statements.empty()) {
     WEIR_TRY(DataflowDefinition pinned, plan_recipe(entry.name, entry.recipe));
-    // Notifications have no state: the current statement's apply.
+    // Notifications have no state, so those of the current statement apply.
     if (auto* const alert = std::get_if<alert::Definition>(&pinned.what); alert != nullptr && dataflow.is_alert()) {
       alert->notifications = std::get<alert::Definition>(dataflow.what).notifications;
       alert->text = std::get<alert::Definition>(dataflow.what).text;

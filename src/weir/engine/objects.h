@@ -1,7 +1,8 @@
 // The SQL objects of a node: their stored statements, and the catalog and plans that these produce. A pure value.
 //
-// Invariants  - `file` is in dependency order: an object comes after everything that it reads
-//             - an object that cannot be planned is in `invalid`, and in the catalog without a plan, so that it can be dropped
+// Invariants:
+// - `file` is in dependency order: an object comes after everything that it reads.
+// - An object that cannot be planned is in `invalid`, and is in the catalog without a plan so that it can be dropped.
 #pragma once
 
 #include <map>
@@ -22,21 +23,21 @@ struct Objects {
   std::map<std::string, DataflowDefinition, std::less<>> dataflows;           // by ObjectEntry::recipe
   std::map<std::string, DataflowDefinition, std::less<>> previous_dataflows;  // by ObjectEntry::previous
 
-  // Plans the statements and the parts.
+  // Plans the statements and the dataflows.
   static Objects of(ObjectsFile file);
   // Plans the statements only.
   static Objects without_dataflows(ObjectsFile file);
-  // Plans `parts` and `previous_dataflows` from the recipes in `file`.
+  // Plans `dataflows` and `previous_dataflows` from the recipes in `file`.
   void plan_dataflows();
 
   const ObjectEntry* entry(std::string_view name) const;
   ObjectEntry* entry(std::string_view name);
   const DataflowDefinition* dataflow(std::string_view name) const;
-  // The statements that give the plan of `entry`'s part, whether or not its recipe lists them.
+  // The statements that produce the plan of the entry's dataflow, whether or not its recipe lists them.
   std::vector<StoredStatement> statements_of(const ObjectEntry& entry) const;
 };
 
-// The part `name` as `recipe.statements` define it. Errors: those of sql::prepare; kMalformedFile if they do not define it.
+// Plans the dataflow `name` from `recipe.statements`. Errors: those of sql::prepare; kMalformedFile if they do not define it.
 Result<DataflowDefinition> plan_recipe(std::string_view name, const PlanRecipe& recipe);
 
 }  // namespace weir::engine

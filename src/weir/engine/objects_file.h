@@ -1,7 +1,8 @@
 // The stored form of the engine's objects: the statements that created them, in order, and the job of each.
 //
-// Format   docs/formats/sql-objects.md. Version 1 is read and converted; version 2 is written.
-// Errors   kMalformedFile; kUnsupportedVersion for a file of a later release
+// Format: docs/formats/sql-objects.md. Version 1 is read and converted; version 2 is written.
+//
+// Errors: kMalformedFile; kUnsupportedVersion for a file of a later release.
 #pragma once
 
 #include <optional>
@@ -20,7 +21,7 @@ struct StoredStatement {
   friend bool operator==(const StoredStatement&, const StoredStatement&) = default;
 };
 
-// How to reproduce the plan that a stored state belongs to.
+// The inputs needed to reproduce the plan that a stored state belongs to.
 struct PlanRecipe {
   // The object's statement, after those of everything that it reads. Empty: the current statements give that plan.
   std::vector<StoredStatement> statements = {};
@@ -52,8 +53,8 @@ struct ObjectEntry {
   std::string kind;
   std::string sql;
   uint64_t job = 0;         // 0: none (sources, tables and plain views)
-  int64_t since_us = 0;     // of an alert that replaced another: when; else 0
-  std::string owner = {};   // "User:alice", caller created or replaced it; empty: this process or its owner
+  int64_t since_us = 0;     // when an alert replaced its predecessor; otherwise 0
+  std::string owner = {};   // the user who created or replaced it, "User:alice"; empty: this process or its owner
   std::string host = {};    // the owner's address, for ACLs
   Uuid user = {};           // the owner's user id (auth/access_control.h)
   std::string origin = {};  // the path of the unit's file on the client; empty: unknown

@@ -5,7 +5,8 @@
 namespace weir::engine {
 namespace {
 
-// Property: a file of before there were owners opens whole, and its objects belong to nobody. Fails when an upgrade stops them.
+// Property: a file written before objects had owners is read completely, and its objects have no owner. Fails if an upgrade stops
+// them.
 TEST(ObjectsFile, reads_a_file_without_owners) {
   const auto file = parse_objects_file(
       R"({"version":1,"next_job":3,"objects":[{"unit":"","name":"a","kind":"view","sql":"CREATE VIEW a AS SELECT 1","job":2,"since":0}]})");
@@ -16,8 +17,8 @@ TEST(ObjectsFile, reads_a_file_without_owners) {
   EXPECT_TRUE(file->objects[0].owner.empty());
 }
 
-// Property: what was written is read back, whoever owns it and whatever his name has in it. Fails when a restart gives an object
-// to another user.
+// Property: owners survive a round trip, whatever characters their names contain. Fails if a restart assigns an object to another
+// user.
 TEST(ObjectsFile, keeps_owners) {
   ObjectsFile file{.next_job = 7, .objects = {}};
   file.objects.push_back(
@@ -35,8 +36,8 @@ TEST(ObjectsFile, keeps_owners) {
   EXPECT_EQ(read->objects[1].since_us, 5);
 }
 
-// Property: in a file of version 1 an alert recomputes all views, and a view those of other jobs. Fails when an upgrade plans
-// them otherwise, so that their stored state no longer fits.
+// Property: in a file of version 1, an alert recomputes all views, and a view recomputes those of other jobs. Fails if an upgrade
+// plans them differently, so that their stored state no longer matches.
 TEST(ObjectsFile, version_1_inlines_the_views_of_other_jobs) {
   const auto file = parse_objects_file(R"({"version":1,"next_job":3,"objects":[
       {"unit":"","name":"a","kind":"materialized view","sql":"","job":1,"since":0},

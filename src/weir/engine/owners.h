@@ -1,4 +1,4 @@
-// The users that SQL objects belong to.
+// The owners of SQL objects.
 #pragma once
 
 #include <optional>
@@ -18,7 +18,7 @@ struct Owner {
 };
 struct OldOwner {
   std::string name;
-  std::optional<Uuid> current_id;  // the current user of that name, if any
+  std::optional<Uuid> current_id;  // the ID of the current user of that name, if any
 };
 struct NewOwner {
   Owner owner;
@@ -32,7 +32,7 @@ struct Owners {
 // Whether the user id stored with an object is that of the current user of the same name.
 bool is_same_user(Uuid then, std::optional<Uuid> now);
 
-// The name in double quotes, as SQL writes it.
+// Quotes `name` as an SQL identifier.
 std::string as_identifier(std::string_view name);
 
 }  // namespace weir::engine

@@ -1,4 +1,4 @@
-// Queries that are asked once, as they were prepared.
+// The prepared statements of a text of ad hoc queries and writes.
 #pragma once
 
 #include <memory>
@@ -12,12 +12,12 @@
 namespace weir::engine {
 
 struct PreparedQueries {
-  std::vector<sql::Prepared> statements;           // SelectRows, InsertRows and Answers; none: the text changes something
-  std::vector<streams::SourceDefinition> topics;   // that they read by their names
-  std::shared_ptr<const sql::Catalog> known = {};  // what system tables tell; null: of everything
+  std::vector<sql::Prepared> statements;           // SelectRows, InsertRows and TextResult; empty for DDL
+  std::vector<streams::SourceDefinition> topics;   // the topics that the statements read as topics.NAME
+  std::shared_ptr<const sql::Catalog> known = {};  // the catalog that system tables show; null: the full catalog
   std::string text = {};                           // as the client sent it
   auth::Caller caller = {};
-  RequestPtr request = {};  // never null in what questions_of() returns
+  RequestPtr request = {};  // never null in the result of prepare_queries()
 };
 
 }  // namespace weir::engine

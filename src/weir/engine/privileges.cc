@@ -17,20 +17,20 @@ auth::Caller owner_of(const ObjectEntry& entry) {
   return {.who = {.type = entry.owner.substr(0, colon), .name = entry.owner.substr(colon + 1)}, .host = entry.host};
 }
 
-// What one owner needs so that objects may run: `needs[i]` is for `objects[i]`.
+// The privileges that one owner must have for objects to run: `required[i]` is for `objects[i]`.
 struct OwnerRequirements {
-  const ObjectEntry* first = nullptr;  // of his objects
-  std::vector<std::string> objects;    // also those that need nothing but him
+  const ObjectEntry* first = nullptr;  // the owner's first object
+  std::vector<std::string> objects;    // including objects that only require the owner to exist
   std::vector<RequiredPrivilege> required;
 };
 using RequirementsByOwner = std::map<std::tuple<std::string_view, std::string_view, Uuid>, OwnerRequirements>;
 
-// For the object `id`, which is `entry` or reads it.
+// Adds the requirements of `entry` for the object `id`, which is `entry` itself or one of its readers.
 void add_requirements(const Objects& objects, const ObjectEntry& entry, const std::string& id, Names& done,
                       RequirementsByOwner& requirements) {
   if (!done.insert(entry.name).second) return;
   const sql::ObjectPtr object = objects.catalog.find(entry.name);
-  // What is only a name has no rights of its own.
+  // An object without a job does not run with its owner's permissions.
   if (!entry.owner.empty() && entry.job != 0) {
     OwnerRequirements& owned = requirements[{entry.owner, entry.host, entry.user}];
     if (owned.first == nullptr) owned.first = &entry;
@@ -99,7 +99,7 @@ Task<Result<Owners>> Privileges::owners_after(const std::vector<sql::Prepared>* 
   if (!caller->is_owner) owners.author.name = caller->who.text();
   if (is_restricted(*caller)) {
     const std::optional<Uuid> id = co_await context_.options.authorizer->user_id(caller->who);
-    owners.author.user = id.value_or(kZeroUuid);  // he was removed a moment ago: nobody has that id
+    owners.author.user = id.value_or(kZeroUuid);  // the user was just deleted; no user has this ID
   }
   for (const sql::Prepared& one : *prepared) {
     const auto* const change = std::get_if<sql::ChangeOwner>(&one.what);
@@ -110,7 +110,7 @@ Task<Result<Owners>> Privileges::owners_after(const std::vector<sql::Prepared>* 
   co_return owners;
 }
 
-// What somebody owns runs with his rights: who could give his own to others could do what they may.
+// Objects run with their owner's permissions, so assigning an object to another user would escalate privileges.
 Task<Result<NewOwner>> Privileges::new_owner_of(const sql::ChangeOwner* change, const auth::Caller* caller, const Owner* author) {
   if (context_.options.authorizer == nullptr) {
     co_return fail(SqlState::kObjectNotInPrerequisiteState,
@@ -142,7 +142,7 @@ Task<Result<NewOwner>> Privileges::new_owner_of(const sql::ChangeOwner* change, 
   co_return found;
 }
 
-// Refused in the same words whether the topic is there or not: who may not see it does not learn it here.
+// The error is the same whether or not the topic exists, so that it does not reveal a hidden topic.
 Task<Result<void>> Privileges::check_topics(const std::vector<sql::Prepared>* prepared, const auth::Caller* caller) {
   for (const sql::Prepared& one : *prepared) {
     const sql::ObjectPtr object = sql::object_of(one);

@@ -1,6 +1,6 @@
 // Checks the permissions of callers and of the owners of objects against the node's ACLs.
 //
-// Owner    Engine, on its shard. Without EngineOptions::rules, and for the node's owner, everything is allowed.
+// Owner: Engine, on its shard. Everything is allowed without EngineOptions::authorizer, and for the node's owner.
 #pragma once
 
 #include <map>
@@ -29,7 +29,7 @@ class Privileges {
   Task<sql::Catalog> catalog_for(const auth::Caller* caller);
   // Whether the caller may create the topics that `prepared` needs, and describe those that exist.
   Task<Result<void>> check_topics(const std::vector<sql::Prepared>* prepared, const auth::Caller* caller);
-  // The owners of what the statements create and reassign. Errors: kInvalidArgument, kTopicAuthorizationFailed.
+  // The owners of the objects that the statements create and reassign. Errors: kInvalidArgument, kTopicAuthorizationFailed.
   Task<Result<Owners>> owners_after(const std::vector<sql::Prepared>* prepared, const auth::Caller* caller);
   // Views, sinks and alerts whose owners lack a permission, with the reason. The objects must not change during the call.
   Task<std::map<std::string, Error, std::less<>>> unauthorized_objects();

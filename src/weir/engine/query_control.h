@@ -1,9 +1,14 @@
-// What limits the queries of one SQL text while they run: their memory account, and cancellation.
+// The memory account and the cancellation of the queries of one SQL text.
 //
-// Owner       QueryService for a text, or a Cursor. Shard    the engine's.
-// Invariants  - every loop of a query calls check() or pause() between two steps, and every wait takes token()
-//             - after a failed check, what the last step produced is discarded
-// Errors      kOutputTooLarge (53200): a memory limit was exceeded. kCancelled (57014).
+// Owner: QueryService for a text, or a Cursor.
+//
+// Shard: the engine's.
+//
+// Invariants:
+// - Every loop of a query calls check() or pause() between two steps, and every wait takes token().
+// - After a failed check, the output of the last step is discarded.
+//
+// Errors: kOutputTooLarge (53200) if a memory limit was exceeded; kCancelled (57014).
 #pragma once
 
 #include <list>
@@ -19,7 +24,7 @@ namespace weir::engine {
 
 class QueryControl {
  public:
-  // `text` outlives it. `on_stop` is called once, possibly in the middle of a step.
+  // `text` outlives this object. `on_stop` is called once, possibly in the middle of a step.
   QueryControl(runtime::Environment& env, streams::MemoryLimits limits, std::string_view text, Callback<> on_stop = {});
 
   void cancel();
@@ -27,7 +32,7 @@ class QueryControl {
   runtime::StopToken token() const { return stop_.token(); }
   bool is_stopped() const { return stop_.stop_requested(); }
   Result<void> check() const;
-  // Lets the shard do other work, then checks.
+  // Yields to the shard, then checks.
   runtime::Task<Result<void>> pause();
 
   // Runs synchronous work under the limits.
@@ -36,14 +41,14 @@ class QueryControl {
     const streams::StepScope scope(account_);
     return call();
   }
-  // What the running query holds: input, operator state and rows that were not taken yet.
+  // The memory of the running query: input, operator state and rows that were not taken yet.
   void set_working_bytes(uint64_t bytes);
-  // What was made of the rows that were taken.
+  // The memory of the results that were built from the taken rows.
   uint64_t result_bytes() const { return result_bytes_; }
   void set_result_bytes(uint64_t bytes);
   // Records fetched ahead. They count against the budget only: their size does not depend on the query.
   void set_read_ahead_bytes(uint64_t bytes) { read_ahead_.update(bytes); }
-  // Until the next change of its memory the query is not stopped for the budget: it has begun to write.
+  // Exempts the query from being stopped by the budget until its memory next changes. Used once it has begun to write.
   void protect() { account_.set_idle(account_.bytes()); }
   // Counts `bytes` of rows that leave the engine, for as long as the returned pointer lives.
   Result<std::shared_ptr<const void>> hand_over(uint64_t bytes);

@@ -42,7 +42,7 @@ class TestCursors {
   runtime::TaskGroup tasks_;
 };
 
-// The first column, of type integer, of at least `count` rows or of all.
+// Fetches the first column, an integer, of at least `count` rows or of all rows.
 Task<Result<std::vector<int32_t>>> fetch_integers(Cursor* cursor, size_t count = SIZE_MAX) {
   std::vector<int32_t> values;
   for (bool is_over = false; !is_over && values.size() < count;) {
@@ -139,7 +139,7 @@ TEST(QueryLimits, open_cursors_share_the_budget) {
   });
 }
 
-// Property: a query that neither returns rows nor grows still yields and can be closed. Fails by not ending.
+// Property: a query that neither returns rows nor grows still yields and can be closed. Fails by hanging.
 TEST(QueryLimits, an_endless_query_can_be_closed) {
   run_on_a_shard([](runtime::Environment& env) -> Task<int> {
     TestCursors cursors(env, {.account_max = kQueryLimit});

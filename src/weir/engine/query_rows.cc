@@ -17,9 +17,9 @@ using streams::Step;
 
 namespace {
 
-// More than wanted before anything is thrown away.
+// The number of surplus rows that are collected before pruning.
 constexpr size_t kSpareRows = 10'000;
-// One step sorts so many rows; then the runs are merged.
+// The number of rows that one step sorts. The sorted runs are merged afterwards.
 constexpr size_t kSortedRunRows = 32'768;
 
 uint64_t add_row_counts(uint64_t a, uint64_t b) { return a + std::min(b, UINT64_MAX - a); }
@@ -70,7 +70,7 @@ void QueryRows::collect(const Batch& found) {
     for (const sql::SelectRows::Order& by : order_) append_ordered_key(key, *found.columns[by.column], row, by.order);
     collected_bytes_ += heap_bytes_of_key(key);
     collected_rows_ = add_row_counts(collected_rows_, static_cast<uint64_t>(weight));
-    const bool is_allowed = charge_memory(key.size());  // a wide column may be in the order many times
+    const bool is_allowed = charge_memory(key.size());  // a wide column may appear in ORDER BY many times
     entries_.push_back({std::move(key), batch, row});
     if (!is_allowed) break;
   }
@@ -78,7 +78,7 @@ void QueryRows::collect(const Batch& found) {
   batches_.push_back(found);
 }
 
-// Each place is at least one row, so the first `wanted` places hold all wanted rows.
+// Each entry stands for at least one row, so the first `wanted` entries contain all wanted rows.
 void QueryRows::prune(size_t wanted) {
   std::ranges::nth_element(entries_, entries_.begin() + static_cast<ptrdiff_t>(wanted));
   entries_.resize(wanted);
@@ -115,7 +115,7 @@ void QueryRows::discard() {
   ready_bytes_ = 0;
 }
 
-// Rows as they come, less those that OFFSET and LIMIT leave out.
+// Makes the rows ready in their given order, applying OFFSET and LIMIT.
 void QueryRows::emit(const Batch& rows) {
   std::vector<uint32_t> wanted;
   std::vector<int64_t> weights;
@@ -140,7 +140,7 @@ void QueryRows::emit(const Batch& rows) {
   ready_.push_back(std::move(emitted));
 }
 
-// The next batch of the sorted rows.
+// Emits the next batch of the sorted rows.
 void QueryRows::emit_merged() {
   const auto is_later = [&](const Run& a, const Run& b) { return entries_[a.next] > entries_[b.next]; };
   std::ranges::make_heap(runs_, is_later);

@@ -1,9 +1,10 @@
-// The rows that a query has found: those that are wanted, in their order.
+// Buffers the result rows of a query and applies ORDER BY, OFFSET and LIMIT. Pure.
 //
-// Owner    what runs the query. Pure.
-// Rules    - without ORDER BY, records of a topic come as they lie in it when there are at most kTidyRowsMax, else as they are
-//            found
-//          - a row with a weight is held once, and repeated only as it is taken
+// - Without ORDER BY, up to kLogOrderRowsMax records of a topic are returned in log order. A larger result is returned in the
+//   order in which it is found.
+// - A row with a weight is stored once, and repeated only when it is taken.
+//
+// Owner: QueryRun.
 #pragma once
 
 #include <deque>
@@ -21,16 +22,16 @@ class QueryRows {
  public:
   static constexpr size_t kLogOrderRowsMax = 10'000;
 
-  // `log_order_bytes_max`: without ORDER BY, rows come as they are found once they take more. 0: they always do.
+  // Without ORDER BY, log order is abandoned once the rows exceed `log_order_bytes_max`. 0 disables log order.
   QueryRows(const sql::SelectRows& statement, size_t log_order_bytes_max);
 
-  // Of the plan's schema; rows that only come.
+  // `found` has the plan's schema and contains only insertions.
   void add(const columnar::Batch& found);
-  // Whether no later row changes what is wanted.
+  // Whether further rows cannot change the result.
   bool has_enough() const;
-  // There are no more: one step of sorting. Call again on kFull.
+  // Performs one step of sorting after the last row. Call again on kFull.
   streams::Step finish();
-  // The next rows that are certain, with the columns that were asked for and without weights.
+  // The next final rows, with the requested columns and without weights.
   std::optional<columnar::Batch> take();
   bool has_ready() const { return !ready_.empty(); }
   // Frees all rows.
@@ -42,18 +43,18 @@ class QueryRows {
 
  private:
   struct SortEntry {
-    std::string key;  // sorts as the rows shall come
+    std::string key;  // sorts in result order
     uint32_t batch;
     uint32_t row;
     friend auto operator<=>(const SortEntry&, const SortEntry&) = default;
   };
-  // A sorted range of places_.
+  // A sorted range of entries_.
   struct Run {
     size_t next;
     size_t end;
   };
   void collect(const columnar::Batch& found);
-  // Forgets rows that come behind all that are wanted.
+  // Discards the rows that sort after the first `wanted`.
   void prune(size_t wanted);
   void drop_collected();
   void emit(const columnar::Batch& rows);
@@ -64,20 +65,20 @@ class QueryRows {
   std::vector<sql::SelectRows::Order> order_;
   bool is_ordered_;
   size_t log_order_bytes_max_;
-  std::optional<uint64_t> left_;  // that may still be given; none: all
-  uint64_t skipped_;              // that are still to be left out
+  std::optional<uint64_t> left_;  // the remaining LIMIT; nullopt if there is none
+  uint64_t skipped_;              // the remaining OFFSET
 
   std::vector<columnar::Batch> batches_;
   std::vector<SortEntry> entries_;
-  uint64_t collected_rows_ = 0;  // with their copies
+  uint64_t collected_rows_ = 0;  // including duplicates
   size_t collected_bytes_ = 0;   // of batches_ and the keys
   size_t pruned_bytes_ = 0;      // the same after the last pruning
-  size_t sorted_ = 0;            // places that are in a run
-  std::vector<Run> runs_;        // a heap: the run with the least place first
+  size_t sorted_ = 0;            // the number of entries that are in a run
+  std::vector<Run> runs_;        // a heap, with the run that has the smallest entry first
 
   std::deque<columnar::Batch> ready_;
   size_t ready_bytes_ = 0;
-  // Of the first ready batch, if it has weights.
+  // The position in the first ready batch, if it has weights.
   uint32_t next_row_ = 0;
   int64_t taken_copies_ = 0;
 };

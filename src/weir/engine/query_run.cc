@@ -17,7 +17,7 @@ using streams::Step;
 
 namespace {
 
-constexpr Duration kProgressPollInterval = 1ms;     // how often it is seen whether a topic has been read
+constexpr Duration kProgressPollInterval = 1ms;     // for checking whether the topics have been read
 constexpr Duration kBackpressurePollInterval = 1s;  // the same while the client does not fetch
 
 size_t reads_of_topics(const streams::PlanNode& plan) {
@@ -28,7 +28,7 @@ size_t reads_of_topics(const streams::PlanNode& plan) {
 
 }  // namespace
 
-// Feeds the graph and settles nothing: all records of the query are one epoch, which ends when they are read.
+// Feeds the graph without settling it: all records of the query form one epoch, which ends when they have been read.
 class QueryRun::Reading final : public streams::Dataflow {
  public:
   Reading(QueryRun& run, std::vector<std::string> sources) : run_(run), sources_(std::move(sources)) {
@@ -43,7 +43,7 @@ class QueryRun::Reading final : public streams::Dataflow {
   const std::vector<std::string>& inputs() const override { return sources_; }
   bool reads_column(size_t input, size_t column) const override { return std::ranges::binary_search(columns_[input], column); }
   Step change(size_t input, const Batch& delta) override {
-    // Of a batch that makes endless pairs, nothing more is wanted either.
+    // Also stops in the middle of a batch, which may join to an unbounded number of pairs.
     return is_wanted() ? run_.change(inputs_[input], delta) : Step::kDone;
   }
   runtime::WaitQueue* backpressure() override { return run_.is_backpressured() && is_wanted() ? &run_.changed_ : nullptr; }
@@ -157,7 +157,7 @@ Task<Result<void>> QueryRun::finish() {
     });
     measure();
     WEIR_CO_CHECK(control_.check());
-    // A row that cannot be computed is an error of a query, as in PostgreSQL.
+    // A row that cannot be computed fails the query, as in PostgreSQL.
     if (!output.faults.empty()) co_return fail(output.faults.front().state, output.faults.front().reason);
     if (rows_.has_ready()) notify();
     WEIR_CO_CHECK(co_await pause());
@@ -172,7 +172,7 @@ Task<Result<void>> QueryRun::finish() {
   }
 }
 
-// A job that keeps nothing reads the topics until it has seen what was there when it began.
+// A job without stored state reads the topics up to the end offsets that they had when it began.
 Task<Result<void>> QueryRun::read(client::Cluster* cluster, std::vector<streams::SourceDefinition> sources) {
   const bool is_read_once = reads_of_topics(*statement_.plan) == 1;
   std::vector<std::string> names;
@@ -197,7 +197,7 @@ Task<Result<void>> QueryRun::read(client::Cluster* cluster, std::vector<streams:
     const streams::JobStatus status = job.status();
     records_ = status.records;
     behind_ = status.behind_records;
-    // Each partition has a fixed end (LogPart::ends_now). The job's last epoch delivers the records that it has already taken.
+    // Each partition has a fixed end (ScanRange::stops_at_log_end). The job's last epoch delivers the records already taken.
     has_all = status.behind_records == 0;
     if (status.failure || has_all || rows_.has_enough() || control_.is_stopped()) break;
     control_.set_read_ahead_bytes(is_backpressured() ? job.read_ahead_bytes() : 0);

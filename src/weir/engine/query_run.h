@@ -1,8 +1,11 @@
-// A query that is asked once, while it runs: its plan over views as they stand, over topics up to their present ends, and over
-// what the catalog holds, all as one epoch.
+// One execution of an ad hoc query. It runs the plan as a single epoch over snapshots of views, over topics up to their current
+// end offsets, and over system tables.
 //
-// Owner    the engine. Shard    the engine's.
-// Errors   kInvalidArgument: a row cannot be computed. Those of QueryControl.
+// Owner: QueryService or a Cursor.
+//
+// Shard: the engine's.
+//
+// Errors: kInvalidArgument if a row cannot be computed; those of QueryControl.
 #pragma once
 
 #include <deque>
@@ -22,59 +25,59 @@ namespace weir::engine {
 using runtime::Task;
 
 struct QueryOptions {
-  size_t ready_max = 0;           // bytes of rows that may wait to be taken before the query waits, too; 0: no bound
-  bool prefers_log_order = true;  // false: without ORDER BY, rows always come as they are found
+  size_t ready_max = 0;           // the query waits while more bytes than this are ready; 0: no limit
+  bool prefers_log_order = true;  // false: without ORDER BY, return rows as they are found
 };
 
 class QueryRun {
  public:
-  // `question` and `control` outlive it.
+  // `statement` and `control` outlive this object.
   QueryRun(runtime::Environment& env, const sql::SelectRows& statement, QueryControl& control, QueryOptions options);
   ~QueryRun();
 
-  // Names of what the plan reads.
+  // The names of the relations that the plan reads.
   const std::vector<std::string>& inputs() const { return graph_.inputs(); }
-  // Rows of one of them.
+  // Feeds rows of one input.
   Task<Result<void>> feed(size_t input, const columnar::Batch* rows);
   // Copies the requested rows of a view as they are now; feed_snapshots() feeds them. The job may change the view, or end,
   // meanwhile.
   Result<void> add_snapshot(size_t input, const streams::View& view, const streams::ReadRequest& request);
   Task<Result<void>> feed_snapshots();
-  // Reads topics to their ends, or until there are rows enough. `sources`: definitions of all inputs that are topics.
+  // Reads topics to their end offsets, or until there are enough rows. `sources`: the definitions of all inputs that are topics.
   Task<Result<void>> read(client::Cluster* cluster, std::vector<streams::SourceDefinition> sources);
-  // After all input.
+  // Completes the query after all input has been fed.
   Task<Result<void>> finish();
 
   // Frees everything, after the query has failed or was stopped.
   void discard();
 
   const QueryRows& rows() const { return rows_; }
-  // As QueryRows::take.
+  // See QueryRows::take.
   std::optional<columnar::Batch> take();
-  // Resolves when there may be more rows, or somebody tells.
+  // Resolves when more rows may be ready, or on notify().
   Task<Result<void>> changed(Deadline deadline);
-  // Rows were taken, or it is over.
+  // Wakes waiters after rows were taken or the query has ended.
   void notify() { changed_.notify_all(); }
-  // Read of topics so far, and how many there still are; -1: not known.
+  // The number of records read from topics so far, and the number left (-1 if unknown).
   uint64_t records() const { return records_; }
   int64_t behind() const { return behind_; }
-  // What the rows lack: records that are no rows.
+  // Warnings that the result is incomplete, for example because records were skipped.
   const std::string& warning() const { return warning_; }
   void warn(std::string_view lines);
 
  private:
-  class Reading;  // a part of the job that reads the topics
+  class Reading;  // the dataflow of the job that reads the topics
 
   struct Snapshot {
     size_t input;
     columnar::Batch rows;
   };
 
-  // Tells the control how much memory the query holds.
+  // Reports the query's memory to its QueryControl.
   void measure();
   // One step of the graph.
   streams::Step change(size_t input, const columnar::Batch& rows);
-  // Between two steps: waits until there is room for more rows.
+  // Called between two steps. Waits until there is room for more rows.
   Task<Result<void>> pause();
   void release_graph();
   bool is_backpressured() const { return options_.ready_max > 0 && rows_.ready_bytes() > options_.ready_max; }
@@ -91,7 +94,7 @@ class QueryRun {
   runtime::WaitQueue changed_;
   uint64_t records_ = 0;
   int64_t behind_ = -1;
-  bool is_abandoned_ = false;  // nothing that still comes of topics is wanted
+  bool is_abandoned_ = false;  // further records are discarded
   std::string warning_;
 };
 

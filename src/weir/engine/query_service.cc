@@ -18,7 +18,7 @@ namespace {
 constexpr Duration kTopicNamesMax = 30s;
 constexpr Duration kSuccessorMax = 10s;
 
-// The columns that a question asks for.
+// The result columns of a SELECT.
 columnar::Schema columns_of(const sql::SelectRows& statement) {
   columnar::Schema schema;
   for (size_t i = 0; i < statement.names.size(); ++i)
@@ -26,9 +26,9 @@ columnar::Schema columns_of(const sql::SelectRows& statement) {
   return schema;
 }
 
-// Appends the rows of `batch` as values, and returns how much memory they take.
+// Appends the rows of `batch` as values, and returns their memory size.
 size_t append_value_rows(const columnar::Batch& batch, std::vector<std::vector<columnar::Value>>& rows) {
-  constexpr size_t kRowOverheadBytes = 64;  // its place in a list that doubles, and the allocator's header
+  constexpr size_t kRowOverheadBytes = 64;  // its slot in a vector that doubles, and the allocator's header
   for (uint32_t row = 0; row < batch.rows; ++row) {
     std::vector<columnar::Value>& values = rows.emplace_back();
     values.reserve(batch.columns.size());
@@ -39,7 +39,7 @@ size_t append_value_rows(const columnar::Batch& batch, std::vector<std::vector<c
   return bytes;
 }
 
-// What a FROM that names the topic finds.
+// The catalog object for a topic that is named in FROM.
 sql::ObjectPtr object_of(const streams::SourceDefinition& topic) {
   auto object = std::make_shared<sql::Object>();
   object->kind = sql::ObjectKind::kSource;
@@ -61,7 +61,7 @@ const streams::PlanNode* leaf_of(const streams::PlanNode& plan, std::string_view
   return nullptr;
 }
 
-// False: somebody has dropped it since the query was planned, or made something else of the name.
+// False if the relation was dropped or replaced since the query was planned.
 bool is_as_planned(const streams::PlanNode& plan, std::string_view name, const sql::Catalog& catalog) {
   const sql::ObjectPtr object = catalog.find(name);
   const streams::PlanNode* const now = object == nullptr || object->plan == nullptr ? nullptr : leaf_of(*object->plan, name);
@@ -120,7 +120,7 @@ Task<Result<std::vector<streams::SourceDefinition>>> QueryService::add_topics(st
   co_return topics;
 }
 
-// Before anything of the topic is looked at. One that `who` may not see is answered as one that does not exist.
+// Runs before the topic is read. A topic that the caller may not describe is reported as nonexistent.
 Task<Result<void>> QueryService::check_topic(std::string topic, const auth::Caller* caller) {
   if (!privileges_.is_restricted(*caller)) co_return Result<void>();
   const Names known = co_await privileges_.allowed(caller, auth::Permission::kDescribe, {topic});
@@ -351,14 +351,15 @@ Task<Result<FetchedRows>> QueryService::open_cursor(std::string sql, bool prefer
     co_return fail(Error(ErrorCode::kUnavailable, fmt::format("too many open queries (limit {})", kCursorsMax))
                        .with(SqlState::kConfigurationLimitExceeded));
   WEIR_CO_TRY(PreparedQueries queries, co_await prepare_queries(sql, &caller, std::move(request)));
-  if (queries.statements.empty()) {  // it cannot be read, or changes something
+  if (queries.statements.empty()) {  // the text is invalid, or is DDL
     sql::Catalog catalog = co_await privileges_.catalog_for(&caller);
     WEIR_CO_CHECK(co_await names_.prepare(sql, &catalog, &caller));
   }
   if (queries.statements.size() != 1 || !std::holds_alternative<sql::SelectRows>(queries.statements.front().what))
     co_return fail(ErrorCode::kInvalidArgument, "expected a single query");
-  uint64_t id = 0;                                                                 // nobody guesses that of another
-  while (id == 0 || cursors_.contains(id)) id = context_.env.random.word() >> 11;  // whole in JSON, too
+  // Random, so that a client cannot guess the cursor of another; 53 bits, so that it is exact as a JSON number.
+  uint64_t id = 0;
+  while (id == 0 || cursors_.contains(id)) id = context_.env.random.word() >> 11;
   Cursor* const cursor =
       cursors_.emplace(id, std::make_shared<Cursor>(context_.env, std::move(queries), limits(), prefers_log_order))
           .first->second.get();

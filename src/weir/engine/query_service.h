@@ -1,6 +1,6 @@
-// Ad hoc queries, their cursors, and statements that write rows.
+// Executes ad hoc queries and statements that write rows, and manages cursors.
 //
-// Owner    Engine, on its shard. close() before it is destroyed.
+// Owner: Engine, on its shard. Call close() before destruction.
 #pragma once
 
 #include <map>
@@ -23,14 +23,14 @@ class QueryService final : private RowFinder {
                const JobManager& jobs)
       : context_(context), store_(store), privileges_(privileges), names_(names), jobs_(jobs) {}
 
-  // No statements: the text is DDL. Errors: those of sql::prepare; the text mixes queries and DDL.
+  // The result has no statements if the text is DDL. Errors: those of sql::prepare; 0A000 if the text mixes queries and DDL.
   Task<Result<PreparedQueries>> prepare_queries(std::string sql, const auth::Caller* caller, RequestPtr request);
-  // Errors: 25006, if `sql`, of which `questions` were made, would change rows or objects; those of sql::prepare.
+  // `queries` was prepared from `sql`. Errors: 25006 if `sql` would change rows or objects; those of sql::prepare.
   Task<Result<void>> check_read_only(std::string_view sql, const PreparedQueries* queries);
-  // `cancel` ends it with kCancelled, except while it writes rows. Errors also: those of QueryControl.
+  // `cancel` ends the call with kCancelled, except while it writes rows. Other errors: those of QueryControl.
   Task<Result<std::vector<StatementResult>>> execute_all(const PreparedQueries* queries, runtime::StopToken cancel = {});
 
-  // These five are described in engine.h.
+  // These five functions are described in engine.h.
   Task<Result<Described>> describe(std::string sql, std::vector<columnar::Type> parameters, auth::Caller caller,
                                    RequestPtr request);
   Task<Result<FetchedRows>> open_cursor(std::string sql, bool prefers_log_order, Duration patience, auth::Caller caller,
@@ -43,22 +43,22 @@ class QueryService final : private RowFinder {
   Task<void> close();
 
  private:
-  // Adds the topics to `catalog`. Errors also: kTopicAuthorizationFailed.
+  // Adds the topics to `catalog`. Errors include kTopicAuthorizationFailed.
   Task<Result<std::vector<streams::SourceDefinition>>> add_topics(std::vector<std::string> relations, sql::Catalog* catalog,
                                                                   const auth::Caller* caller);
   Task<Result<void>> check_topic(std::string topic, const auth::Caller* caller);
-  // With the nearest name that the caller may describe.
+  // The error suggests the closest name that the caller may describe.
   Task<Error> no_such_topic(std::string topic, const auth::Caller* caller);
   Task<Result<std::string>> find_rows(const sql::SelectRows* statement, const PreparedQueries* queries, QueryControl* control,
                                       Consumer consume) override;
   Task<Result<ViewRows>> run_select(const sql::SelectRows* statement, const PreparedQueries* queries, QueryControl* control);
   streams::MemoryLimits limits() const { return {context_.options.memory_max, &context_.budget}; }
-  // Feeds `query` all inputs of `question`, which is one of `questions`.
+  // Feeds `query` all inputs of `statement`, which is one of `queries`.
   Task<Result<void>> run(QueryRun* query, const sql::SelectRows* statement, const PreparedQueries* queries,
                          QueryControl* control);
-  // Lets the session functions of `questions` record their effects.
+  // Lets the session functions of `queries` record their effects.
   Task<void> enable_effects(const QueryRun* query, const PreparedQueries* queries);
-  // Checks the recorded effects, and waits as long as pg_sleep has asked.
+  // Checks the recorded effects, and waits for the time that pg_sleep requested.
   Task<Result<void>> finish_effects(sql::SessionContext* session, QueryControl* control);
   static Task<void> run_cursor(QueryService* self, Cursor* cursor);
   // The serving view, once it has these columns. Read it before the next co_await. Errors: kUnavailable.

@@ -1,7 +1,7 @@
-// One statement on its way from a session to the engine and back.
+// The state of one statement that a session shares with the engine.
 //
-// Owner    shared by the session and the engine, which run on different shards. The session fills it before the call, and reads
-//          it again only as the comments below allow.
+// Owner: shared by the session and the engine, which run on different shards. The session fills it in before the call, and
+// afterwards reads it only as the comments below allow.
 #pragma once
 
 #include <memory>
@@ -14,7 +14,8 @@
 namespace weir::engine {
 
 struct Request {
-  // What the binder noted can be read once the call has returned; `effects` once a row has been returned or the query is over.
+  // The fields that the binder sets can be read once the call has returned; `effects` once a row has been returned or the query
+  // has ended.
   sql::SessionContext session;
   bool is_read_only = false;  // statements that change anything fail with 25006
   // Cancels the statement. Used on the engine's shard only.

@@ -27,7 +27,7 @@ std::string_view verb_of(Permission right) {
   WEIR_UNREACHABLE(static_cast<int>(right));
 }
 
-// ": weir acl allow alice read topic sales"; nothing where a shell would take a name for something else.
+// The suffix with the `weir acl allow` command. Empty if a name would need quoting in a shell.
 std::string remedy(const auth::Principal& principal, const RequiredPrivilege& privilege) {
   constexpr std::string_view kPlain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-@";
   const auto is_word = [&](std::string_view text) { return text.find_first_not_of(kPlain) == std::string_view::npos; };
@@ -38,7 +38,7 @@ std::string remedy(const auth::Principal& principal, const RequiredPrivilege& pr
 
 bool is_topic_name(const sql::Object& object) { return object.kind == ObjectKind::kSource || object.kind == ObjectKind::kTable; }
 
-// Needs, each once.
+// A list of privileges without duplicates.
 class PrivilegeList {
  public:
   explicit PrivilegeList(const sql::Catalog& catalog) : catalog_(catalog) {}
@@ -59,12 +59,12 @@ class PrivilegeList {
       const std::string& from = through.empty() ? name : through;
       add(Permission::kRead, name, from);
       if (is_topic_name(*object)) add(Permission::kRead, object->topic, from);
-      // Views that name views need not be followed twice.
+      // Each plain view is expanded only once.
       if (object->kind == ObjectKind::kView && followed_.insert(name).second) read(object->reads, from);
     }
   }
 
-  // What its text names: whoever owns it knows the text.
+  // Adds the relations and topics that the object's definition names. Errors may name them: an owner can read the definition.
   void add_dependencies(const sql::Object& object) {
     read(object.reads);
     if (object.kind == ObjectKind::kSource) add(Permission::kRead, object.topic);
@@ -101,7 +101,7 @@ std::vector<RequiredPrivilege> required_privileges(const std::vector<sql::Prepar
     } else if (const auto* const drop = std::get_if<sql::DropObjects>(&one.what)) {
       for (const std::string& name : drop->names) required.add(Permission::kDelete, name);
       for (const std::string& name : drop->absent)
-        required.add(Permission::kDelete, name);  // or IF EXISTS would tell what is hidden
+        required.add(Permission::kDelete, name);  // otherwise IF EXISTS would reveal hidden objects
     } else if (const auto* const change = std::get_if<sql::ChangeOwner>(&one.what)) {
       for (const std::string& name : change->absent) required.add(Permission::kAlter, name);
       for (const std::string& name : change->names) {
@@ -111,7 +111,8 @@ std::vector<RequiredPrivilege> required_privileges(const std::vector<sql::Prepar
     } else if (const auto* const pause = std::get_if<sql::SetPaused>(&one.what)) {
       required.add(Permission::kAlter, pause->name);
     } else if (const auto* const rows = std::get_if<sql::InsertRows>(&one.what)) {
-      // Not the one that the statement saw: its topic may be hidden. One that was dropped meanwhile is missed when it is written.
+      // Uses the full catalog, because the statement's copy may have its topic redacted. A table that was dropped meanwhile is
+      // detected by the write.
       const sql::ObjectPtr table = all.find(rows->table->name);
       required.write(table == nullptr ? *rows->table : *table);
     }

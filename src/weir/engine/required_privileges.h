@@ -1,15 +1,14 @@
-// What somebody must be allowed for a statement, told from what it means.
+// Derives the privileges that a prepared statement requires. Pure.
 //
-//   CREATE ...             CREATE on its name, READ on what it reads; OR REPLACE also DELETE
-//   CREATE SINK            WRITE on its topic
-//   DROP                   DELETE, also on what CASCADE takes
-//   ALTER ... OWNER        ALTER, and the same as CREATE on what it reads and writes
-//   ALTER ... PAUSE        ALTER; RESUME too
-//   SELECT, COPY, EXPLAIN  READ on what it reads
-//   INSERT                 WRITE; UPDATE and DELETE look at the rows and need READ, too
+// - CREATE: CREATE on the name and READ on the inputs. OR REPLACE also requires DELETE.
+// - CREATE SINK: in addition, WRITE on the topic.
+// - DROP: DELETE, also on the objects that CASCADE drops.
+// - ALTER ... OWNER: ALTER, and the same privileges on inputs and outputs as CREATE.
+// - ALTER ... PAUSE and RESUME: ALTER.
+// - SELECT, COPY and EXPLAIN: READ on the inputs.
+// - INSERT: WRITE. UPDATE and DELETE read the rows, so they require READ too.
 //
-// A source, a table and a plain view are only names for a topic or a query: those must be allowed as well.
-// Pure.
+// A source, a table or a plain view is only a name for a topic or a query, so the privilege is also required on what it names.
 #pragma once
 
 #include <string>
@@ -20,14 +19,14 @@
 
 namespace weir::engine {
 
-// Of statements that were prepared together. `before`: the catalog without them, with everything that there is.
+// For statements that were prepared together. `before`: the full catalog before those statements.
 std::vector<RequiredPrivilege> required_privileges(const std::vector<sql::Prepared>& prepared, const sql::Catalog& before);
-// Of an object, for as long as its job runs.
+// The privileges that an object's owner must have for as long as its job runs.
 std::vector<RequiredPrivilege> job_privileges(const sql::Object& object, const sql::Catalog& catalog);
-// Of somebody who reads the rows of the object `name`.
+// The privileges needed to read the rows of the object `name`.
 std::vector<RequiredPrivilege> read_privileges(std::string_view name, const sql::Catalog& catalog);
 
-// "permission denied for "sales": User:alice may not read it: weir acl allow ...". kTopicAuthorizationFailed
+// A kTopicAuthorizationFailed error that names the missing privilege and, if possible, the command that grants it.
 Error permission_denied(const auth::Caller& caller, const RequiredPrivilege& privilege);
 
 }  // namespace weir::engine

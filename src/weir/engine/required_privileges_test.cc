@@ -46,8 +46,8 @@ std::vector<std::string> privileges_for(std::string_view text) {
   return texts;
 }
 
-// Property: each kind of statement asks for the right to what it changes and for READ on all that it reads, behind mere names,
-// too. Fails when a statement is added or changed and somebody without rights may use it.
+// Property: each kind of statement requires the permission for its target, and READ on all inputs, including those behind sources
+// and plain views. Fails if a new or changed statement can be used without authorization.
 TEST(RequiredPrivileges, each_statement_requires_its_privileges) {
   const std::vector<std::pair<const char*, std::vector<std::string>>> expected = {
       {"SELECT 1", {}},
@@ -92,8 +92,8 @@ TEST(RequiredPrivileges, each_statement_requires_its_privileges) {
   }
 }
 
-// Property: of what somebody may not know nothing is left in the catalog that he is answered from: no name, no text that has one.
-// Fails when SHOW, a system table, a hint or an error can tell it.
+// Property: the filtered catalog contains no name of a hidden object, not even inside a definition. Fails if SHOW, a system
+// table, a hint or an error can reveal such a name.
 TEST(RequiredPrivileges, hidden_objects_leave_no_trace) {
   const sql::Catalog all = catalog_of(kObjects);
   const VisibleObjects visible{.known = {"total", "both_of_them", "notes"}};
@@ -113,8 +113,8 @@ TEST(RequiredPrivileges, hidden_objects_leave_no_trace) {
   EXPECT_TRUE((VisibleObjects{.known = {"total", "paid", "shop.payments"}}.can_see_dependencies(*all.find("total"), all)));
 }
 
-// Property: the text of an alert, which may hold keys of other services, is for who made it or may alter it. Fails when whoever
-// sees its firings can use them.
+// Property: the definition of an alert, which may contain API keys, is visible only to its owner and to users who may alter it.
+// Fails if everyone who sees its firings can read the keys.
 TEST(RequiredPrivileges, alert_definitions_are_hidden) {
   const sql::Catalog all = catalog_of(std::string(kObjects) + R"(
     CREATE ALERT calls AS SELECT n FROM total WHERE n > 5 NOTIFY webhook(url => 'https://crm.example', header_x_api_key => 'key');)");
@@ -125,7 +125,8 @@ TEST(RequiredPrivileges, alert_definitions_are_hidden) {
             std::string::npos);
 }
 
-// Property: a job needs all that its object reads, and a sink its topic. Fails when it goes on without one of them.
+// Property: a job requires READ on all inputs of its object, and a sink requires WRITE on its topic. Fails if a job runs without
+// one of them.
 TEST(RequiredPrivileges, a_job_requires_its_inputs_and_its_sink_topic) {
   const sql::Catalog catalog = catalog_of(std::string(kObjects) + "CREATE SINK k FROM total WITH (topic = 'out');");
   std::vector<std::string> texts;

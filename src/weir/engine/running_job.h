@@ -1,8 +1,9 @@
-// One job with its parts, from its start to its end.
+// The life cycle of one job, with its dataflows and sink writers.
 //
-// Owner       JobManager, on the engine's shard.
-// Order       open, then either start or store_inherited_state; stop before it is destroyed
-// Invariants  - after a successful open(), its parts can be read, also while the job is paused or has failed
+// Owner: JobManager, on the engine's shard. Call open(), then either start() or store_inherited_state(), and stop() before
+// destruction.
+//
+// Invariants: after a successful open(), the dataflows can be read, even while the job is paused or has failed.
 #pragma once
 
 #include <memory>
@@ -30,16 +31,16 @@ class RunningJob {
   RunningJob(EngineContext& context, alert::Courier& courier, std::string dir, JobSpec spec, Callback<> on_followable);
   ~RunningJob();
 
-  // Restores the parts from the epoch log. Errors: those of Job::open; status() reports them too.
+  // Restores the dataflows from the epoch log. Errors: those of Job::open; status() reports them too.
   Task<Result<void>> open();
   // Runs the job and its sinks in the background, unless it is paused or could not be opened.
   void start();
-  // Everything is durable after it.
+  // When it resolves, all published epochs are durable.
   Task<void> stop();
-  // Stops the job for good, and reports these reasons.
+  // Stops the job permanently, and reports these reasons.
   Task<void> pause(PauseReasons reasons);
 
-  // Takes over what the alert or sink `name` of a stopped job still has to deliver.
+  // Takes over the undelivered output of the alert or sink `name` of a stopped job.
   void inherit(std::string_view name, const RunningJob& predecessor);
   Task<Result<void>> store_inherited_state();
 
@@ -49,11 +50,11 @@ class RunningJob {
   bool has_abandoned_epoch() const { return job_->has_abandoned_epoch(); }
   bool is_stopped() const { return stop_.stop_requested(); }
   bool has_failed() const { return failure_.has_value(); }
-  // Why the job is paused or has failed.
+  // The reason that the job is paused or has failed.
   std::optional<Error> stop_reason(std::string_view dataflow) const;
   // PauseReason::names_state of a paused dataflow; false for any other.
   bool reason_names_state(std::string_view dataflow) const;
-  // Null if there is none of that name, or the job is not open.
+  // Null if the job has no such dataflow, or is not open.
   const streams::View* view(std::string_view name) const;
   const alert::AlertPart* alert(std::string_view name) const;
   const streams::TopicSink* sink(std::string_view name) const;
@@ -66,7 +67,7 @@ class RunningJob {
   void follow(size_t input, RunningJob* upstream);
   void unfollow(const RunningJob& upstream) { inputs_.detach(*upstream.job_); }
   void unfollow_all() { inputs_.close(); }
-  // It has taken changes that a job that it follows has lost.
+  // Whether the job has taken changes that an upstream job has lost.
   bool needs_reopen() const { return inputs_.needs_reopen(); }
 
  private:
@@ -87,7 +88,7 @@ class RunningJob {
   std::vector<streams::TopicSink*> sinks_;  // owned by job_
   std::unique_ptr<streams::Job> job_;
   std::vector<std::unique_ptr<streams::SinkWriter>> writers_;  // by sink
-  std::optional<Error> failure_;                               // that ended it
+  std::optional<Error> failure_;                               // the error that ended the job
   Names caught_up_;
   bool is_open_ = false;
   bool is_started_ = false;

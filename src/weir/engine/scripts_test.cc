@@ -1,4 +1,4 @@
-// Queries with the rows that they must give.
+// Runs the queries of tests/sql and compares their results with the expected rows.
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
@@ -17,10 +17,10 @@ constexpr std::string_view kRowMark = "--> ";
 
 struct Script {
   std::string query;
-  std::string rows;  // a line each
+  std::string rows;  // one per line
 };
 
-// Queries end with ; at the end of a line; comments that begin with kRowMark are the rows of the one before.
+// A query ends with a semicolon at the end of a line. The comments that follow it and begin with kRowMark are its expected rows.
 std::vector<Script> scripts_of(const std::filesystem::path& file) {
   std::ifstream in(file);
   std::vector<Script> scripts;
@@ -36,8 +36,8 @@ std::vector<Script> scripts_of(const std::filesystem::path& file) {
   return scripts;
 }
 
-// Property: each query of tests/sql gives the rows that stand behind it, or the error. Those rows are PostgreSQL's where it has
-// the query too: tests/sql/compare asks it.
+// Property: each query of tests/sql returns the rows or the error listed after it. Where PostgreSQL supports the query, the
+// expected rows are PostgreSQL's: tests/sql/compare verifies that.
 TEST(SqlScripts, return_the_expected_rows) {
   const std::filesystem::path dir = std::filesystem::path(WEIR_SOURCE_DIR) / "tests" / "sql";
   LocalQueries queries(dir / "tables.sql");

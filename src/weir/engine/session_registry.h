@@ -1,8 +1,11 @@
-// The open client sessions, of the PostgreSQL protocol and of HTTP: the source of pg_stat_activity, and the way to cancel or
-// terminate a session from outside.
+// The registry of open client sessions, both PostgreSQL and HTTP. It backs pg_stat_activity, and cancels or terminates sessions
+// on request.
 //
-// Owner    node. Shard    that of the sessions, which is not the engine's: queries get a snapshot.
-// Holds    every open session has a distinct positive pid
+// Owner: node.
+//
+// Shard: that of the sessions, which is not the engine's. Queries get a snapshot.
+//
+// Invariants: every open session has a distinct positive pid.
 #pragma once
 
 #include <map>
@@ -41,7 +44,7 @@ class SessionRegistry {
     void update(sql::SessionActivity activity);
     // The session is active from `now_us` on.
     void begin_statement(std::string_view sql, int64_t now_us);
-    // For a statement of this session, with a snapshot of all sessions.
+    // Creates the request for a statement of this session, with a snapshot of all sessions.
     RequestPtr new_request() const;
 
    private:
@@ -52,7 +55,7 @@ class SessionRegistry {
     SignalTarget& target_;
   };
 
-  // A CancelRequest. Does nothing unless both numbers match.
+  // Handles a CancelRequest. Does nothing unless both numbers match.
   void cancel(int32_t pid, int32_t secret);
   // Sends the signals of a statement that has succeeded, to the sessions that still exist.
   void deliver(const sql::SessionEffects& effects);

@@ -1,8 +1,8 @@
-// Earlier releases created the topics of tables without a key with the broker's default retention, which deletes their rows. This
-// turns retention off for those topics, once after each start, unless a topic has retention settings of its own. A
-// topic with another name than its table only gets a warning.
+// Disables retention on the topics of tables without a key that earlier releases created. Those topics got the broker's default
+// retention, which deletes their rows. The check runs once after each start and skips topics that have retention settings of
+// their own. A topic whose name differs from that of its table only gets a warning.
 //
-// Owner    DdlExecutor, on the engine's shard. Called under the DDL lock.
+// Owner: DdlExecutor, on the engine's shard. Called under the DDL lock.
 #pragma once
 
 #include <set>
@@ -16,7 +16,7 @@ class TableRetention {
  public:
   TableRetention(EngineContext& context, const ObjectStore& store) : context_(context), store_(store) {}
 
-  // Does nothing once every topic has been checked. While brokers cannot be reached, it retries now and then.
+  // Does nothing once every topic has been checked. Retries periodically while brokers are unreachable.
   Task<void> check(runtime::StopToken stopping);
 
  private:

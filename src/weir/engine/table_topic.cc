@@ -37,7 +37,7 @@ Task<Result<void>> check_existing_topic(client::Admin* admin, client::Cluster* c
   }
   if (!wanted->has_key || !wanted->keeps_all_rows) co_return Result<void>();
   const auto configs = co_await admin->describe_configs({client::ResourceType::kTopic, wanted->name}, patience);
-  if (!configs) co_return Result<void>();  // caller may not see them may still write
+  if (!configs) co_return Result<void>();  // a user may be allowed to write but not to describe configs
   const bool is_compacted = value_of(*configs, "cleanup.policy").contains("compact");
   if (is_compacted || has_unlimited_retention(*configs)) co_return Result<void>();
   co_return fail(SqlState::kObjectNotInPrerequisiteState,

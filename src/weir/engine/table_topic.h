@@ -1,6 +1,6 @@
-// The topic that a table's or a sink's rows lie in: made when it is missing, looked at when it is there.
+// Creates the topic of a table or a sink, or validates it if it exists.
 //
-// Errors   kInvalidArgument when the topic cannot hold them, with what to do; those of client::Admin
+// Errors: kInvalidArgument, with the fix, if the topic is unsuitable; those of client::Admin.
 #pragma once
 
 #include <string>
@@ -11,9 +11,9 @@ namespace weir::engine {
 
 struct RowTopic {
   std::string name;
-  bool has_key = false;         // then the newest record of each key has to stay: the topic is compacted
-  bool keeps_all_rows = false;  // rows are read from it: one that deletes them after a while will not do
-  int32_t partitions = -1;      // -1: what the brokers say, or any when it is there
+  bool has_key = false;         // the newest record of each key must be retained: the topic is compacted
+  bool keeps_all_rows = false;  // the rows are read from the topic, so retention must not delete them
+  int32_t partitions = -1;      // -1: the broker's default, or any number for an existing topic
 };
 
 runtime::Task<Result<void>> ensure_topic(client::Cluster* cluster, RowTopic wanted, client::Patience patience);

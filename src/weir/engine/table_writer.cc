@@ -13,8 +13,8 @@ namespace {
 
 constexpr Duration kStoreTimeMax = 30s;
 constexpr size_t kInsertBatchBytes = 256 << 10;
-constexpr size_t kAlwaysAcceptedBytes = 1000;  // a record: no topic is asked whether it takes it
-// What a record takes besides its bytes: its place in a list that doubles, and its delivery.
+constexpr size_t kAlwaysAcceptedBytes = 1000;  // records up to this size are not checked against the topic's limit
+// The overhead of a record: its slot in a vector that doubles, and its delivery.
 constexpr size_t kRowRecordOverheadBytes = 2 * sizeof(RowRecord) + sizeof(client::Delivery);
 
 using Row = std::vector<columnar::Value>;
@@ -27,7 +27,7 @@ RowRecord record_of_row(const sql::InsertRows& insert, const std::vector<size_t>
   return record;
 }
 
-// Appends a record for each row that the query gave, and returns how much memory they take.
+// Appends a record for each row of the query, and returns their memory size.
 Result<size_t> append_row_records(const sql::InsertRows& insert, const std::vector<size_t>& key, const columnar::Batch& found,
                                   std::vector<RowRecord>& records) {
   columnar::RowErrors errors;
@@ -61,7 +61,7 @@ size_t bytes_of(const RowRecord& record) {
   return record::kHeaderBytes + record::BatchBuilder::record_bytes_max(bytes(record.key), bytes(record.value));
 }
 
-// Of rows that the topic would refuse, none may be stored.
+// Checks sizes in advance, so that no row is written if the topic would reject any of them.
 Task<Result<void>> check_sizes(client::Cluster* cluster, std::string topic, const std::vector<RowRecord>* records,
                                client::Patience patience) {
   const auto largest = std::ranges::max_element(*records, {}, bytes_of);

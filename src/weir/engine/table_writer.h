@@ -1,6 +1,6 @@
-// INSERT, UPDATE and DELETE: writes rows as records to their table's topic, after all of them have been validated.
+// Executes INSERT, UPDATE and DELETE: validates all rows, then writes them as records to the table's topic.
 //
-// Owner    QueryService, on the engine's shard.
+// Owner: QueryService, on the engine's shard.
 #pragma once
 
 #include <memory>
@@ -17,16 +17,16 @@
 
 namespace weir::engine {
 
-// A row of a table on its way to the topic.
+// A row of a table, encoded as a record.
 struct RowRecord {
   std::optional<std::string> key;
-  std::optional<std::string> value;  // none: a tombstone
+  std::optional<std::string> value;  // nullopt for a tombstone
 };
 
 // Runs the query of a statement that writes rows.
 class RowFinder {
  public:
-  // Returns how much memory it keeps of the rows.
+  // Returns the memory that it retains for the rows.
   using Consumer = FunctionRef<Result<size_t>(const columnar::Batch& rows)>;
   // Passes all rows to `consume`, and returns the query's warning.
   virtual Task<Result<std::string>> find_rows(const sql::SelectRows* statement, const PreparedQueries* queries,
@@ -41,19 +41,19 @@ class TableWriter {
   TableWriter(EngineContext& context, const ObjectStore& store, RowFinder& finder)
       : context_(context), store_(store), finder_(finder) {}
 
-  // UPDATE and DELETE run alone, so that only other programs can change a row between their read and their write.
+  // UPDATE and DELETE run exclusively, so only other producers can change a row between their read and their write.
   Task<Result<StatementResult>> write_rows(const sql::InsertRows* insert, const PreparedQueries* queries, QueryControl* control);
   Task<void> close();
 
  private:
-  static constexpr int64_t kInsertsMax = 1000;  // concurrently
+  static constexpr int64_t kInsertsMax = 1000;  // concurrent INSERT statements
 
   // The columns of the table's primary key. Errors: kNotFound if the table is no longer the one that was planned for.
   Result<std::vector<size_t>> key_of(const sql::InsertRows& insert) const;
-  // `warning` gets that of the statement's query.
+  // `warning` receives the warning of the statement's query.
   Task<Result<uint64_t>> write_rows_now(const sql::InsertRows* insert, const PreparedQueries* queries, QueryControl* control,
                                         std::string* warning);
-  // Resolves when all are stored. Errors: the broker's for the first that is not, with the number that are.
+  // Resolves when all records are stored. Errors: the broker's error for the first failed record, with the number stored.
   Task<Result<void>> write_records(std::string topic, std::vector<RowRecord> records);
 
   EngineContext& context_;

@@ -15,7 +15,7 @@ namespace weir::engine {
 namespace {
 
 constexpr Duration kSampleTimeout = 30s;
-constexpr Duration kQuiet = 500ms;  // no record for that long: those that are missing are marks of transactions
+constexpr Duration kQuiet = 500ms;  // after this long without a record, only transaction markers remain
 
 struct Sample {
   columnar::JsonShape shape;
@@ -47,7 +47,7 @@ Task<Result<void>> read_newest(client::Consumer* consumer, std::string topic, st
 
 streams::SourceDefinition definition_of(std::string topic, const Sample& sample) {
   std::vector<columnar::Field> fields = sample.shape.fields();
-  // The columns that every topic has are not hidden by fields.
+  // Fields must not shadow the hidden columns.
   const columnar::SchemaPtr hidden = streams::source_schema({});
   std::erase_if(fields, [&](const columnar::Field& field) { return hidden->find(field.name).has_value(); });
   streams::SourceDefinition definition;
@@ -67,7 +67,7 @@ Task<Result<streams::SourceDefinition>> TopicColumns::find(std::string topic) {
   std::erase_if(cache_, [&](const auto& one) { return one.second.until <= now; });
   if (const auto cached = cache_.find(topic); cached != cache_.end()) co_return cached->second.definition;
   WEIR_CO_TRY(streams::SourceDefinition found, co_await infer(topic));
-  // An empty topic is looked at again: its first records may come now.
+  // The schema of an empty topic is not cached: its first records may arrive at any moment.
   if (found.declared > 0) cache_.insert_or_assign(std::move(topic), Cached{found, environment_.executor.now() + kCacheTime});
   co_return found;
 }

@@ -1,8 +1,10 @@
-// The columns of topics that nobody declared, told from their newest records, for queries that are asked once.
+// Infers the columns of an undeclared topic from its newest records, for ad hoc queries.
 //
-// Owner    the engine.
-// Holds    what was told of a topic stays for kKeptFor: a driver is given the columns that were described to it
-// Errors   kUnknownTopicOrPartition with the nearest name; what keeps the records from being read
+// Owner: QueryService.
+//
+// Invariants: an inferred schema is cached for kCacheTime, so that a driver receives the columns that were described to it.
+//
+// Errors: kUnknownTopicOrPartition, with the closest name; any error of reading the records.
 #pragma once
 
 #include <map>
@@ -18,14 +20,14 @@ using runtime::Task;
 class TopicColumns {
  public:
   static constexpr size_t kSampleRecords = 1000;
-  static constexpr size_t kSampleBytes = 16 << 20;  // large records tell as much in fewer
+  static constexpr size_t kSampleBytes = 16 << 20;  // fewer records are sampled if they are large
   static constexpr Duration kCacheTime = 10s;
 
   TopicColumns(runtime::Environment& environment, client::Cluster& cluster) : environment_(environment), cluster_(cluster) {}
 
-  // One whose records are no JSON objects has the column _value.
+  // A topic whose records are not JSON objects has the single column _value.
   Task<Result<streams::SourceDefinition>> find(std::string topic);
-  // What `find` says of a topic that is none of `topics`.
+  // The error that find() returns for a topic that is not among `topics`.
   static Error missing(std::string_view topic, const std::vector<std::string_view>& topics);
 
  private:
@@ -40,7 +42,7 @@ class TopicColumns {
   std::map<std::string, Cached, std::less<>> cache_;
 };
 
-// The CREATE SOURCE that declares these columns; empty when there is none.
+// The CREATE SOURCE statement that declares these columns. Empty if the topic has no JSON fields.
 std::string declaration_of(const streams::SourceDefinition& topic);
 
 }  // namespace weir::engine

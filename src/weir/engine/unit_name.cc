@@ -11,7 +11,7 @@
 namespace weir::engine {
 namespace {
 
-// An object of the user's unit of that name; null if there is none.
+// Any object of the user's unit of that name, or null.
 const ObjectEntry* object_of_unit(std::span<const ObjectEntry> objects, std::string_view owner, std::string_view unit) {
   const auto found =
       std::ranges::find_if(objects, [&](const ObjectEntry& entry) { return entry.owner == owner && entry.unit == unit; });

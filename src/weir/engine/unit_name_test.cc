@@ -18,7 +18,7 @@ std::string unit_for_view(const std::vector<ObjectEntry>& own, const std::string
   return choose_unit(own, {.owner = "", .unit = "views.sql", .origin = origin, .sql = sql}).name;
 }
 
-// Property: files of the same name in different directories are different units, and each finds its own again.
+// Property: files of the same name in different directories are different units, and each is matched with its own unit on reload.
 TEST(UnitName, files_of_one_name_do_not_collide) {
   EXPECT_EQ(unit_for_view({}, "/a/shop/views.sql", "sales"), "views.sql");
   std::vector<ObjectEntry> own{loaded_object("views.sql", "sales", "/a/shop/views.sql")};
@@ -31,8 +31,8 @@ TEST(UnitName, files_of_one_name_do_not_collide) {
   EXPECT_NE(unit_for_view(own, "/a/empty/views.sql", ""), "views.sql");
 }
 
-// Property: a file that has moved, or that an earlier version loaded, replaces its unit; a unit that is named alone is used as it
-// is.
+// Property: a file that has moved, or that an earlier release loaded, replaces its unit. A unit name without a path is used
+// unchanged.
 TEST(UnitName, a_file_is_recognized_by_its_objects) {
   for (const char* origin : {"/build-1/views.sql", ""}) {
     const std::vector<ObjectEntry> own{loaded_object("views.sql", "sales", origin)};
@@ -43,7 +43,7 @@ TEST(UnitName, a_file_is_recognized_by_its_objects) {
   EXPECT_EQ(unit_for_view({loaded_object("views.sql", "sales", "")}, "/shop/views.sql", ""), "views.sql");
 }
 
-// Property: another user's unit does not take the name, also when it was loaded from the same path.
+// Property: another user's unit does not occupy the name, even if it was loaded from the same path.
 TEST(UnitName, users_have_their_own_units) {
   std::vector<ObjectEntry> objects{loaded_object("views.sql", "sales", "/a/views.sql"),
                                    loaded_object("b/views.sql", "bills", "/b/views.sql")};

@@ -13,7 +13,7 @@ using columnar::Expression;
 using columnar::ExpressionPtr;
 using streams::PlanNode;
 
-// The steps above each leaf that reads `view`.
+// Collects the parent step of each leaf that reads `view`.
 void find_readers(const PlanNode& node, std::string_view view, std::vector<const PlanNode*>& readers) {
   for (const streams::PlanPtr& input : node.inputs) {
     if (input->inputs.empty() && input->name == view)
@@ -23,7 +23,7 @@ void find_readers(const PlanNode& node, std::string_view view, std::vector<const
   }
 }
 
-// column = value, as far as the conditions say it. False: there are others.
+// Extracts the conjuncts of the form column = value. Returns false if the condition has other conjuncts.
 bool find_equals(const Expression& condition, streams::ReadRequest& request) {
   const auto sides = condition.operands();
   if (condition.function() == "and") {
@@ -36,13 +36,13 @@ bool find_equals(const Expression& condition, streams::ReadRequest& request) {
   const columnar::Value* const literal = sides[value]->literal();
   if (literal == nullptr || literal->is_null()) return false;
   const std::optional<size_t> column = sql::as_column(*sides[1 - value]);
-  // The keys of equal values are equal within a type only.
+  // Equal values have equal keys only if they have the same type.
   if (!column || literal->type.kind != sides[1 - value]->type().kind) return false;
   request.equals.emplace_back(*column, *literal);
   return true;
 }
 
-// The view's own order, when every row of the view is a row of the result.
+// Pushes down ORDER BY, when every row of the view is a row of the result.
 bool find_order(const sql::SelectRows& statement, streams::ReadRequest& request) {
   const PlanNode& plan = *statement.plan;
   for (const sql::SelectRows::Order& by : statement.order) {

@@ -1,5 +1,5 @@
-// Which rows of a view a query can need: a condition on its key finds them at once, and the first rows of an order are kept ready
-// by the view. Pure.
+// Pushes the conditions, order and limit of a query down into the read of a view. A condition on the key becomes a lookup, and
+// the first rows of an order come from the view's cache. Pure.
 #pragma once
 
 #include <string_view>
@@ -9,7 +9,7 @@
 
 namespace weir::engine {
 
-// Others may come too.
+// The request may select more rows than the query needs.
 streams::ReadRequest read_of(const sql::SelectRows& statement, std::string_view view);
 
 }  // namespace weir::engine

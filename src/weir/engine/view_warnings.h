@@ -1,4 +1,4 @@
-// The warnings that tell a reader why the result of a view, sink or alert is not complete. Pure.
+// Formats the warnings that explain why the result of a view, sink or alert is incomplete. Pure.
 #pragma once
 
 #include <string>
@@ -17,8 +17,8 @@ struct WarningSubject {
   bool failure_names_state = false;  // the message of status.failure already says "paused"
 };
 
-// One line each, in valid UTF-8 without control characters; none if the result is complete. Without `shows_details` they have
-// counts only: no record text, offsets, topics or names of other objects.
+// One line each, in valid UTF-8 without control characters; none if the result is complete. Without `shows_details` they contain
+// only counts: no record text, offsets, topics or names of other objects.
 std::vector<std::string> view_warnings(const WarningSubject& subject, bool shows_details);
 
 // `text` with control characters and invalid UTF-8 escaped. Reasons quote records, and may have been cut inside a character.

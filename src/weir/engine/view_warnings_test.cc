@@ -20,8 +20,8 @@ WarningSubject view_with_issues() {
   return view;
 }
 
-// Property: each thing that a result lacks has a warning with its count, last reason and offset; a complete result has none,
-// even with some lag. Fails when one is dropped, or a busy topic alone causes a warning.
+// Property: each cause of an incomplete result has a warning with its count, last reason and offset. A complete result has none,
+// even with some lag. Fails if a warning is dropped, or if a busy topic alone causes one.
 TEST(ViewWarnings, describe_each_cause_of_an_incomplete_result) {
   WarningSubject view = revenue_view();
   view.status.behind_records = 50'000;

@@ -7,7 +7,7 @@
 namespace weir::engine {
 namespace {
 
-// Whether its text names nothing but those.
+// Whether the object's definition names only members of `known`.
 bool names_only(const sql::Object& object, const Names& known) {
   const bool is_topic_known = object.topic.empty() || known.contains(object.topic);
   return is_topic_known && std::ranges::all_of(object.reads, [&](const std::string& name) { return known.contains(name); });

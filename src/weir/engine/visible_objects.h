@@ -1,4 +1,4 @@
-// What somebody may know of the catalog. Pure.
+// The part of the catalog that one user may see. Pure.
 #pragma once
 
 #include <set>
@@ -12,19 +12,19 @@ namespace weir::engine {
 using Names = std::set<std::string, std::less<>>;
 
 struct VisibleObjects {
-  Names known;                  // objects and topics that he may describe
-  Names own = {};               // objects that he made: he has read their texts, whatever these name
-  Names alterable_alerts = {};  // alerts that he may alter: their texts may hold keys to the services that they call
+  Names known;                  // objects and topics that the user may describe
+  Names own = {};               // the user's own objects, whose definitions are always visible
+  Names alterable_alerts = {};  // alerts that the user may alter; their definitions may contain API keys
 
-  // Whether he may read the statement that made the object.
+  // Whether the user may read the statement that created the object.
   bool can_see_definition(const sql::Object& object) const;
-  // Whether he may hear of all that is behind it, directly or through others.
+  // Whether the user may see all direct and indirect inputs of the object.
   bool can_see_dependencies(const sql::Object& object, const sql::Catalog& catalog) const;
-  // Of what he may not know nothing is left.
+  // The catalog without hidden objects, and with hidden definitions redacted.
   sql::Catalog filter(const sql::Catalog& catalog) const;
 };
 
-// Objects and topics that `catalog` tells of.
+// All objects and topics that `catalog` mentions.
 std::vector<std::string> names_in(const sql::Catalog& catalog);
 
 }  // namespace weir::engine
