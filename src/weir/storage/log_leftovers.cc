@@ -1,8 +1,14 @@
-// What a stop left half done in a log's directory: removals, and segments that a cleaner was putting in the place of others.
-#include <algorithm>
+#include "weir/storage/log_leftovers.h"
 
-#include "weir/base/assert.h"
-#include "weir/storage/log_core.h"
+#include <algorithm>
+#include <iterator>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "weir/storage/segment_files.h"
+#include "weir/storage/segment_scan.h"
 
 namespace weir::storage {
 namespace {
@@ -18,7 +24,7 @@ bool is_swapped_log(std::string_view file) { return is_swap(file) && parse_segme
 std::string without_mark(std::string_view file) { return std::string(file.substr(0, file.size() - kSwapSuffix.size())); }
 
 // The offset behind the last batch of a .log file; nullopt when it is empty or not whole.
-Task<Result<std::optional<Offset>>> end_of_whole(runtime::Disk& disk, std::string path, uint64_t bytes) {
+Task<Result<std::optional<Offset>>> end_offset_if_complete(runtime::Disk& disk, std::string path, uint64_t bytes) {
   WEIR_CO_TRY(std::shared_ptr<runtime::File> file, co_await disk.open(std::move(path), runtime::OpenMode::kRead));
   SegmentScan scan(std::move(file), 0, static_cast<int64_t>(bytes), kSwapChunkBytes);
   std::optional<Offset> end;
@@ -33,88 +39,89 @@ Task<Result<std::optional<Offset>>> end_of_whole(runtime::Disk& disk, std::strin
   co_return end;
 }
 
+// Removes those of `files` for which `goes`; the directory is synced when there were any.
+template <typename Predicate>
+Task<Result<void>> remove_files_if(const LogContext& context, std::vector<runtime::DirEntry>& files, Predicate matches) {
+  std::vector<runtime::DirEntry> remaining;
+  for (runtime::DirEntry& file : files) {
+    if (matches(file))
+      WEIR_CO_CHECK(co_await context.files.disk().remove(context.files.path_of(file.name)));
+    else
+      remaining.push_back(std::move(file));
+  }
+  std::swap(files, remaining);
+  if (files.size() == remaining.size()) co_return Result<void>();
+  co_return co_await context.files.disk().sync_directory(context.path());
+}
+
+// Takes the mark off those of `files` for which `is_meant`.
+Task<Result<void>> rename_swapped(const LogContext& context, std::vector<runtime::DirEntry>& files,
+                                  bool (*matches)(std::string_view)) {
+  std::vector<runtime::DirEntry> remaining;
+  std::vector<runtime::DirEntry> renamed;
+  for (runtime::DirEntry& file : files) (matches(file.name) ? renamed : remaining).push_back(std::move(file));
+  for (runtime::DirEntry& file : renamed) {
+    const std::string name = without_mark(file.name);
+    WEIR_CO_CHECK(co_await context.files.disk().rename(context.files.path_of(file.name), context.files.path_of(name)));
+    std::erase_if(remaining, [&](const runtime::DirEntry& other) { return other.name == name; });
+    file.name = name;
+  }
+  files = std::move(remaining);
+  files.insert(files.end(), std::make_move_iterator(renamed.begin()), std::make_move_iterator(renamed.end()));
+  if (renamed.empty()) co_return Result<void>();
+  co_return co_await context.files.disk().sync_directory(context.path());
+}
+
+// Segments marked .swap hold all that is to be kept of those whose base offsets lie between the beginning of the first and the
+// end of the last: a cleaner merges several into one. What stayed of the old ones would be read instead of the new one's records.
+Task<Result<void>> finish_swap(const LogContext& context, std::vector<runtime::DirEntry>& files) {
+  Offset first(INT64_MAX);
+  Offset end = kNoOffset;
+  bool is_complete = true;
+  for (const runtime::DirEntry& file : files) {
+    if (!is_swapped_log(file.name)) continue;
+    const Offset base = parse_segment_file_name(file.name)->base;
+    WEIR_CO_TRY(const std::optional<Offset> next,
+                co_await end_offset_if_complete(context.files.disk(), context.files.path_of(file.name), file.size));
+    is_complete = is_complete && next;
+    first = std::min(first, base);
+    end = std::max(end, next.value_or(base));
+  }
+  // The oldest of the segments that are replaced goes first: while it is there, nothing is lost with the new ones.
+  const bool has_old = std::ranges::find(files, segment_file_name(first, kLogSuffix), &runtime::DirEntry::name) != files.end();
+  if (!is_complete && has_old) {
+    context.logger().warning("log {}: the segments that were to replace others from offset {} on are not whole and are removed",
+                             context.path(), first);
+    co_return co_await remove_files_if(context, files, [](const runtime::DirEntry& file) { return is_swap(file.name); });
+  }
+  const auto is_replaced = [&](const runtime::DirEntry& file) {
+    const auto name = parse_segment_file_name(file.name);
+    return name && name->mark.empty() && name->suffix != kSnapshotSuffix && name->base >= first && name->base < end;
+  };
+  WEIR_CO_CHECK(co_await remove_files_if(context, files, is_replaced));
+  // The .log files first: while one is called .swap, what has its base offset and no mark counts as replaced.
+  WEIR_CO_CHECK(co_await rename_swapped(context, files, is_swapped_log));
+  co_return co_await rename_swapped(context, files, is_swap);
+}
+
 }  // namespace
 
-// Finishes what a stop interrupted, and drops what Kafka's marks say is of no use; returns the files that are left.
-Task<Result<std::vector<runtime::DirEntry>>> Log::Core::clear_leftovers() {
-  WEIR_CO_TRY(std::vector<runtime::DirEntry> files, co_await disk().list(path));
+Task<Result<std::vector<runtime::DirEntry>>> clear_leftovers(const LogContext& context) {
+  WEIR_CO_TRY(std::vector<runtime::DirEntry> files, co_await context.files.disk().list(context.path()));
   std::optional<Offset> least_cleaned;
   for (const runtime::DirEntry& file : files) {
     const auto name = parse_segment_file_name(file.name);
     if (name && name->mark == kCleanedSuffix) least_cleaned = std::min(least_cleaned.value_or(name->base), name->base);
   }
   // A swap that had begun before every file of it was ready is dropped; one that was complete is finished.
-  const auto is_of_no_use = [&](const runtime::DirEntry& file) {
+  const auto is_obsolete = [&](const runtime::DirEntry& file) {
     const auto name = parse_segment_file_name(file.name);
     if (!name || name->mark.empty()) return false;
     return name->mark != kSwapSuffix || (least_cleaned && name->base >= *least_cleaned);
   };
-  WEIR_CO_CHECK(co_await remove_files_if(files, is_of_no_use));
-  if (std::ranges::any_of(files, is_swap, &runtime::DirEntry::name)) WEIR_CO_CHECK(co_await finish_swap(files));
+  WEIR_CO_CHECK(co_await remove_files_if(context, files, is_obsolete));
+  if (std::ranges::any_of(files, is_swap, &runtime::DirEntry::name)) WEIR_CO_CHECK(co_await finish_swap(context, files));
   co_return files;
-}
-
-// Removes those of `files` for which `goes`; the directory is synced when there were any.
-template <typename Goes>
-Task<Result<void>> Log::Core::remove_files_if(std::vector<runtime::DirEntry>& files, Goes goes) {
-  std::vector<runtime::DirEntry> left;
-  for (runtime::DirEntry& file : files) {
-    if (goes(file))
-      WEIR_CO_CHECK(co_await disk().remove(file_path(file.name)));
-    else
-      left.push_back(std::move(file));
-  }
-  std::swap(files, left);
-  if (files.size() == left.size()) co_return Result<void>();
-  co_return co_await disk().sync_directory(path);
-}
-
-// Segments marked .swap hold all that is to be kept of those whose base offsets lie between the beginning of the first and the
-// end of the last: a cleaner merges several into one. What stayed of the old ones would be read instead of the new one's records.
-Task<Result<void>> Log::Core::finish_swap(std::vector<runtime::DirEntry>& files) {
-  Offset first(INT64_MAX);
-  Offset end = kNoOffset;
-  bool is_whole = true;
-  for (const runtime::DirEntry& file : files) {
-    if (!is_swapped_log(file.name)) continue;
-    const Offset base = parse_segment_file_name(file.name)->base;
-    WEIR_CO_TRY(const std::optional<Offset> next, co_await end_of_whole(disk(), file_path(file.name), file.size));
-    is_whole = is_whole && next;
-    first = std::min(first, base);
-    end = std::max(end, next.value_or(base));
-  }
-  // The oldest of the segments that are replaced goes first: while it is there, nothing is lost with the new ones.
-  const bool has_old = std::ranges::find(files, segment_file_name(first, kLogSuffix), &runtime::DirEntry::name) != files.end();
-  if (!is_whole && has_old) {
-    services.environment.log.warning(
-        "log {}: the segments that were to replace others from offset {} on are not whole and are removed", path, first);
-    co_return co_await remove_files_if(files, [](const runtime::DirEntry& file) { return is_swap(file.name); });
-  }
-  const auto is_replaced = [&](const runtime::DirEntry& file) {
-    const auto name = parse_segment_file_name(file.name);
-    return name && name->mark.empty() && name->suffix != kSnapshotSuffix && name->base >= first && name->base < end;
-  };
-  WEIR_CO_CHECK(co_await remove_files_if(files, is_replaced));
-  // The .log files first: while one is called .swap, what has its base offset and no mark counts as replaced.
-  WEIR_CO_CHECK(co_await rename_swapped(files, is_swapped_log));
-  co_return co_await rename_swapped(files, is_swap);
-}
-
-// Takes the mark off those of `files` for which `is_meant`.
-Task<Result<void>> Log::Core::rename_swapped(std::vector<runtime::DirEntry>& files, bool (*is_meant)(std::string_view)) {
-  std::vector<runtime::DirEntry> left;
-  std::vector<runtime::DirEntry> renamed;
-  for (runtime::DirEntry& file : files) (is_meant(file.name) ? renamed : left).push_back(std::move(file));
-  for (runtime::DirEntry& file : renamed) {
-    const std::string name = without_mark(file.name);
-    WEIR_CO_CHECK(co_await disk().rename(file_path(file.name), file_path(name)));
-    std::erase_if(left, [&](const runtime::DirEntry& other) { return other.name == name; });
-    file.name = name;
-  }
-  files = std::move(left);
-  files.insert(files.end(), std::make_move_iterator(renamed.begin()), std::make_move_iterator(renamed.end()));
-  if (renamed.empty()) co_return Result<void>();
-  co_return co_await disk().sync_directory(path);
 }
 
 }  // namespace weir::storage

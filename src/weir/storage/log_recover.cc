@@ -1,10 +1,15 @@
-// Recovery: what lies behind the recovery point is read again, and cut where it is not whole.
+#include "weir/storage/log_recover.h"
+
 #include <algorithm>
+#include <string>
 
 #include <fmt/format.h>
 
 #include "weir/base/assert.h"
-#include "weir/storage/log_core.h"
+#include "weir/record/batches.h"
+#include "weir/storage/producer_replay.h"
+#include "weir/storage/segment_files.h"
+#include "weir/storage/segment_scan.h"
 
 namespace weir::storage {
 namespace {
@@ -14,7 +19,7 @@ constexpr size_t kRecoveryChunkBytes = 1 << 20;
 // How far a run of bytes is made of whole batches with right CRCs.
 struct Checked {
   size_t good_bytes = 0;
-  std::string wrong;   // empty: the bytes ended, perhaps inside a batch
+  std::string problem;  // empty: the bytes ended, perhaps inside a batch
 };
 
 Checked check_batches(ByteView bytes) {
@@ -23,22 +28,22 @@ Checked check_batches(ByteView bytes) {
   for (;;) {
     const Result<std::optional<record::AnyBatch>> batch = batches.next();
     if (!batch) {
-      checked.wrong = batch.error().message();
+      checked.problem = batch.error().message();
       return checked;
     }
     if (!*batch) return checked;
     if (!(*batch)->crc_matches()) {
-      checked.wrong = "a batch has a wrong CRC";
+      checked.problem = "a batch has a wrong CRC";
       return checked;
     }
     checked.good_bytes = batches.position();
   }
 }
 
-}  // namespace
-
 // Accounts for the good batches `bytes` at the end of `segment`; returns how many bytes of them, all unless `wrong` is set.
-Result<size_t> Log::Core::recover_batches(Segment& segment, ByteView bytes, std::string& wrong) {
+Result<size_t> recover_batches(LogContext& context, LogContents contents, Segment& segment, ByteView bytes,
+                               std::string& problem) {
+  Offset& end = context.offsets.end;
   record::Batches batches(bytes);
   for (;;) {
     const size_t position = batches.position();
@@ -47,87 +52,99 @@ Result<size_t> Log::Core::recover_batches(Segment& segment, ByteView bytes, std:
     // first_offset() is the last offset of a legacy message, which tells no other.
     if (batch->first_offset() < end || batch->last_offset() - segment.base_offset() > INT32_MAX ||
         segment.size_bytes() + static_cast<int64_t>(batch->size_bytes()) > INT32_MAX) {
-      wrong = fmt::format("offset {} does not follow {}", batch->first_offset(), end);
+      problem = fmt::format("offset {} does not follow {}", batch->first_offset(), end);
       return position;
     }
-    segment.account(batch->last_offset(), batch->max_timestamp(), batch->size_bytes(), options.index_interval_bytes);
+    segment.account(batch->last_offset(), batch->max_timestamp(), batch->size_bytes(), context.options.index_interval_bytes);
     if (const record::BatchView* v2 = batch->v2()) {
-      if (v2->leader_epoch() > epochs.latest() && epochs.assign(v2->leader_epoch(), v2->base_offset())) note_epoch(v2->base_offset());
-      account_producer(*v2, v2->bytes(), v2->base_offset(), segment, true);
+      if (v2->leader_epoch() > contents.epochs.cache().latest()) contents.epochs.assign(v2->leader_epoch(), v2->base_offset());
+      if (const auto aborted = apply_to_producers(contents.producers, *v2, v2->bytes(), v2->base_offset()))
+        segment.note_aborted(*aborted);
     }
     end = batch->next_offset();
-    producers.set_map_end(end);
+    contents.producers.set_map_end(end);
   }
 }
 
 // Reads all of a segment, rebuilds its indexes and what producers and epochs say, and cuts it behind the last whole batch.
 // False when something was cut.
-Task<Result<bool>> Log::Core::recover_segment(Segment& segment, bool is_first) {
+Task<Result<bool>> recover_segment(LogContext& context, LogContents contents, Segment& segment, bool is_first) {
+  Offset& end = context.offsets.end;
   WEIR_CO_TRY(const auto file, co_await segment.log_file());
   WEIR_CO_TRY(const uint64_t file_bytes, file->size());
   segment.begin_recovery();
   if (is_first || end < segment.base_offset()) end = segment.base_offset();
-  Bytes buffer;   // of the file from segment.size_bytes() on
-  std::string wrong;
+  Bytes buffer;  // of the file from segment.size_bytes() on
+  std::string problem;
   size_t wanted = std::min<uint64_t>(kRecoveryChunkBytes, file_bytes);
-  while (wrong.empty()) {
+  while (problem.empty()) {
     const size_t have = buffer.size();
     const uint64_t left = file_bytes - static_cast<uint64_t>(segment.size_bytes()) - have;
-    if (left == 0 || wanted > have + left) break;   // the file ends, perhaps inside a batch
+    if (left == 0 || wanted > have + left) break;  // the file ends, perhaps inside a batch
     buffer.resize(wanted);
-    WEIR_CO_CHECK(co_await read_fully(*file, static_cast<uint64_t>(segment.size_bytes()) + have, MutableBytes(buffer).subspan(have)));
-    const Checked checked = co_await services.environment.offload.run(executor(), [&buffer] { return check_batches(buffer); });
-    wrong = checked.wrong;
-    WEIR_CO_TRY(const size_t taken, recover_batches(segment, ByteView(buffer).first(checked.good_bytes), wrong));
+    WEIR_CO_CHECK(
+        co_await read_fully(*file, static_cast<uint64_t>(segment.size_bytes()) + have, MutableBytes(buffer).subspan(have)));
+    const Checked checked =
+        co_await context.services.environment.offload.run(context.executor(), [&buffer] { return check_batches(buffer); });
+    problem = checked.problem;
+    WEIR_CO_TRY(const size_t taken,
+                recover_batches(context, contents, segment, ByteView(buffer).first(checked.good_bytes), problem));
     buffer.erase(buffer.begin(), buffer.begin() + static_cast<ptrdiff_t>(taken));
     // A batch larger than the chunk needs a larger one.
     const Result<std::optional<size_t>> size = record::peek_size(buffer);
     const uint64_t ahead = file_bytes - static_cast<uint64_t>(segment.size_bytes());
-    wanted = size && *size ? std::max(**size, std::min<uint64_t>(kRecoveryChunkBytes, ahead)) : std::min<uint64_t>(kRecoveryChunkBytes, ahead);
+    wanted = size && *size ? std::max(**size, std::min<uint64_t>(kRecoveryChunkBytes, ahead))
+                           : std::min<uint64_t>(kRecoveryChunkBytes, ahead);
   }
   segment.end_recovery();
   const uint64_t good = static_cast<uint64_t>(segment.size_bytes());
   if (good == file_bytes) co_return true;
   const bool zeros = !buffer.empty() && std::all_of(buffer.begin(), buffer.end(), [](std::byte b) { return b == std::byte{0}; });
   if (zeros) {
-    services.environment.log.info("{}: {} bytes of zeros behind offset {} are cut", file->path(), file_bytes - good, end);
+    context.logger().info("{}: {} bytes of zeros behind offset {} are cut", file->path(), file_bytes - good, end);
   } else {
-    services.environment.log.warning("{}: {} bytes behind offset {} are cut: {}", file->path(), file_bytes - good, end,
-                                     wrong.empty() ? "the last batch is cut short" : wrong);
+    context.logger().warning("{}: {} bytes behind offset {} are cut: {}", file->path(), file_bytes - good, end,
+                             problem.empty() ? "the last batch is cut short" : problem);
   }
   WEIR_CO_CHECK(co_await file->truncate(good));
   co_return false;
 }
 
-// Everything from the segment that holds the recovery point on is read again, in offset order, because producers and epochs
-// need it; what lies before was synced and is taken as it is.
-Task<Result<void>> Log::Core::recover_from(Offset recovery_point) {
-  size_t first = segment_index(recovery_point);
+}  // namespace
+
+// Segments are read in offset order, which the producer state and the leader epochs require.
+Task<Result<LoadedLog>> recover_log(LogContext& context, LogContents contents, Offset recovery_point) {
+  SegmentList& segments = contents.segments;
+  Offset& end = context.offsets.end;
+  LoadedLog loaded;
+  size_t first = segments.index_of(recovery_point);
   for (size_t i = 0; i < first; ++i) {
     // A segment whose indexes did not survive is read again too.
-    WEIR_CO_TRY(const bool right, co_await segments_[i]->indexes_survived());
-    if (!right) first = i;
+    WEIR_CO_TRY(const bool survived, co_await segments[i]->indexes_survived());
+    if (!survived) first = i;
   }
-  end = segments_[first]->base_offset();
-  WEIR_CO_CHECK(co_await rebuild_producers(end));
-  for (size_t i = first; i < segments_.size(); ++i) {
-    const std::shared_ptr<Segment> segment = segments_[i];
-    WEIR_CO_TRY(const bool whole, co_await recover_segment(*segment, i == first));
-    if (!whole || i + 1 < segments_.size()) recovery_changed_ = true;
-    if (!whole && i + 1 < segments_.size()) {
-      services.environment.log.warning("log {}: {} segments behind the cut at offset {} are removed", path, segments_.size() - i - 1, end);
-      WEIR_CO_CHECK(co_await drop_segments_from(i + 1));
+  end = segments[first]->base_offset();
+  WEIR_CO_CHECK(co_await contents.snapshots.restore(contents.producers, end));
+  for (size_t i = first; i < segments.size(); ++i) {
+    const std::shared_ptr<Segment> segment = segments[i];
+    WEIR_CO_TRY(const bool intact, co_await recover_segment(context, contents, *segment, i == first));
+    if (!intact || i + 1 < segments.size()) loaded.files_changed = true;
+    if (!intact && i + 1 < segments.size()) {
+      context.logger().warning("log {}: {} segments behind the cut at offset {} are removed", context.path(),
+                               segments.size() - i - 1, end);
+      WEIR_CO_CHECK(co_await segments.delete_from(i + 1));
     }
-    if (i + 1 == segments_.size()) {
-      WEIR_CO_CHECK(co_await disk().remove(segment->path(kTxnIndexSuffix)));  // it is written when the segment is complete
+    if (i + 1 == segments.size()) {
+      WEIR_CO_CHECK(
+          co_await context.files.disk().remove(segment->path(kTxnIndexSuffix)));  // it is written when the segment is complete
     } else {
       segment->seal();
       WEIR_CO_CHECK(co_await segment->keep_aborted_anew());
       WEIR_CO_CHECK(co_await segment->write_indexes());
     }
   }
-  ++directory_changes_;
-  co_return Result<void>();
+  context.files.note_changed();
+  co_return loaded;
 }
 
 }  // namespace weir::storage

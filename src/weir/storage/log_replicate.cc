@@ -31,25 +31,23 @@ Result<void> check_replicated(ByteView batches, Offset end, LeaderEpoch current)
 }  // namespace
 
 Result<Offset> Log::Core::append_replicated(SharedBytes batches, LeaderEpoch current) {
-  WEIR_CHECK(takes_appends());
-  if (stalled_) return fail(ErrorCode::kKafkaStorageError, fmt::format("log {} waits for space on its disk", path));
-  WEIR_CHECK(check_replicated(batches.view(), end, current));
-  if (!services.directory.take_room(batches.size())) {
-    return fail(ErrorCode::kKafkaStorageError, fmt::format("the disk of {} is nearly full", services.directory.path()));
-  }
-  const TimestampMs now = services.environment.clock.wall_ms();
+  WEIR_CHECK(check_appendable());
+  if (writer_.is_stalled()) return fail(writer_.stalled_error());
+  WEIR_CHECK(check_replicated(batches.view(), context_.offsets.end, current));
+  WEIR_CHECK(reserve_space(batches.size()));
+  const TimestampMs now = context_.wall_ms();
   record::Batches rest(batches.view());
   for (;;) {
     const size_t begin = rest.position();
     const Result<std::optional<record::AnyBatch>> batch = rest.next();
     WEIR_ASSERT(batch.has_value(), begin);
     if (!*batch) break;
-    Placed placed{(*batch)->first_offset(), (*batch)->last_offset(), (*batch)->max_timestamp(), (*batch)->leader_epoch(),
-                  std::nullopt};
-    if (const record::BatchView* v2 = (*batch)->v2()) placed.producer = *v2;
-    enqueue(batches.slice(begin, (*batch)->size_bytes()), placed, now);
+    BatchInfo info{(*batch)->first_offset(), (*batch)->last_offset(), (*batch)->max_timestamp(), (*batch)->leader_epoch(),
+                   std::nullopt};
+    if (const record::BatchView* v2 = (*batch)->v2()) info.producer = *v2;
+    enqueue(batches.slice(begin, (*batch)->size_bytes()), info, now);
   }
-  return end;
+  return context_.offsets.end;
 }
 
 }  // namespace weir::storage

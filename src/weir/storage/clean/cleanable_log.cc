@@ -12,38 +12,39 @@ Task<void> CleanableLog::run(Log::Core* core, std::shared_ptr<LogTask> task) {
 }
 
 bool CleanableLog::begin(std::shared_ptr<LogTask> task) {
-  if (!core_->ready()) return false;
-  core_->tasks_.spawn(&CleanableLog::run, core_, std::move(task));
+  if (!core_->context().status.check_open()) return false;
+  core_->tasks().spawn(&CleanableLog::run, core_, std::move(task));
   return true;
 }
 
-runtime::StopToken CleanableLog::stop() const { return core_->stop_.token(); }
-const LogServices& CleanableLog::services() const { return core_->services; }
-const std::string& CleanableLog::path() const { return core_->path; }
-const LogOptions& CleanableLog::options() const { return core_->options; }
-uint64_t CleanableLog::generation() const { return core_->cuts_; }
+LogFiles& CleanableLog::files() const { return core_->context().files; }
+runtime::StopToken CleanableLog::stop() const { return core_->context().stop.token(); }
+const LogServices& CleanableLog::services() const { return core_->context().services; }
+const std::string& CleanableLog::path() const { return core_->context().path(); }
+const LogOptions& CleanableLog::options() const { return core_->context().options; }
+uint64_t CleanableLog::generation() const { return core_->segments().generation(); }
 
 Offset CleanableLog::cleaned_end(const Log& log) { return log.core_->cleaned_end; }
 // A checkpoint beyond the end is of records that are lost: others will have their offsets.
-void CleanableLog::note_cleaned(Offset end) { core_->cleaned_end = end <= core_->end ? end : kNoOffset; }
-Offset CleanableLog::dirty() const { return std::max(core_->cleaned_end, core_->log_start); }
+void CleanableLog::note_cleaned(Offset end) { core_->cleaned_end = end <= core_->context().offsets.end ? end : kNoOffset; }
+Offset CleanableLog::dirty() const { return std::max(core_->cleaned_end, core_->context().offsets.start); }
 
 Offset CleanableLog::stable_end() const {
-  const Offset high_watermark = std::min(core_->noted_high_watermark, core_->durable_end);
-  const std::optional<Offset> unstable = core_->producers.first_unstable(high_watermark);
+  const Offset high_watermark = std::min(core_->noted_high_watermark, core_->context().offsets.durable);
+  const std::optional<Offset> unstable = core_->producers().first_unstable(high_watermark);
   return std::min(high_watermark, unstable.value_or(high_watermark));
 }
 
-Offset CleanableLog::sealed_end() const { return core_->writing_->base_offset(); }
+Offset CleanableLog::sealed_end() const { return core_->segments().writing()->base_offset(); }
 
 std::vector<std::shared_ptr<Segment>> CleanableLog::sealed() const {
-  const auto count = static_cast<ptrdiff_t>(core_->segment_index(sealed_end()));
-  return {core_->segments_.begin(), core_->segments_.begin() + count};
+  const auto count = static_cast<ptrdiff_t>(core_->segments().count_behind_writer());
+  return {core_->segments().all().begin(), core_->segments().all().begin() + count};
 }
 
 ProducerLastBatches CleanableLog::producers() const {
   ProducerLastBatches last;
-  for (const auto& [id, entry] : core_->producers.producers()) {
+  for (const auto& [id, entry] : core_->producers().producers()) {
     ProducerLastBatch& one = last[id];
     one.epoch = entry.epoch;
     if (entry.batch_count > 0) one.data = entry.batches[entry.batch_count - 1].last_offset;
@@ -52,7 +53,7 @@ ProducerLastBatches CleanableLog::producers() const {
 }
 
 Task<Result<std::vector<AbortedTransaction>>> CleanableLog::aborted(Offset below) const {
-  return core_->aborted_transactions(core_->segments_.front()->base_offset(), below);
+  return core_->reader().aborted_transactions(core_->segments().first_base_offset(), below);
 }
 
 }  // namespace weir::storage

@@ -17,6 +17,7 @@
 #include "weir/runtime/stop.h"
 #include "weir/storage/clean/key_scan.h"
 #include "weir/storage/log.h"
+#include "weir/storage/log_files.h"
 #include "weir/storage/segment.h"
 
 namespace weir::storage {
@@ -68,6 +69,7 @@ class CleanableLog {
  private:
   static Task<void> run(Log::Core* core, std::shared_ptr<LogTask> task);
   explicit CleanableLog(Log::Core* core) : core_(core) {}
+  LogFiles& files() const;
   Task<Result<void>> commit(Segment& cleaned);
   Task<Result<void>> drop_unfinished(const Segment& but);
   Task<Result<void>> rename_into_place(const std::vector<std::shared_ptr<Segment>>& old, Segment& cleaned);

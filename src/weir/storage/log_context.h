@@ -1,0 +1,55 @@
+// The state that all components of one log share: configuration, offsets, directory, status and the maintenance lock.
+//
+// Owner: Log::Core, which constructs it before its components and destroys it after them.
+//
+// Shard: the log's.
+#pragma once
+
+#include <string>
+#include <utility>
+
+#include "weir/base/callback.h"
+#include "weir/base/ids.h"
+#include "weir/base/log.h"
+#include "weir/runtime/semaphore.h"
+#include "weir/runtime/stop.h"
+#include "weir/storage/log.h"
+#include "weir/storage/log_files.h"
+#include "weir/storage/log_status.h"
+
+namespace weir::storage {
+
+// Once the log is loaded, start <= end and durable <= written <= end. Only truncation moves an offset backward.
+struct LogOffsets {
+  Offset start{0};    // advanced by DeleteRecords and retention
+  Offset end{0};      // advanced by appends
+  Offset written{0};  // advanced by LogWriter
+  Offset durable{0};  // advanced by LogFlusher
+};
+
+struct LogContext {
+  LogContext(LogServices given, std::string path, const LogOptions& log_options, Callback<> on_failed)
+      : services(given),
+        options(log_options),
+        files(services.environment.disk, std::move(path)),
+        status(services.directory, files.path(), on_failed) {}
+
+  runtime::Executor& executor() const { return services.environment.executor; }
+  Logger& logger() const { return services.environment.log; }
+  TimestampMs wall_ms() const { return services.environment.clock.wall_ms(); }
+  const std::string& path() const { return files.path(); }
+
+  LogServices services;
+  LogOptions options;
+  LogObserver* observer = nullptr;
+  LogOffsets offsets;
+  LogFiles files;
+  LogStatus status;
+  // Serializes flush, truncation, segment deletion and replacement, index repair, hold and close. Appends and LogWriter never
+  // take it: a holder that needs the writer idle waits for the writer.
+  runtime::Semaphore maintenance{1};
+  // Requested when the log closes; ends the sleeps of its background tasks.
+  runtime::StopSource stop;
+};
+
+}  // namespace weir::storage

@@ -1,0 +1,259 @@
+#include "weir/storage/log_reader.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "weir/base/assert.h"
+#include "weir/record/batches.h"
+
+namespace weir::storage {
+namespace {
+
+constexpr size_t kDecompressedBytesMax = size_t{1} << 30;  // of one batch that a timestamp is looked for in
+
+std::unexpected<Error> out_of_range(Offset from, Offset start, Offset end) {
+  return fail(ErrorCode::kOffsetOutOfRange, fmt::format("offset {} is not in [{}, {}]", from, start, end));
+}
+
+// Joins neighbours in memory, which batches of one arena or one frame are.
+void add_slice(ReadResult& result, const SharedBytes& bytes) {
+  result.bytes += bytes.size();
+  if (!result.slices.empty()) {
+    SharedBytes& last = result.slices.back();
+    if (last.block() == bytes.block() && last.data() + last.size() == bytes.data()) {
+      last = SharedBytes(last.block(), ByteView(last.data(), last.size() + bytes.size()));
+      return;
+    }
+  }
+  result.slices.push_back(bytes);
+}
+
+// The first record of `batch` in [from, below) whose timestamp is at least `target`.
+Result<std::optional<TimestampOffset>> first_at(const record::AnyBatch& batch, TimestampMs target, Offset from, Offset below,
+                                                codec::Codecs& codecs) {
+  Bytes scratch;
+  WEIR_TRY(const std::vector<record::Record> records, record::read_records(batch, codecs, kDecompressedBytesMax, scratch));
+  for (const record::Record& record : records) {
+    if (record.offset >= below) break;
+    if (record.timestamp >= target && record.offset >= from)
+      return TimestampOffset{record.timestamp, record.offset, batch.leader_epoch()};
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+Result<std::optional<ReadResult>> LogReader::read_tail(Offset from, Offset below, size_t bytes_max,
+                                                       bool at_least_one_batch) const {
+  if (const std::optional<Error>& failure = context_.status.failure()) return fail(*failure);
+  if (from < context_.offsets.start || from > context_.offsets.end)
+    return out_of_range(from, context_.offsets.start, context_.offsets.end);
+  ReadResult result;
+  result.next_offset = from;
+  below = std::min(below, context_.offsets.written);
+  if (from >= below) return result;
+  if (tail_.empty() || from < tail_.begin_offset()) return std::nullopt;
+  bool is_gap = true;  // as a truncation within a gap leaves one at the end
+  tail_.visit(from, [&](Offset, Offset last_offset, const SharedBytes& bytes) {
+    is_gap = false;
+    if (last_offset >= below) return false;
+    const bool fits = result.bytes + bytes.size() <= bytes_max || (result.bytes == 0 && at_least_one_batch);
+    if (!fits) return false;
+    add_slice(result, bytes);
+    result.next_offset = last_offset.next();
+    return result.bytes < bytes_max;
+  });
+  if (is_gap) result.next_offset = below;
+  return result;
+}
+
+// Until nobody has the files to himself.
+Task<void> LogReader::wait_for_maintenance() {
+  const Result<void> locked = co_await context_.maintenance.acquire(context_.executor());
+  WEIR_ASSERT(locked.has_value());
+  context_.maintenance.release();
+}
+
+// What `look` finds in files that were not cut or exchanged while it looked.
+template <typename Lookup>
+auto LogReader::retry_until_stable(Lookup lookup) -> decltype(lookup()) {
+  for (;;) {
+    const uint64_t generation = segments_.generation();
+    auto found = co_await lookup();
+    if (context_.status.has_failed() || (generation == segments_.generation() && !segments_.is_renaming())) co_return found;
+    co_await wait_for_maintenance();
+  }
+}
+
+Task<Result<ReadResult>> LogReader::read(Offset from, Offset below, size_t bytes_max, bool at_least_one_batch) {
+  WEIR_CO_TRY(std::optional<ReadResult> cached, read_tail(from, below, bytes_max, at_least_one_batch));
+  if (cached) co_return std::move(*cached);
+  if (segments_.is_truncating()) {  // the files are not yet what the offsets say
+    co_await wait_for_maintenance();
+    co_return co_await read(from, below, bytes_max, at_least_one_batch);
+  }
+  const uint64_t generation = segments_.generation();
+  below = std::min(below, context_.offsets.written);
+  Offset cursor = from;
+  bool is_gap = true;  // from `from` to `below`
+  while (cursor < below) {
+    const size_t index = segments_.index_of(cursor);
+    const std::shared_ptr<Segment> segment = segments_[index];
+    const std::optional<Offset> next =
+        index + 1 < segments_.size() ? std::optional(segments_[index + 1]->base_offset()) : std::nullopt;
+    Result<SegmentRead> found = co_await segment->read(cursor, below, bytes_max, at_least_one_batch);
+    repair_index_if_corrupt(segment);
+    if (const std::optional<Error>& failure = context_.status.failure()) co_return fail(*failure);
+    if (from < context_.offsets.start || from > context_.offsets.end)
+      co_return out_of_range(from, context_.offsets.start, context_.offsets.end);  // removed or cut while we read
+    if (generation != segments_.generation()) co_return co_await read(from, below, bytes_max, at_least_one_batch);
+    if (!found && segments_.is_renaming()) {
+      co_await wait_for_maintenance();
+      co_return co_await read(from, below, bytes_max, at_least_one_batch);
+    }
+    if (!found) {
+      if (segment->is_removed() || found.error().code() == ErrorCode::kNotFound)
+        co_return out_of_range(from, context_.offsets.start, context_.offsets.end);
+      co_return fail(found.error());
+    }
+    if (found->result.bytes > 0) co_return std::move(found->result);
+    // Compaction may have left a gap up to the next segment.
+    is_gap = found->reached_end;
+    if (!found->reached_end || !next) break;
+    cursor = *next;
+  }
+  ReadResult empty;
+  empty.next_offset = is_gap ? below : from;
+  co_return empty;
+}
+
+Task<std::optional<LogRange>> LogReader::find_range(Offset from, Offset below, size_t bytes_max) {
+  below = std::min(below, context_.offsets.written);
+  if (context_.status.has_failed() || segments_.is_truncating() || from < context_.offsets.start || from >= below ||
+      bytes_max < context_.services.range_bytes_min)
+    co_return std::nullopt;
+  const uint64_t generation = segments_.generation();
+  const size_t index = segments_.index_of(from);
+  const std::shared_ptr<Segment> segment = segments_[index];
+  const bool is_finished = segments_.is_behind_writer(*segment);
+  const Offset segment_end = is_finished ? segments_[index + 1]->base_offset() : context_.offsets.written;
+  below = std::min(below, segment_end);
+  Result<std::optional<LogRange>> range =
+      co_await segment->find_range(from, below, segment_end, bytes_max, context_.services.range_bytes_min);
+  repair_index_if_corrupt(segment);
+  // Removed or cut while we looked, damaged, no descriptor: read() meets it too and tells them apart.
+  if (!range || context_.status.has_failed() || segment->is_removed() || generation != segments_.generation() ||
+      from < context_.offsets.start)
+    co_return std::nullopt;
+  co_return std::move(*range);
+}
+
+// Starts a background rebuild of the indexes of a finished segment if a read has found them corrupt.
+void LogReader::repair_index_if_corrupt(const std::shared_ptr<Segment>& segment) {
+  const LogStatus& status = context_.status;
+  if (!segment->needs_mending() || !segments_.is_behind_writer(*segment) || status.is_closing() || status.has_failed()) return;
+  segment->begin_mending();
+  context_.logger().error("log {}: an index of segment {} does not agree with the log: it is made anew", context_.path(),
+                          segment->base_offset());
+  tasks_.spawn(&LogReader::rebuild_index, this, segment);
+}
+
+Task<void> LogReader::rebuild_index(LogReader* self, std::shared_ptr<Segment> segment) {
+  LogContext& context = self->context_;
+  const Result<void> locked = co_await context.maintenance.acquire(context.executor());
+  WEIR_ASSERT(locked.has_value());
+  const runtime::HeldPermit lock(context.maintenance);
+  if (context.status.has_failed() || context.status.is_closing() || segment->is_removed()) co_return;
+  const bool is_finished = segment->is_sealed() && self->segments_.is_behind_writer(*segment);
+  Result<void> done;
+  if (is_finished) done = co_await segment->rebuild_indexes(context.options.index_interval_bytes);
+  if (done && is_finished) done = co_await segment->write_indexes();
+  segment->end_mending(!done && done.error().code() == ErrorCode::kCorruptMessage);
+  if (!done) {
+    context.logger().error("log {}: the index of segment {} cannot be made anew: {}", context.path(), segment->base_offset(),
+                           done.error().describe());
+    co_return;
+  }
+  self->flusher_.request_flush();
+}
+
+Task<Result<std::optional<TimestampOffset>>> LogReader::offset_for_timestamp(TimestampMs target, Offset below,
+                                                                             codec::Codecs& codecs) {
+  co_return co_await retry_until_stable([&] { return find_timestamp(target, below, codecs); });
+}
+
+Task<Result<std::optional<TimestampOffset>>> LogReader::find_timestamp(TimestampMs target, Offset below, codec::Codecs& codecs) {
+  WEIR_CO_CHECK(context_.status.check_open());
+  below = std::min(below, context_.offsets.written);
+  const SegmentList::Segments segments = segments_.all();
+  for (const auto& segment : segments) {
+    if (segment->base_offset() >= below) break;
+    WEIR_CO_TRY(const TimestampOffset largest, co_await segment->load_largest_timestamp());
+    repair_index_if_corrupt(segment);
+    if (largest.timestamp < target) continue;
+    WEIR_CO_TRY(const Offset begin, co_await segment->offset_before(target));
+    WEIR_CO_TRY(SegmentScan scan, co_await segment->scan_from(std::max(context_.offsets.start, begin)));
+    for (;;) {
+      WEIR_CO_TRY(const std::optional<record::AnyBatch> batch, co_await scan.next());
+      if (!batch || batch->first_offset() >= below) break;
+      if (batch->max_timestamp() < target || batch->last_offset() < context_.offsets.start) continue;
+      WEIR_CO_TRY(const std::optional<TimestampOffset> found, first_at(*batch, target, context_.offsets.start, below, codecs));
+      if (found) co_return found;
+    }
+  }
+  co_return std::nullopt;
+}
+
+Task<Result<std::optional<TimestampOffset>>> LogReader::max_timestamp(codec::Codecs& codecs, Deadline deadline) {
+  co_return co_await retry_until_stable([&] { return find_max_timestamp(codecs, deadline); });
+}
+
+Task<Result<std::optional<TimestampOffset>>> LogReader::find_max_timestamp(codec::Codecs& codecs, Deadline deadline) {
+  WEIR_CO_CHECK(context_.status.check_open());
+  const SegmentList::Segments segments = segments_.all();
+  std::shared_ptr<Segment> holder;
+  TimestampOffset largest;
+  for (const auto& segment : segments) {
+    WEIR_CO_TRY(const TimestampOffset candidate, co_await segment->load_largest_timestamp());
+    if (candidate.timestamp > largest.timestamp) {
+      largest = candidate;
+      holder = segment;
+    }
+  }
+  if (holder == nullptr) co_return std::nullopt;
+  WEIR_CO_CHECK(co_await writer_.wait_written(std::min(context_.offsets.end, largest.offset.next()), deadline));
+  // Its batch is known by its last offset; the record is the first in it with that timestamp.
+  WEIR_CO_TRY(SegmentScan scan, co_await holder->scan_from(largest.offset));
+  for (;;) {
+    WEIR_CO_TRY(const std::optional<record::AnyBatch> batch, co_await scan.next());
+    if (!batch || batch->first_offset() > largest.offset) co_return std::nullopt;  // compacted or cut meanwhile
+    if (batch->last_offset() < largest.offset || batch->max_timestamp() < largest.timestamp) continue;
+    WEIR_CO_TRY(const std::optional<TimestampOffset> found,
+                first_at(*batch, largest.timestamp, Offset(0), Offset(INT64_MAX), codecs));
+    if (found) co_return found;
+  }
+}
+
+Task<Result<std::vector<AbortedTransaction>>> LogReader::aborted_transactions(Offset from, Offset below) {
+  co_return co_await retry_until_stable([&] { return find_aborted(from, below); });
+}
+
+Task<Result<std::vector<AbortedTransaction>>> LogReader::find_aborted(Offset from, Offset below) {
+  WEIR_CO_CHECK(context_.status.check_open());
+  std::vector<AbortedTransaction> found;
+  const SegmentList::Segments segments = segments_.all();
+  for (size_t i = segments_.index_of(from); i < segments.size(); ++i) {
+    WEIR_CO_TRY(const std::vector<AbortedTransaction> entries, co_await segments[i]->load_aborted());
+    bool complete = false;
+    for (const AbortedTransaction& entry : entries) {
+      if (entry.last_offset >= from && entry.first_offset < below) found.push_back(entry);
+      // Nothing that was decided later can reach below this.
+      if (entry.last_stable_offset >= below) complete = true;
+    }
+    if (complete) break;
+  }
+  co_return found;
+}
+
+}  // namespace weir::storage
