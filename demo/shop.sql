@@ -1,16 +1,16 @@
--- A shop's events become live numbers and one e-mail. Try it: ./dev demo
+-- Live metrics and an email alert for an online shop. To run it: ./dev demo
 
 CREATE SOURCE events (
   event text, user_id bigint, product_id bigint, product text, price numeric(10,2), quantity int, at timestamptz,
   WATERMARK FOR at AS at - INTERVAL '5 seconds'
 ) WITH (topic = 'shop.events', format = 'json');
 
--- Who looks at what
+-- Product views per shopper
 CREATE MATERIALIZED VIEW views_per_user AS
   SELECT user_id, count(*) AS views, count(DISTINCT product_id) AS products, max(at) AS last_look
   FROM events WHERE event = 'view' GROUP BY user_id;
 
--- What lies in carts: put in, less taken out and bought
+-- Cart contents: items added, minus items removed or bought
 CREATE MATERIALIZED VIEW carts AS
   SELECT user_id, sum(CASE event WHEN 'cart' THEN quantity ELSE -quantity END) AS items,
          sum(CASE event WHEN 'cart' THEN quantity ELSE -quantity END * price) AS worth
@@ -19,7 +19,7 @@ CREATE MATERIALIZED VIEW carts AS
 CREATE MATERIALIZED VIEW all_carts AS
   SELECT sum(items) AS items, sum(worth) AS worth, count(*) FILTER (WHERE items > 0) AS shoppers FROM carts;
 
--- How many of those that look also buy, hour by hour
+-- Hourly conversion from viewing to buying
 CREATE MATERIALIZED VIEW conversion AS
   SELECT window_start, count(DISTINCT user_id) FILTER (WHERE event = 'view') AS lookers,
          count(DISTINCT user_id) FILTER (WHERE event = 'purchase') AS buyers,
@@ -27,7 +27,7 @@ CREATE MATERIALIZED VIEW conversion AS
          count(*) FILTER (WHERE event = 'cart') AS carts, count(*) FILTER (WHERE event = 'purchase') AS purchases
   FROM TUMBLE(events, at, INTERVAL '1 hour') GROUP BY window_start;
 
--- The same shop, ten seconds at a time: the chart
+-- Activity in ten-second windows, for the dashboard's chart
 CREATE MATERIALIZED VIEW flow AS
   SELECT window_start, count(*) FILTER (WHERE event = 'view') AS views, count(*) FILTER (WHERE event = 'cart') AS carts,
          count(*) FILTER (WHERE event = 'purchase') AS purchases
@@ -38,7 +38,7 @@ CREATE MATERIALIZED VIEW top_products AS
          count(*) FILTER (WHERE event = 'cart') AS carts, count(*) FILTER (WHERE event = 'purchase') AS purchases
   FROM TUMBLE(events, at, INTERVAL '10 minutes') GROUP BY window_start, product_id, product;
 
--- Looked five times and did not buy within 20 seconds: a discount, once a day
+-- Offer a discount, at most once a day, to a shopper who views a product five times and does not buy it within 20 seconds
 CREATE ALERT hesitant_shopper AS
   SELECT user_id, product_id, product, count(*) FILTER (WHERE event = 'view') AS looks
   FROM events GROUP BY user_id, product_id, product

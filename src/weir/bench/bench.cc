@@ -1,4 +1,4 @@
-// weir bench: what holds the loads.
+// weir bench: the parent of the benchmark commands.
 #include "weir/command/command.h"
 
 namespace weir::bench {

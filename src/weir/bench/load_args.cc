@@ -5,7 +5,7 @@
 namespace weir::bench {
 namespace {
 
-constexpr uint64_t kBenchBytesMax = 1 << 30;  // a batch is smaller than 2 GiB
+constexpr uint64_t kBenchBytesMax = 1 << 30;  // a batch must be smaller than 2 GiB
 
 }  // namespace
 

@@ -1,4 +1,4 @@
-// What the options of `weir bench produce`, `consume` and `e2e` come to.
+// The options of `weir bench produce`, `consume` and `e2e`.
 #pragma once
 
 #include <cstdint>
@@ -16,41 +16,41 @@ using command::OptionList;
 
 struct LoadArgs {
   ClusterArgs cluster;
-  std::optional<int32_t> pid;  // of the broker; found by its port when it runs here
+  std::optional<int32_t> pid;  // broker process; by default a local broker is found by its port
 
-  // The topic: made for the run and deleted after it when none is named.
+  // The topic. If `topic` is empty, a temporary one is created.
   std::string topic;
   int32_t partitions = 1;
   int16_t replicas = 1;
   std::vector<std::string> configs;
   bool keep = false;
 
-  // What is sent.
-  double rate = 0;  // records a second over all connections; 0: as fast as they are acknowledged
+  // Producer settings.
+  double rate = 0;  // records per second over all connections; 0: unthrottled
   uint64_t record_bytes = 1024;
   uint64_t batch_bytes = 16 << 10;
   double linger_ms = 5;
-  uint32_t keys = 0;  // 0: without keys
+  uint32_t keys = 0;  // 0: no keys
   std::string compression = "none";
   std::string acks = "all";
-  uint32_t in_flight = 5;  // requests of a connection
+  uint32_t in_flight = 5;  // requests per connection
   uint32_t connections = 1;
 
-  // How long.
+  // Length of the run.
   std::optional<int64_t> duration_ms;
   uint64_t count = 0;
   int64_t warm_up_ms = 2000;
   bool verify = false;
 
-  // What is read.
+  // Consumer settings.
   std::string from = "beginning";
   uint32_t fan_out = 1;
-  uint64_t fetch_bytes = 1 << 20;  // of a partition in one answer
+  uint64_t fetch_bytes = 1 << 20;  // per partition and response
   int64_t wait_ms = 500;
   uint64_t bytes_min = 1;
 };
 
-// Cluster, topic and the broker's process.
+// Declares the cluster options, the topic and --pid.
 void declare_place(OptionList& options, LoadArgs& into);
 void declare_writing(OptionList& options, LoadArgs& into);
 void declare_reading(OptionList& options, LoadArgs& into);

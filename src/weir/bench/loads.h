@@ -1,4 +1,4 @@
-// What `weir bench produce`, `consume` and `e2e` do: writers, readers, or both, around one measured stretch of time.
+// Runs `weir bench produce`, `consume` and `e2e`: writers, readers or both, over one measured interval.
 #pragma once
 
 #include <string_view>
@@ -11,13 +11,13 @@ using command::ClientContext;
 using runtime::Task;
 
 struct LoadKind {
-  std::string_view name;  // of the command
+  std::string_view name;  // command name
   bool writes = false;
   bool reads = false;
 };
 
-// Prints the summary. Errors: kInternal (records were lost or came twice), that of the first record that was refused, and those
-// of the cluster.
+// Runs the benchmark and prints its summary. Errors: kInternal if records were lost or duplicated; the error of the first
+// rejected record; those of client::Cluster.
 Task<Result<void>> run_load(ClientContext& context, LoadArgs args, LoadKind kind);
 
 }  // namespace weir::bench

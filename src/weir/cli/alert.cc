@@ -1,4 +1,4 @@
-// weir alert list and weir alert show: what fired, what became of it, and which records caused it.
+// weir alert list, weir alert show.
 #include <charconv>
 
 #include <fmt/format.h>
@@ -60,14 +60,14 @@ struct AlertArgs {
   uint64_t limit = 20;
 };
 
-// A field as a person reads it; "" when it is missing.
+// Returns a field as display text, or "" if it is missing.
 std::string text_of_field(const codec::JsonValue& object, std::string_view name) {
   const codec::JsonValue* const field = object.field(name);
   if (field == nullptr || field->is_null()) return "";
   return field->kind == codec::JsonValue::Kind::kText ? field->text : codec::json_text_of(*field);
 }
 
-// Of a time, which is milliseconds since 1970.
+// Formats a field that holds milliseconds since 1970.
 std::string time_of_field(const codec::JsonValue& object, std::string_view name) {
   const std::string text = text_of_field(object, name);
   int64_t ms = 0;
@@ -85,7 +85,7 @@ std::string row_text(const codec::JsonValue& firing) {
   return text;
 }
 
-// Line breaks stay; nothing else moves the cursor.
+// Keeps line breaks and escapes all other control characters.
 void print_lines(std::string_view text) {
   while (!text.empty()) {
     const size_t end = std::min(text.find('\n'), text.size());

@@ -1,4 +1,4 @@
-// The commands that have a file of their own (command.h).
+// The list of all commands (command/command.h).
 #pragma once
 
 #include <span>

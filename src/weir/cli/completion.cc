@@ -1,4 +1,4 @@
-// weir completion: scripts for shells, which ask `weir __complete` (complete.h).
+// weir completion: shell scripts that call `weir __complete` (command/complete.h).
 #include <cstdio>
 
 #include "weir/command/command.h"
@@ -24,7 +24,7 @@ examples
   weir completion fish > ~/.config/fish/completions/weir.fish
 )";
 
-// The program itself says what may come next: one candidate a line; a line that begins with ':' says how to go on.
+// `weir __complete` prints one candidate per line. A line that starts with ':' is a directive for the shell.
 constexpr std::string_view kBash = R"SH(# bash completion for weir:  source <(weir completion bash)
 _weir() {
   local line cut=''

@@ -1,4 +1,4 @@
-// weir consume --share-group: records to standard output, from a queue that others read too.
+// weir consume --share-group.
 #include <unistd.h>
 
 #include <fmt/format.h>
@@ -15,7 +15,7 @@ namespace {
 constexpr Duration kSharePollMax = 200ms;
 constexpr Duration kShareLeaveTimeout = 10s;
 
-// What was printed is done with when the next records are asked for: what was printed just before a crash is printed again.
+// Printed records are acknowledged by the next poll, so records printed just before a crash are delivered again.
 Task<Result<void>> print_shared(ClientContext& context, const ConsumeArgs& args, RecordFormat& format,
                                 client::ShareConsumer& consumer) {
   runtime::Executor& executor = context.env.executor;
@@ -44,7 +44,7 @@ Task<Result<void>> print_shared(ClientContext& context, const ConsumeArgs& args,
       format.print(batch.topic, batch.partition, record, out);
       ++count;
     }
-    if (!command::write_output(out)) {  // the reader has gone and has not seen this, or the disk is full
+    if (!command::write_output(out)) {  // the pipe is closed or the disk is full
       consumer.release_from(Offset(0));
       co_return Result<void>();
     }

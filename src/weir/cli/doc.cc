@@ -1,4 +1,4 @@
-// weir doc configuration: docs/configuration.md.
+// weir doc configuration: generates docs/configuration.md.
 #include <fmt/format.h>
 
 #include "weir/command/command.h"

@@ -25,7 +25,7 @@ void LineOutcomes::lost(LinePlace at, const Error& why) {
   last_ = at;
   is_last_lost_ = true;
   if (why.code() == ErrorCode::kCancelled) return;
-  // Records of one batch are refused together.
+  // The records of a batch are rejected together.
   if (error_ && error_->message() == why.message() && rejected_.last.input == at.input) rejected_.last = at;
   if (error_) return;
   error_ = why;

@@ -1,4 +1,4 @@
-// What became of the lines that weir produce read: said when some were not stored, so that a person can go on. Pure.
+// Tracks which input lines of `weir produce` were stored, so that the user can resume after a failure. Pure.
 #pragma once
 
 #include <cstdint>
@@ -22,22 +22,22 @@ class LineOutcomes {
  public:
   static constexpr size_t kRangesShownMax = 10;
 
-  // `inputs` are names as they are told. `has_lines` unless a whole input is a record.
+  // `inputs` are the names shown in messages. `has_lines` is false if each input is one record.
   LineOutcomes(std::vector<std::string> inputs, bool has_lines) : inputs_(std::move(inputs)), has_lines_(has_lines) {}
 
-  // In the order in which they were read.
+  // Call stored() and lost() in input order.
   void stored(LinePlace at);
-  // kCancelled: it was not sent, because another was refused.
+  // kCancelled means that the record was not sent because another one was rejected.
   void lost(LinePlace at, const Error& why);
-  // Behind the last of them there may be more, which was not read.
+  // Records that some input may be unread.
   void stopped_reading() { has_more_ = true; }
 
   uint64_t stored_count() const { return stored_; }
-  // The first refusal, with what is stored all the same. None when there was none.
+  // Returns the first error with a summary of what was stored, or nullopt if no record was rejected.
   std::optional<Error> first_failure() const;
 
  private:
-  // Of records one behind the other.
+  // A range of consecutive records.
   struct LineRange {
     LinePlace first;
     LinePlace last;
@@ -48,7 +48,7 @@ class LineOutcomes {
   std::vector<std::string> inputs_;
   bool has_lines_;
   uint64_t stored_ = 0;
-  uint64_t stored_before_ = 0;  // the first that is not
+  uint64_t stored_before_ = 0;  // records stored before the first lost one
   std::vector<LineRange> lost_;
   LinePlace last_;
   bool is_last_lost_ = false;

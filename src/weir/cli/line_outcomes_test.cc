@@ -8,9 +8,9 @@ namespace {
 const Error kTooLarge(ErrorCode::kMessageTooLarge, "too large");
 const Error kNotSent(ErrorCode::kCancelled);
 
-// Property: what is said to be stored is stored, and how to go on is said. Fails when records behind the one that was refused are
-// stored and not told of: somebody who goes on from there stores them twice.
-TEST(LineOutcomes, a_beginning_or_its_holes) {
+// Property: the summary lists exactly what was stored and how to resume. Fails if records stored after a rejected one go
+// unreported, so that resuming would duplicate them.
+TEST(LineOutcomes, reports_a_stored_prefix_or_the_gaps) {
   LineOutcomes whole({"a.txt"}, true);
   whole.stored({0, 1});
   EXPECT_FALSE(whole.first_failure());

@@ -12,7 +12,7 @@ namespace weir::cli {
 struct LoadResponse {
   struct Statement {
     std::string tag;
-    std::string text;  // of EXPLAIN and SHOW
+    std::string text;  // output of EXPLAIN and SHOW
   };
   struct Change {
     std::string name;
@@ -29,10 +29,10 @@ struct LoadResponse {
 // Errors: kMalformedFrame, or that of the JSON parser.
 Result<LoadResponse> parse_load_response(std::string_view json);
 
-// A line for each statement; for a dry run, one for each object.
+// Returns one line per statement or, for a dry run, per object.
 std::string output_of(const LoadResponse& response);
 
-// The names of the objects that are rebuilt from a topic that has lost records.
+// Returns the objects that are rebuilt from a topic that has lost records.
 std::vector<std::string> rebuilt_with_loss(const LoadResponse& response);
 
 }  // namespace weir::cli

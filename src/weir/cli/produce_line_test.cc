@@ -15,9 +15,9 @@ std::string why_not(std::string_view line) {
   return record ? "taken" : record.error().message();
 }
 
-// Property: what weir consume --json writes is read back, and an object that is something else is refused. Fails when an event
-// with a field "value" is stored as that field alone.
-TEST(ProduceLine, nothing_is_left_out_in_silence) {
+// Property: the output of `weir consume --json` is accepted, and any other object is rejected. Fails if an event with a "value"
+// field is stored as only that field.
+TEST(ProduceLine, rejects_unknown_and_duplicate_fields) {
   const Result<LineRecord> record = parse_line(
       R"({"topic":"t","partition":3,"offset":7,"timestamp":5,"key":"a","value_base64":"AAE=","headers":[{"key":"h","value":null}]})",
       kObjects);
@@ -34,7 +34,7 @@ TEST(ProduceLine, nothing_is_left_out_in_silence) {
   EXPECT_THAT(why_not(R"({"value":1,"headers":[{"key":"a","vlaue":"b"}]})"), HasSubstr("unknown field \"vlaue\" in a header"));
 }
 
-// Property: an empty line stands for nothing only where an object or a separator must be.
+// Property: a blank line is skipped only where a JSON object or a separator is required.
 TEST(ProduceLine, empty_lines) {
   EXPECT_TRUE(is_blank("", kObjects));
   EXPECT_TRUE(is_blank(" \t", kObjects));

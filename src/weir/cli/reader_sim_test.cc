@@ -1,5 +1,5 @@
-// Readers of topics that change under them, against a whole node in the simulator. It lies here because this is the floor that
-// may see both.
+// Tests consumers of topics that change while they read, against a simulated node. The tests are in cli because this layer may
+// include both the client and the node.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -13,7 +13,7 @@ namespace {
 
 using testing::ElementsAre;
 
-// What a test does with a cluster, and what it read.
+// A test's client, and the records that it has read.
 struct Reading {
   explicit Reading(runtime::Environment environment)
       : env(environment), cluster(env, {.bootstrap = {{"broker", 9092}}, .request_timeout = 5s}), admin(cluster) {}
@@ -28,7 +28,7 @@ struct Reading {
     check(co_await producer.flush(patience()));
     co_await producer.close();
   }
-  // Of a Consumer or a GroupConsumer: what comes until `quiet` has passed without a record.
+  // Polls a Consumer or GroupConsumer until no record has arrived for `quiet`.
   template <typename Reader>
   runtime::Task<std::vector<std::string>> read(Reader* reader, Duration quiet) {
     std::vector<std::string> values;
@@ -69,9 +69,9 @@ void with_broker(runtime::Task<void> (*body)(Reading*)) {
   EXPECT_TRUE(world.run_until_true([&] { return done; }, 20min));
 }
 
-// Property: a topic that is deleted and made again is read from its beginning. Fails when the first records of the new one are
-// taken for those that were read of the old one.
-TEST(ReaderSim, a_topic_that_is_made_anew_is_read_whole) {
+// Property: a deleted and recreated topic is read from its beginning. Fails if the new topic's first records are skipped as
+// already read.
+TEST(ReaderSim, a_recreated_topic_is_read_from_the_start) {
   with_broker([](Reading* r) -> runtime::Task<void> {
     co_await r->make_topic();
     co_await r->write({"old 1", "old 2", "old 3"});
@@ -87,8 +87,8 @@ TEST(ReaderSim, a_topic_that_is_made_anew_is_read_whole) {
   });
 }
 
-// Property: a broker that sends its clients to an address where nobody is, is named with that address. Fails when a person waits
-// for a minute, or for ever, and hears nothing.
+// Property: an unreachable advertised address is named in the error. Fails if the client waits for a minute or longer without an
+// explanation.
 TEST(ReaderSim, a_wrong_advertised_address_is_named) {
   runtime::SimOptions sim;
   sim.log_level = LogLevel::kError;
@@ -113,8 +113,8 @@ TEST(ReaderSim, a_wrong_advertised_address_is_named) {
   EXPECT_THAT(*said, testing::HasSubstr("cannot reach the broker at its advertised address broker:30092"));
 }
 
-// Property: a reader that the broker's deletions overtake goes on with the first record there is, and can say what it missed.
-TEST(ReaderSim, what_was_deleted_before_it_was_read_is_told) {
+// Property: a consumer whose next records were deleted resumes at the log start and reports the gap.
+TEST(ReaderSim, deleted_records_are_reported_as_a_gap) {
   with_broker([](Reading* r) -> runtime::Task<void> {
     co_await r->make_topic();
     co_await r->write({"0", "1", "2", "3", "4"});
@@ -129,8 +129,8 @@ TEST(ReaderSim, what_was_deleted_before_it_was_read_is_told) {
   });
 }
 
-// Property: a group that began at the end reads all of a partition that is added while it is there. Fails when what was written
-// to it before anybody noticed it is left out.
+// Property: a group that started at the end reads a newly added partition from its beginning. Fails if records written before the
+// group noticed the partition are skipped.
 TEST(ReaderSim, a_group_reads_new_partitions_from_their_beginning) {
   with_broker([](Reading* r) -> runtime::Task<void> {
     co_await r->make_topic();
@@ -144,9 +144,9 @@ TEST(ReaderSim, a_group_reads_new_partitions_from_their_beginning) {
   });
 }
 
-// Property: a group that begins at the end and is overtaken by retention reads what is left; one whose position lies behind the
-// end begins where its reset says. Fails when the first jumps to the end, or the second stops for good.
-TEST(ReaderSim, a_group_passes_over_what_was_deleted) {
+// Property: a group that started at the end and falls behind retention reads the remaining records; a group whose offset is past
+// the end applies its reset policy. Fails if the first jumps to the end, or the second stops.
+TEST(ReaderSim, a_group_skips_deleted_records) {
   with_broker([](Reading* r) -> runtime::Task<void> {
     co_await r->make_topic();
     co_await r->write({"0", "1", "2", "3", "4"});
@@ -169,9 +169,9 @@ TEST(ReaderSim, a_group_passes_over_what_was_deleted) {
   });
 }
 
-// Property: with ends_at_failure nothing behind a record that is refused is stored in its partition, also when it is the first
-// one. Fails when batches that were under way with it are taken.
-TEST(ReaderSim, a_producer_ends_at_a_failure) {
+// Property: with `ends_at_failure`, no record after a rejected one is stored in its partition, even if the first record is
+// rejected. Fails if batches that were already in flight are accepted.
+TEST(ReaderSim, a_producer_stops_at_the_first_failure) {
   with_broker([](Reading* r) -> runtime::Task<void> {
     client::NewTopic topic{.name = "t", .partitions = 2, .configs = {{"max.message.bytes", "1000"}}};
     r->check(co_await r->admin.create_topic(topic, false, r->patience()));
@@ -199,8 +199,8 @@ TEST(ReaderSim, a_producer_ends_at_a_failure) {
   });
 }
 
-// Property: consume --follow prints what comes to partitions that are added while it reads. Fails when it keeps to those that
-// there were at its beginning: it waits for the second record for ever.
+// Property: `weir consume --follow` prints records from partitions added while it runs. Fails if it reads only the initial
+// partitions, and so never gets the second record.
 TEST(ReaderSim, consume_follows_partitions_that_are_added) {
   with_broker([](Reading* r) -> runtime::Task<void> {
     co_await r->make_topic();

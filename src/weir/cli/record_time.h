@@ -1,7 +1,8 @@
-// Times that records bring along, looked at before the broker takes them.
+// Checks record timestamps against a topic's retention and for the wrong unit.
 //
-// Owner    the command that sends the records.
-// Shard    one.
+// Owner: the command that sends the records.
+//
+// Shard: one.
 #pragma once
 
 #include <map>
@@ -15,14 +16,14 @@ namespace weir::cli {
 using command::ClientContext;
 using runtime::Task;
 
-// What is odd about a record's time in a topic that keeps records for `retention_ms`: it goes at once, or counts in another unit.
-// With the nearest reading. None when nothing is. Pure.
+// Returns a warning if the record is already older than `retention_ms`, or if its timestamp seems to be in another unit; in that
+// case it suggests a value. Pure.
 std::optional<std::string> timestamp_warning(TimestampMs timestamp, TimestampMs now, std::optional<int64_t> retention_ms);
 
-// How long a topic with these options keeps records, by their own time. None: for ever. Pure.
+// time_retention_ms returns a topic's retention by record timestamp, or nullopt if none applies. Pure.
 using TopicOptions = std::map<std::string, std::string, std::less<>>;
 std::optional<int64_t> time_retention_ms(const TopicOptions& options);
-// The same, asked. None also when nobody can tell.
+// Fetches the topic's configuration and returns time_retention_ms, or nullopt if the request fails.
 Task<std::optional<int64_t>> fetch_retention_ms(ClientContext& context, std::string topic);
 
 }  // namespace weir::cli

@@ -5,9 +5,9 @@
 namespace weir::cli {
 namespace {
 
-// Property: a record that retention would remove at once is told of, with the nearest reading of its time; one of today is not.
-// Fails when seconds are stored as 1970 without a word.
-TEST(RecordTime, odd_ones) {
+// Property: a record that retention would delete at once gets a warning with the likely intended timestamp; a current record gets
+// none. Fails if seconds are silently stored as a time in 1970.
+TEST(RecordTime, warns_of_expired_and_wrong_unit_timestamps) {
   constexpr TimestampMs kNoon = 1'797'565'654'467;
   constexpr int64_t kWeekMs = 604'800'000;
   EXPECT_FALSE(timestamp_warning(kNoon, kNoon, kWeekMs));

@@ -33,7 +33,7 @@ double unix_seconds() {
 }
 
 double start_unix_seconds() {
-  const uint64_t ticks = stat_field(proc_text("/proc/self/stat"), kStartTicks);  // since the system's start
+  const uint64_t ticks = stat_field(proc_text("/proc/self/stat"), kStartTicks);  // since boot
   timespec up;
   clock_gettime(CLOCK_BOOTTIME, &up);
   const double age = static_cast<double>(up.tv_sec) + static_cast<double>(up.tv_nsec) * 1e-9 -
@@ -64,7 +64,7 @@ node::ProcessStats ServedProcess::stats() const {
   stats.virtual_bytes = number_behind(status, "VmSize:") * 1024;
   stats.resident_bytes = number_behind(status, "VmRSS:") * 1024;
   const uint64_t descriptors = count_entries("/proc/self/fd");
-  stats.open_descriptors = descriptors > 0 ? descriptors - 1 : 0;  // the one that looked
+  stats.open_descriptors = descriptors > 0 ? descriptors - 1 : 0;  // excludes the descriptor used for listing
   rlimit limit;
   if (getrlimit(RLIMIT_NOFILE, &limit) == 0) stats.descriptors_max = limit.rlim_cur;
   static const double started = start_unix_seconds();

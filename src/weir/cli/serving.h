@@ -1,4 +1,4 @@
-// What the commands that serve until a signal share: `weir serve`, `weir sql run`.
+// Support for the commands that run until a signal: `weir serve` and `weir sql run`.
 #pragma once
 
 #include <functional>
@@ -10,7 +10,7 @@
 
 namespace weir::cli {
 
-// This process, as a node asks about it.
+// Provides this process's statistics to a node.
 class ServedProcess final : public node::Process {
  public:
   ServedProcess(runtime::RealProcess& process, int64_t started_ns) : process_(process), started_ns_(started_ns) {}
@@ -24,7 +24,8 @@ class ServedProcess final : public node::Process {
 
 LogLevel level_of(const std::string& word);
 
-// Runs `serve` until SIGTERM or SIGINT asks it to stop; a second signal ends the process at once. Returns the exit code.
+// serve_until_signal runs `serve` until SIGTERM or SIGINT requests a stop, and returns the exit code. A second signal exits
+// immediately.
 using Serve = std::function<runtime::Task<Result<void>>(runtime::StopToken stop)>;
 runtime::Task<int> serve_until_signal(runtime::Environment& environment, runtime::RealProcess* process, const Serve* serve);
 

@@ -15,7 +15,7 @@
 namespace weir::cli {
 namespace {
 
-// Above the budget, for what the budget does not count: thread stacks, network buffers, the allocator's free lists.
+// Headroom for memory outside the budget: thread stacks, network buffers and the allocator's free lists.
 constexpr uint64_t kSqlHeadroomBytesMin = 256 << 20;
 constexpr size_t kLargeAllocationBytes = 16 << 20;
 

@@ -1,4 +1,4 @@
-// weir sql load: a file of SQL for a running weir.
+// weir sql load.
 #include <unistd.h>
 
 #include <climits>
@@ -121,7 +121,7 @@ Task<Result<void>> load(NodeClient& node, const LoadRequest& request) {
   co_return Result<void>();
 }
 
-// An exit code. The question is asked between two commands, so that Ctrl-C ends it as it ends any program.
+// Returns an exit code. The prompt runs outside the event loop, so that Ctrl-C has its default effect.
 int confirm_rebuild(const NodeArgs& args, const LoadRequest& request) {
   std::vector<std::string> views;
   const int code = run_node_command(args, [&](NodeClient& node) { return find_views_at_risk(node, request, views); });

@@ -1,4 +1,4 @@
-// weir sql run: the views and alerts of a file, on any Kafka cluster.
+// weir sql run.
 #include <signal.h>
 #include <unistd.h>
 

@@ -13,7 +13,7 @@ Error access_error(ErrorCode code, const std::optional<std::string>& message) {
   return {code, message && !message->empty() ? *message : std::string(name_of(code))};
 }
 
-// Answers name what a rule is of in one structure, who it is for in another or the same.
+// Depending on the response, the resource and the ACL entry are separate structures or the same one.
 template <typename Resource, typename Acl>
 AclBinding rule_of(const Resource& resource, const Acl& acl) {
   return {.resource_type = resource.resource_type,

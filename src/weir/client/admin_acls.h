@@ -1,8 +1,7 @@
-// The access rules (ACLs) of a cluster, Weir's or Kafka's.
+// Describes, creates and deletes the ACLs of a Weir or Kafka cluster.
 //
-// Errors   what the cluster answers, with its message: kSecurityDisabled where no rules count; kUnsupportedVersion when it lacks
-// the
-//          API; those of Cluster.
+// Errors: the broker's error with its message, such as kSecurityDisabled without an authorizer; kUnsupportedVersion if the broker
+// lacks the API; those of Cluster.
 #pragma once
 
 #include <compare>
@@ -15,7 +14,7 @@
 
 namespace weir::client {
 
-// With Kafka's numbers.
+// The numeric fields use Kafka's codes.
 struct AclBinding {
   int8_t resource_type = 0;
   std::string resource;
@@ -28,7 +27,7 @@ struct AclBinding {
   friend auto operator<=>(const AclBinding&, const AclBinding&) = default;
 };
 
-// Numbers that stand for all are 1, of a pattern also 2: each rule that holds for `resource`.
+// Code 1 means ANY. Pattern type 2 (MATCH) selects every ACL that applies to `resource`.
 struct AclFilter {
   int8_t resource_type = 1;
   std::optional<std::string> resource;
@@ -39,11 +38,11 @@ struct AclFilter {
   int8_t permission = 1;
 };
 
-// Sorted.
+// The result is sorted.
 Task<Result<std::vector<AclBinding>>> describe_acls(Cluster& cluster, AclFilter filter, Patience patience);
-// One that is there already stays. Some may have been added when one is refused.
+// Creating an existing ACL has no effect. After an error, some of the ACLs may have been created.
 Task<Result<void>> create_acls(Cluster& cluster, std::vector<AclBinding> rules, Patience patience);
-// The rules that went.
+// Returns the deleted ACLs.
 Task<Result<std::vector<AclBinding>>> delete_acls(Cluster& cluster, std::vector<AclFilter> filters, Patience patience);
 
 }  // namespace weir::client

@@ -45,7 +45,7 @@ std::optional<Error> controller_error(const Response& response) {
   return std::nullopt;
 }
 
-// A controller that just changed, or has too much to do, is asked again.
+// Retries while the controller is changing or overloaded.
 template <typename Request>
 Task<Result<typename Request::Response>> call_controller(Cluster& cluster, Request request, Patience patience) {
   for (int attempt = 0;; ++attempt) {
@@ -152,7 +152,7 @@ Task<Result<void>> ClusterAdmin::elect_preferred_leaders(Patience patience) {
   request.election_type = kPreferred;
   request.topic_partitions.reset();
   request.timeout_ms = kMoveTimeoutMs;
-  // Each partition has its own error; those that need no election, or whose preferred leader is not in sync, stay as they are.
+  // Per-partition errors are ignored: either no election is needed, or the preferred leader is not in the ISR.
   WEIR_CO_CHECK(co_await call_controller(cluster_, std::move(request), patience));
   co_return Result<void>();
 }
@@ -163,7 +163,7 @@ Task<Result<void>> ClusterAdmin::remove_voter(QuorumReplica voter, Patience pati
   request.voter_id = voter.id;
   request.voter_directory_id = voter.directory_id;
   const auto response = co_await call_controller(cluster_, std::move(request), patience);
-  // It was there a moment ago: the answer to our first attempt was lost.
+  // The voter existed a moment ago, so VOTER_NOT_FOUND means that an earlier attempt succeeded and its response was lost.
   if (!response && response.error().code() != ErrorCode::kVoterNotFound) co_return fail(response.error());
   co_return Result<void>();
 }

@@ -1,6 +1,6 @@
-// Questions about the nodes of a cluster, and changes of what they hold: Kafka's admin protocol, for Weir and Apache Kafka alike.
+// Admin requests for the brokers, controller quorum and replica assignments of a Weir or Kafka cluster.
 //
-// Errors   what the cluster answers, with its message; kUnsupportedVersion when it lacks the API; those of Cluster.
+// Errors: the broker's error with its message; kUnsupportedVersion if the broker lacks the API; those of Cluster.
 #pragma once
 
 #include <string>
@@ -15,14 +15,14 @@ struct RegisteredBroker {
   BrokerId id;
   runtime::Endpoint endpoint;
   std::optional<std::string> rack;
-  bool is_fenced = false;  // registered, and not serving; brokers older than 4.0 leave those out
+  bool is_fenced = false;  // brokers older than 4.0 omit fenced brokers
 };
 
 struct QuorumReplica {
   BrokerId id;
-  Uuid directory_id;  // zero when the voter set is fixed
+  Uuid directory_id;  // zero in a static quorum
   Offset log_end = kNoOffset;
-  TimestampMs last_caught_up = kNoTimestamp;  // as the leader saw it; none: never, or not told
+  TimestampMs last_caught_up = kNoTimestamp;  // as seen by the leader; kNoTimestamp if never or unknown
 };
 
 struct QuorumState {
@@ -32,13 +32,13 @@ struct QuorumState {
   std::vector<QuorumReplica> observers;
 
   const QuorumReplica* voter(BrokerId id) const;
-  // Records that a voter lacks of the leader's log.
+  // Returns how many records the voter lags behind the leader.
   int64_t lag_of(const QuorumReplica& voter) const;
-  // The leader's log never rests: a voter that had all of it a moment ago has caught up.
+  // The metadata log grows constantly, so a voter that recently had no lag counts as caught up.
   bool is_caught_up(const QuorumReplica& voter) const;
 };
 
-// Where a partition's copies lie, the preferred leader's first.
+// The replica assignment of a partition. The first replica is the preferred leader.
 struct Placement {
   std::string topic;
   PartitionIndex partition;
@@ -52,15 +52,14 @@ class ClusterAdmin {
 
   explicit ClusterAdmin(Cluster& cluster) : cluster_(cluster) {}
 
-  // By id.
+  // The result is sorted by ID.
   Task<Result<std::vector<RegisteredBroker>>> brokers(Patience patience);
   Task<Result<QuorumState>> quorum(Patience patience);
-  // Begins to move copies; resolves when the controller has taken every move, not when they are over. What was taken before an
-  // error goes on.
+  // Starts the reassignments and returns once the controller has accepted them all. Those accepted before an error continue.
   Task<Result<void>> reassign(std::vector<Placement> wanted, Patience patience);
-  // How many partitions are being moved.
+  // Returns the number of partitions being reassigned.
   Task<Result<size_t>> count_reassignments(Patience patience);
-  // Lets preferred leaders lead, of every partition, where they are in sync.
+  // Elects the preferred leader of every partition where it is in the ISR.
   Task<Result<void>> elect_preferred_leaders(Patience patience);
   Task<Result<void>> remove_voter(QuorumReplica voter, Patience patience);
   Task<Result<void>> unregister(BrokerId id, Patience patience);

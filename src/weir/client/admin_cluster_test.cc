@@ -5,9 +5,9 @@
 namespace weir::client {
 namespace {
 
-// Property: a voter that had all of the leader's log a moment ago has caught up, one that has been silent has not. Fails when a
-// cluster at rest, whose log grows by itself, never counts as in sync, or when one that is down does.
-TEST(QuorumState, who_has_caught_up) {
+// Property: a voter that recently had no lag is caught up, and a silent one is not. Fails if an idle cluster, whose metadata log
+// still grows, never counts as in sync, or if a failed voter does.
+TEST(QuorumState, detects_caught_up_voters) {
   const QuorumState state{.leader = BrokerId(1),
                           .voters = {{BrokerId(1), {}, Offset(500), TimestampMs(100'000)},
                                      {BrokerId(2), {}, Offset(498), TimestampMs(99'600)},
@@ -20,7 +20,7 @@ TEST(QuorumState, who_has_caught_up) {
     EXPECT_EQ(state.is_caught_up(state.voters[i]), caught_up[i]) << i;
   }
   const QuorumState headless{.voters = state.voters};
-  EXPECT_FALSE(headless.is_caught_up(state.voters[0])) << "nobody leads";
+  EXPECT_FALSE(headless.is_caught_up(state.voters[0])) << "the quorum has no leader";
 }
 
 }  // namespace

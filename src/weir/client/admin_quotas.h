@@ -1,6 +1,6 @@
-// Quotas of a cluster, Weir's or Kafka's: who has which, and changes to them.
+// Describes and alters the client quotas of a Weir or Kafka cluster.
 //
-// Errors   what the cluster answers, with its message; kUnsupportedVersion when it lacks the API; those of Cluster.
+// Errors: the broker's error with its message; kUnsupportedVersion if the broker lacks the API; those of Cluster.
 #pragma once
 
 #include <optional>
@@ -12,17 +12,17 @@
 
 namespace weir::client {
 
-// "user", "client-id" or "ip", and a name; none: any that has no quota of its own.
+// Pairs of an entity type ("user", "client-id" or "ip") and a name. A null name means the default entity.
 using QuotaEntity = std::vector<std::pair<std::string, std::optional<std::string>>>;
 
 struct QuotaEntry {
   QuotaEntity entity;
-  std::vector<std::pair<std::string, double>> quotas;  // by Kafka's names
+  std::vector<std::pair<std::string, double>> quotas;  // keyed by Kafka's quota names
 };
 
-// Sorted by subject.
+// The result is sorted by entity.
 Task<Result<std::vector<QuotaEntry>>> describe_quotas(Cluster& cluster, Patience patience);
-// A quota without a value is taken away.
+// A null value removes the quota.
 Task<Result<void>> alter_quotas(Cluster& cluster, QuotaEntity entity,
                                 std::vector<std::pair<std::string, std::optional<double>>> quotas, Patience patience);
 

@@ -20,7 +20,7 @@ namespace weir::client {
 
 namespace {
 
-// TransactionLogValue::transaction_status of transactions that a coordinator still has to end.
+// The values of TransactionLogValue::transaction_status for unfinished transactions.
 constexpr int8_t kStatusOngoing = 1;
 constexpr int8_t kStatusPrepareCommit = 2;
 constexpr int8_t kStatusPrepareAbort = 3;
@@ -34,7 +34,7 @@ ErrorCode code_of_first_transaction(const protocol::DescribeTransactionsResponse
 }
 ErrorCode code_of_fencing(const protocol::InitProducerIdResponse& response) { return response.error_code; }
 
-// Keeps in `open` the transactional ids that have a transaction of `producer` open, as this record says. Errors: kMalformedFrame.
+// Applies `record` to `open`, the transactional IDs with an open transaction of `producer`. Errors: kMalformedFrame.
 Result<void> follow(const record::Record& record, ProducerId producer, std::set<std::string>& open) {
   if (!record.key) return {};
   WEIR_TRY(const int16_t type, protocol::leading_number(*record.key));
@@ -51,7 +51,7 @@ Result<void> follow(const record::Record& record, ProducerId producer, std::set<
 }  // namespace
 
 Task<Result<std::vector<ListedTransaction>>> TransactionAdmin::list(std::optional<ProducerId> producer, Patience patience) {
-  WEIR_CO_CHECK(co_await cluster_.refresh({}, patience));  // brokers
+  WEIR_CO_CHECK(co_await cluster_.refresh({}, patience));  // refreshes the broker list
   const std::vector<Broker> brokers = cluster_.brokers();
   protocol::ListTransactionsRequest request;
   if (producer) request.producer_id_filters.push_back(*producer);
@@ -191,7 +191,7 @@ Task<Result<void>> TransactionAdmin::write_abort(PartitionKey partition, OpenTra
   marker.producer_id = orphan.producer.id;
   marker.producer_epoch = orphan.producer.epoch;
   marker.transaction_result = false;
-  // No coordinator has ended a transaction of this producer there yet: any epoch will do that is not above the present one.
+  // The epoch is -1 if no coordinator has written a marker for this producer yet. Any epoch up to the current one works then.
   marker.coordinator_epoch = std::max(orphan.coordinator_epoch, 0);
   marker.topics.push_back({partition.topic, {partition.index}});
   WEIR_CO_TRY(const auto response, co_await leader->call(std::move(request), cluster_.one_attempt(patience)));

@@ -1,8 +1,10 @@
-// Questions about transactions, and their end from outside.
+// Admin requests that list, describe and abort transactions.
 //
-// Owner    the caller; borrows the cluster.
-// Shard    one.
-// Errors   what the brokers answer; kUnsupportedVersion from those before 3.0; those of Cluster.
+// Owner: the caller. Borrows the cluster.
+//
+// Shard: one.
+//
+// Errors: the brokers' errors; kUnsupportedVersion from brokers older than 3.0; those of Cluster.
 #pragma once
 
 #include <optional>
@@ -15,7 +17,7 @@
 
 namespace weir::client {
 
-// Whether a state that brokers tell is one of an open transaction: "Ongoing", or its markers are still being written.
+// Returns whether a transaction in `state` is ongoing or its markers are still being written.
 inline bool is_open_state(std::string_view state) { return state == "Ongoing" || state.starts_with("Prepare"); }
 
 struct ListedTransaction {
@@ -30,12 +32,12 @@ struct TransactionDescription {
   std::string state;
   ProducerIdentity producer;
   Duration timeout{};
-  TimestampMs started = kNoTimestamp;  // none: nothing is open
-  PartitionSet partitions;             // the open transaction's
+  TimestampMs started = kNoTimestamp;  // kNoTimestamp if no transaction is open
+  PartitionSet partitions;             // of the open transaction
   runtime::Endpoint coordinator;
 };
 
-// A transaction as the leader of a partition sees it.
+// An open transaction as reported by a partition's leader.
 struct OpenTransaction {
   ProducerIdentity producer;
   Offset first = kNoOffset;
@@ -50,20 +52,20 @@ class TransactionAdmin {
  public:
   explicit TransactionAdmin(Cluster& cluster) : cluster_(cluster) {}
 
-  // Every coordinator's, by id; of one producer alone when it is named.
+  // Lists the transactional IDs of all coordinators, sorted, optionally filtered by `producer`.
   Task<Result<std::vector<ListedTransaction>>> list(std::optional<ProducerId> producer, Patience patience);
   // Errors: kTransactionalIdNotFound.
   Task<Result<TransactionDescription>> describe(std::string id, Patience patience);
-  // Takes the id from whoever has it and aborts what he left open. Returns when readers no longer wait for it.
+  // Fences the current producer and aborts its open transaction. Returns when the transaction no longer blocks consumers.
   Task<Result<void>> fence(const TransactionDescription& transaction, Patience patience);
 
-  // The open transactions of a partition, by their first offset: the first one holds the last stable offset.
+  // Returns a partition's open transactions, sorted by first offset. The first one determines the last stable offset.
   Task<Result<std::vector<OpenTransaction>>> open_transactions(PartitionKey partition, Patience patience);
-  // The transactional id whose transaction `producer` has open, as the log of the coordinators has it: unlike list() this does
-  // not miss one whose coordinator is changing. None: nobody will ever end it. Reads that log whole.
+  // Reads the whole transaction state log and returns the transactional ID under which `producer` has an open transaction. Unlike
+  // list(), it does not miss one whose coordinator is failing over. nullopt means that the transaction is hanging.
   Task<Result<std::optional<std::string>>> find_in_log(ProducerId producer, Patience patience);
-  // Writes an abort into one partition, past any coordinator. Only for a transaction that find_in_log does not know: any other
-  // could be committed elsewhere.
+  // Writes an abort marker to one partition, bypassing the coordinator. Use it only for a transaction that find_in_log does not
+  // find; any other could still be committed in its other partitions.
   Task<Result<void>> write_abort(PartitionKey partition, OpenTransaction orphan, Patience patience);
 
  private:

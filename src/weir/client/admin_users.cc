@@ -11,7 +11,7 @@ namespace {
 
 using protocol::AlterUserScramCredentialsRequest;
 
-// By Kafka's numbers.
+// `number` is Kafka's mechanism code.
 struct ScramKind {
   int8_t number;
   auth::Hash hash;
@@ -22,7 +22,7 @@ Error user_error(ErrorCode code, const std::optional<std::string>& message) {
   return {code, message && !message->empty() ? *message : std::string(name_of(code))};
 }
 
-// Gives the tokens that the last of them has left.
+// Returns the number of delegation tokens that the last user in the request has left.
 Task<Result<std::optional<int32_t>>> alter_users(Cluster& cluster, AlterUserScramCredentialsRequest request, Patience patience) {
   std::optional<int32_t> tokens_left;
   WEIR_CO_TRY(const protocol::AlterUserScramCredentialsResponse response,
@@ -54,7 +54,7 @@ Task<Result<std::vector<User>>> list_users(Cluster& cluster, Patience patience) 
   co_return users;
 }
 
-// One request may name a user once: two requests, one for each hash.
+// A request may name each user only once, so each mechanism needs its own request.
 Task<Result<std::optional<int32_t>>> set_password(Cluster& cluster, std::string user, auth::Secret password, Patience patience,
                                                   bool ends_tokens) {
   std::optional<int32_t> tokens_left;

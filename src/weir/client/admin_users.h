@@ -1,6 +1,6 @@
-// The users of a cluster, Weir's or Kafka's, that log in with a password.
+// Manages the SCRAM credentials of a Weir or Kafka cluster.
 //
-// Errors   what the cluster answers, with its message; kUnsupportedVersion when it lacks the API; those of Cluster.
+// Errors: the broker's error with its message; kUnsupportedVersion if the broker lacks the API; those of Cluster.
 #pragma once
 
 #include <optional>
@@ -14,14 +14,14 @@ namespace weir::client {
 
 struct User {
   std::string name;
-  std::vector<std::string> mechanisms;  // by which it can log in
+  std::vector<std::string> mechanisms;  // the SCRAM mechanisms for which it has credentials
 };
 
 // Sorted by name.
 Task<Result<std::vector<User>>> list_users(Cluster& cluster, Patience patience);
-// A password for each mechanism; it replaces the one before. The password itself does not leave this process.
-// `ends_tokens`: the user's delegation tokens, which go on otherwise. Gives how many are left; nothing where the controller is
-// Apache Kafka's, which ends none.
+// Sets or replaces the user's credentials for every SCRAM mechanism. Only salted passwords are sent. `ends_tokens` also expires
+// the user's delegation tokens. Returns the number of remaining tokens, or nullopt from an Apache Kafka controller, which expires
+// none.
 Task<Result<std::optional<int32_t>>> set_password(Cluster& cluster, std::string user, auth::Secret password, Patience patience,
                                                   bool ends_tokens = false);
 Task<Result<void>> remove_user(Cluster& cluster, User user, Patience patience);

@@ -1,8 +1,10 @@
-// The way to the coordinator of one group or transactional id, remembered until it proves to lead elsewhere.
+// Sends requests to the coordinator of one group or transactional ID, and caches its address until it moves.
 //
-// Owner    whoever asks often; borrows the cluster.
-// Shard    one.
-// Errors   what the coordinator answers; kDeadlineExceeded with what failed last; kCancelled; kUnsupportedVersion.
+// Owner: the caller. Borrows the cluster.
+//
+// Shard: one.
+//
+// Errors: the coordinator's errors; kDeadlineExceeded with the last failure; kCancelled; kUnsupportedVersion.
 #pragma once
 
 #include "weir/client/coordinator.h"
@@ -11,17 +13,17 @@ namespace weir::client {
 
 class CoordinatorLink {
  public:
-  // While the markers of the transaction before are being written: a matter of milliseconds.
+  // The backoff for CONCURRENT_TRANSACTIONS, which lasts only milliseconds while the previous markers are written.
   static constexpr rpc::Backoff kMarkersBackoff{.first = 2ms, .max = 100ms};
 
   CoordinatorLink(Cluster& cluster, std::string name, Coordinated what)
       : cluster_(cluster), name_(std::move(name)), what_(what) {}
 
-  // One attempt to find it and to connect.
+  // Makes one attempt to find the coordinator and connect.
   Task<Result<ConnectionPtr>> connect(Patience patience);
 
-  // Puts `request` to it, again and again, until the answer's code, which `code_of` finds, is about something else than the
-  // coordinator or a transaction that is still ending. So an answer may be to a request that was heard twice.
+  // Sends `request`, and retries while `code_of` finds a coordinator error or CONCURRENT_TRANSACTIONS in the response. The
+  // coordinator may therefore receive the request more than once.
   template <protocol::WireMessage Request>
   Task<Result<typename Request::Response>> call(Request request, ErrorCode (*code_of)(const typename Request::Response&),
                                                 Patience patience, int16_t version_max = INT16_MAX) {

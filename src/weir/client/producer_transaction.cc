@@ -1,4 +1,4 @@
-// The producer's part in transactions: partitions that enter one, and its beginning and end.
+// The producer's part in a transaction: beginning it, adding partitions and ending it.
 #include "weir/client/produce.h"
 #include "weir/client/producer_state.h"
 
@@ -38,7 +38,7 @@ Task<Result<void>> Producer::end_transaction(Error why, Patience patience) {
   co_return Result<void>();
 }
 
-// False: it is asked for.
+// If the partition is not in the transaction yet, requests that it be added and returns false.
 bool Producer::is_enrolled(const QueuePtr& queue) {
   if (queue->enrolled != Enrolled::kNo) return queue->enrolled == Enrolled::kYes;
   queue->enrolled = Enrolled::kAsked;

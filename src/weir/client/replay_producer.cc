@@ -9,9 +9,9 @@
 namespace weir::client {
 namespace {
 
-constexpr Duration kTailPollTimeout = 200ms;  // then it is asked whether the end is reached: the last batches may have no record
+constexpr Duration kTailPollTimeout = 200ms;  // then check for the end: trailing batches may be empty
 
-// `a` comes before `b`; sequences begin anew after the last one.
+// Returns whether `a` precedes `b`, allowing for wraparound.
 bool is_sequence_before(int32_t a, int32_t b) {
   const int64_t ahead = (int64_t{b} - a + record::kSequenceCount) % record::kSequenceCount;
   return ahead > 0 && ahead < record::kSequenceCount / 2;
@@ -114,7 +114,7 @@ Task<std::vector<ReplayProducer::BatchResult>> ReplayProducer::send(std::vector<
   runtime::TaskGroup sending(cluster_.environment().executor);
   for (auto& [leader, which] : by_leader) sending.spawn(&ReplayProducer::send_to, this, &round, leader, std::move(which));
   (void)co_await sending.join();
-  // What is known of the topic may be why.
+  // Stale metadata may be the cause.
   const auto is_stale = [](const BatchResult& result) {
     return result.code != ErrorCode::kNone && reaction_to(result.code) == Reaction::kRefresh;
   };

@@ -1,12 +1,15 @@
-// Sends batches that were finished, stamped and stored before they first went, so that a program which crashed can go on where it
-// was: the logs say which of them they hold, and only the others go.
+// Sends batches that were built, given sequence numbers and persisted before their first send. After a crash, the caller reads
+// the partitions to learn which batches they contain, and sends only the rest.
 //
-// Owner    the program; borrows the cluster, which outlives it. Shard    one.
-// Rules    - a batch has a producer id, an epoch and its first sequence, and keeps them while it may be in a log: a broker that
-// has it
-//            says so (kDuplicateSequenceNumber). But a broker remembers little after a restart, and takes other bytes under a
-//            sequence that it remembers for stored ones: look first, then send
-//          - one batch of a partition is under way at a time, so that order never depends on which request is faster
+// Owner: the caller. Borrows the cluster, which outlives it.
+//
+// Shard: one.
+//
+// Invariants:
+// - A batch keeps its producer ID, epoch and base sequence while it may be in a log, so a broker that has it returns
+//   kDuplicateSequenceNumber. A broker remembers few batches after a restart, and treats different bytes with a known sequence as
+//   a duplicate, so the caller must read the log before sending.
+// - At most one batch per partition is in flight, so ordering never depends on which request is faster.
 #pragma once
 
 #include <map>
@@ -17,11 +20,12 @@
 
 namespace weir::client {
 
-// What a partition holds of producers, from the place on where it was read.
+// The last sequence of each producer in the part of a partition that was read.
 class LogTail {
  public:
   void add(ProducerId id, ProducerEpoch epoch, int32_t last_sequence, Offset next);
-  // Where the log goes on behind the batch, when it or a later one of its producer is there. `batch` passes BatchView::parse.
+  // If the log contains `batch` or a later batch of its producer, returns the offset after the producer's last batch. `batch`
+  // must pass BatchView::parse.
   std::optional<Offset> offset_after(ByteView batch) const;
 
  private:
@@ -36,18 +40,18 @@ class ReplayProducer {
  public:
   ReplayProducer(Cluster& cluster, std::string topic) : cluster_(cluster), topic_(std::move(topic)) {}
 
-  // Reads partitions from the given offsets, or from where they begin when that is later, to their present ends.
-  // Errors: what a broker refuses for good; kDeadlineExceeded, kCancelled.
+  // Reads each partition from the given offset, or from its log start if that is later, to its current end. Errors: non-retriable
+  // broker errors; kDeadlineExceeded; kCancelled.
   Task<Result<std::map<PartitionIndex, LogTail>>> read_tails(std::map<PartitionIndex, Offset> from, Patience patience);
 
   struct BatchResult {
     ErrorCode code = ErrorCode::kNone;
     std::string message = {};
-    Offset next = kNoOffset;  // behind the batch; none when the broker does not say
-    // Whether the same batch may go again, and will be stored once.
+    Offset next = kNoOffset;  // offset after the batch; kNoOffset if the broker does not report it
+    // Returns whether the same batch can be sent again without being duplicated.
     bool is_retriable() const { return reaction_to(code) != Reaction::kFail; }
   };
-  // One batch to each of some partitions, each named once. Returns an answer for each, in their order.
+  // Sends at most one batch per partition. Returns the results in the same order.
   Task<std::vector<BatchResult>> send(std::vector<ReadyBatch> batches, Patience patience);
 
  private:

@@ -17,9 +17,9 @@ Bytes batch_of(int64_t producer, int32_t sequence, int records) {
   return batch;
 }
 
-// Property: a log holds a batch when it holds a batch of the same producer that ends there or later, also where sequences begin
-// anew. Fails when the first batch after the last sequence counts as an old one: it would be sent twice.
-TEST(LogTail, tells_what_is_stored) {
+// Property: a batch counts as stored if the log has a batch of the same producer that ends at or after it, also across sequence
+// wraparound. Fails if the first batch after the wraparound counts as old, so that it would be sent twice.
+TEST(LogTail, detects_stored_batches) {
   LogTail tail;
   EXPECT_EQ(tail.offset_after(batch_of(7, 0, 1)), std::nullopt);
   tail.add(ProducerId(7), ProducerEpoch(0), 4, Offset(100));

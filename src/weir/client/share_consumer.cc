@@ -44,7 +44,7 @@ Task<void> ShareConsumer::refresh_topics(Patience patience) {
   for (const TopicPtr& topic : *topics) topics_.emplace(topic->id, topic);
 }
 
-// Returns when the next one is due.
+// Returns the heartbeat interval in milliseconds.
 Task<Result<int32_t>> ShareConsumer::heartbeat(int32_t epoch, Patience patience) {
   protocol::ShareGroupHeartbeatRequest request;
   request.group_id = options_.group;
@@ -91,7 +91,7 @@ Task<void> ShareConsumer::heartbeat_loop(ShareConsumer* self) {
   }
 }
 
-// While nobody leads a partition nobody is asked for it, and so nobody says where it went.
+// A leaderless partition is not fetched, so no fetch error would trigger a metadata refresh.
 bool ShareConsumer::lacks_leader() const {
   return std::ranges::any_of(assigned_, [&](const PartitionId& key) {
     const auto topic = topics_.find(key.first);
@@ -110,7 +110,7 @@ std::set<ShareConsumer::PartitionId> ShareConsumer::wanted_of(BrokerId broker) c
   return wanted;
 }
 
-// Each that has something to say, or something that we want and have not in stock.
+// Fetches from each idle broker that has no buffered records, and has assigned partitions or pending acknowledgments.
 void ShareConsumer::start_fetches() {
   for (const auto& [id, topic] : topics_) {
     for (const Partition& partition : topic->partitions) {
@@ -137,7 +137,7 @@ Task<void> ShareConsumer::fetch(ShareConsumer* self, BrokerId broker) {
   self->changed_.notify_all();
 }
 
-// What was not taken goes back by itself when its lock ends.
+// If the request fails, the broker releases the unacknowledged records when their locks expire.
 Task<Result<void>> ShareConsumer::fetch_once(BrokerId broker, BrokerSession& session, bool is_last, Patience patience) {
   using Request = protocol::ShareFetchRequest;
   Request request;
@@ -161,7 +161,7 @@ Task<Result<void>> ShareConsumer::fetch_once(BrokerId broker, BrokerSession& ses
     if (!session.partitions.contains(key)) (void)row_of(key);
   }
   for (const Ack& ack : std::exchange(session.acks, {})) {
-    if (session.epoch == 0) continue;  // of a session that is gone
+    if (session.epoch == 0) continue;  // its session no longer exists
     row_of(ack.key).acknowledgement_batches.push_back(
         {.first_offset = ack.first, .last_offset = ack.last, .acknowledge_types = {ack.type}});
   }
@@ -214,7 +214,7 @@ void ShareConsumer::acknowledge_last() {
   release_from_ = Offset(INT64_MAX);
 }
 
-// The next batch in stock that has a record for us. What was acquired of it is to be settled as a whole, gaps too.
+// Returns the acquired records of the next buffered batch. All acquired offsets are acknowledged later, including gaps.
 Result<std::optional<SharedRecords>> ShareConsumer::next_records() {
   while (!fetched_.empty()) {
     FetchedRecords& buffered = fetched_.front();
@@ -238,7 +238,7 @@ Result<std::optional<SharedRecords>> ShareConsumer::next_records() {
       if (first <= last) last_.push_back({buffered.key, first, last});
     }
     last_from_ = buffered.from;
-    // Apache Kafka's brokers give out the markers of transactions too.
+    // Apache Kafka also delivers transaction markers.
     if (batch.is_control()) {
       acknowledge_last();
       continue;
@@ -264,7 +264,7 @@ Task<Result<std::optional<SharedRecords>>> ShareConsumer::poll(Patience patience
   for (;;) {
     if (fatal_) co_return fail(*fatal_);
     Result<std::optional<SharedRecords>> found = next_records();
-    if (!found) release_from_ = Offset(0);  // nobody has seen it
+    if (!found) release_from_ = Offset(0);  // the caller has not seen these records
     if (!found || *found) co_return found;
     start_fetches();
     const Deadline next = Deadline::at(std::min(patience.deadline.when, env_.executor.now() + kRetryBackoff));

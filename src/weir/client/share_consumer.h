@@ -1,10 +1,13 @@
-// A member of a share group (KIP-932): takes records that nobody else has, from a queue that all members share.
+// A member of a share group (KIP-932). Each record is acquired by one member at a time.
 //
-// Owner    the program; borrows the cluster, which outlives it. close() before destroying it.
-// Shard    one. One poll or close at a time.
-// Holds    - what poll returned counts as done with the next poll, or with close, but for what release_from() gives back
-//          - records that are not done with in time (share.record.lock.duration.ms) go to another member: at least once
-//          - one request is under way per broker, and one answer of each is in stock
+// Owner: the caller. Borrows the cluster, which outlives it. Call close() before destroying it.
+//
+// Shard: one. One poll or close at a time.
+//
+// Invariants:
+// - The next poll or close accepts the records of the previous poll, except those released by release_from().
+// - Records that are not acknowledged within share.record.lock.duration.ms are redelivered (at-least-once).
+// - Each broker has at most one request in flight and one buffered response.
 #pragma once
 
 #include <deque>
@@ -19,7 +22,7 @@ namespace weir::client {
 struct ShareOptions {
   std::string group;
   std::vector<std::string> topics;
-  int32_t records_max = 500;  // of one request; a batch more
+  int32_t records_max = 500;  // per request; may be exceeded by one batch
   int32_t bytes_max = 50 << 20;
   Duration wait_max = 500ms;
 };
@@ -27,7 +30,7 @@ struct ShareOptions {
 // Records of one partition.
 struct SharedRecords {
   ConsumedBatch batch;
-  std::vector<int16_t> deliveries;  // of each record, this one included
+  std::vector<int16_t> deliveries;  // delivery count of each record, including this delivery
 };
 
 class ShareConsumer {
@@ -35,15 +38,16 @@ class ShareConsumer {
   ShareConsumer(Cluster& cluster, ShareOptions options);
   ~ShareConsumer();
 
-  // Records of one batch; none when the patience's deadline passes first. Errors: kCancelled, and what ended the membership:
-  // kUnsupportedVersion, kGroupMaxSizeReached, kGroupIdNotFound (the group is of another kind), kGroupAuthorizationFailed...
+  // Returns the records of one batch, or nullopt if the deadline passes first. Errors: kCancelled, and errors that end the
+  // membership, such as kUnsupportedVersion, kGroupMaxSizeReached, kGroupIdNotFound (not a share group) and
+  // kGroupAuthorizationFailed.
   Task<Result<std::optional<SharedRecords>>> poll(Patience patience);
-  // What the last poll returned from `first` on goes to another member, or comes again.
+  // Releases the records of the last poll from offset `first` on, for redelivery.
   void release_from(Offset first) { release_from_ = first; }
-  // Tells the brokers what was done, and leaves the group. Ends in any case.
+  // Sends the pending acknowledgments and leaves the group. The consumer is closed even if this fails.
   Task<Result<void>> close(Patience patience);
 
-  // It has partitions.
+  // Returns whether the member has an assignment.
   bool is_assigned() const { return !assigned_.empty(); }
 
  private:
@@ -62,13 +66,13 @@ class ShareConsumer {
     Offset last;
     int8_t type = kAccept;
   };
-  // A broker that leads some of our partitions.
+  // The share session with one partition leader.
   struct BrokerSession {
     int32_t epoch = 0;                 // of the next request
-    std::set<PartitionId> partitions;  // what its session has
-    std::vector<Ack> acks;             // to be said with the next request
+    std::set<PartitionId> partitions;  // currently in the session
+    std::vector<Ack> acks;             // sent with the next request
     bool is_fetching = false;
-    int buffered = 0;  // of its answers
+    int buffered = 0;  // entries in `fetched_` from this broker
     MonoTime not_before;
   };
   struct FetchedRecords {
@@ -101,7 +105,7 @@ class ShareConsumer {
   std::set<PartitionId> assigned_;
   std::map<BrokerId, BrokerSession> sessions_;
   std::deque<FetchedRecords> fetched_;
-  std::vector<Ack> last_;  // what the last poll returned
+  std::vector<Ack> last_;  // the records of the last poll
   BrokerId last_from_ = kNoBroker;
   Offset release_from_{INT64_MAX};
   std::optional<Error> fatal_;

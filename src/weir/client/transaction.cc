@@ -15,7 +15,7 @@ namespace weir::client {
 
 namespace {
 
-// The last versions in which transactions are of version 1. From the next ones on AddPartitionsToTxn is for brokers alone.
+// The last request versions for transaction version 1. Later versions of AddPartitionsToTxn are for brokers only.
 constexpr int16_t kEndTxnOneMax = 4;
 constexpr int16_t kTxnOffsetCommitOneMax = 4;
 constexpr int16_t kAddPartitionsOfClientsMax = 3;
@@ -33,7 +33,7 @@ ErrorCode code_of_all(const Response& response) {
   return response.error_code;
 }
 
-// The worst word: a partition that was not tried says nothing.
+// Returns the most informative error: any other code takes precedence over OPERATION_NOT_ATTEMPTED.
 ErrorCode code_of_partitions(const protocol::AddPartitionsToTxnResponse& response) {
   ErrorCode worst = ErrorCode::kNone;
   for (const auto& topic : response.results_by_topic_v3_and_below) {
@@ -81,7 +81,7 @@ TransactionState state_after(ErrorCode code, bool by_coordinator) {
     case ErrorCode::kClusterAuthorizationFailed:
     case ErrorCode::kUnsupportedVersion:
     case ErrorCode::kInvalidTransactionTimeout: return TransactionState::kLost;
-    // A partition says so too when the timeout was faster: the coordinator knows whether the id is still ours.
+    // A partition leader also returns this after a transaction timeout. Only the coordinator knows whether we are fenced.
     case ErrorCode::kInvalidProducerEpoch: return by_coordinator ? TransactionState::kLost : TransactionState::kFailed;
     default: return TransactionState::kFailed;
   }
@@ -129,7 +129,7 @@ Task<Result<void>> Transaction::begin(Patience patience) {
   co_return Result<void>();
 }
 
-// With the id and epoch that we had, when we had some: then it is refused if somebody else has taken it since.
+// Sends the previous producer ID and epoch, if any, so that the request fails if another producer has taken the ID.
 Task<Result<void>> Transaction::init_producer_id(Patience patience) {
   protocol::InitProducerIdRequest request;
   request.transactional_id = options_.id;
@@ -176,7 +176,7 @@ Task<Result<void>> Transaction::enrol(PartitionSet partitions, Patience patience
                 co_await coordinator_.call(request, &code_of_partitions, patience, kAddPartitionsOfClientsMax));
     const ErrorCode code = code_of_partitions(response);
     if (code == ErrorCode::kNone) co_return Result<void>();
-    // The coordinator may hear of a new topic later than we did.
+    // The coordinator may learn of a new topic later than this client.
     if (code != ErrorCode::kUnknownTopicOrPartition || attempt + 1 >= Cluster::kUnknownTopicAttempts)
       co_return fail(transaction_error(options_.id, code));
     WEIR_CO_CHECK(co_await cluster_.back_off(attempt, Error(code), patience));
@@ -273,7 +273,7 @@ Result<void> Transaction::ended(bool commits, const protocol::EndTxnResponse& re
     return {};
   }
   const Error why = transaction_error(options_.id, code);
-  // There was nothing to abort, as whoever gives us our next epoch knows better: he refuses when the id is not ours any more.
+  // There was nothing to abort. The next InitProducerId decides whether this producer still owns the ID.
   if (!commits && state_after(why.code(), true) == TransactionState::kFailed) {
     needs_new_epoch_ = true;
     state_ = TransactionState::kNone;

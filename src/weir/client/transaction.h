@@ -1,18 +1,22 @@
-// The transactions of one transactional id, one after another: records of many partitions, and positions of consumer groups,
-// which readers with read_committed see all or not at all.
+// Runs the successive transactions of one transactional ID. A transaction makes records in many partitions and consumer group
+// offsets visible atomically to read_committed consumers.
 //
 //   WEIR_CO_CHECK(co_await transaction.begin(patience));
 //   ... send(), send_offsets() ...
 //   WEIR_CO_CHECK(co_await transaction.commit(patience));
 //
-// Owner    the program; borrows the cluster, which outlives it. close() before destroying it.
-// Shard    one. One begin, commit, abort or send_offsets at a time.
-// Holds    - after an error nothing of the open transaction can become visible: state() says what is left to do
-//          - what has an unknown outcome is asked again, never guessed: commit() again until it says which
-//          - the first begin() fences whoever had the id, and ends what he left open
-// Versions of transactions (KIP-890) as the cluster has finalized them: in 2 each transaction has an epoch of its own, so that
-// nothing late can get into the next one; in 1 partitions are put into a transaction beforehand, and an abort is followed by a
-// new epoch.
+// Owner: the caller. Borrows the cluster, which outlives it. Call close() before destroying it.
+//
+// Shard: one. One begin, commit, abort or send_offsets at a time.
+//
+// Invariants:
+// - After an error, no part of the open transaction can become visible. state() gives the required next call.
+// - An unknown outcome is never guessed: the caller repeats commit() until it is decided.
+// - The first begin() fences the previous producer and ends its open transaction.
+//
+// The protocol follows the cluster's finalized transaction.version (KIP-890). In version 2, each transaction has its own epoch,
+// so a delayed request cannot enter the next one. In version 1, partitions are added explicitly, and the epoch is bumped after an
+// abort.
 #pragma once
 
 #include <set>
@@ -25,21 +29,21 @@
 namespace weir::client {
 
 struct TransactionOptions {
-  std::string id;  // transactional.id: one program at a time has it
-  Duration timeout =
-      60s;  // from the first record of a transaction; then the cluster aborts it. transaction.max.timeout.ms at most
+  std::string id;  // transactional.id
+  // Counted from a transaction's first record; then the coordinator aborts it. At most transaction.max.timeout.ms.
+  Duration timeout = 60s;
   ProducerOptions producer;
 };
 
 enum class TransactionState : uint8_t {
-  kNone,  // begin()
+  kNone,  // call begin()
   kOpen,
-  kFailed,     // abort()
-  kUndecided,  // commit() or abort(), whichever was not answered, again
-  kLost,       // close(): somebody else has the id, or it may not be used
+  kFailed,     // call abort()
+  kUndecided,  // repeat the commit() or abort() that got no response
+  kLost,       // call close(): the producer is fenced or the ID cannot be used
 };
 
-// Where an error of an open transaction leads: to kFailed or kLost. `by_coordinator`: it is its answer, not that of a partition.
+// Returns kFailed or kLost for an error in an open transaction. `by_coordinator` is false if a partition leader returned it.
 TransactionState state_after(ErrorCode code, bool by_coordinator);
 
 class Transaction final : private Enrolment {
@@ -47,29 +51,29 @@ class Transaction final : private Enrolment {
   Transaction(Cluster& cluster, TransactionOptions options);
   ~Transaction() override;
 
-  // Errors: kInvalidTxnState (one is open); kProducerFenced (later: somebody has taken the id); kInvalidTransactionTimeout;
-  // kTransactionalIdAuthorizationFailed; kDeadlineExceeded, kCancelled: try again.
+  // Errors: kInvalidTxnState if a transaction is open; kProducerFenced if another producer has since taken the ID;
+  // kInvalidTransactionTimeout; kTransactionalIdAuthorizationFailed; kDeadlineExceeded and kCancelled, which can be retried.
   Task<Result<void>> begin(Patience patience);
 
-  // As Producer::send. A record that is not taken fails the transaction, since the rest would be visible without it; kCancelled
-  // when another one did.
+  // Like Producer::send. A rejected record fails the transaction, because the others must not become visible without it. Returns
+  // kCancelled if an earlier record failed.
   Task<Result<Delivery>> send(OutRecord record, Patience patience);
-  // Stores positions in the name of `who` (GroupConsumer::committer) when the transaction is committed. Errors: also
-  // kIllegalGeneration, kUnknownMemberId, kFencedInstanceId: the partitions have gone to another member.
+  // Adds `offsets` to the transaction on behalf of `committer` (GroupConsumer::committer). Errors: also kIllegalGeneration,
+  // kUnknownMemberId and kFencedInstanceId, if the partitions were reassigned.
   Task<Result<void>> send_offsets(Committer committer, CommittedOffsets offsets, Patience patience);
 
-  // Waits until every record is stored, which readers of committed records do not see yet. Errors: why one was not.
+  // Waits until every record is stored. The records are not yet visible to read_committed consumers. Errors: the first failure.
   Task<Result<void>> flush(Patience patience);
-  // That, then the coordinator's word. Errors: why a record was not stored; kInvalidTxnState
-  // (the timeout was faster); kDeadlineExceeded, kCancelled.
+  // Flushes, then commits through the coordinator. Errors: those of flush(); kInvalidTxnState if the transaction timed out;
+  // kDeadlineExceeded; kCancelled.
   Task<Result<void>> commit(Patience patience);
-  // Errors: kDeadlineExceeded, kCancelled; what makes it kLost.
+  // Errors: kDeadlineExceeded; kCancelled; those that lead to kLost.
   Task<Result<void>> abort(Patience patience);
 
   TransactionState state() const { return state_; }
   const std::string& id() const { return options_.id; }
 
-  // An open transaction is left to its timeout, or to the next one who takes the id.
+  // Does not abort an open transaction; its timeout or the next producer with this ID does.
   Task<void> close() { return producer_.close(); }
 
  private:
@@ -77,20 +81,20 @@ class Transaction final : private Enrolment {
   Task<Result<void>> init_producer_id(Patience patience);
   Task<Result<void>> end(bool commits, Patience patience);
   Result<void> ended(bool commits, const protocol::EndTxnResponse& response);
-  // Notes what `error` means for the transaction, and returns it.
+  // Updates the state for `error` and returns the error.
   std::unexpected<Error> failed(Error error, bool by_coordinator);
   std::unexpected<Error> invalid_state(std::string_view wanted) const;
 
   Cluster& cluster_;
   TransactionOptions options_;
   CoordinatorLink coordinator_;
-  std::map<std::string, CoordinatorLink> groups_;  // their coordinators
+  std::map<std::string, CoordinatorLink> groups_;  // coordinators, by group
   std::set<std::string> enrolled_groups_;
   std::optional<ProducerIdentity> identity_;
   bool needs_new_epoch_ = false;
   bool is_version_2_ = false;
-  bool has_work_ = false;  // the cluster may know of the open transaction
-  bool commits_ = false;   // what kUndecided is about
+  bool has_work_ = false;  // the cluster may know about the open transaction
+  bool commits_ = false;   // in kUndecided: whether a commit is pending, rather than an abort
   TransactionState state_ = TransactionState::kNone;
   Producer producer_;
 };

@@ -1,5 +1,4 @@
-// A cluster of one broker that knows what a transactional producer asks, for tests: it keeps what was written and judged, and
-// answers wrongly or not at all when a test says so.
+// A fake single-broker cluster for transaction tests. It records writes and outcomes, and injects errors and lost responses.
 #pragma once
 
 #include <functional>
@@ -25,19 +24,19 @@ namespace weir::client {
 
 struct ScriptedCluster {
   int16_t transaction_version = 2;
-  // Asked before each answer, with the name of the request: a code instead of the answer. kConnectionClosed: it is done, but the
-  // answer is lost.
+  // Called with the API name before each response; returns the error to inject. kConnectionClosed executes the request but loses
+  // the response.
   std::function<ErrorCode(const std::string& request)> fault = [](const std::string&) { return ErrorCode::kNone; };
 
-  std::vector<std::string> requests;  // every request
+  std::vector<std::string> requests;  // API names, in order
   ProducerEpoch epoch{0};
   bool is_open = false;
-  bool was_committed = false;  // the last one that ended
+  bool was_committed = false;  // outcome of the last transaction
   std::set<PartitionIndex> enrolled;
-  std::vector<int32_t> written;    // records in the open transaction, by batch
-  std::vector<int32_t> committed;  // in those that were committed
-  std::vector<int32_t> sequences;  // the first of each batch
-  int64_t position = -1;           // of the group; only what was committed
+  std::vector<int32_t> written;    // record counts of the open transaction's batches
+  std::vector<int32_t> committed;  // record counts of the committed batches
+  std::vector<int32_t> sequences;  // base sequence of each batch
+  int64_t position = -1;           // the group's committed offset
   std::optional<int64_t> open_position;
 
   void end(bool commits) {
@@ -73,7 +72,7 @@ class ScriptedConnection final : public rpc::Connection {
     response = static_cast<typename Request::Response*>(call.answer);
     return true;
   }
-  // Whether the request is of the producer that has the id now.
+  // Checks that the request comes from the current producer.
   ErrorCode check(ProducerEpoch epoch) const { return epoch == cluster_.epoch ? ErrorCode::kNone : ErrorCode::kProducerFenced; }
 
   template <typename Request, typename Act>
@@ -120,7 +119,7 @@ inline void ScriptedConnection::produce(const protocol::ProduceRequest& request,
   }
 }
 
-// As Kafka answers, versions 1 and 2.
+// Behaves like Kafka in transaction versions 1 and 2.
 inline void ScriptedConnection::end(const protocol::EndTxnRequest& request, protocol::EndTxnResponse& response) {
   const bool is_new = cluster_.transaction_version >= 2;
   const bool is_retry = is_new && request.producer_epoch.value() + 1 == cluster_.epoch.value() && !cluster_.is_open;
@@ -209,7 +208,7 @@ inline Result<void> ScriptedConnection::answer(const rpc::Call& call, int16_t ve
         else
           response.error_code = code;
       });
-  if (!is_known) return fail(ErrorCode::kUnsupportedVersion, "the test knows no such request");
+  if (!is_known) return fail(ErrorCode::kUnsupportedVersion, "the fake broker does not support this request");
   return outcome;
 }
 

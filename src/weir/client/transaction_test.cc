@@ -46,10 +46,9 @@ Task<Result<void>> send_records(Transaction& transaction, int count, int32_t par
 
 CommittedOffsets position_at(int64_t offset) { return {{{"source", PartitionIndex(0)}, {.offset = Offset(offset)}}}; }
 
-// Property: records and positions of one transaction count together, or not at all, in both versions; in version 1 a partition is
-// in the transaction before its first record goes. Fails when a record goes outside of the transaction, or an epoch of one that
-// has ended is used again.
-TEST(Transaction, commits_and_aborts_all_of_it) {
+// Property: a transaction's records and offsets are committed atomically in both versions, and version 1 adds a partition before
+// its first record is sent. Fails if a record is sent outside the transaction, or an old epoch is reused.
+TEST(Transaction, commits_and_aborts_atomically) {
   for (const int16_t version : {1, 2}) {
     ScriptedCluster cluster{.transaction_version = version};
     run_transaction(cluster, [](ScriptedCluster& cluster, Transaction& transaction, Patience patience) -> Task<Result<void>> {
@@ -70,9 +69,9 @@ TEST(Transaction, commits_and_aborts_all_of_it) {
   }
 }
 
-// Property: a commit whose answer is lost is asked again, and has happened once. Fails when the retry is taken for a refusal, or
-// when the records of the next transaction go with the epoch of the one before.
-TEST(Transaction, commit_whose_answer_is_lost) {
+// Property: a commit whose response is lost is retried and takes effect once. Fails if the retry is treated as an error, or the
+// next transaction uses the old epoch.
+TEST(Transaction, retries_a_commit_after_a_lost_response) {
   ScriptedCluster cluster;
   cluster.fault = [&](const std::string& request) {
     return request == "EndTxn" && request_count(cluster, "EndTxn") == 1 ? ErrorCode::kConnectionClosed : ErrorCode::kNone;
@@ -90,9 +89,9 @@ TEST(Transaction, commit_whose_answer_is_lost) {
   EXPECT_EQ(request_count(cluster, "EndTxn"), 3);
 }
 
-// Property: when a record is refused nothing of its transaction can be committed, and after the abort the next one works. Fails
-// when commit() asks the coordinator all the same, or the producer stays closed.
-TEST(Transaction, refused_record_fails_all_of_it) {
+// Property: a rejected record prevents the commit, and the next transaction works after an abort. Fails if commit() still sends
+// EndTxn, or the producer stays unusable.
+TEST(Transaction, rejected_record_fails_the_transaction) {
   for (const int16_t version : {1, 2}) {
     ScriptedCluster cluster{.transaction_version = version};
     cluster.fault = [&](const std::string& request) {
@@ -116,8 +115,8 @@ TEST(Transaction, refused_record_fails_all_of_it) {
   }
 }
 
-// Property: who has lost the id can write nothing any more, and is told so. Fails when he takes it back by himself.
-TEST(Transaction, another_producer_takes_the_id) {
+// Property: a fenced producer gets an error and can no longer write. Fails if it reacquires the ID automatically.
+TEST(Transaction, is_fenced_by_another_producer) {
   for (const int16_t version : {1, 2}) {
     ScriptedCluster cluster{.transaction_version = version};
     run_transaction(cluster, [](ScriptedCluster& cluster, Transaction& transaction, Patience patience) -> Task<Result<void>> {
@@ -136,9 +135,8 @@ TEST(Transaction, another_producer_takes_the_id) {
   }
 }
 
-// Property: while the transaction before is still ending, requests wait some milliseconds and go again. Fails when that counts as
-// a refusal.
-TEST(Transaction, waits_for_the_one_before) {
+// Property: requests are retried after a few milliseconds on CONCURRENT_TRANSACTIONS. Fails if that error is treated as fatal.
+TEST(Transaction, retries_on_concurrent_transactions) {
   ScriptedCluster cluster;
   cluster.fault = [&](const std::string& request) {
     const bool waits = request == "Produce" || request == "TxnOffsetCommit" || request == "InitProducerId";

@@ -13,7 +13,7 @@ namespace {
 
 constexpr size_t kPasswordFileMax = 64 << 10;
 
-// The next character of UTF-8 text, which goes from `text`.
+// Removes the first UTF-8 character from `text` and returns its code point.
 uint32_t take_code(std::string_view& text) {
   const auto first = static_cast<unsigned char>(text.front());
   const size_t size = first < 0x80 ? 1 : first < 0xE0 ? 2 : first < 0xF0 ? 3 : 4;
@@ -23,7 +23,7 @@ uint32_t take_code(std::string_view& text) {
   return code;
 }
 
-// As a value in a properties file, whose escape is the backslash. Java reads other bytes than ASCII as Latin-1.
+// Escapes a value for a properties file. Java reads such files as Latin-1, so non-ASCII characters become \u escapes.
 std::string property_value(std::string_view text) {
   std::string escaped;
   while (!text.empty()) {
@@ -38,7 +38,7 @@ std::string property_value(std::string_view text) {
       escaped += static_cast<char>(code);
     } else if (code < 0x10000) {
       escaped += fmt::format("\\u{:04X}", code);
-    } else {  // two halves
+    } else {  // a UTF-16 surrogate pair
       escaped += fmt::format("\\u{:04X}\\u{:04X}", 0xD7C0 + (code >> 10), 0xDC00 + (code & 0x3FF));
     }
   }

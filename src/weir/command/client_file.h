@@ -1,4 +1,4 @@
-// A client.properties as text: Kafka's own clients take it unchanged, and so do Weir's commands (client_properties.h).
+// Writes a client.properties file that both Kafka's clients and Weir's commands (client_properties.h) can read.
 #pragma once
 
 #include <string>
@@ -11,13 +11,13 @@ namespace weir::command {
 struct ClientFile {
   std::string bootstrap;                     // bootstrap.servers; may be empty
   std::string protocol;                      // SASL_SSL
-  const auth::Identity* identity = nullptr;  // none: the servers ask nobody
-  std::string ca_pem;                        // whom to trust, as PEM; empty: those whom the machine trusts
+  const auth::Identity* identity = nullptr;  // null: no authentication
+  std::string ca_pem;                        // trusted CA certificates; empty: the system trust store
 };
 std::string text_of(const ClientFile& file);
 
-// A password as scripts give it: the first line of `path`; "-" is standard input. Errors: those of reading; kInvalidArgument:
-// that line is empty.
+// Reads a password from the first line of `path`; "-" means standard input. Errors: those of read_text_file; kInvalidArgument if
+// the line is empty.
 Result<auth::Secret> read_password(const std::string& path);
 
 }  // namespace weir::command

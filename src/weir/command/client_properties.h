@@ -1,4 +1,4 @@
-// --command-config: a client.properties as Kafka's own tools take it, for who we are.
+// Reads credentials and TLS settings from a client.properties file (--command-config), as Kafka's tools do.
 #pragma once
 
 #include <memory>
@@ -12,13 +12,13 @@
 namespace weir::command {
 
 struct ClientSecurity {
-  std::shared_ptr<const auth::Identity> identity;  // null: nobody asks; auth::asking_from before it is used
-  std::optional<tls::Settings> tls;                // none: in the clear
+  std::shared_ptr<const auth::Identity> identity;  // null: no authentication; pass to auth::bind_identity before use
+  std::optional<tls::Settings> tls;                // nullopt: plaintext
   std::string bootstrap;                           // bootstrap.servers; may be empty
 };
 
-// Reads security.protocol, sasl.mechanism, sasl.jaas.config, ssl.* and, for OAUTHBEARER, what oauth/options.h reads; what else is
-// there belongs to other programs. Errors: kInvalidArgument, with the file's name and no value of a password.
+// Reads security.protocol, sasl.mechanism, sasl.jaas.config, ssl.* and, for OAUTHBEARER, the options of oauth/options.h. Other
+// properties are ignored. Errors: kInvalidArgument; the message names the file and never contains a password.
 Result<ClientSecurity> read_client_security(const std::string& path);
 
 }  // namespace weir::command

@@ -1,4 +1,4 @@
-// The names that only a cluster knows, for the completion of shells.
+// Fetches names from a cluster for shell completion.
 #pragma once
 
 #include <cstdint>
@@ -10,7 +10,7 @@ namespace weir::command {
 struct ClusterArgs;
 
 enum class ClusterNames : uint8_t { kTopics, kBrokers, kGroups, kTransactionalIds, kTopicOptions, kBrokerOptions };
-// Asks the cluster, and gives up after half a second: nobody waits longer for a TAB. Empty when it does not answer.
+// Returns an empty list on any error, or after 500 ms, because the user is waiting at a prompt.
 std::vector<std::string> fetch_cluster_names(const ClusterArgs& where, ClusterNames kind, const std::string& resource);
 
 }  // namespace weir::command

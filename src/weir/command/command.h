@@ -1,4 +1,4 @@
-// A command in a file of its own: its page, its options and what it does.
+// The definition of a command: its help page, options and action. Each command has its own file.
 //
 //   std::function<int()> declare_check(OptionList& options) {
 //     const auto args = std::make_shared<CheckArgs>();
@@ -8,7 +8,7 @@
 //
 //   extern constinit const Command kCheckCommand{"demo check", kCheckPage, &declare_check};
 //
-// cli/command_list.cc names them all; the command line, its errors and the completion of shells read that one list.
+// cli/command_list.cc lists all commands. Argument parsing, usage errors and shell completion use that list.
 #pragma once
 
 #include <functional>
@@ -21,9 +21,9 @@
 namespace weir::command {
 
 struct Command {
-  const char* path;       // "demo check", below "demo", which comes before it in the list; "" is weir itself
-  std::string_view page;  // what --help prints
-  std::function<int()> (*declare)(OptionList& options);  // null: it only holds others
+  const char* path;       // such as "demo check", which must follow "demo" in the list; "" is the root command
+  std::string_view page;  // the output of --help
+  std::function<int()> (*declare)(OptionList& options);  // null if the command only has subcommands
 };
 
 }  // namespace weir::command

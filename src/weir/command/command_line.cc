@@ -18,7 +18,7 @@ int run_words(std::span<const Command> commands, std::vector<const char*> words,
   }
   const std::string_view first = words[1];
   if (first == "--version" || first == "-V") return run_words(commands, {words[0], "version"}, started_ns);
-  if (first == "help") {  // weir help topic create: as weir topic create --help
+  if (first == "help") {  // "weir help topic create" means "weir topic create --help"
     words.erase(words.begin() + 1);
     words.push_back("--help");
     return run_words(commands, std::move(words), started_ns);

@@ -1,4 +1,4 @@
-// The command line: what was typed becomes a call of a command, or a sentence and exit code 2.
+// Parses the command line and runs the selected command. A usage error prints a message and gives exit code 2.
 #pragma once
 
 #include <cstdint>
@@ -9,8 +9,8 @@
 
 namespace weir::command {
 
-// Runs the command that `words` name, the first of which is the program, and returns the exit code. The first of `commands` is
-// the program itself. `started_ns` is CLOCK_MONOTONIC at the beginning of main.
+// Runs the command selected by `words` (argv, including the program name) and returns its exit code. The first of `commands` is
+// the root command. `started_ns` is CLOCK_MONOTONIC at the start of main.
 int run_command_line(std::span<const Command> commands, std::vector<const char*> words, int64_t started_ns);
 
 }  // namespace weir::command

@@ -38,7 +38,7 @@ void CommandTree::add(const Command& command, int64_t started_ns) {
 }
 
 int CommandTree::run() const {
-  // One that holds others may act by itself, too.
+  // A command with subcommands may also have its own action.
   const auto typed = std::ranges::find(actions_, &innermost(root_), &std::pair<const CLI::App*, std::function<int()>>::first);
   return typed == actions_.end() ? kUsage : typed->second();
 }

@@ -1,4 +1,4 @@
-// The commands as CLI11 knows them. Only for the files that read what was typed.
+// The commands as a tree of CLI11 apps. Internal to argument parsing and completion.
 #pragma once
 
 #include <functional>
@@ -15,11 +15,11 @@ namespace weir::command {
 
 class CommandTree {
  public:
-  // The first of `commands` is the program itself.
+  // The first of `commands` is the root command.
   CommandTree(std::span<const Command> commands, int64_t started_ns);
 
   CLI::App& root() { return root_; }
-  // Runs the command that was typed, and returns its exit code.
+  // Runs the parsed command and returns its exit code.
   int run() const;
 
  private:
@@ -29,11 +29,11 @@ class CommandTree {
   std::vector<std::pair<const CLI::App*, std::function<int()>>> actions_;
 };
 
-// "weir topic list".
+// Returns the full command name, such as "weir topic list".
 std::string command_path(const CLI::App* app);
-// The command that was typed, as deep as it goes.
+// Returns the deepest subcommand that was parsed.
 const CLI::App& innermost(const CLI::App& app);
-// Names of the subcommands; names of the options as they are typed.
+// Return the names of the subcommands, and of the options with their dashes.
 std::vector<std::string> command_names(const CLI::App& app);
 std::vector<std::string> option_names(const CLI::App& app);
 

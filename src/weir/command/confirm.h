@@ -1,4 +1,4 @@
-// A question to the person at the terminal, before something that takes long to undo.
+// Asks the user to confirm an action that is hard to undo.
 #pragma once
 
 #include <string>
@@ -7,8 +7,8 @@
 
 namespace weir::command {
 
-// Asks "question [y/N] " and waits for the answer; true at once when `assume_yes` (--yes). Errors: kInvalidArgument when standard
-// input is no terminal, with a sentence that names --yes.
+// Prints "question [y/N] " and reads the reply. Returns true without prompting if `assume_yes` (--yes) is set. Errors:
+// kInvalidArgument if standard input is not a terminal; the message suggests --yes.
 Result<bool> confirm(const std::string& question, bool assume_yes);
 
 }  // namespace weir::command

@@ -19,7 +19,7 @@ Result<ConnectionOptions> resolve_connection(const ClusterArgs& args) {
     if (state_dir) {
       connection.state_dir = *state_dir;
       connection.bootstrap = {{owner_socket(*state_dir), 0}};
-      // To the other nodes of its cluster, where these ask who comes.
+      // Use the node's own TLS identity for connections to the other nodes of its cluster.
       if (auto as_node = read_client_security(node_properties_file(*state_dir)))
         connection.security.tls = std::move(as_node->tls);
       if (connection.security.tls) connection.security.tls->is_node = true;

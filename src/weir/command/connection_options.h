@@ -1,4 +1,4 @@
-// The cluster that a command is about, and how to get there.
+// Determines which cluster a command connects to, and with which credentials.
 #pragma once
 
 #include <string>
@@ -12,16 +12,16 @@ namespace weir::command {
 struct ClusterArgs;
 
 struct ConnectionOptions {
-  std::string bootstrap_text;  // or what counts as typed: for people
+  std::string bootstrap_text;  // the broker list as shown in messages
   std::vector<runtime::Endpoint> bootstrap;
   ClientSecurity security;
-  std::string state_dir;  // where we ask as the node's owner
+  std::string state_dir;  // set when connecting as the owner of a local node
   std::string command;
-  std::string login;  // the file of `weir login`, where we ask by it
+  std::string login;  // path of the saved login, if it is used
 };
 
-// What was typed; else what the client's properties say; else the socket of a node on this machine that is ours; else the login
-// that was kept; else localhost. Errors: kInvalidArgument, with the option that is wrong.
+// In order of precedence: --bootstrap-server, bootstrap.servers in --command-config, the owner socket of a local node, the saved
+// login, and localhost. Errors: kInvalidArgument, naming the offending option.
 Result<ConnectionOptions> resolve_connection(const ClusterArgs& args);
 
 }  // namespace weir::command

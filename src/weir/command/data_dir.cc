@@ -19,7 +19,7 @@ std::string absolute(const std::string& path) {
   return path.starts_with('/') || getcwd(here, sizeof here) == nullptr ? path : std::string(here) + "/" + path;
 }
 
-// A node that was killed leaves the file.
+// Checks by connecting, because a killed node leaves its socket file behind.
 bool accepts_connections(const std::string& socket_file) {
   const Result<runtime::SocketAddress> address = runtime::local_socket_address(socket_file);
   if (!address || access(socket_file.c_str(), R_OK | W_OK) != 0) return false;
@@ -32,7 +32,7 @@ bool accepts_connections(const std::string& socket_file) {
 template <typename Fits>
 std::optional<std::string> first_state_dir(const std::string& data_dir, Fits fits) {
   const std::string data = absolute(data_dir.empty() ? default_data_dir() : data_dir);
-  // Behind a directory of log.dirs and in one of weir.state.dir as well.
+  // `data_dir` may be the value of --data-dir, of log.dirs or of weir.state.dir.
   for (std::string dir : {data + "/state/access", data + "-state/access", data + "/access"}) {
     if (fits(dir)) return dir;
   }

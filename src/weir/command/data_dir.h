@@ -1,4 +1,4 @@
-// Where a node keeps its data when nobody says so, and what commands on the same machine find there.
+// The default data directory, and the files that local commands use in a node's state directory.
 #pragma once
 
 #include <optional>
@@ -8,15 +8,16 @@ namespace weir::command {
 
 std::string default_data_dir();
 
-// The state directory of the node whose data lies in `data_dir` (empty: the default), when it has a socket for its owner there.
+// Returns the state directory of the node that uses `data_dir` (empty: the default), if the node's owner socket accepts
+// connections.
 std::optional<std::string> running_node_state_dir(const std::string& data_dir);
-// The same of a node that has a certificate authority of its own there, running or not.
+// Returns the state directory of a node that has its own CA, whether or not it is running.
 std::optional<std::string> state_dir_with_ca(const std::string& data_dir);
-// In a state directory; node/options.h has the same names.
+// Paths in a state directory. The names must match node/options.h.
 std::string owner_socket(const std::string& state_dir);
 std::string ca_file(const std::string& state_dir);
-std::string trusted_file(const std::string& state_dir);  // whom its clients are to trust
-// Where that node answers its owner over HTTP.
+std::string trusted_file(const std::string& state_dir);  // the CAs that the node's clients should trust
+// Returns the socket on which the running node serves HTTP to its owner.
 std::optional<std::string> owner_http_socket(const std::string& data_dir);
 std::string node_properties_file(const std::string& state_dir);
 

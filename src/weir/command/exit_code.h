@@ -1,8 +1,8 @@
-// How the program ends.
+// The exit codes of all commands.
 #pragma once
 
 namespace weir::command {
 
-enum ExitCode : int { kDone = 0, kFailed = 1, kUsage = 2 };  // it failed; wrong usage or configuration
+enum ExitCode : int { kDone = 0, kFailed = 1, kUsage = 2 };  // kUsage also covers configuration errors
 
 }  // namespace weir::command

@@ -1,4 +1,4 @@
-// What a reader passed over because the broker had deleted it, said on standard error.
+// Reports on standard error the records that a consumer skipped because the broker had deleted them.
 #pragma once
 
 #include <string>
@@ -8,10 +8,10 @@
 
 namespace weir::command {
 
-// "clicks-0: records 100 to 199 were deleted before they were read".
+// Returns a message like "clicks-0: records 100 to 199 were deleted before they were read".
 std::string gap_text(const client::Gap& gap);
 
-// Of a Consumer or a GroupConsumer with passes_gaps.
+// `Reader` is a Consumer or GroupConsumer with `passes_gaps` set.
 template <typename Reader>
 void report_gaps(Reader& reader) {
   while (const std::optional<client::Gap> gap = reader.take_gap()) report(gap_text(*gap));

@@ -7,7 +7,7 @@
 namespace weir::command {
 namespace {
 
-// The right that a command asks for, by what it was refused. A command that is not here, or asks for nothing of the kind, looks.
+// The operations that a command needs, by resource type. A missing entry means "describe".
 struct RequiredOperations {
   std::string_view command;
   std::string_view topic = {};
@@ -48,7 +48,7 @@ constexpr RequiredOperations kRequiredOperations[] = {
 };
 
 struct DeniedResource {
-  std::string_view type;  // as `weir acl` names it
+  std::string_view type;  // as spelled for `weir acl`
   std::string_view RequiredOperations::* operation;
 };
 
@@ -63,7 +63,7 @@ std::optional<DeniedResource> denied_resource(ErrorCode code) {
   }
 }
 
-// "orders" of `topic "orders": ...`, and of `orders-0: ...`.
+// Extracts "orders" from `topic "orders": ...` or `orders-0: ...`.
 std::string resource_name_in(std::string_view message) {
   const size_t quote = message.find('"');
   const size_t end = quote == std::string_view::npos ? quote : message.find('"', quote + 1);
@@ -75,7 +75,7 @@ std::string resource_name_in(std::string_view message) {
   return is_partition ? std::string(partition.substr(0, dash)) : "";
 }
 
-// As a shell takes it.
+// Quotes `text` for a shell if necessary.
 std::string shell_quoted(std::string_view text) {
   constexpr std::string_view kPlain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-:@%+/,=";
   if (!text.empty() && text.find_first_not_of(kPlain) == std::string_view::npos) return std::string(text);
@@ -91,7 +91,7 @@ std::optional<std::string> explain_missing_permission(std::string_view command, 
   if (!resource) return std::nullopt;
   const auto found = std::ranges::find(kRequiredOperations, command, &RequiredOperations::command);
   const RequiredOperations required = found == std::end(kRequiredOperations) ? RequiredOperations{} : *found;
-  // Who may write to no topic at all gets no producer id: it is the cluster that refuses.
+  // A user who cannot write to any topic is denied a producer ID, which is reported as a cluster authorization error.
   if (resource->type == "cluster" && required.cluster.empty() && !required.topic.empty())
     resource = DeniedResource{"topic", &RequiredOperations::topic};
   const std::string_view operation = (required.*(resource->operation)).empty() ? "describe" : required.*(resource->operation);

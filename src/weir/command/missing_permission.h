@@ -1,4 +1,4 @@
-// What to tell a person whom the cluster refused: which right is missing, and the command that gives it. Pure.
+// Explains an authorization error: the missing permission, and the command that grants it. Pure.
 #pragma once
 
 #include <optional>
@@ -9,8 +9,9 @@
 
 namespace weir::command {
 
-// `command` as it is typed, without options: "topic describe". `user`: who we said that we are; empty: nobody whom we know of.
-// The first line is for the person, hints follow, with what `error` said behind its own first line. Nothing for other errors.
+// `command` is the command name without options, such as "topic describe". `user` is the authenticated user, or empty if unknown.
+// The result replaces the first line of the error's message and keeps the other lines. Returns nullopt if `error` is not an
+// authorization error.
 std::optional<std::string> explain_missing_permission(std::string_view command, std::string_view user, const Error& error);
 
 }  // namespace weir::command

@@ -5,9 +5,9 @@
 namespace weir::command {
 namespace {
 
-// Property: who is refused reads which right he lacks on what, and a command that can be typed as it stands. Fails when a
-// sentence names another right than the command needs, loses the rest of what was said, or breaks at a name with a space.
-TEST(MissingPermission, is_named_with_its_remedy) {
+// Property: an authorization error names the missing permission and resource, and a command that can be pasted to grant it. Fails
+// if the permission is wrong, the rest of the message is lost, or a name with a space is not quoted.
+TEST(MissingPermission, names_the_permission_and_the_fix) {
   const Error of_topic(ErrorCode::kTopicAuthorizationFailed, "topic \"orders\": TOPIC_AUTHORIZATION_FAILED\nnothing was stored");
   EXPECT_EQ(explain_missing_permission("produce", "eve", of_topic),
             "eve lacks the \"write\" permission on topic \"orders\" (TOPIC_AUTHORIZATION_FAILED)\n"

@@ -25,12 +25,12 @@ constexpr std::string_view kPlainUrl = "http://";
 struct NodeConnection {
   runtime::Endpoint at;
   std::optional<tls::Settings> tls;
-  std::shared_ptr<const auth::Identity> identity;  // null: nobody asks
+  std::shared_ptr<const auth::Identity> identity;  // null: no authentication
 };
 
 bool is_loopback_host(std::string_view host) { return host == "localhost" || host == "::1" || host.starts_with("127."); }
 
-// Nothing for nobody. Errors: those of TokenSource::next.
+// Returns "" if `identity` is null. Errors: those of TokenSource::next.
 Task<Result<std::string>> authorization_of(const runtime::Environment& env, std::shared_ptr<const auth::Identity> identity) {
   if (identity == nullptr) co_return std::string();
   if (identity->tokens == nullptr) {
@@ -41,22 +41,22 @@ Task<Result<std::string>> authorization_of(const runtime::Environment& env, std:
   co_return fmt::format("Bearer {}", token.reveal());
 }
 
-// Where the HTTP side of a broker is that a client.properties names: on the same machine, by the same kind of connection.
+// Derives the HTTP address from a client.properties file: the first broker's host, with TLS if the broker uses it.
 Result<std::string> url_on_broker_host(const ClientSecurity& security) {
   if (security.bootstrap.empty()) return std::string(kDefaultUrl);
   WEIR_TRY(const std::vector<runtime::Endpoint> brokers, client::parse_bootstrap(security.bootstrap));
   return fmt::format("{}{}", security.tls ? kTlsUrl : kPlainUrl, runtime::Endpoint{brokers.front().host, kHttpPort}.text());
 }
 
-// The login that was kept, where it is for `url`; in the clear it goes nowhere.
+// Returns the saved login if it applies to `url`. It never applies to an explicit http:// URL.
 std::string login_for(const std::string& url) {
   if (url.empty()) return saved_login_for_brokers("");
   const Result<NodeUrl> typed = parse_node_url(url);
   return typed && typed->is_encrypted ? saved_login_for_host(typed->at.host) : std::string();
 }
 
-// What was typed; else beside the broker of the client's properties; else the socket of a node on this machine that is ours; else
-// beside the broker of the login that was kept.
+// In order of precedence: --url, the broker host in --command-config, the owner socket of a local node, and the broker host in
+// the saved login.
 Result<NodeConnection> resolve_node(const NodeArgs& args) {
   if (args.url.empty() && args.config.empty()) {
     const std::optional<std::string> socket = owner_http_socket(args.data_dir);
@@ -102,7 +102,7 @@ std::string_view hint_after(ErrorCode code) {
   }
 }
 
-// The environment in which a node is reached: with TLS, if the way has it.
+// Provides the environment for reaching a node, with TLS if the connection requires it.
 class NodeNetwork {
  public:
   explicit NodeNetwork(runtime::Environment& plain) : plain_(plain) {}

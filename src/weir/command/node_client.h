@@ -1,4 +1,4 @@
-// Commands that ask a running weir over HTTP: SQL, views and alerts live in it.
+// The HTTP client for commands that use a running node's SQL, view and alert APIs.
 #pragma once
 
 #include <functional>
@@ -13,10 +13,10 @@ namespace weir::command {
 using runtime::Task;
 
 struct NodeArgs {
-  std::string url;  // --url; empty: the socket of a node of ours on this machine, else kDefaultUrl
+  std::string url;  // --url; empty: the owner socket of a local node, otherwise kDefaultUrl
   bool json = false;
-  std::string config;    // --command-config FILE; none: nobody asks who we are
-  std::string data_dir;  // --data-dir DIR of a node of ours on this machine
+  std::string config;    // --command-config FILE; empty: the saved login, if any
+  std::string data_dir;  // --data-dir DIR of a local node that this user owns
 };
 
 inline constexpr std::string_view kDefaultUrl = "http://localhost:8080";
@@ -24,10 +24,11 @@ inline constexpr std::string_view kDefaultUrl = "http://localhost:8080";
 struct NodeClient {
   runtime::Environment& env;
   runtime::Endpoint http;
-  std::string authorization = {};  // sent with each question
-  Duration timeout = 60s;          // of each request
+  std::string authorization = {};  // value of the Authorization header
+  Duration timeout = 60s;          // per request
 
-  // The body of the answer. Errors: kInvalidArgument with the node's own sentence, or what kept it from answering.
+  // Returns the response body. Errors: kSaslAuthenticationFailed for status 401 and kInvalidArgument for any other error status,
+  // with the node's message; those of http::fetch.
   Task<Result<std::string>> call(std::string method, std::string target, std::string body, std::string content_type) const;
   Task<Result<codec::JsonValue>> get(std::string target) const;
 };
@@ -36,14 +37,14 @@ struct NodeUrl {
   runtime::Endpoint at;
   bool is_encrypted = false;
 };
-// "http://localhost:8080", "localhost:8080", "https://weir.corp". Errors: kInvalidArgument.
+// Accepts "http://localhost:8080", "localhost:8080" and "https://weir.corp". Errors: kInvalidArgument.
 Result<NodeUrl> parse_node_url(const std::string& url);
 
-// --url, --command-config and --data-dir.
+// Declares --url, --command-config and --data-dir.
 void add_node_options(OptionList& options, NodeArgs& into);
 
-// One GET request, for a command that has its own process. `plain` has a network without TLS. Errors: those of NodeContext::get;
-// `args` name no node, or a login that cannot be used.
+// Sends one GET request, for a command that already runs an event loop. The network of `plain` must not use TLS. Errors: those of
+// NodeClient::get; kInvalidArgument if `args` identify no node or the credentials cannot be used.
 Task<Result<codec::JsonValue>> get_from_node(runtime::Environment* plain, NodeArgs args, std::string target, Duration timeout);
 
 using NodeCommand = std::function<Task<Result<void>>(NodeClient&)>;

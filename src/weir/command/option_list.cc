@@ -14,13 +14,13 @@
 namespace weir::command {
 namespace {
 
-// The first of "--max,-n"; "COUNT" for a word that is told by its place.
+// Returns the name for error messages: "--max" for "--max,-n", and "COUNT" for the positional argument "count".
 std::string typed_name(std::string_view name) {
   const std::string_view first = name.substr(0, name.find(','));
   return first.starts_with('-') ? std::string(first) : ascii_upper(first);
 }
 
-// What was typed for option `name` as a number; what is wrong with it is the command line's error.
+// Returns the parsed value of option `name`, or throws a usage error.
 template <typename Number>
 Number checked(const char* name, const Result<Number>& number, Number max, std::string_view max_text) {
   if (!number) throw CLI::ValidationError(fmt::format("invalid value for {}: {}", name, number.error().message()));

@@ -1,5 +1,5 @@
-// The options of a command, declared once: parsing, the nearest name in an error and the completion of shells read them.
-// What was typed goes into variables that live as long as the command. CLI11 stays behind this header.
+// Declares the options of a command. Parsing, spelling suggestions and shell completion all use these declarations. Values are
+// stored in variables that live as long as the command. This header hides CLI11.
 #pragma once
 
 #include <cstdint>
@@ -20,7 +20,7 @@ namespace weir::command {
 
 struct ClusterArgs;
 
-// The number itself, also of an optional one.
+// The numeric type, with any std::optional removed.
 template <typename Number>
 struct NumberIn {
   using Type = Number;
@@ -30,7 +30,7 @@ struct NumberIn<std::optional<Number>> {
   using Type = Number;
 };
 
-// One that was declared, and what it says about others.
+// A declared option, for adding constraints.
 class Option {
  public:
   explicit Option(CLI::Option* option) : option_(option) {}
@@ -42,44 +42,46 @@ class Option {
   CLI::Option* option_;
 };
 
-// Names: "--all,-a", or one without dashes for a word that is told by its place, in the order declared.
+// A name like "--all,-a" declares an option; a second long name is an alias that completion does not offer. A name without dashes
+// declares a positional argument; these are matched in declaration order.
 class OptionList {
  public:
   OptionList(CLI::App& app, int64_t started_ns) : app_(app), started_ns_(started_ns) {}
 
   Option text(const char* name, std::string& into);
   Option text(const char* name, std::optional<std::string>& into);
-  // The one name that a command is about. It must be there; a second one is an error of its own.
+  // A required positional argument. Giving a second value is an error with its own message.
   Option only(const char* name, std::string& into);
-  // An option that may be given many times, or all words that are left.
+  // A repeatable option, or all remaining positional arguments.
   Option texts(const char* name, std::vector<std::string>& into);
   Option one_of(const char* name, std::string& into, std::vector<std::string> choices);
   Option any_of(const char* name, std::vector<std::string>& into, std::vector<std::string> choices);
-  // What `parse` makes of the text; its error is the sentence that the person gets.
+  // Passes the value to `parse`, whose error message is shown to the user.
   Option parsed(const char* name, std::function<Result<void>(const std::string&)> parse);
-  // "!--no-clock" says false.
+  // A name like "!--no-clock" sets `into` to false.
   Option flag(const char* name, bool& into);
-  // One that asks for the default.
+  // A flag that only selects the default behavior.
   Option flag(const char* name);
-  // Integers of 16 to 64 bits, double, and some of them as std::optional: option_list.cc names them.
+  // Supports 16- to 64-bit integers, double and some std::optional types; option_list.cc instantiates them.
   template <typename Number>
   Option number(const char* name, Number& into);
   template <typename Number>
   Option number(const char* name, Number& into, typename NumberIn<Number>::Type min, typename NumberIn<Number>::Type max);
-  // 4096, 16k, 1m, 2g (units.h); what goes over the wire is at most INT32_MAX.
+  // A size like 4096, 16k, 1m or 2g (units.h). Sizes sent in Kafka requests are limited to INT32_MAX.
   Option bytes(const char* name, uint64_t& into, uint64_t max = INT32_MAX);
-  // 500ms, 10s, 5m, 2h (units.h); a number alone is seconds. What goes over the wire is at most INT32_MAX.
+  // A duration like 500ms, 10s, 5m or 2h (units.h); a bare number means seconds. Pass INT32_MAX as `max_ms` for values sent in
+  // Kafka requests.
   Option duration(const char* name, int64_t& into_ms, int64_t max_ms = kTimespanMaxMs);
   Option duration(const char* name, std::optional<int64_t>& into_ms, int64_t max_ms = kTimespanMaxMs);
-  // --compression: the name of a codec, or none.
+  // --compression: a codec name, or "none".
   Option compression(std::string& into);
   // --bootstrap-server, and -b as in kcat.
   Option bootstrap(std::string& into);
   Option bootstrap(std::optional<std::string>& into);
-  // That and --json.
+  // --bootstrap-server, --json, --command-config and --data-dir.
   void cluster(ClusterArgs& into);
 
-  // CLOCK_MONOTONIC at the beginning of main.
+  // CLOCK_MONOTONIC at the start of main.
   int64_t started_ns() const { return started_ns_; }
 
  private:

@@ -16,9 +16,9 @@
 namespace weir::command {
 namespace {
 
-int output_error = 0;  // of the first write that failed; nothing is written after it
+int output_error = 0;  // errno of the first failed write; later output is discarded
 
-// Never fails for whoever prints: see the header.
+// Always reports success to the caller; see output.h.
 ssize_t write_or_remember(void* /*unused*/, const char* bytes, size_t count) {
   size_t done = 0;
   while (done < count && output_error == 0) {
@@ -40,7 +40,7 @@ ssize_t write_or_remember(void* /*unused*/, const char* bytes, size_t count) {
 void watch_output() {
   FILE* const watched =
       fopencookie(nullptr, "w", {.read = nullptr, .write = &write_or_remember, .seek = nullptr, .close = nullptr});
-  if (watched == nullptr) return;  // no memory: as good as without
+  if (watched == nullptr) return;  // out of memory: continue without tracking
   std::setvbuf(watched, nullptr, ::isatty(STDOUT_FILENO) == 1 ? _IOLBF : _IOFBF, BUFSIZ);
   stdout = watched;
 }

@@ -1,8 +1,9 @@
-// Standard output of the commands. What cannot be written to it is noticed, whichever way it is printed: std::printf and
-// fmt::print say nothing about what is still in a buffer, and fmt::print throws, which ends a coroutine and the program.
+// Detects write errors on standard output, however the text is printed. std::printf and fmt::print do not report errors for
+// buffered data, and an exception from fmt::print would terminate a coroutine and the program.
 //
-// Owner    run_command_line. A command that prints for long, or that must know, asks flush_output().
-// Shard    one prints at a time.
+// Owner: run_command_line. A long-running command, or one that must know, calls flush_output().
+//
+// Shard: one thread prints at a time.
 #pragma once
 
 #include <string_view>
@@ -13,16 +14,16 @@ class JsonWriter;
 
 namespace weir::command {
 
-// From now on. Once, before anything is printed.
+// Starts tracking write errors. Call once, before anything is printed.
 void watch_output();
-// Whether all that was printed is written.
+// Returns whether all output so far was written.
 bool flush_output();
-// Prints `text`, and writes it out.
+// Prints `text` and flushes.
 bool write_output(std::string_view text);
 // Prints the finished value in `json` as one line, and resets the writer.
 void print_json_line(codec::JsonWriter& json);
-// The exit code of a command that would end with `code`: when its output is lost it has failed, and that is said. A reader that
-// went away has seen enough: that is no failure.
+// Returns the final exit code for a command that returned `code`. Lost output is reported and turns success into failure. A
+// closed pipe (EPIPE) is not a failure.
 int checked_exit_code(int code);
 
 }  // namespace weir::command

@@ -1,4 +1,4 @@
-// The login that `weir login` keeps for this user: a client.properties that commands take when they are told of no other cluster.
+// The login saved by `weir login`: a client.properties file that commands use unless another cluster is specified.
 #pragma once
 
 #include <string>
@@ -6,17 +6,17 @@
 
 namespace weir::command {
 
-// $XDG_CONFIG_HOME/weir/client.properties, by default in ~/.config; empty when there is no home.
+// Returns $XDG_CONFIG_HOME/weir/client.properties, by default under ~/.config, or "" without a home directory.
 std::string login_file();
 
-// That file, when it is there; else empty.
+// Returns login_file() if it exists, otherwise "".
 std::string saved_login();
 
-// The same for a command that is about `brokers`, as they were typed, when it names all of them. With none typed it is for
-// whichever, but not while a weir runs on this machine, as far as we may see its ports: then that one is meant.
+// Returns saved_login() if it lists every broker in `brokers`. If `brokers` is empty, the login applies unless a local weir
+// process is listening (as far as this user can see), because the local node takes precedence.
 std::string saved_login_for_brokers(const std::string& brokers);
-// The same for another door, HTTP or SQL, of a machine that has one of its brokers. Never for this machine by its common names:
-// what listens there may be anybody's.
+// Returns saved_login() for the HTTP or SQL listener on `host`, if one of its brokers runs there. It never applies to loopback
+// addresses, where any local user could be listening.
 std::string saved_login_for_host(std::string_view host);
 
 }  // namespace weir::command

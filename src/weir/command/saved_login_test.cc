@@ -11,7 +11,7 @@
 namespace weir::command {
 namespace {
 
-// A home in which somebody is logged in at kafka1 and kafka2.
+// A configuration directory with a saved login for kafka1 and kafka2.
 class SavedLogin : public testing::Test {
  protected:
   SavedLogin() {
@@ -34,9 +34,8 @@ class SavedLogin : public testing::Test {
   std::string file_;
 };
 
-// Property: a login is taken where nothing else was typed, and for its own cluster; never for another one. Fails when a password
-// is offered to a server that it is not for.
-TEST_F(SavedLogin, is_for_its_own_cluster) {
+// Property: a saved login applies only to its own cluster. Fails if a password would be sent to another server.
+TEST_F(SavedLogin, applies_only_to_its_cluster) {
   EXPECT_EQ(saved_login(), file_);
   EXPECT_EQ(saved_login_for_brokers("kafka1,kafka2:19092"), file_);
   EXPECT_EQ(saved_login_for_brokers("kafka1:19092"), "");
@@ -48,8 +47,8 @@ TEST_F(SavedLogin, is_for_its_own_cluster) {
   EXPECT_EQ(saved_login_for_host("localhost"), "");
 }
 
-// Property: without a login there is none. Fails when commands of somebody who never logged in look for a file and complain.
-TEST_F(SavedLogin, is_not_needed) {
+// Property: a saved login is optional. Fails if commands look for the file although the user never logged in.
+TEST_F(SavedLogin, is_optional) {
   ::unlink(file_.c_str());
   EXPECT_EQ(saved_login(), "");
   EXPECT_EQ(saved_login_for_host("kafka1"), "");

@@ -13,7 +13,7 @@
 namespace weir::command {
 namespace {
 
-// Options that Kafka's tools call otherwise.
+// Options that have a different name in Kafka's tools.
 struct KafkaOption {
   std::string_view name;
   std::string_view ours;
@@ -27,7 +27,7 @@ bool has_code(const CLI::ParseError& error, CLI::ExitCodes code) { return error.
 
 bool is_positional(const CLI::Option& option) { return option.get_lnames().empty() && option.get_snames().empty(); }
 
-// As it is typed: "--from"; "NAME" for a word that is told by its place.
+// Returns "--from" for an option and "NAME" for a positional argument.
 std::string display_name(const CLI::Option& option) {
   return is_positional(option) ? ascii_upper(option.get_name(true)) : option.get_name(false);
 }
@@ -52,7 +52,7 @@ std::string unknown_option(const CLI::App& at, const std::string& word) {
   return nearest.empty() ? message : fmt::format("{}; nearest: {}", message, fmt::join(nearest, ", "));
 }
 
-// More was typed for an option than it takes.
+// Detects a single-valued option or argument that was given more than once.
 std::optional<std::string> too_many(const CLI::App& at) {
   for (const CLI::Option* one : at.get_options([](const CLI::Option*) { return true; })) {
     if (one->get_items_expected_max() != 1 || one->count() < 2) continue;
@@ -65,7 +65,7 @@ std::optional<std::string> too_many(const CLI::App& at) {
   return std::nullopt;
 }
 
-// "--acks: 5 not in {all,1,0}".
+// Rewrites CLI11's "--acks: 5 not in {all,1,0}".
 std::optional<std::string> invalid_choice(const CLI::App& at, const std::string& what) {
   const size_t colon = what.find(": ");
   const size_t mark = what.find(" not in {", colon);
@@ -84,7 +84,7 @@ std::optional<std::string> invalid_choice(const CLI::App& at, const std::string&
 }
 
 std::string message_of(const CLI::App& at, const CLI::ParseError& error) {
-  // A word behind an option that is not known seems to be one too many: the option comes first.
+  // The value of an unknown option looks like an extra argument, so report the option first.
   const std::vector<std::string> extras = at.remaining(true);
   const auto option =
       std::ranges::find_if(extras, [](const std::string& word) { return word.size() > 1 && word.starts_with('-'); });
@@ -92,7 +92,7 @@ std::string message_of(const CLI::App& at, const CLI::ParseError& error) {
   if (has_code(error, CLI::ExitCodes::ExtrasError) && !extras.empty())
     return fmt::format("unexpected argument \"{1}\" for {0}", command_path(&at), extras.front());
   if (has_code(error, CLI::ExitCodes::RequiredError) && !at.get_subcommands({}).empty()) {
-    // A word that is no command, or none at all.
+    // The subcommand is unknown or missing.
     const std::vector<std::string> words = at.remaining(false);
     if (words.empty()) return fmt::format("{} requires a subcommand", command_path(&at));
     const std::string nearest = nearest_word(words.front(), command_names(at));
@@ -101,7 +101,7 @@ std::string message_of(const CLI::App& at, const CLI::ParseError& error) {
   }
   std::string what = error.what();
   while (!what.empty() && (what.back() == '\n' || what.back() == '.')) what.pop_back();
-  // "topic is required", "--data-dir: 1 required TEXT missing"
+  // CLI11 reports "topic is required" or "--data-dir: 1 required TEXT missing".
   const size_t required = what.find(" is required");
   if (has_code(error, CLI::ExitCodes::RequiredError) && required != std::string::npos && what.find(' ') == required) {
     const CLI::Option* const wanted = option_of(at, what.substr(0, required));
@@ -112,7 +112,7 @@ std::string message_of(const CLI::App& at, const CLI::ParseError& error) {
       return fmt::format("{} requires a value", what.substr(0, what.find(':')));
     if (const auto message = too_many(at)) return *message;
   }
-  // "Could not convert: --json = x": only flags are converted by CLI11.
+  // CLI11 reports "Could not convert: --json = x". It converts only flags.
   constexpr std::string_view kNoFlag = "Could not convert: ";
   if (has_code(error, CLI::ExitCodes::ConversionError) && what.starts_with(kNoFlag))
     return fmt::format("{} does not take a value", what.substr(kNoFlag.size(), what.find(" = ") - kNoFlag.size()));

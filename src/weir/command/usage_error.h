@@ -1,4 +1,4 @@
-// What is wrong with a line that was typed, in our words. Only for the files that read what was typed.
+// Turns CLI11's parse errors into Weir's usage messages. Internal to argument parsing.
 #pragma once
 
 #include <string>
@@ -7,7 +7,7 @@
 
 namespace weir::command {
 
-// What was typed, the nearest right spelling, and where all are listed. `at` is the command that was typed.
+// Returns the error, the closest valid spelling if there is one, and a pointer to --help. `at` is the parsed command.
 std::string usage_error(const CLI::App& at, const CLI::ParseError& error);
 
 }  // namespace weir::command

@@ -1,4 +1,4 @@
-// Small files, read at once.
+// Reads small files into memory.
 #pragma once
 
 #include <string>
@@ -7,12 +7,13 @@
 
 namespace weir::command {
 
-// A file of at most `bytes_max` bytes. Errors: kNotFound, kPermissionDenied, kOutputTooLarge, kDiskError.
+// Reads a file of at most `bytes_max` bytes. Errors: kNotFound, kPermissionDenied, kOutputTooLarge, kDiskError.
 Result<std::string> read_whole_file(const std::string& path, size_t bytes_max);
 
-// The same as text, without a byte order mark (base/text_file.h). Errors: also kMalformedFile, with how to save it.
+// Reads a file as text and removes a byte order mark (base/text_file.h). Errors: also kMalformedFile, with advice on the
+// encoding.
 Result<std::string> read_text_file(const std::string& path, size_t bytes_max);
-// Standard input, up to its end.
+// Reads standard input to its end, as text.
 Result<std::string> read_text_input(size_t bytes_max);
 
 }  // namespace weir::command

@@ -9,8 +9,8 @@ namespace {
 using testing::ElementsAre;
 using testing::IsEmpty;
 
-// Property: an option that is none is answered with those that it may stand for. Fails when the beginning of a long name is far
-// from it by its letters alone, or when a single letter is "near" every other.
+// Property: an unknown option yields the options that it may stand for. Fails if a prefix of a long name is not matched, or if a
+// single letter matches every other.
 TEST(Words, nearest_options) {
   const std::vector<std::string> names{"--topic", "--to-earliest", "--to-latest", "--json", "-b"};
   EXPECT_THAT(nearest_options("--to", names), ElementsAre("--to-earliest", "--to-latest", "--topic"));
@@ -20,8 +20,8 @@ TEST(Words, nearest_options) {
   EXPECT_EQ(nearest_word("5", {"all", "1", "0"}), "");
 }
 
-// Property: an option that is given twice is refused. Fails when the last one wins without a word.
-TEST(Words, options_once_each) {
+// Property: a duplicate option is rejected. Fails if the last value silently wins.
+TEST(Words, rejects_duplicate_options) {
   EXPECT_EQ(parse_options({"a=1", "b="})->size(), 2u);
   EXPECT_FALSE(parse_options({"a=1", "a=2"}));
   EXPECT_FALSE(parse_options({"a=1"}, {"a"}));

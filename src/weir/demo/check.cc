@@ -1,4 +1,4 @@
-// weir demo check: a story as fast as it goes, with kills in between; then everything must be equal.
+// weir demo check.
 #include <fmt/format.h>
 
 #include "weir/command/command.h"
@@ -18,11 +18,11 @@ struct DemoCheckArgs {
   uint64_t events = 1'000'000;
   uint64_t kills = 0;
   uint64_t seed = 1;
-  std::optional<std::string> bootstrap;  // none: a broker of its own
+  std::optional<std::string> bootstrap;  // nullopt: start a temporary broker
   bool keep = false;
 };
 
-constexpr double kScenarioRate = 1000;  // events a second of event time
+constexpr double kScenarioRate = 1000;  // events per second of event time
 constexpr uint64_t kChunkEvents = 5000;
 constexpr Duration kSendAllMax = std::chrono::minutes(10);
 constexpr Duration kCompareMax = std::chrono::minutes(5);

@@ -48,10 +48,10 @@ Result<Child> Child::start(const std::vector<std::string>& arguments, const std:
   const pid_t parent = ::getpid();
   const pid_t pid = ::fork();
   if (pid == 0) {
-    // Between fork and exec only what is safe beside other threads.
+    // Only async-signal-safe calls are allowed between fork and exec.
     ::prctl(PR_SET_PDEATHSIG, SIGKILL);
     if (::getppid() != parent) ::_exit(1);
-    ::setpgid(0, 0);  // Ctrl-C is for the parent, which stops us in order
+    ::setpgid(0, 0);  // Ctrl-C goes only to the parent, which stops the child cleanly
     sigset_t none;
     ::sigemptyset(&none);
     ::sigprocmask(SIG_SETMASK, &none, nullptr);

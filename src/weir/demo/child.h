@@ -1,4 +1,4 @@
-// Another process of this program: the demo starts it, kills it, and starts it again.
+// A child process of this program, which the demo starts, kills and restarts.
 #pragma once
 
 #include <sys/types.h>
@@ -14,7 +14,7 @@ namespace weir::demo {
 
 class Child {
  public:
-  // Runs `weir ARGUMENTS`; what it prints is added to the file `log`. It ends when this process does, however that ends.
+  // Runs `weir ARGUMENTS` and appends its output to the file `log`. The child is killed when this process exits for any reason.
   // Errors: kUnavailable, kPermissionDenied.
   static Result<Child> start(const std::vector<std::string>& arguments, const std::string& log);
   Child(Child&& other) noexcept : pid_(std::exchange(other.pid_, -1)) {}
@@ -22,13 +22,13 @@ class Child {
     std::swap(pid_, other.pid_);
     return *this;
   }
-  ~Child();  // kills it
+  ~Child();  // kills the process
 
   pid_t pid() const { return pid_; }
-  // A child of that process that has not exited, such as the SQL process of a node.
+  // Returns a running child of the process, such as a node's SQL process.
   std::optional<pid_t> find_own_child() const;
   bool has_ended();
-  // Sends `signal` and waits for the end.
+  // Sends `signal` and waits for the process to exit.
   void end(int signal);
 
  private:
@@ -36,7 +36,7 @@ class Child {
   pid_t pid_ = -1;
 };
 
-// The first of `count` ports of this machine's loopback, one after the other, that are free: `wanted`, else another.
+// Returns the first of `count` consecutive free loopback ports, searching upward from `wanted`.
 uint16_t free_ports_from(uint16_t wanted, int count);
 
 }  // namespace weir::demo

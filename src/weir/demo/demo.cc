@@ -1,4 +1,4 @@
-// weir demo: what holds the demos.
+// weir demo: the parent of the demo commands.
 #include "weir/command/command.h"
 
 namespace weir::demo {

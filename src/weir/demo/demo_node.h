@@ -1,7 +1,8 @@
-// The node that a demo plays on: a process of this program that is started, killed and started again on the same directory and
-// ports.
+// The demo's node: a child process that is started, killed and restarted with the same directory and ports.
 //
-// Owner    the command. Shard    one.
+// Owner: the command.
+//
+// Shard: one.
 #pragma once
 
 #include <optional>
@@ -18,19 +19,20 @@ using runtime::Task;
 
 class DemoNode {
  public:
-  // `arguments` start the node, whose pages are at `http`; it writes its log to `log`.
+  // `arguments` start the node, `http` is its HTTP address, and `log` is its log file.
   DemoNode(runtime::Environment& env, std::vector<std::string> arguments, runtime::Endpoint http, std::string log)
       : env_(env), arguments_(std::move(arguments)), http_(std::move(http)), log_(std::move(log)) {}
 
-  // Resolves when the node serves, with how long that took. Errors: kUnavailable, with the end of its log, when it ended instead.
+  // Waits until the node is ready and returns its startup time. Errors: kUnavailable, with the end of its log, if it exits or is
+  // not ready within a minute.
   Task<Result<Duration>> start(runtime::StopToken stop);
-  // SIGKILL: nothing is put in order.
+  // Sends SIGKILL.
   void kill() { end(9); }
   void end(int signal);
-  // Sends SIGKILL to the node's SQL process. Resolves when the node has started another one. Errors: kUnavailable.
+  // Sends SIGKILL to the node's SQL process and waits for its replacement. Errors: kUnavailable.
   Task<Result<void>> kill_sql_process(runtime::StopToken stop);
 
-  // What the node answers to SQL. Errors: those of NodeContext::ask.
+  // Posts SQL to the node and returns the response body. Errors: those of NodeClient::call.
   Task<Result<std::string>> post(std::string target, std::string body);
   const runtime::Endpoint& http() const { return http_; }
   std::string url(std::string_view path) const;

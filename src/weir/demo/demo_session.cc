@@ -19,9 +19,9 @@ namespace {
 constexpr uint16_t kHttpPort = 8080;
 constexpr Duration kAdminMax = 30s;
 constexpr Duration kCompareInterval = 250ms;
-// Event time that passes after the last event: more than the alert's delay.
+// How far event time advances after the last event. It must exceed the alert's delay.
 constexpr int64_t kLaterUs = 40'000'000;
-constexpr int64_t kWatermarkDelayUs = 5'000'000;  // as demo/shop.sql says
+constexpr int64_t kWatermarkDelayUs = 5'000'000;  // must match demo/shop.sql
 
 std::string replaced(std::string text, std::string_view from, std::string_view to) {
   for (size_t at = text.find(from); at != std::string::npos; at = text.find(from, at + to.size()))

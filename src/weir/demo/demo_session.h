@@ -1,7 +1,9 @@
-// What weir demo run and weir demo check share: a directory of their own, a node on it, the shop's topic and SQL, and the
-// comparison at the end.
+// The setup shared by `weir demo run` and `weir demo check`: a temporary directory, a node, the shop's topic and SQL, and the
+// final verification.
 //
-// Owner    the command. Shard    one.
+// Owner: the command.
+//
+// Shard: one.
 #pragma once
 
 #include <memory>
@@ -16,10 +18,10 @@
 namespace weir::demo {
 
 struct DemoOptions {
-  uint16_t port = 9092;                  // of the node, when it is free
-  std::optional<std::string> bootstrap;  // another cluster: the node is `weir sql run` then
+  uint16_t port = 9092;                  // preferred broker port
+  std::optional<std::string> bootstrap;  // an external cluster; the node then runs `weir sql run`
   int32_t partitions = 4;
-  bool keep = false;  // the directory, at the end
+  bool keep = false;  // keep the directory at the end
 };
 
 class DemoSession {
@@ -27,13 +29,13 @@ class DemoSession {
   DemoSession(runtime::Environment& env, DemoOptions options);
   ~DemoSession();
 
-  // Makes the directory, starts the node, makes the topic and loads demo/shop.sql. Resolves to how long the node took to start.
+  // Creates the directory and topic, starts the node and loads demo/shop.sql. Returns the node's startup time.
   Task<Result<Duration>> open(runtime::StopToken stop);
-  // Kills the node and starts it again; resolves to how long that took.
+  // Kills and restarts the node. Returns its startup time.
   Task<Result<Duration>> kill_and_restart(runtime::StopToken stop);
-  // Waits until the views and the alert say what the events add up to, at most `patience`; then what they say.
+  // Waits up to `patience` for the views and the alert to match the expected results, and returns the last comparison.
   Task<Result<Verification>> compare(EventProducer& producer, Duration patience, runtime::StopToken stop);
-  // Ends the node, and removes what was made.
+  // Stops the node and deletes what open() created.
   Task<void> close();
 
   DemoNode& node() { return *node_; }

@@ -5,7 +5,7 @@
 namespace weir::demo {
 namespace {
 
-// A broker that is killed and started again must not cost an event.
+// Long enough that no event is lost while the broker is killed and restarted.
 constexpr Duration kDeliveryTimeout = std::chrono::minutes(10);
 
 }  // namespace

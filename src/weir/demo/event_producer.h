@@ -1,7 +1,10 @@
-// Sends a story to a topic, each shopper's events in order, and keeps the ledger of what was sent.
+// Produces a scenario's events to a topic, in order per shopper, and tracks the expected results.
 //
-// Owner    the command. Shard    one.
-// Holds    the ledger has an event exactly when its record is stored once settle() has succeeded
+// Owner: the command.
+//
+// Shard: one.
+//
+// Invariants: after flush() succeeds, the expected results cover exactly the stored records.
 #pragma once
 
 #include <memory>
@@ -18,11 +21,11 @@ class EventProducer {
  public:
   EventProducer(client::Cluster& cluster, std::string topic, Scenario scenario);
 
-  // The next `count` events, as fast as they are taken. Errors: those of Producer::send.
+  // Sends the next `count` events at full speed. Errors: those of Producer::send.
   Task<Result<void>> send(uint64_t count, client::Patience patience);
-  // One more event in each partition, `later_us` after the last: event time passes everything that was due by then.
+  // Sends one event to each partition, `later_us` after the last, so that the watermark passes everything due by then.
   Task<Result<void>> advance_time(int32_t partitions, int64_t later_us, client::Patience patience);
-  // Resolves when all that was sent is stored. Errors: also that of a record that was not.
+  // Waits until every sent event is stored. Errors: also kUnavailable if any was not.
   Task<Result<void>> flush(client::Patience patience);
   Task<void> close();
 

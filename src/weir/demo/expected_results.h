@@ -1,7 +1,7 @@
-// What the views and the alert of demo/shop.sql must say after a story: counted event by event, the simple way. Pure.
+// Computes, event by event, the results that the views and the alert of demo/shop.sql must produce. Pure.
 //
-// An alert looks at the shop once a second of event time, as documented (docs/alerts.md): what appears and goes within one second
-// was never there.
+// An alert is evaluated once per second of event time (docs/alerts.md), so it never sees a row that appears and disappears within
+// one second.
 #pragma once
 
 #include <map>
@@ -18,8 +18,8 @@ class ExpectedResults {
  public:
   struct User {
     uint64_t views = 0;
-    std::set<uint32_t> products;  // looked at
-    bool has_cart = false;        // ever had something in it
+    std::set<uint32_t> products;  // viewed products
+    bool has_cart = false;        // has ever had a cart event
     int64_t items = 0;
     int64_t worth_cents = 0;
   };
@@ -33,8 +33,8 @@ class ExpectedResults {
   void apply(const ScenarioEvent& event);
 
   const std::map<int64_t, User>& users() const { return users_; }
-  const std::map<int64_t, Hour>& hours() const { return hours_; }  // by start, microseconds
-  // Who must have got an e-mail once event time has reached `until_us`.
+  const std::map<int64_t, Hour>& hours() const { return hours_; }  // keyed by window start, in microseconds
+  // Returns the pairs for which an email must have been sent by event time `until_us`.
   std::set<Pair> mails(int64_t until_us) const;
 
  private:
@@ -44,7 +44,7 @@ class ExpectedResults {
   struct Interest {
     uint32_t looks = 0;
     uint32_t purchases = 0;
-    // Second by second, whether the alert's row was there at its end.
+    // For each second in which it changed, whether the alert's row existed at the end of that second.
     std::vector<std::pair<int64_t, bool>> changes;
   };
 

@@ -1,5 +1,4 @@
-// weir demo run: the shop, live: events stream in, the dashboard moves, a shopper that hesitates gets an e-mail, and a SIGKILL in
-// the middle costs nothing.
+// weir demo run: streams shop events into a live dashboard, reports the alert emails, and kills the node once to show recovery.
 #include <unistd.h>
 
 #include <fmt/format.h>
@@ -20,15 +19,15 @@ using command::Progress;
 namespace {
 
 struct DemoRunArgs {
-  std::optional<int64_t> length_ms;  // none: until Ctrl-C on a terminal, else a minute
+  std::optional<int64_t> length_ms;  // nullopt: until Ctrl-C on a terminal, otherwise one minute
   uint16_t port = 9092;
-  uint64_t rate = 200;  // events a second
+  uint64_t rate = 200;  // events per second
   uint64_t seed = 1;
-  bool no_kill = false;  // the process is not killed
+  bool no_kill = false;
   bool keep = false;
 };
 
-constexpr Duration kHistory = std::chrono::minutes(30);  // of events, so that the charts are not empty
+constexpr Duration kHistory = std::chrono::minutes(30);  // backfilled, so that the charts are not empty
 constexpr Duration kTick = 20ms;
 constexpr Duration kKillAfter = 30s;
 constexpr Duration kMailPollInterval = 1s;
@@ -36,7 +35,7 @@ constexpr Duration kSendMax = std::chrono::minutes(2);
 constexpr Duration kCatchUpMax = std::chrono::minutes(1);
 constexpr int64_t kSecondsWithoutTerminal = 60;
 
-// What the newest e-mail says, when there is a new one.
+// Returns the recipient and subject of the latest email, if it is new.
 Task<std::optional<std::string>> newest_mail(runtime::Environment& env, const DemoNode& node, std::string& last_id) {
   const Deadline soon = Deadline::at(env.executor.now() + 1s);
   const auto response = co_await http::fetch(
@@ -93,7 +92,7 @@ class LiveDemo {
     (void)std::fflush(stdout);
   }
 
-  // Sends what is due by now; at first that is the history, as fast as it goes.
+  // Sends the events that are due. The first call sends the whole backfill.
   Task<Result<void>> send_due(EventProducer& producer) {
     const double elapsed = static_cast<double>(env_.clock.wall_ms() * 1000 - start_us_) * 1e-6;
     const auto due = static_cast<uint64_t>(elapsed * static_cast<double>(args_.rate));

@@ -1,4 +1,4 @@
-// How the demos run and speak.
+// The main loop and output shared by the demos.
 #pragma once
 
 #include <functional>
@@ -10,10 +10,11 @@ namespace weir::demo {
 
 // 1234567 -> "1,234,567".
 std::string with_commas(uint64_t number);
-// What was compared, and what differs.
+// Prints what was compared, and any differences.
 void print_verification(const Verification& verification);
 
-// Runs `act` with Ctrl-C watched, closes the play whatever happened, and returns the exit code: 0 when `act` said true.
+// run_in_session runs `action` with Ctrl-C handling, always closes the session, and returns the exit code: 0 if `action` returned
+// true.
 using DemoAction = std::function<Task<Result<bool>>(runtime::Environment&, DemoSession&, runtime::StopToken)>;
 int run_in_session(DemoOptions options, const DemoAction& action);
 

@@ -23,7 +23,7 @@ constexpr Product kCatalogue[] = {
 };
 constexpr size_t kProducts = std::size(kCatalogue);
 
-// What a shopper does next, in parts of a thousand; the rest are views.
+// Probabilities of a shopper's next action, per thousand. The remainder are views.
 constexpr uint64_t kClicks = 120, kCarts = 24, kRemovals = 4, kPurchases = 9;
 constexpr unsigned kHesitantBuys = 30;  // percent
 
@@ -42,7 +42,7 @@ void Scenario::arrive(Shopper& shopper) {
   shopper = Shopper{.user = next_user_++, .looks = std::vector<uint8_t>(kProducts), .cart = {}};
 }
 
-// Some products are looked at far more often than others. False when this shopper has seen enough of all of them.
+// Picks a product from a skewed distribution. Returns false if the shopper has reached the view limit for all products.
 bool Scenario::choose_product(Shopper& shopper) {
   const double luck = prng_.unit();
   const auto first = static_cast<size_t>(luck * luck * static_cast<double>(kProducts));
@@ -94,7 +94,7 @@ ScenarioEvent Scenario::step(Shopper& shopper) {
   return event;
 }
 
-// A new shopper looks at one product five to eight times, a second or so apart.
+// Schedules a hesitant shopper, who views one product five to eight times, about a second apart.
 void Scenario::plant(int64_t at_us) {
   const int64_t user = next_user_++;
   const auto product = static_cast<uint32_t>(prng_.below(kProducts));

@@ -1,11 +1,11 @@
-// The shop's story as a stream of events: a thousand shoppers look around, fill their carts and buy, and now and then one looks
-// at the same thing again and again. The same seed gives the same stream. Pure: no clock, no output.
+// Generates the shop's events. A thousand shoppers view products, fill carts and buy; occasionally a hesitant shopper views one
+// product repeatedly. Pure: no clock and no I/O.
 //
-// Holds    - event n depends on the seed, the start, the rate and the events before n, on nothing else; times never go back
-//          - nobody takes out of a cart, or buys, what was not put there
-//          - only hesitant shoppers look at a product kHesitantLooks times without having bought it; some of them then buy it
-//          within
-//            kBuysWithin, the others never do
+// Invariants:
+// - The stream depends only on the seed, the start time and the rate. Timestamps never decrease.
+// - Shoppers remove or buy only what is in their cart.
+// - Only hesitant shoppers view a product kHesitantLooks times without buying it. Some of them buy it within kBuysWithinUs; the
+//   others never do.
 #pragma once
 
 #include <cstdint>
@@ -26,8 +26,8 @@ std::string_view name_of(ScenarioAction action);
 struct ScenarioEvent {
   ScenarioAction action = ScenarioAction::kView;
   int64_t user = 0;
-  uint32_t product = 0;   // index into the catalogue
-  uint32_t quantity = 0;  // of what goes into a cart or out of it; 0 for views and clicks
+  uint32_t product = 0;   // index into catalogue()
+  uint32_t quantity = 0;  // added to or taken from the cart; 0 for views and clicks
   int64_t at_us = 0;      // since 1970, UTC
 };
 
@@ -40,23 +40,23 @@ std::span<const Product> catalogue();
 class Scenario {
  public:
   static constexpr uint32_t kHesitantLooks = 5;
-  static constexpr int64_t kBuysWithinUs = 14'000'000;  // of the fifth look
+  static constexpr int64_t kBuysWithinUs = 14'000'000;  // after the fifth view
   static constexpr int64_t kHesitantEveryUs = 15'000'000;
 
-  // `rate`: events a second of the story's own time.
+  // `rate` is in events per second of event time.
   Scenario(uint64_t seed, int64_t start_us, double rate);
   ScenarioEvent next();
   uint64_t count() const { return count_; }
 
  private:
-  static constexpr size_t kShoppers = 1000;  // at a time
+  static constexpr size_t kShoppers = 1000;  // concurrently active
   static constexpr uint8_t kLooksMax = kHesitantLooks - 1;
 
   struct Shopper {
     int64_t user = 0;
     std::vector<uint8_t> looks;         // by product
-    std::map<uint32_t, uint32_t> cart;  // product -> pieces
-    uint32_t product = 0;               // looked at last
+    std::map<uint32_t, uint32_t> cart;  // product -> quantity
+    uint32_t product = 0;               // last viewed
   };
   void arrive(Shopper& shopper);
   bool choose_product(Shopper& shopper);
@@ -70,11 +70,10 @@ class Scenario {
   int64_t next_user_ = 1;
   int64_t next_hesitant_us_;
   std::vector<Shopper> shoppers_;
-  std::deque<ScenarioEvent> planned_;  // of hesitant shoppers, by time
+  std::deque<ScenarioEvent> planned_;  // events of hesitant shoppers, sorted by time
 };
 
-// {"event":"cart","user_id":412,"product_id":7,"product":"Heron rain
-// jacket","price":129.90,"quantity":1,"at":"2026-01-01T12:00:00.000Z"}
+// Appends the event as a JSON object with the fields that the source in demo/shop.sql declares.
 void append_json(std::string& to, const ScenarioEvent& event);
 
 }  // namespace weir::demo

@@ -1,4 +1,4 @@
-// The story keeps its word, so that what the ledger expects is what a shop would see.
+// Checks the invariants of Scenario, on which ExpectedResults relies.
 #include "weir/demo/scenario.h"
 
 #include <gmock/gmock.h>
@@ -11,9 +11,9 @@ namespace {
 
 constexpr int64_t kStartUs = 1'767'268'800'000'000;
 
-// Property: carts never hold less than nothing, times never go back, and the same seed tells the same story. Fails when something
-// is bought that was not put into the cart.
-TEST(Scenario, adds_up) {
+// Property: cart quantities are never negative, timestamps never decrease, and the stream is deterministic. Fails if a shopper
+// buys something that is not in the cart.
+TEST(Scenario, is_consistent_and_deterministic) {
   for (uint64_t seed = 1; seed <= 5; ++seed) {
     Scenario scenario(seed, kStartUs, 500);
     Scenario again(seed, kStartUs, 500);
@@ -35,12 +35,12 @@ TEST(Scenario, adds_up) {
   }
 }
 
-// Property: mails are due for planted shoppers only, for most of them, and not for those that buy. Fails when an ordinary shopper
-// looks once too often, or when nobody hesitates.
+// Property: emails are due only for hesitant shoppers who do not buy, and most of them do not. Fails if an ordinary shopper views
+// a product too often, or no shopper hesitates.
 TEST(Scenario, only_hesitant_shoppers_get_mail) {
   Scenario scenario(7, kStartUs, 500);
   ExpectedResults expected;
-  std::map<ExpectedResults::Pair, std::pair<int, bool>> looks;  // and whether bought
+  std::map<ExpectedResults::Pair, std::pair<int, bool>> looks;  // view count, and whether it was bought
   for (int i = 0; i < 500 * 600; ++i) {
     const ScenarioEvent event = scenario.next();
     expected.apply(event);
@@ -59,7 +59,7 @@ TEST(Scenario, only_hesitant_shoppers_get_mail) {
   EXPECT_GT(buyers, 3u);
 }
 
-// Property: a record is what demo/shop.sql declares. Fails when a field changes its name or form.
+// Property: an event has the fields that demo/shop.sql declares. Fails if a field changes its name or format.
 TEST(Scenario, writes_what_the_source_declares) {
   std::string text;
   append_json(text, {.action = ScenarioAction::kCart, .user = 412, .product = 0, .quantity = 2, .at_us = kStartUs + 1'500'000});

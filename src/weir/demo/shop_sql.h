@@ -1,4 +1,4 @@
-// demo/shop.sql, as it was when this program was built.
+// The text of demo/shop.sql, embedded at build time.
 #pragma once
 
 #include <string_view>
@@ -6,7 +6,7 @@
 namespace weir::demo {
 
 extern const std::string_view kShopSql;
-inline constexpr std::string_view kShopTopic = "shop.events";  // that it reads
+inline constexpr std::string_view kShopTopic = "shop.events";  // the topic of its source
 inline constexpr std::string_view kShopUnit = "shop.sql";
 
 }  // namespace weir::demo

@@ -1,4 +1,4 @@
-// Compares what a node's views and alerts say with a ledger.
+// Compares a node's views and alerts with the expected results.
 #pragma once
 
 #include <string>
@@ -14,14 +14,15 @@ struct Verification {
   size_t carts = 0;
   size_t hours = 0;
   size_t mails = 0;                      // sent
-  size_t missed = 0;                     // due more than an hour before they could be sent: listed instead
-  std::vector<std::string> differences;  // sentences; the first kDifferencesMax
+  size_t missed = 0;                     // due more than an hour before they could be sent, and so only listed
+  std::vector<std::string> differences;  // messages; at most kDifferencesMax
 
   static constexpr size_t kDifferencesMax = 10;
   bool is_exact() const { return differences.empty(); }
 };
 
-// Asks the node at `http` for all of it. Errors: those of http::fetch; kMalformedFrame for an answer that is no JSON of ours.
+// Fetches the views and firings from the node at `http` and compares them. Errors: those of http::fetch; kUnavailable for an
+// error status; kMalformedFrame for an unexpected response.
 runtime::Task<Result<Verification>> verify(runtime::Environment& env, runtime::Endpoint http, const ExpectedResults& expected,
                                            int64_t until_us, Deadline deadline);
 

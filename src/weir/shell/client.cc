@@ -21,7 +21,7 @@ sigset_t set_of(std::initializer_list<int> signals) {
   return set;
 }
 
-// Who has tokens comes by the name that stands for their owner.
+// Token authentication uses a reserved user name, and the token as the password.
 Task<Result<void>> fetch_token(const runtime::Environment* environment, std::shared_ptr<const auth::Identity> identity,
                                ServerAddress* address) {
   if (identity == nullptr || identity->tokens == nullptr) co_return Result<void>();
@@ -73,7 +73,7 @@ struct Client::PendingQuery {
 };
 
 Client::Client() : process_({.log_level = LogLevel::kError, .holds_signals = true}) {
-  // Only Ctrl-C is held back: the others end the program wherever it is.
+  // Block only SIGINT. The other signals terminate the program at any time.
   const sigset_t others = set_of({SIGTERM, SIGHUP});
   pthread_sigmask(SIG_UNBLOCK, &others, nullptr);
 }
@@ -99,7 +99,7 @@ Result<void> Client::use_tls(const tls::Settings& settings) {
 
 Result<void> Client::connect(ServerAddress address, Duration timeout) {
   address.secure = secure_.get();
-  // Nothing is under way that Ctrl-C could end but the program.
+  // While connecting, Ctrl-C terminates the program, because no query is running.
   const sigset_t interrupt = set_of({SIGINT});
   pthread_sigmask(SIG_UNBLOCK, &interrupt, nullptr);
   Result<std::unique_ptr<Connection>> opened = fail(ErrorCode::kCancelled);

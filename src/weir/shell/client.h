@@ -1,6 +1,6 @@
-// A connection that plain code can wait for: each call runs the loop of this thread until it is done.
+// A blocking wrapper around Connection. Each call runs this thread's event loop until it completes.
 //
-// Owner    the shell. Ctrl-C ends the question under way, not the program; a second one ends that.
+// Owner: the shell. Ctrl-C cancels the running query; a second Ctrl-C exits the program.
 #pragma once
 
 #include <memory>
@@ -20,18 +20,18 @@ class Client {
   Client();
   ~Client();
 
-  // From now on it speaks TLS. Errors: what is wrong with the files that are named.
+  // Enables TLS for later connections. Errors: those of loading the files in `settings`.
   Result<void> use_tls(const tls::Settings& settings);
-  // From now on each connection is made with a new token of `identity`, where it has tokens.
+  // Makes each later connection authenticate with a fresh token, if `identity` has a token source.
   void use_tokens(std::shared_ptr<const auth::Identity> identity) { identity_ = std::move(identity); }
   // Errors: those of Connection::open, and of TokenSource::next.
   Result<void> connect(ServerAddress address, Duration timeout);
-  // As Connection::ask. A connection that was lost is made again; then what only reads is asked again, unless a part of the
-  // answer was told. What takes longer than `patience` is cancelled. Errors: kCancelled (Ctrl-C); kConnectionClosed.
+  // Like Connection::execute, but cancels the query after `timeout`. If the connection is lost, it reconnects and retries a
+  // read-only query, unless part of the result was already delivered. Errors: kCancelled (Ctrl-C); kConnectionClosed.
   Result<void> execute(std::string sql, bool is_read_only, ResultHandler& handler,
                        std::optional<Duration> timeout = std::nullopt);
 
-  // Whether Ctrl-C was pressed while nothing was asked; forgets it.
+  // Returns whether Ctrl-C was pressed while no query was running, and clears the signal.
   static bool take_interrupt();
   const Connection& connection() const { return *connection_; }
 

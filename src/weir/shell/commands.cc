@@ -24,7 +24,7 @@ constexpr CommandRow kRows[] = {
     {"\\q", "", "quit, like Ctrl-D"},
 };
 
-// What psql has beyond it, and what does the same here.
+// Unsupported psql commands and their alternatives.
 struct PsqlAlternative {
   std::string_view name;
   std::string_view what;

@@ -1,4 +1,4 @@
-// Commands that begin with a backslash, as people know them from psql: what there is, and what is said about others.
+// The list of psql-style backslash commands, and the errors for unsupported ones.
 #pragma once
 
 #include <span>
@@ -15,7 +15,7 @@ struct CommandRow {
 std::span<const CommandRow> command_rows();
 std::string command_help();
 
-// A sentence for a command that there is none of.
+// Returns the error for an unsupported command, with an alternative if one exists.
 std::string unknown_command(std::string_view name);
 
 }  // namespace weir::shell

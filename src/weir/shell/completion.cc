@@ -34,7 +34,7 @@ bool is_of_word(char c) {
          c == '"' || static_cast<unsigned char>(c) >= 0x80;
 }
 
-// Words and single symbols, in small letters. What stands in quotes keeps its blanks.
+// Splits `text` into lowercase words and single symbols. A quoted identifier keeps its spaces.
 std::vector<std::string> words_of(std::string_view text) {
   std::vector<std::string> words;
   for (size_t i = 0; i < text.size();) {
@@ -60,7 +60,7 @@ class CompletionBuilder {
  public:
   CompletionBuilder(std::string_view typed, std::span<const Relation> relations) : typed_(typed), relations_(relations) {}
 
-  // Keywords are written as the person writes them.
+  // Keywords follow the case of the typed prefix.
   void add_words(std::span<const std::string_view> words) {
     const bool is_lowercase = std::ranges::any_of(typed_, [](char c) { return c >= 'a' && c <= 'z'; });
     for (const std::string_view word : words) {
@@ -68,12 +68,12 @@ class CompletionBuilder {
         found_.push_back(is_lowercase ? ascii_lower(word) : std::string(word));
     }
   }
-  // Also where nothing was typed yet.
+  // Like add_words, but also offers the words for an empty prefix.
   void add_all(std::span<const std::string_view> words) {
     if (!typed_.empty()) return add_words(words);
     for (const std::string_view word : words) found_.emplace_back(word);
   }
-  // A schema goes before its relations: there may be thousands of topics.
+  // Offers a schema before its relations, because there may be thousands of topics.
   void add_relations() {
     const std::string start = without_quotes(typed_);
     for (const Relation& relation : relations_) {
@@ -83,7 +83,7 @@ class CompletionBuilder {
       if (is_inside && (schema + ascii_lower(relation.name)).starts_with(start)) found_.push_back(qualified_name(relation));
     }
   }
-  // Of the relations that the statement names; behind "events." too.
+  // Offers the columns of the relations in the statement, also after a qualifier like "events.".
   void add_columns(const std::vector<std::string>& statement) {
     const size_t dot = typed_.rfind('.');
     const std::string_view before = dot == std::string_view::npos ? std::string_view() : typed_.substr(0, dot + 1);
@@ -109,7 +109,7 @@ class CompletionBuilder {
   std::vector<std::string> found_;
 };
 
-// Where the word under the cursor begins; npos where there is none to complete: in a text or a comment.
+// Returns the start of the word at the cursor, or npos inside a string or comment.
 size_t word_begin(std::string_view before) {
   StatementScan scan;
   scan.advance(before);

@@ -1,4 +1,4 @@
-// What may stand in the place of the word that is being typed: names where the statement wants one, keywords elsewhere. Pure.
+// Computes completions for the word at the cursor: relation and column names, functions and keywords. Pure.
 #pragma once
 
 #include <span>
@@ -10,7 +10,7 @@
 
 namespace weir::shell {
 
-// `before` is the statement up to the cursor, with its earlier lines; `behind` what stands behind it.
+// `before` is the statement up to the cursor, including earlier lines. `after` is the rest of the line.
 Completions completions_at(std::string_view before, std::string_view after, std::span<const Relation> relations);
 
 }  // namespace weir::shell

@@ -20,7 +20,7 @@ std::vector<std::string> words(std::string_view before, std::string_view after =
   return completions_at(before, after, kRelations).words;
 }
 
-// Property: where a relation is wanted there are relations, and only those; a schema hides its own until it is named.
+// Property: only relations are offered where a relation is expected, and those in a schema only after the schema is typed.
 TEST(Completion, relations) {
   EXPECT_THAT(words("SELECT * FROM "), ElementsAre("events", "per_user", "topics."));
   EXPECT_THAT(words("SELECT * FROM ev"), ElementsAre("events"));
@@ -31,7 +31,7 @@ TEST(Completion, relations) {
   EXPECT_THAT(words("\\d pe"), ElementsAre("per_user"));
 }
 
-// Property: columns are those of the relations that the statement names, before the cursor or behind it.
+// Property: the columns offered belong to relations named in the statement, before or after the cursor.
 TEST(Completion, columns) {
   EXPECT_THAT(words("SELECT us", " FROM events"), ElementsAre("user_id"));
   EXPECT_THAT(words("SELECT loo", " FROM events"), IsEmpty());
@@ -40,7 +40,7 @@ TEST(Completion, columns) {
   EXPECT_THAT(words("SELECT pri", " FROM topics.shop.events"), ElementsAre("price"));
 }
 
-// Property: keywords come as the person writes: small or capital.
+// Property: keywords follow the case of the typed prefix.
 TEST(Completion, keywords) {
   EXPECT_THAT(words("sel"), ElementsAre("select"));
   EXPECT_THAT(words("SEL"), ElementsAre("SELECT"));
@@ -49,13 +49,13 @@ TEST(Completion, keywords) {
   EXPECT_THAT(words("\\ti"), ElementsAre("\\timing"));
 }
 
-// Property: nothing is proposed within a text or a comment.
-TEST(Completion, not_in_texts) {
+// Property: nothing is offered inside a string or comment.
+TEST(Completion, not_in_strings_or_comments) {
   EXPECT_THAT(words("SELECT 'ev"), IsEmpty());
   EXPECT_THAT(words("/* FROM ev"), IsEmpty());
 }
 
-// Property: what is replaced is the word that was typed, with its quotes.
+// Property: a completion replaces the typed word, including its quotes.
 TEST(Completion, replaces_the_word) {
   EXPECT_EQ(completions_at("SELECT * FROM topics.\"my-t", "", kRelations).replaced, 12u);
   EXPECT_EQ(completions_at("SELECT * FROM ", "", kRelations).replaced, 0u);

@@ -13,12 +13,12 @@ namespace {
 
 constexpr int32_t kProtocolVersion = 3 << 16;
 constexpr int32_t kCancelCode = 80877102;
-constexpr size_t kMessageBytesMax = 1u << 30;  // a row, in PostgreSQL
+constexpr size_t kMessageBytesMax = 1u << 30;  // PostgreSQL's limit for a row
 constexpr size_t kStartupMessageBytesMax = 64u << 10;
 constexpr size_t kReadBytes = 64u << 10;
 constexpr Duration kCancelTimeout = 5s;
 
-// A text that ends with a zero byte.
+// Reads a null-terminated string.
 std::string read_cstring(Reader& reader) {
   const std::string_view rest = as_text(reader.rest());
   const size_t end = rest.find('\0');
@@ -42,7 +42,7 @@ ServerMessage message_of(ByteView fields) {
     std::string value = read_cstring(reader);
     switch (kind) {
       case 'S': message.severity = message.severity.empty() ? std::move(value) : message.severity; break;
-      case 'V': message.severity = std::move(value); break;  // the same, never translated
+      case 'V': message.severity = std::move(value); break;  // the untranslated severity
       case 'C': message.code = std::move(value); break;
       case 'M': message.text = std::move(value); break;
       case 'D': message.detail = std::move(value); break;
@@ -198,9 +198,9 @@ Result<void> Connection::dispatch(const Message& message, ResultHandler& handler
       std::vector<Column> columns(static_cast<size_t>(std::max<int16_t>(reader.i16(), 0)));
       for (Column& column : columns) {
         column.name = read_cstring(reader);
-        reader.skip(6);  // its table
+        reader.skip(6);  // table OID and column number
         column.type = reader.i32();
-        reader.skip(8);  // size, modifier, form
+        reader.skip(8);  // type size, type modifier and format code
       }
       if (reader.failed()) return protocol_violation();
       row_.resize(columns.size());
@@ -219,14 +219,14 @@ Result<void> Connection::dispatch(const Message& message, ResultHandler& handler
       return {};
     }
     case 'C':
-      // Of rows that were dropped there is nothing to tell.
+      // Do not report a result set whose rows were discarded.
       if (!is_cancelled_ || row_.empty()) handler.done(read_cstring(reader));
       row_.clear();
       return {};
     case 'E':
     case 'N': handler.message(message_of(message.fields)); return {};
     case 'S': note_parameter(message.fields); return {};
-    // An empty statement; notifications; the bytes of COPY TO STDOUT, which only psql writes out.
+    // Ignore EmptyQueryResponse, notifications and COPY TO STDOUT data.
     case 'I':
     case 'A':
     case 'H':
@@ -249,7 +249,7 @@ Task<void> Connection::cancel() {
   const Bytes bytes = std::move(out).take();
   const ByteView part(bytes);
   if (!co_await (*stream)->write_all({&part, 1})) co_return;
-  // The server hangs up when it has done it: later it might end the next question.
+  // Wait for the server to close the connection; otherwise the request could cancel the next query.
   runtime::CloseTimer close_timer(**stream);
   environment_.executor.arm(close_timer, soon.when);
   std::byte nothing{};

@@ -1,8 +1,10 @@
-// A client's side of PostgreSQL's protocol 3: statements as text, answers as text.
+// The client side of PostgreSQL's protocol version 3, using simple queries and text results.
 //
-// Owner    whoever asks. One question at a time; cancel() may be called meanwhile.
-// Format   PostgreSQL's documentation, "Frontend/Backend Protocol"
-// Holds    - an answer is handed on message by message: nothing of it is kept
+// Owner: the caller. One query at a time; cancel() may be called while it runs.
+//
+// Format: "Frontend/Backend Protocol" in the PostgreSQL documentation.
+//
+// Invariants: results are passed to the handler message by message and are not retained.
 #pragma once
 
 #include <map>
@@ -29,34 +31,34 @@ struct ServerAddress {
   std::string user = "weir";
   std::string database = "weir";
   auth::Secret password = {};
-  bool is_by_token = false;        // the password is one, and is sent as it is when the server asks for it
-  tls::Network* secure = nullptr;  // by which it speaks TLS; outlives the connection
+  bool is_by_token = false;        // `password` is a token, sent as a cleartext password
+  tls::Network* secure = nullptr;  // null: no TLS; must outlive the connection
 };
 
 class Connection {
  public:
-  // Errors: those of Network::connect; kSaslAuthenticationFailed: a password is wanted, and there is none; kUnsupportedFeature:
-  // no TLS, or another kind of login; kMalformedFrame: it speaks something else; kInvalidRequest: refused, with the server's
-  // sentence.
+  // Errors: those of Network::connect; kSaslAuthenticationFailed if a password is required but not set; kUnsupportedFeature if
+  // the server lacks TLS or requires an unsupported authentication method; kMalformedFrame if it uses another protocol;
+  // kInvalidRequest, with the server's message, if it rejects the connection.
   static Task<Result<std::unique_ptr<Connection>>> open(runtime::Environment* environment, ServerAddress address,
                                                         Deadline deadline);
 
-  // Sends `sql`, tells `answer` what comes, returns when the server is ready for the next. What is wrong with the SQL is a
-  // message of the answer. Errors: kConnectionClosed, kMalformedFrame; then this connection is of no more use.
+  // Sends `sql`, passes the results to `handler`, and returns at ReadyForQuery. SQL errors go to the handler. Errors:
+  // kConnectionClosed and kMalformedFrame, after which the connection is unusable.
   Task<Result<void>> execute(std::string sql, ResultHandler* handler);
-  // Asks the server to end what it does for ask(), on a connection of its own. Rows that come all the same are dropped.
+  // Sends a CancelRequest for the running query on a separate connection. Rows that still arrive are discarded.
   Task<void> cancel();
 
-  // Whether the last question was answered in part before it failed.
+  // Returns whether any part of the last query's result was received.
   bool has_partial_result() const { return has_partial_result_; }
-  // What the server tells about itself, "server_version" for example; empty when it does not.
+  // Returns a server parameter such as "server_version", or "" if it was not reported.
   std::string parameter(const std::string& name) const;
   const runtime::Endpoint& server() const { return address_.at; }
 
  private:
   struct Message {
     char type = 0;
-    ByteView fields;  // of in_: until the next one is read
+    ByteView fields;  // points into in_; valid until the next read
   };
 
   Connection(runtime::Environment& environment, ServerAddress address, std::unique_ptr<runtime::Stream> stream)
@@ -64,28 +66,28 @@ class Connection {
 
   Task<Result<void>> begin_tls();
   Task<Result<void>> start_up();
-  // One step of it.
+  // Handles one authentication request.
   Task<Result<void>> authenticate(ByteView request);
   Task<Result<Message>> read_message();
   Task<Result<void>> fill(size_t bytes);
   Task<Result<void>> send(Bytes bytes);
   void note_parameter(ByteView fields);
-  // One message of an answer.
+  // Passes one message to the handler.
   Result<void> dispatch(const Message& message, ResultHandler& handler);
 
   runtime::Environment& environment_;
   ServerAddress address_;
   std::unique_ptr<runtime::Stream> stream_;
   Bytes in_;
-  size_t read_ = 0;  // of in_
+  size_t read_ = 0;  // bytes of in_ already consumed
   std::map<std::string, std::string, std::less<>> parameters_;
-  int32_t process_ = 0;  // with `secret_`, what cancel() names
+  int32_t process_ = 0;  // with `secret_`, the key for cancel()
   int32_t secret_ = 0;
   bool is_started_ = false;
   bool has_partial_result_ = false;
   bool is_cancelled_ = false;
   std::vector<Cell> row_;
-  std::optional<auth::ScramClient> scram_;  // while it logs in
+  std::optional<auth::ScramClient> scram_;  // set during authentication
 };
 
 }  // namespace weir::shell

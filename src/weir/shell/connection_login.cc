@@ -1,4 +1,4 @@
-// How a connection begins: TLS where it is wanted, then who asks.
+// Connection startup: TLS negotiation and authentication.
 #include <fmt/format.h>
 
 #include "weir/auth/digest.h"
@@ -12,7 +12,7 @@ namespace weir::shell {
 namespace {
 
 constexpr int32_t kTlsRequest = 80877103;
-// Kinds of AuthenticationRequest.
+// The types of AuthenticationRequest.
 constexpr int32_t kAuthenticationOk = 0;
 constexpr int32_t kClearPassword = 3;
 constexpr int32_t kSasl = 10;

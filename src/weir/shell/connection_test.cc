@@ -1,4 +1,4 @@
-// The client's side of the protocol against a server that does what a test says, in the simulator.
+// Tests Connection against a scripted server in the simulator.
 #include "weir/shell/connection.h"
 
 #include <gtest/gtest.h>
@@ -29,13 +29,13 @@ std::string greeting() {
   return message('R', "\0\0\0\0"sv) + message('S', "server_version\0mock 1\0"sv) + message('K', "\0\0\0\7\0\0\0\x9"sv) +
          message('Z', "I");
 }
-// One column "a", of text, and a row with "x".
+// A result with one text column "a" and one row "x".
 std::string one_row() {
   return message('T', "\0\1a\0\0\0\0\0\0\0\0\0\0\x19\xff\xff\0\0\0\0\0\0"sv) + message('D', "\0\1\0\0\0\1x"sv) +
          message('C', "SELECT 1\0"sv);
 }
 
-// What the server says to the greeting and to each question; it hangs up where that is nothing.
+// The server's responses to the startup message and to each query. An empty response closes the connection.
 struct Script {
   std::string greeting;
   std::string response;
@@ -68,7 +68,7 @@ Task<void> serve(Environment env, Script* script) {
   }
 }
 
-// Everything that was answered, in a line.
+// Records every callback in one string.
 class RecordingHandler final : public ResultHandler {
  public:
   void columns(std::vector<Column> columns) override {
@@ -113,8 +113,8 @@ struct SqlWorld {
 
 std::string error_text(const Result<void>& result) { return result ? "" : result.error().message(); }
 
-// Property: answers are put together from whatever pieces they come in. Fails when a read is taken for a message.
-TEST(SqlConnection, answers_in_pieces) {
+// Property: messages are reassembled from arbitrary fragments. Fails if one read is assumed to be one message.
+TEST(SqlConnection, reassembles_fragmented_responses) {
   for (const size_t bytes : {size_t{1}, size_t{7}, SIZE_MAX}) {
     SqlWorld one({.greeting = greeting(), .response = one_row() + message('Z', "I"), .bytes_per_write = bytes, .received = {}});
     ASSERT_TRUE(one.open());
@@ -126,9 +126,9 @@ TEST(SqlConnection, answers_in_pieces) {
   }
 }
 
-// Property: what speaks something else, or nothing, is told apart in a sentence, in time. Fails when the greeting waits for ever,
-// or takes memory for what was claimed.
-TEST(SqlConnection, servers_of_other_kinds) {
+// Property: a server that uses another protocol, or is silent, causes a specific error within the deadline. Fails if startup
+// hangs, or allocates the length that the server claims.
+TEST(SqlConnection, reports_incompatible_servers) {
   const std::pair<std::string, const char*> cases[] = {
       {"HTTP/1.1 400 Bad Request\r\n\r\n", "is an HTTP listener"},
       {message('R', "\0\0\0\3"sv), "requires authentication"},
@@ -146,8 +146,8 @@ TEST(SqlConnection, servers_of_other_kinds) {
   }
 }
 
-// Property: an answer that is cut off or contradicts itself ends the question with an error; what was told before it stays told.
-TEST(SqlConnection, damaged_answers) {
+// Property: a truncated or inconsistent response fails the query.
+TEST(SqlConnection, rejects_malformed_responses) {
   const std::string heading = one_row().substr(0, one_row().find('D'));
   const std::pair<std::string, ErrorCode> cases[] = {
       {heading + message('D', "\0\2\0\0\0\1x\0\0\0\1y"sv), ErrorCode::kMalformedFrame},  // two cells for one column
@@ -171,8 +171,8 @@ TEST(SqlConnection, damaged_answers) {
   EXPECT_FALSE(gone.connection->has_partial_result());
 }
 
-// Property: a question is ended on a connection of its own, with the numbers that the server gave at the beginning.
-TEST(SqlConnection, cancelling) {
+// Property: a query is canceled on a separate connection, with the key from startup.
+TEST(SqlConnection, cancels_on_a_separate_connection) {
   SqlWorld one({.greeting = greeting(), .response = {}, .received = {}});
   ASSERT_TRUE(one.open());
   one.script.greeting = "";

@@ -12,11 +12,11 @@
 namespace weir::shell {
 namespace {
 
-constexpr Duration kLocalConnectTimeout = 1s;  // a door of this machine answers at once
-constexpr uint16_t kSqlPortOffset = 3;         // with weir serve --port N
-constexpr uint16_t kPortsTriedByWeir = 10;     // from the default on, when it is taken
+constexpr Duration kLocalConnectTimeout = 1s;  // a local listener responds immediately
+constexpr uint16_t kSqlPortOffset = 3;         // weir serve --port N serves SQL on N+3
+constexpr uint16_t kPortsTriedByWeir = 10;     // a node tries this many ports, starting at the default
 
-// The likeliest first. Others of the same process are Kafka's, the controller's and the pages', unless the configuration says so.
+// A lower rank is more likely. By default, a node's other ports are for Kafka, the controller and HTTP.
 int rank_of(const runtime::ListeningPort& one, const std::vector<runtime::ListeningPort>& all) {
   if (one.port >= kSqlPort && one.port < kSqlPort + kPortsTriedByWeir) return 0;
   const bool is_behind_kafka = std::ranges::any_of(all, [&](const runtime::ListeningPort& other) {
@@ -25,7 +25,7 @@ int rank_of(const runtime::ListeningPort& one, const std::vector<runtime::Listen
   return is_behind_kafka ? 1 : 2;
 }
 
-// As PostgreSQL names them: each in the directory says its port.
+// The sockets are named as in PostgreSQL, with the port as a suffix.
 std::vector<std::string> sql_sockets(const std::string& state_dir) {
   std::vector<std::string> sockets;
   for (const runtime::DirEntry& entry : runtime::read_directory(state_dir).value_or(std::vector<runtime::DirEntry>())) {
@@ -53,19 +53,19 @@ std::vector<uint16_t> likely_ports(std::vector<runtime::ListeningPort> of_weirs)
                     [&](const runtime::ListeningPort& one) { return std::tuple(rank_of(one, all), one.holder.pid, one.port); });
   std::vector<uint16_t> ports;
   for (const runtime::ListeningPort& one : of_weirs) ports.push_back(one.port);
-  // Processes of other users show no ports.
+  // The ports of other users' processes are not visible.
   if (std::ranges::find(ports, kSqlPort) == ports.end()) ports.push_back(kSqlPort);
   return ports;
 }
 
 Result<void> connect_to_local(Client& client, const std::string& data_dir) {
   if (const std::optional<std::string> owned = command::running_node_state_dir(data_dir)) {
-    // One that was killed may have left a socket of another port.
+    // A killed node may have left a stale socket for another port.
     for (const std::string& socket : sql_sockets(*owned)) {
       if (client.connect({.at = {socket, 0}}, kLocalConnectTimeout)) return {};
     }
   }
-  // Not another one than was meant.
+  // With an explicit directory, do not fall back to another node.
   if (!data_dir.empty()) {
     return fail(ErrorCode::kInvalidArgument,
                 fmt::format("--data-dir {}: no running node with authentication and SQL enabled uses this directory", data_dir));

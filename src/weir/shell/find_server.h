@@ -1,4 +1,4 @@
-// The SQL door of a weir that runs on this machine.
+// Finds the SQL listener of a node on this machine.
 #pragma once
 
 #include <cstdint>
@@ -12,16 +12,15 @@ namespace weir::shell {
 
 inline constexpr uint16_t kSqlPort = 5433;  // the default of weir.postgres.listener
 
-// "db-1:5433", "db-1", "[::1]:5433". Errors: kInvalidArgument.
+// Accepts "db-1:5433", "db-1" and "[::1]:5433". Errors: kInvalidArgument.
 Result<runtime::Endpoint> parse_server(const std::string& text);
 
-// Which of these ports to ask, the likeliest first; the default one is always among them. Pure.
+// Returns the ports to try, most likely first. The default port is always included. Pure.
 std::vector<uint16_t> likely_ports(std::vector<runtime::ListeningPort> of_weirs);
 
-// Connects to it: first to the socket that a node which asks for passwords has for its owner (its data lies in `data_dir`; empty:
-// in the default one), then to what processes called weir listen on, as far as this user may see them, then to the default port.
-// Errors: kInvalidArgument: no such node in `data_dir`; kNotFound, with how to start one; kSaslAuthenticationFailed: it wants a
-// password.
+// Connects to a local node. Tries the owner socket of the node that uses `data_dir` (empty: the default), then the ports of the
+// weir processes visible to this user, then the default port. Errors: kInvalidArgument if no node uses an explicit `data_dir`;
+// kNotFound if no node is running; kSaslAuthenticationFailed if the node requires a password.
 Result<void> connect_to_local(Client& client, const std::string& data_dir);
 
 }  // namespace weir::shell

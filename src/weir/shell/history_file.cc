@@ -70,7 +70,7 @@ std::vector<std::string> read_history(const std::string& path, size_t most) {
   }
   const size_t first = lines.size() > most ? lines.size() - most : 0;
   if (lines.size() > 2 * most) {
-    // Beside it, then in its place: a full disk takes nothing away.
+    // Write a new file and rename it, so that a full disk does not destroy the history.
     const std::string fresh = path + ".new";
     const size_t kept_from = static_cast<size_t>(lines[first].data() - text.data());
     if (write_file(fresh, O_TRUNC, std::string_view(text).substr(kept_from)))

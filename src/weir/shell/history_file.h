@@ -1,5 +1,5 @@
-// What was typed, kept from one run to the next: a statement a line, with \n and \\ for what would end it. Several shells may
-// write to one file: each adds a line at a time.
+// The persistent statement history: one statement per line, with line feeds and backslashes escaped. Several shells can share the
+// file, because each appends whole lines.
 #pragma once
 
 #include <string>
@@ -8,12 +8,12 @@
 
 namespace weir::shell {
 
-// $XDG_STATE_HOME/weir/sql_history, by default in ~/.local/state; empty when there is no home.
+// Returns $XDG_STATE_HOME/weir/sql_history, by default under ~/.local/state, or "" without a home directory.
 std::string default_history_file();
 
-// The newest `most`, the oldest of them first. A file of more than twice as many is cut to them.
+// Returns the last `most` statements, oldest first. A file with more than twice as many is trimmed to these.
 std::vector<std::string> read_history(const std::string& path, size_t most);
-// Makes the file and its directory, for this user alone. Without room or permission nothing is kept: that is no reason to stop.
+// Creates the file and its directory if necessary, accessible only to this user. Write errors are ignored.
 void append_history(const std::string& path, std::string_view statement);
 
 }  // namespace weir::shell

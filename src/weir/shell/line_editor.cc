@@ -34,12 +34,12 @@ std::string common_beginning(const std::vector<std::string>& words) {
     const auto [end, other] = std::ranges::mismatch(common, word);
     common.erase(end, common.end());
   }
-  // Never half a character.
+  // Do not split a UTF-8 character.
   while (!common.empty() && !is_utf8(common)) common.pop_back();
   return common;
 }
 
-// In columns, as a shell shows them.
+// Formats the words in columns, as a shell does.
 std::string list_of(const std::vector<std::string>& words) {
   const size_t count = std::min(words.size(), kWordsShownMax);
   std::vector<std::string> shown;
@@ -86,7 +86,7 @@ struct LineEditor::Library {
     return CC_EOF;
   }
 
-  // The terminal sends no signals while a line is edited, so this key is ours, too.
+  // Terminal signals are disabled during editing, so Ctrl-Z is handled here.
   static unsigned char suspend(EditLine* line, int /*key*/) {
     el_set(line, EL_PREP_TERM, 0);
     std::fputc('\n', stdout);
@@ -100,7 +100,7 @@ struct LineEditor::Library {
     const LineInfo* const now = el_line(line);
     const std::string_view before(now->buffer, static_cast<size_t>(now->cursor - now->buffer));
     const std::string_view after(now->cursor, static_cast<size_t>(now->lastchar - now->cursor));
-    // What comes faster than a person types was pasted: its tabs are blanks.
+    // If more input is already pending, the text was pasted, and its tabs are whitespace.
     pollfd more{STDIN_FILENO, POLLIN, 0};
     const bool is_pasted = ::poll(&more, 1, 0) == 1;
     if (is_pasted || before.find_first_not_of(" \t") == std::string_view::npos) {
@@ -125,7 +125,7 @@ struct LineEditor::Library {
 };
 
 LineEditor::LineEditor(std::string history_file, Completer complete) : library_(std::make_unique<Library>()) {
-  // Statements are UTF-8, whatever the environment says.
+  // Statements are UTF-8 regardless of the locale.
   if (std::setlocale(LC_CTYPE, "C.UTF-8") == nullptr) std::setlocale(LC_CTYPE, "");
   Library& library = *library_;
   library.file = std::move(history_file);
@@ -139,7 +139,7 @@ LineEditor::LineEditor(std::string history_file, Completer complete) : library_(
       history(library.history, &event, H_ENTER, statement.c_str());
   }
 
-  // Its streams are the terminal: ours of the same name remembers errors, and has no descriptor.
+  // Pass the descriptors explicitly: command/output.h replaces stdout with a stream that has none.
   library.line = el_init_fd("weir", stdin, stdout, stderr, STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO);
   EditLine* const line = library.line;
   el_set(line, EL_CLIENTDATA, &library);
@@ -154,7 +154,7 @@ LineEditor::LineEditor(std::string history_file, Completer complete) : library_(
   el_set(line, EL_BIND, "^R", "em-inc-search-prev", nullptr);
   el_set(line, EL_BIND, "\\e[1;5C", "em-next-word", nullptr);
   el_set(line, EL_BIND, "\\e[1;5D", "ed-prev-word", nullptr);
-  el_source(line, nullptr);  // ~/.editrc may choose vi
+  el_source(line, nullptr);  // ~/.editrc may select vi mode
   el_set(line, EL_BIND, "^I", "weir-complete", nullptr);
   el_set(line, EL_BIND, "^C", "weir-interrupt", nullptr);
   el_set(line, EL_BIND, "^Z", "weir-suspend", nullptr);
@@ -169,7 +169,7 @@ LineEditor::Line LineEditor::read(const std::string& prompt) {
   library_->prompt = prompt;
   library_->is_interrupted = false;
   std::fflush(stdout);
-  el_set(library_->line, EL_PREP_TERM, 1);  // else the prompt comes first, and a quick Ctrl-D or Ctrl-R behind it is lost
+  el_set(library_->line, EL_PREP_TERM, 1);  // before the prompt, or an immediate Ctrl-D or Ctrl-R is lost
   int count = 0;
   const char* const typed = el_gets(library_->line, &count);
   if (library_->is_interrupted || typed == nullptr || count <= 0) {

@@ -1,7 +1,8 @@
-// Lines that a person types at a terminal: editing, history, completion. libedit stays behind this header.
+// Reads lines from a terminal, with editing, history and completion. This header hides libedit.
 //
-// Owner    the shell; one a process, since a terminal is one.
-// Format   the history file: a statement a line, \n and \\ for what would end it
+// Owner: the shell. At most one per process, because there is one terminal.
+//
+// Format: see history_file.h.
 #pragma once
 
 #include <functional>
@@ -12,29 +13,29 @@
 
 namespace weir::shell {
 
-// What may stand in the place of the word before the cursor.
+// Candidates to replace the word before the cursor.
 struct Completions {
   size_t replaced = 0;  // bytes before the cursor
   std::vector<std::string> words;
 };
-// Of the line, up to the cursor and behind it.
+// Receives the line before and after the cursor.
 using Completer = std::function<Completions(std::string_view before, std::string_view after)>;
 
 class LineEditor {
  public:
-  static constexpr size_t kHistoryMax = 2000;  // statements that are kept
+  static constexpr size_t kHistoryMax = 2000;  // statements
 
-  // Without a file nothing is kept.
+  // If `history_file` is empty, the history is not saved.
   LineEditor(std::string history_file, Completer complete);
   ~LineEditor();
 
-  enum class End : uint8_t { kLine, kInterrupt, kEnd };  // Enter; Ctrl-C; Ctrl-D, or the terminal is gone
+  enum class End : uint8_t { kLine, kInterrupt, kEnd };  // Enter; Ctrl-C; Ctrl-D or a closed terminal
   struct Line {
     End end = End::kLine;
-    std::string text;  // without its line end; one from the history may have several
+    std::string text;  // without the final newline; a history entry may span lines
   };
   Line read(const std::string& prompt);
-  // What begins with a blank is not kept: it may hold a secret.
+  // Adds to the history, unless the statement starts with a space, which marks it as secret.
   void remember(const std::string& statement);
 
  private:

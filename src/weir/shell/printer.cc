@@ -20,7 +20,7 @@ namespace {
 
 void print(std::string_view text) { std::fwrite(text.data(), 1, text.size(), stdout); }
 
-// As COPY writes it: NULL is \N, and nothing in a value looks like the end of it.
+// Escapes a value as in COPY's text format. NULL is \N.
 std::string tabs_value(const Cell& cell) {
   if (!cell) return "\\N";
   std::string out;
@@ -36,7 +36,7 @@ std::string tabs_value(const Cell& cell) {
   return out;
 }
 
-// NULL is nothing, and the empty text stands in quotes.
+// NULL is an empty field, and the empty string is quoted.
 std::string csv_value(const Cell& cell) {
   if (!cell) return "";
   if (!cell->empty() && cell->find_first_of(",\"\r\n") == std::string_view::npos) return std::string(*cell);
@@ -45,7 +45,7 @@ std::string csv_value(const Cell& cell) {
   return out + '"';
 }
 
-// Infinity and amounts of money are numbers to PostgreSQL and none in JSON.
+// Infinity and money values are numeric in PostgreSQL, but are not JSON numbers.
 bool is_json_number(std::string_view text) {
   return !text.empty() && (text[0] == '-' || (text[0] >= '0' && text[0] <= '9')) &&
          text.find_first_not_of("0123456789+-.eE") == std::string_view::npos;
@@ -62,7 +62,7 @@ std::string json_value(const Column& column, const Cell& cell) {
   if (kind == ColumnKind::kNumber && is_json_number(*cell)) return std::string(*cell);
   if (kind != ColumnKind::kJson) return json_text_value(*cell);
   std::string json(*cell);
-  std::ranges::replace_if(json, [](char c) { return c == '\n' || c == '\r'; }, ' ');  // between values: a text has \n
+  std::ranges::replace_if(json, [](char c) { return c == '\n' || c == '\r'; }, ' ');  // only whitespace; strings use \n
   return json;
 }
 
@@ -118,7 +118,7 @@ void Printer::row(std::span<const Cell> row) {
 
 void Printer::done(std::string_view tag) {
   if (table_) print(table_->end());
-  // Programs that read rows have no use for "CREATE VIEW".
+  // Machine-readable formats omit command tags like "CREATE VIEW".
   else if (columns_.empty() && is_human_readable())
     print(fmt::format("{}\n", command::printable(tag)));
   table_.reset();
@@ -130,7 +130,7 @@ void Printer::message(const ServerMessage& message) {
   const std::string text = format_message(message, sql_);
   if (message.severity == "WARNING") return command::report_warning(text);
   if (!message.is_error()) return command::report_hint(text);
-  // Rows that were shown before it are not all.
+  // Any rows printed before the error are incomplete, so omit the row count.
   table_.reset();
   columns_.clear();
   has_failed_ = true;

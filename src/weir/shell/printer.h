@@ -1,4 +1,4 @@
-// Answers on standard output, in the form that was asked for; errors and warnings on standard error.
+// Prints results to standard output in the selected format, and errors and warnings to standard error.
 #pragma once
 
 #include <optional>
@@ -13,15 +13,15 @@ namespace weir::shell {
 
 enum class Format : uint8_t {
   kTable,
-  kExpanded,  // one column a line
-  kTabs,      // values with tabs between them, as COPY writes them
-  kCsv,       // with a line of names
-  kJson,      // one object a line
+  kExpanded,  // one column per line
+  kTabs,      // tab-separated, like COPY's text format
+  kCsv,       // with a header line
+  kJson,      // one object per line
 };
 std::optional<Format> format_named(std::string_view name);
 inline constexpr const char* kFormatNames[] = {"table", "expanded", "tabs", "csv", "json"};
 
-// A row in one of the last three forms, with its line end.
+// Formats a row as kTabs, kCsv or kJson, including the newline.
 std::string row_text(Format format, std::span<const Column> columns, std::span<const Cell> row);
 std::string heading_text(Format format, std::span<const Column> columns);
 
@@ -29,9 +29,9 @@ class Printer final : public ResultHandler {
  public:
   explicit Printer(Format format) : format_(format) {}
 
-  // Before each question: what is asked, for the places of errors.
+  // Call before each query. `sql` is used to show error positions.
   void begin(std::string_view sql);
-  // Whether there was an error since.
+  // Returns whether an error was reported since begin().
   bool has_failed() const { return has_failed_; }
   void set_format(Format format) { format_ = format; }
   Format format() const { return format_; }

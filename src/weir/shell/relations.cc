@@ -12,7 +12,7 @@ namespace {
 
 using Rows = std::vector<std::vector<std::string>>;
 
-// While a word is completed the terminal sends no Ctrl-C.
+// Ctrl-C does not raise a signal during completion, so these queries need a timeout.
 constexpr Duration kCatalogTimeout = 5s;
 
 Result<Rows> fetch_rows(Client& client, std::string sql) {
@@ -49,7 +49,7 @@ Result<std::vector<Relation>> relations_of_schema(Client& client) {
   return relations;
 }
 
-// A Weir without an information_schema.
+// The fallback for a Weir version without information_schema.
 Result<std::vector<Relation>> relations_by_show(Client& client) {
   constexpr std::pair<std::string_view, std::string_view> kKinds[] = {
       {"SOURCES", "source"}, {"MATERIALIZED VIEWS", "materialized view"}, {"VIEWS", "view"}, {"ALERTS", "alert"}};
@@ -57,7 +57,7 @@ Result<std::vector<Relation>> relations_by_show(Client& client) {
   for (const auto& [many, one] : kKinds) {
     WEIR_TRY(const Rows names, fetch_rows(client, fmt::format("SHOW {}", many)));
     for (const std::vector<std::string>& row : names) {
-      // SHOW VIEWS names both kinds.
+      // SHOW VIEWS also lists materialized views.
       if (std::ranges::find(relations, row[0], &Relation::name) != relations.end()) continue;
       Relation relation{.schema = "", .name = row[0], .kind = std::string(one), .columns = {}};
       if (one != "alert") relation.columns = fetch_columns(client, sql_name(row[0])).value_or(std::vector<ColumnName>());

@@ -1,4 +1,4 @@
-// The relations of a server and their columns, as completion and \d want them.
+// Fetches a server's relations and columns, for completion and \d.
 #pragma once
 
 #include <string>
@@ -14,13 +14,13 @@ struct ColumnName {
 };
 
 struct Relation {
-  std::string schema;  // empty for what needs none
+  std::string schema;  // empty for the public schema
   std::string name;
   std::string kind;  // "view"
   std::vector<ColumnName> columns;
 };
 
-// An answer as texts; NULL is empty.
+// Collects a result as strings. NULL becomes "".
 class RowCollector final : public ResultHandler {
  public:
   void columns(std::vector<Column> /*columns*/) override {}
@@ -29,17 +29,17 @@ class RowCollector final : public ResultHandler {
   void message(const ServerMessage& message) override;
 
   std::vector<std::vector<std::string>> rows;
-  std::string error;  // of the server, as a sentence
+  std::string error;  // the server's formatted error
 };
 
-// What there is, by its names. Errors: kInvalidRequest (the server's sentence), and those of Client::ask.
+// Returns all relations. Errors: kInvalidRequest with the server's message; those of Client::execute.
 Result<std::vector<Relation>> fetch_relations(Client& client);
-// The columns of one, which is written as in SQL.
+// Returns the columns of the relation `name`, given in SQL syntax.
 Result<std::vector<ColumnName>> fetch_columns(Client& client, const std::string& name);
 
-// As it must be written in SQL: in quotes where it would be another name without them.
+// Quotes an identifier if necessary.
 std::string sql_name(std::string_view name);
-// The same with its schema: topics.shop.events, where dots need no quotes; topics."my-topic".
+// Returns the name with its schema. Dots in topic names need no quotes: topics.shop.events, but topics."my-topic".
 std::string qualified_name(const Relation& relation);
 
 }  // namespace weir::shell

@@ -17,9 +17,9 @@ constexpr int32_t kBooleanType = 16;
 constexpr int32_t kNumberTypes[] = {20, 21, 23, 26, 700, 701, 790, 1700};
 constexpr int32_t kJsonTypes[] = {114, 3802};
 
-constexpr size_t kBeforePlaceMax = 80;  // of a long line, this much is shown before the place
+constexpr size_t kBeforePlaceMax = 80;  // bytes of a long line shown before the error position
 
-// "line 2: SELECT usr_id", and a caret below the character at `position`.
+// Returns a line like "line 2: SELECT usr_id", and a caret under the character at `position`.
 std::string place_of(std::string_view sql, size_t position) {
   size_t at = 0;
   for (size_t left = position - 1; left > 0 && at < sql.size(); --left) at += first_character(sql.substr(at)).bytes;
@@ -50,7 +50,7 @@ ColumnKind kind_of(const Column& column) {
 
 std::string format_message(const ServerMessage& message, std::string_view sql) {
   std::string text = escape_controls(message.text);
-  // Those of warnings and notices say nothing more.
+  // The SQLSTATE of a warning or notice adds nothing.
   if (message.is_error() && !message.code.empty()) text += fmt::format(" ({})", escape_controls(message.code));
   if (message.position > 0) text += "\n" + place_of(sql, message.position);
   if (!message.detail.empty()) text += "\n" + escape_controls(message.detail);

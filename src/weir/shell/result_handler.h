@@ -1,4 +1,4 @@
-// What a server answers to SQL, as it comes: connection.h calls, what prints listens.
+// The callback interface for query results. Connection calls it as each message arrives.
 #pragma once
 
 #include <cstdint>
@@ -12,14 +12,14 @@ namespace weir::shell {
 
 struct Column {
   std::string name;
-  int32_t type = 0;  // PostgreSQL's number
+  int32_t type = 0;  // PostgreSQL type OID
 };
 
-// How a column is shown. The numbers are those of PostgreSQL's pg_type.
+// Determines how a column is displayed.
 enum class ColumnKind : uint8_t { kText, kNumber, kBoolean, kJson };
 ColumnKind kind_of(const Column& column);
 
-// As text; none for NULL.
+// A value in text format; nullopt for NULL.
 using Cell = std::optional<std::string_view>;
 
 // An error, a warning or a notice.
@@ -29,17 +29,17 @@ struct ServerMessage {
   std::string text;
   std::string detail;
   std::string hint;
-  size_t position = 0;  // of the wrong place in the text that was sent: characters from 1; 0: not told
+  size_t position = 0;  // 1-based character position of the error in the query; 0 if unknown
   bool is_error() const { return severity == "ERROR" || severity == "FATAL" || severity == "PANIC"; }
 };
 
-// `message` for a person: what is wrong, and where in `sql`, which was sent.
+// Formats `message` for display, with the error's position in `sql`.
 std::string format_message(const ServerMessage& message, std::string_view sql);
 
 class ResultHandler {
  public:
   virtual ~ResultHandler() = default;
-  // Rows follow, and then done().
+  // Starts a result set. Calls of row() and then done() follow.
   virtual void columns(std::vector<Column> columns) = 0;
   virtual void row(std::span<const Cell> row) = 0;
   virtual void done(std::string_view tag) = 0;

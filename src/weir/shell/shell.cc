@@ -14,8 +14,8 @@ namespace weir::shell {
 
 namespace {
 
-// Lines before a statement are sent as empty ones, so that the server counts the lines of the file. Behind so many, a file is
-// made by a program, and would be sent many times over.
+// A statement is prefixed with one newline per preceding line, so that the server reports the file's line numbers. Beyond this
+// limit the padding would be too expensive.
 constexpr size_t kLinesSentMax = 10'000;
 
 }  // namespace
@@ -41,10 +41,10 @@ Shell::Outcome Shell::run_script(std::string text, const std::string& name) {
   // The last statement needs no semicolon.
   Input input{.text = std::move(text) + "\n;\n", .name = name, .is_script = true};
   Outcome outcome = run_complete(input);
-  // A quote that is still open is for the server to complain about.
+  // Let the server report an unterminated quote.
   if (outcome == Outcome::kDone && input.scan.has_words()) outcome = run_up_to(input, input.text.size());
   --script_depth_;
-  // \q ends the file that it stands in.
+  // \q ends only the current file.
   const bool is_inside = script_depth_ > 0 || is_at_terminal_;
   return is_inside && outcome == Outcome::kQuit ? Outcome::kDone : outcome;
 }
@@ -76,7 +76,7 @@ Shell::Outcome Shell::run_complete(Input& input) {
   }
 }
 
-// At its semicolon.
+// Called at a statement's semicolon.
 Shell::Outcome Shell::end_statement(Input& input) {
   const size_t end = input.begin + input.scan.at();
   const std::string_view statement = std::string_view(input.text).substr(input.begin, end - input.begin);
@@ -126,7 +126,7 @@ Shell::Outcome Shell::run_statement(const std::string& sql) {
   const int64_t begun_ns = command::monotonic_ns();
   printer_.begin(sql);
   const Result<void> executed = client_.execute(sql, is_read_only, printer_);
-  // Whoever read it has seen enough, or the disk is full: run_command_line says which.
+  // The pipe is closed or the disk is full; run_command_line reports the latter.
   if (!command::flush_output()) return Outcome::kQuit;
   if (!executed && executed.error().code() == ErrorCode::kCancelled) {
     if (!printer_.has_failed()) command::report_hint("query canceled");

@@ -1,4 +1,4 @@
-// Statements and backslash commands, one after the other: from a person at a terminal, from a file, from the command line.
+// Runs SQL statements and backslash commands from a terminal, a file or the command line.
 #pragma once
 
 #include <optional>
@@ -17,44 +17,44 @@ namespace weir::shell {
 class Shell {
  public:
   static constexpr size_t kScriptBytesMax = 64 << 20;
-  static constexpr size_t kScriptDepthMax = 16;  // files that run files
+  static constexpr size_t kScriptDepthMax = 16;  // nesting depth of \i
 
-  // What came of a piece of input. All but kDone end a script.
+  // The result of running some input. Anything but kDone stops a script.
   enum class Outcome : uint8_t { kDone, kFailed, kInterrupted, kQuit };
 
   Shell(Client& client, Format format) : client_(client), printer_(format) {}
 
-  // `name` is the file's, for errors; empty for text of the command line. CREATE and DROP that follow each other are sent
-  // together: all of them are done, or none.
+  // `name` is the file name for error messages, or empty for command-line text. Consecutive CREATE and DROP statements are sent
+  // together and applied atomically.
   Outcome run_script(std::string text, const std::string& name);
   Outcome run_file(const std::string& path);
-  // Until the person leaves. Without a file the history ends with it.
+  // Runs until the user quits. If `history_file` is empty, the history is not saved.
   void run_terminal(std::string history_file);
 
  private:
-  // Text that is run as far as it is complete. Offsets are of `text`, and pending <= begin.
+  // Buffered input; complete statements are run as they are found. Offsets refer to `text`, and pending <= begin.
   struct Input {
     std::string text;
     std::string name;
     bool is_script = false;
-    size_t pending = 0;       // where the statements begin that wait for more of their kind
-    size_t pending_line = 1;  // of the file
-    size_t begin = 0;         // of the statement that is being read
-    StatementScan scan = {};  // of the text from there on
+    size_t pending = 0;       // start of the deferred CREATE and DROP statements
+    size_t pending_line = 1;  // line number of `pending`
+    size_t begin = 0;         // start of the current statement
+    StatementScan scan = {};  // scans the text from `begin`
   };
 
   Outcome run_complete(Input& input);
   Outcome end_statement(Input& input);
-  // The text from `pending` up to `end`, which is done with then.
+  // Runs and consumes the text from `pending` to `end`.
   Outcome run_up_to(Input& input, size_t end);
   static void forget_up_to(Input& input, size_t end);
   Outcome run_statement(const std::string& sql);
 
-  // commands.h
+  // Backslash commands (commands.h).
   Outcome run_command(Input& input, const std::string& name, const std::string& argument);
   Outcome list_relations(std::string_view command);
   Outcome list_columns(const std::string& name);
-  // An error of ours, beside those of the server.
+  // Reports a client-side error.
   Outcome report_error(std::string_view message) const;
 
   Completions complete(const Input& input, std::string_view before, std::string_view after);
@@ -64,7 +64,7 @@ class Shell {
   bool is_timed_ = false;
   bool is_at_terminal_ = false;
   size_t script_depth_ = 0;
-  std::optional<std::vector<Relation>> relations_;  // as completion found them, until the next statement
+  std::optional<std::vector<Relation>> relations_;  // cached for completion until the next statement
 };
 
 }  // namespace weir::shell

@@ -1,4 +1,4 @@
-// What the backslash commands do.
+// The backslash commands.
 #include <algorithm>
 #include <cstdio>
 
@@ -11,7 +11,7 @@
 namespace weir::shell {
 
 Shell::Outcome Shell::run_command(Input& input, const std::string& name, const std::string& argument) {
-  const size_t end = input.begin + input.scan.at();  // of the statement before it
+  const size_t end = input.begin + input.scan.at();  // end of the preceding statement
   if (name == "\\q") return Outcome::kQuit;
   if (name == "\\r") {
     forget_up_to(input, end);
@@ -26,7 +26,8 @@ Shell::Outcome Shell::run_command(Input& input, const std::string& name, const s
     return outcome;
   }
   if (name == "\\x") {
-    if (printer_.format() != Format::kExpanded && printer_.format() != Format::kTable) return Outcome::kDone;  // for programs
+    if (printer_.format() != Format::kExpanded && printer_.format() != Format::kTable)
+      return Outcome::kDone;  // machine-readable formats
     const bool is_expanded = argument.empty() ? printer_.format() != Format::kExpanded : argument == "on";
     printer_.set_format(is_expanded ? Format::kExpanded : Format::kTable);
     if (is_at_terminal_) command::report_hint(is_expanded ? "Expanded display is on." : "Expanded display is off.");

@@ -1,4 +1,4 @@
-// weir sql: statements from a person, a file or the command line, and their answers.
+// weir sql.
 #include <unistd.h>
 
 #include <fmt/format.h>
@@ -77,7 +77,8 @@ int reject_argument(const std::string& word) {
   return kUsage;
 }
 
-// The SQL door of the node whose broker the client's properties name, unless another one was typed.
+// Returns the address from --server, or else the SQL port on the first broker's host in `config`, with the credentials in
+// `config`.
 Result<ServerAddress> address_in(Client& client, const SqlArgs& args, const std::string& config) {
   auto security = command::read_client_security(config);
   if (!security) return fail(args.config.empty() ? security.error() : security.error().within("--command-config"));
@@ -97,7 +98,8 @@ Result<ServerAddress> address_in(Client& client, const SqlArgs& args, const std:
   return address;
 }
 
-// Who asks: what was typed; else the login that was kept, where neither another server nor a node of ours is meant.
+// Returns the client.properties file to use: --command-config, or else the saved login unless another server or a local node is
+// the target.
 Result<std::string> config_for(const SqlArgs& args) {
   if (!args.config.empty()) return args.config;
   if (args.server) {

@@ -28,7 +28,7 @@ StatementScan::Stop StatementScan::advance(std::string_view text) {
   return Stop::kText;
 }
 
-// Outside of quotes and comments.
+// Scans outside quotes and comments.
 void StatementScan::step(std::string_view text) {
   const char c = text[at_];
   const std::string_view rest = text.substr(at_);
@@ -51,14 +51,14 @@ void StatementScan::step(std::string_view text) {
   }
   if (c == '\'' || c == '"') {
     open_ = c;
-    // E begins a text with escapes, unless it is the end of a name.
+    // E starts an escape string, unless it ends an identifier.
     const bool is_behind_e = at_ > 0 && (text[at_ - 1] == 'e' || text[at_ - 1] == 'E');
     has_escapes_ = c == '\'' && is_behind_e && (at_ == 1 || !is_of_name(text[at_ - 2]));
   }
   ++at_;
 }
 
-// Bytes of the $$ or $tag$ here; 0 when there is none: $1 is a parameter.
+// Returns the length of the $$ or $tag$ at the current position, or 0 otherwise, as for the parameter $1.
 size_t StatementScan::dollar_tag(std::string_view text) const {
   if (text[at_] != '$' || (at_ > 0 && is_of_name(text[at_ - 1]))) return 0;
   size_t end = at_ + 1;
@@ -83,7 +83,7 @@ void StatementScan::step_open(std::string_view text) {
   } else if (has_escapes_ && open_ == '\'' && rest[0] == '\\') {
     at_ += std::min<size_t>(2, rest.size());
   } else if (rest.size() > 1 && rest[0] == open_ && rest[1] == open_) {
-    at_ += 2;  // two quotes are one that stays
+    at_ += 2;  // a doubled quote is an escaped quote
   } else {
     if (rest[0] == open_) open_ = '-';
     ++at_;

@@ -1,5 +1,5 @@
-// Where a statement ends in text that is still being typed: at a semicolon outside of quotes and comments. A backslash outside of
-// them begins a command of the client, which goes to the end of its line. PostgreSQL's rules for quotes, $tag$ among them. Pure.
+// Finds the end of a statement in incrementally supplied text: a semicolon outside quotes and comments. A backslash outside them
+// starts a client command that extends to the end of the line. Quoting follows PostgreSQL, including $tag$. Pure.
 #pragma once
 
 #include <cstddef>
@@ -13,18 +13,18 @@ namespace weir::shell {
 class StatementScan {
  public:
   enum class Stop : uint8_t {
-    kText,       // all was read, and the statement goes on
-    kSemicolon,  // at it
-    kBackslash,  // at it
+    kText,       // the end of the text; the statement continues
+    kSemicolon,  // at() is its position
+    kBackslash,  // at() is its position
   };
 
-  // Goes on where it stopped. `text` begins as the one of the last call did, and may have grown by whole lines.
+  // Resumes scanning. `text` is the text of the previous call, possibly extended by whole lines.
   Stop advance(std::string_view text);
   size_t at() const { return at_; }
 
-  // What is open: ' " $ or * (a comment); '-' when nothing is.
+  // Returns the open quote (', " or $), '*' in a comment, or '-' if nothing is open.
   char open() const { return open_; }
-  // Whether there was anything but blanks and comments, and where that began.
+  // Whether the text contains more than whitespace and comments, and where that content begins.
   bool has_words() const { return begin_ != std::string_view::npos; }
   size_t begin() const { return begin_; }
 
@@ -36,12 +36,12 @@ class StatementScan {
   size_t at_ = 0;
   size_t begin_ = std::string_view::npos;
   char open_ = '-';
-  bool has_escapes_ = false;  // E'...': a backslash takes the next character
-  size_t comments_ = 0;       // one within another
+  bool has_escapes_ = false;  // in E'...', a backslash escapes the next character
+  size_t comments_ = 0;       // nesting depth
   std::string tag_;           // "$tag$"
 };
 
-// The first word of a statement, in small letters.
+// Returns the first word of a statement, in lowercase.
 std::string first_word(std::string_view statement);
 bool is_one_of(std::string_view word, std::initializer_list<std::string_view> words);
 

@@ -10,7 +10,7 @@ namespace {
 
 using Stop = StatementScan::Stop;
 
-// The statements of a text that comes line by line, as somebody types it; the last one is what is left open.
+// Feeds `text` line by line and returns its statements. The last element is the unterminated remainder.
 std::vector<std::string> cut(const std::string& text) {
   std::vector<std::string> statements;
   std::string typed;
@@ -37,8 +37,8 @@ TEST(StatementScan, cr_ends_a_comment) {
   EXPECT_FALSE(ends_line_at("a\r\nb", 1));
 }
 
-// Property: a semicolon ends a statement only outside of quotes and comments, by PostgreSQL's rules; fails when one kind of quote
-// is not known, or ends too early.
+// Property: a semicolon ends a statement only outside quotes and comments, by PostgreSQL's rules. Fails if a quoting style is
+// unsupported or ends too early.
 TEST(StatementScan, semicolons_in_quotes_are_text) {
   for (const std::string statement : {
            "SELECT 'a;b', 'it''s; here'",
@@ -55,15 +55,15 @@ TEST(StatementScan, semicolons_in_quotes_are_text) {
   }
 }
 
-// Property: what looks like a quote and is none opens nothing; fails when $1 or a name with a dollar is taken for a tag, or the e
-// of a name for that of E'...'.
-TEST(StatementScan, what_opens_nothing) {
+// Property: text that only resembles a quote opens nothing. Fails if $1 or an identifier with a dollar sign is taken for a tag,
+// or a trailing e for E'...'.
+TEST(StatementScan, quote_lookalikes_open_nothing) {
   for (const std::string statement : {"SELECT $1, a$b$c", "SELECT 5 - -3 / 2 * 1", "SELECT date'2026-01-01\\'"})
     EXPECT_THAT(cut(statement + ";"), testing::ElementsAre(statement, "")) << statement;
 }
 
-// Property: the prompt can say what is open, and whether anything was typed yet.
-TEST(StatementScan, says_what_is_open) {
+// Property: the scanner reports the open quote and whether a statement has begun, for the prompt.
+TEST(StatementScan, reports_the_open_quote) {
   const std::pair<std::string, char> cases[] = {{"SELECT 1\n", '-'},     {"SELECT 'a\n", '\''},  {"SELECT \"a\n", '"'},
                                                 {"SELECT $a$ x\n", '$'}, {"/* /* x */ \n", '*'}, {"-- 'x\n", '-'}};
   for (const auto& [text, open] : cases) {
@@ -74,14 +74,14 @@ TEST(StatementScan, says_what_is_open) {
   }
 }
 
-// Property: a backslash outside of quotes is a command's, within them it is text.
+// Property: a backslash starts a command only outside quotes.
 TEST(StatementScan, backslashes) {
   StatementScan scan;
   EXPECT_EQ(scan.advance("SELECT '\\d'\n\\x\n"), Stop::kBackslash);
   EXPECT_EQ(scan.at(), 12u);
 }
 
-// Property: the first word is found behind comments, whatever its letters.
+// Property: the first word is found after comments, in any case.
 TEST(StatementScan, first_word) {
   EXPECT_EQ(first_word("-- a view\n/* or; two */ Create VIEW v"), "create");
   EXPECT_EQ(first_word("(SELECT 1)"), "");

@@ -13,7 +13,7 @@ namespace {
 using command::columns_of;
 using command::cut_columns;
 
-constexpr size_t kCutMin = 8;  // columns that a text keeps
+constexpr size_t kCutMin = 8;  // minimum width of a truncated column
 constexpr std::string_view kNull = "NULL";
 
 std::string blanks(size_t count) { return std::string(count, ' '); }
@@ -53,7 +53,7 @@ std::string TableText::end() {
   return text + fmt::format("({} row{})\n", rows_, rows_ == 1 ? "" : "s");
 }
 
-// The heading, and the rows that were measured.
+// Returns the header and the measured rows.
 std::string TableText::begin() {
   has_begun_ = true;
   choose_widths();
@@ -65,7 +65,7 @@ std::string TableText::begin() {
   }
   size_t number = rows_ - measured_.size();
   for (const std::vector<DisplayCell>& row : measured_) {
-    rows_ = ++number;  // which a record shows
+    rows_ = ++number;  // expanded display shows the row number
     text += text_of(row);
   }
   measured_.clear();
@@ -112,7 +112,7 @@ std::string TableText::line_of(const std::vector<DisplayCell>& row, bool is_head
   std::string line;
   for (size_t i = 0; i < row.size(); ++i) {
     const DisplayCell& cell = row[i];
-    // A number that is longer than those that were measured stays whole.
+    // A number wider than its column is not truncated.
     const bool is_cut = may_cut && cell.columns > widths_[i] && (is_heading || !is_number_[i]);
     const std::string text = cell.is_null ? null_text() : is_cut ? cut_columns(cell.text, widths_[i]) : cell.text;
     const size_t taken = is_cut ? columns_of(text) : cell.columns;

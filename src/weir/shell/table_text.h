@@ -1,7 +1,7 @@
-// Rows of an answer as a table that fits the terminal: columns as wide as their values, the widest of text cut when there is no
-// room, and one column a line where even that is too narrow. Numbers are never cut, nor is the only column of a table. Pure.
+// Formats result rows as a table that fits the terminal. If the table is too wide, the widest text columns are truncated; if that
+// is not enough, it switches to expanded display. Numbers and single-column results are never truncated. Pure.
 //
-// Widths are told from the first rows, so that a result of any length takes little memory and begins to show at once.
+// Column widths are taken from the first rows, so a result of any length uses little memory and starts printing immediately.
 #pragma once
 
 #include <string>
@@ -12,7 +12,7 @@
 namespace weir::shell {
 
 struct TableStyle {
-  size_t width = 0;  // of the terminal; 0: nothing is cut
+  size_t width = 0;  // terminal width; 0: no truncation
   bool is_expanded = false;
   bool has_colour = false;
 };
@@ -24,9 +24,9 @@ class TableText {
 
   TableText(std::vector<Column> columns, TableStyle style);
 
-  // What can be shown from here on; empty while rows are measured.
+  // Returns the text that is ready to print; empty while the first rows are being measured.
   std::string add(std::span<const Cell> row);
-  // What is left, and how many rows there were.
+  // Returns the remaining text and the row count.
   std::string end();
 
  private:

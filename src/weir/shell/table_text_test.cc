@@ -18,9 +18,9 @@ std::string table(const std::vector<Column>& columns, const std::vector<std::vec
   return out + text.end();
 }
 
-// Property: columns are as wide as their values, numbers stand to the right, NULL is no empty text, and a control character
-// cannot drive the terminal.
-TEST(TableText, as_wide_as_the_values) {
+// Property: columns fit their values, numbers are right-aligned, NULL differs from the empty string, and control characters are
+// escaped.
+TEST(TableText, columns_fit_their_values) {
   EXPECT_EQ(table({{"name", kText}, {"n", kBigint}}, {{"a\x1b[2J", "7"}, {"", "1234"}, {std::nullopt, std::nullopt}}),
             " name     |    n\n"
             "----------+------\n"
@@ -30,7 +30,7 @@ TEST(TableText, as_wide_as_the_values) {
             "(3 rows)\n");
 }
 
-// Property: wide characters take two columns; fails when bytes or characters are counted.
+// Property: wide characters take two columns. Fails if bytes or code points are counted.
 TEST(TableText, wide_characters) {
   EXPECT_EQ(table({{"a", kText}, {"b", kText}}, {{"日本", "x"}, {"zażółć", "y"}}),
             " a      | b\n"
@@ -40,7 +40,7 @@ TEST(TableText, wide_characters) {
             "(2 rows)\n");
 }
 
-// Property: no line is wider than the terminal; the widest text gives way, numbers and short columns stay whole.
+// Property: no line is wider than the terminal. The widest text is truncated; numbers and short columns are not.
 TEST(TableText, fits_the_terminal) {
   const std::string text = table({{"id", kBigint}, {"short", kText}, {"long", kText}},
                                  {{"1234567890123", "abc", std::string(300, 'x')}}, {.width = 50});
@@ -50,8 +50,8 @@ TEST(TableText, fits_the_terminal) {
     EXPECT_LE(command::columns_of(text.substr(begin, end - begin)), 50u) << text;
 }
 
-// Property: where not even short texts have room, each column gets a line, with its whole value.
-TEST(TableText, one_column_a_line_when_too_narrow) {
+// Property: if even truncated columns do not fit, each value is printed in full on its own line.
+TEST(TableText, expands_when_too_narrow) {
   const std::string value(30, 'v');
   EXPECT_EQ(table({{"first", kText}, {"second", kText}, {"third", kText}}, {{value, value, std::nullopt}}, {.width = 25}),
             fmt::format("-[ RECORD 1 ]--\n"
@@ -62,14 +62,14 @@ TEST(TableText, one_column_a_line_when_too_narrow) {
                         value));
 }
 
-// Property: the only column is never cut: a plan or a statement is read to its end.
-TEST(TableText, the_only_column_is_whole) {
+// Property: a single column, such as a query plan, is never truncated.
+TEST(TableText, single_column_is_not_truncated) {
   EXPECT_NE(table({{"QUERY PLAN", kText}}, {{std::string(300, 'x')}}, {.width = 40}).find(std::string(300, 'x')),
             std::string::npos);
 }
 
-// Property: a long result begins to show before its end, and counts all of its rows.
-TEST(TableText, long_results_are_not_held) {
+// Property: a long result starts printing before it ends, and all its rows are counted.
+TEST(TableText, streams_long_results) {
   TableText text({{"n", kBigint}}, {});
   size_t shown = 0;
   for (size_t i = 1; i <= 3 * TableText::kRowsMeasured; ++i) {

@@ -1,4 +1,4 @@
-// The shell with a person at it.
+// The interactive loop of the shell.
 #include <algorithm>
 #include <cstdio>
 
@@ -12,7 +12,7 @@
 namespace weir::shell {
 namespace {
 
-// "Weir 0.1.0" of "15.4 (Weir 0.1.0)"; of others "PostgreSQL 15.4".
+// Returns "Weir 0.1.0" for the version "15.4 (Weir 0.1.0)", and "PostgreSQL 15.4" for other servers.
 std::string product_of(const Connection& connection) {
   const std::string version = connection.parameter("server_version");
   const size_t open = version.find("(Weir");
@@ -36,9 +36,9 @@ void Shell::run_terminal(std::string history_file) {
                     [&](std::string_view before, std::string_view after) { return complete(input, before, after); });
   command::report_hint(fmt::format("{} at {}; type \\? for help, \\q to quit", product_of(client_.connection()),
                                    client_.connection().server().text()));
-  std::string typed;  // since the last statement was complete
+  std::string typed;  // input since the last complete statement
   for (Outcome outcome = Outcome::kDone; outcome != Outcome::kQuit;) {
-    (void)Client::take_interrupt();  // one that came too late for what it was to end
+    (void)Client::take_interrupt();  // discard a Ctrl-C that arrived after its query finished
     const bool is_new = !input.scan.has_words() && input.scan.open() == '-';
     const LineEditor::Line line = editor.read(is_new ? "weir=> " : fmt::format("weir{}> ", input.scan.open()));
     if (line.end == LineEditor::End::kEnd) return;

@@ -1,4 +1,4 @@
-// weir acl: what holds the commands about access rules.
+// weir acl: the parent of the ACL commands.
 #include "weir/command/command.h"
 
 namespace weir::cli {

@@ -19,7 +19,7 @@ namespace {
 
 constexpr std::string_view kUserKind = "User:";
 
-// "orders.*" is every name that begins with "orders."; "*" alone is a name of its own, which means all.
+// "orders.*" is a prefixed pattern. "*" alone is Kafka's literal wildcard.
 void set_name(AclBinding& rule, std::string_view name) {
   const bool is_prefix = name.size() > 1 && name.ends_with('*');
   rule.resource = is_prefix ? name.substr(0, name.size() - 1) : name;

@@ -1,4 +1,4 @@
-// Access rules as people say them: alice read topic 'orders.*'.
+// Parses and formats ACLs in their command-line form: alice read topic 'orders.*'.
 #pragma once
 
 #include <string>
@@ -10,7 +10,7 @@
 
 namespace weir::cli {
 
-// The words of a command about rules, in their order.
+// The arguments of an ACL command.
 struct RuleArgs {
   std::string user;
   std::string operations;
@@ -19,25 +19,25 @@ struct RuleArgs {
   std::string host;
 
   void declare(command::OptionList& options);
-  // One rule for each operation. Errors: kInvalidArgument, a sentence.
+  // Returns one ACL per operation. Errors: kInvalidArgument.
   Result<std::vector<client::AclBinding>> rules(security::Permission permission) const;
 };
 
-// "alice" as "User:alice"; what has a kind of its own stays.
+// Converts "alice" to "User:alice". A name that has a principal type is unchanged.
 std::string principal_named(const std::string& user);
-// The other way, for people.
+// The inverse of principal_named, for display.
 std::string user_of(const std::string& principal);
 
-// "allow", "alice", "Read", "topic orders.*", "from 10.0.0.1".
+// The display fields of an ACL: "allow", "alice", "Read", "topic orders.*", "10.0.0.1" (empty for any host).
 struct RuleFields {
   std::string permission, user, operation, resource, host;
 };
 RuleFields fields_of(const client::AclBinding& rule);
-// As one line that can be typed behind `weir acl`.
+// Formats an ACL as the arguments of `weir acl`.
 std::string text_of(const client::AclBinding& rule);
 std::string json_of(const client::AclBinding& rule);
 
-// What one needs who reads topics, and the groups named after the user; who writes to topics.
+// Return the ACLs that let `user` read `topics` in `groups`, and write to `topics`.
 std::vector<client::AclBinding> rules_to_read(const std::string& user, const std::vector<std::string>& topics,
                                               const std::vector<std::string>& groups);
 std::vector<client::AclBinding> rules_to_write(const std::string& user, const std::vector<std::string>& topics);

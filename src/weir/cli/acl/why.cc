@@ -55,7 +55,7 @@ bool applies_to(const AclBinding& rule, const AclBinding& request) {
   return is_for && (rule.host == security::kWildcard || rule.host == request.host);
 }
 
-// Whether `rule` alone says something about the operation that is asked about.
+// Returns whether `rule` on its own allows or denies the requested operation.
 bool decides(const AclBinding& rule, const AclBinding& request) {
   security::Permissions rights;
   const uint32_t bit = 1U << static_cast<unsigned>(rule.operation);
@@ -69,7 +69,7 @@ bool decides(const AclBinding& rule, const AclBinding& request) {
   return !rights.may(operation);
 }
 
-// The options of the cluster that stand above all rules, where it tells them.
+// Applies the broker options that take precedence over ACLs, if they can be read.
 Task<std::optional<Verdict>> verdict_without_rules(ClientContext& context, const std::string& principal, bool has_rules) {
   const std::vector<client::ConfigEntry> options = co_await command::broker_options(context);
   for (const client::ConfigEntry& option : options) {
@@ -114,7 +114,7 @@ Task<Result<void>> explain_access(ClientContext& context, AclWhyArgs args) {
   WEIR_CO_TRY(Verdict verdict, co_await find_verdict(context, request));
   const bool makes_topic = request.resource_type == static_cast<int8_t>(security::ResourceType::kTopic) &&
                            request.operation == static_cast<int8_t>(Operation::kCreate);
-  if (!verdict.is_allowed && makes_topic) {  // who may create on the cluster may make any topic
+  if (!verdict.is_allowed && makes_topic) {  // Create on the cluster allows creating any topic
     AclBinding on_cluster = request;
     on_cluster.resource_type = static_cast<int8_t>(security::ResourceType::kCluster);
     on_cluster.resource = security::kClusterName;

@@ -9,7 +9,7 @@ using runtime::Task;
 namespace {
 
 constexpr PartitionIndex kOnly{0};
-constexpr Duration kLook = 500ms;  // a poll that finds nothing tells all the same where the log stands
+constexpr Duration kPollTimeout = 500ms;  // an empty poll still updates the position
 
 }  // namespace
 
@@ -31,7 +31,7 @@ Task<Result<void>> read_audit(command::ClientContext* context, client::Start sta
   while (!context->stop.stop_requested()) {
     const std::optional<Offset> at = consumer.position(topic, kOnly);
     if (!follows && (end == Offset(0) || (at && *at >= end))) break;
-    auto batch = co_await consumer.poll({Deadline::at(context->env.executor.now() + kLook), context->stop});
+    auto batch = co_await consumer.poll({Deadline::at(context->env.executor.now() + kPollTimeout), context->stop});
     if (!batch) {
       if (!context->stop.stop_requested()) outcome = fail(batch.error());
       break;

@@ -9,8 +9,8 @@
 
 namespace weir::cli {
 
-// Gives each record's value to `take`, from `start` to what is the end at the call, or on and on until Ctrl-C with `follows`.
-// Errors: kUnknownTopicOrPartition, with a sentence, while nothing was ever written; those of the cluster.
+// Calls `take` with each record's value, from `start` to the end offset at the time of the call, or until Ctrl-C if `follows` is
+// set. Errors: kUnknownTopicOrPartition if the audit topic does not exist yet; those of client::Cluster.
 runtime::Task<Result<void>> read_audit(command::ClientContext* context, client::Start start, bool follows,
                                        std::function<void(Offset, std::string_view)> take);
 

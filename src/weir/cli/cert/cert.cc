@@ -1,4 +1,4 @@
-// weir cert: what holds the commands about certificates.
+// weir cert: the parent of the certificate commands.
 #include "weir/command/command.h"
 
 namespace weir::cli {

@@ -55,7 +55,7 @@ struct CertImportArgs {
   std::string data_dir;
 };
 
-// A node that runs as another user must be able to read what root wrote.
+// Makes a file written by root readable by a node that runs as another user.
 void chown_to_node(const std::string& file, const std::string& state_dir) {
   struct stat dir{};
   if (::geteuid() != 0 || ::stat(state_dir.c_str(), &dir) != 0) return;
@@ -63,7 +63,7 @@ void chown_to_node(const std::string& file, const std::string& state_dir) {
     command::report_warning(fmt::format("cannot change the owner of {}; it remains owned by root", file));
 }
 
-// What is wrong with a file is told in the words of server.properties.
+// Replaces the server.properties names in a TLS error with this command's flags.
 std::string with_flag_names(std::string sentence) {
   constexpr std::pair<std::string_view, std::string_view> kWords[] = {{"ssl.keystore.password", "--password-file"},
                                                                       {"ssl.key.password", "--password-file"},
@@ -76,7 +76,7 @@ std::string with_flag_names(std::string sentence) {
   return sentence;
 }
 
-// The name by which clients reach the node: the first in the certificate that it makes itself.
+// Returns the host name that clients use: the first name in the node's generated certificate.
 Task<Result<std::string>> host_of_node(runtime::Environment env, std::string state_dir) {
   const std::string file = state_dir + "/server.pem";
   WEIR_CO_TRY(const Bytes content, co_await runtime::read_file(env.disk, file, kServerFileMax));
@@ -98,7 +98,7 @@ Task<Result<std::string>> checked_certificate(runtime::Environment env, const Ce
   co_return pem;
 }
 
-// What clients are to trust changes with what they are shown.
+// Rewrites trusted.pem, which depends on the certificate being served.
 Task<Result<void>> update_trusted_file(runtime::Environment env, std::string state_dir) {
   WEIR_CO_TRY(const auto authority, co_await tls::CertificateAuthority::open(env, state_dir, ""));
   WEIR_CO_CHECK(co_await tls::write_trusted(env.disk, state_dir, authority->certificate()));

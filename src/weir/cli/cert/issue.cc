@@ -43,8 +43,8 @@ examples
   weir cert issue registry --host registry.corp --days 90 > registry.pem
 )";
 
-constexpr size_t kNameBytesMax = 64;   // of a subject's name, by X.520
-constexpr size_t kHostBytesMax = 253;  // of a name in DNS
+constexpr size_t kNameBytesMax = 64;   // X.520 limit for a common name
+constexpr size_t kHostBytesMax = 253;  // DNS limit for a host name
 
 struct CertIssueArgs {
   std::string name;

@@ -1,4 +1,4 @@
-// The node of this user on this machine, as its certificates lie on disk: it need not run.
+// Finds the certificate files of this user's local node. The node does not have to be running.
 #pragma once
 
 #include <string>
@@ -8,11 +8,12 @@
 
 namespace weir::cli {
 
-// The state directory of the node whose data lies in `data_dir` (empty: the default). Errors: kNotFound, with who has one.
+// Returns the state directory of the node that uses `data_dir` (empty: the default). Errors: kNotFound if it has no generated
+// certificates.
 Result<std::string> local_state_dir(const std::string& data_dir);
 
-// The certificates that it shows its clients are those of this file: imported.pem, else server.pem. Errors: kNotFound: its
-// configuration names others.
+// Returns the file that the node serves to clients: imported.pem if it exists, otherwise server.pem. Errors: kNotFound if the
+// node is configured with its own keystore.
 runtime::Task<Result<std::string>> served_certificate_file(runtime::Environment env, std::string state_dir);
 
 }  // namespace weir::cli

@@ -13,9 +13,9 @@
 namespace weir::cli {
 namespace {
 
-constexpr size_t kOutputTailBytes = 4096;  // of its end
+constexpr size_t kOutputTailBytes = 4096;
 
-// All that comes until every writer is gone; the end of it.
+// Reads until end of file and returns the last kOutputTailBytes.
 std::string read_output(int pipe) {
   std::string text;
   char buffer[kOutputTailBytes];

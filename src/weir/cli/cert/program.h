@@ -1,4 +1,4 @@
-// Another program of this machine, run to its end.
+// Runs an external program and waits for it.
 #pragma once
 
 #include <string>
@@ -8,8 +8,8 @@
 
 namespace weir::cli {
 
-// Runs the first of `words`, found as a shell finds it, with the others as its arguments. Errors: kNotFound: there is no such
-// program; kUnavailable: it failed, with the last line that it wrote.
+// `words` is the argument vector; the program is looked up in PATH. Errors: kNotFound if the program does not exist; kUnavailable
+// if it fails, with the last line of its output.
 Result<void> run_program(const std::vector<std::string>& words);
 
 }  // namespace weir::cli

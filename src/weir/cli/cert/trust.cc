@@ -125,7 +125,7 @@ class TrustUpdater {
     print_outcome(store.dir, changed);
   }
 
-  // Whether one of them was changed.
+  // Applies `change_one` to every CA. Returns whether any call changed the store.
   template <typename Change>
   Result<bool> change(Change change_one) {
     bool is_any = false;

@@ -22,7 +22,7 @@ const SystemStore kSystemStores[] = {{"/usr/local/share/ca-certificates", "updat
                                      {"/etc/ca-certificates/trust-source/anchors", "update-ca-trust"},
                                      {"/usr/share/pki/trust/anchors", "update-ca-certificates"}};
 
-// Below a home; the second kind holds a directory for each profile.
+// Relative to the home directory. A Firefox home has one subdirectory per profile.
 constexpr std::string_view kChromiumStores[] = {".pki/nssdb", ".local/share/pki/nssdb", "snap/chromium/current/.pki/nssdb"};
 constexpr std::string_view kFirefoxHomes[] = {".mozilla/firefox", ".config/mozilla/firefox",
                                               "snap/firefox/common/.mozilla/firefox",
@@ -43,7 +43,7 @@ struct CloseDir {
   void operator()(DIR* dir) const { ::closedir(dir); }
 };
 
-// Programs of all users read it.
+// Writes a file that all users can read.
 Result<void> write_public_file(const std::string& path, const std::string& text) {
   std::unique_ptr<FILE, CloseFile> file(std::fopen(path.c_str(), "we"));
   if (file == nullptr) return cannot_change(path);

@@ -1,4 +1,4 @@
-// Where this machine's programs, and this user's browsers, keep whom they trust.
+// The system trust store and the current user's browser trust stores.
 #pragma once
 
 #include <string>
@@ -9,25 +9,25 @@
 namespace weir::cli {
 
 struct TrustedCa {
-  std::string name;  // "weir-3fa0b1c2d3e4f5a6", of its fingerprint: by that it is found again
+  std::string name;  // derived from the fingerprint, like "weir-3fa0b1c2d3e4f5a6"; identifies the CA in a store
   std::string pem;
 };
 
-// One of the system: a directory of certificates, and the program that makes it count.
+// A system trust store: a directory of certificates, and the program that activates them.
 struct SystemStore {
   std::string dir;
-  std::string program;  // empty: none is run
+  std::string program;  // empty: no program is run
 };
-// The one of this system; none when it is none that we know.
+// Returns this system's store, or null if it is not a supported one.
 const SystemStore* system_store();
 // Errors: kPermissionDenied, kDiskError; those of run_program.
 Result<void> add_to(const SystemStore& store, const TrustedCa& authority);
-// Whether it was there.
+// Returns whether the store contained the CA.
 Result<bool> remove_from(const SystemStore& store, const TrustedCa& authority);
 
-// Directories of NSS databases below `home`: Chromium's, and one for each profile of Firefox.
+// Returns the NSS database directories under `home`: Chromium's, and one per Firefox profile.
 std::vector<std::string> browser_stores(const std::string& home);
-// By certutil. Errors: those of run_program.
+// These functions run certutil. Errors: those of run_program.
 Result<void> add_to_browser(const std::string& dir, const TrustedCa& authority);
 Result<bool> remove_from_browser(const std::string& dir, const TrustedCa& authority);
 

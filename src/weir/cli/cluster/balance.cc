@@ -56,10 +56,10 @@ struct ClusterBalanceArgs {
 
 struct BalancePlan {
   PlacementPlan placement;
-  size_t replica_count = 1;         // that every topic will have at least
-  std::vector<std::string> raised;  // topics that have fewer
-  std::vector<std::string> pairs;   // of those, topics with two copies, one of which had to do
-  size_t new_leaders = 0;           // partitions
+  size_t replica_count = 1;         // minimum replication factor
+  std::vector<std::string> raised;  // topics below it
+  std::vector<std::string> pairs;   // raised topics with two replicas and min.insync.replicas=1
+  size_t new_leaders = 0;           // partitions whose leader changes
 
   bool has_work() const { return !placement.wanted.empty() || new_leaders > 0; }
 };
@@ -73,7 +73,7 @@ std::vector<std::string> topics_to_raise(const ClusterState& state, size_t repli
   return found;
 }
 
-// Partitions whose first copy will lead, and does not yet.
+// Counts the partitions whose preferred leader after the plan is not their current leader.
 size_t count_new_leaders(const ClusterState& state, const PlacementPlan& plan) {
   std::map<std::pair<std::string_view, PartitionIndex>, BrokerId> first;
   for (const client::Placement& one : plan.wanted) first[{one.topic, one.partition}] = one.replicas.front();
@@ -89,7 +89,7 @@ size_t count_new_leaders(const ClusterState& state, const PlacementPlan& plan) {
   return count;
 }
 
-// Of `raised`: that min.insync.replicas=1 was for two copies, and would be too little for three.
+// Returns the topics in `raised` that have two replicas and set min.insync.replicas=1, which is too low for three.
 Task<Result<std::vector<std::string>>> find_pairs(ClientContext& context, ClusterState state, std::vector<std::string> raised) {
   std::vector<std::string> found;
   for (const client::TopicPtr& topic : state.topics) {

@@ -54,7 +54,7 @@ struct BrokerFacts {
   std::vector<client::LogDir> dirs;
 };
 
-// Nothing of what the broker does not tell.
+// Fields that the broker does not report are left empty.
 Task<BrokerFacts> fetch_broker_facts(ClientContext& context, BrokerId id) {
   BrokerFacts facts;
   const auto connection = co_await context.cluster.broker(id, rpc::Lane::kQuick, context.cluster.one_attempt(context.patience()));
@@ -71,7 +71,7 @@ struct Counts {
   size_t replica_count = 0;
 };
 
-// All that is shown, in either form.
+// The data for both the text and the JSON output.
 struct ClusterReport {
   ClusterState state;
   std::string cluster_id;
@@ -120,7 +120,7 @@ void print_json(const ClusterReport& report) {
   command::print_json_line(json.end_array().end_object());
 }
 
-// "broker, voter": a node may be several things.
+// Returns a list like "broker, controller".
 std::string roles_of(const ClusterState& state, BrokerId id) {
   std::string roles = state.broker(id) != nullptr ? "broker" : "";
   const auto add = [&](std::string_view role) { roles += fmt::format("{}{}", roles.empty() ? "" : ", ", role); };
@@ -128,7 +128,7 @@ std::string roles_of(const ClusterState& state, BrokerId id) {
     add("active controller");
   else if (state.quorum.voter(id) != nullptr)
     add("controller");
-  return roles.empty() ? "observer" : roles;  // follows the quorum, and is registered as nothing
+  return roles.empty() ? "observer" : roles;  // follows the quorum but is not registered
 }
 
 void print_nodes(const ClusterReport& report) {
@@ -199,7 +199,7 @@ Task<Result<void>> describe_cluster(ClientContext& context, ClusterArgs args) {
   ClusterReport report;
   WEIR_CO_TRY(report.state, co_await fetch_cluster_state(context, context.patience()));
   report.cluster_id = context.cluster.cluster_id();
-  // A broker names any of them as the controller, because admin requests go to brokers.
+  // Metadata responses name an arbitrary broker as the controller, because admin requests go to brokers.
   const BrokerId leader = report.state.quorum.leader;
   report.controller = leader != kNoBroker ? leader : context.cluster.controller();
   for (const client::TopicPtr& topic : report.state.topics) {

@@ -52,7 +52,7 @@ struct ClusterInviteArgs {
   bool is_json = false;
 };
 
-// Errors: kNotFound, where the node's certificates are not its own. What is missing is not made.
+// Never creates a CA. Errors: kNotFound if the node does not use generated certificates.
 Task<Result<auth::Secret>> make_invitation(runtime::Environment env, std::string state_dir, int64_t lasts_ms,
                                            TimestampMs* until) {
   WEIR_CO_TRY(const std::vector<runtime::DirEntry> found, co_await env.disk.list(state_dir));

@@ -11,7 +11,7 @@ namespace {
 
 using client::Placement;
 
-// Copies that are looked at for a move after one was found that would do: what is better is near, or not worth the search.
+// Limits the search for a better replica to move once a usable one has been found.
 constexpr size_t kCandidatesMax = 1000;
 constexpr size_t kNoIndex = SIZE_MAX;
 
@@ -41,14 +41,15 @@ class Layout {
     }
   }
 
-  // In the same place of the list: who comes leads as often as who goes did. False when there is no node for it.
+  // Replaces `leaving` at the same position in the replica list, so the new node inherits its preferred leadership. Returns false
+  // if no node is available.
   bool replace(size_t p, BrokerId leaving) {
     const size_t node = best_for(p, leaving);
     if (node != kNoIndex) put(p, leaving, node);
     return node != kNoIndex;
   }
 
-  // Copies that share a rack while another rack has none.
+  // Moves replicas that share a rack to racks that have none.
   void separate() {
     for (size_t p = 0; p < partitions_.size(); ++p) {
       for (size_t i = partitions_[p].replicas.size(); i-- > 0;) {
@@ -66,7 +67,8 @@ class Layout {
     }
   }
 
-  // Reorders copies, which moves no data. A leader may have to go round by a third node: a path in which each step gives one on.
+  // Balances leaders by reordering replica lists, which moves no data. Leadership may have to be shifted along a path of several
+  // nodes.
   void lead() {
     leads_.assign(nodes_.size(), 0);
     given_.assign(nodes_.size() * nodes_.size(), {});
@@ -107,7 +109,7 @@ class Layout {
     hold(to, p);
   }
 
-  // Copies of `p` in `rack`, without the one on `leaving`.
+  // Counts the replicas of `p` in `rack`, except the one on `leaving`.
   size_t shared(size_t p, const std::string& rack, BrokerId leaving) const {
     if (rack.empty()) return 0;
     return static_cast<size_t>(std::ranges::count_if(partitions_[p].replicas, [&](BrokerId id) {
@@ -130,7 +132,7 @@ class Layout {
     return best;
   }
 
-  // The nodes, the one with the least first.
+  // Returns the nodes in ascending order of `count`.
   template <typename Count>
   std::vector<size_t> ordered(const Count& count) const {
     std::vector<size_t> order(nodes_.size());
@@ -154,7 +156,7 @@ class Layout {
     return false;
   }
 
-  // One of a topic that `from` holds more of than `to`, and rather one that is not led there.
+  // Prefers a topic of which `from` has more replicas than `to`, and then a partition that `from` does not lead.
   size_t replica_to_move(size_t from, size_t to) {
     const BrokerId leaving = nodes_[from].id;
     size_t best = kNoIndex;
@@ -172,7 +174,7 @@ class Layout {
     return best;
   }
 
-  // Who leads `p` may give that to any of its other copies.
+  // Records that the leader of `p` can transfer leadership to any of its other replicas.
   void offer(size_t p) {
     const size_t leader = partitions_[p].replicas.empty() ? kNoIndex : index(partitions_[p].replicas.front());
     if (leader == kNoIndex) return;
@@ -182,7 +184,7 @@ class Layout {
     }
   }
 
-  // A partition that `from` leads and `to` has a copy of.
+  // Returns a partition that `from` leads and `to` replicates.
   size_t led_and_held(size_t from, size_t to) {
     std::vector<size_t>& offered = given_[from * nodes_.size() + to];
     while (!offered.empty() && index(partitions_[offered.back()].replicas.front()) != from) offered.pop_back();
@@ -231,10 +233,10 @@ class Layout {
   std::vector<Placement> partitions_;
   std::map<BrokerId, size_t> index_;
   std::vector<size_t> topic_of_;            // by partition
-  std::vector<size_t> of_topic_;            // copies, by topic and node
+  std::vector<size_t> of_topic_;            // replica counts, by topic and node
   std::vector<std::set<size_t>> held_;      // partitions, by node
   std::vector<size_t> leads_;               // by node
-  std::vector<std::vector<size_t>> given_;  // partitions that may be led by another, by leader and that one; some are out of date
+  std::vector<std::vector<size_t>> given_;  // transferable partitions, by leader and follower; may be stale
 };
 
 }  // namespace

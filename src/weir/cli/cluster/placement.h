@@ -1,8 +1,9 @@
-// Where the copies of partitions should lie, so that every node holds and leads as much as the others. Pure.
+// Plans replica assignments that balance replicas and leaders across nodes. Pure.
 //
-// Holds    - no partition gets two copies on one node, or lies in fewer racks than before
-//          - a copy that is moved lessens the difference between two nodes by two: there is no shorter way to the same result
-//          - the same question gives the same answer
+// Invariants:
+// - No partition gets two replicas on one node, or spans fewer racks than before.
+// - Each move for balance reduces the difference between two nodes by two, so no shorter plan reaches the same result.
+// - The plan is deterministic.
 #pragma once
 
 #include <string>
@@ -14,21 +15,21 @@ namespace weir::cli {
 
 struct PlacementNode {
   BrokerId id;
-  std::string rack;  // empty: none
+  std::string rack;  // empty: no rack
 };
 
 struct PlacementPlan {
-  std::vector<client::Placement> wanted;  // of the partitions that change, in the order in which they were given
-  size_t copied = 0;                      // copies that must be made
-  std::vector<client::Placement> stuck;   // partitions that find no node for a copy that they need
+  std::vector<client::Placement> wanted;  // new assignments of the changed partitions, in input order
+  size_t copied = 0;                      // number of replicas to create
+  std::vector<client::Placement> stuck;   // partitions for which no node can take a required replica
 };
 
-// Partitions with fewer than `copies` get more, as far as there are nodes; then copies are spread evenly, then leaders. `nodes`
-// are those that may get copies, by id; copies on others stay where they are.
+// Raises each partition to `replica_count` replicas, limited by the number of nodes, then balances replicas, then leaders.
+// `nodes` are the eligible nodes, sorted by ID. Replicas on other nodes are not moved.
 PlacementPlan plan_balance(const std::vector<PlacementNode>& nodes, const std::vector<client::Placement>& partitions,
                            size_t replica_count);
 
-// Every copy that `leaving` holds goes to one of `nodes`, which does not name it.
+// Moves every replica on `leaving` to one of `nodes`, which must not include `leaving`.
 PlacementPlan plan_removal(const std::vector<PlacementNode>& nodes, const std::vector<client::Placement>& partitions,
                            BrokerId leaving);
 

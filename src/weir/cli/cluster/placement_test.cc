@@ -26,7 +26,7 @@ Placement placed(int partition, std::vector<int> replicas, std::string topic = "
   return one;
 }
 
-// What is where after `plan`.
+// Returns the assignments after applying `plan`.
 std::vector<Placement> after(std::vector<Placement> partitions, const PlacementPlan& plan) {
   for (const Placement& wanted : plan.wanted) {
     const auto at = std::ranges::find_if(
@@ -63,9 +63,9 @@ size_t racks_of(const std::vector<PlacementNode>& nodes, const Placement& partit
   return racks.size();
 }
 
-// Property: topics of the first days get their copies when others have joined, and everybody leads his part. Fails when a topic
-// stays on the node that made it.
-TEST(Placement, raises_topics_of_one_node) {
+// Property: topics created on a single node gain replicas after other nodes join, and leaders are balanced. Fails if a topic
+// stays on the original node.
+TEST(Placement, adds_replicas_to_single_node_topics) {
   const std::vector<PlacementNode> nodes = nodes_of(3);
   std::vector<Placement> partitions;
   for (int i = 0; i < 6; ++i) partitions.push_back(placed(i, {1}));
@@ -74,23 +74,22 @@ TEST(Placement, raises_topics_of_one_node) {
   const std::vector<Placement> done = after(partitions, plan);
   for (const Placement& one : done) EXPECT_EQ(one.replicas.size(), 3u);
   EXPECT_EQ(spread_of(nodes, done, true).most, 2u);
-  EXPECT_TRUE(plan_balance(nodes, done, 3).wanted.empty()) << "it must come to rest";
+  EXPECT_TRUE(plan_balance(nodes, done, 3).wanted.empty()) << "a second plan must be empty";
 }
 
-// Property: a fourth node gets its part, with no copy moved that need not be. Fails when copies travel between the old nodes.
+// Property: a fourth node gets its share with the minimum number of moves. Fails if replicas move between the old nodes.
 TEST(Placement, fills_a_new_node_with_few_moves) {
   const std::vector<PlacementNode> nodes = nodes_of(4);
   std::vector<Placement> partitions;
   for (int i = 0; i < 12; ++i) partitions.push_back(placed(i, {i % 3 + 1, (i + 1) % 3 + 1, (i + 2) % 3 + 1}));
   const PlacementPlan plan = plan_balance(nodes, partitions, 3);
-  EXPECT_EQ(plan.copied, 9u);  // 36 copies over four nodes
+  EXPECT_EQ(plan.copied, 9u);  // 36 replicas over four nodes
   const std::vector<Placement> done = after(partitions, plan);
   EXPECT_EQ(spread_of(nodes, done, false).most, 9u);
   EXPECT_EQ(spread_of(nodes, done, true).most, 3u);
 }
 
-// Property: who holds enough copies but leads too much gives leaders on, by a third node if there is no other way; nothing is
-// copied.
+// Property: leaders are balanced, through a third node if necessary, without moving any replica.
 TEST(Placement, spreads_leaders_without_copying) {
   const std::vector<PlacementNode> nodes = nodes_of(3);
   const std::vector<Placement> partitions = {placed(0, {1, 2}),      placed(1, {1, 2}),      placed(2, {2, 3}),
@@ -99,15 +98,15 @@ TEST(Placement, spreads_leaders_without_copying) {
   EXPECT_EQ(spread_of(nodes, after(partitions, plan), true).most, 2u);
 }
 
-// Property: copies that could lie in two racks do. Fails when one rack's power takes every copy of a partition.
+// Property: replicas span two racks where possible. Fails if one rack holds every replica of a partition.
 TEST(Placement, separates_racks) {
   const std::vector<PlacementNode> nodes = nodes_of(4, 2);
   const std::vector<Placement> partitions = {placed(0, {1, 3}), placed(1, {2, 4}), placed(2, {3, 4}), placed(3, {2, 1})};
   for (const Placement& one : after(partitions, plan_balance(nodes, partitions, 2))) EXPECT_EQ(racks_of(nodes, one), 2u);
 }
 
-// Property: who leaves holds nothing afterwards, and what he held alone has another place. Fails when a copy is forgotten or
-// lost.
+// Property: a removed node ends up with no replicas, and its single-replica partitions move too. Fails if a replica is left
+// behind or lost.
 TEST(Placement, removal_empties_a_node) {
   const std::vector<Placement> partitions = {placed(0, {1, 2, 4}), placed(1, {4}), placed(2, {1, 2, 3})};
   const PlacementPlan plan = plan_removal(nodes_of(3), partitions, BrokerId(4));
@@ -118,9 +117,9 @@ TEST(Placement, removal_empties_a_node) {
   EXPECT_EQ(plan_removal(nodes_of(2), partitions, BrokerId(3)).stuck, std::vector<Placement>{partitions[2]});
 }
 
-// Property: whatever the start, no node gets a partition twice, racks are not given up, copies differ by at most one where racks
-// allow it, and the result is at rest. Fails when a rule of the header is broken for some layout.
-TEST(Placement, holds_for_random_layouts) {
+// Property: for any initial layout, no node gets a partition twice, rack coverage does not shrink, replica counts differ by at
+// most one where racks allow it, and a second plan moves nothing. Fails if an invariant of placement.h is violated.
+TEST(Placement, invariants_hold_for_random_layouts) {
   for (uint64_t seed = 1; seed <= 300; ++seed) {
     Prng prng(seed);
     const int count = 1 + static_cast<int>(prng.below(7));

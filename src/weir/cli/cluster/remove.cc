@@ -40,7 +40,7 @@ example
   weir cluster remove 4
 )";
 
-// Asked again after the node was struck off: until then it may have asked for its vote back.
+// The voter is removed again after the node is unregistered, because until then it can rejoin the quorum.
 constexpr int kVoteRemovalsMax = 3;
 constexpr size_t kFaultTolerantVoters = 3;
 constexpr Duration kMetadataDelayMax = 10s;
@@ -66,7 +66,7 @@ Result<void> check_member(const ClusterState& state, BrokerId id) {
               fmt::format("node {} does not exist; the cluster's brokers are {}", id, abbreviated_list(ids)));
 }
 
-// The others must be able to decide alone.
+// Checks that the remaining voters have a caught-up majority.
 Result<void> check_vote(const ClusterState& state, BrokerId id) {
   const client::QuorumReplica* const voter = state.quorum.voter(id);
   if (voter == nullptr) return {};
@@ -93,7 +93,7 @@ Result<void> check_vote(const ClusterState& state, BrokerId id) {
                   id, good, left, good == 1 ? "has" : "have"));
 }
 
-// Every partition has another node for the copy, and somebody to copy from.
+// Checks that every affected partition has a destination node and a leader to replicate from.
 Result<void> check_replicas(const ClusterState& state, const PlacementPlan& plan, BrokerId id) {
   if (!plan.stuck.empty()) {
     return fail(ErrorCode::kInvalidRequest,
@@ -125,7 +125,7 @@ Task<Result<void>> remove_vote(ClientContext& context, BrokerId id) {
   co_return Result<void>();
 }
 
-// Brokers hear of the last moves a moment after the controller. What stays longer came meanwhile: a topic that was made.
+// Waits for broker metadata to show the finished reassignments. A replica that remains after that belongs to a new topic.
 Task<Result<void>> await_empty(ClientContext& context, BrokerId id) {
   const MonoTime until = context.env.executor.now() + kMetadataDelayMax;
   const auto is_on_node = [&](const client::Placement& one) { return std::ranges::count(one.replicas, id) > 0; };

@@ -18,11 +18,11 @@ using runtime::Task;
 
 namespace {
 
-constexpr size_t kDefaultReplicasMax = 3;  // that Weir gives when nobody says how many
+constexpr size_t kDefaultReplicasMax = 3;  // upper limit of Weir's default replication factor
 constexpr size_t kNamesShownMax = 8;
 constexpr Duration kReassignmentPollInterval = 500ms;
 
-// One that died a moment ago still seems to serve: then the next one is asked.
+// Tries the brokers in turn, because one that has just failed is not fenced yet.
 Task<Result<std::vector<client::ConfigEntry>>> options_of_a_broker(ClientContext& context, std::vector<PlacementNode> serving,
                                                                    Patience patience) {
   Result<std::vector<client::ConfigEntry>> options = fail(ErrorCode::kBrokerNotAvailable, "no broker is available");
@@ -34,7 +34,7 @@ Task<Result<std::vector<client::ConfigEntry>>> options_of_a_broker(ClientContext
   co_return options;
 }
 
-// Weir's default grows with the cluster; Kafka's is a number.
+// Weir's default grows with the number of brokers; Kafka's is fixed.
 Task<Result<size_t>> fetch_default_replication_factor(ClientContext& context, const ClusterState& state, Patience patience) {
   const std::vector<PlacementNode> serving = state.serving();
   WEIR_CO_TRY(const auto options, co_await options_of_a_broker(context, serving, patience));

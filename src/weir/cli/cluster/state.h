@@ -1,4 +1,4 @@
-// What the commands about a cluster look at: its nodes, its partitions and its quorum, asked for now.
+// A snapshot of a cluster's brokers, partitions and controller quorum, for the `weir cluster` commands.
 #pragma once
 
 #include <map>
@@ -13,40 +13,39 @@
 namespace weir::cli {
 
 struct ClusterState {
-  std::vector<client::RegisteredBroker> brokers;  // by id, fenced ones too
-  client::QuorumState quorum;                     // without voters when the brokers do not tell of them (Kafka before 3.3)
+  std::vector<client::RegisteredBroker> brokers;  // sorted by ID, including fenced brokers
+  client::QuorumState quorum;                     // has no voters if the brokers do not report them (Kafka before 3.3)
   std::vector<client::TopicPtr> topics;
-  size_t default_replication_factor = 1;  // that a topic gets whose maker does not say how many
+  size_t default_replication_factor = 1;
 
   const client::RegisteredBroker* broker(BrokerId id) const;
-  // Brokers that serve, but for `leaving`.
+  // Returns the unfenced brokers except `leaving`.
   std::vector<PlacementNode> serving(BrokerId leaving = kNoBroker) const;
   std::vector<client::Placement> placements() const;
 };
 
 runtime::Task<Result<ClusterState>> fetch_cluster_state(command::ClientContext& context, client::Patience patience);
 
-// Those of `nodes` that may be given copies: not a broker whose directories are all cordoned, as those of Weir in a cluster of
-// Apache Kafka.
+// Removes the brokers whose log directories are all cordoned, such as Weir nodes in an Apache Kafka cluster.
 runtime::Task<std::vector<PlacementNode>> without_cordoned(command::ClientContext& context, std::vector<PlacementNode> nodes);
 
-// Partitions without a leader, or with copies that are not in sync.
+// A partition that has no leader or has replicas outside the ISR.
 struct UnderReplicatedPartition {
   std::string topic;
   client::Partition partition;
 };
 std::vector<UnderReplicatedPartition> under_replicated_partitions(const ClusterState& state);
 
-// Topics with a partition that has fewer copies than new topics get; with how many.
+// Maps each topic below the default replication factor to its smallest replica count.
 std::map<std::string, size_t> topics_below_default_replication(const ClusterState& state);
 
-// "2 partitions have copies that are not in sync, voter 3 lacks 120 records"; empty when all is well.
+// Returns a summary like "2 partitions under-replicated, voter 3 lags by 120 records", or "" if everything is in sync.
 std::string sync_problems(const ClusterState& state);
 
-// Shows how many partitions are still being moved until none is. Errors: kCancelled, and those of asking.
+// Shows progress until no reassignment is left. Errors: kCancelled, and those of the requests.
 runtime::Task<Result<void>> await_reassignments(command::ClientContext& context);
 
-// "a, b, c and 4 more".
+// Returns a list like "a, b, c and 4 more".
 std::string abbreviated_list(const std::vector<std::string>& names);
 
 }  // namespace weir::cli

@@ -46,7 +46,7 @@ struct ClusterWaitArgs {
   int64_t timeout_ms = 600'000;
 };
 
-// What is missing, or why nobody can say. Errors: we may not look.
+// Returns the sync problems, or the reason why the state could not be fetched. Errors: kClusterAuthorizationFailed.
 Task<Result<std::string>> check_sync(ClientContext& context, MonoTime until) {
   const MonoTime soon = std::min(until, context.env.executor.now() + kSyncCheckTimeout);
   const auto state = co_await fetch_cluster_state(context, {Deadline::at(soon), context.stop});
@@ -65,7 +65,7 @@ Task<Result<void>> wait_for_cluster(ClientContext& context, ClusterWaitArgs args
     progress.show_text("waiting: " + missing, executor.now());
     WEIR_CO_CHECK(co_await sleep_until(executor, std::min(until, executor.now() + kSyncPollInterval), context.stop));
     WEIR_CO_TRY(std::string now_missing, co_await check_sync(context, until));
-    // A look that the end cut short says nothing new.
+    // Ignore a check that the timeout interrupted.
     if (now_missing.empty() || executor.now() < until) missing = std::move(now_missing);
   }
   progress.finish();

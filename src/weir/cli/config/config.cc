@@ -1,4 +1,4 @@
-// weir config: what holds the commands about options.
+// weir config: the parent of the configuration commands.
 #include "weir/command/command.h"
 
 namespace weir::cli {

@@ -5,7 +5,7 @@ namespace weir::cli {
 using command::explain_topic_error;
 
 client::Resource ConfigTarget::resource() const {
-  constexpr auto kClientMetrics = static_cast<client::ResourceType>(16);  // Kafka's number
+  constexpr auto kClientMetrics = static_cast<client::ResourceType>(16);  // Kafka's CLIENT_METRICS resource type
   if (type == "topic") return {client::ResourceType::kTopic, name};
   if (type == "client-metrics") return {kClientMetrics, name};
   return {type == "group" ? client::ResourceType::kGroup : client::ResourceType::kBroker, name};

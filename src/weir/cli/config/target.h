@@ -1,4 +1,4 @@
-// Whose options weir config shows and changes.
+// The resource whose configuration `weir config` shows or changes.
 #pragma once
 
 #include <string>
@@ -20,7 +20,7 @@ struct ConfigTarget {
 };
 void declare_target(OptionList& options, ConfigTarget& into);
 
-// What went wrong with the subject's options; when there is no such topic, with the nearest name.
+// Adds context to a configuration error. For an unknown topic, it suggests the closest name.
 Task<Error> explain_config_error(ClientContext& context, ConfigTarget target, Error error);
 
 }  // namespace weir::cli

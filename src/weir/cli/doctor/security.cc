@@ -13,7 +13,7 @@ namespace {
 
 constexpr size_t kRulesNamedMax = 20;
 constexpr int64_t kMillisecondsPerDay = 86'400'000;
-constexpr int64_t kCertificateDaysMin = 30;  // a node's own is renewed earlier
+constexpr int64_t kCertificateDaysMin = 30;  // generated certificates are renewed earlier
 
 std::string_view option_of(const Options& options, std::string_view name) {
   const auto found = options.find(name);
@@ -29,7 +29,8 @@ bool has_word(std::string_view list, std::string_view word) {
   return false;
 }
 
-// Whether a listener of "NAME://host:port,..." speaks `protocol`: as the map "NAME:PROTOCOL,..." says, else as its name does.
+// Returns whether a listener in "NAME://host:port,..." uses `protocol`, according to the map "NAME:PROTOCOL,..." or else its
+// name.
 bool has_listener_of(std::string_view protocol, std::string_view listeners, std::string_view map) {
   const std::string all = fmt::format(",{},", map);
   for (std::string_view rest = listeners; !rest.empty();) {
@@ -42,7 +43,7 @@ bool has_listener_of(std::string_view protocol, std::string_view listeners, std:
   return false;
 }
 
-// Logins by an identity provider.
+// Checks the OAUTHBEARER configuration.
 void check_tokens(const std::string& about, const Options& options, bool has_plaintext_sasl, Findings& findings) {
   if (has_plaintext_sasl) {
     findings.push_back(
@@ -56,7 +57,7 @@ void check_tokens(const std::string& about, const Options& options, bool has_pla
                       "set sasl.oauthbearer.expected.audience"});
 }
 
-// Why nobody will ever come as whom the rule is for, or from there; empty when somebody may.
+// Returns why no client can match the principal or host of `rule`, or "" if one can.
 std::string why_unmatchable(const client::AclBinding& rule) {
   constexpr std::string_view kUser = "User:";
   constexpr std::string_view kRole = "Role:";
@@ -156,7 +157,7 @@ void check_acls(const std::vector<client::AclBinding>& rules, Findings& findings
     const std::string why = why_unmatchable(rule);
     if (why.empty()) continue;
     if (++found > kRulesNamedMax) continue;
-    const std::string text = text_of(rule);  // begins with allow or deny
+    const std::string text = text_of(rule);  // starts with "allow" or "deny"
     findings.push_back({Severity::kWarning, "access rules", fmt::format("\"{}\" can never match: {}", text, why),
                         fmt::format("weir acl remove{}", text.substr(text.find(' ')))});
   }

@@ -1,4 +1,4 @@
-// What `weir doctor` says about who may come in and what they may do. Pure.
+// The authentication and authorization checks of `weir doctor`. Pure.
 #pragma once
 
 #include <set>
@@ -8,15 +8,15 @@
 
 namespace weir::cli {
 
-// Passwords in the open, rules that are not asked, doors beside Kafka's.
+// Checks for unencrypted credentials, unenforced ACLs, and HTTP and SQL listeners without authentication.
 void check_listeners(const std::string& about, const Options& options, Findings& findings);
-// `ends`: when the certificate that a broker shows does.
+// `expiry` is when the broker's certificate expires.
 void check_certificate(const std::string& about, TimestampMs expiry, TimestampMs now, Findings& findings);
-// Whether changes are made now by a broker that keeps each in the audit log, whose topic is `log`: null while there is none.
-// `full`: brokers whose disks take no records.
+// Checks whether a broker with weir.audit.required=true can currently write the audit log, and so accept changes. `log` is the
+// audit topic, or null if it does not exist yet. `full` are the brokers with full disks.
 void check_audit(const std::string& about, const Options& options, const client::Topic* log, const std::set<BrokerId>& full,
                  Findings& findings);
-// Rules that can never hold, though Kafka takes them.
+// Checks for ACLs that Kafka accepts but that can never match.
 void check_acls(const std::vector<client::AclBinding>& rules, Findings& findings);
 
 }  // namespace weir::cli

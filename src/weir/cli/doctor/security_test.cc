@@ -24,9 +24,9 @@ std::vector<std::string> warnings_about(const Options& options) {
   return warnings_of(findings);
 }
 
-// Property: each way to be less safe than it looks is told, a sound configuration is not. Fails when passwords travel in the open
-// unseen, or a word is found within another.
-TEST(DoctorSecurity, doors) {
+// Property: each insecure configuration gets a warning, and a secure one gets none. Fails if unencrypted passwords go unreported,
+// or a word matches inside another word.
+TEST(DoctorSecurity, insecure_listeners) {
   constexpr const char* kAuthorizer = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
   constexpr const char* kMap = "SASL_SSL:SASL_SSL,PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_PLAINTEXT:SASL_PLAINTEXT";  // the default
   const Options sound{{"listeners", "SASL_SSL://:9092"},      {"listener.security.protocol.map", kMap},
@@ -57,7 +57,7 @@ TEST(DoctorSecurity, doors) {
               testing::ElementsAre(HasSubstr("weir.http.listener")));
 }
 
-// Property: a certificate is told of while there is time to replace it. Fails when one that ends soon is called sound.
+// Property: an expiring certificate is reported while there is time to replace it. Fails if it is reported as OK.
 TEST(DoctorSecurity, certificates) {
   constexpr TimestampMs kDay = 86'400'000;
   Findings findings;
@@ -67,9 +67,9 @@ TEST(DoctorSecurity, certificates) {
   EXPECT_THAT(warnings_of(findings), testing::ElementsAre(HasSubstr("expires in 29 days")));
 }
 
-// Property: a broker that makes no change without the audit log is called sick exactly while that log cannot be written. Fails
-// when an operator looks elsewhere for why nothing can be changed.
-TEST(DoctorSecurity, changes_that_wait_for_the_log) {
+// Property: a broker that requires the audit log gets an error exactly while that log is unwritable. Fails if the doctor does not
+// explain why changes are rejected.
+TEST(DoctorSecurity, required_audit_log_is_unwritable) {
   const Options options{{"weir.audit.required", "true"}, {"min.insync.replicas", "2"}};
   client::Topic log{.name = "__weir_audit"};
   log.partitions.push_back({.leader = BrokerId(1), .replicas = {BrokerId(1), BrokerId(2)}, .isr = {BrokerId(1), BrokerId(2)}});
@@ -90,8 +90,8 @@ TEST(DoctorSecurity, changes_that_wait_for_the_log) {
   EXPECT_TRUE(none.empty());
 }
 
-// Property: rules that Kafka takes and that hold for nobody are told. Fails when one is not, or one that holds is.
-TEST(DoctorSecurity, rules_that_never_hold) {
+// Property: ACLs that can never match are reported. Fails if one is missed, or a valid one is reported.
+TEST(DoctorSecurity, acls_that_never_match) {
   const auto rule = [](std::string principal, std::string host) {
     return client::AclBinding{2, "orders", 3, std::move(principal), std::move(host), 3, 3};
   };
@@ -103,9 +103,9 @@ TEST(DoctorSecurity, rules_that_never_hold) {
   EXPECT_EQ(warnings_of(findings).size(), 4u);
 }
 
-// Property: the certificate that is looked at is the one of a door for clients that speaks TLS, whatever its name. Fails when the
-// owner, who comes by a socket, never hears that it ends.
-TEST(DoctorSecurity, address_of_what_clients_are_shown) {
+// Property: the certificate is checked on a TLS client listener, whatever its name. Fails if the owner, who connects through a
+// Unix socket, is not warned of its expiry.
+TEST(DoctorSecurity, finds_the_tls_client_listener) {
   const auto address = [](std::string listeners, std::string protocols) {
     const auto found = encrypted_address(
         {{"advertised.listeners", std::move(listeners)}, {"listener.security.protocol.map", std::move(protocols)}});

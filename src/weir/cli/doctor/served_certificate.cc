@@ -17,7 +17,7 @@ std::string_view value_in(const Options& options, std::string_view name) {
   return found == options.end() ? std::string_view() : std::string_view(found->second);
 }
 
-// "SSL" of EXTERNAL in "EXTERNAL:SSL,INTERNAL:PLAINTEXT"; a name that is not there is its own protocol.
+// Returns "SSL" for EXTERNAL in "EXTERNAL:SSL,INTERNAL:PLAINTEXT". An unmapped listener name is its own protocol.
 std::string protocol_of_listener(std::string_view name, std::string_view protocols) {
   const std::string all = fmt::format(",{},", protocols);
   const size_t at = all.find(fmt::format(",{}:", name));

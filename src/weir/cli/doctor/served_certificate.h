@@ -1,4 +1,4 @@
-// The certificates that clients of a broker are shown: those of its owner and of other nodes may see others.
+// Inspects the certificate chain that a broker serves to clients. Its owner and other nodes may be served a different one.
 #pragma once
 
 #include <optional>
@@ -9,11 +9,11 @@
 
 namespace weir::cli {
 
-// When the first of them ends, at the first address that the broker's options advertise and that speaks TLS. Nothing: there is
-// none, or it does not answer.
+// Returns the earliest expiry in the chain of the first advertised TLS listener, or nullopt if the broker has no such listener or
+// it does not respond.
 runtime::Task<std::optional<TimestampMs>> served_certificate_expiry(runtime::Environment env, Options options);
 
-// That address in such options. Pure.
+// Returns the address of the first advertised TLS listener. Pure.
 std::optional<runtime::Endpoint> encrypted_address(const Options& options);
 
 }  // namespace weir::cli

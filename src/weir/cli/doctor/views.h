@@ -1,5 +1,5 @@
-// What `weir doctor` reports about the views, sinks and alerts of each node. They are read over HTTP: the Kafka protocol has
-// none.
+// The `weir doctor` checks of each node's views, sinks and alerts. They use HTTP, because the Kafka protocol does not expose
+// these objects.
 #pragma once
 
 #include <map>
@@ -13,14 +13,14 @@
 
 namespace weir::cli {
 
-// Where a broker with these options may serve HTTP, the likeliest first. A broker reports the default of weir.http.listener even
-// when --port has moved it. Empty: it has no HTTP listener that this machine can reach. Pure.
+// Returns the URLs at which the broker may serve HTTP, most likely first, or none if this machine cannot reach its HTTP listener.
+// A broker reports the default of weir.http.listener even if --port has moved it. Pure.
 std::vector<std::string> http_urls_of(const runtime::Endpoint& broker, const Options& options);
 
 // `list` is the response of GET /views. Pure.
 void check_views(const std::string& about, const codec::JsonValue& list, Findings& findings);
 
-// `typed`: --url, --command-config and --data-dir.
+// `typed` holds --url, --command-config and --data-dir.
 runtime::Task<Findings> check_cluster_views(command::ClientContext* context, const std::map<BrokerId, Options>* options,
                                             command::NodeArgs typed);
 

@@ -8,8 +8,8 @@ namespace {
 
 using testing::ElementsAre;
 
-// Property: the HTTP listener is looked for on the broker's own host, and never at another machine's loopback address. Fails when
-// the reported default is believed although --port has moved it.
+// Property: the HTTP listener is sought on the broker's host, and never at another machine's loopback address. Fails if the
+// reported default is trusted although --port has moved it.
 TEST(DoctorViews, finds_the_http_listener) {
   const auto urls = [](const runtime::Endpoint& broker, const std::string& listener) {
     return http_urls_of(broker, {{"weir.http.listener", listener}});
@@ -23,7 +23,7 @@ TEST(DoctorViews, finds_the_http_listener) {
   EXPECT_THAT(http_urls_of({"localhost", 9092}, {}), ElementsAre());
 }
 
-// Property: each warning of an object is a finding. Fails when a node with incomplete views is reported as fine.
+// Property: each warning of an object becomes a finding. Fails if a node with incomplete views is reported as OK.
 TEST(DoctorViews, repeats_warnings) {
   Findings findings;
   check_views("broker 1", *codec::parse_json(R"({"objects":[{"warnings":[]},{"warnings":["one","two"]}]})"), findings);

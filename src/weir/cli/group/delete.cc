@@ -46,7 +46,7 @@ struct GroupDeleteArgs {
   std::vector<std::string> topics;  // "topic" or "topic:0,3"
 };
 
-// Only the positions in some topics.
+// Deletes only the committed offsets selected by --topic.
 Task<Result<void>> delete_group_offsets(ClientContext& context, std::string name, GroupDeleteArgs args) {
   client::GroupAdmin admin(context.cluster);
   WEIR_CO_TRY(const client::PartitionSet partitions, co_await find_partitions(context, args.topics));
@@ -70,7 +70,7 @@ Task<Result<void>> delete_group_offsets(ClientContext& context, std::string name
 Task<Result<void>> delete_groups(ClientContext& context, GroupDeleteArgs args) {
   client::GroupAdmin admin(context.cluster);
   std::vector<client::GroupDescription> groups;
-  // All of them or none: a name that is mistyped is found out before the others are gone.
+  // Validate all names first, so that a typo deletes nothing.
   for (const std::string& name : args.names) {
     WEIR_CO_TRY(client::GroupDescription group, co_await find_group(context, name));
     if (args.topics.empty() && group.is_in_use()) co_return fail(in_use_error(group, "it was not deleted"));

@@ -1,4 +1,4 @@
-// weir group: what holds the commands about consumer groups.
+// weir group: the parent of the consumer group commands.
 #include "weir/command/command.h"
 
 namespace weir::cli {

@@ -40,7 +40,7 @@ example
 
 struct GroupListArgs {
   ClusterArgs cluster;
-  std::vector<std::string> states;  // only these
+  std::vector<std::string> states;  // filter; empty: all states
 };
 
 Task<Result<void>> list_groups(ClientContext& context, GroupListArgs args) {

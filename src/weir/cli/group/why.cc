@@ -1,4 +1,4 @@
-// weir group why: what made a group rebalance.
+// weir group why.
 #include <fmt/format.h>
 
 #include "weir/command/command.h"

@@ -60,7 +60,7 @@ struct LoginArgs {
   std::string ca_file;
 };
 
-// Without colons and blanks, in capitals.
+// Removes colons and spaces, and converts to uppercase.
 std::string bare_fingerprint(std::string_view typed) {
   std::string bare;
   for (const char c : typed) {
@@ -69,7 +69,7 @@ std::string bare_fingerprint(std::string_view typed) {
   return bare;
 }
 
-// Whether it is the authority of the login that is kept already.
+// Returns whether the saved login already trusts this CA.
 bool is_known(const ServerCa& ca) {
   const std::string file = command::saved_login();
   if (file.empty()) return false;
@@ -77,7 +77,7 @@ bool is_known(const ServerCa& ca) {
   return saved && saved->tls && !ca.pem.empty() && saved->tls->trusted.text == ca.pem;
 }
 
-// Lets the person, or what the command line says, decide whether `authority` is the right one.
+// Verifies `ca` against --fingerprint, the trusted CAs or the user's confirmation.
 Result<void> confirm_ca(const ServerCa& ca, const runtime::Endpoint& server, const LoginArgs& args) {
   if (!args.fingerprint.empty()) {
     if (bare_fingerprint(args.fingerprint) == bare_fingerprint(ca.fingerprint)) return {};
@@ -104,7 +104,7 @@ Result<void> confirm_ca(const ServerCa& ca, const runtime::Endpoint& server, con
   return fail(ErrorCode::kCancelled, "login canceled; no credentials were sent or saved");
 }
 
-// By whom the server must be signed.
+// Returns TLS settings with the CA that must have signed the server's certificate.
 Task<Result<tls::Settings>> choose_ca(runtime::Environment env, const LoginArgs* args, runtime::Endpoint server) {
   tls::Settings tls;
   if (!args->ca_file.empty()) {
@@ -116,7 +116,7 @@ Task<Result<tls::Settings>> choose_ca(runtime::Environment env, const LoginArgs*
     co_return fail(ErrorCode::kPermissionDenied,
                    fmt::format("{} does not send its CA certificate\nspecify the CA with --ca FILE", server.text()));
   }
-  if (ca.name.empty()) co_return tls;  // the next connection says what is wrong with its certificate
+  if (ca.name.empty()) co_return tls;  // the next connection reports the certificate error
   WEIR_CO_CHECK(confirm_ca(ca, server, *args));
   if (!ca.is_system_trusted) tls.trusted.text = ca.pem;
   co_return tls;

@@ -17,12 +17,12 @@ namespace {
 using runtime::Task;
 
 constexpr Duration kServerTimeout = 10s;
-// PLAIN shows the server the password itself: it comes last.
+// PLAIN is last because it reveals the password to the server.
 constexpr std::string_view kMechanismsTried[] = {"SCRAM-SHA-512", "SCRAM-SHA-256", "PLAIN"};
 
 rpc::Patience patience_from(runtime::Environment& env) { return {Deadline::at(env.executor.now() + kServerTimeout), {}}; }
 
-// Opens a connection, and asks how logins are taken when nobody logs in by it.
+// Opens a connection and authenticates as `identity`. If `identity` is null, requests the list of mechanisms instead.
 Task<Result<protocol::SaslHandshakeResponse>> probe_server(runtime::Environment plain, runtime::Endpoint server,
                                                            tls::Settings tls, std::shared_ptr<const auth::Identity> identity) {
   tls::Dialer dialer(plain);

@@ -1,4 +1,4 @@
-// What `weir login` asks a server, step by step: nothing secret goes to one before its authority is known to be right.
+// The requests that `weir login` sends to a server. No credentials are sent until the server's CA has been verified.
 #pragma once
 
 #include <string>
@@ -11,22 +11,22 @@
 
 namespace weir::cli {
 
-// Who signed the certificate that a server shows.
+// The root CA of a server's certificate chain.
 struct ServerCa {
-  std::string name;         // as certificate.h writes it; empty when the chain reaches none
+  std::string name;         // subject, formatted as in certificate.h; empty if the chain has no root
   std::string fingerprint;  // SHA-256: "3F:A0:..."
   std::string pem;
-  bool is_system_trusted = false;  // by this machine
+  bool is_system_trusted = false;  // in the system trust store
 };
 // Errors: those of tls::chain_of_server.
 runtime::Task<Result<ServerCa>> fetch_server_ca(runtime::Environment env, runtime::Endpoint server);
 
-// How it takes logins, the likeliest first; none: it asks nobody. Errors: why `tls` does not lead there;
-// kUnsupportedSaslMechanism: it takes none that we know.
+// Returns the server's password mechanisms in order of preference, or none if it does not require authentication. Errors: those
+// of the TLS connection; kUnsupportedSaslMechanism if it offers no password mechanism.
 runtime::Task<Result<std::vector<std::string>>> fetch_mechanisms(runtime::Environment env, runtime::Endpoint server,
                                                                  tls::Settings tls);
 
-// Logs in by the first of `mechanisms` by which the server takes `user`: not every user has a password for each of them. Errors:
+// Tries each of `mechanisms` in turn, because a user may have credentials for only some of them. Errors:
 // kSaslAuthenticationFailed, and those of the connection.
 runtime::Task<Result<auth::Identity>> authenticate_at(runtime::Environment env, runtime::Endpoint server, tls::Settings tls,
                                                       std::vector<std::string> mechanisms, std::string user,

@@ -15,7 +15,7 @@ constexpr char kBackspace = 8;
 constexpr char kKillLine = 21;
 constexpr char kDelete = 127;
 
-// While it lives keys come one by one, and nothing is shown; Ctrl-C is a key, so that the terminal cannot be left like this.
+// Disables echo and line editing for its lifetime. Ctrl-C is read as a key, so that the terminal is always restored.
 class HiddenInput {
  public:
   HiddenInput() {
@@ -31,7 +31,7 @@ class HiddenInput {
   HiddenInput(const HiddenInput&) = delete;
   HiddenInput& operator=(const HiddenInput&) = delete;
 
-  // kEnd when there are no more.
+  // Returns kEnd at end of input.
   static char next_key() {
     char key = kEnd;
     while (::read(STDIN_FILENO, &key, 1) < 0 && errno == EINTR) {
@@ -68,7 +68,7 @@ Result<std::string> prompt_line(const std::string& prompt) {
 }
 
 Result<auth::Secret> prompt_secret(const std::string& prompt) {
-  const HiddenInput hidden;  // first: who answers at once is not shown either
+  const HiddenInput hidden;  // before the prompt, so that an immediate reply is hidden too
   print_prompt(prompt);
   std::string text;
   for (;;) {

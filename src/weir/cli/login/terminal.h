@@ -1,4 +1,4 @@
-// Questions to the person at the terminal. What is asked goes to standard error, so that standard output stays for answers.
+// Terminal prompts. They are written to standard error, so that standard output contains only results.
 #pragma once
 
 #include <string>
@@ -8,11 +8,11 @@
 
 namespace weir::cli {
 
-// Whether somebody can be asked: standard input is a terminal.
+// Returns whether standard input is a terminal.
 bool has_terminal();
-// One line, as it is typed. Errors: kCancelled (it ended).
+// Reads one line. Errors: kCancelled at end of input.
 Result<std::string> prompt_line(const std::string& prompt);
-// One that is not shown. Errors: kCancelled (Ctrl-C, Ctrl-D).
+// Reads one line without echo. Errors: kCancelled on Ctrl-C or Ctrl-D.
 Result<auth::Secret> prompt_secret(const std::string& prompt);
 
 }  // namespace weir::cli

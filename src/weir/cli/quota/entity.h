@@ -1,4 +1,4 @@
-// Whose quotas weir quota changes.
+// The entity (client ID, user or IP address) whose quotas `weir quota` changes.
 #pragma once
 
 #include <optional>
@@ -16,12 +16,12 @@ struct QuotaEntityArgs {
   bool any_user = false;
   bool any_ip = false;
 
-  // Errors: kInvalidArgument, nobody is named.
+  // Errors: kInvalidArgument if no entity is specified.
   Result<client::QuotaEntity> entity() const;
 };
 void declare_entity(command::OptionList& options, QuotaEntityArgs& into);
 
-// "client web of user alice", "any client".
+// Returns text like "client web of user alice" or "any client".
 std::string quota_entity_text(const client::QuotaEntity& entity);
 
 }  // namespace weir::cli

@@ -1,4 +1,4 @@
-// weir quota: what holds the commands about quotas.
+// weir quota: the parent of the quota commands.
 #include "weir/command/command.h"
 
 namespace weir::cli {

@@ -58,7 +58,7 @@ Task<Result<client::CreatedTopic>> create_one(ClientContext& context, client::Ne
 Task<Result<void>> create_topics(ClientContext& context, TopicCreateArgs args) {
   client::NewTopic topic{.partitions = args.partitions.value_or(-1), .replication_factor = args.replicas.value_or(-1)};
   WEIR_CO_TRY(topic.configs, parse_options(args.configs));
-  // All of them or none.
+  // Validate all topics first, so that an error creates nothing.
   for (const std::string& name : args.names) {
     topic.name = name;
     if (args.names.size() > 1) WEIR_CO_CHECK(co_await create_one(context, topic, true));

@@ -41,7 +41,7 @@ struct TopicDeleteArgs {
 };
 
 Task<Result<void>> delete_topics(ClientContext& context, TopicDeleteArgs args) {
-  // All of them or none: a name that is mistyped is found out before the others are gone.
+  // Validate all names first, so that a typo deletes nothing.
   std::vector<std::string> names = args.names;
   std::ranges::sort(names);
   names.erase(std::ranges::unique(names).begin(), names.end());

@@ -38,7 +38,7 @@ examples
 
 struct TopicListArgs {
   ClusterArgs cluster;
-  bool all = false;  // internal topics too
+  bool all = false;  // include internal topics
 };
 
 size_t replicas_of(const client::Topic& topic) {

@@ -1,4 +1,4 @@
-// weir topic: what holds the commands about topics.
+// weir topic: the parent of the topic commands.
 #include "weir/command/command.h"
 
 namespace weir::cli {

@@ -1,8 +1,8 @@
 // weir txn abort.
 //
-// A transaction that a coordinator has is ended by that coordinator, in all its partitions: an abort written into one partition
-// past it would leave the producer free to commit the rest. Only what no coordinator will ever end is ended that way (an orphan:
-// a late record that came behind the end of its transaction). Which it is, the log of the coordinators says.
+// A transaction that a coordinator knows is aborted through that coordinator, in all of its partitions. Writing an abort marker
+// to one partition would let the producer commit the rest. Only a hanging transaction (an orphan, caused by a record that arrived
+// after its transaction ended) gets a marker directly. The transaction state log tells the two cases apart.
 #include <charconv>
 
 #include <fmt/format.h>
@@ -72,7 +72,7 @@ Task<Result<void>> abort_by_id(ClientContext& context, TransactionDescription on
   co_return Result<void>();
 }
 
-// No transaction that somebody may still end is older.
+// Returns the partition leader's transaction.max.timeout.ms. No live transaction is older than that.
 Task<Result<Duration>> max_transaction_timeout(ClientContext& context, PartitionKey partition) {
   WEIR_CO_TRY(const client::TopicPtr topic, co_await context.cluster.topic(partition.topic, context.patience()));
   const std::string leader = fmt::to_string(topic->partition(partition.index)->leader);

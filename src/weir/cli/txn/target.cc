@@ -17,7 +17,7 @@ using runtime::Task;
 
 namespace {
 
-// "orders-3" and "orders:3".
+// Parses "orders-3" and "orders:3".
 std::optional<PartitionKey> partition_named(const std::string& text) {
   const size_t at = text.find_last_of("-:");
   if (at == std::string::npos || at == 0) return std::nullopt;
@@ -76,7 +76,7 @@ Task<Result<PartitionTxnState>> fetch_txn_state(ClientContext& context, Partitio
   WEIR_CO_TRY(const auto known, co_await admin.list(state.open.front().producer.id, context.patience()));
   for (const client::ListedTransaction& one : known) {
     WEIR_CO_TRY(TransactionDescription holder, co_await admin.describe(one.id, context.patience()));
-    // Its coordinator may have ended it meanwhile: then it knows nothing of the partition any more.
+    // If the transaction has ended in the meantime, the coordinator no longer lists the partition.
     if (holder.partitions.contains(partition)) state.holder = std::move(holder);
   }
   co_return state;

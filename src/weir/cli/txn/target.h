@@ -1,4 +1,4 @@
-// What the commands of weir txn are about, as people name it.
+// Resolves the argument of the `weir txn` commands: a transactional ID or a partition.
 #pragma once
 
 #include <optional>
@@ -9,27 +9,29 @@
 
 namespace weir::cli {
 
-// The transactional id, or a sentence that names the nearest one.
+// Errors: kTransactionalIdNotFound, with the closest known ID.
 runtime::Task<Result<client::TransactionDescription>> find_transaction(command::ClientContext& context, std::string id);
 
-// One of both.
+// Exactly one member is set.
 struct TxnTarget {
   std::optional<client::TransactionDescription> transaction;
   std::optional<client::PartitionKey> partition;
 };
-// A transactional id, else "TOPIC-PARTITION" or "TOPIC:PARTITION". Errors: a sentence.
+// Interprets `text` as a transactional ID, or else as "TOPIC-PARTITION" or "TOPIC:PARTITION". Errors: kTransactionalIdNotFound if
+// it is neither.
 runtime::Task<Result<TxnTarget>> find_txn_target(command::ClientContext& context, std::string text);
 
-// Who keeps readers with read_committed from the end of a partition.
+// The open transactions that block read_committed consumers of a partition.
 struct PartitionTxnState {
-  Offset stable;  // they see what lies before it
+  Offset stable;  // last stable offset
   Offset end;
-  std::vector<client::OpenTransaction> open;             // by first offset: the first one holds `stable`
-  std::optional<client::TransactionDescription> holder;  // as its coordinator knows it; none: nothing is open, or it is an orphan
+  std::vector<client::OpenTransaction> open;  // sorted by first offset; the first determines `stable`
+  std::optional<client::TransactionDescription>
+      holder;  // the first, from its coordinator; nullopt if none is open or it is hanging
 };
 runtime::Task<Result<PartitionTxnState>> fetch_txn_state(command::ClientContext& context, client::PartitionKey partition);
 
-// "2026-11-28T10:00:00.250Z (3 min 2 s ago)".
+// Returns text like "2026-11-28T10:00:00.250Z (3 min 2 s ago)".
 std::string since_text(TimestampMs when, TimestampMs now);
 
 }  // namespace weir::cli

@@ -1,4 +1,4 @@
-// weir txn: what holds the commands about transactions.
+// weir txn: the parent of the transaction commands.
 #include "weir/command/command.h"
 
 namespace weir::cli {

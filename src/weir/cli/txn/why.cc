@@ -1,4 +1,4 @@
-// weir txn why: who keeps readers waiting, and for how long.
+// weir txn why.
 #include <fmt/format.h>
 
 #include "weir/cli/txn/target.h"
@@ -50,7 +50,7 @@ struct TxnWhyArgs {
   std::string target;
 };
 
-// "ends by itself in 55 s at the latest".
+// Returns text like "times out in 55 s (timeout 1 min 0 s)".
 std::string end_text(const TransactionDescription& one, TimestampMs now) {
   if (one.state != "Ongoing") return fmt::format("completing ({})", one.state);
   const auto left = one.started * 1ms + one.timeout - now * 1ms;
@@ -103,7 +103,7 @@ void write_partition_state(codec::JsonWriter& json, const PartitionKey& key, con
 Task<Result<void>> explain_id(ClientContext& context, TransactionDescription one, bool as_json) {
   std::vector<std::pair<PartitionKey, PartitionTxnState>> states;
   for (const PartitionKey& key : one.partitions) {
-    if (key.topic.starts_with("__")) continue;  // positions of groups: nobody reads them there
+    if (key.topic.starts_with("__")) continue;  // internal topics, such as __consumer_offsets
     WEIR_CO_TRY(PartitionTxnState state, co_await fetch_txn_state(context, key));
     states.emplace_back(key, std::move(state));
   }

@@ -67,7 +67,7 @@ struct UserAddArgs {
 
 constexpr std::string_view kExpireHint = "expire them with kafka-delegation-tokens.sh --expire";
 
-// For the person: the file that clients need is what the command prints.
+// Prints to standard error, because standard output is the client.properties file.
 void report_tokens(const UserAddArgs& args, std::optional<int32_t> left) {
   if (!left && args.ends_tokens) {
     fmt::print(stderr, "weir: any delegation tokens of {} remain valid; {}\n", args.name, kExpireHint);
@@ -94,10 +94,10 @@ auth::Secret generate_password(runtime::Random& random) {
   return auth::Secret(std::move(text));
 }
 
-// Where users log in, and how: SASL_SSL where a listener speaks it.
+// The listener on which users authenticate. SASL_SSL is preferred.
 struct LoginListener {
   std::string protocol = "SASL_PLAINTEXT";
-  std::string address;  // empty: not known
+  std::string address;  // empty if unknown
 };
 
 std::string option_value(const std::vector<client::ConfigEntry>& options, std::string_view name) {
@@ -105,7 +105,7 @@ std::string option_value(const std::vector<client::ConfigEntry>& options, std::s
   return found == options.end() ? std::string() : found->value.value_or("");
 }
 
-// Of a list like "EXTERNAL://kafka1:9092,OWNER:///run/owner.sock" and one like "EXTERNAL:SASL_SSL".
+// `listeners` is like "EXTERNAL://kafka1:9092,OWNER:///run/owner.sock", and `protocols` like "EXTERNAL:SASL_SSL".
 LoginListener login_listener_in(std::string_view listeners, std::string_view protocols) {
   LoginListener listener;
   for (const std::string_view wanted : {"SASL_SSL", "SASL_PLAINTEXT"}) {
@@ -138,14 +138,14 @@ Task<Result<void>> add_user(ClientContext& context, UserAddArgs args) {
   if (!args.password_file.empty()) {
     WEIR_CO_TRY(password, command::read_password(args.password_file));
   }
-  // Rights first: without an authorizer they are refused, and nothing has happened.
+  // Create the ACLs first: without an authorizer this fails before anything has changed.
   std::vector<client::AclBinding> rules = rules_of(args);
   if (!rules.empty()) WEIR_CO_CHECK(co_await client::create_acls(context.cluster, std::move(rules), context.patience()));
   WEIR_CO_TRY(const std::optional<int32_t> tokens_left,
               co_await client::set_password(context.cluster, args.name, password, context.patience(), args.ends_tokens));
   report_tokens(args, tokens_left);
   const LoginListener listener = co_await find_login_listener(context);
-  std::string ca_pem;  // what the node signs with, where it has no certificate of somebody else's
+  std::string ca_pem;  // known only when connected as the owner of a local node
   if (!context.state_dir.empty() && listener.protocol == "SASL_SSL") {
     ca_pem = command::read_text_file(command::trusted_file(context.state_dir), kCaFileBytesMax).value_or("");
   }

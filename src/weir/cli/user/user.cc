@@ -1,4 +1,4 @@
-// weir user: what holds the commands about users.
+// weir user: the parent of the user commands.
 #include "weir/command/command.h"
 
 namespace weir::cli {

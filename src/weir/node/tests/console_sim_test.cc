@@ -1,5 +1,4 @@
-// What the console asks of a cluster, against a whole node in the simulator. It lies here because this is the floor that may see
-// both.
+// Tests the web console's cluster queries against a simulated node.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -26,7 +25,7 @@ struct Seen {
   bool done = false;
 };
 
-// "clicks 2 ...": the cells of each row.
+// Returns the cells of each row, like "clicks 2 ...".
 std::vector<std::string> shown(const Result<engine::ViewRows>& rows, std::vector<std::string>& errors) {
   std::vector<std::string> lines;
   if (!rows) errors.push_back(rows.error().describe());
@@ -92,8 +91,8 @@ Task<void> look(Environment env, Seen* seen) {
   seen->done = true;
 }
 
-// Property: topics are told with what is in them and how quickly they grow, groups with how far behind they are, in records and
-// in time; and single records come back, those that are not there do not, within the time that is given.
+// Property: topics are listed with their size and growth rate, and groups with their lag in records and in time. A lookup of
+// single records returns those that exist, within its timeout.
 TEST(ConsoleSim, topics_groups_and_records) {
   runtime::SimOptions options;
   options.log_level = LogLevel::kError;

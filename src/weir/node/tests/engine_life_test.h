@@ -1,4 +1,4 @@
-// An engine on a simulated machine, and what it answers. For tests.
+// Test support: a SQL engine on a simulated machine.
 #pragma once
 
 #include <memory>
@@ -19,7 +19,7 @@ struct Question {
   engine::ExecuteOptions options = {};
 };
 
-// One life of an engine, from its start to its stop or the crash of its machine.
+// One run of an engine, from startup until it stops or its machine crashes.
 struct EngineLife {
   explicit EngineLife(runtime::Environment environment, std::optional<engine::ClusterMembership> home = {},
                       engine::Authorizer* rules = nullptr)
@@ -48,7 +48,7 @@ struct EngineLife {
   bool is_over = false;
 };
 
-// What a client is told: a row or a tag a line; an error is its sentence, with a "!".
+// Formats a result with one row or command tag per line. An error is its message, marked with "!".
 inline std::vector<std::string> lines_of(const Question& question) {
   if (!question.answer) return {"!no answer"};
   if (!*question.answer) {

@@ -1,4 +1,4 @@
-// Records over HTTP into a whole node, in the simulator. It lies here because this is the floor that may see both.
+// Tests HTTP ingestion against a simulated node.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -18,7 +18,7 @@ using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::StartsWith;
 
-// What serves on the machine "gateway", beside the broker.
+// The HTTP service on the machine "gateway", separate from the broker.
 struct Gateway {
   explicit Gateway(Environment given) : environment(given) { intake.add_routes(router); }
   static Task<void> run(Gateway* self) {
@@ -37,7 +37,7 @@ struct Gateway {
   bool ended = false;
 };
 
-// "partition? no: key=value headers" of each record of partition 0, in order.
+// Returns the key, value and headers of each record in partition 0, in order.
 Task<std::vector<std::string>> read_all(Environment env, std::string topic) {
   client::Cluster cluster(env, {.bootstrap = {{"broker", 9092}}, .request_timeout = 5s});
   client::Consumer consumer(cluster, {});
@@ -75,7 +75,7 @@ Task<Result<void>> remove_topic(Environment env, std::string topic) {
   co_return deleted;
 }
 
-// Sends the beginning of a request and goes away.
+// Sends the start of a request and disconnects.
 Task<void> send_and_go(Environment env, std::string beginning) {
   const auto stream = co_await env.network.connect({"gateway", 8080}, Deadline::never());
   const ByteView part = as_bytes(beginning);
@@ -98,7 +98,7 @@ struct IntakeSim : testing::Test {
     world.run_until_true([&] { return gateway.ended; }, 60s);
     EXPECT_TRUE(gateway.ended);
   }
-  // "200 body"
+  // Returns the status and body, like "200 body".
   std::string post(std::string target, std::string body, std::string type = "application/x-www-form-urlencoded") {
     http::Request request{
         .method = "POST", .target = std::move(target), .fields = {{"Content-Type", std::move(type)}}, .body = std::move(body)};
@@ -123,8 +123,8 @@ struct IntakeSim : testing::Test {
   Gateway gateway{machine.environment()};
 };
 
-// Property: each way to pack records stores them as they were written, in a topic that is made by naming it.
-TEST_F(IntakeSim, one_many_and_lines) {
+// Property: each body format stores the records unchanged, in an automatically created topic.
+TEST_F(IntakeSim, single_array_and_line_bodies) {
   EXPECT_EQ(post("/topics/t", "{\"a\": 1.0}"),
             "200 {\"topic\":\"t\",\"stored\":1,\"partitions\":[{\"partition\":0,\"records\":1,\"first\":0,\"last\":0}]}\n");
   EXPECT_THAT(post("/topics/t?key=u", "[{\"u\":7},{\"u\":\"x\"}]", "application/json"), HasSubstr("\"stored\":2"));
@@ -135,8 +135,8 @@ TEST_F(IntakeSim, one_many_and_lines) {
   EXPECT_THAT(stored("t"), ElementsAre("{\"a\": 1.0}", "7={\"u\":7}", "x={\"u\":\"x\"}", "1", "2", "k=v h", "k=null"));
 }
 
-// Property: an answer of 4xx says which record, why, and what is stored; that is what lies in the topic.
-TEST_F(IntakeSim, what_is_wrong) {
+// Property: a 4xx response identifies the record, the reason and what was stored, and the topic agrees.
+TEST_F(IntakeSim, errors_identify_the_record) {
   const std::string answer = post("/topics/t", "{\"a\":1}\n{\"a\":2}\n{\"a\":3\n");
   EXPECT_THAT(answer, StartsWith("400 {\"error\":\"record 3 in line 3: expected \\\",\\\" or \\\"}\\\" at byte"));
   EXPECT_THAT(answer, HasSubstr("records 1 to 2 are stored, nothing behind them\",\"topic\":\"t\",\"stored\":2"));
@@ -153,7 +153,7 @@ TEST_F(IntakeSim, what_is_wrong) {
   EXPECT_THAT(large, HasSubstr("\"not_stored\":[[2,2]]"));
 }
 
-// Property: a body of any length goes through, in order, without being gathered.
+// Property: a body of any length is streamed in order, without being buffered whole.
 TEST_F(IntakeSim, a_hundred_thousand_lines) {
   std::string body;
   for (int i = 0; i < 100'000; ++i) body += fmt::format("{{\"n\":{}}}\n", i);
@@ -163,8 +163,9 @@ TEST_F(IntakeSim, a_hundred_thousand_lines) {
   for (int i = 0; i < 100'000; ++i) ASSERT_EQ(found[static_cast<size_t>(i)], fmt::format("{{\"n\":{}}}", i));
 }
 
-// Property: of a sender that goes away in the middle, whole records are stored, half a one is not, and others are served.
-TEST_F(IntakeSim, a_sender_goes_away) {
+// Property: if a client disconnects mid-body, complete records are stored, the partial one is not, and other clients are still
+// served.
+TEST_F(IntakeSim, a_client_disconnects_mid_body) {
   world.run(visitor,
             send_and_go(visitor.environment(),
                         "POST /topics/t HTTP/1.1\r\nHost: gateway\r\nContent-Length: 1000\r\n\r\n{\"a\":1}\n{\"a\":2}\n{\"a\""));
@@ -186,7 +187,7 @@ struct IntakeWithoutTopics : IntakeSim {
   IntakeWithoutTopics() { makes_topics = false; }
 };
 
-// Property: a name that is misspelt makes no topic where the brokers do not want it.
+// Property: a misspelled name creates no topic if automatic topic creation is disabled.
 TEST_F(IntakeWithoutTopics, a_missing_topic) {
   EXPECT_THAT(post("/topics/t", "1"), StartsWith("404 {\"error\":\"there is no topic \\\"t\\\", and auto.create.topics.enable"));
 }

@@ -1,4 +1,4 @@
-// Views over views, replacements and stopped objects, against a whole node in the simulator.
+// Tests views over views, replacements and stopped objects against a simulated node.
 #include <fmt/format.h>
 
 #include "weir/client/admin.h"
@@ -18,7 +18,7 @@ class SqlJobsSim : public SqlSim {
  protected:
   explicit SqlJobsSim(uint64_t seed = 1) : SqlSim(seed) {}
 
-  // The last result.
+  // Returns the last result.
   engine::StatementResult execute(const std::string& sql, engine::ExecuteOptions options = {}) {
     const auto question = std::make_shared<Question>(Question{sql, {}, std::move(options)});
     machine_.spawn(&EngineLife::put, life_.get(), question);
@@ -29,7 +29,7 @@ class SqlJobsSim : public SqlSim {
   }
   engine::StatementResult load(const std::string& sql) { return execute(sql, {.unit = "file"}); }
 
-  // As retention would.
+  // Deletes records, as retention would.
   void delete_all_records(std::string topic) { administer(&delete_records, std::move(topic)); }
   void recreate_topic(std::string topic) { administer(&delete_and_create, std::move(topic)); }
 
@@ -100,8 +100,8 @@ TEST_F(SqlJobsSim, an_alert_does_not_see_the_history_of_a_view) {
   EXPECT_EQ(firings_of("seen").size(), 1U);
 }
 
-// Property: an edited alert keeps its firings and fires for what newly matches, once, through crashes: over records, over groups
-// and over a view. Fails when the inherited state is not durable with the statement. CREATE rejects an invalid address.
+// Property: an edited alert keeps its firings and fires exactly once for new matches, across crashes, whether it reads records,
+// groups or a view. Fails if the inherited state is not durable when the statement completes. CREATE rejects an invalid address.
 TEST_F(SqlJobsSim, an_edited_alert_fires_each_row_once) {
   execute(fmt::format("{}{}", kSales, kTotals));
   execute("INSERT INTO sales VALUES ('north', 9), ('south', 5), ('west', 1)");
@@ -120,8 +120,8 @@ TEST_F(SqlJobsSim, an_edited_alert_fires_each_row_once) {
               HasSubstr("not a valid e-mail address"));
 }
 
-// Property: a column that a view does not read can be added to its table without touching its rows, also for a keyed table,
-// whose whole rows are stored. A change that must rebuild from a topic that has lost records says so, also in a dry run.
+// Property: adding a column that a view does not read preserves the view's rows, even for a keyed table, whose whole rows are
+// stored. A change that must rebuild from a topic that has lost records gives a warning, also in a dry run.
 TEST_F(SqlJobsSim, an_unused_column_keeps_the_state) {
   const auto file = [](std::string_view column, std::string_view aggregate) {
     return fmt::format(
@@ -153,8 +153,8 @@ TEST_F(SqlJobsSim, a_unit_names_what_it_drops) {
   EXPECT_THAT(load(std::string(kSales)).warning, HasSubstr("dropping materialized view \"totals\""));
 }
 
-// Property: a paused view and the views that read it keep their rows and say why they stand, the rest of their file continues,
-// and after RESUME every record counts once.
+// Property: a paused view and its dependents keep their rows and report why they are stopped, the rest of their file continues,
+// and after RESUME every record is processed exactly once.
 TEST_F(SqlJobsSim, a_paused_view_resumes_alone) {
   load(
       fmt::format("{}{}CREATE MATERIALIZED VIEW best AS SELECT max(total) AS total FROM totals;"
@@ -243,8 +243,8 @@ TEST_F(SqlJobsSim, an_object_that_crashes_is_paused) {
   EXPECT_THAT(ask("DROP MATERIALIZED VIEW best, totals"), ElementsAre("DROP MATERIALIZED VIEW"));
 }
 
-// Property: a replaced view serves its old rows until the new ones are complete, also through a crash, so an alert that follows
-// it never sees a half-built view.
+// Property: a replaced view serves its old rows until the backfill is complete, even across a crash, so a dependent alert never
+// sees a half-built view.
 TEST_F(SqlJobsSim, a_follower_never_sees_a_backfill) {
   execute("CREATE TABLE ids (id int) WITH (partitions = 4); CREATE MATERIALIZED VIEW counted AS SELECT count(*) AS n FROM ids");
   execute("INSERT INTO ids SELECT generate_series(1, 20000)");
@@ -270,8 +270,8 @@ TEST_F(SqlJobsSim, a_cycle_of_jobs_is_split) {
   expect_soon("SELECT amount FROM topics.c", {"11"});
 }
 
-// Property: what a follower has sent is durable in the view that it follows. Fails when the follower stores ahead of the view:
-// after a power cut the paused view lacks the row, and RESUME makes the sink write it again.
+// Property: anything that a dependent sink has sent is durable in its upstream view. Fails if the sink persists ahead of the
+// view: after a power failure the paused view lacks the row, and RESUME makes the sink write it again.
 TEST_F(SqlJobsSim, a_follower_does_not_store_ahead_of_its_view) {
   execute("CREATE TABLE log (n int) WITH (partitions = 1); CREATE MATERIALIZED VIEW copied AS SELECT n FROM log");
   execute("CREATE SINK copied_out FROM copied");
@@ -306,8 +306,8 @@ class SqlChainsSim : public SqlJobsSim, public testing::WithParamInterface<uint6
   uint64_t state_;
 };
 
-// Property: through power cuts, restarts, pauses and replacements, every view of a random chain equals its query run ad hoc, and
-// a sink without a key at the end of a chain writes each row once. Fails when a change is lost or counts twice.
+// Property: across power failures, restarts, pauses and replacements, every view of a random chain equals its ad hoc query, and a
+// keyless sink at the end of the chain writes each row once. Fails if a change is lost or applied twice.
 TEST_P(SqlChainsSim, chains_equal_ad_hoc_queries) {
   constexpr std::string_view kQueries[] = {
       "SELECT k, v FROM {0} WHERE v % 3 <> 0",

@@ -1,4 +1,4 @@
-// The names of SQL objects in a cluster: engines of several nodes, each with what was created at it, in the simulator.
+// Tests cluster-wide SQL object names with engines on several simulated nodes.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -13,7 +13,7 @@ using testing::HasSubstr;
 
 constexpr std::string_view kMakeTotal = "CREATE MATERIALIZED VIEW total AS SELECT count(*) AS n FROM words";
 
-// Engines of nodes 1 and 2. That their cluster has one broker only changes nothing for them.
+// The engines of nodes 1 and 2. They share a single broker, which does not affect these tests.
 class SqlNamesSim : public testing::Test {
  protected:
   struct Place {
@@ -67,9 +67,9 @@ class SqlNamesSim : public testing::Test {
   std::vector<Place> places_;
 };
 
-// Property: an object is at one node, and every other one says which, whatever is asked of it; once dropped, its name is free.
-// Fails when a statement ends in "does not exist", or a second view of the name comes to be.
-TEST_F(SqlNamesSim, others_name_the_node) {
+// Property: an object belongs to one node, and other nodes name that node for any statement about it. Dropping the object frees
+// its name. Fails if a statement reports "does not exist", or a second view with the name is created.
+TEST_F(SqlNamesSim, other_nodes_name_the_owner) {
   start(1);
   start(2);
   EXPECT_THAT(ask(1, "CREATE TABLE words (word text)"), ElementsAre("CREATE TABLE"));
@@ -93,8 +93,8 @@ TEST_F(SqlNamesSim, others_name_the_node) {
   EXPECT_THAT(ask(1, "SELECT * FROM total"), ElementsAre(HasSubstr("belongs to node 2")));
 }
 
-// Property: of two nodes that make the same name at the same moment one does, whoever it is, and the other keeps nothing of it.
-TEST_F(SqlNamesSim, one_of_two_at_the_same_moment) {
+// Property: if two nodes create the same name concurrently, exactly one succeeds and the other keeps no trace of it.
+TEST_F(SqlNamesSim, concurrent_creates_have_one_winner) {
   start(1);
   start(2);
   for (const int32_t node : {1, 2}) EXPECT_THAT(ask(node, "CREATE TABLE words (word text)"), ElementsAre("CREATE TABLE"));
@@ -115,9 +115,9 @@ TEST_F(SqlNamesSim, one_of_two_at_the_same_moment) {
   }
 }
 
-// Property: a node alone writes nothing of its names; when others come, they hear of what it has. Fails when the topic is there
-// before, or a name of the first node is free for the second.
-TEST_F(SqlNamesSim, what_was_there_before_the_others) {
+// Property: a single node does not publish its names until other nodes join. Fails if the topic exists before that, or the second
+// node can reuse a name of the first.
+TEST_F(SqlNamesSim, existing_names_are_published_on_join) {
   start(1, {BrokerId(1)});
   EXPECT_THAT(ask(1, "CREATE TABLE words (word text)"), ElementsAre("CREATE TABLE"));
   EXPECT_THAT(ask(1, kMakeTotal), ElementsAre("CREATE MATERIALIZED VIEW"));
@@ -127,14 +127,14 @@ TEST_F(SqlNamesSim, what_was_there_before_the_others) {
   world_.run_for(5s);
   start(2);
   EXPECT_THAT(ask(2, "SELECT * FROM total"), ElementsAre(HasSubstr("belongs to node 1")));
-  // A removed node keeps no name.
+  // Removing a node frees its names.
   at(2).life->engine.set_nodes({BrokerId(2), BrokerId(3)});
   EXPECT_THAT(ask(2, "CREATE TABLE words (word text)"), ElementsAre("CREATE TABLE"));
   EXPECT_THAT(ask(2, kMakeTotal), ElementsAre("CREATE MATERIALIZED VIEW"));
 }
 
-// Property: a node that died while it made or dropped an object sets its names right when it is back. Fails when a name stays
-// taken without an object, or is free with one.
+// Property: a node that crashed during CREATE or DROP reconciles its names on restart. Fails if a name stays reserved without an
+// object, or is free although its object exists.
 TEST_F(SqlNamesSim, names_after_a_crash) {
   start(1);
   start(2);

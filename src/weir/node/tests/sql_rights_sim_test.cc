@@ -1,4 +1,4 @@
-// What users may do with SQL, in the simulator: an engine whose rules the test writes.
+// Tests SQL authorization in the simulator, with ACLs supplied by the test.
 #include <set>
 
 #include <fmt/format.h>
@@ -14,7 +14,7 @@ namespace {
 using testing::ElementsAre;
 using testing::HasSubstr;
 
-// "alice read orders". As in Kafka, read, write and delete give describe.
+// ACLs have the form "alice read orders". As in Kafka, read, write and delete imply describe.
 class WrittenRules final : public engine::Authorizer {
  public:
   runtime::Task<std::vector<bool>> are_allowed(auth::Caller caller, std::vector<engine::RequiredPrivilege> needs) override {
@@ -36,9 +36,9 @@ class WrittenRules final : public engine::Authorizer {
   }
 
   std::set<std::string> rules;
-  std::map<std::string, uint64_t> users = {{"alice", 1}, {"bob", 2}, {"eve", 3}};  // another number: another user of that name
+  std::map<std::string, uint64_t> users = {{"alice", 1}, {"bob", 2}, {"eve", 3}};  // a new ID means a recreated user
   engine::Engine* engine = nullptr;
-  std::vector<std::string> meanwhile;  // what others do before the next answer about something that is to be used
+  std::vector<std::string> meanwhile;  // statements that run before the next permission check for a use
 
  private:
   bool has(const std::string& user, const engine::RequiredPrivilege& need) const {
@@ -73,7 +73,7 @@ class SqlRightsSim : public testing::Test {
     EXPECT_TRUE(world_.run_until_true([&] { return life_->is_over; }, 60s));
     life_.reset();
   }
-  // `user` empty: the owner of the process.
+  // An empty `user` is the owner of the process.
   std::vector<std::string> ask(const std::string& user, std::string sql) {
     const auto question = std::make_shared<Question>(Question{std::move(sql), {}});
     auth::Caller caller = engine::internal_caller();
@@ -95,7 +95,7 @@ class SqlRightsSim : public testing::Test {
     const auto lines = ask(user, sql);
     return fmt::format("{}", fmt::join(lines, "\n"));
   }
-  // Of a statement; after it, those of the view as read by name, and of the list of objects.
+  // Returns the warnings of a statement, then those of the view read by name and of the object list.
   std::string warnings_for(const std::string& user, std::string sql, std::string view) {
     const auto ask_all = [](engine::Engine* engine, auth::Caller who, std::string text,
                             std::string name) -> runtime::Task<std::string> {
@@ -113,7 +113,7 @@ class SqlRightsSim : public testing::Test {
     return world_.run(machine_,
                       ask_all(&life_->engine, {.who = {.name = user}, .host = "10.0.0.1"}, std::move(sql), std::move(view)));
   }
-  // Soon.
+  // Eventually.
   bool comes_to(const std::string& sql, const std::string& line) {
     for (int i = 0; i < 100; ++i) {
       if (text_of_answer("", sql) == line) return true;
@@ -169,9 +169,9 @@ constexpr const char* kStatements[] = {
     "SELECT '{}'::regclass",
 };
 
-// Property: who has no rights hears the same of what is there as of what is not, whatever he tries, and changes nothing. Fails
-// when a statement is done before it is checked, or tells a name.
-TEST_F(SqlRightsSim, nothing_is_told_and_nothing_changes) {
+// Property: a user without permissions gets the same errors for existing and missing objects, and changes nothing. Fails if a
+// statement runs before it is authorized, or reveals a name.
+TEST_F(SqlRightsSim, denied_statements_reveal_and_change_nothing) {
   ASSERT_THAT(ask("", "CREATE TABLE wages (id int PRIMARY KEY)"), ElementsAre("CREATE TABLE"));
   ASSERT_THAT(ask("", "INSERT INTO wages VALUES (7)"), ElementsAre("INSERT 0 1"));
   ASSERT_THAT(ask("", "CREATE MATERIALIZED VIEW sum_of_wages AS SELECT count(*) AS n FROM wages"),
@@ -190,9 +190,9 @@ TEST_F(SqlRightsSim, nothing_is_told_and_nothing_changes) {
   EXPECT_EQ(text_of_answer("", "SELECT id FROM wages"), "7");
 }
 
-// Property: what is allowed is done, and a change that would break what its author may not see is refused without a name. Fails
-// when a right does not count, or an error tells who reads a table.
-TEST_F(SqlRightsSim, rights_open_what_they_name) {
+// Property: permitted statements succeed, and a change that would break an object hidden from its author is rejected without
+// naming that object. Fails if a permission is ignored, or an error reveals a table's dependents.
+TEST_F(SqlRightsSim, permissions_allow_what_they_grant) {
   rules_.rules = {"alice create orders", "alice write orders", "alice read orders", "alice delete orders", "alice create dear"};
   EXPECT_THAT(ask("alice", "CREATE TABLE orders (id int PRIMARY KEY, price int)"), ElementsAre("CREATE TABLE"));
   EXPECT_THAT(ask("alice", "INSERT INTO orders VALUES (1, 5), (2, 500)"), ElementsAre("INSERT 0 2"));
@@ -218,9 +218,9 @@ TEST_F(SqlRightsSim, rights_open_what_they_name) {
   EXPECT_EQ(life_->engine.objects().size(), 3U);
 }
 
-// Property: what somebody else drops, or makes anew, while a statement is under way is answered as missing. Fails when the
-// process ends, or rows are read or written as if nothing had happened.
-TEST_F(SqlRightsSim, objects_go_under_way) {
+// Property: an object that is dropped or recreated during a statement is reported as missing. Fails if the process crashes, or
+// rows are still read or written.
+TEST_F(SqlRightsSim, objects_dropped_during_a_statement) {
   for (const char* const right : {"read notes", "write notes", "read total", "write others"})
     rules_.rules.insert(fmt::format("alice {}", right));
   rules_.engine = &life_->engine;
@@ -255,9 +255,9 @@ TEST_F(SqlRightsSim, warnings_quote_records_only_for_their_readers) {
   }
 }
 
-// Property: a view stands still as long as whoever made it lacks a right, also over a restart, says which, and then goes on where
-// it was. Fails when it counts what he may not read, or loses what came meanwhile.
-TEST_F(SqlRightsSim, jobs_have_the_rights_of_their_owners) {
+// Property: a view is paused while its owner lacks a permission, also across a restart. It names the permission, and later
+// resumes where it stopped. Fails if it processes records that the owner cannot read, or loses those that arrived meanwhile.
+TEST_F(SqlRightsSim, jobs_run_with_their_owners_permissions) {
   ASSERT_THAT(ask("", "CREATE TABLE orders (id int)"), ElementsAre("CREATE TABLE"));
   rules_.rules = {"alice create total", "alice read orders", "alice read total"};
   ASSERT_THAT(ask("alice", "CREATE MATERIALIZED VIEW total AS SELECT count(*) AS n FROM orders"),
@@ -281,16 +281,16 @@ TEST_F(SqlRightsSim, jobs_have_the_rights_of_their_owners) {
   EXPECT_TRUE(goes_on("total"));
   rules_.users.erase("alice");
   EXPECT_TRUE(stops_for("total", "was removed"));
-  // Whoever makes it anew is its owner.
+  // The user who recreates the view becomes its owner.
   ASSERT_THAT(ask("", "CREATE OR REPLACE MATERIALIZED VIEW total AS SELECT count(*) AS n FROM orders"),
               ElementsAre("CREATE MATERIALIZED VIEW"));
   EXPECT_TRUE(goes_on("total"));
 }
 
-// Property: who gets the name of a removed user gets nothing of what that one made: it stands still, also when the engine was
-// down in between, until somebody who may is given it. Fails when a name alone makes an owner, or anybody can make others own
-// things.
-TEST_F(SqlRightsSim, a_new_user_of_an_old_name_owns_nothing) {
+// Property: a new user with a removed user's name does not inherit that user's objects. They stay paused, even if the engine was
+// down in between, until they are reassigned to an authorized user. Fails if ownership goes by name alone, or any user can
+// reassign objects.
+TEST_F(SqlRightsSim, a_recreated_user_owns_nothing) {
   ASSERT_THAT(ask("", "CREATE TABLE orders (id int)"), ElementsAre("CREATE TABLE"));
   rules_.rules = {"alice create total", "alice read orders", "alice read total",  "alice create big",
                   "alice describe big", "bob read orders",   "bob describe total"};
@@ -318,7 +318,7 @@ TEST_F(SqlRightsSim, a_new_user_of_an_old_name_owns_nothing) {
   EXPECT_TRUE(goes_on("total"));
   EXPECT_FALSE(why_stopped("big").empty());
 
-  // First what the one who is gone left behind, then what the one of today has.
+  // First the removed user's objects, then the current user's.
   rules_.rules.insert({"alice create mine", "bob read total"});
   ASSERT_THAT(ask("alice", "CREATE VIEW mine AS SELECT id FROM orders"), ElementsAre("CREATE VIEW"));
   const auto owner = [&](std::string_view name) {
@@ -333,9 +333,9 @@ TEST_F(SqlRightsSim, a_new_user_of_an_old_name_owns_nothing) {
   EXPECT_EQ(owner("mine"), "User:bob");
 }
 
-// Property: the keys in a webhook reach only those who may see the alert's text, in the list and in one firing. Fails when a
-// reader gets its URL or body. The value ".." fails the message, so nothing is called.
-TEST_F(SqlRightsSim, a_reader_of_an_alert_gets_no_keys) {
+// Property: webhook secrets are shown only to users who may see the alert's definition, in the list and in a single firing. Fails
+// if a reader gets the URL or body. The value ".." makes the message fail, so no request is sent.
+TEST_F(SqlRightsSim, a_reader_of_an_alert_gets_no_secrets) {
   ASSERT_THAT(ask("", R"(CREATE TABLE disks (name text); CREATE ALERT full_disk AS SELECT name FROM disks
                            NOTIFY webhook(url => 'http://localhost/KEY/{{name}}', body => '{"routing_key": "KEY"}'))"),
               ElementsAre("CREATE TABLE", "CREATE ALERT"));

@@ -1,4 +1,4 @@
-// An engine on one simulated machine, against a whole node on another. For tests.
+// Test fixture: a SQL engine on one simulated machine, connected to a node on another.
 #pragma once
 
 #include <gmock/gmock.h>
@@ -45,7 +45,7 @@ class SqlSim : public testing::Test {
   }
 
   std::vector<std::string> ask(std::string sql) { return answer_of(world_, machine_, *life_, std::move(sql)); }
-  // Asks until the answer is this, as a view needs a moment.
+  // Repeats the query until it returns the expected result, because views update asynchronously.
   void expect_soon(const std::string& sql, const std::vector<std::string>& expected) {
     std::vector<std::string> answer;
     for (int i = 0; i < 100 && (answer = ask(sql)) != expected; ++i) world_.run_for(100ms);
@@ -56,7 +56,7 @@ class SqlSim : public testing::Test {
   runtime::SimWorld world_;
   runtime::SimNode& broker_;
   runtime::SimNode& machine_;
-  engine::EngineOptions options_{.dir = "/sql", .sender = {}};  // of the next start
+  engine::EngineOptions options_{.dir = "/sql", .sender = {}};  // for the next start
   std::unique_ptr<EngineLife> life_;
 };
 

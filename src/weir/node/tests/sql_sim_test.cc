@@ -1,4 +1,4 @@
-// Tables and sinks of SQL against a whole node in the simulator. It lies here because this is the floor that may see both.
+// Tests SQL tables and sinks against a simulated node.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -15,8 +15,7 @@ using runtime::Task;
 using testing::ElementsAre;
 using testing::HasSubstr;
 
-// Property: what INSERT was answered is there for the next SELECT, after a restart too, and nothing is written of a text that is
-// partly wrong.
+// Property: an acknowledged INSERT is visible to the next SELECT, also after a restart, and a partly invalid text writes nothing.
 TEST_F(SqlSim, a_table_has_the_rows_that_were_written) {
   EXPECT_THAT(
       ask("CREATE TABLE notes (id int NOT NULL, word text DEFAULT 'none', price numeric(10,2), at timestamptz, more jsonb)"),
@@ -37,7 +36,7 @@ TEST_F(SqlSim, a_table_has_the_rows_that_were_written) {
   EXPECT_EQ(ask("SELECT * FROM notes ORDER BY id"), rows);
 }
 
-// Property: of a key the newest record is the row, for queries and for views, and a record without a value deletes it.
+// Property: the latest record of a key is its row, for queries and views, and a tombstone deletes it.
 TEST_F(SqlSim, a_key_has_one_row) {
   EXPECT_THAT(
       ask("CREATE TABLE goods (shop int, product text, price int, PRIMARY KEY (product, shop)) WITH (partitions = 3);"
@@ -62,16 +61,15 @@ TEST_F(SqlSim, a_key_has_one_row) {
   expect_soon("SELECT * FROM worth", {});
 }
 
-// Property: the topic of a table with a key has a row for each record with a value. Fails when a tombstone retracts a row that
-// the query never had.
+// Property: querying a keyed table's topic returns one row per record with a value. Fails if a tombstone retracts a row that the
+// query never had.
 TEST_F(SqlSim, the_topic_of_a_table_has_its_records) {
   ASSERT_THAT(ask("CREATE TABLE goods (id int PRIMARY KEY, price int)"), ElementsAre("CREATE TABLE"));
   ASSERT_THAT(ask("INSERT INTO goods VALUES (1, 5); DELETE FROM goods"), ElementsAre("INSERT 0 1", "DELETE 1"));
   EXPECT_THAT(ask("SELECT id, price FROM topics.goods"), ElementsAre("1|5"));
 }
 
-// Property: a view that was made anew with other columns answers with these at once. Fails when the old one's rows are taken for
-// its.
+// Property: a view recreated with different columns returns them immediately. Fails if the old view's rows are returned.
 TEST_F(SqlSim, a_replaced_view_has_its_new_columns) {
   ASSERT_THAT(
       ask("CREATE TABLE goods (shop int, price int); CREATE MATERIALIZED VIEW worth AS SELECT shop, sum(price) AS worth FROM "
@@ -86,8 +84,8 @@ TEST_F(SqlSim, a_replaced_view_has_its_new_columns) {
   EXPECT_THAT(ask("SELECT most, word FROM worth"), ElementsAre("7|of"));
 }
 
-// Property: statements that change a row by what it is do not overtake one another. Fails when two of them read the same row.
-TEST_F(SqlSim, updates_come_one_after_the_other) {
+// Property: read-modify-write statements are serialized. Fails if two of them read the same version of a row.
+TEST_F(SqlSim, updates_are_serialized) {
   EXPECT_THAT(ask("CREATE TABLE counters (id int PRIMARY KEY, n int)"), ElementsAre("CREATE TABLE"));
   EXPECT_THAT(ask("INSERT INTO counters VALUES (1, 0)"), ElementsAre("INSERT 0 1"));
   std::vector<std::shared_ptr<Question>> questions;
@@ -100,9 +98,8 @@ TEST_F(SqlSim, updates_come_one_after_the_other) {
   EXPECT_THAT(ask("SELECT n FROM counters"), ElementsAre("20"));
 }
 
-// Property: a sink's topic holds the view's rows as it does, the newest record of a key being the row, whatever the engine's
-// machine goes through; and rows that only come are there once each. Fails when what was under way at a crash is sent again
-// blindly, or not.
+// Property: across crashes of the engine's machine, the latest record per key in a sink's topic equals the view's row, and
+// append-only rows are written exactly once. Fails if batches in flight at a crash are duplicated or lost.
 TEST_F(SqlSim, a_sink_writes_each_row_once) {
   EXPECT_THAT(ask("CREATE TABLE numbers (n int, kind int); CREATE MATERIALIZED VIEW kinds AS SELECT kind, count(*) AS n FROM "
                   "numbers GROUP BY kind;"
@@ -133,9 +130,9 @@ Task<void> allow_messages_of(EngineLife* life, std::string topic, std::string by
   *is_done = true;
 }
 
-// Property: a record that the topic refuses holds up its sink, which says why, and not the views beside it; it goes when it may,
-// and what came behind it, once each.
-TEST_F(SqlSim, a_refused_record_holds_up_its_sink_alone) {
+// Property: a record that the topic rejects blocks only its sink, which reports why. Once it is accepted, it and the later
+// records are written exactly once.
+TEST_F(SqlSim, a_rejected_record_blocks_only_its_sink) {
   const auto allow = [&](std::string bytes) {
     bool is_done = false;
     machine_.spawn(&allow_messages_of, life_.get(), "small", std::move(bytes), &is_done);
