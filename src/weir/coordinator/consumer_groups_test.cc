@@ -28,33 +28,34 @@ group::Join classic_newcomer() {
 TEST(ConsumerGroups, outlive_their_coordinator) {
   with_coordinator([](CoordinatorKit& kit, runtime::SimNode&) -> Task<void> {
     const Uuid topic = co_await kit.create_topic("t");
-    consumer::HeartbeatResponse joined = co_await kit.groups->consumer_heartbeat("g", member_joins("a", "t"));
+    consumer::HeartbeatResponse joined = co_await kit.groups->consumer_groups().heartbeat("g", member_joins("a", "t"));
     EXPECT_EQ(joined.error, ErrorCode::kNone) << joined.error_message;
     EXPECT_EQ(joined.epoch, 2);
     Commit commit = CoordinatorKit::position("g", "t", topic, 7);
     commit.who.member_id = "a";
     commit.generation = 2;
     commit.has_member_epoch = true;
-    EXPECT_TRUE((co_await kit.groups->commit(commit)).has_value());
+    EXPECT_TRUE((co_await kit.groups->offsets().commit(commit)).has_value());
     commit.generation = 3;
-    const Result<void> stale = co_await kit.groups->commit(commit);
+    const Result<void> stale = co_await kit.groups->offsets().commit(commit);
     EXPECT_EQ(stale.error().code(), ErrorCode::kStaleMemberEpoch);
     co_await kit.stop_groups();
     kit.groups = kit.make_groups();
     co_await kit.metadata->subscribe(*kit.groups);
     co_await kit.pause(2s);
-    const Result<const consumer::ConsumerGroup*> loaded = kit.groups->find_consumer_group("g");
+    const Result<const consumer::ConsumerGroup*> loaded = kit.groups->consumer_groups().find("g");
     EXPECT_TRUE(loaded.has_value());
     if (!loaded) co_return;
     EXPECT_EQ((*loaded)->state(), "Stable");
     EXPECT_EQ((*loaded)->group().members.at("a").assignment.owned.size(), 1u);
-    const consumer::HeartbeatResponse goes_on = co_await kit.groups->consumer_heartbeat("g", {.member_id = "a", .epoch = 2});
+    const consumer::HeartbeatResponse goes_on =
+        co_await kit.groups->consumer_groups().heartbeat("g", {.member_id = "a", .epoch = 2});
     EXPECT_EQ(goes_on.error, ErrorCode::kNone) << goes_on.error_message;
     const Result<void> rejected = co_await kit.groups->delete_group("g");
     EXPECT_EQ(rejected.error().code(), ErrorCode::kNonEmptyGroup);
-    (void)co_await kit.groups->consumer_heartbeat("g", {.member_id = "a", .epoch = -1});
+    (void)co_await kit.groups->consumer_groups().heartbeat("g", {.member_id = "a", .epoch = -1});
     EXPECT_TRUE((co_await kit.groups->delete_group("g")).has_value());
-    EXPECT_FALSE(kit.groups->find_consumer_group("g").has_value());
+    EXPECT_FALSE(kit.groups->consumer_groups().find("g").has_value());
   });
 }
 
@@ -64,11 +65,11 @@ TEST(ConsumerGroups, positions_of_the_epoch_before) {
   with_coordinator([](CoordinatorKit& kit, runtime::SimNode&) -> Task<void> {
     (void)co_await kit.create_topic("t");
     (void)co_await kit.create_topic("u");
-    const consumer::HeartbeatResponse joined = co_await kit.groups->consumer_heartbeat("g", member_joins("a", "t"));
+    const consumer::HeartbeatResponse joined = co_await kit.groups->consumer_groups().heartbeat("g", member_joins("a", "t"));
     EXPECT_EQ(joined.epoch, 2);
     consumer::HeartbeatResponse told = joined;
     for (int i = 0; i < 10 && told.epoch < 3; ++i) {
-      told = co_await kit.groups->consumer_heartbeat(
+      told = co_await kit.groups->consumer_groups().heartbeat(
           "g", {.member_id = "a", .epoch = told.epoch, .topics = std::vector<std::string>{"t", "u"}});
       co_await kit.pause(1s);
     }
@@ -77,7 +78,7 @@ TEST(ConsumerGroups, positions_of_the_epoch_before) {
     commit.who.member_id = "a";
     commit.generation = 2;
     commit.has_member_epoch = true;
-    EXPECT_TRUE((co_await kit.groups->commit(commit)).has_value());
+    EXPECT_TRUE((co_await kit.groups->offsets().commit(commit)).has_value());
   });
 }
 
@@ -86,15 +87,15 @@ TEST(ConsumerGroups, positions_of_the_epoch_before) {
 TEST(ConsumerGroups, a_dead_member_goes_when_that_can_be_written) {
   with_coordinator([](CoordinatorKit& kit, runtime::SimNode& node) -> Task<void> {
     const Uuid topic = co_await kit.create_topic("t");
-    EXPECT_EQ((co_await kit.groups->consumer_heartbeat("g", member_joins("a", "t"))).error, ErrorCode::kNone);
+    EXPECT_EQ((co_await kit.groups->consumer_groups().heartbeat("g", member_joins("a", "t"))).error, ErrorCode::kNone);
     const uint64_t room = std::exchange(node.disk().options().capacity_bytes, 0);
-    EXPECT_FALSE(co_await kit.groups->commit(CoordinatorKit::position("other", "t", topic, 7)));
+    EXPECT_FALSE(co_await kit.groups->offsets().commit(CoordinatorKit::position("other", "t", topic, 7)));
     co_await kit.pause(100s);  // more than a session
-    const auto kept = kit.groups->find_consumer_group("g");
+    const auto kept = kit.groups->consumer_groups().find("g");
     EXPECT_TRUE(kept && (*kept)->member_count() == 1);
     node.disk().options().capacity_bytes = room;
     co_await kit.pause(100s);
-    const auto left = kit.groups->find_consumer_group("g");
+    const auto left = kit.groups->consumer_groups().find("g");
     EXPECT_TRUE(left && (*left)->member_count() == 0);
   });
 }
@@ -113,9 +114,9 @@ TEST(ConsumerGroups, come_from_the_classic_protocol_and_go_back) {
     Commit commit = CoordinatorKit::position("g", "t", topic, 7);
     commit.who.member_id = old.member_id;
     commit.generation = old.generation;
-    EXPECT_TRUE((co_await kit.groups->commit(commit)).has_value());
+    EXPECT_TRUE((co_await kit.groups->offsets().commit(commit)).has_value());
 
-    const consumer::HeartbeatResponse joined = co_await kit.groups->consumer_heartbeat("g", member_joins("new", "t"));
+    const consumer::HeartbeatResponse joined = co_await kit.groups->consumer_groups().heartbeat("g", member_joins("new", "t"));
     EXPECT_EQ(joined.error, ErrorCode::kNone) << joined.error_message;
     EXPECT_EQ(joined.epoch, old.generation + 1);
     EXPECT_EQ(kit.groups->heartbeat("g", {old.member_id, std::nullopt}, old.generation), ErrorCode::kRebalanceInProgress);
@@ -125,7 +126,7 @@ TEST(ConsumerGroups, come_from_the_classic_protocol_and_go_back) {
     EXPECT_EQ(mixed.generation, joined.epoch);
     EXPECT_EQ(mixed.leader, "");
 
-    (void)co_await kit.groups->consumer_heartbeat("g", {.member_id = "new", .epoch = -1});
+    (void)co_await kit.groups->consumer_groups().heartbeat("g", {.member_id = "new", .epoch = -1});
     const Result<const GroupEntry*> entry = kit.groups->find("g");
     EXPECT_TRUE(entry.has_value());
     EXPECT_EQ((*entry)->modern, nullptr);

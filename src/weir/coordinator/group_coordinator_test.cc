@@ -12,7 +12,7 @@ struct Answer {
   MonoTime at;
 };
 Task<void> commit_one(CoordinatorKit* kit, Commit commit, Answer* answer) {
-  const Result<void> stored = co_await kit->groups->commit(std::move(commit));
+  const Result<void> stored = co_await kit->groups->offsets().commit(std::move(commit));
   *answer = {stored ? ErrorCode::kNone : stored.error().code(), kit->now()};
 }
 Task<void> sync_one(CoordinatorKit* kit, std::string group, std::string member, Answer* answer) {
@@ -67,8 +67,8 @@ TEST(GroupCoordinator, a_topic_deleted_during_the_load_leaves_no_positions) {
   with_coordinator([](CoordinatorKit& kit, SimNode&) -> Task<void> {
     const Uuid topic = co_await kit.create_topic("t");
     const Uuid stays = co_await kit.create_topic("stays");
-    EXPECT_TRUE(co_await kit.groups->commit(CoordinatorKit::position("g", "t", topic, 7)));
-    EXPECT_TRUE(co_await kit.groups->commit(CoordinatorKit::position("g", "stays", stays, 8)));
+    EXPECT_TRUE(co_await kit.groups->offsets().commit(CoordinatorKit::position("g", "t", topic, 7)));
+    EXPECT_TRUE(co_await kit.groups->offsets().commit(CoordinatorKit::position("g", "stays", stays, 8)));
     co_await kit.stop_groups();
     kit.groups = kit.make_groups();
     const metadata::ImageRef before = kit.metadata->image();
@@ -91,15 +91,15 @@ TEST(GroupCoordinator, a_topic_deleted_during_the_load_leaves_no_positions) {
 TEST(GroupCoordinator, positions_go_with_their_topic_not_with_its_name) {
   with_coordinator([](CoordinatorKit& kit, SimNode&) -> Task<void> {
     const Uuid old_topic = co_await kit.create_topic("t");
-    EXPECT_TRUE(co_await kit.groups->commit(CoordinatorKit::position("old", "t", old_topic, 7)));
-    EXPECT_TRUE(co_await kit.groups->commit(CoordinatorKit::position("both", "t", old_topic, 7)));
+    EXPECT_TRUE(co_await kit.groups->offsets().commit(CoordinatorKit::position("old", "t", old_topic, 7)));
+    EXPECT_TRUE(co_await kit.groups->offsets().commit(CoordinatorKit::position("both", "t", old_topic, 7)));
     // Both at once, as when the deletion and the creation are committed together.
     const metadata::ImageRef before = kit.metadata->image();
     const Uuid new_topic{9, 9};
     metadata::MetadataDelta delta(before);
     EXPECT_TRUE(delta.apply(protocol::RemoveTopicRecord{old_topic}, before->offset.next()));
     EXPECT_TRUE(delta.apply(protocol::TopicRecord{"t", new_topic}, before->offset.next()));
-    EXPECT_TRUE(co_await kit.groups->commit(CoordinatorKit::position("both", "t", new_topic, 1)));
+    EXPECT_TRUE(co_await kit.groups->offsets().commit(CoordinatorKit::position("both", "t", new_topic, 1)));
     co_await kit.groups->on_metadata(delta, delta.finish());
     co_await kit.pause(1s);
     const auto both = kit.groups->find("both");
@@ -116,7 +116,7 @@ TEST(GroupCoordinator, positions_go_with_their_topic_not_with_its_name) {
 TEST(GroupCoordinator, a_failed_load_is_tried_again) {
   with_coordinator([](CoordinatorKit& kit, SimNode&) -> Task<void> {
     const Uuid topic = co_await kit.create_topic("t");
-    EXPECT_TRUE(co_await kit.groups->commit(CoordinatorKit::position("g", "t", topic, 7)));
+    EXPECT_TRUE(co_await kit.groups->offsets().commit(CoordinatorKit::position("g", "t", topic, 7)));
     co_await kit.stop_groups();
     // A coordinator that looks for its partition among others: it is not there.
     replication::PartitionManager elsewhere(kit.environment, *kit.logs, metadata::StaticConfig(), kSelf);

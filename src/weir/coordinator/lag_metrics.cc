@@ -55,7 +55,7 @@ Task<void> add_lag_metrics(std::string& text, runtime::Executor& executor, const
       rows.add(fmt::format("group=\"{}\",topic=\"{}\"", escaped_label(name), escaped_label(topic)), lag);
     }
     looked_at += (*entry)->offsets.count();
-    const Result<const share::ShareGroup*> shared = groups.find_share_group(name);
+    const Result<const share::ShareGroup*> shared = groups.share_groups().find(name);
     if (shared) looked_at += add_share_lags(rows, name, (*shared)->group(), partitions, states);
     if (looked_at < kOffsetsPerSlice) continue;
     looked_at = 0;

@@ -1,18 +1,21 @@
-// Share groups (KIP-932) at the coordinator: what a member reads has a state before the member is given any of it.
-#include "weir/coordinator/group_coordinator.h"
+#include "weir/coordinator/share_groups.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "weir/base/assert.h"
 #include "weir/coordinator/share/persister.h"
+#include "weir/runtime/task_group.h"
 
 namespace weir::coordinator {
 namespace {
 
-using share::ShareGroup;
+// How long a heartbeat waits for share state to be initialized. The remaining partitions are assigned later.
+constexpr Duration kInitializeTimeout = 3s;
+constexpr size_t kInitializeBatchSize = 100;
+constexpr Duration kDeleteStateTimeout = 10s;
 
-// A member that joins waits so long for the states of what it reads; else it hears of them later.
-constexpr Duration kInitializePatience = 3s;
-constexpr size_t kInitializedAtOnce = 100;
-constexpr Duration kForgetPatience = 10s;
-
-struct Initializing {
+struct Initialization {
   share::Persister& persister;
   std::string group;
   int32_t epoch;
@@ -20,8 +23,8 @@ struct Initializing {
   modern::Partitions done;
 };
 
-// A state of an earlier group of the name is begun anew.
-Task<void> initialize_one(std::shared_ptr<Initializing> all, modern::TopicPartition one) {
+// State left behind by an earlier group with the same ID is reset.
+Task<void> initialize_one(std::shared_ptr<Initialization> all, modern::TopicPartition one) {
   const share::ShareKey key{all->group, one.topic, one.partition};
   Result<void> done = co_await all->persister.initialize(key, all->epoch, kNoOffset, all->patience);
   if (!done && done.error().code() == ErrorCode::kFencedStateEpoch) {
@@ -31,129 +34,138 @@ Task<void> initialize_one(std::shared_ptr<Initializing> all, modern::TopicPartit
   if (done) all->done.push_back(one);
 }
 
+share::ShareGroup& share_group_of(const GroupEntry* entry) {
+  share::ShareGroup* const group = group_as<share::ShareGroup>(entry);
+  WEIR_ASSERT(group != nullptr);
+  return *group;
+}
+
 }  // namespace
 
-ShareGroup* GroupCoordinator::share_group(GroupEntry* entry) {
-  const bool is_one = entry != nullptr && entry->modern != nullptr && entry->modern->kind() == modern::Kind::kShare;
-  return is_one ? static_cast<ShareGroup*>(entry->modern.get()) : nullptr;
+Result<const share::ShareGroup*> ShareGroups::find(const std::string& group) const {
+  WEIR_TRY(const GroupEntry* const found, store_.find(group));
+  const share::ShareGroup* const current = group_as<share::ShareGroup>(found);
+  if (current == nullptr) return fail(ErrorCode::kGroupIdNotFound, fmt::format("Group {} not found.", group));
+  return current;
 }
 
-Result<const ShareGroup*> GroupCoordinator::find_share_group(const std::string& group) const {
-  WEIR_TRY(GroupPartition* const home, home_of(group));
-  const ShareGroup* const kept = share_group(existing(*home, group));
-  if (kept == nullptr) return fail(ErrorCode::kGroupIdNotFound, fmt::format("Group {} not found.", group));
-  return kept;
-}
-
-Result<GroupEntry*> GroupCoordinator::share_entry(const std::string& group, bool may_make) {
-  WEIR_TRY(GroupPartition* const home, home_of(group));
-  GroupEntry* const found = existing(*home, group);
-  if (found != nullptr && found->state.phase == group::Phase::kDead) return fail(ErrorCode::kCoordinatorNotAvailable);
-  if (share_group(found) != nullptr) return found;
-  const bool is_other = found != nullptr && (found->has_members() || found->modern != nullptr || !found->offsets.empty());
-  if (!may_make || is_other) return fail(ErrorCode::kGroupIdNotFound, fmt::format("Group {} is not a share group.", group));
-  GroupEntry& made = entry(*home, group);
-  if (made.state.protocol_type) {  // an empty classic group ends
-    OffsetsBatch batch = new_batch();
-    WEIR_CHECK(end_group(made, batch));
-    WEIR_CHECK(append(made.home, std::move(batch), {.group = group}));
-    made.state = {.id = group, .phase_since_ms = environment_.clock.wall_ms()};
+// On success the entry holds a share group.
+Result<GroupEntry*> ShareGroups::entry_of(const std::string& group, bool may_create) {
+  WEIR_TRY(GroupPartition* const partition, store_.partition_for(group));
+  GroupEntry* const found = partition->find(group);
+  if (found != nullptr && found->is_dead()) return fail(ErrorCode::kCoordinatorNotAvailable);
+  if (group_as<share::ShareGroup>(found) != nullptr) return found;
+  const bool is_other_type = found != nullptr && (found->has_members() || found->modern != nullptr || !found->offsets.empty());
+  if (!may_create || is_other_type)
+    return fail(ErrorCode::kGroupIdNotFound, fmt::format("Group {} is not a share group.", group));
+  GroupEntry& entry = partition->find_or_create(group);
+  if (entry.state.protocol_type) {  // replaces an empty classic group
+    WEIR_CHECK(partition->append_tombstones(entry));
+    entry.state = {.id = group, .phase_since_ms = services_.environment.clock.wall_ms()};
   }
-  made.modern = make_kept(modern::Kind::kShare, group);
-  return &made;
+  entry.modern = std::make_unique<share::ShareGroup>(group, services_.context, services_.options.fixed);
+  return &entry;
 }
 
-// One at a time for a group; who comes meanwhile waits for it.
-Task<void> GroupCoordinator::initialize_shares(std::string group, std::vector<std::string> topics) {
-  const Deadline deadline = Deadline::at(environment_.executor.now() + kInitializePatience);
+// Wakes the heartbeats that wait for an initialization or deletion. The group may have been unloaded or replaced meanwhile.
+void ShareGroups::end_state_change(const std::string& group, const std::shared_ptr<runtime::Event>& finished) {
+  const Result<GroupEntry*> entry = entry_of(group, false);
+  if (entry && share_group_of(*entry).initializing == finished) share_group_of(*entry).initializing.reset();
+  finished->set();
+}
+
+// Waits for any running initialization or deletion first.
+Task<void> ShareGroups::initialize_state(std::string group, std::vector<std::string> topics) {
+  WEIR_ASSERT(persister_ != nullptr);
+  runtime::Executor& executor = services_.environment.executor;
+  const Deadline deadline = Deadline::at(executor.now() + kInitializeTimeout);
   for (;;) {
-    const Result<GroupEntry*> entry = share_entry(group, true);
+    const Result<GroupEntry*> entry = entry_of(group, true);
     if (!entry) co_return;
-    ShareGroup& kept = *share_group(*entry);
-    const std::shared_ptr<runtime::Event> other = kept.initializing;
-    if (other != nullptr) {
-      const Result<void> over = co_await other->wait(environment_.executor, deadline, stop_.token());
-      if (!over) co_return;
+    share::ShareGroup& current = share_group_of(*entry);
+    const std::shared_ptr<runtime::Event> running = current.initializing;
+    if (running != nullptr) {
+      const Result<void> ended = co_await running->wait(executor, deadline, stop_.token());
+      if (!ended) co_return;
       continue;
     }
-    modern::Partitions missing = share::uninitialized(kept.group(), topics, group_context_.image());
+    modern::Partitions missing = share::uninitialized(current.group(), topics, services_.context.image());
     if (missing.empty()) co_return;
-    const auto mine = std::make_shared<runtime::Event>();
-    kept.initializing = mine;
+    const auto finished = std::make_shared<runtime::Event>();
+    current.initializing = finished;
     const auto all =
-        std::make_shared<Initializing>(*persister_, group, kept.group().epoch, rpc::Patience{deadline, stop_.token()});
-    for (size_t from = 0; from < missing.size(); from += kInitializedAtOnce) {
-      runtime::TaskGroup asking(environment_.executor);
-      for (size_t i = from; i < std::min(missing.size(), from + kInitializedAtOnce); ++i)
-        asking.spawn(&initialize_one, all, missing[i]);
-      (void)co_await asking.join();
+        std::make_shared<Initialization>(*persister_, group, current.group().epoch, rpc::Patience{deadline, stop_.token()});
+    for (size_t from = 0; from < missing.size(); from += kInitializeBatchSize) {
+      runtime::TaskGroup requests(executor);
+      for (size_t i = from; i < std::min(missing.size(), from + kInitializeBatchSize); ++i)
+        requests.spawn(&initialize_one, all, missing[i]);
+      (void)co_await requests.join();
     }
-    if (!all->done.empty()) (void)co_await share_initialized(group, all->done, {});
-    const Result<GroupEntry*> now = share_entry(group, false);
-    if (now && share_group(*now)->initializing == mine) share_group(*now)->initializing.reset();
-    mine->set();
+    if (!all->done.empty()) (void)co_await record_initialized(group, all->done, {});
+    end_state_change(group, finished);
     co_return;
   }
 }
 
-Task<Result<void>> GroupCoordinator::share_initialized(std::string group, modern::Partitions partitions, std::vector<Uuid> gone) {
-  WEIR_CO_TRY(GroupEntry* const entry, share_entry(group, true));
-  const share::GroupRecords records = share::initialized(share_group(entry)->group(), partitions, gone, group_context_.image());
+Task<Result<void>> ShareGroups::record_initialized(std::string group, modern::Partitions partitions, std::vector<Uuid> deleted) {
+  WEIR_CO_TRY(GroupEntry* const entry, entry_of(group, true));
+  const share::GroupRecords records =
+      share::initialized(share_group_of(entry).group(), partitions, deleted, services_.context.image());
   WEIR_CO_TRY(const modern::Rows rows, modern::write(records));
-  WEIR_CO_CHECK(write(*entry, rows));
-  co_return co_await settled(std::move(group));
+  WEIR_CO_CHECK(entry->partition.write(*entry, rows));
+  co_return co_await store_.wait_committed(std::move(group));
 }
 
-// The group forgets first that its partitions have a state: what cannot be removed now is begun anew by the next who reads it.
-// Members that join meanwhile wait.
-Task<Result<void>> GroupCoordinator::forget_share_states(std::string group, std::optional<Uuid> topic) {
-  const Result<GroupEntry*> entry = share_entry(group, false);
-  if (!entry || share_group(*entry)->member_count() > 0) co_return Result<void>();
-  ShareGroup& kept = *share_group(*entry);
-  if (kept.initializing != nullptr) co_return fail(ErrorCode::kNonEmptyGroup);
+// The partitions are marked as uninitialized first, so that state which cannot be deleted now is reset by the next
+// initialization. Members that join meanwhile wait.
+Task<Result<void>> ShareGroups::delete_state(std::string group, std::optional<Uuid> topic) {
+  const Result<GroupEntry*> entry = entry_of(group, false);
+  if (!entry || share_group_of(*entry).member_count() > 0) co_return Result<void>();
+  share::ShareGroup& current = share_group_of(*entry);
+  if (current.initializing != nullptr) co_return fail(ErrorCode::kNonEmptyGroup);
   std::vector<share::ShareKey> keys;
   std::vector<Uuid> topics;
-  for (const auto& [id, known] : kept.group().initialized) {
+  for (const auto& [id, known] : current.group().initialized) {
     if (topic && *topic != id) continue;
     topics.push_back(id);
     for (const PartitionIndex partition : known.partitions) keys.push_back({group, id, partition});
   }
   if (topics.empty()) co_return Result<void>();
-  const auto mine = std::make_shared<runtime::Event>();
-  kept.initializing = mine;
-  const rpc::Patience patience{Deadline::at(environment_.executor.now() + kForgetPatience), stop_.token()};
-  Result<void> done = co_await share_initialized(group, {}, std::move(topics));
+  WEIR_ASSERT(persister_ != nullptr);
+  const auto finished = std::make_shared<runtime::Event>();
+  current.initializing = finished;
+  const rpc::Patience patience{Deadline::at(services_.environment.executor.now() + kDeleteStateTimeout), stop_.token()};
+  Result<void> done = co_await record_initialized(group, {}, std::move(topics));
   for (size_t i = 0; done && i < keys.size(); ++i) done = co_await persister_->remove(keys[i], patience);
-  const Result<GroupEntry*> now = share_entry(group, false);
-  if (now && share_group(*now)->initializing == mine) share_group(*now)->initializing.reset();
-  mine->set();
+  end_state_change(group, finished);
   co_return done;
 }
 
-Task<share::HeartbeatResponse> GroupCoordinator::share_heartbeat(std::string group, share::Heartbeat event) {
-  const auto rejected = [](const Error& reason) {
-    return share::HeartbeatResponse{.error = reason.code(), .error_message = reason.message()};
+Task<share::HeartbeatResponse> ShareGroups::heartbeat(std::string group, share::Heartbeat event) {
+  const auto rejected = [](const Error& error) {
+    return share::HeartbeatResponse{.error = error.code(), .error_message = error.message()};
   };
   const bool joins = event.epoch == modern::kJoinEpoch;
-  Result<GroupEntry*> entry = share_entry(group, joins);
+  Result<GroupEntry*> entry = entry_of(group, joins);
   if (!entry) co_return rejected(entry.error());
-  const bool must_initialize = event.epoch >= modern::kJoinEpoch &&
-                               !share::uninitialized(share_group(*entry)->group(),
-                                                     event.topics.value_or(std::vector<std::string>()), group_context_.image())
-                                    .empty();
-  if (must_initialize) {
-    co_await initialize_shares(group, event.topics.value_or(std::vector<std::string>()));
-    entry = share_entry(group, joins);
-    if (!entry) co_return rejected(entry.error());
+  if (event.epoch >= modern::kJoinEpoch) {
+    std::vector<std::string> topics = event.topics.value_or(std::vector<std::string>());
+    if (!share::uninitialized(share_group_of(*entry).group(), topics, services_.context.image()).empty()) {
+      co_await initialize_state(group, std::move(topics));
+      entry = entry_of(group, joins);
+      if (!entry) co_return rejected(entry.error());
+    }
   }
-  ShareGroup& kept = *share_group(*entry);
-  share::HeartbeatDecision decision = share::heartbeat(kept.group(), kept.volatile_state(), kept.heartbeat_context(now()), event);
+  share::ShareGroup& current = share_group_of(*entry);
+  share::HeartbeatDecision decision =
+      share::heartbeat(current.group(), current.volatile_state(), current.heartbeat_context(services_.now()), event);
   if (decision.response.error != ErrorCode::kNone) co_return std::move(decision.response);
+  GroupPartition& partition = (*entry)->partition;
   const Result<modern::Rows> rows = modern::write(decision.records);
-  const Result<void> written = rows ? write(**entry, *rows) : Result<void>(fail(rows.error()));
+  const Result<void> written = rows ? partition.write(**entry, *rows) : Result<void>(fail(rows.error()));
   if (!written) co_return rejected(written.error());
-  arm(**entry);
-  const Result<void> done = co_await settled(std::move(group));
+  partition.arm(**entry);
+  const Result<void> done = co_await store_.wait_committed(std::move(group));
   if (!done) co_return rejected(done.error());
   co_return std::move(decision.response);
 }

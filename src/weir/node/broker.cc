@@ -184,7 +184,7 @@ void Broker::open_shares() {
       coordinator::share::ShareServices{coordinator_environment_, metadata, options.static_config, partitions, context_.codecs,
                                         *persister_, self},
       share_options);
-  groups_->use(*persister_);
+  groups_->share_groups().set_persister(*persister_);
   groups_->create_topic_through(*peers_);
   share_states_->create_topic_through(*peers_);
 }

@@ -10,6 +10,8 @@ namespace weir::coordinator::share {
 
 class ShareGroup final : public modern::ModernGroup {
  public:
+  static constexpr modern::Kind kKind = modern::Kind::kShare;
+
   // `site` and `fixed` outlive it.
   ShareGroup(std::string id, const consumer::GroupContext& group_context, const metadata::StaticConfig& fixed)
       : group_context_(group_context), fixed_(fixed) {
@@ -17,7 +19,7 @@ class ShareGroup final : public modern::ModernGroup {
     state_.epoch = 0;
   }
 
-  modern::Kind kind() const override { return modern::Kind::kShare; }
+  modern::Kind kind() const override { return kKind; }
   std::string_view state() const override { return state_.members.empty() ? "Empty" : "Stable"; }
   std::string_view protocol_type() const override { return "share"; }
   size_t member_count() const override { return state_.members.size(); }

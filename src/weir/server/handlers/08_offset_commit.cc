@@ -78,7 +78,7 @@ Task<OffsetCommitResponse> offset_commit(HandlerContext& context, const OffsetCo
   commit.rejected = &single;
   const std::vector<CommitSlot> slots = gather(context, request, commit, response);
   if (slots.empty()) co_return response;
-  const Result<void> stored = co_await context.services().groups.commit(std::move(commit));
+  const Result<void> stored = co_await context.services().groups.offsets().commit(std::move(commit));
   for (const auto& [place, code] : single) {
     for (const CommitSlot& slot : slots) {
       auto& topic = response.topics[slot.topic];

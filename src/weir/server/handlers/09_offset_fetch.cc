@@ -44,7 +44,7 @@ OffsetFetchResponse::OffsetFetchResponseGroup fetch_group(const HandlerContext& 
     answer.error_code = group.error().code();
     return answer;
   }
-  answer.error_code = context.services().groups.check_fetch(*group, wanted.member_id, wanted.member_epoch);
+  answer.error_code = coordinator::OffsetManager::check_fetch(*group, wanted.member_id, wanted.member_epoch);
   if (answer.error_code != ErrorCode::kNone) return answer;
   const coordinator::Offsets* offsets = *group == nullptr ? nullptr : &(*group)->offsets;
   const auto answered = [&](const std::string& topic, PartitionIndex index, const CommittedOffset* committed) {

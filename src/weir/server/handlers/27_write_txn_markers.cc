@@ -55,7 +55,7 @@ Result<WrittenMarker> write_marker(HandlerContext& context, const WriteTxnMarker
   WrittenMarker written{.producer_id = marker.producer_id, .code = nullptr, .partition = {}, .offsets = nullptr};
   WEIR_TRY(written.partition, context.partition(topic, index));
   if (topic == kOffsetsTopic) {
-    WEIR_TRY(written.offsets, context.services().groups.end_transaction(index, batch, marker.transaction_version));
+    WEIR_TRY(written.offsets, context.services().groups.offsets().end_transaction(index, batch, marker.transaction_version));
     return written;
   }
   WEIR_TRY(const Bytes bytes, record::build_marker_batch(batch, context.services().codecs));
@@ -111,7 +111,7 @@ Task<WriteTxnMarkersResponse> write_txn_markers(HandlerContext& context, const W
   for (const WrittenMarker& marker : all) {
     Result<void> done;
     if (marker.offsets != nullptr)
-      done = co_await context.services().groups.visible(marker.offsets);
+      done = co_await context.services().groups.offsets().wait_visible(marker.offsets);
     else
       done = co_await marker.partition->committed(marker.at, marker.epoch, deadline);
     if (!done) *marker.code = to_leader_error(done.error().code());

@@ -82,7 +82,7 @@ Task<Result<void>> commit_txn_offsets(HandlerContext& context, const TxnOffsetCo
   if (const auto group = context.services().groups.find(request.group_id); !group) co_return fail(group.error());
   WEIR_CO_TRY(const storage::TransactionGuard guard, co_await join_transaction(context, request));
   commit.transaction = {.producer_id = request.producer_id, .producer_epoch = request.producer_epoch, .guard = guard};
-  co_return co_await context.services().groups.commit(std::move(commit));
+  co_return co_await context.services().groups.offsets().commit(std::move(commit));
 }
 
 // What clients of that version go on after.

@@ -14,7 +14,7 @@ Task<protocol::DeleteGroupsResponse> delete_groups(HandlerContext& context, cons
   std::unordered_set<std::string_view> seen;
   for (const std::string& group : request.groups_names) {
     if (!seen.insert(group).second) continue;
-    Result<void> deleted = co_await context.services().groups.forget_share_states(group, std::nullopt);
+    Result<void> deleted = co_await context.services().groups.share_groups().delete_state(group, std::nullopt);
     if (deleted) deleted = co_await context.services().groups.delete_group(group);
     response.results.push_back({.group_id = group, .error_code = deleted ? ErrorCode::kNone : deleted.error().code()});
   }

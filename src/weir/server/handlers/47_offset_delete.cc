@@ -23,7 +23,7 @@ Task<protocol::OffsetDeleteResponse> offset_delete(HandlerContext& context, cons
       }
     }
   }
-  const auto deleted = co_await context.services().groups.delete_offsets(request.group_id, std::move(places));
+  const auto deleted = co_await context.services().groups.offsets().delete_offsets(request.group_id, std::move(places));
   if (!deleted) {
     response.error_code = deleted.error().code();
     response.topics.clear();

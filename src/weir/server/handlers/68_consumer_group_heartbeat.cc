@@ -51,7 +51,7 @@ coordinator::consumer::Heartbeat event_of(const HandlerContext& context, const C
                                          .client_id = context.request().client_id.value_or(""),
                                          .client_host = "/" + context.request().session->peer->host};
   if (request.topic_partitions) event.owned = coordinator::modern::flat(*request.topic_partitions);
-  if (event.member_id.empty()) event.member_id = context.services().groups.new_member_id();
+  if (event.member_id.empty()) event.member_id = context.services().groups.consumer_groups().new_member_id();
   return event;
 }
 
@@ -81,7 +81,8 @@ Task<ConsumerGroupHeartbeatResponse> consumer_group_heartbeat(HandlerContext& co
   const MemberTopicVisibility visibility(context);
   coordinator::consumer::Heartbeat event = event_of(context, request);
   event.visibility = &visibility;
-  coordinator::consumer::HeartbeatResponse result = co_await groups.consumer_heartbeat(request.group_id, std::move(event));
+  coordinator::consumer::HeartbeatResponse result =
+      co_await groups.consumer_groups().heartbeat(request.group_id, std::move(event));
   if (result.error != ErrorCode::kNone) {
     reject(result.error, std::move(result.error_message));
     co_return response;

@@ -69,8 +69,8 @@ Task<Response> consumer_group_describe(HandlerContext& context, const protocol::
       result.error_code = id.empty() ? ErrorCode::kInvalidGroupId : ErrorCode::kUnsupportedVersion;
       continue;
     }
-    const Result<void> settled = co_await groups.settled(id);
-    const Result<const ConsumerGroup*> kept = settled ? groups.find_consumer_group(id) : fail(settled.error());
+    const Result<void> settled = co_await groups.wait_committed(id);
+    const Result<const ConsumerGroup*> kept = settled ? groups.consumer_groups().find(id) : fail(settled.error());
     if (!kept) {
       result.error_code = kept.error().code();
       result.error_message = error_message_of(kept.error());

@@ -49,7 +49,7 @@ Task<ShareGroupHeartbeatResponse> share_group_heartbeat(HandlerContext& context,
                                       .topics = request.subscribed_topic_names,
                                       .client_id = context.request().client_id.value_or(""),
                                       .client_host = "/" + context.request().session->peer->host};
-  auto result = co_await context.services().groups.share_heartbeat(request.group_id, std::move(event));
+  auto result = co_await context.services().groups.share_groups().heartbeat(request.group_id, std::move(event));
   if (result.error != ErrorCode::kNone) {
     reject(result.error, std::move(result.error_message));
     co_return response;

@@ -48,8 +48,8 @@ Task<ShareDescribed> share_group_describe(HandlerContext& context, const protoco
       result.error_code = id.empty() ? ErrorCode::kInvalidGroupId : ErrorCode::kUnsupportedVersion;
       continue;
     }
-    const Result<void> settled = co_await groups.settled(id);
-    const auto kept = settled ? groups.find_share_group(id) : fail(settled.error());
+    const Result<void> settled = co_await groups.wait_committed(id);
+    const auto kept = settled ? groups.share_groups().find(id) : fail(settled.error());
     if (!kept) {
       result.error_code = kept.error().code();
       result.error_message = error_message_of(kept.error());

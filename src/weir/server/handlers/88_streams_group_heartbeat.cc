@@ -100,9 +100,9 @@ Task<StreamsResponse> streams_group_heartbeat(HandlerContext& context, const pro
     co_return rejected;
   }
   coordinator::streams::Decision decision =
-      co_await groups.streams_heartbeat({.request = request,
-                                         .client_id = context.request().client_id.value_or(""),
-                                         .client_host = "/" + context.request().session->peer->host});
+      co_await groups.streams_groups().heartbeat({.request = request,
+                                                  .client_id = context.request().client_id.value_or(""),
+                                                  .client_host = "/" + context.request().session->peer->host});
   if (const std::vector<std::string> forbidden = unauthorized_topics(context, decision.missing); !forbidden.empty()) {
     report_unauthorized_topics(decision.response, forbidden);
   } else if (!decision.missing.empty()) {

@@ -37,9 +37,9 @@ Task<protocol::StreamsGroupDescribeResponse> streams_group_describe(HandlerConte
     else if (!groups.group_context().has_streams())
       why = Error(ErrorCode::kUnsupportedVersion);
     if (why.code() == ErrorCode::kNone) {
-      const Result<void> settled = co_await groups.settled(id);
+      const Result<void> settled = co_await groups.wait_committed(id);
       const Result<const coordinator::streams::StreamsGroup*> kept =
-          settled ? groups.find_streams_group(id) : fail(settled.error());
+          settled ? groups.streams_groups().find(id) : fail(settled.error());
       if (kept)
         result = coordinator::streams::describe((*kept)->group(), (*kept)->volatile_state());
       else

@@ -76,7 +76,7 @@ Task<DescribeShareGroupOffsetsResponse> describe_share_group_offsets(HandlerCont
   for (const auto& requested : request.groups) {
     auto& result = response.groups.emplace_back();
     result.group_id = requested.group_id;
-    const auto group = context.services().groups.find_share_group(requested.group_id);
+    const auto group = context.services().groups.share_groups().find(requested.group_id);
     if (!group) {
       result.error_code = group.error().code();
       result.error_message = error_message_of(group.error());

@@ -67,7 +67,8 @@ Task<AlterShareGroupOffsetsResponse> alter_share_group_offsets(HandlerContext& c
     }
   }
   if (altered.empty()) co_return response;
-  const Result<void> noted = co_await context.services().groups.share_initialized(request.group_id, std::move(altered), {});
+  const Result<void> noted =
+      co_await context.services().groups.share_groups().record_initialized(request.group_id, std::move(altered), {});
   if (!noted) response.error_code = noted.error().code();
   co_return response;
 }

@@ -27,7 +27,7 @@ Task<protocol::DeleteShareGroupOffsetsResponse> delete_share_group_offsets(
       continue;
     }
     result.topic_id = known->id;
-    const Result<void> done = co_await context.services().groups.forget_share_states(request.group_id, known->id);
+    const Result<void> done = co_await context.services().groups.share_groups().delete_state(request.group_id, known->id);
     result.error_code = done ? ErrorCode::kNone : done.error().code();
   }
   co_return response;

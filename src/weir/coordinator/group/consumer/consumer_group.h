@@ -9,10 +9,12 @@ namespace weir::coordinator::consumer {
 
 class ConsumerGroup final : public modern::ModernGroup {
  public:
+  static constexpr modern::Kind kKind = modern::Kind::kConsumer;
+
   // `site` outlives it.
   ConsumerGroup(std::string id, const GroupContext& group_context) : group_context_(group_context) { state_.id = std::move(id); }
 
-  modern::Kind kind() const override { return modern::Kind::kConsumer; }
+  modern::Kind kind() const override { return kKind; }
   std::string_view state() const override { return state_of(state_); }
   std::string_view protocol_type() const override { return "consumer"; }
   size_t member_count() const override { return state_.members.size(); }

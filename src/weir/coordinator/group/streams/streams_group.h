@@ -9,12 +9,14 @@ namespace weir::coordinator::streams {
 
 class StreamsGroup final : public modern::ModernGroup {
  public:
+  static constexpr modern::Kind kKind = modern::Kind::kStreams;
+
   // `site` outlives it.
   StreamsGroup(std::string id, const consumer::GroupContext& group_context) : group_context_(group_context) {
     state_.id = std::move(id);
   }
 
-  modern::Kind kind() const override { return modern::Kind::kStreams; }
+  modern::Kind kind() const override { return kKind; }
   std::string_view state() const override { return state_of(state_); }
   std::string_view protocol_type() const override { return "streams"; }
   size_t member_count() const override { return state_.members.size(); }

@@ -1,0 +1,40 @@
+// Serves streams groups (KIP-1071).
+//
+// Owner: GroupCoordinator.
+//
+// Shard: the broker shard.
+//
+// Invariants:
+// - A group changes only through records, which are applied when they are queued.
+// - A successful heartbeat returns only after the group's last record is committed.
+// - A streams group replaces only an empty classic group.
+#pragma once
+
+#include <string>
+
+#include "weir/coordinator/classic_groups.h"
+#include "weir/coordinator/group/streams/streams_group.h"
+#include "weir/coordinator/group_store.h"
+
+namespace weir::coordinator {
+
+class StreamsGroups {
+ public:
+  StreamsGroups(GroupServices services, GroupStore& store, ClassicGroups& classic)
+      : services_(services), store_(store), classic_(classic) {}
+
+  // The request that `event` refers to must outlive the task. Errors, in the response: kGroupIdNotFound and those of
+  // streams::heartbeat().
+  Task<streams::Decision> heartbeat(streams::Heartbeat event);
+  // The result must not be kept across an await. Errors: kGroupIdNotFound.
+  Result<const streams::StreamsGroup*> find(const std::string& group) const;
+
+ private:
+  Result<streams::Decision> process(GroupPartition& partition, const streams::Heartbeat& event);
+
+  GroupServices services_;
+  GroupStore& store_;
+  ClassicGroups& classic_;
+};
+
+}  // namespace weir::coordinator
