@@ -129,7 +129,7 @@ void ClassicGroups::execute(GroupEntry& entry, group::Actions actions) {
     Result<void> queued = batch.add(state.id, &append.value);
     if (queued) queued = entry.partition.append(std::move(batch), {.group = state.id, .group_write = append.id});
     if (queued) continue;
-    environment.log.warning("group {} could not be recorded: {}", state.id, queued.error().describe());
+    environment.log.warning("could not write the metadata of group {}: {}", state.id, queued.error().describe());
     if (append.id == 0) continue;
     execute(entry, group::appended(entry.state, services_.options.rules, append.id, queued.error().code(), services_.now()));
   }

@@ -28,7 +28,8 @@ Result<std::unique_ptr<ConsumerGroup>> ConsumerGroups::create_or_upgrade(const G
   WEIR_ASSERT(entry == nullptr || entry->modern == nullptr, group);
   auto fresh = std::make_unique<ConsumerGroup>(group, services_.context);
   if (entry == nullptr || !entry->has_members()) return fresh;
-  if (entry->state.write) return fail(ErrorCode::kCoordinatorLoadInProgress, "The group's last assignment is being written.");
+  if (entry->state.write)
+    return fail(ErrorCode::kCoordinatorLoadInProgress, "Cannot upgrade the group while its last assignment is being written.");
   WEIR_TRY(const consumer::State upgraded, consumer::upgraded(entry->state, fresh->heartbeat_context(services_.now())));
   WEIR_TRY(rows, modern::write(consumer::records_of(upgraded)));
   for (const modern::Row& row : rows) WEIR_CHECK(fresh->apply(row));
@@ -101,7 +102,8 @@ void ConsumerGroups::maybe_downgrade(GroupEntry& entry) {
   next.cause = current->cause();
   const Result<void> converted = classic_.convert_from_modern(entry, std::move(next));
   if (converted) return;
-  services_.environment.log.warning("group {} stays a consumer group: {}", entry.state.id, converted.error().describe());
+  services_.environment.log.warning("could not downgrade consumer group {} to a classic group: {}", entry.state.id,
+                                    converted.error().describe());
 }
 
 Task<group::JoinReply> ConsumerGroups::classic_join(GroupEntry& entry, group::Join event) {

@@ -39,13 +39,15 @@ void GroupCoordinator::add_gauges(MetricRegistry& registry) {
   const auto count_in = [](Phase phase) {
     return [phase](const GroupEntry& entry) { return entry.modern == nullptr && entry.state.phase == phase ? 1 : 0; };
   };
-  gauge("numgroups", "Classic groups.", [](const GroupEntry& entry) { return entry.modern == nullptr ? 1 : 0; });
-  gauge("numoffsets", "Committed positions.", [](const GroupEntry& entry) { return entry.offsets.count(); });
-  gauge("numgroupspreparingrebalance", "Groups that wait for their members to join.", count_in(Phase::kPreparingRebalance));
-  gauge("numgroupscompletingrebalance", "Groups that wait for their leader's assignment.", count_in(Phase::kCompletingRebalance));
-  gauge("numgroupsstable", "Groups with an assignment.", count_in(Phase::kStable));
-  gauge("numgroupsempty", "Groups without members.", count_in(Phase::kEmpty));
-  gauge("numgroupsdead", "Groups that are being deleted.", count_in(Phase::kDead));
+  gauge("numgroups", "Number of classic groups.", [](const GroupEntry& entry) { return entry.modern == nullptr ? 1 : 0; });
+  gauge("numoffsets", "Number of committed offsets.", [](const GroupEntry& entry) { return entry.offsets.count(); });
+  gauge("numgroupspreparingrebalance", "Number of classic groups in the PreparingRebalance state.",
+        count_in(Phase::kPreparingRebalance));
+  gauge("numgroupscompletingrebalance", "Number of classic groups in the CompletingRebalance state.",
+        count_in(Phase::kCompletingRebalance));
+  gauge("numgroupsstable", "Number of classic groups in the Stable state.", count_in(Phase::kStable));
+  gauge("numgroupsempty", "Number of classic groups in the Empty state.", count_in(Phase::kEmpty));
+  gauge("numgroupsdead", "Number of classic groups in the Dead state (being deleted).", count_in(Phase::kDead));
 }
 
 void GroupCoordinator::resign() {
@@ -85,7 +87,8 @@ void GroupCoordinator::on_timer(GroupEntry& entry) {
   if (entry.modern != nullptr) {
     const Result<void> written = entry.partition.write(entry, entry.modern->tick(services_.now()));
     if (!written)
-      services_.environment.log.warning("group {} keeps members that are gone: {}", entry.state.id, written.error().describe());
+      services_.environment.log.warning("could not remove the expired members of group {}: {}", entry.state.id,
+                                        written.error().describe());
     consumer_.maybe_downgrade(entry);
   }
   classic_.tick(entry);

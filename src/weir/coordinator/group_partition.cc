@@ -118,7 +118,7 @@ void GroupPartition::opened() {
   WEIR_ASSERT(!is_loaded() && !is_closed_, index_);
   const std::unique_ptr<Load> load = std::move(load_);
   const Logger& log = services_.environment.log;
-  if (load->unknown > 0) log.warning("{}-{}: {} records of unknown types passed over", kOffsetsTopic, index_, load->unknown);
+  if (load->unknown > 0) log.warning("{}-{}: skipped {} records of unknown types", kOffsetsTopic, index_, load->unknown);
   std::erase_if(groups_, [](const auto& row) {
     return !row.second->state.protocol_type && row.second->modern == nullptr && row.second->offsets.empty();
   });

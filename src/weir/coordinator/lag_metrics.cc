@@ -41,7 +41,7 @@ size_t add_share_lags(MetricRows& rows, const std::string& group, const share::G
 
 Task<void> add_lag_metrics(std::string& text, runtime::Executor& executor, const GroupCoordinator& groups,
                            const replication::PartitionManager& partitions, const share::ShareCoordinator& states) {
-  MetricRows rows(text, "weir_group_lag_records", "gauge", "Records that a group has not committed yet and can still read.");
+  MetricRows rows(text, "weir_group_lag_records", "gauge", "Consumer lag: retained records past the group's committed offsets.");
   // Groups come and go between the turns.
   std::vector<std::string> names;
   (void)groups.for_each([&](const GroupEntry& entry) { names.push_back(entry.state.id); });
@@ -64,11 +64,11 @@ Task<void> add_lag_metrics(std::string& text, runtime::Executor& executor, const
 }
 
 void add_share_metrics(std::string& text, const share::SharePartitionManager& shares) {
-  add_metric(text, "kafka_server_sharesessioncache_sharesessionscount", "gauge",
-             "Members of share groups that read from this broker.", shares.sessions());
+  add_metric(text, "kafka_server_sharesessioncache_sharesessionscount", "gauge", "Number of open share sessions on this broker.",
+             shares.sessions());
   const share::AckCounts& counts = shares.ack_counts();
   MetricRows rows(text, "kafka_server_sharegroupmetrics_recordacknowledgements_total", "counter",
-                  "Records of share groups by what members said of them.");
+                  "Records acknowledged by share consumers, by acknowledgement type.");
   rows.add("acktype=\"accept\"", counts.accepted);
   rows.add("acktype=\"release\"", counts.released);
   rows.add("acktype=\"reject\"", counts.rejected);

@@ -10,15 +10,15 @@ namespace weir::coordinator {
 
 struct Metrics {
   explicit Metrics(MetricRegistry& registry)
-      : offset_commits(registry.counter("kafka_server_groupcoordinatormetrics_offset_commit_total", "Positions committed by groups.")),
+      : offset_commits(registry.counter("kafka_server_groupcoordinatormetrics_offset_commit_total", "Offsets committed by groups.")),
         offset_expirations(registry.counter("kafka_server_groupcoordinatormetrics_offset_expiration_total",
-                                            "Committed positions forgotten because their time was over.")),
+                                            "Committed offsets that expired.")),
         offset_deletions(registry.counter("kafka_server_groupcoordinatormetrics_offset_deletion_total",
-                                          "Committed positions deleted by request.")),
+                                          "Committed offsets deleted by OffsetDelete requests.")),
         completed_rebalances(registry.counter("kafka_server_groupcoordinatormetrics_group_completed_rebalance_total",
-                                              "Rebalances of classic groups that ended with an assignment.")),
+                                              "Completed rebalances of classic groups.")),
         load_ms(registry.histogram("kafka_server_groupcoordinatormetrics_partition_load_time_ms",
-                                   "Milliseconds to load a partition of __consumer_offsets.")) {}
+                                   "Time to load a partition of __consumer_offsets, in milliseconds.")) {}
 
   Counter& offset_commits;
   Counter& offset_expirations;

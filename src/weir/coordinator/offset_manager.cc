@@ -156,7 +156,7 @@ void OffsetManager::on_topic_deleted(GroupPartition& partition, const DeletedTop
     if (batch.empty()) continue;
     if (queued) queued = partition.append(std::move(batch), std::move(write));
     if (queued) continue;
-    services_.environment.log.warning("offsets of the deleted topic {} stay in group {}: {}", topic.name, id,
+    services_.environment.log.warning("could not delete the offsets of deleted topic {} from group {}: {}", topic.name, id,
                                       queued.error().describe());
   }
 }
@@ -202,7 +202,7 @@ void OffsetManager::expire_group(GroupEntry& entry, std::vector<std::string>& un
   if (deletes_group && queued) queued = add_tombstones(entry, batch);
   if (queued) queued = entry.partition.append(std::move(batch), std::move(write));
   if (!queued) {
-    services_.environment.log.warning("expired offsets of group {} stay: {}", id, queued.error().describe());
+    services_.environment.log.warning("could not delete the expired offsets of group {}: {}", id, queued.error().describe());
   } else if (deletes_group) {
     (void)group::end(entry.state, ErrorCode::kCoordinatorNotAvailable, services_.now());
   }

@@ -40,7 +40,7 @@ Result<LoggedRecord> read_offset(const record::Record& record, ByteView key) {
   if (!record.value) return read;
   const auto value = read_value<protocol::OffsetCommitValue>(*record.value);
   if (!value) return corrupt(record, value.error());
-  if (!*value) return UnknownRecord{"an offset of a later version"};
+  if (!*value) return UnknownRecord{"offset commit record of an unsupported version"};
   read.change.value = CommittedOffset{.offset = (*value)->offset,
                                       .leader_epoch = (*value)->leader_epoch,
                                       .metadata = (*value)->metadata,
@@ -57,7 +57,7 @@ Result<LoggedRecord> read_group(const record::Record& record, ByteView key) {
   if (!record.value) return read;
   auto value = read_value<protocol::GroupMetadataValue>(*record.value);
   if (!value) return corrupt(record, value.error());
-  if (!*value) return UnknownRecord{"a group of a later version"};
+  if (!*value) return UnknownRecord{"group metadata record of an unsupported version"};
   read.value = std::move(*value);
   return read;
 }
@@ -68,7 +68,7 @@ Result<LoggedRecord> read_modern(const record::Record& record, modern::Kind kind
   ModernRecord read{.group = std::string(as_text(key.bytes(length))),
                     .kind = kind,
                     .row = {SharedBytes::copy_of(*record.key), std::nullopt}};
-  if (key.failed()) return corrupt(record, Error(ErrorCode::kCorruptMessage, "a key without a group"));
+  if (key.failed()) return corrupt(record, Error(ErrorCode::kCorruptMessage, "key has no group ID"));
   if (record.value) read.row.value = SharedBytes::copy_of(*record.value);
   return read;
 }
@@ -76,10 +76,10 @@ Result<LoggedRecord> read_modern(const record::Record& record, modern::Kind kind
 }  // namespace
 
 Result<LoggedRecord> read_record(const record::Record& record) {
-  if (!record.key) return UnknownRecord{"a record without a key"};
+  if (!record.key) return UnknownRecord{"record has no key"};
   Reader reader(*record.key);
   const int16_t type = reader.i16();
-  if (reader.failed()) return corrupt(record, Error(ErrorCode::kCorruptMessage, "a key without a type"));
+  if (reader.failed()) return corrupt(record, Error(ErrorCode::kCorruptMessage, "key has no record type"));
   if (const auto kind = modern::kind_of_record(type)) return read_modern(record, *kind, reader);
   switch (type) {
     case protocol::LegacyOffsetCommitKey::kType:  // the same layout by an older number

@@ -63,7 +63,7 @@ class PartitionWriter : public std::enable_shared_from_this<PartitionWriter<Writ
   // nothing was queued then.
   Result<Offset> append(SharedBytes batch, Write write, storage::AppendInfo info = {}) {
     if (closed_) return fail(ErrorCode::kNotCoordinator);
-    if (under_way_.size() >= kWritesMax) return fail(ErrorCode::kCoordinatorNotAvailable, "too many records wait to be committed");
+    if (under_way_.size() >= kWritesMax) return fail(ErrorCode::kCoordinatorNotAvailable, "too many uncommitted writes");
     const replication::PartitionRef partition = led();
     if (!partition) return fail(ErrorCode::kNotCoordinator);
     info.now = place_.environment.clock.wall_ms();

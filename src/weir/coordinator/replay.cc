@@ -19,7 +19,7 @@ class Replay {
     runtime::Executor& executor = place_.environment.executor;
     const auto& [topic, index] = place_.partition;
     const replication::PartitionRef partition = place_.partitions.find(topic, index);
-    if (!partition) co_return fail(ErrorCode::kKafkaStorageError, "its log is not here");
+    if (!partition) co_return fail(ErrorCode::kKafkaStorageError, "the log is not available on this broker");
     at_ = partition->log_start_offset();
     const Offset end = partition->log_end_offset();
     if (at_ < end) {
@@ -33,7 +33,7 @@ class Replay {
       for (const SharedBytes& slice : fetched.slices) WEIR_CO_CHECK(co_await take_slice(slice));
       // Whoever went on with a part would answer that nothing was ever committed.
       if (at_ == before && !listener_.is_over()) {
-        co_return fail(ErrorCode::kCorruptMessage, fmt::format("nothing can be read at {}", at_));
+        co_return fail(ErrorCode::kCorruptMessage, fmt::format("could not read any batch at offset {}", at_));
       }
     }
     co_return Result<void>();
@@ -46,7 +46,7 @@ class Replay {
       rest = rest.subspan(batch.size_bytes());
       // Nobody else will look: a position that a bad disk made up is worse than none.
       if (!batch.crc_matches()) {
-        co_return fail(ErrorCode::kCorruptMessage, fmt::format("the checksum of the batch at {} is wrong", batch.base_offset()));
+        co_return fail(ErrorCode::kCorruptMessage, fmt::format("checksum mismatch in the batch at offset {}", batch.base_offset()));
       }
       WEIR_CO_CHECK(co_await take_batch(batch));
       WEIR_ASSERT(batch.next_offset() > at_, batch.next_offset(), at_);

@@ -15,7 +15,7 @@ namespace weir::coordinator::group {
 
 // Why a group rebalances.
 struct Cause {
-  std::string reason;  // "joined", "was silent for its session"
+  std::string reason;  // "joined", "exceeded its session timeout"
   std::string member;  // the member, by what people know: client id, host, member id; "" when nobody did it
 };
 

@@ -84,7 +84,7 @@ void Stepper::join_known(const Join& event) {
   // only missed the answer of the last round.
   const bool wants_rebalance = changed || (is_in(Phase::kStable) && group_.leader == member.id);
   if (is_in(Phase::kPreparingRebalance) || wants_rebalance) {
-    because(changed ? "changed what it reads, or how" : "asked for it as the leader", member);
+    because(changed ? "changed its subscription or protocols" : "requested a rebalance as the group leader", member);
     update(member, event);
     return rebalance_or_complete();
   }
@@ -102,7 +102,7 @@ void Stepper::join_as_static(const Join& event, const std::string& former_id) {
   update(member, event);
   touch(member);
   if (is_in(Phase::kPreparingRebalance)) return maybe_complete_join();
-  because("came back", member);
+  because("rejoined as a static member", member);
   if (!is_quiet || vote() != group_.protocol) return prepare_rebalance();
   PendingWrite& write = group_.write.emplace();
   write.id = ++group_.writes;

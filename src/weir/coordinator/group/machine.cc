@@ -146,7 +146,7 @@ void Stepper::expire_members() {
     if (waits) {
       touch(member);
     } else {
-      because("was silent for its session", member);
+      because("exceeded its session timeout", member);
       silent.push_back(id);
     }
   }
@@ -160,7 +160,7 @@ void Stepper::expire_syncs() {
   const std::set<std::string, std::less<>> absent = std::exchange(group_.awaited_syncs, {});
   if (absent.empty() || (!is_in(Phase::kCompletingRebalance) && !is_in(Phase::kStable))) return;
   for (const std::string& id : absent) {
-    because("did not take its assignment", group_.members.at(id));
+    because("did not send SyncGroup in time", group_.members.at(id));
     remove(id);
   }
   prepare_rebalance();

@@ -83,7 +83,7 @@ Task<void> CoordinatorRuntime::create_through(BrokerId delegate) {
   request.coordinator_keys.emplace_back(kAnyKey);
   const auto response = co_await peers_->send_request(delegate, std::move(request), controller_deadline());
   if (response) co_return;
-  services_.environment.log.warning("broker {} could not be asked to make {}: {}", delegate, topic_.name,
+  services_.environment.log.warning("could not ask broker {} to create topic {}: {}", delegate, topic_.name,
                                     response.error().describe());
 }
 
@@ -104,7 +104,7 @@ Task<void> CoordinatorRuntime::create_topic() {
   else if (!created->topics.empty())
     error = Error(created->topics[0].error_code, created->topics[0].error_message.value_or(""));
   if (error.code() == ErrorCode::kNone || error.code() == ErrorCode::kTopicAlreadyExists) co_return;
-  services_.environment.log.warning("{} could not be created: {}", topic_.name, error.describe());
+  services_.environment.log.warning("could not create topic {}: {}", topic_.name, error.describe());
 }
 
 // A topic that somebody made as an ordinary one would lose records to retention. Its partitions stay as many as they are: keys
@@ -120,9 +120,13 @@ Task<void> CoordinatorRuntime::repair_topic_config(CoordinatorRuntime* self) {
   const Error error = altered ? Error(altered->responses.at(0).error_code) : altered.error();
   const Logger& log = self->services_.environment.log;
   if (error.code() == ErrorCode::kNone) {
-    log.warning("{} was an ordinary topic, of which retention removes records: it is compacted now", name);
+    log.warning(
+        "internal topic {} had no cleanup.policy, so retention could delete its records; applied the internal topic "
+        "configuration",
+        name);
   } else {
-    log.error("{} is an ordinary topic, of which retention removes records: {}", name, error.describe());
+    log.error("internal topic {} has no cleanup.policy, so retention can delete its records; could not set it: {}", name,
+              error.describe());
   }
 }
 
@@ -189,7 +193,7 @@ Task<void> CoordinatorRuntime::load(CoordinatorRuntime* self, PartitionIndex ind
   const auto known = self->failures_.find(index);
   if (known == self->failures_.end() || known->second.epoch != entry->epoch) {
     const std::string reason = replayed.error().describe();
-    self->services_.environment.log.error("{}-{} could not be loaded: {}", self->topic_.name, index, reason);
+    self->services_.environment.log.error("could not load {}-{}: {}", self->topic_.name, index, reason);
   }
   self->unload(index);
 }

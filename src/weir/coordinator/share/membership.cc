@@ -137,10 +137,11 @@ HeartbeatDecision heartbeat(const GroupState& group, VolatileState& volatile_sta
         fmt::format("The share group has reached its maximum capacity of {} members.", context.settings.members_max));
   }
   if (known != nullptr && !joins && event.epoch != known->epoch && event.epoch != known->previous_epoch) {
-    return reject_heartbeat(ErrorCode::kFencedMemberEpoch,
-                            fmt::format("The share group member has another member epoch ({}) than the one known by the group "
-                                        "coordinator ({}). The member must abandon all its partitions and rejoin.",
-                                        event.epoch, known->epoch));
+    return reject_heartbeat(
+        ErrorCode::kFencedMemberEpoch,
+        fmt::format("The share group member has a member epoch ({}) different from the one known by the group "
+                    "coordinator ({}). The member must abandon all its partitions and rejoin.",
+                    event.epoch, known->epoch));
   }
 
   HeartbeatDecision decision;

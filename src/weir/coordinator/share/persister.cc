@@ -53,7 +53,7 @@ auto Persister::send(ShareKey key, Partition partition, rpc::Patience patience)
       if (!response) {
         error = std::move(response).error();
       } else if (response->results.size() != 1 || response->results[0].partitions.size() != 1) {
-        co_return fail(ErrorCode::kUnknownServerError, "an answer about other share partitions");
+        co_return fail(ErrorCode::kUnknownServerError, "the response does not contain exactly one share partition");
       } else if (response->results[0].partitions[0].error_code == ErrorCode::kNone) {
         co_return std::move(response->results[0].partitions[0]);
       } else {

@@ -185,7 +185,7 @@ Result<void> SharePartition::check(Holder holder, const Acknowledgement& batch) 
   if (batch.last < batch.first || !fits || !std::ranges::all_of(batch.ack_types, is_known))
     return fail(ErrorCode::kInvalidRequest);
   if (batch.last < start_) return {};
-  if (batch.last >= end_) return fail(ErrorCode::kInvalidRequest, "records were acknowledged that nobody has acquired");
+  if (batch.last >= end_) return fail(ErrorCode::kInvalidRequest, "cannot acknowledge records that were never acquired");
   for (auto it = std::prev(runs_.upper_bound(std::max(batch.first, start_))); it != runs_.end() && it->first <= batch.last;
        ++it) {
     if (!is_undecided(it->second) || it->second.holder != holder) return fail(ErrorCode::kInvalidRecordState);
@@ -219,7 +219,7 @@ Result<uint64_t> SharePartition::acknowledge(Holder holder, std::span<const Ackn
                                              MonoTime now) {
   Offset next{0};
   for (const Acknowledgement& batch : batches) {
-    if (batch.first < next) return fail(ErrorCode::kInvalidRequest, "batches of acknowledgements overlap or are out of order");
+    if (batch.first < next) return fail(ErrorCode::kInvalidRequest, "acknowledgement batches overlap or are out of order");
     WEIR_CHECK(check(holder, batch));
     next = batch.last.next();
   }

@@ -53,7 +53,7 @@ Task<Result<void>> SharePartitionDriver::ready(rpc::Patience patience) {
   }
   const Result<void> loaded = co_await loaded_.wait(services_.environment.executor, patience.deadline, patience.stop);
   if (is_closed()) co_return fail(closed_for_);
-  if (!loaded) co_return fail(ErrorCode::kNotLeaderOrFollower, "the state of the share partition is still read");
+  if (!loaded) co_return fail(ErrorCode::kNotLeaderOrFollower, "the share partition state is still loading");
   co_return Result<void>();
 }
 
@@ -73,7 +73,7 @@ Task<Result<void>> SharePartitionDriver::read_state() {
     const Result<void> written =
         co_await services_.persister.write(key_, saved.state_epoch, epoch_, {.start = saved.start, .batches = {}}, patience);
     if (!written && written.error().code() == ErrorCode::kInvalidRequest) {
-      co_return fail(ErrorCode::kGroupIdNotFound, "the group does not read this partition");
+      co_return fail(ErrorCode::kGroupIdNotFound, "the share partition is not initialized for this group");
     }
     if (!written) co_return written;
   }

@@ -67,7 +67,7 @@ class Model {
         if (!history.is_settled && !history.is_exhausted) return fmt::format("{} is lost", at);
       }
     }
-    if (partition_->next_expiry() != kFarFuture) return "something stays locked";
+    if (partition_->next_expiry() != kFarFuture) return "a record is still locked";
     return violation_;
   }
 
@@ -121,8 +121,9 @@ class Model {
         ++history.deliveries;
         history.is_exhausted |= history.deliveries == limits_.deliveries;
         if (history.deliveries > limits_.deliveries)
-          violation_ = fmt::format("one of {}..{} was delivered too often", range.first, range.last);
-        if (history.deliveries != range.deliveries) violation_ = fmt::format("a wrong count of {}..{}", range.first, range.last);
+          violation_ = fmt::format("a record in {}..{} exceeded the delivery limit", range.first, range.last);
+        if (history.deliveries != range.deliveries)
+          violation_ = fmt::format("wrong delivery count for {}..{}", range.first, range.last);
       });
     }
     EXPECT_LE(taken, room);

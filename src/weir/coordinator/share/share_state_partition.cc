@@ -151,7 +151,7 @@ Result<Offset> ShareStatePartition::begin_reading(const ShareKey& key, LeaderEpo
 Result<Offset> ShareStatePartition::update(const ShareKey& key, int32_t state_epoch, LeaderEpoch leader_epoch,
                                            const StateUpdate& update) {
   const auto found = entries_.find(key);
-  if (found == entries_.end()) return fail(ErrorCode::kInvalidRequest, "the state of this share partition was never initialised");
+  if (found == entries_.end()) return fail(ErrorCode::kInvalidRequest, "the share partition state is not initialized");
   const SavedState& state = found->second.state;
   if (leader_epoch < state.leader_epoch) return fail(ErrorCode::kFencedLeaderEpoch);
   if (state_epoch != state.state_epoch) return fail(ErrorCode::kFencedStateEpoch);
@@ -175,7 +175,7 @@ void ShareStatePartition::delete_topic(Uuid topic) {
   }
   for (const ShareKey& key : gone) {
     const Result<Offset> removed = remove(key);
-    if (!removed) log_.warning("the state of {} stays, though its topic is gone: {}", key.text(), removed.error().describe());
+    if (!removed) log_.warning("could not delete share state {} of a deleted topic: {}", key.text(), removed.error().describe());
   }
 }
 

@@ -152,9 +152,9 @@ Task<void> Coordinator::abort_timed_out(Coordinator* self, std::string id, Produ
   });
   const Logger& log = self->services_.environment.log;
   if (ended) {
-    log.info("the transaction of {} was open for too long: it is aborted", id);
+    log.info("aborted the transaction of transactional ID {}: it exceeded its timeout", id);
   } else {
-    log.warning("the transaction of {} is open for too long, and could not be aborted: {}", id, ended.error().describe());
+    log.warning("could not abort the timed-out transaction of transactional ID {}: {}", id, ended.error().describe());
   }
 }
 

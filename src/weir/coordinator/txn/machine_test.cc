@@ -115,7 +115,7 @@ TEST(TxnMachine, the_new_epoch_comes_with_the_decision) {
   EXPECT_EQ(done.producer, producer(6));
   EXPECT_EQ(done.status, Status::kCompleteCommit);
   EXPECT_TRUE(done.partitions.empty());
-  EXPECT_EQ(end(&done, {producer(5), true, TxnVersion::kVersion2}, now()).producer, producer(6)) << "asked again";
+  EXPECT_EQ(end(&done, {producer(5), true, TxnVersion::kVersion2}, now()).producer, producer(6)) << "retry";
 }
 
 // Property: no client gets epoch 32767: an end at 32766 gives a new id with epoch 0, and whoever asks again hears the same.
@@ -126,7 +126,7 @@ TEST(TxnMachine, used_up_epochs_give_a_new_id) {
   EXPECT_TRUE(fence(open, TxnVersion::kVersion2, now()).needs_id);
   const Decision ended = end(&open, {open.producer, true, TxnVersion::kVersion2}, now(kFresh));
   ASSERT_TRUE(ended.next);
-  EXPECT_EQ(ended.next->producer, producer(INT16_MAX)) << "of the markers";
+  EXPECT_EQ(ended.next->producer, producer(INT16_MAX)) << "epoch of the markers";
   EXPECT_EQ(ended.producer, producer(0, kFresh));
   const TxnState done = completed(*ended.next, kNow);
   EXPECT_EQ(done.producer, producer(0, kFresh));
@@ -141,8 +141,7 @@ TEST(TxnMachine, used_up_epochs_give_a_new_id) {
   EXPECT_EQ(init(&empty, {.timeout_ms = 1}, now(kFresh)).producer, producer(0, kFresh));
   const Decision resumes = init(&empty, {.timeout_ms = 1, .expected = empty.producer}, now(kFresh));
   ASSERT_TRUE(resumes.next);
-  EXPECT_EQ(init(&*resumes.next, {.timeout_ms = 1, .expected = empty.producer}, now()).producer, producer(0, kFresh))
-      << "asked again";
+  EXPECT_EQ(init(&*resumes.next, {.timeout_ms = 1, .expected = empty.producer}, now()).producer, producer(0, kFresh)) << "retry";
 }
 
 // Property: each newcomer fences who was there; who goes on after an error does so once, and hears the same when it asks again.

@@ -147,8 +147,8 @@ class Model {
   // Nobody else may have it, and one epoch must be left.
   void take(const Producer& given) {
     const auto [owner, is_new] = owners_.try_emplace({given.id, given.epoch}, client_.number);
-    if (!is_new && owner->second != client_.number) fail_check("two producers have one epoch");
-    if (given.epoch > kLastEpoch) fail_check("a client has the last epoch");
+    if (!is_new && owner->second != client_.number) fail_check("two producers have the same epoch");
+    if (given.epoch > kLastEpoch) fail_check("a client was given the maximum epoch");
     client_.producer = given;
   }
   void begin() {
@@ -193,9 +193,9 @@ class Model {
         committed += found != ended.end() && found->second ? 1 : 0;
       }
       commits_ += committed > 0 ? 1 : 0;
-      if (committed != 0 && committed != places.size()) fail_check("torn");
-      if (committed != 0 && !wanted_.contains(transaction)) fail_check("committed what was to be aborted");
-      if (committed == 0 && promised_.contains(transaction)) fail_check("lost what was committed");
+      if (committed != 0 && committed != places.size()) fail_check("partially committed");
+      if (committed != 0 && !wanted_.contains(transaction)) fail_check("committed a transaction that should have been aborted");
+      if (committed == 0 && promised_.contains(transaction)) fail_check("lost a committed transaction");
     }
   }
 
@@ -234,7 +234,7 @@ TEST(TxnModel, producers_crash_and_ask_twice) {
     }
   }
   EXPECT_GT(commits, 1'000);
-  EXPECT_GT(ids, 100) << "epochs were not used up";
+  EXPECT_GT(ids, 100) << "epochs were not exhausted";
 }
 
 // Property: the model sees what version 1 cannot prevent: an end that comes late counts for the next transaction.

@@ -69,7 +69,7 @@ bool is_known(int8_t status) {
 Result<std::optional<TxnRecord>> read_record(const record::Record& record) {
   if (!record.key) return std::nullopt;
   const Result<int16_t> type = protocol::leading_number(*record.key);
-  if (!type) return corrupt(record, "a key without a type");
+  if (!type) return corrupt(record, "key has no record type");
   if (*type != TransactionLogKey::kType) return std::nullopt;
   const auto key = protocol::decode_key<TransactionLogKey>(*record.key);
   if (!key) return corrupt(record, key.error().describe());
@@ -78,7 +78,8 @@ Result<std::optional<TxnRecord>> read_record(const record::Record& record) {
   const auto value = protocol::decode_value<TransactionLogValue>(*record.value);
   if (!value && value.error().code() == ErrorCode::kUnsupportedVersion) return std::nullopt;
   if (!value) return corrupt(record, value.error().describe());
-  if (!is_known(value->transaction_status)) return corrupt(record, fmt::format("status {}", value->transaction_status));
+  if (!is_known(value->transaction_status))
+    return corrupt(record, fmt::format("invalid transaction status {}", value->transaction_status));
   read.state = state_of(*value);
   return read;
 }

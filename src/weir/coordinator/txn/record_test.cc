@@ -43,7 +43,7 @@ TEST(TxnRecord, of_kafka) {
   record.key = key;
   record.value = value;
   const auto read = read_record(record);
-  ASSERT_TRUE(read && *read && (*read)->state) << (read ? "passed over" : read.error().describe());
+  ASSERT_TRUE(read && *read && (*read)->state) << (read ? "skipped" : read.error().describe());
   EXPECT_EQ((*read)->id, "copier");
   const TxnState& state = *(*read)->state;
   EXPECT_EQ(state.producer, (Producer{ProducerId(1), ProducerEpoch(1)}));

@@ -129,8 +129,8 @@ Task<void> TxnPartition::send_marker(TxnPartition* self, BrokerId leader, Marker
     if (outcome == MarkerOutcome::kRetry) continue;
     missing->erase(partitions[i]);
     if (outcome == MarkerOutcome::kWritten) continue;
-    self->place_.environment.log.warning("{}-{} takes no marker of producer {}: {}", partitions[i].topic, partitions[i].partition,
-                                         producer, name_of(results[i]));
+    self->place_.environment.log.warning("{}-{} rejected the transaction marker of producer {}: {}", partitions[i].topic,
+                                         partitions[i].partition, producer, name_of(results[i]));
   }
 }
 

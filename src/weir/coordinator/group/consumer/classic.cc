@@ -234,7 +234,7 @@ Result<State> upgraded(const group::GroupState& group, const HeartbeatContext& c
     const group::Protocol& protocol = chosen == nullptr ? classic.protocols.front() : *chosen;
     const auto subscription = protocol::decode_growing_value<Subscription>(protocol.metadata.view());
     Result<Partitions> partitions = assigned(classic, context.image);
-    if (!subscription || !partitions) return reject("the embedded consumer protocol is malformed or of a custom assignor");
+    if (!subscription || !partitions) return reject("the embedded consumer protocol is malformed or uses a custom assignor");
     Member before;
     before.id = id;
     Member member;

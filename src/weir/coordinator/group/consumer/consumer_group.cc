@@ -10,10 +10,10 @@ namespace {
 
 std::string_view removal_reason(DeadlineKind kind) {
   switch (kind) {
-    case DeadlineKind::kHeartbeat: return "was silent for its session";
-    case DeadlineKind::kRevoke: return "did not give up partitions in time";
-    case DeadlineKind::kJoin: return "did not join again in time";
-    case DeadlineKind::kSync: return "did not take its assignment";
+    case DeadlineKind::kHeartbeat: return "exceeded its session timeout";
+    case DeadlineKind::kRevoke: return "did not revoke its partitions in time";
+    case DeadlineKind::kJoin: return "did not rejoin in time";
+    case DeadlineKind::kSync: return "did not send SyncGroup in time";
   }
   return "was removed";
 }

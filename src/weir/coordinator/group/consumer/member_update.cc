@@ -67,9 +67,9 @@ Result<void> MemberUpdate::update(MemberMetadata member_metadata, Offset topics_
   const int64_t metadata_hash = modern::metadata_hash(topics_of_group(), context_.image);
   if (!bumps_epoch && metadata_hash == group_.metadata_hash) return {};
   cause_ = !is_known               ? "joined"
-           : subscription_changed_ ? "reads other topics"
-           : refreshed             ? "its pattern matches other topics"
-                                   : "topics changed";
+           : subscription_changed_ ? "changed its subscription"
+           : refreshed             ? "detected a change in the topics that a pattern matches"
+                                   : "detected a change in topic metadata";
   bump_epoch(metadata_hash);
   return {};
 }

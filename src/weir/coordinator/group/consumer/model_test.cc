@@ -114,7 +114,8 @@ class Model {
     std::map<TopicPartition, std::string> owners;
     const auto claim = [&](const TopicPartition& one, const std::string& who, std::string_view where) {
       const auto [row, is_first] = owners.emplace(one, who);
-      if (!is_first && row->second != who) fault_ = fmt::format("{} of {} and {} {}", one.partition, row->second, who, where);
+      if (!is_first && row->second != who)
+        fault_ = fmt::format("partition {} is owned by both {} and {} ({})", one.partition, row->second, who, where);
     };
     for (const auto& [id, member] : fixture_.consumer_group->group().members) {
       for (const auto* list : {&member.assignment.owned, &member.assignment.revoking}) {
@@ -147,7 +148,7 @@ class Model {
     }
     const bool has_members = std::ranges::any_of(readers_, [](const Reader& reader) { return !reader.is_gone; });
     if (has_members && fault_.empty() && read.size() != 6 + static_cast<size_t>(payments_))
-      fault_ = fmt::format("only {} partitions are read", read.size());
+      fault_ = fmt::format("only {} partitions are consumed", read.size());
   }
 
   Prng random_;

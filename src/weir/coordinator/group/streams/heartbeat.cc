@@ -144,7 +144,7 @@ class MemberUpdate {
   Result<const Topology*> resolve_topology() {
     const auto& sent = event_.request.topology;
     if (!group_.topology) {
-      if (!sent) return fail(ErrorCode::kInvalidRequest, "The group has no topology: the member must join again.");
+      if (!sent) return fail(ErrorCode::kInvalidRequest, "The group has no topology. The member must rejoin.");
       fresh_topology_ = recorded(*sent);
       records_.push_back(topology_record(group_.id, *fresh_topology_));
       return &*fresh_topology_;
@@ -197,8 +197,8 @@ class MemberUpdate {
     if (!member_changed && is_known) return;
     const bool is_new = group_.member(after_.id) == nullptr;
     volatile_state_.cause = {is_new           ? "joined"
-                             : member_changed ? "changed what it says of itself"
-                                              : "found other topics or options",
+                             : member_changed ? "updated its metadata"
+                                              : "detected a change in topics or configuration",
                              group::describe_member(after_.client_id, after_.client_host, after_.id)};
     ++epoch_;
     records_.push_back(epoch_record(group_.id, fields));

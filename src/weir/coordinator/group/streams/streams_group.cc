@@ -36,7 +36,7 @@ modern::Rows StreamsGroup::tick(group::Now now) {
     const Member* const member = state_.member(due.member);
     late.push_back(due.member);
     const bool was_silent = due.kind == modern::DeadlineKind::kHeartbeat;
-    volatile_state_.cause = {was_silent ? "was silent for its session" : "did not give up tasks in time",
+    volatile_state_.cause = {was_silent ? "exceeded its session timeout" : "did not revoke its tasks in time",
                              group::describe_member(member->client_id, member->client_host, member->id)};
   }
   return modern::write(remove(state_, volatile_state_, late)).value_or(modern::Rows());

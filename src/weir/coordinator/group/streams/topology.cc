@@ -60,7 +60,8 @@ class Planner {
 
   static bool is_index(int16_t at, const auto& list) { return at >= 0 && static_cast<size_t>(at) < list.size(); }
   static TopologyError unknown_topic(const Part& part) {
-    return wrong_partitions(fmt::format("Subtopology {} joins a topic that it does not read.", part.subtopology_id));
+    return wrong_partitions(fmt::format("A copartition group of subtopology {} refers to a topic that is not one of its sources.",
+                                        part.subtopology_id));
   }
 
   std::optional<int32_t> count(const std::string& topic) const {
@@ -117,7 +118,8 @@ class Planner {
     for (const Part& part : topology_.subtopologies) {
       for (const TopicInfo& topic : part.repartition_source_topics) {
         if (!decided_.contains(topic.name))
-          return wrong_partitions(fmt::format("The number of partitions of {} follows from no source topic.", topic.name));
+          return wrong_partitions(
+              fmt::format("Cannot derive the number of partitions of repartition topic {} from any source topic.", topic.name));
       }
     }
     return std::nullopt;
@@ -143,7 +145,7 @@ class Planner {
     const int32_t most = std::ranges::max(leading | std::views::values);
     const int32_t least = std::ranges::min(leading | std::views::values);
     if (!given.empty() && most != least)
-      return wrong_partitions(fmt::format("Topics that are joined have different numbers of partitions: {}", given));
+      return wrong_partitions(fmt::format("Copartitioned topics do not have the same number of partitions: {}", given));
     for (const auto& [topic, partitions] : follow) decided_.insert_or_assign(topic, most);
     return std::nullopt;
   }
@@ -153,7 +155,7 @@ class Planner {
     const std::optional<int32_t> existing = partitions_of_(topic.name);
     if (existing && *existing != wanted) {
       plan.error = wrong_partitions(
-          fmt::format("Existing topic {} has {} partitions, and not {} as is needed.", topic.name, *existing, wanted));
+          fmt::format("Existing topic {} has {} partitions, but {} are required.", topic.name, *existing, wanted));
     }
     const bool is_known = std::ranges::find(plan.missing, topic.name, &InternalTopic::name) != plan.missing.end();
     if (existing || is_known) return;
