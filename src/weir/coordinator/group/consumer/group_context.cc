@@ -1,5 +1,6 @@
 #include "weir/coordinator/group/consumer/group_context.h"
 
+#include "weir/base/text.h"
 #include "weir/coordinator/group/group_values.h"
 
 namespace weir::coordinator::consumer {
@@ -50,8 +51,8 @@ GroupContext::GroupContext(metadata::StaticConfig fixed, BrokerId self, Planted 
   const std::string protocols = metadata::effective_broker_value(context, "group.coordinator.rebalance.protocols").value_or("");
   is_configured_ = std::ranges::count(split_list(protocols), "consumer") > 0;
   has_streams_ = std::ranges::count(split_list(protocols), "streams") > 0;
-  std::string policy = metadata::effective_broker_value(context, "group.consumer.migration.policy").value_or("");
-  std::ranges::transform(policy, policy.begin(), [](char c) { return static_cast<char>(c | 0x20); });
+  const std::string policy =
+      ascii_lower(metadata::effective_broker_value(context, "group.consumer.migration.policy").value_or(""));
   config_.may_upgrade = policy == "bidirectional" || policy == "upgrade";
   config_.may_downgrade = policy == "bidirectional" || policy == "downgrade";
   config_.members_max = static_cast<int32_t>(number("group.consumer.max.size"));
