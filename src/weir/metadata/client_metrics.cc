@@ -6,21 +6,17 @@
 #include <fmt/format.h>
 #include <re2/re2.h>
 
+#include "weir/base/text.h"
+
 namespace weir::metadata {
 namespace {
 
 constexpr int64_t kMatchMemoryMax = int64_t{1} << 20;
 
-std::string_view without_spaces(std::string_view text) {
-  while (text.starts_with(' ')) text.remove_prefix(1);
-  while (text.ends_with(' ')) text.remove_suffix(1);
-  return text;
-}
-
 // The next of a list that commas divide, taken off its front.
 std::string_view next_item(std::string_view& rest) {
   const size_t comma = rest.find(',');
-  const std::string_view item = without_spaces(rest.substr(0, comma));
+  const std::string_view item = trim(rest.substr(0, comma), " ");
   rest = comma == std::string_view::npos ? std::string_view() : rest.substr(comma + 1);
   return item;
 }
@@ -37,10 +33,9 @@ Result<MetricsMatch> MetricsMatch::parse(std::string_view text) {
   while (!text.empty()) {
     const std::string_view item = next_item(text);
     const size_t equals = item.find('=');
-    const std::string_view name = without_spaces(item.substr(0, equals));
+    const std::string_view name = trim(item.substr(0, equals), " ");
     const auto selector = std::ranges::find(kMetricsSelectors, name);
-    const std::string_view pattern =
-        equals == std::string_view::npos ? std::string_view() : without_spaces(item.substr(equals + 1));
+    const std::string_view pattern = equals == std::string_view::npos ? std::string_view() : trim(item.substr(equals + 1), " ");
     if (selector == std::end(kMetricsSelectors) || pattern.empty() || pattern.contains('=')) {
       return fail(ErrorCode::kInvalidConfig, fmt::format("match: \"{}\" does not select clients", item));
     }

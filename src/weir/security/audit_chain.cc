@@ -9,6 +9,7 @@
 #include "weir/auth/digest.h"
 #include "weir/base/bytes.h"
 #include "weir/codec/json.h"
+#include "weir/codec/json_writer.h"
 
 namespace weir::security {
 namespace {
@@ -42,9 +43,10 @@ std::string audit_hash(std::string_view value) {
 }
 
 std::string AuditChain::add(const AuditEntry& entry) {
-  std::string value = fmt::format(R"({{"at":"{}","node":{},"number":{})", utc_text(entry.at), node_, ++last_.number);
+  codec::JsonWriter json;
+  json.begin_object().field("at", utc_text(entry.at)).field("node", node_).field("number", ++last_.number);
   const auto add = [&](std::string_view name, std::string_view text) {
-    if (!text.empty()) value += fmt::format(R"(,"{}":{})", name, codec::json_string(text));
+    if (!text.empty()) json.field(name, text);
   };
   add("who", entry.who);
   add("from", entry.from);
@@ -52,9 +54,9 @@ std::string AuditChain::add(const AuditEntry& entry) {
   add("to", entry.to);
   add("how", entry.how);
   add("outcome", entry.outcome.empty() ? kDone : std::string_view(entry.outcome));
-  if (entry.times > 1) value += fmt::format(R"(,"times":{})", entry.times);
+  if (entry.times > 1) json.field("times", entry.times);
   add("after", last_.hash);
-  value += '}';
+  std::string value = json.end_object().take();
   last_.hash = audit_hash(value);
   return value;
 }

@@ -1,5 +1,6 @@
 #include "weir/security/authorizer.h"
 
+#include "weir/base/text.h"
 #include "weir/metadata/client_limits.h"
 
 namespace weir::security {
@@ -25,9 +26,7 @@ AuthorizerOptions authorizer_options_of(const metadata::StaticConfig& config) {
   options.allows_without_acl = value("allow.everyone.if.no.acl.found") == "true";
   for (std::string_view rest = value("super.users"); !rest.empty();) {
     const size_t end = std::min(rest.find(';'), rest.size());
-    std::string_view one = rest.substr(0, end);
-    while (one.starts_with(' ')) one.remove_prefix(1);
-    while (one.ends_with(' ')) one.remove_suffix(1);
+    const std::string_view one = trim(rest.substr(0, end), " ");
     if (!one.empty()) options.super_users.emplace(one);
     rest.remove_prefix(std::min(end + 1, rest.size()));
   }

@@ -43,13 +43,7 @@ auth::BearerRules rules() {
 }
 
 std::string unsecured(std::string_view header, std::string_view claims) {
-  const auto encoded = [](std::string_view text) {
-    std::string result = base64_encode(as_bytes(text));
-    std::ranges::replace(result, '+', '-');
-    std::ranges::replace(result, '/', '_');
-    return result.substr(0, result.find('='));
-  };
-  return encoded(header) + "." + encoded(claims) + ".";
+  return base64url_encode(as_bytes(header)) + "." + base64url_encode(as_bytes(claims)) + ".";
 }
 
 // Property: tokens signed with either kind of key let in whom they name until they end. Fails when a valid one is refused.

@@ -2,6 +2,8 @@
 
 #include <iterator>
 
+#include "weir/base/text.h"
+
 namespace weir::security {
 namespace {
 
@@ -23,12 +25,10 @@ constexpr std::string_view kOperationNames[] = {"",
                                                 "TwoPhaseCommit"};
 constexpr std::string_view kTypeNames[] = {"", "Any", "Topic", "Group", "Cluster", "TransactionalId", "DelegationToken", "User"};
 
-char lower_letter(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
-
 std::string plain_letters(std::string_view text) {
   std::string result;
   for (const char c : text) {
-    if (c != '_' && c != '-') result += lower_letter(c);
+    if (c != '_' && c != '-') result += ascii_lower(c);
   }
   return result;
 }

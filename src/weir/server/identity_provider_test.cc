@@ -16,11 +16,7 @@ namespace {
 
 using runtime::Task;
 
-std::string url_text(std::string_view bytes) {
-  std::string text = base64_encode(as_bytes(bytes));
-  for (char& c : text) c = c == '+' ? '-' : c == '/' ? '_' : c;
-  return text.substr(0, text.find('='));
-}
+std::string url_text(std::string_view bytes) { return base64url_encode(as_bytes(bytes)); }
 
 // Of a key that nobody has the other half of.
 std::string key_set(std::string_view name) {
