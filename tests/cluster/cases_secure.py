@@ -40,7 +40,7 @@ def says_of_strangers(cluster, node):
     vote = bytes.fromhex("0000000b 0034 0000 00000001 ffff 00")  # which only nodes may ask for
     done = subprocess.run(ask, input=vote, capture_output=True, timeout=30, check=False)
     assert done.stdout == b"", done.stdout
-    until("its log says so", lambda: "shows no certificate of a node" in words_of(node))
+    until("its log says so", lambda: "without the certificate of a node" in words_of(node))
 
 
 @case(made=SecureCluster)

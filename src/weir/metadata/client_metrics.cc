@@ -37,12 +37,12 @@ Result<MetricsMatch> MetricsMatch::parse(std::string_view text) {
     const auto selector = std::ranges::find(kMetricsSelectors, name);
     const std::string_view pattern = equals == std::string_view::npos ? std::string_view() : trim(item.substr(equals + 1), " ");
     if (selector == std::end(kMetricsSelectors) || pattern.empty() || pattern.contains('=')) {
-      return fail(ErrorCode::kInvalidConfig, fmt::format("match: \"{}\" does not select clients", item));
+      return fail(ErrorCode::kInvalidConfig, fmt::format("match: invalid client selector \"{}\"", item));
     }
     const auto compiled = std::make_shared<const re2::RE2>(std::string(pattern), options);
     if (!compiled->ok()) {
       return fail(ErrorCode::kInvalidConfig,
-                  fmt::format("match: \"{}\" is no regular expression: {}", pattern, compiled->error()));
+                  fmt::format("match: invalid regular expression \"{}\": {}", pattern, compiled->error()));
     }
     match.rules_.push_back({static_cast<size_t>(selector - std::begin(kMetricsSelectors)), compiled});
   }

@@ -74,7 +74,7 @@ std::string quoted(const ConfigOption& option, std::string_view text) {
 }
 
 std::unexpected<Error> bad_value(const ConfigOption& option, std::string_view text, std::string_view why) {
-  return fail(ErrorCode::kInvalidConfig, fmt::format("{} = {} {}", option.name, quoted(option, text), why));
+  return fail(ErrorCode::kInvalidConfig, fmt::format("invalid value {} for {}: {}", quoted(option, text), option.name, why));
 }
 
 Result<ConfigValue> parse_whole(const ConfigOption& option, std::string_view text) {
@@ -88,7 +88,7 @@ Result<ConfigValue> parse_whole(const ConfigOption& option, std::string_view tex
       value <= limits.high && gzip_ok) {
     return ConfigValue(value);
   }
-  return bad_value(option, text, fmt::format("is not a whole number ({})", allowed_text(option)));
+  return bad_value(option, text, fmt::format("expected an integer ({})", allowed_text(option)));
 }
 
 Result<ConfigValue> parse_real(const ConfigOption& option, std::string_view text) {
@@ -100,7 +100,7 @@ Result<ConfigValue> parse_real(const ConfigOption& option, std::string_view text
     return ConfigValue(value);
   }
   const std::string allowed = allowed_text(option);
-  return bad_value(option, text, allowed.empty() ? "is not a number" : fmt::format("is not a number ({})", allowed));
+  return bad_value(option, text, allowed.empty() ? "expected a number" : fmt::format("expected a number ({})", allowed));
 }
 
 // Kafka drops entries that were there before (KIP-1161).
@@ -117,15 +117,15 @@ Result<ConfigValue> parse_list(const ConfigOption& option, std::string_view text
   for (const std::string_view part : split(text, ',')) parts.emplace_back(part);
   const ConfigCheck& check = option.check;
   if (check.kind == ConfigCheck::Kind::kThrottledReplicas && !are_throttled_replicas(parts)) {
-    return bad_value(option, text, fmt::format("is not {}", allowed_text(option)));
+    return bad_value(option, text, fmt::format("expected {}", allowed_text(option)));
   }
   if (check.kind != ConfigCheck::Kind::kList) return ConfigValue(std::move(parts));
   if (parts.empty() && !check.empty_allowed) return bad_value(option, text, "must not be empty");
   const std::vector<std::string_view> members = split(check.members, ',');
   for (const std::string& part : parts) {
-    if (part.empty()) return bad_value(option, text, "has an empty entry");
+    if (part.empty()) return bad_value(option, text, "the list has an empty entry");
     if (!members.empty() && std::ranges::find(members, part) == members.end()) {
-      return bad_value(option, text, fmt::format("is not {}: \"{}\" is unknown", allowed_text(option), part));
+      return bad_value(option, text, fmt::format("expected {}, found \"{}\"", allowed_text(option), part));
     }
   }
   return ConfigValue(without_repeats(std::move(parts)));
@@ -148,7 +148,7 @@ Result<ConfigValue> parse_text(const ConfigOption& option, std::string_view text
     const bool known = std::ranges::any_of(split(check.members, ','), [&](std::string_view member) {
       return any_case ? equal_any_case(member, text) : is_member(member, text);
     });
-    if (!known) return bad_value(option, text, fmt::format("is not {}", allowed_text(option)));
+    if (!known) return bad_value(option, text, fmt::format("expected {}", allowed_text(option)));
   }
   return ConfigValue(std::string(text));
 }
@@ -159,7 +159,7 @@ Result<ConfigValue> parse_by_type(const ConfigOption& option, std::string_view t
     case ConfigType::kBoolean:
       if (equal_any_case(text, "true")) return ConfigValue(true);
       if (equal_any_case(text, "false")) return ConfigValue(false);
-      return bad_value(option, text, "is neither true nor false");
+      return bad_value(option, text, "expected true or false");
     case ConfigType::kDouble: return parse_real(option, text);
     case ConfigType::kList: return parse_list(option, text);
     default: return parse_text(option, text);
@@ -175,7 +175,7 @@ Result<ConfigValue> parse_value(const ConfigOption& option, std::string_view tex
     const bool is_default = option.default_value.has_value() ? *option.default_value == value : value.empty();
     const bool is_off = std::holds_alternative<bool>(parsed) && !std::get<bool>(parsed);
     if (!is_default && !is_off) {
-      return bad_value(option, value, fmt::format("cannot be used: {}", reason_of(option.effect)));
+      return bad_value(option, value, fmt::format("not supported ({})", reason_of(option.effect)));
     }
   }
   return parsed;

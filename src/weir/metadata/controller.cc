@@ -65,7 +65,7 @@ void Controller::renounce() {
   if (leadership_ == nullptr) return;
   const LeadershipPtr lead = std::exchange(leadership_, nullptr);
   lead->ended.request_stop();
-  lead->writes.close(Error(ErrorCode::kNotController, "this node does not lead the metadata quorum any more"));
+  lead->writes.close(Error(ErrorCode::kNotController, "this node is no longer the leader of the metadata quorum"));
   activation_.notify_all();
 }
 
@@ -95,7 +95,8 @@ Task<void> Controller::activate(Controller* self, LeadershipPtr lead) {
     if (!token_key(self->options_.static_config).empty()) self->tasks_.spawn(&Controller::expire_tokens, self, lead);
   } else if (!lead->writes.failure()) {
     lead->writes.close(activated.error());
-    self->environment_.log.error("this node leads the metadata quorum and cannot decide: {}", activated.error().describe());
+    self->environment_.log.error("this node leads the metadata quorum but cannot activate the controller: {}",
+                                 activated.error().describe());
   }
   self->activation_.notify_all();
 }
@@ -117,10 +118,10 @@ void Controller::lost_connection(BrokerId broker) {
 }
 
 std::optional<Error> Controller::rejection() const {
-  if (changes_.is_closed()) return Error(ErrorCode::kUnavailable, "this node is stopping");
+  if (changes_.is_closed()) return Error(ErrorCode::kUnavailable, "this node is shutting down");
   if (leadership_ == nullptr || !leadership_->is_activated) return Error(ErrorCode::kNotController);
   if (leadership_->writes.failure()) return leadership_->writes.failure();
-  if (changes_.is_full()) return Error(ErrorCode::kThrottlingQuotaExceeded, "too many changes are waiting");
+  if (changes_.is_full()) return Error(ErrorCode::kThrottlingQuotaExceeded, "too many pending metadata changes");
   return std::nullopt;
 }
 
@@ -128,7 +129,7 @@ std::optional<Error> Controller::rejection() const {
 Task<Result<void>> Controller::handle(rpc::Call call) {
   const DecideFunction decide = find_controller_request(call.request_type.key);
   if (decide == nullptr) {
-    co_return fail(ErrorCode::kUnsupportedVersion, fmt::format("{} is not for the controller", call.request_type.name));
+    co_return fail(ErrorCode::kUnsupportedVersion, fmt::format("the controller does not support {}", call.request_type.name));
   }
   if (const auto rejected = rejection()) co_return fail(*rejected);
   const PendingChanges::Guard guard(changes_);

@@ -36,15 +36,15 @@ struct MetadataDelta::Applier {
   Result<void> operator()(const TopicRecord& record) {
     if (const Topic* other = image.topic(std::string_view(record.name))) {
       return wrong(
-          fmt::format("topic \"{}\" exists already as {}, cannot be created as {}", record.name, other->id, record.topic_id));
+          fmt::format("topic \"{}\" already exists with ID {}; cannot create it with ID {}", record.name, other->id, record.topic_id));
     }
-    if (image.topic(record.topic_id) != nullptr) return wrong(fmt::format("topic id {} exists already", record.topic_id));
+    if (image.topic(record.topic_id) != nullptr) return wrong(fmt::format("topic ID {} already exists", record.topic_id));
     put_topic({record.name, record.topic_id, {}});
     return {};
   }
   Result<void> operator()(const RemoveTopicRecord& record) {
     const Topic* topic = image.topic(record.topic_id);
-    if (topic == nullptr) return wrong(fmt::format("no topic {} to remove", record.topic_id));
+    if (topic == nullptr) return wrong(fmt::format("cannot remove unknown topic {}", record.topic_id));
     changes.topics.insert(topic->id);
     for (const auto& entry : topic->partitions) changes.partitions.emplace(topic->id, entry.key);
     const ConfigResource resource{ConfigResourceType::kTopic, topic->name};
@@ -81,7 +81,7 @@ struct MetadataDelta::Applier {
     const Topic* topic = image.topic(record.topic_id);
     const Partition* before = topic == nullptr ? nullptr : topic->partition(record.partition_id);
     if (before == nullptr) {
-      return wrong(fmt::format("change of unknown partition {} of topic {}", record.partition_id, record.topic_id));
+      return wrong(fmt::format("cannot change unknown partition {} of topic {}", record.partition_id, record.topic_id));
     }
     constexpr BrokerId kLeaderUnchanged{-2};
     Partition partition = *before;
@@ -107,7 +107,7 @@ struct MetadataDelta::Applier {
   Result<void> operator()(const ClearElrRecord& record) {
     if (!record.topic_name.empty()) {
       const Topic* topic = image.topic(std::string_view(record.topic_name));
-      if (topic == nullptr) return wrong(fmt::format("no topic \"{}\" to clear of eligible leaders", record.topic_name));
+      if (topic == nullptr) return wrong(fmt::format("cannot clear the eligible leader replicas of unknown topic \"{}\"", record.topic_name));
       clear_elr(*topic);
       return {};
     }
@@ -264,7 +264,7 @@ struct MetadataDelta::Applier {
   }
   Result<void> operator()(const RemoveAccessControlEntryRecord& record) {
     changes.acls = true;
-    if (!image.acls.erase(record.id)) return wrong(fmt::format("no access control entry {} to remove", record.id));
+    if (!image.acls.erase(record.id)) return wrong(fmt::format("cannot remove unknown ACL {}", record.id));
     return {};
   }
   Result<void> operator()(const UserScramCredentialRecord& record) {
@@ -281,7 +281,7 @@ struct MetadataDelta::Applier {
   Result<void> operator()(const RemoveUserScramCredentialRecord& record) {
     changes.scram = true;
     if (!image.scram.erase(ScramKey{record.mechanism, record.name})) {
-      return wrong(fmt::format("no credential of user \"{}\" to remove", record.name));
+      return wrong(fmt::format("cannot remove an unknown SCRAM credential of user \"{}\"", record.name));
     }
     return {};
   }
@@ -293,7 +293,7 @@ struct MetadataDelta::Applier {
   }
   Result<void> operator()(const RemoveDelegationTokenRecord& record) {
     changes.tokens = true;
-    if (!image.delegation_tokens.erase(record.token_id)) return wrong("no delegation token of that id to remove");
+    if (!image.delegation_tokens.erase(record.token_id)) return wrong("cannot remove an unknown delegation token");
     return {};
   }
   Result<void> operator()(const ZkMigrationStateRecord& record) {
@@ -309,13 +309,13 @@ struct MetadataDelta::Applier {
 Result<void> MetadataDelta::apply(const MetadataRecord& record, Offset offset) {
   const auto placed = [&](Error error) { return fail(error.within(fmt::format("metadata record at offset {}", offset))); };
   if (record.as<BeginTransactionRecord>() != nullptr) {
-    if (in_transaction()) return placed(Error(ErrorCode::kInternal, "a transaction begins inside another"));
+    if (in_transaction()) return placed(Error(ErrorCode::kInternal, "a metadata transaction is already in progress"));
     saved_ = std::make_unique<Saved>(Saved{after_, changes_});
     return {};
   }
   const bool aborts = record.as<AbortTransactionRecord>() != nullptr;
   if (aborts || record.as<EndTransactionRecord>() != nullptr) {
-    if (!in_transaction()) return placed(Error(ErrorCode::kInternal, "a transaction ends that did not begin"));
+    if (!in_transaction()) return placed(Error(ErrorCode::kInternal, "no metadata transaction is in progress"));
     if (aborts) {
       after_ = std::move(saved_->after);
       changes_ = std::move(saved_->changes);

@@ -98,13 +98,13 @@ TEST(MetadataDelta, refuses_records_that_cannot_follow) {
   const Uuid a{1, 1};
   const ImageRef before = image_of({TopicRecord{"a", a}});
   const std::pair<MetadataRecord, const char*> cases[] = {
-      {TopicRecord{"a", Uuid{5, 5}}, "exists already"},
-      {TopicRecord{"x", a}, "exists already"},
-      {RemoveTopicRecord{Uuid{9, 9}}, "no topic"},
+      {TopicRecord{"a", Uuid{5, 5}}, "already exists"},
+      {TopicRecord{"x", a}, "already exists"},
+      {RemoveTopicRecord{Uuid{9, 9}}, "unknown topic"},
       {partition_of(Uuid{9, 9}, 0), "unknown topic"},
       {FenceBrokerRecord{BrokerId(3), 1}, "not registered"},
-      {EndTransactionRecord{}, "did not begin"},
-      {RemoveAccessControlEntryRecord{a}, "no access control entry"},
+      {EndTransactionRecord{}, "no metadata transaction"},
+      {RemoveAccessControlEntryRecord{a}, "unknown ACL"},
   };
   for (const auto& [record, why] : cases) {
     MetadataDelta delta(before);

@@ -32,7 +32,7 @@ Result<SharedBytes> bytes_of(const auth::Principal& who) {
 
 Result<auth::Principal> principal_in(const std::optional<SharedBytes>& bytes) {
   if (!bytes || bytes->size() < sizeof kPrincipalVersion)
-    return fail(ErrorCode::kMalformedFrame, "an envelope without a principal");
+    return fail(ErrorCode::kMalformedFrame, "the Envelope request has no principal");
   const auto version = load_be<int16_t>(bytes->view().data());
   const ByteView body = bytes->view().subspan(sizeof kPrincipalVersion);
   WEIR_TRY(const protocol::DefaultPrincipalData data, protocol::decode<protocol::DefaultPrincipalData>(body, version));
@@ -63,8 +63,8 @@ Result<protocol::EnvelopeRequest> envelope_of(const EnvelopeCaller& caller, cons
 }
 
 Result<void> unwrap_response(const protocol::EnvelopeResponse& envelope, const rpc::Call& call) {
-  if (envelope.error_code != ErrorCode::kNone) return fail(envelope.error_code, "the controller does not answer for others");
-  if (!envelope.response_data) return fail(ErrorCode::kMalformedFrame, "the controller sent an empty envelope");
+  if (envelope.error_code != ErrorCode::kNone) return fail(envelope.error_code, "the controller rejected the forwarded request");
+  if (!envelope.response_data) return fail(ErrorCode::kMalformedFrame, "the controller returned an empty Envelope response");
   const protocol::ApiInfo& api = protocol::api_info(static_cast<protocol::ApiKey>(call.request_type.key));
   const SharedBytes& frame = *envelope.response_data;
   int32_t correlation = 0;

@@ -105,7 +105,7 @@ Result<void> ImagePublisher::apply_value(ByteView value, Offset offset) {
   if (!record) {
     return fail(
         ErrorCode::kUnsupportedFeature,
-        fmt::format("the metadata record at offset {} cannot be read ({}): it was written by a newer server, or is damaged; "
+        fmt::format("the metadata record at offset {} cannot be read ({}): it was written by a newer server or is corrupt; "
                     "start the server that wrote it",
                     offset, record.error().message()));
   }

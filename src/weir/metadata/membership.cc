@@ -17,11 +17,12 @@ std::string registration_error_message(ErrorCode code, const protocol::BrokerReg
   const BrokerId id = request.broker_id;
   switch (code) {
     case ErrorCode::kInconsistentClusterId:
-      return fmt::format("the controller belongs to another cluster than {}, which this directory is of", request.cluster_id);
+      return fmt::format("the controller belongs to a different cluster than {}, the cluster of this directory",
+                         request.cluster_id);
     case ErrorCode::kUnsupportedVersion:
-      return "the cluster uses a feature at a level that this version of Weir does not serve (kafka-features.sh describe)";
+      return "the cluster uses a feature level that this version of Weir does not support; see kafka-features.sh describe";
     case ErrorCode::kInvalidRegistration:
-      return fmt::format("the controller refuses the registration of broker {}: its log says why", id);
+      return fmt::format("the controller rejected the registration of broker {}; see the controller's log", id);
     default: return fmt::format("broker {} cannot register", id);
   }
 }
@@ -55,7 +56,7 @@ Task<Result<BrokerEpoch>> Membership::join(protocol::BrokerRegistrationRequest r
     }
     if (executor.now() >= next_log) {
       environment_.log.info("{}", code == ErrorCode::kDuplicateBrokerRegistration
-                                      ? "waiting until the controller has given up the earlier life of this broker"
+                                      ? "waiting for the previous session of this broker to expire"
                                       : fmt::format("waiting for a controller to register with ({})", Error(code).describe()));
       next_log = executor.now() + kWaitingLogInterval;
     }
@@ -133,9 +134,9 @@ void Membership::handle_response(const protocol::BrokerHeartbeatResponse& respon
       is_unregistered_ = true;
       observer_.on_registration_lost(
           {response.error_code,
-           fmt::format("broker {} was removed from the cluster, or another one has registered with its id", broker_)});
+           fmt::format("broker {} was removed from the cluster, or another broker has registered with its ID", broker_)});
       return;
-    default: environment_.log.warning("the controller refuses a heartbeat: {}", Error(response.error_code).describe()); return;
+    default: environment_.log.warning("the controller rejected a heartbeat: {}", Error(response.error_code).describe()); return;
   }
   is_fenced_ = response.is_fenced;
   may_shut_down_ = may_shut_down_ || (wants_shutdown_ && response.should_shut_down);

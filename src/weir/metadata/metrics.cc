@@ -8,9 +8,9 @@ namespace {
 void add_brokers(std::string& text, const MetadataImage& image) {
   size_t fenced = 0;
   for (const auto& [id, broker] : image.brokers) fenced += broker->fenced ? 1 : 0;
-  add_metric(text, "kafka_controller_kafkacontroller_activebrokercount", "gauge", "Brokers that the cluster counts on.",
+  add_metric(text, "kafka_controller_kafkacontroller_activebrokercount", "gauge", "Registered brokers that are not fenced.",
              image.brokers.size() - fenced);
-  add_metric(text, "kafka_controller_kafkacontroller_fencedbrokercount", "gauge", "Brokers that are registered and down.", fenced);
+  add_metric(text, "kafka_controller_kafkacontroller_fencedbrokercount", "gauge", "Registered brokers that are fenced.", fenced);
 }
 
 void add_topics(std::string& text, const MetadataImage& image) {
@@ -24,11 +24,11 @@ void add_topics(std::string& text, const MetadataImage& image) {
       if (partition->replicas.empty() || partition->leader != partition->replicas.front()) ++not_preferred;
     }
   }
-  add_metric(text, "kafka_controller_kafkacontroller_globaltopiccount", "gauge", "Topics of the cluster.", image.topics_by_name.size());
-  add_metric(text, "kafka_controller_kafkacontroller_globalpartitioncount", "gauge", "Partitions of the cluster.", partitions);
+  add_metric(text, "kafka_controller_kafkacontroller_globaltopiccount", "gauge", "Topics in the cluster.", image.topics_by_name.size());
+  add_metric(text, "kafka_controller_kafkacontroller_globalpartitioncount", "gauge", "Partitions in the cluster.", partitions);
   add_metric(text, "kafka_controller_kafkacontroller_offlinepartitionscount", "gauge", "Partitions without a leader.", without_leader);
   add_metric(text, "kafka_controller_kafkacontroller_preferredreplicaimbalancecount", "gauge",
-             "Partitions that another replica leads than the first.", not_preferred);
+             "Partitions whose leader is not the preferred replica.", not_preferred);
 }
 
 }  // namespace
@@ -36,11 +36,11 @@ void add_topics(std::string& text, const MetadataImage& image) {
 void add_metrics(std::string& text, const MetadataImage& image, BrokerId self) {
   add_metric(text, "kafka_controller_kafkacontroller_activecontrollercount", "gauge", "1 on the active controller.",
              image.controller_id == self ? 1 : 0);
-  add_metric(text, "kafka_server_metadataloader_currentcontrollerid", "gauge", "Node of the active controller; -1 when nobody leads.",
+  add_metric(text, "kafka_server_metadataloader_currentcontrollerid", "gauge", "Node ID of the active controller, or -1 if none is active.",
              image.controller_id.value());
   add_brokers(text, image);
   add_topics(text, image);
-  add_metric(text, "kafka_controller_kafkacontroller_lastappliedrecordoffset", "gauge", "Last metadata record applied.", image.offset);
+  add_metric(text, "kafka_controller_kafkacontroller_lastappliedrecordoffset", "gauge", "Offset of the last applied metadata record.", image.offset);
 }
 
 }  // namespace weir::metadata

@@ -176,7 +176,7 @@ class Service final : public MetadataService {
   // Asks until somebody who leads has answered.
   Task<Result<void>> dispatch(RetriableCall question, rpc::Patience patience) override {
     for (;;) {
-      if (stop_.stop_requested()) co_return fail(ErrorCode::kUnavailable, "this node is stopping");
+      if (stop_.stop_requested()) co_return fail(ErrorCode::kUnavailable, "this node is shutting down");
       const Result<void> answered = co_await put_once(question.call, patience);
       if (answered || !is_worth_another(answered.error().code())) co_return answered;
       question.clear(question.call.answer);

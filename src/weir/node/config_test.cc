@@ -404,10 +404,10 @@ TEST(Config, open_controllers_are_warned_of) {
 // Property: a bad value says where it stands, what is allowed, and what was probably meant. Fails when any of these is lost.
 TEST(Config, bad_values_are_sentences) {
   EXPECT_THAT(bad("\n\nlog.retention.hours=7d\n"),
-              ElementsAre("server.properties:3: log.retention.hours = \"7d\" is not a whole number (-2147483648 .. 2147483647)\n"
+              ElementsAre("server.properties:3: invalid value \"7d\" for log.retention.hours: expected an integer (-2147483648 .. 2147483647)\n"
                           "did you mean log.retention.hours = 168 ?"));
   EXPECT_THAT(bad("auto.create.topics.enable=on"),
-              ElementsAre(HasSubstr("is neither true nor false\ndid you mean auto.create.topics.enable = true ?")));
+              ElementsAre(HasSubstr("expected true or false\ndid you mean auto.create.topics.enable = true ?")));
   EXPECT_THAT(bad("process.roles=broker"), ElementsAre(HasSubstr("server.properties:1: process.roles")));
   EXPECT_THAT(bad("listeners=SECURE://localhost:9092\nlistener.security.protocol.map=SECURE:TLS"),
               ElementsAre(HasSubstr("wants TLS, and PLAINTEXT, SSL, SASL_PLAINTEXT, SASL_SSL are served")));

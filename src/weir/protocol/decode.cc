@@ -38,7 +38,7 @@ class Decoder {
   template <typename T>
   bool scalar(void* member, T value, size_t at) {
     if (in_.failed()) [[unlikely]]
-      return broken(at, "the frame ends inside it");
+      return broken(at, "unexpected end of frame");
     std::memcpy(member, &value, sizeof value);
     return true;
   }
@@ -51,7 +51,7 @@ class Decoder {
       // Before the struct stands a byte, -1 for null; in the tagged section an unsigned varint, 0 for null.
       const size_t at = in_.position();
       const bool null = field.tagged.has(version_) ? in_.unsigned_varint() == 0 : in_.i8() < 0;
-      if (in_.failed()) return broken(at, "the frame ends inside it");
+      if (in_.failed()) return broken(at, "unexpected end of frame");
       if (null) {
         field.sequence->make_null(member);
         return true;
@@ -122,20 +122,20 @@ class Decoder {
   bool read_array(const Field& field, std::byte* member) {
     const size_t at = in_.position();
     const int64_t length = flexible_ ? compact_length() : in_.i32();
-    if (in_.failed()) return broken(at, "the frame ends inside it");
+    if (in_.failed()) return broken(at, "unexpected end of frame");
     if (length < 0) {
-      if (!field.nullable.has(version_)) return broken(at, "is null but may not be");
+      if (!field.nullable.has(version_)) return broken(at, "must not be null");
       field.sequence->make_null(member);
       return true;
     }
     const auto count = static_cast<size_t>(length);
     const size_t element_min = field.kind == Kind::kStruct ? field.type->size_min : 1;
     if (count > kListLengthMax || count > in_.remaining() / element_min) {
-      return broken(at, fmt::format("a list of {} cannot lie in {} bytes", count, in_.remaining()));
+      return broken(at, fmt::format("an array of {} elements does not fit in the remaining {} bytes", count, in_.remaining()));
     }
     const uint32_t stride = field.sequence->stride;
     element_bytes_ += count * stride;
-    if (element_bytes_ > kElementBytesMax) return broken(at, fmt::format("its lists take more than {} bytes of memory", kElementBytesMax));
+    if (element_bytes_ > kElementBytesMax) return broken(at, fmt::format("the arrays need more than {} bytes of memory", kElementBytesMax));
     size_t room = std::min(count, kElementsUpFront);
     std::byte* elements = field.sequence->resize(member, room);
     for (size_t i = 0; i < count; ++i) {
@@ -153,17 +153,17 @@ class Decoder {
   bool read_tagged(const Struct& type, std::byte* into) {
     const size_t at = in_.position();
     const uint32_t count = in_.unsigned_varint();
-    if (in_.failed()) return broken(at, "the frame ends inside the tagged fields");
+    if (in_.failed()) return broken(at, "unexpected end of frame in the tagged fields");
     if (count == 0) [[likely]]
       return true;
     if (count > kTaggedFieldsMax || count > in_.remaining() / 2) {
-      return broken(at, fmt::format("{} tagged fields cannot lie in {} bytes", count, in_.remaining()));
+      return broken(at, fmt::format("{} tagged fields do not fit in the remaining {} bytes", count, in_.remaining()));
     }
     for (uint32_t i = 0; i < count; ++i) {
       const size_t start = in_.position();
       const uint32_t tag = in_.unsigned_varint();
       const uint32_t size = in_.unsigned_varint();
-      if (in_.failed() || size > in_.remaining()) return broken(start, "a tagged field does not end inside the frame");
+      if (in_.failed() || size > in_.remaining()) return broken(start, "a tagged field extends past the end of the frame");
       const Field* field = find_tag(type, tag);
       if (field == nullptr) {
         in_.skip(size);
@@ -172,7 +172,7 @@ class Decoder {
       const size_t begin = in_.position();
       if (!read_field(*field, into + field->offset)) return within(field->name);
       if (in_.position() - begin != size) {
-        broken(begin, fmt::format("takes {} bytes, its tag says {}", in_.position() - begin, size));
+        broken(begin, fmt::format("has {} bytes, but its tag declares {}", in_.position() - begin, size));
         return within(field->name);
       }
     }
@@ -190,11 +190,11 @@ class Decoder {
   int64_t compact_length() { return static_cast<int64_t>(in_.unsigned_varint()) + kNullLength; }
 
   bool read_view(int64_t length, size_t at, bool may_be_null, size_t bytes_max, ByteView& view) {
-    if (in_.failed()) return broken(at, "the frame ends inside it");
-    if (length < 0) return may_be_null || broken(at, "is null but may not be");
-    if (static_cast<size_t>(length) > bytes_max) return broken(at, fmt::format("{} bytes are too many", length));
+    if (in_.failed()) return broken(at, "unexpected end of frame");
+    if (length < 0) return may_be_null || broken(at, "must not be null");
+    if (static_cast<size_t>(length) > bytes_max) return broken(at, fmt::format("length {} exceeds the limit", length));
     if (static_cast<size_t>(length) > in_.remaining()) {
-      return broken(at, fmt::format("{} bytes cannot lie in {}", length, in_.remaining()));
+      return broken(at, fmt::format("length {} exceeds the remaining {} bytes", length, in_.remaining()));
     }
     view = in_.bytes(static_cast<size_t>(length));
     return true;
@@ -236,7 +236,7 @@ class Decoder {
 
 Result<size_t> decode_into(const Message& message, int16_t version, ByteView body, const SharedBytes* owner, void* instance) {
   if (!message.versions.has(version)) {
-    return fail(ErrorCode::kUnsupportedVersion, fmt::format("{} has versions {}-{}, not {}", message.name, message.versions.first,
+    return fail(ErrorCode::kUnsupportedVersion, fmt::format("{} supports versions {}-{}, not {}", message.name, message.versions.first,
                                                             message.versions.last, version));
   }
   Decoder decoder(body, owner, version, message.flexible(version));

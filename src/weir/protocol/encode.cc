@@ -40,7 +40,7 @@ class Encoder {
       const std::byte* member = from + field.offset;
       if (!field.versions.has(version_)) {
         if (!field.ignorable && !is_default(field, member)) [[unlikely]] {
-          return broken(field, ErrorCode::kUnsupportedVersion, "is set but this version has no place for it");
+          return broken(field, ErrorCode::kUnsupportedVersion, "is set but is not supported in this version");
         }
         continue;
       }
@@ -176,7 +176,7 @@ class Encoder {
     return true;
   }
 
-  bool null_refused() { return refuse(ErrorCode::kInvalidArgument, "is null but may not be in this version"); }
+  bool null_refused() { return refuse(ErrorCode::kInvalidArgument, "must not be null in this version"); }
   bool refuse(ErrorCode code, std::string_view why) {
     code_ = code;
     why_ = why;
@@ -212,13 +212,13 @@ class Encoder {
 
 Result<void> encode_from(const Message& message, int16_t version, const void* instance, FrameWriter& out) {
   if (!message.versions.has(version)) {
-    return fail(ErrorCode::kUnsupportedVersion, fmt::format("{} has versions {}-{}, not {}", message.name, message.versions.first,
+    return fail(ErrorCode::kUnsupportedVersion, fmt::format("{} supports versions {}-{}, not {}", message.name, message.versions.first,
                                                             message.versions.last, version));
   }
   Encoder<FrameWriter> encoder(out, version, message.flexible(version));
   if (!encoder.write_struct(*message.root, static_cast<const std::byte*>(instance))) return fail(encoder.error(message));
   // A frame's length is an int32.
-  if (out.size() > INT32_MAX) return fail(ErrorCode::kOutputTooLarge, fmt::format("{} takes {} bytes, no frame may", message.name, out.size()));
+  if (out.size() > INT32_MAX) return fail(ErrorCode::kOutputTooLarge, fmt::format("{} has {} bytes, which exceeds the maximum frame size", message.name, out.size()));
   return {};
 }
 

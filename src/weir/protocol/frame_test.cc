@@ -137,16 +137,16 @@ TEST(Malformed, the_error_names_the_field) {
                                                             "62")),
                                                0);
   ASSERT_FALSE(request.has_value());
-  EXPECT_EQ(request.error().message(), "MetadataRequest v0: topics[1].name: 99 bytes cannot lie in 1, at byte 7");
+  EXPECT_EQ(request.error().message(), "MetadataRequest v0: topics[1].name: length 99 exceeds the remaining 1 bytes, at byte 7");
   const auto endless = decode<MetadataRequest>(ByteView(hex("7fffffff")), 0);
-  EXPECT_THAT(endless.error().message(), HasSubstr("topics: a list of 2147483647 cannot lie in 0 bytes"));
+  EXPECT_THAT(endless.error().message(), HasSubstr("topics: an array of 2147483647 elements does not fit in the remaining 0 bytes"));
   EXPECT_EQ(decode<MetadataRequest>(ByteView(), 99).error().code(), ErrorCode::kUnsupportedVersion);
 }
 
 // Property: a null where the version has none is refused on both ways.
 TEST(Malformed, null_needs_a_nullable_version) {
   EXPECT_THAT(decode<MetadataRequest>(ByteView(hex("ffffffff")), 0).error().message(),
-              HasSubstr("topics: is null but may not be"));
+              HasSubstr("topics: must not be null"));
   EXPECT_TRUE(decode<MetadataRequest>(ByteView(hex("ffffffff")), 1).has_value());
   MetadataRequest request;
   request.topics.reset();
@@ -190,7 +190,7 @@ TEST(Decode, tagged_fields_are_bounded) {
                                                               "000000000000000500")),
                                                  3);
   ASSERT_FALSE(wrong.has_value());
-  EXPECT_THAT(wrong.error().message(), HasSubstr("finalized_features_epoch: takes 8 bytes, its tag says 9"));
+  EXPECT_THAT(wrong.error().message(), HasSubstr("finalized_features_epoch: has 8 bytes, but its tag declares 9"));
 }
 
 // Property: secrets never reach a log.

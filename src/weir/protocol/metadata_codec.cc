@@ -29,7 +29,7 @@ Result<MetadataRecord> with_alternative(const Message* wanted, Visit visit) {
     if (&T::kMessage == wanted) return visit.template operator()<T>();
     return with_alternative<I + 1>(wanted, visit);
   } else {
-    return fail(ErrorCode::kInternal, "a metadata record without an alternative");
+    return fail(ErrorCode::kInternal, "the metadata record has no value");
   }
 }
 
@@ -53,14 +53,14 @@ Result<MetadataRecord> decode_metadata_record(ByteView value) {
   const uint32_t frame = in.unsigned_varint();
   const uint32_t type = in.unsigned_varint();
   const uint32_t version = in.unsigned_varint();
-  if (in.failed()) return fail(ErrorCode::kMalformedFrame, "a metadata record ends inside its head");
+  if (in.failed()) return fail(ErrorCode::kMalformedFrame, "truncated metadata record header");
   if (frame != kMetadataFrameVersion) {
     return fail(ErrorCode::kUnsupportedVersion,
                 fmt::format("metadata record frame version {}, expected {}", frame, kMetadataFrameVersion));
   }
   const Message* message = find_metadata_record(type);
   if (message == nullptr || version > INT16_MAX) {
-    return fail(ErrorCode::kUnsupportedVersion, fmt::format("metadata record type {} version {} is not known", type, version));
+    return fail(ErrorCode::kUnsupportedVersion, fmt::format("unknown metadata record type {} version {}", type, version));
   }
   return with_alternative(message, [&]<typename T>() -> Result<MetadataRecord> {
     WEIR_TRY(T record, decode<T>(value.subspan(in.position()), static_cast<int16_t>(version)));

@@ -41,7 +41,7 @@ Result<SharedBytes> encode_value(const T& value, int16_t version) {
 template <WireMessage T, typename View>
 Result<T> decode_key(const View& bytes) {
   WEIR_TRY(const int16_t type, leading_number(bytes));
-  if (type != T::kType) return fail(ErrorCode::kMalformedFrame, "the key is of another type");
+  if (type != T::kType) return fail(ErrorCode::kMalformedFrame, "unexpected key type");
   return decode<T>(detail::behind_number(bytes), 0);
 }
 template <WireMessage T, typename View>

@@ -119,8 +119,8 @@ void Follower::truncate(const EpochEnd& diverging) {
   if (end < state_.high_watermark) {
     state_.out.failure = Error(
         ErrorCode::kInvalidRequest,
-        fmt::format("node {}, leader of the metadata quorum in epoch {}, lacks committed records: its log parts from this one "
-                    "at offset {}, and {} is committed",
+        fmt::format("node {}, leader of the metadata quorum in epoch {}, lacks committed records: its log diverges from this one "
+                    "at offset {}, below the high watermark {}",
                     state_.election.leader, state_.election.epoch, end, state_.high_watermark));
     return stop();
   }

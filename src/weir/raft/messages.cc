@@ -54,7 +54,7 @@ auto partition_by_name(const Request& request) -> decltype(&request.topics[0].pa
   return ours && partition->partition_index == kOnlyPartition ? partition : nullptr;
 }
 std::unexpected<Error> other_partition() {
-  return fail(ErrorCode::kInvalidRequest, "the request is not about the one partition of the metadata log");
+  return fail(ErrorCode::kInvalidRequest, "the request must refer only to the metadata log partition");
 }
 
 template <typename Node>
@@ -110,7 +110,7 @@ Result<std::vector<BatchOutline>> outline_of(ByteView records) {
     if (!any) return outlines;
     const record::BatchView* batch = any->v2();
     if (batch == nullptr || !batch->crc_matches()) {
-      return fail(ErrorCode::kCorruptMessage, "a batch of the metadata log came damaged");
+      return fail(ErrorCode::kCorruptMessage, "received a corrupt batch of the metadata log");
     }
     BatchOutline& outline = outlines.emplace_back();
     outline = {batch->base_offset(), batch->next_offset(), batch->leader_epoch(), std::nullopt};
@@ -265,7 +265,7 @@ Result<SnapshotChunk> chunk_of(const protocol::FetchSnapshotResponse& response, 
                     !partition.unaligned_records.empty() && partition.size >= 0 &&
                     position + partition.unaligned_records.size() <= static_cast<uint64_t>(partition.size);
   if (!fits || static_cast<uint64_t>(partition.size) > kSnapshotBytesMax) {
-    return fail(ErrorCode::kMalformedFrame, "the piece of a snapshot is not the one asked for");
+    return fail(ErrorCode::kMalformedFrame, "the snapshot chunk does not match the request");
   }
   return SnapshotChunk{partition.unaligned_records.joined(), static_cast<uint64_t>(partition.size)};
 }
@@ -277,7 +277,7 @@ Result<FetchRequest> from_wire(const protocol::FetchRequest& request) {
   if (topic.topic != kMetadataTopic && topic.topic_id != kMetadataTopicId) return other_partition();
   const bool sane = partition->fetch_offset >= Offset(0) && partition->last_fetched_epoch >= LeaderEpoch(0) &&
                     partition->current_leader_epoch >= LeaderEpoch(0) && request.max_wait_ms >= 0;
-  if (!sane) return fail(ErrorCode::kInvalidRequest, "an offset, an epoch or a time is below 0");
+  if (!sane) return fail(ErrorCode::kInvalidRequest, "the fetch offset, epochs and wait time must not be negative");
   const BrokerId replica = std::max(request.replica_state.replica_id, request.replica_id);
   return FetchRequest{.replica = {replica, partition->replica_directory_id},
                       .epoch = partition->current_leader_epoch,
@@ -293,7 +293,7 @@ Result<VoteRequest> from_wire(const protocol::VoteRequest& request) {
   const int32_t epoch_max = partition->replica_epoch - (partition->pre_vote ? 0 : 1);
   const bool sane = partition->last_offset >= Offset(0) && partition->last_offset_epoch >= 0 &&
                     partition->last_offset_epoch <= epoch_max && partition->replica_id >= BrokerId(0);
-  if (!sane) return fail(ErrorCode::kInvalidRequest, "the candidate's log cannot be");
+  if (!sane) return fail(ErrorCode::kInvalidRequest, "invalid candidate ID, last offset or last epoch");
   return VoteRequest{.candidate = {partition->replica_id, partition->replica_directory_id},
                      .epoch = LeaderEpoch(partition->replica_epoch),
                      .last_epoch = LeaderEpoch(partition->last_offset_epoch),
@@ -319,7 +319,7 @@ Result<EndEpochRequest> from_wire(const protocol::EndQuorumEpochRequest& request
 
 Result<VoterRequest> from_wire(const protocol::AddRaftVoterRequest& request) {
   if (request.voter_id < BrokerId(0) || request.voter_directory_id.is_zero() || request.listeners.empty()) {
-    return fail(ErrorCode::kInvalidRequest, "a voter needs an id, a directory and a listener");
+    return fail(ErrorCode::kInvalidRequest, "a voter ID, a directory ID and a listener are required");
   }
   return VoterRequest{request.ack_when_committed ? VoterRequest::Kind::kAdd : VoterRequest::Kind::kJoin,
                       Voter{request.voter_id, request.voter_directory_id, listeners_of(request.listeners)}};
@@ -327,14 +327,14 @@ Result<VoterRequest> from_wire(const protocol::AddRaftVoterRequest& request) {
 
 Result<VoterRequest> from_wire(const protocol::RemoveRaftVoterRequest& request) {
   if (request.voter_id < BrokerId(0) || request.voter_directory_id.is_zero()) {
-    return fail(ErrorCode::kInvalidRequest, "a voter has an id and a directory");
+    return fail(ErrorCode::kInvalidRequest, "a voter ID and a directory ID are required");
   }
   return VoterRequest{VoterRequest::Kind::kRemove, Voter{request.voter_id, request.voter_directory_id, {}}};
 }
 
 Result<VoterRequest> from_wire(const protocol::UpdateRaftVoterRequest& request) {
   if (request.voter_id < BrokerId(0) || request.listeners.empty()) {
-    return fail(ErrorCode::kInvalidRequest, "a voter needs an id and a listener");
+    return fail(ErrorCode::kInvalidRequest, "a voter ID and a listener are required");
   }
   const auto& versions = request.kraft_version_feature;
   return VoterRequest{VoterRequest::Kind::kUpdate,

@@ -84,7 +84,7 @@ Task<Result<DecodedResponse>> Peers::exchange(runtime::Endpoint to, rpc::Lane la
 
 Task<Result<DecodedResponse>> Peers::send_request(Send send, VoterSet voters, rpc::Patience patience) {
   const std::optional<runtime::Endpoint> to = choose(send.to);
-  if (!to) co_return fail(ErrorCode::kUnreachable, fmt::format("no address of node {} is known", send.to));
+  if (!to) co_return fail(ErrorCode::kUnreachable, fmt::format("the address of node {} is unknown", send.to));
   const Voter* voter = voters.find(send.to);
   const ReplicaKey key{send.to, voter == nullptr ? kZeroUuid : voter->directory_id};
   if (const auto* message = std::get_if<FetchRequest>(&send.message)) {
@@ -110,7 +110,7 @@ Task<Result<DecodedResponse>> Peers::send_request(Send send, VoterSet voters, rp
 Task<Result<protocol::FetchSnapshotResponse>> Peers::fetch_snapshot(BrokerId leader, protocol::FetchSnapshotRequest request,
                                                                     rpc::Patience patience) {
   const std::optional<runtime::Endpoint> to = find(leader);
-  if (!to) co_return fail(ErrorCode::kUnreachable, fmt::format("no address of node {} is known", leader));
+  if (!to) co_return fail(ErrorCode::kUnreachable, fmt::format("the address of node {} is unknown", leader));
   WEIR_CO_TRY(const rpc::ConnectionPtr connection, co_await pool_.connection(*to, kSnapshotLane, patience));
   co_return co_await connection->call(std::move(request), patience);
 }

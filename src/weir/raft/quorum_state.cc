@@ -15,7 +15,7 @@ using codec::JsonValue;
 Result<int32_t> int32_field(const JsonValue& object, std::string_view key, int32_t max = INT32_MAX) {
   const JsonValue* value = object.field(key);
   if (value == nullptr) return fail(ErrorCode::kMalformedFile, fmt::format("{} is missing", key));
-  if (!value->whole) return fail(ErrorCode::kMalformedFile, fmt::format("{} is no whole number", key));
+  if (!value->whole) return fail(ErrorCode::kMalformedFile, fmt::format("{} is not an integer", key));
   if (*value->whole >= -1 && *value->whole <= max) return static_cast<int32_t>(*value->whole);
   return fail(ErrorCode::kMalformedFile, fmt::format("{} = {} is out of range", key, *value->whole));
 }
@@ -27,7 +27,7 @@ Result<ElectionState> parse_quorum_state(std::string_view text) {
   if (!json) return fail(ErrorCode::kMalformedFile, json.error().message());
   WEIR_TRY(const int32_t version, int32_field(*json, "data_version"));
   if (version != 0 && version != 1) {
-    return fail(ErrorCode::kMalformedFile, fmt::format("data_version {} is newer than this program knows", version));
+    return fail(ErrorCode::kMalformedFile, fmt::format("unsupported data_version {}; the file was written by a newer server", version));
   }
   ElectionState state;
   WEIR_TRY(const int32_t epoch, int32_field(*json, "leaderEpoch", INT32_MAX - 1));
@@ -39,12 +39,12 @@ Result<ElectionState> parse_quorum_state(std::string_view text) {
   if (version == 1) {
     const JsonValue* id = json->field("votedDirectoryId");
     const auto directory = id == nullptr ? std::nullopt : Uuid::parse(id->text);
-    if (!directory) return fail(ErrorCode::kMalformedFile, "votedDirectoryId is not a directory id");
+    if (!directory) return fail(ErrorCode::kMalformedFile, "votedDirectoryId is not a valid directory ID");
     state.voted_directory = *directory;
   }
   const JsonValue* voters = json->field("currentVoters");
   if (voters == nullptr || voters->is_null()) return state;
-  if (voters->kind != JsonValue::Kind::kArray) return fail(ErrorCode::kMalformedFile, "currentVoters is no list");
+  if (voters->kind != JsonValue::Kind::kArray) return fail(ErrorCode::kMalformedFile, "currentVoters is not an array");
   for (const JsonValue& voter : voters->items) {
     WEIR_TRY(const int32_t id, int32_field(voter, "voterId"));
     state.voters.push_back(BrokerId(id));

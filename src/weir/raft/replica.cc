@@ -75,17 +75,17 @@ Task<Result<void>> Replica::ready(rpc::Patience patience) {
 std::string Replica::describe_wait() const {
   const BrokerId leader = core_->leader();
   if (leader == options_.node_id) return "the other voters of the metadata quorum have not confirmed this node as their leader";
-  const std::string failure =
-      last_failure_ ? "; the last failure: " +
-                          (last_failure_->message().empty() ? last_failure_->describe() : std::string(last_failure_->message()))
-                    : "";
+  const std::string failure = last_failure_
+                                  ? "; last error: " + (last_failure_->message().empty() ? last_failure_->describe()
+                                                                                         : std::string(last_failure_->message()))
+                                  : "";
   if (leader != kNoBroker)
-    return fmt::format("the metadata log of node {}, which leads the quorum, is not read to its end{}", leader, failure);
+    return fmt::format("this node has not caught up with node {}, the leader of the metadata quorum{}", leader, failure);
   std::string addresses;
   for (const runtime::Endpoint& at : peers_.addresses())
     addresses += fmt::format("{}{}", addresses.empty() ? "" : ", ", at.text());
   if (addresses.empty()) return "no controller of the metadata quorum is known";
-  return fmt::format("no controller leads the metadata quorum, as far as {} can tell{}", addresses, failure);
+  return fmt::format("no leader of the metadata quorum was found through {}{}", addresses, failure);
 }
 
 Task<void> Replica::hand_over() {
@@ -128,7 +128,7 @@ std::optional<Error> Replica::unavailable_error() const {
 void Replica::fail_with(const Error& error) {
   if (failure_) return;
   failure_ = error;
-  environment_.log.error("the metadata log failed and this node can decide nothing more: {}", error.describe());
+  environment_.log.error("the metadata log failed; this node no longer takes part in the quorum: {}", error.describe());
   inputs_.clear();
   pending_appends_.for_each([&](PendingAppend& appending) { appending.finish(fail(error)); });
   pending_requests_.for_each([](PendingRequest& pending) { pending.waiter.notify_all(); });
@@ -188,7 +188,7 @@ void Replica::step(Input input) {
     // Nobody knows yet whether the next leader has them.
     pending_appends_.for_each([&](PendingAppend& appending) {
       if (appending.end <= core_->high_watermark()) return;
-      appending.finish(fail(ErrorCode::kNotController, "this node stopped leading the metadata quorum"));
+      appending.finish(fail(ErrorCode::kNotController, "this node is no longer the leader of the metadata quorum"));
       settled_.notify_all();
     });
   }
@@ -286,8 +286,8 @@ void Replica::on_response(const Send& send, const Result<DecodedResponse>& decod
   const CoreResponse& response = decoded->response;
   if (response.error == ErrorCode::kInconsistentClusterId) {
     cluster_mismatch_ =
-        Error(response.error, fmt::format("the controllers that this node was given are of another cluster than {}, which "
-                                          "its directory {} belongs to",
+        Error(response.error, fmt::format("the configured controllers belong to a different cluster than {}, the cluster "
+                                          "of directory {}",
                                           options_.cluster_id, options_.dir));
     changed_.notify_all();
   }
@@ -367,7 +367,7 @@ Task<Result<bool>> Replica::apply_some() {
   const Result<storage::ReadResult> read = co_await store_.log().read(applier_.end(), below, kApplyBytes, true);
   if (truncations != truncations_) co_return true;
   if (!read) co_return fail(read.error());
-  if (read->slices.empty()) co_return fail(ErrorCode::kMalformedFile, fmt::format("nothing at offset {}", applier_.end()));
+  if (read->slices.empty()) co_return fail(ErrorCode::kMalformedFile, fmt::format("no batch at offset {}", applier_.end()));
   for (const SharedBytes& slice : read->slices) WEIR_CO_CHECK(applier_.take(slice));
   pending_appends_.for_each([&](PendingAppend& appending) {
     if (appending.end > applier_.end()) return;
@@ -388,9 +388,9 @@ void Replica::notify_leadership() {
   if (notified_leader_ != leader) {
     notified_leader_ = leader;
     if (leader.first == options_.node_id)
-      environment_.log.info("leads the metadata quorum in epoch {}", leader.second);
+      environment_.log.info("became the leader of the metadata quorum in epoch {}", leader.second);
     else if (leader.first != kNoBroker)
-      environment_.log.info("follows node {} in epoch {} of the metadata quorum", leader.first, leader.second);
+      environment_.log.info("following node {} in epoch {} of the metadata quorum", leader.first, leader.second);
     machine_.on_leader(leader.first, leader.second);
   }
   const bool all = applier_.end() >= core_->high_watermark();

@@ -18,11 +18,11 @@ constexpr Duration kObserverSession = 5min;  // who has not fetched for longer i
 Result<Bytes> encoded_batch(const BatchPlace& place, const std::vector<Bytes>& values) {
   WEIR_ASSERT(!values.empty());
   if (values.size() > Quorum::kAppendRecordsMax) {
-    return fail(ErrorCode::kRecordListTooLarge, fmt::format("{} records are more than one batch takes", values.size()));
+    return fail(ErrorCode::kRecordListTooLarge, fmt::format("{} records exceed the limit for one batch", values.size()));
   }
   WEIR_TRY(Bytes batch, data_batch(place, values));
   if (batch.size() > Quorum::kBatchBytesMax) {
-    return fail(ErrorCode::kRecordListTooLarge, fmt::format("{} bytes are more than one batch takes", batch.size()));
+    return fail(ErrorCode::kRecordListTooLarge, fmt::format("{} bytes exceed the limit for one batch", batch.size()));
   }
   return batch;
 }
@@ -37,7 +37,7 @@ void Replica::seek_vote() {
 Task<Result<Offset>> Replica::append_all(std::vector<std::vector<Bytes>> batches) {
   if (const auto error = unavailable_error()) co_return fail(*error);
   if (!core_->serving() || leading_ != core_->epoch()) {
-    co_return fail(ErrorCode::kNotController, "this node does not lead the metadata quorum");
+    co_return fail(ErrorCode::kNotController, "this node is not the leader of the metadata quorum");
   }
   WEIR_ASSERT(!writing_);
   std::vector<Bytes> encoded;

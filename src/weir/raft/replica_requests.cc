@@ -27,13 +27,13 @@ typename Wire::Response& response_of(const rpc::Call& call) {
 // For the person who typed the command.
 std::string_view reason_of(ErrorCode code) {
   switch (code) {
-    case ErrorCode::kDuplicateVoter: return "a voter has that id already";
-    case ErrorCode::kVoterNotFound: return "no voter has that id and directory";
+    case ErrorCode::kDuplicateVoter: return "a voter with that ID already exists";
+    case ErrorCode::kVoterNotFound: return "no voter has that ID and directory ID";
     case ErrorCode::kRequestTimedOut:
-      return "the node has not caught up with the metadata log, or another change of the voters is under way: try again";
+      return "the node has not caught up with the metadata log, or another voter change is in progress; try again";
     case ErrorCode::kInvalidRequest: return "the last voter cannot be removed";
-    case ErrorCode::kUnsupportedVersion: return "the voters of this cluster are fixed: its kraft.version is 0";
-    case ErrorCode::kNotLeaderOrFollower: return "this node does not lead the metadata quorum";
+    case ErrorCode::kUnsupportedVersion: return "this cluster has a static voter set (kraft.version 0)";
+    case ErrorCode::kNotLeaderOrFollower: return "this node is not the leader of the metadata quorum";
     default: return name_of(code);
   }
 }
@@ -43,7 +43,7 @@ std::string_view reason_of(ErrorCode code) {
 Task<Result<void>> Replica::answer(rpc::Call call, runtime::StopToken stop) {
   // A leader that is about to leave still commits what it appended, and others must fetch it for that.
   if (failure_) co_return fail(ErrorCode::kUnavailable, failure_->message());
-  if (leaving_) co_return fail(ErrorCode::kUnavailable, "this node leaves the metadata quorum");
+  if (leaving_) co_return fail(ErrorCode::kUnavailable, "this node is leaving the metadata quorum");
   const RequestScope here(*this);
   switch (static_cast<ApiKey>(call.request_type.key)) {
     case ApiKey::kFetch:
@@ -67,11 +67,10 @@ Task<Result<CoreResponse>> Replica::submit(Request message, runtime::StopToken s
   pending_requests_.push_back(mine);
   feed(RequestReceived{mine.id, std::move(message)});
   while (!mine.response) {
-    if (leaving_) co_return fail(ErrorCode::kUnavailable, "this node leaves the metadata quorum");
+    if (leaving_) co_return fail(ErrorCode::kUnavailable, "this node is leaving the metadata quorum");
     const Result<void> woken = co_await mine.waiter.wait(environment_.executor, deadline, stop);
     if (woken || mine.response) continue;
-    if (woken.error().code() != ErrorCode::kDeadlineExceeded)
-      co_return fail(ErrorCode::kUnavailable, "the request was called off");
+    if (woken.error().code() != ErrorCode::kDeadlineExceeded) co_return fail(ErrorCode::kUnavailable, "the request was canceled");
     CoreResponse late;
     late.error = ErrorCode::kRequestTimedOut;
     co_return late;

@@ -124,7 +124,7 @@ runtime::Task<Result<LoadedSnapshot>> load_snapshot_file(runtime::Disk& disk, st
   if (!read) co_return fail(ErrorCode::kMalformedFile, fmt::format("{}: {}", path, read.error().message()));
   if (!snapshot.control.snapshot_timestamp || !snapshot.control.snapshot_complete) {
     co_return fail(ErrorCode::kMalformedFile,
-                   fmt::format("{}: it has no {}", path, snapshot.control.snapshot_timestamp ? "footer" : "header"));
+                   fmt::format("{}: the snapshot has no {}", path, snapshot.control.snapshot_timestamp ? "footer" : "header"));
   }
   co_return std::move(snapshot);
 }

@@ -10,10 +10,10 @@ Result<void> for_each_batch(ByteView bytes, auto visit) {
   for (;;) {
     WEIR_TRY(const std::optional<record::AnyBatch> batch, batches.next());
     if (!batch) break;
-    if (batch->v2() == nullptr) return fail(ErrorCode::kMalformedFile, "a batch of a format before 2");
+    if (batch->v2() == nullptr) return fail(ErrorCode::kMalformedFile, "unsupported batch with a magic value below 2");
     WEIR_CHECK(visit(*batch->v2()));
   }
-  if (batches.has_truncated_tail()) return fail(ErrorCode::kMalformedFile, "it ends within a batch");
+  if (batches.has_truncated_tail()) return fail(ErrorCode::kMalformedFile, "the last batch is truncated");
   return {};
 }
 

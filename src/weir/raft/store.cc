@@ -59,8 +59,9 @@ Task<Result<RecoveredLog>> Store::open() {
     }
   }
   if (found.snapshot_id.end < log_->start_offset()) {
-    co_return fail(ErrorCode::kMalformedFile,
-                   fmt::format("{}: the log begins at {}, and no snapshot holds what came before", dir_, log_->start_offset()));
+    co_return fail(
+        ErrorCode::kMalformedFile,
+        fmt::format("{}: the log starts at offset {}, but no snapshot covers the earlier records", dir_, log_->start_offset()));
   }
   WEIR_CO_TRY(const bool follows, co_await follows_others(found.election));
   found.outline = LogOutline(found.snapshot_id, first_voters(options_, found.election, control, follows));
@@ -73,7 +74,7 @@ Task<Result<void>> Store::check_topic() {
   if (topic == kMetadataTopicId) co_return Result<void>();
   if (topic.is_zero()) co_return co_await storage::write_partition_metadata(environment_.disk, dir_, kMetadataTopicId);
   co_return fail(ErrorCode::kMalformedFile,
-                 fmt::format("{}/partition.metadata has topic id {}, not that of {}", dir_, topic, kMetadataLogName));
+                 fmt::format("{}/partition.metadata has topic ID {}, not that of {}", dir_, topic, kMetadataLogName));
 }
 
 // A node that was to join a quorum must not begin one of its own when it is started without an address the next time, however
@@ -109,14 +110,14 @@ Task<Result<void>> Store::read_outline(RecoveredLog& found, ControlState control
   while (found.outline.end() < end) {
     const Offset from = found.outline.end();
     WEIR_CO_TRY(const storage::ReadResult read, co_await log_->read(from, end, kScanBytes, true));
-    if (read.slices.empty()) co_return fail(ErrorCode::kMalformedFile, fmt::format("{}: nothing at offset {}", dir_, from));
+    if (read.slices.empty()) co_return fail(ErrorCode::kMalformedFile, fmt::format("{}: no batch at offset {}", dir_, from));
     for (const SharedBytes& slice : read.slices) {
       const Result<void> taken = for_each_batch(slice.view(), [&](const record::BatchView& batch) -> Result<void> {
         if (batch.next_offset() <= found.outline.end()) return {};  // the read began with the batch that holds the offset
         control.voters.clear();
         if (batch.is_control()) WEIR_CHECK(read_control_batch(batch, control));
         if (batch.leader_epoch() < found.outline.last_epoch()) {
-          return fail(ErrorCode::kMalformedFile, fmt::format("the epoch falls at offset {}", batch.base_offset()));
+          return fail(ErrorCode::kMalformedFile, fmt::format("the leader epoch decreases at offset {}", batch.base_offset()));
         }
         BatchOutline outline{found.outline.end(), batch.next_offset(), batch.leader_epoch(), std::nullopt};
         if (!control.voters.empty()) outline.voters = VoterSet(control.voters);
@@ -153,7 +154,7 @@ Task<Result<void>> Store::truncate(Offset end) {
   WEIR_CO_CHECK(co_await log_->truncate_to(end));
   if (log_->end_offset() == end) co_return Result<void>();
   co_return fail(ErrorCode::kInvalidRequest,
-                 fmt::format("{}: the leader's log parts from this one at offset {}, which is within a batch", dir_, end));
+                 fmt::format("{}: the leader's log diverges from this one at offset {}, in the middle of a batch", dir_, end));
 }
 
 Task<Result<void>> Store::begin_after(SnapshotId snapshot) {
@@ -197,7 +198,7 @@ Task<Result<void>> Store::apply_retention(Offset committed) {
     snapshots_.erase(snapshots_.begin());
     WEIR_CO_CHECK(co_await environment_.disk.remove(path_of(oldest.id)));
     const Result<void> moved = co_await log_->advance_start_offset(snapshots_.front().id.end, committed);
-    if (!moved) environment_.log.warning("cannot drop old metadata segments: {}", moved.error().describe());
+    if (!moved) environment_.log.warning("cannot delete old metadata segments: {}", moved.error().describe());
   }
   co_return co_await environment_.disk.sync_directory(dir_);
 }

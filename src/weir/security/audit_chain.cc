@@ -63,12 +63,13 @@ std::string AuditChain::add(const AuditEntry& entry) {
 
 Result<AuditRecord> parse_audit_record(std::string_view value) {
   const Result<codec::JsonValue> parsed = codec::parse_json(value);
-  if (!parsed) return fail(ErrorCode::kInvalidRecord, "it is no JSON: " + parsed.error().message());
+  if (!parsed) return fail(ErrorCode::kInvalidRecord, "the record is not valid JSON: " + parsed.error().message());
   AuditRecord record{.at = audit_text(*parsed, "at"),
                      .node = audit_number(*parsed, "node", -1),
                      .number = static_cast<uint64_t>(std::max<int64_t>(audit_number(*parsed, "number", 0), 0)),
                      .after = audit_text(*parsed, "after")};
-  if (record.node < 0 || record.number == 0) return fail(ErrorCode::kInvalidRecord, "it has no node or no number");
+  if (record.node < 0 || record.number == 0)
+    return fail(ErrorCode::kInvalidRecord, "the record lacks a valid \"node\" or \"number\"");
   record.entry = {.who = audit_text(*parsed, "who"),
                   .from = audit_text(*parsed, "from"),
                   .did = audit_text(*parsed, "did"),
@@ -93,11 +94,11 @@ Result<void> AuditChainVerifier::take(std::string_view value) {
     if (std::ranges::find(recent, hash) != recent.end()) return {};
     if (record.number != end.number + 1) {
       outcome = fail(ErrorCode::kInvalidRecord,
-                     fmt::format("record {} of node {} comes behind {}: {}", record.number, record.node, end.number,
-                                 record.number > end.number ? "some are missing" : "it was put there later"));
+                     fmt::format("record {} of node {} follows record {}: {}", record.number, record.node, end.number,
+                                 record.number > end.number ? "records are missing" : "it was inserted later"));
     } else if (record.after != end.hash) {
       outcome = fail(ErrorCode::kInvalidRecord,
-                     fmt::format("record {} of node {} was changed, or the one behind it", end.number, record.node));
+                     fmt::format("record {} of node {} or the next record was modified", end.number, record.node));
     }
   }
   ++checked_;

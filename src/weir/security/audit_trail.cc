@@ -84,7 +84,7 @@ runtime::Task<Result<void>> AuditTrail::stored(runtime::Executor& executor, runt
   }
   if (!is_stuck_) co_return Result<void>();
   co_return fail(ErrorCode::kPolicyViolation,
-                 "nothing was changed: the audit log takes no records, and weir.audit.required allows no change without one");
+                 "nothing was changed: the audit log cannot be written and weir.audit.required is set");
 }
 
 }  // namespace weir::security

@@ -30,7 +30,7 @@ Result<auth::PublicKey> public_key_in(const JsonValue& object) {
     return auth::PublicKey::rsa(bytes_in(object, "n").value_or(Bytes()), bytes_in(object, "e").value_or(Bytes()));
   if (type == "EC" && text_in(object, "crv") == "P-256")
     return auth::PublicKey::p256(bytes_in(object, "x").value_or(Bytes()), bytes_in(object, "y").value_or(Bytes()));
-  return fail(ErrorCode::kInvalidArgument, "keys of another kind");
+  return fail(ErrorCode::kInvalidArgument, "unsupported key type");
 }
 
 struct TokenParts {
@@ -68,10 +68,10 @@ Result<void> check_signature(const TokenParts& parts, const std::vector<SigningK
   const std::string_view algorithm = text_in(parts.header, "alg");
   if (accepts_unsecured) {
     if (algorithm == "none" && parts.signature.empty()) return {};
-    return invalid_token("is signed, and this listener has no keys to check that");
+    return invalid_token("is signed, but this listener has no keys to verify it");
   }
   if (algorithm != "RS256" && algorithm != "ES256") return invalid_token("is not signed with RS256 or ES256");
-  if (parts.header.field("crit") != nullptr) return invalid_token("demands what is not served");
+  if (parts.header.field("crit") != nullptr) return invalid_token("requires unsupported extensions (crit)");
   const std::string_view id = text_in(parts.header, "kid");
   bool is_known = false;
   for (const SigningKey& one : keys) {
@@ -79,8 +79,8 @@ Result<void> check_signature(const TokenParts& parts, const std::vector<SigningK
     is_known = true;
     if (one.key.verifies(as_bytes(parts.signed_text), parts.signature)) return {};
   }
-  if (is_known) return invalid_token("has a wrong signature");
-  return fail(ErrorCode::kNotFound, "the token is signed with a key that the identity provider does not name");
+  if (is_known) return invalid_token("has an invalid signature");
+  return fail(ErrorCode::kNotFound, "the token is signed with a key that is not in the identity provider's key set");
 }
 
 // Seconds since 1970, which may have a fraction, as milliseconds.
@@ -96,12 +96,12 @@ std::optional<TimestampMs> time_in(const JsonValue& claims, std::string_view nam
 Result<TimestampMs> check_times(const JsonValue& claims, Duration skew, TimestampMs now) {
   const int64_t skew_ms = skew / 1ms;
   const std::optional<TimestampMs> end = time_in(claims, "exp");
-  if (!end) return invalid_token("has no end (exp)");
-  if (*end + skew_ms <= now) return invalid_token("has ended");
+  if (!end) return invalid_token("has no expiration time (exp)");
+  if (*end + skew_ms <= now) return invalid_token("has expired");
   if (const auto begin = time_in(claims, "nbf"); begin && *begin - skew_ms > now) return invalid_token("is not valid yet (nbf)");
   const std::optional<TimestampMs> made = time_in(claims, "iat");
-  if (!made) return invalid_token("does not say when it was made (iat)");
-  if (*made > *end) return invalid_token("ends before it was made");
+  if (!made) return invalid_token("has no issue time (iat)");
+  if (*made > *end) return invalid_token("expires before its issue time");
   return *end > now ? *end : *end + skew_ms;
 }
 
@@ -126,7 +126,8 @@ Result<std::vector<SigningKey>> signing_keys_in(std::string_view text) {
   constexpr size_t kKeysMax = 100;
   WEIR_TRY(const JsonValue set, codec::parse_json(text));
   const JsonValue* const listed = set.field("keys");
-  if (listed == nullptr || listed->kind != JsonValue::Kind::kArray) return fail(ErrorCode::kInvalidArgument, "no list of keys");
+  if (listed == nullptr || listed->kind != JsonValue::Kind::kArray)
+    return fail(ErrorCode::kInvalidArgument, "the key set has no \"keys\" array");
   std::vector<SigningKey> keys;
   for (const JsonValue& one : listed->items) {
     const std::string_view use = text_in(one, "use");
@@ -134,7 +135,7 @@ Result<std::vector<SigningKey>> signing_keys_in(std::string_view text) {
     if (key && (use.empty() || use == "sig") && keys.size() < kKeysMax)
       keys.push_back({std::string(text_in(one, "kid")), std::move(*key)});
   }
-  if (keys.empty()) return fail(ErrorCode::kInvalidArgument, "no key for RS256 or ES256 among them");
+  if (keys.empty()) return fail(ErrorCode::kInvalidArgument, "the key set has no RS256 or ES256 signing key");
   return keys;
 }
 
@@ -143,12 +144,14 @@ Result<auth::Bearer> check_jwt(std::string_view token, const std::vector<Signing
   WEIR_TRY(const TokenParts parts, parts_of_token(token));
   WEIR_CHECK(check_signature(parts, keys, rules.accepts_unsecured));
   WEIR_TRY(const TimestampMs end, check_times(parts.claims, rules.clock_skew, now));
-  if (!rules.issuer.empty() && text_in(parts.claims, "iss") != rules.issuer) return invalid_token("is of another issuer (iss)");
+  if (!rules.issuer.empty() && text_in(parts.claims, "iss") != rules.issuer)
+    return invalid_token("has an unexpected issuer (iss)");
   if (!rules.audiences.empty() && !names_one_of(parts.claims.field("aud"), rules.audiences))
-    return invalid_token("is for another audience (aud)");
-  if (!is_scope(parts.claims.field(rules.scope_claim))) return invalid_token("has a scope that is no text");
+    return invalid_token("has an unexpected audience (aud)");
+  if (!is_scope(parts.claims.field(rules.scope_claim)))
+    return invalid_token("has a scope that is not a string or an array of strings");
   const std::string_view user = text_in(parts.claims, rules.user_claim);
-  if (user.empty() || user == "*") return invalid_token(fmt::format("names no user ({})", rules.user_claim));
+  if (user.empty() || user == "*") return invalid_token(fmt::format("has no valid user name ({})", rules.user_claim));
   return auth::Bearer{.user = std::string(user), .until = end};
 }
 

@@ -16,11 +16,11 @@ BrokerServer::BrokerServer(Services& services)
       refusals_(services.environment.log),
       acceptors_(services.environment.executor),
       connections_(services.environment.executor) {
-  services_.metrics.gauge("kafka_server_socketservermetrics_connection_count", "Connections open now.", {},
+  services_.metrics.gauge("kafka_server_socketservermetrics_connection_count", "Open connections.", {},
                           [this] { return static_cast<double>(connections_.size()); });
-  services_.metrics.gauge("weir_request_bytes_in_memory", "Bytes of requests that were read and are not answered.", {},
+  services_.metrics.gauge("weir_request_bytes_in_memory", "Bytes of requests that have been read and are awaiting a response.", {},
                           [this] { return static_cast<double>(services_.bytes.requests.used()); });
-  services_.metrics.gauge("weir_response_bytes_in_memory", "Bytes of answers that are not sent.", {},
+  services_.metrics.gauge("weir_response_bytes_in_memory", "Bytes of responses waiting to be sent.", {},
                           [this] { return static_cast<double>(services_.bytes.answers.used()); });
 }
 
@@ -67,7 +67,7 @@ Task<void> BrokerServer::wait_for_turn(const runtime::Stream& stream) {
   const MonoTime now = executor.now();
   const MonoTime turn = rate_.admit(now, static_cast<int64_t>(limit("max.connection.creation.rate", INT32_MAX)));
   if (turn <= now) co_return;
-  refusals_.say(now, fmt::format("{} waits {} ms: more connections come than max.connection.creation.rate allows", stream.peer().text(),
+  refusals_.say(now, fmt::format("throttling the connection from {} for {} ms: max.connection.creation.rate exceeded", stream.peer().text(),
                                  (turn - now) / 1ms));
   (void)co_await runtime::sleep_until(executor, turn, stop_.token());
 }
@@ -78,7 +78,7 @@ Duration BrokerServer::too_soon(size_t index, const std::string& address) {
   if (quotas.empty() || services_.options.listeners[index].serves_controller) return 0ms;
   const MonoTime now = services_.environment.executor.now();
   const Duration wait = services_.quotas.admit_connection(quotas, address, now);
-  if (wait > 0ms) refusals_.say(now, fmt::format("refused {}: over its quota of new connections", address));
+  if (wait > 0ms) refusals_.say(now, fmt::format("rejected a connection from {}: connection_creation_rate quota exceeded", address));
   return wait;
 }
 
@@ -89,7 +89,7 @@ Task<void> BrokerServer::accept_loop(BrokerServer* self, size_t index) {
       co_await self->wait_for_turn(**stream);
       self->connections_.spawn(&BrokerServer::serve_connection, self, index, std::move(*stream));
     } else if (stream.error().code() == ErrorCode::kUnavailable) {
-      self->services_.environment.log.warning("cannot accept: {}", stream.error().message());
+      self->services_.environment.log.warning("cannot accept a connection: {}", stream.error().message());
       (void)co_await runtime::sleep_until(self->services_.environment.executor, self->services_.environment.executor.now() + kPauseWithoutDescriptors);
     } else {
       co_return;
@@ -105,7 +105,7 @@ Task<void> BrokerServer::serve_connection(BrokerServer* self, size_t index, std:
   const size_t most_per_ip = self->limit("max.connections.per.ip", options.max_connections_per_ip);
   if (self->stopping_ || self->connections_.size() > most || from_address >= most_per_ip) {
     self->refusals_.say(self->services_.environment.executor.now(),
-                        fmt::format("refused {}: {} connections are open, {} from this address", stream->peer().text(),
+                        fmt::format("rejected a connection from {}: {} connections are open, {} from this address", stream->peer().text(),
                                     self->connections_.size() - 1, from_address));
     if (from_address == 0) self->by_address_.erase(address);
     co_return;
@@ -133,7 +133,7 @@ void BrokerServer::receive(UnauthenticatedConnection& one, size_t connections_ma
   if (unauthenticated_.size() <= std::max<size_t>(1, connections_max / kUnauthenticatedShare)) return;
   Connection& oldest = unauthenticated_.evict_oldest();
   refusals_.say(services_.environment.executor.now(),
-                fmt::format("closing {}: it has not said who it is, and {} more wait that have not either", oldest.peer().text(),
+                fmt::format("closing {}: it is the oldest unauthenticated connection, and {} more are waiting to authenticate", oldest.peer().text(),
                             unauthenticated_.size()));
   oldest.close();
 }

@@ -50,7 +50,7 @@ void Connection::drain() {
 void Connection::look_again(const auth::Credentials& credentials) {
   if (session_.login == nullptr || !session_.login->is_authenticated() || session_.login->is_still_valid(credentials)) return;
   const MonoTime now = services_.environment.executor.now();
-  refusals_.say(now, fmt::format("closing {}: {} is gone, or has another password", peer().text(), session_.principal));
+  refusals_.say(now, fmt::format("closing {}: the credentials of {} were changed or deleted", peer().text(), session_.principal));
   must_go_ = now + kFarewellMax;
   services_.environment.executor.arm(*this, must_go_);
   drain();
@@ -119,7 +119,7 @@ Task<Result<void>> Connection::read_more() {
 // Errors: kMalformedFrame.
 Result<void> Connection::check_size(size_t frame_bytes) const {
   if (!is_outside() || frame_bytes <= session_.login->frame_bytes_max()) return {};
-  return fail(ErrorCode::kMalformedFrame, fmt::format("a frame of {} bytes before it has logged in", frame_bytes));
+  return fail(ErrorCode::kMalformedFrame, fmt::format("a frame of {} bytes is too large before authentication", frame_bytes));
 }
 
 // Once; where clients log in, that counts instead, except for nodes. Errors: kSaslAuthenticationFailed: the certificate stands for
@@ -136,7 +136,7 @@ Result<void> Connection::name_by_certificate() {
   if (names == nullptr || session_.login != nullptr || stream_->peer_certificate().empty()) return {};
   WEIR_TRY(const std::string subject, tls::subject_of(stream_->peer_certificate()));
   std::optional<std::string> user = names->apply(subject);
-  if (!user) return fail(ErrorCode::kSaslAuthenticationFailed, fmt::format("no rule of ssl.principal.mapping.rules fits \"{}\"", subject));
+  if (!user) return fail(ErrorCode::kSaslAuthenticationFailed, fmt::format("no rule in ssl.principal.mapping.rules matches \"{}\"", subject));
   log_in(session_, {.type = "User", .name = std::move(*user)});
   return {};
 }
@@ -206,7 +206,7 @@ Task<Result<void>> Connection::room_to_read() {
     } else if (executor.now() >= give_up) {
       // At once, so that those who wait as well may go on.
       unanswered_.give_back_all();
-      co_return fail(ErrorCode::kUnavailable, fmt::format("no room for its request of {} bytes while requests in process hold {} bytes",
+      co_return fail(ErrorCode::kUnavailable, fmt::format("timed out waiting for memory for a request of {} bytes; requests in progress hold {} bytes",
                                                           reader_.partial_frame_bytes(), services_.bytes.requests.used()));
     }
     (void)co_await services_.bytes.requests.freed().wait(executor, Deadline::at(executor.now() + kRoomCheck), stop_.token());
@@ -276,7 +276,7 @@ void Connection::on_fire() {
     executor.arm(*this, std::max(patient_until(), executor.now() + 1s));
     return;
   }
-  services_.environment.log.debug("closing {}: {}", peer().text(), is_outside() ? "it does not say who it is" : "idle");
+  services_.environment.log.debug("closing {}: {}", peer().text(), is_outside() ? "authentication timed out" : "idle");
   close();
 }
 

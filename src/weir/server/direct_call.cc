@@ -16,7 +16,7 @@ Task<Result<void>> read_into_memory(protocol::Records& records) {
   size_t done = 0;
   while (done < range->size) {
     WEIR_CO_TRY(const size_t count, co_await file.read_at(range->position + done, bytes.mutable_view().subspan(done)));
-    if (count == 0) co_return fail(ErrorCode::kKafkaStorageError, fmt::format("{} ends within a batch", file.path()));
+    if (count == 0) co_return fail(ErrorCode::kKafkaStorageError, fmt::format("{} ends in the middle of a batch", file.path()));
     done += count;
   }
   records = protocol::Records(bytes);

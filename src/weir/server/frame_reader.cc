@@ -64,10 +64,10 @@ Result<std::optional<SharedBytes>> FrameReader::next() {
   const auto length = load_be<int32_t>(block_->data() + consumed_);
   if (length < 0 || static_cast<size_t>(length) > frame_bytes_max_) {
     if (const std::string_view other = protocol::foreign_protocol(length); !other.empty()) {
-      return fail(ErrorCode::kMalformedFrame, fmt::format("it speaks {}, and this port Kafka's protocol in the clear", other));
+      return fail(ErrorCode::kMalformedFrame, fmt::format("received {} on a plaintext Kafka listener", other));
     }
     return fail(ErrorCode::kMalformedFrame,
-                fmt::format("a request of {} bytes; socket.request.max.bytes allows 0 .. {}", length, frame_bytes_max_));
+                fmt::format("invalid request size of {} bytes: socket.request.max.bytes allows 0 .. {}", length, frame_bytes_max_));
   }
   frame_bytes_wanted_ = kFrameSizeBytes + static_cast<size_t>(length);
   if (pending < frame_bytes_wanted_) return std::nullopt;

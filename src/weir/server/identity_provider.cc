@@ -13,14 +13,16 @@ IdentityProvider::IdentityProvider(const runtime::Environment& environment, std:
 
 Task<Result<void>> IdentityProvider::open() {
   if (rules_->accepts_unsecured) {
-    environment_.log.warning("tokens that nobody has signed are taken: whoever reaches the listener is who he wants to be");
+    environment_.log.warning(
+        "unsigned OAUTHBEARER tokens are accepted: any client that reaches the listener can impersonate any user");
     co_return Result<void>();
   }
   WEIR_CO_TRY(tls::Settings trust, tls::settings_of(rules_->trust));
   const Result<void> opened = co_await provider_.open(rules_->keys_url, std::move(trust));
   if (!opened) co_return fail(opened.error().within("sasl.oauthbearer.jwks.endpoint.url"));
   if (provider_.is_unprotected()) {
-    environment_.log.warning("{} is read in the clear: who stands in between can log in as anybody; use https", rules_->keys_url);
+    environment_.log.warning("{} is fetched without TLS: an attacker on the network path can impersonate any user; use https",
+                             rules_->keys_url);
   }
   co_return opened;
 }
@@ -35,10 +37,10 @@ Task<void> IdentityProvider::fetch_keys() {
   if (!keys) error_text = keys.error().message().empty() ? keys.error().describe() : keys.error().message();
   if (keys) {
     keys_ = std::move(*keys);
-    if (!last_error_.empty()) environment_.log.info("{} says its keys again", rules_->keys_url);
+    if (!last_error_.empty()) environment_.log.info("signing keys from {} are available again", rules_->keys_url);
   } else if (error_text != last_error_) {
-    environment_.log.warning("no keys from {}: {}; {}", rules_->keys_url, error_text,
-                             keys_.empty() ? "nobody can log in with its tokens" : "those that it had go on to count");
+    environment_.log.warning("cannot fetch signing keys from {}: {}; {}", rules_->keys_url, error_text,
+                             keys_.empty() ? "its tokens cannot be verified" : "the cached keys remain in use");
   }
   last_error_ = std::move(error_text);
   is_fetching_ = false;
@@ -66,7 +68,7 @@ Result<auth::Bearer> IdentityProvider::check(std::string_view token) const {
   Result<auth::Bearer> checked = security::check_jwt(token, keys_, *rules_, environment_.clock.wall_ms());
   const MonoTime now = environment_.executor.now();
   const bool may_be_found = !checked && checked.error().code() == ErrorCode::kNotFound && (is_fetching_ || may_fetch(now));
-  if (!checked && !may_be_found) rejections_.say(now, "refused a login: " + std::string(checked.error().message()));
+  if (!checked && !may_be_found) rejections_.say(now, "authentication failed: " + std::string(checked.error().message()));
   return checked;
 }
 

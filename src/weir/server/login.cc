@@ -82,7 +82,7 @@ Task<Result<auth::ExchangeStep>> Login::step(const Bytes& message, runtime::Envi
 Result<Login::Reply> Login::complete(auth::ExchangeStep step, const runtime::Environment& environment) {
   const auto reject = [](std::string why) { return fail(ErrorCode::kSaslAuthenticationFailed, std::move(why)); };
   const TimestampMs wall = environment.clock.wall_ms();
-  if (step.until && *step.until <= wall) return reject("Authentication failed: the token has ended");
+  if (step.until && *step.until <= wall) return reject("Authentication failed: the token has expired");
   if (!limits_.is_still_valid(step.proof)) return reject("Authentication failed: Invalid username or password");
   if (principal_ && *principal_ != *step.who) {
     return reject(

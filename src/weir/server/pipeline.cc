@@ -19,11 +19,11 @@ Result<Request> parse_request(const SharedBytes& frame, Session& session) {
   request.bytes = frame.size();
   request.handler = find_handler(head.api_key, session.listener->serves_controller);
   if (head.api == nullptr || request.handler == nullptr) {
-    return fail(ErrorCode::kUnsupportedVersion, fmt::format("API {} is not served on the listener {}", head.api_key, session.listener->name));
+    return fail(ErrorCode::kUnsupportedVersion, fmt::format("API {} is not supported on listener {}", head.api_key, session.listener->name));
   }
   if (!head.api->served.has(head.api_version)) {
     if (head.api->key != protocol::ApiKey::kApiVersions) {
-      return fail(ErrorCode::kUnsupportedVersion, fmt::format("{} version {} is not served; {} to {} are", head.api->name, head.api_version,
+      return fail(ErrorCode::kUnsupportedVersion, fmt::format("{} version {} is not supported; supported versions: {} to {}", head.api->name, head.api_version,
                                                               head.api->served.first, head.api->served.last));
     }
     // A client newer than we are asks what we have: answer in version 0, whatever its body says.
@@ -43,10 +43,10 @@ Result<Request> read_request(SharedBytes frame, Session& session, MonoTime now) 
     // Such a client hears why, as from Kafka.
     request.is_out_of_turn = session.login->is_in_progress();
     if (request.is_out_of_turn) return request;
-    const std::string_view why = session.login->is_authenticated()               ? "and should have logged in again"
-                                 : session.listener->mechanisms.empty() ? "and shows no certificate of a node of this cluster"
-                                                                        : "before it has said who it is";
-    return fail(ErrorCode::kIllegalSaslState, fmt::format("it asks for API {} {}", request.info.api_key, why));
+    const std::string_view why = session.login->is_authenticated()               ? "after the session expired; the client must re-authenticate"
+                                 : session.listener->mechanisms.empty() ? "without the certificate of a node of this cluster"
+                                                                        : "before authentication";
+    return fail(ErrorCode::kIllegalSaslState, fmt::format("unexpected request for API {} {}", request.info.api_key, why));
   }
   return request;
 }

@@ -18,7 +18,7 @@ Result<std::optional<storage::EpochEnd>> record_follower_fetch(const HandlerCont
                                                                replication::Partition& partition, const FetchWish& wish) {
   const metadata::Broker* broker = context.image().broker(replica.id);
   if (broker != nullptr && replica.epoch != kNoBrokerEpoch && replica.epoch < broker->epoch) {
-    return fail(ErrorCode::kNotLeaderOrFollower, "the broker has registered again since");
+    return fail(ErrorCode::kNotLeaderOrFollower, "the fetch has a stale broker epoch");
   }
   return partition.follower_fetched({.broker = replica.id,
                                      .broker_epoch = replica.epoch,

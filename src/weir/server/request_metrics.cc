@@ -9,8 +9,8 @@ RequestMetrics::RequestMetrics(MetricRegistry& registry) {
     if (info.served.empty()) continue;
     const MetricLabels labels{{"request", std::string(info.name)}};
     by_key_[static_cast<size_t>(info.key)] = {
-        .requests = &registry.counter("kafka_network_requestmetrics_requests_total", "Requests answered.", labels),
-        .total_us = &registry.histogram("weir_request_total_us", "Microseconds from a request's header to its answer.", labels)};
+        .requests = &registry.counter("kafka_network_requestmetrics_requests_total", "Completed requests.", labels),
+        .total_us = &registry.histogram("weir_request_total_us", "Time from reading a request's header to completing its response, in microseconds.", labels)};
   }
 }
 

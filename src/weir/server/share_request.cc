@@ -79,7 +79,7 @@ Task<std::vector<Error>> acknowledge_all(HandlerContext& context, const coordina
       continue;
     }
     if (has_renewals(acks[i]) && (!is_renewal || !(*shared)->settings().may_renew)) {
-      end(Error(ErrorCode::kInvalidRequest, "locks were to be renewed, which this request or this group does not do"));
+      end(Error(ErrorCode::kInvalidRequest, "RENEW acknowledgements require IsRenewAck and a group that allows lock renewal"));
       continue;
     }
     auto save = (*shared)->acknowledge(session.holder, acks[i].batches);

@@ -13,8 +13,7 @@ using SharedTopicPartition = coordinator::modern::TopicPartition;
 
 // The cluster has finalized share.version 1.
 bool share_groups_enabled(const HandlerContext& context);
-inline constexpr std::string_view kShareGroupsDisabled =
-    "Share groups are not enabled: the cluster needs the feature share.version 1.";
+inline constexpr std::string_view kShareGroupsDisabled = "Share groups are not enabled; upgrade the feature share.version to 1.";
 
 // Whoever asks may read the topic, or there is none with that id.
 bool may_read_shared(const HandlerContext& context, Uuid topic);

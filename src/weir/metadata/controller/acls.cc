@@ -19,7 +19,7 @@ std::unexpected<Error> invalid_acl(std::string why) { return fail(ErrorCode::kIn
 Result<void> check_acl(const AclCreation& creation) {
   if (creation.resource_type <= kAclAny || creation.resource_type > kAclTypeMax) return invalid_acl("Invalid resourceType");
   if (creation.resource_pattern_type != kPatternLiteral && creation.resource_pattern_type != kPatternPrefixed) {
-    return invalid_acl("Invalid patternType: a rule is LITERAL or PREFIXED");
+    return invalid_acl("Invalid patternType: expected LITERAL or PREFIXED");
   }
   if (creation.operation <= kAclAny || creation.operation > kAclOperationMax) return invalid_acl("Invalid operation");
   if (creation.permission_type != kAclDeny && creation.permission_type != kAclAllow) return invalid_acl("Invalid permissionType");
@@ -28,7 +28,7 @@ Result<void> check_acl(const AclCreation& creation) {
     return invalid_acl(fmt::format("The only valid name for the CLUSTER resource is {}", kClusterResource));
   }
   if (!creation.principal.contains(':')) {
-    return invalid_acl(fmt::format("\"{}\" is no principal: one is written as User:NAME", creation.principal));
+    return invalid_acl(fmt::format("invalid principal \"{}\": expected User:NAME", creation.principal));
   }
   return {};
 }

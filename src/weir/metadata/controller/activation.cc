@@ -48,7 +48,7 @@ Task<Result<void>> bootstrap_cluster(const Activation& activation, WriteQueue& w
   MetadataDelta trial(writes.pending());
   for (const MetadataRecord& record : records) WEIR_CO_CHECK(trial.apply(record, activation.quorum.next_offset()));
   if (trial.after().feature_level("metadata.version") == 0) {
-    co_return fail(ErrorCode::kMalformedFile, fmt::format("{}: it does not say the metadata.version", path));
+    co_return fail(ErrorCode::kMalformedFile, fmt::format("{}: metadata.version is missing", path));
   }
   WEIR_CO_CHECK(check_features(trial.after()));
   co_return co_await writes.append(std::move(records), true);

@@ -24,16 +24,16 @@ bool may_join_isr(const MetadataImage& image, BrokerId id) {
 
 Result<void> check_assignment(const MetadataImage& image, const std::vector<BrokerId>& replicas,
                               std::optional<size_t> replication_factor) {
-  if (replicas.empty()) return bad_assignment("the assignment of a partition has no replica");
+  if (replicas.empty()) return bad_assignment("the replica assignment contains an empty replica list");
   std::set<BrokerId> seen;
   for (const BrokerId id : replicas) {
     if (image.broker(id) == nullptr)
-      return bad_assignment(fmt::format("the assignment names broker {}, which is not registered", id));
-    if (!seen.insert(id).second) return bad_assignment(fmt::format("the assignment names broker {} twice for one partition", id));
+      return bad_assignment(fmt::format("the replica assignment includes broker {}, which is not registered", id));
+    if (!seen.insert(id).second) return bad_assignment(fmt::format("the replica assignment includes broker {} more than once for one partition", id));
   }
   if (replication_factor && replicas.size() != *replication_factor) {
     return bad_assignment(
-        fmt::format("the assignment gives a partition {} replicas where others have {}", replicas.size(), *replication_factor));
+        fmt::format("the replica assignment has a partition with {} replicas, but other partitions have {}", replicas.size(), *replication_factor));
   }
   return {};
 }

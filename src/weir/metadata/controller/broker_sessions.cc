@@ -110,7 +110,8 @@ Result<Decision<protocol::BrokerRegistrationResponse>> BrokerSessions::register_
     const bool is_over = session.replaceable || has_its_directories(*known, request);
     if (session.open && !is_over && now < expiry_of(session)) {
       return fail(ErrorCode::kDuplicateBrokerRegistration,
-                  fmt::format("another broker {} is in session: if it was this one, its session ends soon", request.broker_id));
+                  fmt::format("another incarnation of broker {} has an active session; after a restart, wait for it to expire",
+                              request.broker_id));
     }
   }
   WEIR_TRY(Decision<BrokerEpoch> decided, metadata::register_broker(context, request));

@@ -41,7 +41,7 @@ Result<Decision<protocol::AllocateProducerIdsResponse>> allocate_producer_ids(
     const ControllerContext& context, const protocol::AllocateProducerIdsRequest& request) {
   WEIR_CHECK(registered_broker(context.image, request.broker_id, request.broker_epoch));
   const int64_t first = context.image.next_producer_id.value();
-  if (first > INT64_MAX - kProducerIdsAtOnce) return fail(ErrorCode::kUnknownServerError, "all producer ids are handed out");
+  if (first > INT64_MAX - kProducerIdsAtOnce) return fail(ErrorCode::kUnknownServerError, "all producer IDs have been allocated");
   Decision<protocol::AllocateProducerIdsResponse> decision;
   decision.response.producer_id_start = ProducerId(first);
   decision.response.producer_id_len = kProducerIdsAtOnce;
@@ -69,7 +69,7 @@ Result<Decision<protocol::UnregisterBrokerResponse>> unregister_broker(const Con
 Result<Decision<protocol::ControllerRegistrationResponse>> register_controller(
     const ControllerContext& context, const protocol::ControllerRegistrationRequest& request) {
   if (context.image.feature_level("metadata.version") < kLevelControllers) {
-    return fail(ErrorCode::kUnsupportedVersion, "the cluster's metadata.version knows no registrations of controllers");
+    return fail(ErrorCode::kUnsupportedVersion, "the cluster's metadata.version does not support controller registration");
   }
   protocol::RegisterControllerRecord record;
   record.controller_id = request.controller_id;

@@ -46,7 +46,7 @@ Task<Result<void>> ClusterControl::fence(BrokerSessions::Lost lost) {
   const PendingChanges::Guard guard(changes_);
   WEIR_CO_TRY(std::vector<MetadataRecord> records, set_broker_fenced(writes_.context(), lost.id, lost.epoch, true));
   if (records.empty()) co_return Result<void>();
-  environment_.log.warning("broker {} is silent: others lead what it led", lost.id);
+  environment_.log.warning("fencing broker {}: its session has expired", lost.id);
   co_return co_await writes_.append(std::move(records), false);
 }
 

@@ -37,7 +37,7 @@ std::string_view word_for(ConfigResourceType type) {
 std::unexpected<Error> invalid_request(std::string message) { return fail(ErrorCode::kInvalidRequest, std::move(message)); }
 
 Result<void> check_topic_resource(const ControllerContext& context, const std::string& name) {
-  if (name.empty()) return invalid_request("topics have no common default: name one topic");
+  if (name.empty()) return invalid_request("default configurations are not supported for topics; specify a topic name");
   WEIR_CHECK(check_topic_name(name));
   if (context.image.topic(std::string_view(name)) == nullptr) {
     return fail(ErrorCode::kUnknownTopicOrPartition, fmt::format("topic \"{}\" does not exist", name));
@@ -50,10 +50,10 @@ Result<void> check_broker_resource(const ControllerContext& context, const std::
   int32_t id = -1;
   const auto [end, error] = std::from_chars(name.data(), name.data() + name.size(), id);
   if (error != std::errc() || end != name.data() + name.size() || id < 0) {
-    return invalid_request(fmt::format("\"{}\" is not a broker's id", name));
+    return invalid_request(fmt::format("invalid broker ID \"{}\"", name));
   }
   if (context.image.broker(BrokerId(id)) == nullptr && !context.image.controllers.contains(BrokerId(id))) {
-    return invalid_request(fmt::format("no node {} is registered", id));
+    return invalid_request(fmt::format("node {} is not registered", id));
   }
   return {};
 }
@@ -86,12 +86,12 @@ Result<void> check_group_bounds(const ControllerContext& context, const std::str
 Result<ConfigResource> find_config_resource(const ControllerContext& context, int8_t type, const std::string& name) {
   const auto resource_type = static_cast<ConfigResourceType>(type);
   if (!scope_of(resource_type)) {
-    return invalid_request(fmt::format("resources of type {} have no configuration kept by the cluster", type));
+    return invalid_request(fmt::format("unsupported configuration resource type {}", type));
   }
   if (resource_type == ConfigResourceType::kTopic) WEIR_CHECK(check_topic_resource(context, name));
   if (resource_type == ConfigResourceType::kBroker) WEIR_CHECK(check_broker_resource(context, name));
   if (name.empty() && resource_type != ConfigResourceType::kBroker) {
-    return invalid_request(fmt::format("name the {} whose configuration is meant", word_for(resource_type)));
+    return invalid_request(fmt::format("the {} name must not be empty", word_for(resource_type)));
   }
   return ConfigResource{resource_type, name};
 }
@@ -106,14 +106,14 @@ Result<void> check_key_may_change(const ConfigResource& resource, const std::str
   const ConfigOption* option = option_for(resource, key);
   if (option == nullptr) return {};
   if (option->update == ConfigUpdate::kRestart) {
-    return invalid_request(fmt::format("{} cannot be changed while the broker runs: set it in the configuration file", key));
+    return invalid_request(fmt::format("{} cannot be updated dynamically; set it in the configuration file and restart the broker", key));
   }
   // Kafka can open and close listeners while it runs. To take the value and do nothing would be a lie.
   if (key == "listeners" || key == "listener.security.protocol.map") {
-    return invalid_request(fmt::format("{} cannot be changed while the broker runs yet: set it in the configuration file", key));
+    return invalid_request(fmt::format("{} cannot be updated dynamically in Weir; set it in the configuration file and restart the broker", key));
   }
   if (option->update == ConfigUpdate::kPerBroker && resource.name.empty()) {
-    return invalid_request(fmt::format("{} cannot be set for all brokers: name a broker", key));
+    return invalid_request(fmt::format("{} cannot be set as a cluster-wide default; specify a broker ID", key));
   }
   return {};
 }
@@ -126,7 +126,7 @@ Result<void> check_new_value(const ControllerContext& context, const ConfigResou
     const std::string_view nearest = nearest_option(*scope_of(resource.type), key);
     return fail(code_of_bad_value(resource),
                 fmt::format("unknown {} option \"{}\"{}", word_for(resource.type), key,
-                            nearest.empty() ? std::string() : fmt::format(": did you mean {}?", nearest)));
+                            nearest.empty() ? std::string() : fmt::format("; did you mean {}?", nearest)));
   }
   const Result<ConfigValue> parsed = parse_value(*option, value);
   if (!parsed) return fail(code_of_bad_value(resource), parsed.error().message());
@@ -139,7 +139,7 @@ Result<void> check_new_value(const ControllerContext& context, const ConfigResou
     const int64_t interval = std::get<int64_t>(*parsed);
     if (interval < kMetricsIntervalMinMs || interval > kMetricsIntervalMaxMs) {
       return invalid_request(
-          fmt::format("interval.ms = {} is not within {} .. {}", interval, kMetricsIntervalMinMs, kMetricsIntervalMaxMs));
+          fmt::format("invalid value {} for interval.ms: expected {} .. {}", interval, kMetricsIntervalMinMs, kMetricsIntervalMaxMs));
     }
   }
   return {};
@@ -149,7 +149,7 @@ Result<void> check_together(const ControllerContext& context, const ConfigResour
   if (resource.type != ConfigResourceType::kTopic) return {};
   const TopicConfig config = effective_topic_config(context.configs(), values);
   if (config.min_compaction_lag_ms > config.max_compaction_lag_ms) {
-    return fail(ErrorCode::kInvalidConfig, fmt::format("min.compaction.lag.ms ({}) is above max.compaction.lag.ms ({})",
+    return fail(ErrorCode::kInvalidConfig, fmt::format("min.compaction.lag.ms ({}) must not exceed max.compaction.lag.ms ({})",
                                                        config.min_compaction_lag_ms, config.max_compaction_lag_ms));
   }
   return {};

@@ -31,7 +31,7 @@ Result<std::string> edited_list(const ControllerContext& context, const ConfigRe
                                 const Change& change) {
   const ConfigOption* option = option_for(resource, change.key);
   if (option == nullptr || option->type != ConfigType::kList) {
-    return fail(ErrorCode::kInvalidConfig, fmt::format("{} is not a list: it can be set, not appended to", change.key));
+    return fail(ErrorCode::kInvalidConfig, fmt::format("cannot append to or subtract from {}: it is not a list", change.key));
   }
   std::optional<std::string> present;
   if (const std::string* set = now.find(change.key)) {
@@ -60,7 +60,7 @@ Result<void> apply_change(const ControllerContext& context, const ConfigResource
     values.erase(change.key);
     return {};
   }
-  if (!change.value) return fail(ErrorCode::kInvalidRequest, fmt::format("{} has no value", change.key));
+  if (!change.value) return fail(ErrorCode::kInvalidRequest, fmt::format("null value is not supported for {}", change.key));
   std::string value = *change.value;
   if (change.operation != Operation::kSet) {
     WEIR_TRY(value, edited_list(context, resource, values, change));
@@ -98,7 +98,7 @@ Result<std::vector<MetadataRecord>> change_resource(const ControllerContext& con
   std::set<std::string_view> keys;
   for (const Change& change : changes) {
     if (!keys.insert(change.key).second) {
-      return fail(ErrorCode::kInvalidRequest, fmt::format("the request names {} twice", change.key));
+      return fail(ErrorCode::kInvalidRequest, fmt::format("duplicate key {} in the request", change.key));
     }
   }
   const ConfigMap before = context.image.config(resource);
@@ -113,7 +113,7 @@ Result<std::vector<MetadataRecord>> change_resource(const ControllerContext& con
 
 Result<Operation> operation_of(int8_t number) {
   if (number < 0 || number > 3)
-    return fail(ErrorCode::kInvalidRequest, fmt::format("unknown operation {} on a configuration", number));
+    return fail(ErrorCode::kInvalidRequest, fmt::format("unknown configuration operation {}", number));
   return static_cast<Operation>(number);
 }
 
@@ -145,14 +145,14 @@ Decision<Response> decide(const ControllerContext& context, const Request& reque
     result.error_message.reset();
     Result<std::vector<MetadataRecord>> records = std::vector<MetadataRecord>();
     if (mention == Mention::kFirstOfMany) {
-      records = fail(ErrorCode::kInvalidRequest, "the request names this resource twice");
+      records = fail(ErrorCode::kInvalidRequest, "duplicate resource in the request");
     } else if (const auto changes = changes_of(asked); !changes) {
       records = fail(changes.error());
     } else {
       records = change_resource(context, asked.resource_type, asked.resource_name, *changes, replace_all);
     }
     if (records && decision.records.size() + records->size() > kRecordsPerChangeMax) {
-      records = fail(ErrorCode::kPolicyViolation, "the request changes more values than one request may");
+      records = fail(ErrorCode::kPolicyViolation, "too many configuration changes in one request");
     }
     if (records) {
       std::ranges::move(*records, std::back_inserter(decision.records));

@@ -16,7 +16,7 @@ Result<std::vector<std::vector<BrokerId>>> replicas_for(const ControllerContext&
   }
   if (wanted.assignments->size() != static_cast<size_t>(added)) {
     return fail(ErrorCode::kInvalidReplicaAssignment,
-                fmt::format("{} partitions are added, and {} are assigned", added, wanted.assignments->size()));
+                fmt::format("the request adds {} partitions but has {} replica assignments", added, wanted.assignments->size()));
   }
   std::vector<std::vector<BrokerId>> replicas;
   for (const auto& assignment : *wanted.assignments) {
@@ -31,15 +31,15 @@ Result<std::vector<MetadataRecord>> grow(const ControllerContext& context, const
   if (topic == nullptr) return fail(ErrorCode::kUnknownTopicOrPartition);
   const int32_t now = topic->partition_count();
   if (wanted.count == now) {
-    return fail(ErrorCode::kInvalidPartitions, fmt::format("topic \"{}\" has {} partitions already", wanted.name, now));
+    return fail(ErrorCode::kInvalidPartitions, fmt::format("topic \"{}\" already has {} partitions", wanted.name, now));
   }
   if (wanted.count < now) {
     return fail(ErrorCode::kInvalidPartitions,
-                fmt::format("topic \"{}\" has {} partitions; {} would not be more", wanted.name, now, wanted.count));
+                fmt::format("topic \"{}\" has {} partitions, which is more than the requested {}", wanted.name, now, wanted.count));
   }
   const int32_t added = wanted.count - now;
   if (static_cast<size_t>(added) > kRecordsPerChangeMax) {
-    return fail(ErrorCode::kPolicyViolation, fmt::format("{} partitions are more than one request may create", added));
+    return fail(ErrorCode::kPolicyViolation, fmt::format("cannot create {} partitions in one request", added));
   }
   const Partition* first = topic->partition(PartitionIndex(0));
   WEIR_ASSERT(first != nullptr, wanted.name);
@@ -67,10 +67,10 @@ Decision<protocol::CreatePartitionsResponse> create_partitions(const ControllerC
     result.error_message.reset();
     Result<std::vector<MetadataRecord>> records =
         mention == Mention::kFirstOfMany
-            ? fail(ErrorCode::kInvalidRequest, fmt::format("the request names topic \"{}\" twice", wanted.name))
+            ? fail(ErrorCode::kInvalidRequest, fmt::format("duplicate topic \"{}\" in the request", wanted.name))
             : grow(context, wanted);
     if (records && decision.records.size() + records->size() > kRecordsPerChangeMax) {
-      records = fail(ErrorCode::kPolicyViolation, "the request adds more partitions than one request may");
+      records = fail(ErrorCode::kPolicyViolation, "too many new partitions in one request");
     }
     if (records) {
       std::ranges::move(*records, std::back_inserter(decision.records));

@@ -20,7 +20,7 @@ using TopicResult = protocol::CreateTopicsResponse::CreatableTopicResult;
 
 Result<void> check_new_name(const MetadataImage& image, const std::string& name) {
   if (name == kMetadataTopic) {
-    return fail(ErrorCode::kInvalidRequest, fmt::format("{} is the cluster's own log and cannot be created", name));
+    return fail(ErrorCode::kInvalidRequest, fmt::format("cannot create {}: the name is reserved for the metadata log", name));
   }
   WEIR_CHECK(check_topic_name(name));
   if (image.topic(std::string_view(name)) != nullptr) {
@@ -28,7 +28,7 @@ Result<void> check_new_name(const MetadataImage& image, const std::string& name)
   }
   if (const Topic* other = colliding_topic(image, name)) {
     return fail(ErrorCode::kInvalidTopicException,
-                fmt::format("topic \"{}\" collides with the existing topic \"{}\": names may not differ in '.' and '_' alone",
+                fmt::format("topic \"{}\" collides with the existing topic \"{}\": names must differ in more than '.' and '_'",
                             name, other->name));
   }
   return {};
@@ -37,7 +37,7 @@ Result<void> check_new_name(const MetadataImage& image, const std::string& name)
 Result<ConfigMap> overrides_of(const ControllerContext& context, const Wanted& wanted) {
   ConfigMap overrides;
   for (const auto& config : wanted.configs) {
-    if (!config.value) return fail(ErrorCode::kInvalidConfig, fmt::format("{} has no value", config.name));
+    if (!config.value) return fail(ErrorCode::kInvalidConfig, fmt::format("null value is not supported for {}", config.name));
     overrides.set(config.name, *config.value);
   }
   WEIR_CHECK(check_topic_overrides(context, overrides));
@@ -47,19 +47,19 @@ Result<ConfigMap> overrides_of(const ControllerContext& context, const Wanted& w
 // The replicas of each partition as the request assigns them.
 Result<std::vector<std::vector<BrokerId>>> assigned_replicas(const MetadataImage& image, const Wanted& wanted) {
   if (wanted.replication_factor != -1 || wanted.num_partitions != -1) {
-    return fail(ErrorCode::kInvalidRequest, "with an assignment, partitions and replication factor must be -1");
+    return fail(ErrorCode::kInvalidRequest, "the number of partitions and the replication factor must be -1 when a replica assignment is given");
   }
   std::map<PartitionIndex, std::vector<BrokerId>> by_index;
   for (const auto& assignment : wanted.assignments) {
     if (!by_index.emplace(assignment.partition_index, assignment.broker_ids).second) {
       return fail(ErrorCode::kInvalidReplicaAssignment,
-                  fmt::format("the assignment names partition {} twice", assignment.partition_index));
+                  fmt::format("the replica assignment includes partition {} more than once", assignment.partition_index));
     }
   }
   std::vector<std::vector<BrokerId>> replicas;
   for (auto& [index, brokers] : by_index) {
     if (index != PartitionIndex(static_cast<int32_t>(replicas.size()))) {
-      return fail(ErrorCode::kInvalidReplicaAssignment, "the assigned partitions must be 0, 1, 2 and so on without a gap");
+      return fail(ErrorCode::kInvalidReplicaAssignment, "the assigned partitions must be numbered consecutively from 0");
     }
     const auto factor = replicas.empty() ? std::nullopt : std::optional(replicas.front().size());
     WEIR_CHECK(check_assignment(image, brokers, factor));
@@ -70,20 +70,20 @@ Result<std::vector<std::vector<BrokerId>>> assigned_replicas(const MetadataImage
 
 Result<std::vector<std::vector<BrokerId>>> placed_replicas(const ControllerContext& context, const Wanted& wanted) {
   if (wanted.replication_factor < -1 || wanted.replication_factor == 0) {
-    return fail(ErrorCode::kInvalidReplicationFactor, "the replication factor must be above 0, or -1 for the default");
+    return fail(ErrorCode::kInvalidReplicationFactor, "the replication factor must be greater than 0, or -1 for the default");
   }
   if (wanted.num_partitions < -1 || wanted.num_partitions == 0) {
-    return fail(ErrorCode::kInvalidPartitions, "the number of partitions must be above 0, or -1 for the default");
+    return fail(ErrorCode::kInvalidPartitions, "the number of partitions must be greater than 0, or -1 for the default");
   }
   const ConfigContext configs = context.configs();
   const int32_t count = wanted.num_partitions != -1 ? wanted.num_partitions
                                                     : static_cast<int32_t>(effective_broker_number(configs, "num.partitions"));
   const int64_t factor = wanted.replication_factor != -1 ? wanted.replication_factor : default_replication_factor(context);
   if (factor < 1 || factor > INT16_MAX) {
-    return fail(ErrorCode::kInvalidReplicationFactor, fmt::format("default.replication.factor = {} is not usable", factor));
+    return fail(ErrorCode::kInvalidReplicationFactor, fmt::format("invalid value {} for default.replication.factor", factor));
   }
   if (static_cast<size_t>(count) > kRecordsPerChangeMax) {
-    return fail(ErrorCode::kPolicyViolation, fmt::format("{} partitions are more than one request may create", count));
+    return fail(ErrorCode::kPolicyViolation, fmt::format("cannot create {} partitions in one request", count));
   }
   return place_replicas(placement_brokers(context.image), count, static_cast<int16_t>(factor), context.random);
 }
@@ -151,7 +151,7 @@ Decision<protocol::CreateTopicsResponse> create_topics(const ControllerContext& 
     if (mention == Mention::kRepeated) continue;
     if (mention == Mention::kFirstOfMany) {
       decision.response.topics.push_back(failed(
-          wanted.name, Error(ErrorCode::kInvalidRequest, fmt::format("the request names topic \"{}\" twice", wanted.name))));
+          wanted.name, Error(ErrorCode::kInvalidRequest, fmt::format("duplicate topic \"{}\" in the request", wanted.name))));
       continue;
     }
     TopicResult result;
@@ -160,7 +160,7 @@ Decision<protocol::CreateTopicsResponse> create_topics(const ControllerContext& 
     const ControllerContext now{pending.after(), context.fixed, context.node, context.random, context.next_offset};
     Result<std::vector<MetadataRecord>> records = create_one(now, wanted, result);
     if (records && decision.records.size() + records->size() > kRecordsPerChangeMax) {
-      records = fail(ErrorCode::kPolicyViolation, "the request creates more topics and partitions than one request may");
+      records = fail(ErrorCode::kPolicyViolation, "too many topics and partitions in one request");
     }
     if (!records) {
       decision.response.topics.push_back(failed(wanted.name, records.error()));

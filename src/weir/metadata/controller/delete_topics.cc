@@ -36,9 +36,9 @@ class Deleter {
   void add(const Asked& asked) {
     const bool by_id = !asked.topic_id.is_zero();
     if (by_id && asked.name)
-      return answer(not_deleted(asked, ErrorCode::kInvalidRequest, "give a topic's name or its id, not both"));
+      return answer(not_deleted(asked, ErrorCode::kInvalidRequest, "specify either a topic name or a topic ID, not both"));
     if (!by_id && !asked.name)
-      return answer(not_deleted(asked, ErrorCode::kInvalidRequest, "neither a topic's name nor its id is given"));
+      return answer(not_deleted(asked, ErrorCode::kInvalidRequest, "neither a topic name nor a topic ID was specified"));
     const Mention mention = mentions_.next(meaning_of(asked));
     if (mention == Mention::kRepeated) return;
     if (mention == Mention::kFirstOfMany) return answer(named_too_often(asked));
@@ -66,7 +66,7 @@ class Deleter {
   }
   // Named once by its name and once by its id, a topic is refused with both, as Kafka does.
   Deleted named_too_often(const Asked& asked) const {
-    Deleted refused = not_deleted(asked, ErrorCode::kInvalidRequest, "the request names this topic more than once");
+    Deleted refused = not_deleted(asked, ErrorCode::kInvalidRequest, "duplicate topic in the request");
     const Topic* topic = find(asked);
     const std::string meaning = meaning_of(asked);
     if (topic != nullptr && meant_by_name_.contains(meaning) && meant_by_id_.contains(meaning)) {
@@ -93,7 +93,7 @@ Decision<protocol::DeleteTopicsResponse> delete_topics(const ControllerContext& 
     Decision<protocol::DeleteTopicsResponse> refused;
     for (const Asked& topic : asked) {
       refused.response.responses.push_back(
-          not_deleted(topic, ErrorCode::kTopicDeletionDisabled, "delete.topic.enable is false on this cluster"));
+          not_deleted(topic, ErrorCode::kTopicDeletionDisabled, "topic deletion is disabled (delete.topic.enable=false)"));
     }
     return refused;
   }

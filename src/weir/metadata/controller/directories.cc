@@ -41,7 +41,7 @@ ErrorCode assign_one(Draft& draft, BrokerId id, Uuid directory, Uuid topic_id, P
 Result<Decision<protocol::AssignReplicasToDirsResponse>> assign_replicas_to_dirs(
     const ControllerContext& context, const protocol::AssignReplicasToDirsRequest& request) {
   if (!has_directories(context.image.feature_level("metadata.version"))) {
-    return fail(ErrorCode::kUnsupportedVersion, "the cluster's metadata.version knows no directory ids");
+    return fail(ErrorCode::kUnsupportedVersion, "the cluster's metadata.version does not support directory IDs");
   }
   WEIR_CHECK(registered_broker(context.image, request.broker_id, request.broker_epoch));
   Draft draft(context);

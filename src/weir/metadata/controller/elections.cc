@@ -10,7 +10,7 @@ using ElectionResult = protocol::ElectLeadersResponse::ReplicaElectionResult;
 
 Result<void> elect_one(Draft& draft, const Topic* topic, PartitionIndex index, Election election) {
   const Partition* partition = topic == nullptr ? nullptr : topic->partition(index);
-  if (partition == nullptr) return fail(ErrorCode::kUnknownTopicOrPartition, "there is no such partition");
+  if (partition == nullptr) return fail(ErrorCode::kUnknownTopicOrPartition, "the partition does not exist");
   const bool preferred = election == Election::kPreferred;
   const bool is_led = preferred ? partition->leader == partition->replicas.front() : partition->leader != kNoBroker;
   if (is_led) return fail(ErrorCode::kElectionNotNeeded);
@@ -61,7 +61,7 @@ void elect_named(Draft& draft, Election election, const protocol::ElectLeadersRe
 Result<Decision<protocol::ElectLeadersResponse>> elect_leaders(const ControllerContext& context,
                                                                const protocol::ElectLeadersRequest& request) {
   if (request.election_type != 0 && request.election_type != 1) {
-    return fail(ErrorCode::kInvalidRequest, "an election is preferred (0) or unclean (1)");
+    return fail(ErrorCode::kInvalidRequest, "invalid election type: expected preferred (0) or unclean (1)");
   }
   const Election election = request.election_type == 0 ? Election::kPreferred : Election::kUnclean;
   Draft draft(context);

@@ -55,15 +55,15 @@ Result<void> check_features(const MetadataImage& image) {
     if (level < known->min || level > known->max) {
       return fail(
           ErrorCode::kUnsupportedFeature,
-          fmt::format("this cluster has {} {}, and this version of Weir serves {} to {}\n{}", name, level, known->min, known->max,
-                      level > known->max ? "start it with a newer version of Weir, or keep the server that made it"
-                                         : "raise it first with the server that made it (kafka-features.sh upgrade)"));
+          fmt::format("this cluster has {} {}, but this version of Weir supports {} to {}\n{}", name, level, known->min, known->max,
+                      level > known->max ? "use a newer version of Weir, or the server that created the cluster"
+                                         : "upgrade the feature first, on the server that created the cluster (kafka-features.sh upgrade)"));
     }
   }
   if (unknown.empty()) return {};
   return fail(ErrorCode::kUnsupportedFeature,
-              fmt::format("this cluster has finalized features that this version of Weir does not serve: {}\n"
-                          "set them to level 0 with the server that made the cluster, or keep that server:\n"
+              fmt::format("this cluster has finalized features that this version of Weir does not support: {}\n"
+                          "downgrade them to level 0 on the server that created the cluster, or keep using that server:\n"
                           "kafka-features.sh --bootstrap-server HOST:PORT downgrade{}",
                           unknown, downgrades));
 }

@@ -90,12 +90,13 @@ Result<void> check_min_insync(const MetadataImage& image, const protocol::Config
   if (!change.resource_name.empty()) {
     return fail(
         ErrorCode::kInvalidConfig,
-        "min.insync.replicas is one for all brokers while eligible.leader.replicas.version is 1: set it for the cluster or "
+        "min.insync.replicas cannot be set per broker while eligible.leader.replicas.version is 1; set it for the cluster or "
         "for a topic");
   }
   if (change.value) return {};
   return fail(ErrorCode::kInvalidConfig,
-              "the cluster must have a min.insync.replicas while eligible.leader.replicas.version is 1: set another");
+              "the cluster-wide min.insync.replicas cannot be deleted while eligible.leader.replicas.version is 1; "
+              "set a new value instead");
 }
 
 }  // namespace weir::metadata

@@ -52,7 +52,7 @@ Task<void> run_token_expiry(runtime::Environment& environment, WriteQueue& write
     if (records.empty()) continue;
     const PendingChanges::Guard guard(changes);
     const Result<void> done = co_await writes.append(std::move(records), false);
-    if (!done) environment.log.warning("cannot take away delegation tokens that have ended: {}", done.error().describe());
+    if (!done) environment.log.warning("cannot remove expired delegation tokens: {}", done.error().describe());
   }
 }
 

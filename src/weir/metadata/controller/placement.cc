@@ -97,8 +97,8 @@ Result<std::vector<std::vector<BrokerId>>> place_replicas(const std::vector<Plac
   WEIR_ASSERT(count >= 0 && replication_factor > 0, count, replication_factor);
   if (brokers.size() < static_cast<size_t>(replication_factor)) {
     return fail(ErrorCode::kInvalidReplicationFactor,
-                fmt::format("{} replicas need as many brokers, and {} {} registered with room for them", replication_factor,
-                            brokers.size(), brokers.size() == 1 ? "is" : "are"));
+                fmt::format("replication factor {} cannot be reached: only {} {} registered with an uncordoned log directory", replication_factor,
+                            brokers.size(), brokers.size() == 1 ? "broker is" : "brokers are"));
   }
   if (std::ranges::all_of(brokers, &PlacementBroker::fenced)) {
     return fail(ErrorCode::kInvalidReplicationFactor, "all brokers are fenced");

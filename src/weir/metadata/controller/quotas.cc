@@ -39,16 +39,16 @@ QuotaEntity entity_in(const QuotaEntry& entry) {
 
 // Returns whether it is an address.
 Result<bool> check_entity(const QuotaEntity& entity) {
-  if (entity.empty()) return bad_quota("the entity is empty");
+  if (entity.empty()) return bad_quota("the quota entity must not be empty");
   for (size_t i = 0; i < entity.size(); ++i) {
     const auto& [type, name] = entity[i];
     if (type != kQuotaUser && type != kQuotaClientId && type != kQuotaIp) {
-      return bad_quota(fmt::format("\"{}\" is no type of entity: user, client-id and ip are", type));
+      return bad_quota(fmt::format("invalid entity type \"{}\": expected user, client-id or ip", type));
     }
-    if (i > 0 && entity[i - 1].type == type) return bad_quota(fmt::format("the entity names {} twice", type));
-    if (name && name->empty()) return bad_quota(fmt::format("an empty {} has no quota", type));
+    if (i > 0 && entity[i - 1].type == type) return bad_quota(fmt::format("duplicate entity type {}", type));
+    if (name && name->empty()) return bad_quota(fmt::format("the {} name must not be empty", type));
     if (type != kQuotaIp) continue;
-    if (entity.size() > 1) return bad_quota("an ip goes with no user or client-id");
+    if (entity.size() > 1) return bad_quota("ip cannot be combined with user or client-id");
     if (name && !plain_address(*name)) return bad_quota(fmt::format("\"{}\" is not an IP address", *name));
   }
   return entity.front().type == kQuotaIp;
@@ -57,12 +57,12 @@ Result<bool> check_entity(const QuotaEntity& entity) {
 Result<void> check_value(std::string_view key, double value, bool is_address) {
   const auto option = std::ranges::find(kQuotaOptions, key, &QuotaOption::name);
   if (option == std::end(kQuotaOptions) || option->is_for_addresses != is_address) {
-    return bad_quota(fmt::format("{} have no quota \"{}\"", is_address ? "addresses" : "users and client ids", key));
+    return bad_quota(fmt::format("invalid quota \"{}\" for {}", key, is_address ? "an IP address" : "a user or client ID"));
   }
   if (!(value > 0)) return bad_quota(fmt::format("{} must be greater than 0", key));  // nor NaN
   if (option->most == 0) return {};
   if (value > option->most) return bad_quota(fmt::format("{} is too large", key));
-  if (value != std::floor(value)) return bad_quota(fmt::format("{} must be a whole number", key));
+  if (value != std::floor(value)) return bad_quota(fmt::format("{} must be an integer", key));
   return {};
 }
 
@@ -82,7 +82,7 @@ Result<std::vector<MetadataRecord>> alter_one(const MetadataImage& image, const 
   std::set<std::string_view> keys;
   std::vector<MetadataRecord> records;
   for (const auto& change : entry.ops) {
-    if (!keys.insert(change.key).second) return bad_quota(fmt::format("the request names {} twice", change.key));
+    if (!keys.insert(change.key).second) return bad_quota(fmt::format("duplicate key {} in the request", change.key));
     if (!change.remove) WEIR_CHECK(check_value(change.key, change.value, is_address));
     const double* const before = known == nullptr ? nullptr : known->find(change.key);
     const bool stays = change.remove ? before == nullptr : before != nullptr && *before == change.value;
@@ -102,9 +102,8 @@ Decision<protocol::AlterClientQuotasResponse> alter_client_quotas(const Controll
     const QuotaEntity entity = entity_in(entry);
     const Mention mention = mentions.next(entity);
     if (mention == Mention::kRepeated) continue;
-    Result<std::vector<MetadataRecord>> records = mention == Mention::kFirstOfMany
-                                                      ? bad_quota("the request names this entity twice")
-                                                      : alter_one(context.image, entity, entry);
+    Result<std::vector<MetadataRecord>> records =
+        mention == Mention::kFirstOfMany ? bad_quota("duplicate entity in the request") : alter_one(context.image, entity, entry);
     QuotaResult response;
     response.error_message.reset();
     for (const auto& [type, name] : entity) response.entity.push_back({type, name});

@@ -31,8 +31,9 @@ Result<PartitionUpdate> moved_to(const MetadataImage& image, const Partition& pa
                                  bool may_resize) {
   WEIR_CHECK(check_assignment(image, target, std::nullopt));
   if (!may_resize && target.size() != target_replication_factor(partition)) {
-    return fail(ErrorCode::kInvalidReplicationFactor, fmt::format("the partition has {} copies, and would have {}",
-                                                                  target_replication_factor(partition), target.size()));
+    return fail(ErrorCode::kInvalidReplicationFactor,
+                fmt::format("the reassignment would change the replication factor from {} to {}",
+                            target_replication_factor(partition), target.size()));
   }
   PartitionUpdate update;
   update.removing = select(partition.replicas, target, false);
@@ -52,7 +53,8 @@ const Replicas& complete_replicas(const Partition& partition) {
 }
 
 Result<PartitionUpdate> cancelled_move(const PartitionRules& rules, const Partition& partition) {
-  if (!is_reassigning(partition)) return fail(ErrorCode::kNoReassignmentInProgress, "the partition does not move");
+  if (!is_reassigning(partition))
+    return fail(ErrorCode::kNoReassignmentInProgress, "no reassignment is in progress for the partition");
   PartitionUpdate update;
   update.replicas = select(partition.replicas, partition.adding_replicas, false);
   update.isr = select(partition.isr, partition.adding_replicas, false);
@@ -63,7 +65,8 @@ Result<PartitionUpdate> cancelled_move(const PartitionRules& rules, const Partit
                        std::ranges::any_of(select(*update.replicas, partition.elr, true), lives);
   if (goes_on) return update;
   if (!rules.unclean_election || std::ranges::none_of(*update.replicas, lives)) {
-    return fail(ErrorCode::kInvalidReplicaAssignment, "none of the former replicas is in sync: to go back would lose records");
+    return fail(ErrorCode::kInvalidReplicaAssignment,
+                "cannot cancel the reassignment without losing records: none of the original replicas is in sync");
   }
   update.election = Election::kUnclean;
   return update;
@@ -74,14 +77,15 @@ Result<void> move_one(Draft& draft, const std::string& name, const RequestedMove
   const TopicRef topic = found == nullptr ? nullptr : *found;  // the draft makes another one
   const Partition* partition = topic == nullptr ? nullptr : topic->partition(requested.partition_index);
   if (partition == nullptr) {
-    return fail(ErrorCode::kUnknownTopicOrPartition, fmt::format("there is no partition {}-{}", name, requested.partition_index));
+    return fail(ErrorCode::kUnknownTopicOrPartition,
+                fmt::format("partition {}-{} does not exist", name, requested.partition_index));
   }
   const PartitionRules rules = partition_rules(draft.context(), *topic);
   WEIR_TRY(const PartitionUpdate update, requested.replicas ? moved_to(draft.image(), *partition, *requested.replicas, may_resize)
                                                             : cancelled_move(rules, *partition));
   auto change = change_partition(rules, topic->id, requested.partition_index, *partition, update);
   if (!change) return {};
-  if (draft.size() == kRecordsPerChangeMax) return fail(ErrorCode::kPolicyViolation, "the request moves more than one may");
+  if (draft.size() == kRecordsPerChangeMax) return fail(ErrorCode::kPolicyViolation, "too many reassignments in one request");
   draft.add(std::move(*change));
   return {};
 }

@@ -21,18 +21,18 @@ std::unexpected<Error> invalid_registration(std::string message) {
 Result<void> check_directories(const MetadataImage& image, const BrokerRegistrationRequest& request) {
   constexpr uint64_t kReservedIds = 100;
   if (request.log_dirs.empty()) {
-    return invalid_registration(fmt::format("broker {} registers without a log directory", request.broker_id));
+    return invalid_registration(fmt::format("the registration of broker {} has no log directory", request.broker_id));
   }
   std::set<Uuid> seen;
   for (const Uuid& dir : request.log_dirs) {
-    if (dir.high == 0 && dir.low < kReservedIds) return invalid_registration(fmt::format("directory id {} is reserved", dir));
-    if (!seen.insert(dir).second) return invalid_registration(fmt::format("directory id {} is listed twice", dir));
+    if (dir.high == 0 && dir.low < kReservedIds) return invalid_registration(fmt::format("directory ID {} is reserved", dir));
+    if (!seen.insert(dir).second) return invalid_registration(fmt::format("directory ID {} is listed twice", dir));
   }
   for (const auto& [id, broker] : image.brokers) {
     if (id == request.broker_id) continue;
     for (const Uuid& dir : broker->log_dirs) {
       if (seen.contains(dir)) {
-        return invalid_registration(fmt::format("directory id {} belongs to broker {} already", dir, id));
+        return invalid_registration(fmt::format("directory ID {} already belongs to broker {}", dir, id));
       }
     }
   }
@@ -44,15 +44,16 @@ Result<void> check_range(const BrokerRegistrationRequest& request, std::string_v
   const bool listed = found != request.features.end();
   if (listed && found->min_supported_version <= level && found->max_supported_version >= level) return {};
   return fail(ErrorCode::kUnsupportedVersion,
-              listed ? fmt::format("broker {} supports {} from {} to {}, and the cluster has it at {}", request.broker_id, name,
-                                   found->min_supported_version, found->max_supported_version, level)
-                     : fmt::format("broker {} does not support {}, which the cluster has at {}", request.broker_id, name, level));
+              listed
+                  ? fmt::format("broker {} supports {} from {} to {}, but the cluster is at level {}", request.broker_id, name,
+                                found->min_supported_version, found->max_supported_version, level)
+                  : fmt::format("broker {} does not support {}, which is finalized at level {}", request.broker_id, name, level));
 }
 
 Result<void> check_broker_features(const MetadataImage& image, const BrokerRegistrationRequest& request) {
   if (std::ranges::find(request.features, "metadata.version", &BrokerRegistrationRequest::Feature::name) ==
       request.features.end()) {
-    return invalid_registration(fmt::format("broker {} does not say which metadata.version it supports", request.broker_id));
+    return invalid_registration(fmt::format("the registration of broker {} has no metadata.version range", request.broker_id));
   }
   for (const auto& [name, level] : image.features) WEIR_CHECK(check_range(request, name, level));
   for (const auto& feature : request.features) {
@@ -72,7 +73,7 @@ Result<void> check_same_machine(const Broker& known, const BrokerRegistrationReq
   }
   return fail(
       ErrorCode::kDuplicateBrokerRegistration,
-      fmt::format("id {} belongs to a broker with other log directories, at another address: take another id, or unregister "
+      fmt::format("ID {} is registered with different log directories and a different address; use another ID, or unregister "
                   "that broker first",
                   request.broker_id));
 }
@@ -106,11 +107,11 @@ void keep_state(const Broker& known, protocol::RegisterBrokerRecord& record) {
 Result<Decision<BrokerEpoch>> register_broker(const ControllerContext& context, const BrokerRegistrationRequest& request) {
   const MetadataImage& image = context.image;
   if (request.cluster_id != image.cluster_id) {
-    return fail(ErrorCode::kInconsistentClusterId, fmt::format("broker {} belongs to cluster {}, and this is {}",
+    return fail(ErrorCode::kInconsistentClusterId, fmt::format("broker {} belongs to cluster {}, but this is cluster {}",
                                                                request.broker_id, request.cluster_id, image.cluster_id));
   }
   if (request.is_migrating_zk_broker) {
-    return fail(ErrorCode::kBrokerIdNotRegistered, "brokers that still belong to ZooKeeper cannot register");
+    return fail(ErrorCode::kBrokerIdNotRegistered, "brokers migrating from ZooKeeper are not supported");
   }
   const int16_t metadata_version = image.feature_level("metadata.version");
   if (has_directories(metadata_version)) WEIR_CHECK(check_directories(image, request));

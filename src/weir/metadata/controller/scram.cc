@@ -25,7 +25,7 @@ std::optional<auth::Hash> hash_of(int8_t mechanism) {
 Result<auth::Hash> check_user(const std::string& name, int8_t mechanism) {
   if (name.empty()) return fail(ErrorCode::kUnacceptableCredential, "Username must not be empty");
   // What is allowed to User:* would be allowed to whoever has this name alone.
-  if (name == "*") return fail(ErrorCode::kUnacceptableCredential, "* stands for every user");
+  if (name == "*") return fail(ErrorCode::kUnacceptableCredential, "the user name * is reserved for the ACL wildcard");
   const std::optional<auth::Hash> hash = hash_of(mechanism);
   if (!hash) return fail(ErrorCode::kUnsupportedSaslMechanism, "Unknown SCRAM mechanism");
   return *hash;

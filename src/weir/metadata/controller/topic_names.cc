@@ -16,15 +16,15 @@ char metric_char(char c) { return c == '.' ? '_' : c; }
 Result<void> check_topic_name(std::string_view name) {
   if (name.empty()) return fail(ErrorCode::kInvalidTopicException, "a topic name must not be empty");
   if (name == "." || name == "..") {
-    return fail(ErrorCode::kInvalidTopicException, fmt::format("\"{}\" cannot be a topic name", name));
+    return fail(ErrorCode::kInvalidTopicException, fmt::format("invalid topic name \"{}\"", name));
   }
   if (name.size() > kTopicNameLengthMax) {
     return fail(ErrorCode::kInvalidTopicException,
-                fmt::format("the topic name has {} characters, more than {}", name.size(), kTopicNameLengthMax));
+                fmt::format("the topic name has {} characters; the maximum is {}", name.size(), kTopicNameLengthMax));
   }
   if (!std::ranges::all_of(name, is_topic_name_char)) {
     return fail(ErrorCode::kInvalidTopicException,
-                fmt::format("topic name \"{}\" has characters other than a-z, A-Z, 0-9, '.', '_' and '-'", name));
+                fmt::format("topic name \"{}\" contains characters other than a-z, A-Z, 0-9, '.', '_' and '-'", name));
   }
   return {};
 }

@@ -21,7 +21,7 @@ constexpr int16_t kLevelsWithNewRecords[] = {7, 8, 11, 13, 14, 15, 17, 23, 30};
 
 std::unexpected<Error> bad_update(const Update& update, std::string_view why) {
   return fail(ErrorCode::kInvalidUpdateVersion,
-              fmt::format("{} cannot be {}: {}", update.feature, update.max_version_level, why));
+              fmt::format("cannot set {} to {}: {}", update.feature, update.max_version_level, why));
 }
 
 template <typename Members>
@@ -39,7 +39,7 @@ Result<void> check_members(const Members& members, std::string_view kind, const 
 Result<void> check_support(const MetadataImage& image, const Update& update) {
   const auto ours = supported_features();
   const auto known = std::ranges::find(ours, update.feature, &SupportedFeature::name);
-  if (known == ours.end()) return bad_update(update, "this controller does not know the feature");
+  if (known == ours.end()) return bad_update(update, "this controller does not support the feature");
   if (update.max_version_level < known->min || update.max_version_level > known->max) {
     return bad_update(update, fmt::format("this controller supports {} to {}", known->min, known->max));
   }
@@ -55,22 +55,22 @@ Direction direction_of(const Update& update) {
 Result<void> check_direction(int16_t now, const Update& update) {
   const Direction direction = direction_of(update);
   if (direction < Direction::kUpgrade || direction > Direction::kUnsafeDowngrade) {
-    return bad_update(update, "the request says neither upgrade nor downgrade");
+    return bad_update(update, "invalid upgrade type");
   }
   if (update.max_version_level < now && direction == Direction::kUpgrade) {
-    return bad_update(update, fmt::format("it is {} now, and the request does not allow a downgrade", now));
+    return bad_update(update, fmt::format("the current level is {}, and the request does not allow a downgrade", now));
   }
   if (update.max_version_level > now && direction != Direction::kUpgrade) {
-    return bad_update(update, fmt::format("it is {} now: that would be no downgrade", now));
+    return bad_update(update, fmt::format("the current level is {}, so this is not a downgrade", now));
   }
   if (update.feature != "metadata.version" || update.max_version_level >= now) return {};
   const bool loses =
       std::ranges::any_of(kLevelsWithNewRecords, [&](int16_t level) { return level > update.max_version_level && level <= now; });
-  return loses ? bad_update(update, "the cluster's metadata may hold what that version has no place for") : Result<void>();
+  return loses ? bad_update(update, "the downgrade might lose metadata") : Result<void>();
 }
 
 Result<void> update_one(Draft& draft, const Update& update) {
-  if (update.feature == "kraft.version") return bad_update(update, "the quorum raises it when a controller is added");
+  if (update.feature == "kraft.version") return bad_update(update, "it is upgraded automatically when a controller is added");
   WEIR_CHECK(check_support(draft.image(), update));
   const int16_t now = draft.image().feature_level(update.feature);
   WEIR_CHECK(check_direction(now, update));
@@ -85,7 +85,7 @@ Result<void> update_one(Draft& draft, const Update& update) {
     return {};
   }
   if (draft.image().feature_level("metadata.version") < kLevelElr) {
-    return bad_update(update, fmt::format("it needs metadata.version {}", kLevelElr));
+    return bad_update(update, fmt::format("it requires metadata.version {} or later", kLevelElr));
   }
   enable_elr(draft, effective_broker_number(draft.context().configs(), "min.insync.replicas"));
   return {};

@@ -24,7 +24,7 @@ Result<std::vector<std::vector<Bytes>>> in_batches(std::vector<Bytes> values, bo
     if (bytes + value.size() > kChangeBytesMax || batches.back().size() == kRecordsPerChangeMax) {
       if (atomic) {
         return fail(ErrorCode::kPolicyViolation,
-                    fmt::format("the change needs more than {} bytes of metadata, more than one change may", kChangeBytesMax));
+                    fmt::format("the change exceeds the limit of {} bytes of metadata", kChangeBytesMax));
       }
       batches.emplace_back();
       bytes = 0;
@@ -98,7 +98,7 @@ Result<std::vector<std::vector<Bytes>>> WriteQueue::apply_and_encode(const std::
   WEIR_ASSERT(!failure_ && !records.empty());
   if (atomic && records.size() > kRecordsPerChangeMax) {
     return fail(ErrorCode::kPolicyViolation,
-                fmt::format("the change needs {} metadata records, more than one change may", records.size()));
+                fmt::format("the change needs {} metadata records, too many for one batch", records.size()));
   }
   MetadataDelta delta(pending());
   for (const MetadataRecord& record : records) WEIR_CHECK(delta.apply(record, quorum_.next_offset()));

@@ -97,7 +97,7 @@ std::optional<Pending> append(HandlerContext& context, const replication::Partit
                               int16_t acks, const Leave& leave, PartitionResponse& response) {
   Services& services = context.services();
   if (leave.error != ErrorCode::kNone) {
-    refuse(response, Error(leave.error, "the partition could not be made part of the transaction"));
+    refuse(response, Error(leave.error, "the partition could not be added to the transaction"));
     return std::nullopt;
   }
   if (!may_write_internal(context, partition->name().topic)) {

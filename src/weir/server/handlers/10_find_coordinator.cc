@@ -31,7 +31,7 @@ FindCoordinatorResponse::Coordinator nobody(std::string key, ErrorCode code, std
 Task<FindCoordinatorResponse::Coordinator> find_one(HandlerContext& context, std::string key, int8_t key_type) {
   const bool is_share = key_type == kShareKey && context.version() >= kFirstVersionWithShares;
   if (key_type != kGroupKey && key_type != kTransactionKey && !is_share) {
-    co_return nobody(key, ErrorCode::kInvalidRequest, "there is no such key type in this version");
+    co_return nobody(key, ErrorCode::kInvalidRequest, "unsupported key type for this request version");
   }
   const server::Services& services = context.services();
   Task<Result<BrokerId>> search = is_share                      ? services.share_states.coordinator_of(key)

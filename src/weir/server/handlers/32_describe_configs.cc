@@ -27,23 +27,23 @@ Result<std::vector<metadata::DescribedConfig>> describe(const HandlerContext& co
   const metadata::ConfigContext config = context.config();
   switch (static_cast<ConfigResourceType>(type)) {
     case ConfigResourceType::kTopic:
-      if (!is_topic_name(name)) return fail(ErrorCode::kInvalidTopicException, fmt::format("\"{}\" cannot be the name of a topic", name));
+      if (!is_topic_name(name)) return fail(ErrorCode::kInvalidTopicException, fmt::format("invalid topic name \"{}\"", name));
       if (context.image().topic(name) == nullptr) return fail(ErrorCode::kUnknownTopicOrPartition);
       return describe_topic_config(config, context.image().topic_config(name));
     case ConfigResourceType::kBroker:
       if (name.empty()) return describe_broker_defaults(config);
       if (name == fmt::format("{}", self)) return describe_broker_config(config);
-      return fail(ErrorCode::kInvalidRequest, fmt::format("this is broker {}; ask broker \"{}\" itself, or \"\" for the default of all brokers", self, name));
+      return fail(ErrorCode::kInvalidRequest, fmt::format("broker {} cannot describe broker \"{}\"; send the request to that broker, or use \"\" for the cluster-wide defaults", self, name));
     case ConfigResourceType::kGroup:
-      if (name.empty()) return fail(ErrorCode::kInvalidRequest, "the name of the group is empty");
+      if (name.empty()) return fail(ErrorCode::kInvalidRequest, "the group name must not be empty");
       return describe_group_config(config, name);
     case ConfigResourceType::kClientMetrics:
-      if (name.empty()) return fail(ErrorCode::kInvalidRequest, "the name of the client metrics subscription is empty");
+      if (name.empty()) return fail(ErrorCode::kInvalidRequest, "the client metrics subscription name must not be empty");
       return describe_client_metrics_config(config, name);
     case ConfigResourceType::kBrokerLogger:
-      return fail(ErrorCode::kInvalidRequest, "loggers cannot be described here; the log level is set when the broker starts");
+      return fail(ErrorCode::kInvalidRequest, "describing broker loggers is not supported; the log level is set when the broker starts");
   }
-  return fail(ErrorCode::kInvalidRequest, fmt::format("resource type {} has no configuration", type));
+  return fail(ErrorCode::kInvalidRequest, fmt::format("unsupported configuration resource type {}", type));
 }
 
 DescribeConfigsResponse::DescribeConfigsResourceResult row_of(const metadata::DescribedConfig& option, const DescribeConfigsRequest& request) {
@@ -76,7 +76,7 @@ Task<DescribeConfigsResponse> describe_configs(HandlerContext& context, const De
     answer.error_message.reset();
     if (rows > kRowsMax) {
       answer.error_code = ErrorCode::kInvalidRequest;
-      answer.error_message = "too many options for one answer: ask for fewer resources at once";
+      answer.error_message = "too many options for one response; request fewer resources";
       continue;
     }
     const auto options = describe(context, resource.resource_type, resource.resource_name);

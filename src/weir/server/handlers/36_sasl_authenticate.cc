@@ -27,7 +27,7 @@ Task<protocol::SaslAuthenticateResponse> sasl_authenticate(HandlerContext& conte
   Session& session = *context.request().session;
   if (session.login == nullptr) {
     response.error_code = ErrorCode::kIllegalSaslState;
-    response.error_message = "this listener asks nobody who it is";
+    response.error_message = "SASL authentication is not enabled on this listener";
     co_return response;
   }
   Result<Login::Reply> reply = co_await session.login->authenticate(

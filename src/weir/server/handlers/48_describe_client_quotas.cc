@@ -19,22 +19,23 @@ Result<void> check_filter(const DescribeClientQuotasRequest& request) {
   bool has_ip = false;
   for (auto component = request.components.begin(); component != request.components.end(); ++component) {
     const std::string& type = component->entity_type;
-    if (type.empty()) return fail(ErrorCode::kInvalidRequest, "an entity type is empty");
+    if (type.empty()) return fail(ErrorCode::kInvalidRequest, "the entity type must not be empty");
     if (std::any_of(request.components.begin(), component, [&](const Component& before) { return before.entity_type == type; })) {
-      return fail(ErrorCode::kInvalidRequest, fmt::format("the filter names {} twice", type));
+      return fail(ErrorCode::kInvalidRequest, fmt::format("duplicate entity type {} in the filter", type));
     }
     if (type != metadata::kQuotaUser && type != metadata::kQuotaClientId && type != metadata::kQuotaIp) {
-      return fail(ErrorCode::kUnsupportedVersion, fmt::format("there is no entity type {}", type));
+      return fail(ErrorCode::kUnsupportedVersion, fmt::format("unsupported entity type {}", type));
     }
     if (component->match_type < kMatchExact || component->match_type > kMatchSpecified) {
-      return fail(ErrorCode::kInvalidRequest, fmt::format("there is no match type {}", component->match_type));
+      return fail(ErrorCode::kInvalidRequest, fmt::format("unknown match type {}", component->match_type));
     }
     if (component->match.has_value() != (component->match_type == kMatchExact)) {
-      return fail(ErrorCode::kInvalidRequest, "a name belongs to an exact match, and to no other");
+      return fail(ErrorCode::kInvalidRequest, "a name is required for an exact match and not allowed for other match types");
     }
     has_ip = has_ip || type == metadata::kQuotaIp;
   }
-  if (has_ip && request.components.size() > 1) return fail(ErrorCode::kInvalidRequest, "an ip goes with no user or client-id");
+  if (has_ip && request.components.size() > 1)
+    return fail(ErrorCode::kInvalidRequest, "ip cannot be combined with user or client-id");
   return {};
 }
 

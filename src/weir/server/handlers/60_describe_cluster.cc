@@ -16,10 +16,10 @@ protocol::DescribeClusterResponse wrong_endpoint(const HandlerContext& context, 
   const bool is_known = asked == kBrokers || asked == kControllers;
   response.error_code = is_known ? ErrorCode::kMismatchedEndpointType : ErrorCode::kUnsupportedEndpointType;
   if (!is_known) {
-    response.error_message = fmt::format("endpoint type {} is unknown", asked);
+    response.error_message = fmt::format("unknown endpoint type {}", asked);
   } else {
-    response.error_message = context.on_controller() ? "this listener describes controllers; ask a broker's listener for brokers"
-                                                     : "this listener describes brokers; ask a controller listener for controllers";
+    response.error_message = context.on_controller() ? "this is a controller listener; use a broker listener to describe brokers"
+                                                     : "this is a broker listener; use a controller listener to describe controllers";
   }
   return response;
 }

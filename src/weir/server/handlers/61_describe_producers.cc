@@ -30,11 +30,11 @@ Task<protocol::DescribeProducersResponse> describe_producers(HandlerContext& con
       const Result<replication::PartitionRef> partition = context.partition(topic.name, index);
       if (!partition) {
         refuse(answer, is_topic_name(topic.name) ? partition.error().code() : ErrorCode::kInvalidTopicException,
-               fmt::format("there is no partition {}-{} here", topic.name, index));
+               fmt::format("this broker does not host partition {}-{}", topic.name, index));
         continue;
       }
       if (producers > kProducersMax) {
-        refuse(answer, ErrorCode::kInvalidRequest, "too many producers for one answer: ask for fewer partitions at once");
+        refuse(answer, ErrorCode::kInvalidRequest, "too many producers for one response; request fewer partitions");
         continue;
       }
       for (const storage::ProducerInfo& info : (*partition)->log().producers()) {

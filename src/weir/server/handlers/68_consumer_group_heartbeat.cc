@@ -66,8 +66,7 @@ Task<ConsumerGroupHeartbeatResponse> consumer_group_heartbeat(HandlerContext& co
   };
   coordinator::GroupCoordinator& groups = context.services().groups;
   if (!groups.group_context().is_enabled()) {
-    reject(ErrorCode::kUnsupportedVersion,
-           "The consumer group protocol is not enabled: the cluster needs the feature group.version 1.");
+    reject(ErrorCode::kUnsupportedVersion, "The consumer group protocol is not enabled; upgrade the feature group.version to 1.");
     co_return response;
   }
   if (const std::string_view fault = fault_of(request, context.version()); !fault.empty()) {

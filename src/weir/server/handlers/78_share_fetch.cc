@@ -170,9 +170,10 @@ std::set<SharedTopicPartition> change_session(const ShareFetchRequest& request, 
 Result<share::MemberKey> check_share_fetch(const ShareFetchRequest& request) {
   WEIR_TRY(share::MemberKey member, member_of(request.group_id, request.member_id));
   const bool fetches = request.max_bytes != 0 || request.min_bytes != 0 || request.max_records != 0 || request.max_wait_ms != 0;
-  if (request.is_renew_ack && fetches) return fail(ErrorCode::kInvalidRequest, "a request that renews locks fetches nothing");
+  if (request.is_renew_ack && fetches)
+    return fail(ErrorCode::kInvalidRequest, "MaxBytes, MinBytes, MaxRecords and MaxWaitMs must be 0 when IsRenewAck is set");
   if (request.share_session_epoch == share::kOpensSession && !acks_in(request.topics).empty()) {
-    return fail(ErrorCode::kInvalidRequest, "a request that opens a session has nothing to acknowledge");
+    return fail(ErrorCode::kInvalidRequest, "a request that opens a share session must not contain acknowledgements");
   }
   return member;
 }

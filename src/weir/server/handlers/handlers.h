@@ -9,7 +9,7 @@
 namespace weir::server {
 
 // What the requests for access rules answer until there is an authorizer.
-inline constexpr char kNoAuthorizer[] = "No authorizer is configured on this broker: access rules are neither kept nor obeyed.";
+inline constexpr char kNoAuthorizer[] = "No authorizer is configured on this broker: ACLs are neither stored nor enforced.";
 
 // Who a client is to the subscriptions for metrics.
 metadata::MetricsClient metrics_client(const HandlerContext& context, Uuid instance);

@@ -21,8 +21,9 @@ ClientQuotas::ClientQuotas(const Options& options, MetricRegistry& metrics) : op
     const std::string_view name = i == kConnections ? metadata::kConnectionRateQuota : metadata::name_of(static_cast<Quota>(i));
     const MetricLabels labels{{"quota", std::string(name)}};
     throttled_[i] = {
-        .times = &metrics.counter("weir_quota_throttled_total", "Requests and connections over a quota.", labels),
-        .ms = &metrics.counter("weir_quota_throttle_time_ms_total", "Milliseconds that clients had to rest for it.", labels)};
+        .times = &metrics.counter("weir_quota_throttled_total", "Requests and connections throttled by a quota.", labels),
+        .ms = &metrics.counter("weir_quota_throttle_time_ms_total",
+                               "Time that clients were throttled by a quota, in milliseconds.", labels)};
   }
 }
 

@@ -24,7 +24,9 @@ class MutationQuota {
   void settle(const std::string& topic, ErrorCode outcome);
   // For the answer.
   int32_t throttle_time_ms() const { return static_cast<int32_t>(throttle_time_ / 1ms); }
-  static Error exceeded_error() { return {ErrorCode::kThrottlingQuotaExceeded, "The quota on changes of metadata is used up."}; }
+  static Error exceeded_error() {
+    return {ErrorCode::kThrottlingQuotaExceeded, "The controller mutation quota has been exceeded."};
+  }
 
  private:
   HandlerContext& context_;

@@ -61,8 +61,9 @@ std::string row_labels(const ClientPoint& point) {
 ClientTelemetry::ClientTelemetry(size_t push_bytes_max, codec::Codecs& codecs, MetricRegistry& metrics)
     : push_bytes_max_(push_bytes_max),
       codecs_(codecs),
-      pushes_(metrics.counter("weir_client_metrics_pushes_total", "Pushes of metrics that were taken from clients.")),
-      dropped_(metrics.counter("weir_client_metrics_dropped_total", "Numbers of clients that found no room here.")) {}
+      pushes_(metrics.counter("weir_client_metrics_pushes_total", "Metric pushes accepted from clients.")),
+      dropped_(metrics.counter("weir_client_metrics_dropped_total",
+                               "Client metric data points dropped because the series limit was reached.")) {}
 
 void ClientTelemetry::refresh(const metadata::MetadataImage& image) {
   if (known_.same_tree(image.configs)) return;
@@ -222,7 +223,7 @@ void ClientTelemetry::add_metrics(std::string& text, MonoTime now) {
     for (const auto& [key, value] : client.values) families[key.first].push_back({&client, &key.second, value});
   }
   for (const auto& [name, family] : families) {
-    MetricRows rows(text, name, family.front().value.is_counter ? "counter" : "gauge", "As clients say it.");
+    MetricRows rows(text, name, family.front().value.is_counter ? "counter" : "gauge", "Reported by clients.");
     for (const Row& row : family) rows.add(row.client->labels + *row.labels, row.value.value);
   }
 }

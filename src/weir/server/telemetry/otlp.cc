@@ -16,7 +16,7 @@ struct WireField {
 };
 
 std::unexpected<Error> not_metrics(const char* why) {
-  return fail(ErrorCode::kInvalidRecord, std::string("no OTLP metrics: ") + why);
+  return fail(ErrorCode::kInvalidRecord, std::string("invalid OTLP metrics: ") + why);
 }
 
 // The fields of one message, in order.
@@ -28,7 +28,7 @@ class WireFields {
   Result<WireField> next() {
     WEIR_TRY(const uint64_t tag, varint());
     WireField field{.number = static_cast<uint32_t>(tag >> 3), .type = static_cast<WireType>(tag & 7)};
-    if (field.number == 0 || tag >> 32 != 0) return not_metrics("a field without a number");
+    if (field.number == 0 || tag >> 32 != 0) return not_metrics("invalid field number");
     switch (field.type) {
       case WireType::kVarint: {
         WEIR_TRY(field.value, varint());
@@ -44,12 +44,12 @@ class WireFields {
         return field;
       }
     }
-    return not_metrics("an unknown kind of field");
+    return not_metrics("unknown wire type");
   }
 
  private:
   Result<WireField> fixed(WireField field, size_t size) {
-    if (rest_.size() < size) return not_metrics("it ends within a number");
+    if (rest_.size() < size) return not_metrics("truncated number");
     for (size_t i = 0; i < size; ++i) field.value |= static_cast<uint64_t>(rest_[i]) << (8 * i);
     rest_ = rest_.subspan(size);
     return field;
@@ -57,13 +57,13 @@ class WireFields {
   Result<uint64_t> varint() {
     uint64_t value = 0;
     for (int shift = 0; shift < 64; shift += 7) {
-      if (rest_.empty()) return not_metrics("it ends within a number");
+      if (rest_.empty()) return not_metrics("truncated number");
       const auto byte = static_cast<uint8_t>(rest_.front());
       rest_ = rest_.subspan(1);
       value |= static_cast<uint64_t>(byte & 0x7f) << shift;
       if (byte < 0x80) return value;
     }
-    return not_metrics("a number of more than 64 bits");
+    return not_metrics("a varint exceeds 64 bits");
   }
 
   ByteView rest_;
@@ -159,7 +159,7 @@ class MetricsReader {
 
   // NumberDataPoint: fraction 4, whole number 6, attribute 7.
   Result<void> read_point(ByteView message) {
-    if (points_.size() >= kPointsMax) return not_metrics("more numbers than one push may have");
+    if (points_.size() >= kPointsMax) return not_metrics("too many data points in one push");
     ClientPoint point;
     WEIR_CHECK(each_field(message, [&](const WireField& field) -> Result<void> {
       if (field.number == 4 && field.type == WireType::kFixed64) point.value = std::bit_cast<double>(field.value);
