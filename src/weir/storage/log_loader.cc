@@ -1,0 +1,283 @@
+#include "weir/storage/log_loader.h"
+
+#include <algorithm>
+#include <iterator>
+#include <map>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "weir/base/assert.h"
+#include "weir/base/internal_topics.h"
+#include "weir/storage/clean/cleanable_log.h"
+#include "weir/storage/move_tokens.h"
+#include "weir/storage/partition_metadata.h"
+#include "weir/storage/segment_files.h"
+
+namespace weir::storage {
+namespace {
+
+constexpr Duration kReportInterval = 1s;
+constexpr std::string_view kKnownOtherDirectory = "remote-log-index-cache";
+
+// 0 where the file says nothing, or what cannot be.
+Offset checkpointed(const Checkpoint& checkpoint, const TopicPartition& partition) {
+  const auto found = checkpoint.find(partition);
+  return found == checkpoint.end() ? Offset(0) : std::max(Offset(0), found->second);
+}
+
+}  // namespace
+
+LogLoader::LogLoader(runtime::Environment& environment, const LogManagerOptions& options, LogDirectories& directories,
+                     ShardLogs& logs, const runtime::StopSource& stop, runtime::TaskGroup& tasks)
+    : environment_(environment),
+      options_(options),
+      directories_(directories),
+      logs_(logs),
+      stop_(stop),
+      tasks_(tasks),
+      recovery_left_(options.dirs.size()) {}
+
+Task<Result<void>> LogLoader::load() {
+  std::vector<LoadJob> jobs;
+  for (size_t i = 0; i < directories_.size(); ++i) {
+    if (directories_[i].is_offline()) continue;
+    const Result<void> scanned = co_await scan_dir(i, jobs);
+    if (!scanned) directories_[i].health().take_offline(scanned.error());
+  }
+  co_await resolve_interrupted_moves(jobs);
+  recovery_left_.assign(directories_.size(), RecoveryLeft{});
+  std::vector<LoadJob> deferred;
+  co_await load_all(jobs, &deferred);
+  // The smallest first: taken from the back.
+  std::sort(deferred.begin(), deferred.end(), [](const LoadJob& a, const LoadJob& b) { return a.left.bytes > b.left.bytes; });
+  if (!deferred.empty()) tasks_.spawn(&LogLoader::report_recovery, this);
+  std::vector<LoadJob> foreground;  // whose readers do not ask twice
+  const auto is_foreground = [this](const LoadJob& job) {
+    return !options_.serve_while_recovering || is_internal_topic(job.partition.topic);
+  };
+  std::copy_if(deferred.begin(), deferred.end(), std::back_inserter(foreground), is_foreground);
+  std::erase_if(deferred, is_foreground);
+  leave_for_background(std::move(deferred));
+  co_await load_all(foreground, nullptr);
+  logs_.mark_loaded();
+  // Recovery may have cut what an old recovery point vouches for: the new ones come before the first append.
+  const Result<void> written = co_await directories_.write_checkpoints();
+  if (!written) environment_.log.warning("checkpoint: {}", written.error().describe());
+  if (directories_.offline_count() == directories_.size()) co_return fail(directories_[0].health().offline_error());
+  co_return Result<void>();
+}
+
+void LogLoader::start_background_recovery() {
+  for (int i = workers_for(background_jobs_.size()); i > 0; --i) tasks_.spawn(&LogLoader::background_worker, this);
+}
+
+// No more than there is to do: the option goes up to 2^31 - 1.
+int LogLoader::workers_for(size_t jobs) const {
+  return static_cast<int>(std::min<size_t>(jobs, static_cast<size_t>(std::max(1, options_.recoveries_in_parallel_max))));
+}
+
+Task<void> LogLoader::load_all(std::vector<LoadJob>& jobs, std::vector<LoadJob>* deferred) {
+  runtime::TaskGroup workers(environment_.executor);
+  for (int i = workers_for(jobs.size()); i > 0; --i) workers.spawn(&LogLoader::load_worker, this, &jobs, deferred);
+  const Result<void> joined = co_await workers.join();
+  WEIR_ASSERT(joined.has_value());
+}
+
+void LogLoader::leave_for_background(std::vector<LoadJob> jobs) {
+  // The same partition in two directories: the second fails as it does without this.
+  for (const LoadJob& job : jobs) logs_.begin_recovery(job.partition, job.dir);
+  background_jobs_ = std::move(jobs);
+  background_unfinished_ = background_jobs_.size();
+  if (!background_jobs_.empty())
+    environment_.log.warning("{} logs have much to recover; they are served when they are done", background_jobs_.size());
+}
+
+Task<Result<void>> LogLoader::scan_dir(size_t index, std::vector<LoadJob>& jobs) {
+  ManagedDirectory& dir = directories_[index];
+  WEIR_CO_TRY(const std::vector<runtime::DirEntry> entries, co_await environment_.disk.list(dir.path()));
+  for (const runtime::DirEntry& entry : entries) {
+    if (!entry.is_directory || entry.name == kKnownOtherDirectory) continue;
+    const std::optional<DirectoryName> name = parse_directory_name(entry.name);
+    const std::string path = fmt::format("{}/{}", dir.path(), entry.name);
+    if (!name) {
+      environment_.log.warning(
+          "{} is not the directory of a log (topic-partition) and is left alone; Kafka would refuse to start", path);
+    } else if (name->kind == DirectoryKind::kDelete) {
+      logs_.delete_later(path, Duration(0));
+    } else if (name->kind == DirectoryKind::kFuture && !logs_.has_copy(name->partition)) {
+      logs_.add_interrupted_copy(name->partition, index, path);
+    } else if (name->kind != DirectoryKind::kLog) {
+      environment_.log.info("{} is left alone", path);
+    } else if (name->partition.topic != kMetadataTopic) {
+      jobs.push_back({name->partition, index, kZeroUuid, {}});
+    }
+  }
+  co_return Result<void>();
+}
+
+// Keeps one directory of each log that has two, after a crash during a move or the return of a disk that failed during one.
+Task<void> LogLoader::resolve_interrupted_moves(std::vector<LoadJob>& jobs) {
+  std::map<TopicPartition, size_t> seen;
+  std::vector<bool> is_superseded(jobs.size(), false);
+  for (size_t i = 0; i < jobs.size(); ++i) {
+    const auto [entry, is_new] = seen.emplace(jobs[i].partition, i);
+    if (is_new) continue;
+    size_t superseded = i;
+    const std::string path = directories_[jobs[i].dir].path_of(jobs[i].partition);
+    const std::string other = directories_[jobs[entry->second].dir].path_of(jobs[i].partition);
+    std::optional<DirectoryKind> kind = co_await disposition_after_move(environment_.disk, path, other);
+    if (!kind) {
+      kind = co_await disposition_after_move(environment_.disk, other, path);
+      if (!kind) continue;  // load_one() tells of it
+      superseded = std::exchange(entry->second, i);
+    }
+    is_superseded[superseded] = true;
+    const LoadJob& job = jobs[superseded];
+    environment_.log.info("{}-{} was moved from {} when the node stopped", job.partition.topic, job.partition.partition,
+                          directories_[job.dir].path());
+    ManagedDirectory& dir = directories_[job.dir];
+    dir.note_found(job.partition);
+    Result<std::string> renamed = co_await dir.rename_away(dir.path_of(job.partition), job.partition, *kind);
+    if (renamed && *kind == DirectoryKind::kDelete) logs_.delete_later(std::move(*renamed), Duration(0));
+  }
+  std::vector<LoadJob> current;
+  for (size_t i = 0; i < jobs.size(); ++i) {
+    if (!is_superseded[i]) current.push_back(std::move(jobs[i]));
+  }
+  jobs = std::move(current);
+}
+
+// With `later`, a log that has much to recover goes there.
+Task<void> LogLoader::load_worker(LogLoader* self, std::vector<LoadJob>* jobs, std::vector<LoadJob>* deferred) {
+  while (!jobs->empty()) {
+    LoadJob job = jobs->back();
+    jobs->pop_back();
+    if (deferred != nullptr && !self->directories_[job.dir].was_clean() && !self->directories_[job.dir].is_offline()) {
+      // What goes wrong here goes wrong again below, and is dealt with there.
+      const Result<void> estimated = co_await self->estimate_recovery(job);
+      if (estimated && job.left.bytes > self->options_.recover_at_once_bytes) {
+        RecoveryLeft& left = self->recovery_left_[job.dir];
+        left = {left.logs + 1, left.segments + job.left.segments, left.bytes + job.left.bytes};
+        deferred->push_back(std::move(job));
+        continue;
+      }
+      job.left = {};
+    }
+    co_await self->load_job(std::move(job));
+  }
+}
+
+// How much recovery would read: the segments from the one that holds the recovery point on.
+Task<Result<void>> LogLoader::estimate_recovery(LoadJob& job) {
+  ManagedDirectory& dir = directories_[job.dir];
+  const Offset recovery_point = checkpointed(dir.checkpoint(kRecoveryPointFile), job.partition);
+  const std::string path = dir.path_of(job.partition);
+  WEIR_CO_TRY(const std::vector<runtime::DirEntry> files, co_await environment_.disk.list(path));
+  Offset first(0);
+  for (const runtime::DirEntry& file : files) {
+    const auto name = parse_segment_file_name(file.name);
+    if (name && name->suffix == kLogSuffix && name->mark.empty() && name->base <= recovery_point)
+      first = std::max(first, name->base);
+  }
+  job.left.logs = 1;
+  for (const runtime::DirEntry& file : files) {
+    const auto name = parse_segment_file_name(file.name);
+    if (!name || name->suffix != kLogSuffix || !name->mark.empty() || name->base < first) continue;
+    ++job.left.segments;
+    job.left.bytes += static_cast<int64_t>(file.size);
+  }
+  co_return Result<void>();
+}
+
+Task<void> LogLoader::load_job(LoadJob job) {
+  const Result<void> loaded = co_await load_one(job);
+  RecoveryLeft& left = recovery_left_[job.dir];
+  WEIR_ASSERT(left.logs >= job.left.logs && left.bytes >= job.left.bytes, left.logs, left.bytes, job.left.bytes);
+  left = {left.logs - job.left.logs, left.segments - job.left.segments, left.bytes - job.left.bytes};
+  if (loaded) co_return;
+  ManagedDirectory& dir = directories_[job.dir];
+  const ErrorCode code = loaded.error().code();
+  environment_.log.error("{}/{}: {}", dir.path(), directory_name(job.partition.topic, job.partition.partition),
+                         loaded.error().describe());
+  logs_.add_unreadable(job.partition, {loaded.error(), job.topic_id, job.dir});
+  if (code == ErrorCode::kDiskError || code == ErrorCode::kNoSpace || code == ErrorCode::kPermissionDenied)
+    dir.health().take_offline(loaded.error());
+}
+
+// What load() left, one after another. A log is given out when its new recovery point is on disk, as in load().
+Task<void> LogLoader::background_worker(LogLoader* self) {
+  while (!self->background_jobs_.empty() && !self->stop_.stop_requested()) {
+    const LoadJob job = self->background_jobs_.back();
+    self->background_jobs_.pop_back();
+    co_await self->load_job(job);
+    const Result<void> written = co_await self->directories_[job.dir].write_recovery_points();
+    if (!written) self->environment_.log.warning("checkpoint: {}", written.error().describe());
+    if (const std::optional<DirectoryKind> removal = self->logs_.end_recovery(job.partition)) {
+      const Result<void> removed = co_await self->logs_.remove_log(job.partition.topic, job.partition.partition, *removal);
+      if (!removed)
+        self->environment_.log.warning("cannot remove {}-{}: {}", job.partition.topic, job.partition.partition,
+                                       removed.error().describe());
+    }
+    self->recovered_.push_back(job.partition);
+    WEIR_ASSERT(self->background_unfinished_ > 0);
+    --self->background_unfinished_;
+    self->recovered_waiters_.notify_all();
+  }
+  self->recovered_waiters_.notify_all();
+}
+
+Task<std::optional<TopicPartition>> LogLoader::next_recovered(runtime::StopToken stop) {
+  while (recovered_.empty()) {
+    if (background_unfinished_ == 0 || stop_.stop_requested() || stop.stop_requested()) co_return std::nullopt;
+    (void)co_await recovered_waiters_.wait(environment_.executor, Deadline::never(), stop);
+  }
+  const TopicPartition next = recovered_.front();
+  recovered_.erase(recovered_.begin());
+  co_return next;
+}
+
+Task<void> LogLoader::report_recovery(LogLoader* self) {
+  for (;;) {
+    for (size_t i = 0; i < self->directories_.size(); ++i) {
+      const RecoveryLeft& left = self->recovery_left_[i];
+      if (left.logs == 0) continue;
+      self->environment_.log.info("{}: {} logs are still to be recovered, {} segments, {} MiB", self->directories_[i].path(),
+                                  left.logs, left.segments, left.bytes >> 20);
+    }
+    const MonoTime next = self->environment_.executor.now() + kReportInterval;
+    const Result<void> slept = co_await runtime::sleep_until(self->environment_.executor, next, self->stop_.token());
+    const bool done = std::all_of(self->recovery_left_.begin(), self->recovery_left_.end(),
+                                  [](const RecoveryLeft& left) { return left.logs == 0; });
+    if (!slept || done) co_return;
+  }
+}
+
+Result<void> LogLoader::check_not_loaded(const TopicPartition& partition) const {
+  const ShardLogs::Entry* other = logs_.find(partition.topic, partition.partition);
+  if (other == nullptr) return {};
+  return fail(ErrorCode::kAlreadyExists, fmt::format("the same partition lies in {} too", directories_[other->dir].path()));
+}
+
+Task<Result<void>> LogLoader::load_one(LoadJob& job) {
+  ManagedDirectory& dir = directories_[job.dir];
+  if (dir.is_offline()) co_return Result<void>();
+  dir.note_found(job.partition);
+  WEIR_CO_CHECK(check_not_loaded(job.partition));
+  const std::string path = dir.path_of(job.partition);
+  WEIR_CO_TRY(job.topic_id, co_await read_partition_metadata(environment_.disk, path));
+  LogRecovery recovery;
+  recovery.clean = dir.was_clean();
+  recovery.recovery_point = checkpointed(dir.checkpoint(kRecoveryPointFile), job.partition);
+  recovery.log_start = checkpointed(dir.checkpoint(kLogStartFile), job.partition);
+  recovery.high_watermark = checkpointed(dir.checkpoint(kReplicationFile), job.partition);
+  WEIR_CO_TRY(std::unique_ptr<Log> log, co_await Log::open(logs_.services(job.dir), path, options_.defaults, recovery));
+  WEIR_CO_CHECK(check_not_loaded(job.partition));  // both may have been opened at once
+  const Checkpoint& cleaned = dir.checkpoint(kCleanerFile);
+  if (const auto row = cleaned.find(job.partition); row != cleaned.end()) CleanableLog(*log).note_cleaned(row->second);
+  if (log->end_offset() < recovery.high_watermark) dir.note_lost_records();
+  logs_.add(job.partition, {std::move(log), job.topic_id, job.dir});
+  co_return Result<void>();
+}
+
+}  // namespace weir::storage

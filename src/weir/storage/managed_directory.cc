@@ -1,0 +1,176 @@
+#include "weir/storage/managed_directory.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "weir/base/assert.h"
+
+namespace weir::storage {
+namespace {
+
+constexpr int64_t kResumeMarginMax = 16 << 20;
+
+}  // namespace
+
+int64_t disk_reserve(int64_t disk_bytes) {
+  const int64_t reserve = std::clamp(disk_bytes / 100, int64_t{256} << 20, int64_t{8} << 30);
+  return std::min(reserve, disk_bytes / 8);
+}
+
+ManagedDirectory::ManagedDirectory(runtime::Environment& environment, const LogManagerOptions& options, size_t index,
+                                   CheckpointSource& source)
+    : environment_(environment),
+      options_(options),
+      index_(index),
+      source_(source),
+      health_(environment.executor, options.dirs[index], environment.log),
+      spare_(environment, health_.path()) {
+  health_.recovery_points = this;
+}
+
+DirectoryInfo ManagedDirectory::info() const {
+  return {
+      path(),           properties_.directory_id, previous_shutdown_.found, previous_shutdown_.broker_epoch, has_lost_records_,
+      health_.failure()};
+}
+
+std::string ManagedDirectory::path_of(const TopicPartition& partition) const {
+  return fmt::format("{}/{}", path(), directory_name(partition.topic, partition.partition));
+}
+
+Task<Result<void>> ManagedDirectory::lock() {
+  WEIR_ASSERT(lock_ == nullptr, path());
+  WEIR_CO_CHECK(co_await environment_.disk.create_directories(path()));
+  Result<std::unique_ptr<runtime::FileLock>> lock = co_await environment_.disk.lock(fmt::format("{}/{}", path(), kLockFile));
+  if (!lock) {
+    if (lock.error().code() != ErrorCode::kLocked) co_return fail(lock.error());
+    co_return fail(ErrorCode::kLocked, fmt::format("log directory {} is in use: {}", path(), lock.error().message()));
+  }
+  lock_ = std::move(*lock);
+  co_return Result<void>();
+}
+
+Task<Result<void>> ManagedDirectory::open() {
+  WEIR_ASSERT(lock_ != nullptr && volume_ == nullptr, path());
+  runtime::Disk& disk = environment_.disk;
+  WEIR_CO_TRY(volume_, co_await disk.volume(path()));
+  co_await spare_.open();
+  WEIR_CO_TRY(const std::optional<MetaProperties> existing, co_await read_meta_properties(disk, path()));
+  if (!existing || existing->directory_id.is_zero()) WEIR_CO_CHECK(co_await write_meta_properties(disk, path(), properties_));
+  for (const std::string_view file : kCheckpointFiles) {
+    Result<Checkpoint> checkpoint = co_await read_checkpoint(disk, fmt::format("{}/{}", path(), file));
+    if (!checkpoint) {
+      if (checkpoint.error().code() != ErrorCode::kMalformedFile) co_return fail(checkpoint.error());
+      // Without the file, recovery reads more and loses nothing, so the node can still start.
+      environment_.log.warning("{}; it is taken as empty", checkpoint.error().message());
+      checkpoint = Checkpoint{};
+    }
+    checkpoints_[file] = std::move(*checkpoint);
+  }
+  missing_ = checkpoints_[kReplicationFile];
+  WEIR_CO_TRY(previous_shutdown_, co_await take_clean_shutdown(disk, path()));
+  co_await measure_space();
+  co_return Result<void>();
+}
+
+Task<Result<void>> ManagedDirectory::mark_clean(BrokerEpoch broker_epoch) {
+  WEIR_ASSERT(lock_ != nullptr, path());
+  return write_clean_shutdown(environment_.disk, path(), broker_epoch.value());
+}
+
+void ManagedDirectory::unlock() {
+  volume_.reset();
+  lock_.reset();
+}
+
+Task<Result<void>> ManagedDirectory::write_checkpoint(std::string_view file) {
+  WEIR_CO_CHECK(co_await checkpointing_.acquire(environment_.executor));
+  const runtime::HeldPermit permit(checkpointing_);
+  if (is_offline()) co_return fail(health_.offline_error());
+  Checkpoint checkpoint = co_await source_.collect_checkpoint(index_, file);
+  for (const auto& row : checkpoints_[file]) {
+    if (source_.must_preserve(index_, row.first)) checkpoint.insert(row);
+  }
+  if (checkpoint == checkpoints_[file]) co_return Result<void>();
+  const Result<void> written =
+      co_await storage::write_checkpoint(environment_.disk, fmt::format("{}/{}", path(), file), checkpoint);
+  if (!written) {
+    // On a full disk the old file stays, which is safe.
+    if (!is_passing(written.error())) health_.take_offline(written.error());
+    co_return written;
+  }
+  checkpoints_[file] = std::move(checkpoint);
+  co_return Result<void>();
+}
+
+Task<Result<void>> ManagedDirectory::write_checkpoints() {
+  for (const std::string_view file : kCheckpointFiles) {
+    WEIR_CO_CHECK(co_await write_checkpoint(file));
+  }
+  co_return Result<void>();
+}
+
+Task<Result<void>> ManagedDirectory::write_recovery_points() {
+  WEIR_CO_CHECK(co_await write_checkpoint(kRecoveryPointFile));
+  WEIR_CO_CHECK(co_await write_checkpoint(kCleanerFile));
+  co_return co_await write_checkpoint(kLogStartFile);
+}
+
+Task<Result<void>> ManagedDirectory::wait_for_checkpoints() {
+  WEIR_CO_CHECK(co_await checkpointing_.acquire(environment_.executor));
+  checkpointing_.release();
+  co_return Result<void>();
+}
+
+Offset ManagedDirectory::missing_high_watermark(const TopicPartition& partition) const {
+  const auto found = missing_.find(partition);
+  return found == missing_.end() ? Offset(0) : found->second;
+}
+
+Task<Result<std::string>> ManagedDirectory::rename_away(std::string from, const TopicPartition& partition, DirectoryKind kind) {
+  WEIR_ASSERT(kind == DirectoryKind::kDelete || kind == DirectoryKind::kStray, from);
+  if (is_offline()) co_return fail(health_.offline_error());
+  runtime::Disk& disk = environment_.disk;
+  const std::string to =
+      fmt::format("{}/{}", path(), directory_name(partition.topic, partition.partition, environment_.random.uuid(), kind));
+  Result<void> done = co_await disk.rename(from, to);
+  if (!done && done.error().code() == ErrorCode::kNoSpace && kind == DirectoryKind::kDelete) {
+    done = co_await disk.remove_all(from);  // a full disk may have no space for the new name
+  }
+  if (!done && done.error().code() == ErrorCode::kNotFound) {
+    environment_.log.warning("{} is gone already: somebody else removed it", from);
+    done = Result<void>();
+  }
+  if (done) done = co_await disk.sync_directory(path());
+  if (!done && done.error().code() == ErrorCode::kUnavailable) co_return fail(done.error());  // the next start retries
+  if (!done) {
+    health_.take_offline(done.error());
+    co_return fail(health_.offline_error());
+  }
+  co_return to;
+}
+
+Task<int64_t> ManagedDirectory::measure_space() {
+  const Result<runtime::DiskSpace> space = co_await environment_.disk.space(path());
+  if (!space) co_return 0;
+  const auto total = static_cast<int64_t>(space->total_bytes);
+  const int64_t reserve = options_.disk_reserve_bytes >= 0 ? options_.disk_reserve_bytes : disk_reserve(total);
+  const int64_t room = static_cast<int64_t>(space->usable_bytes) - reserve;
+  // Writes resume only above a margin, so that the state does not flip every second.
+  const bool was_below = health_.below_reserve();
+  const bool below = was_below ? room < std::min(reserve / 8, kResumeMarginMax) : room < 0 || health_.refused();
+  health_.set_room(below ? 0 : room);
+  if (below && !was_below) {
+    environment_.log.warning("{} has {} bytes free, and {} are kept in reserve: clients' records are refused", path(),
+                             space->usable_bytes, reserve);
+  } else if (!below && was_below) {
+    environment_.log.info("{} has space again: clients' records are taken", path());
+  }
+  health_.set_below_reserve(below);
+  co_return static_cast<int64_t>(space->usable_bytes);
+}
+
+}  // namespace weir::storage
