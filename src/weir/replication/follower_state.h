@@ -1,17 +1,28 @@
-// A partition's side of following another broker: what its fetcher asks for it, and what became of the last answer.
+// The state of a partition while this broker follows another: what to fetch next, and how a response must change the log.
 //
-// Owner    Partition; made anew with every leader epoch.
-// Shard    the partition's.
+// Owner: Partition, which creates a new one for each leader epoch. That can happen during any co_await, so this class only reads
+// the log, and Partition applies the changes.
+//
+// Shard: the partition's.
+//
+// Invariants:
+// - Nothing is fetched before the change from begin() has been applied.
+// - A fetch offset covers only written records, and only durable records while the log is flushed on each acknowledgment.
 #pragma once
 
+#include <optional>
+
+#include "weir/base/bytes.h"
 #include "weir/protocol/records.h"
 #include "weir/replication/fetch_plan.h"
+#include "weir/runtime/executor.h"
+#include "weir/storage/log.h"
 
 namespace weir::replication {
 
-// What the leader said of one partition, in Fetch or, to a question for the range, in ListOffsets.
+// One partition of the leader's Fetch or ListOffsets response.
 struct LeaderResponse {
-  ErrorCode error = ErrorCode::kNone;  // also why there was no answer
+  ErrorCode error = ErrorCode::kNone;  // also the reason for a missing response
   std::optional<storage::EpochEnd> diverging;
   protocol::Records records;
   Offset log_start = kNoOffset;
@@ -19,10 +30,38 @@ struct LeaderResponse {
   Offset high_watermark = kNoOffset;
 };
 
-struct FollowerState {
-  explicit FollowerState(LeaderEpoch epoch) : plan(epoch) {}
-  FetchPlan plan;
-  bool has_begun = false;
+struct LogUpdate {
+  LogChange change;
+  SharedBytes records;  // the first `change.append` batches of the response
+};
+
+class FollowerState {
+ public:
+  // The references must outlive this object.
+  FollowerState(const runtime::Executor& executor, const storage::Log& log, LeaderEpoch epoch)
+      : executor_(executor), log_(log), epoch_(epoch), plan_(epoch) {}
+
+  // Returns the change to apply before the first fetch. Call mark_begun() afterwards.
+  LogChange begin(Offset high_watermark) const;
+  void mark_begun() { has_begun_ = true; }
+  bool has_begun() const { return has_begun_; }
+
+  // Returns nullopt while the follower backs off until ready_at(), or waits for its log to be written or fsynced.
+  std::optional<FetchPosition> next_fetch(Offset high_watermark) const;
+  MonoTime ready_at() const { return plan_.ready_at(); }
+  // The update is empty if `requested` is out of date.
+  LogUpdate accept(const FetchPosition& requested, const LeaderResponse& response, Offset high_watermark);
+  // Backs off because the update for `requested` could not be applied.
+  void on_update_failed(const FetchPosition& requested, ErrorCode error, Offset high_watermark);
+
+ private:
+  FollowerLog view(Offset high_watermark) const;
+
+  const runtime::Executor& executor_;
+  const storage::Log& log_;
+  LeaderEpoch epoch_;
+  FetchPlan plan_;
+  bool has_begun_ = false;
 };
 
 }  // namespace weir::replication

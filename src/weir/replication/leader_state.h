@@ -1,24 +1,77 @@
-// What a broker knows of a partition that it leads while others keep copies of it.
+// The state of a partition while this broker leads it and it has other replicas: follower progress and the ISR.
 //
-// Owner    Partition; made anew with every leader epoch.
-// Shard    the partition's.
+// Owner: Partition, which creates a new one for each leader epoch.
+//
+// Shard: the partition's.
+//
+// Invariants:
+// - high_watermark() never returns less than the current high watermark.
+// - A replica that a timed-out AlterPartition request might still add holds back the high watermark until the metadata changes or
+//   the request can no longer be processed.
 #pragma once
 
 #include <optional>
+#include <utility>
 
 #include "weir/replication/followers.h"
 #include "weir/replication/isr_state.h"
+#include "weir/runtime/executor.h"
+#include "weir/storage/log.h"
 
 namespace weir::replication {
 
-struct LeaderState {
-  Followers followers;
-  IsrState isr_state;
-  EligibleBrokers eligible;
-  Offset epoch_start;                  // where the log ended when this leadership began
-  Offset written_end;                  // the last that was told to followers
-  bool awaits_sync = false;            // a smaller set can be proposed once what is committed is synced
-  std::optional<MonoTime> late_until;  // a request that nobody answered may still be handled until then
+// The topic and broker options that decide when a record is committed.
+struct CommitRules {
+  int min_insync_replicas = 1;
+  Duration lag_max = 30s;  // replica.lag.time.max.ms
+  metadata::FlushOnAck flush_on_ack = metadata::FlushOnAck::kAuto;
+};
+
+class LeaderState {
+ public:
+  // `state` names `self` as the leader. Records below `epoch_start` may have been committed by an earlier leader. The references
+  // must outlive this object.
+  LeaderState(const runtime::Executor& executor, const storage::Log& log, const CommitRules& rules,
+              const metadata::Partition& state, BrokerId self, Offset epoch_start);
+
+  // Applies newer metadata of the same leader epoch.
+  void apply(const metadata::Partition& state);
+  void set_eligible(EligibleBrokers eligible) { eligible_ = std::move(eligible); }
+  void on_written(Offset written_end);
+  // See Followers::fetched().
+  Result<std::optional<storage::EpochEnd>> on_follower_fetch(const FollowerFetch& fetch);
+
+  bool is_in_isr(BrokerId broker) const { return contains_broker(isr_.committed(), broker); }
+  // Whether this replica counts only as far as it is fsynced.
+  bool requires_sync() const { return isr_.requires_sync(rules_.flush_on_ack); }
+  // Until the high watermark reaches this offset, it can be lower than one that the previous leader reported.
+  Offset epoch_start() const { return epoch_start_; }
+  // Computes the new high watermark.
+  Offset high_watermark(Offset current) const { return isr_.high_watermark(view(current), rules_.min_insync_replicas); }
+
+  // See IsrState::propose(). The result can change requires_sync().
+  std::optional<IsrProposal> propose_isr(Offset high_watermark) { return isr_.propose(view(high_watermark)); }
+  // Call this after propose_isr(), once the flush option of the log follows requires_sync().
+  void update_awaits_sync(bool has_proposed, Offset high_watermark);
+  // Whether a smaller ISR may be proposed as soon as the committed records are durable.
+  bool awaits_sync() const { return awaits_sync_; }
+  // `has_response` is false if the request failed or timed out. Returns false if `proposal` is from another leader epoch.
+  bool on_isr_response(const IsrProposal& proposal, ErrorCode error, bool has_response);
+
+ private:
+  LeaderView view(Offset high_watermark) const;
+
+  const runtime::Executor& executor_;
+  const storage::Log& log_;
+  const CommitRules& rules_;
+  LeaderEpoch epoch_;
+  Followers followers_;
+  IsrState isr_;
+  EligibleBrokers eligible_;
+  Offset epoch_start_;
+  Offset written_end_;  // as of the last on_written()
+  bool awaits_sync_ = false;
+  std::optional<MonoTime> late_request_until_;  // the controller may process a timed-out request until then
 };
 
 }  // namespace weir::replication

@@ -6,7 +6,6 @@
 
 #include "weir/record/gap.h"
 #include "weir/replication/follower_state.h"
-#include "weir/replication/leader_state.h"
 
 namespace weir::replication {
 
@@ -25,7 +24,7 @@ Partition::~Partition() {
 }
 
 void Partition::apply(const metadata::Partition& state, BrokerId self) {
-  WEIR_ASSERT(!retired_ && !cutting_);
+  WEIR_ASSERT(!retired_ && !truncating_);
   WEIR_ASSERT(state.leader_epoch >= leader_epoch_, state.leader_epoch, leader_epoch_);
   const bool led_before = is_leader();
   const LeaderEpoch epoch_before = leader_epoch_;
@@ -37,22 +36,23 @@ void Partition::apply(const metadata::Partition& state, BrokerId self) {
   adding_ = state.adding_replicas.size();
   isr_ = state.isr.size();
   const bool has_new_role = led_before != is_leader() || epoch_before != leader_epoch_;
-  environment_.log.debug("{}-{}: led by {} in epoch {}, in sync {}, ends at {}", name_.topic, name_.partition, leader_, leader_epoch_,
-                         fmt::join(state.isr, ","), log_.written_end());
+  environment_.log.debug("{}-{}: led by {} in epoch {}, in sync {}, ends at {}", name_.topic, name_.partition, leader_,
+                         leader_epoch_, fmt::join(state.isr, ","), log_.written_end());
   if (has_new_role) {
-    leading_.reset();
-    following_.reset();
+    leader_state_.reset();
+    follower_state_.reset();
   }
   // What was known to be committed, here or by a leader, before the last stop.
   high_watermark_ = std::max(high_watermark_, std::min(log_.noted_high_watermark(), log_.written_end()));
   if (is_leader()) {
     if (has_new_role) log_.begin_epoch(leader_epoch_);
     lead(state, has_new_role);
-  } else if (leader_ != kNoBroker && following_ == nullptr) {
-    following_ = std::make_unique<FollowerState>(leader_epoch_);
+  } else if (leader_ != kNoBroker && follower_state_ == nullptr) {
+    follower_state_ = std::make_unique<FollowerState>(environment_.executor, log_, leader_epoch_);
   }
-  keep_flushing_as_needed();
+  update_flush_mode();
   advance_high_watermark();
+  WEIR_ASSERT(leader_state_ == nullptr || follower_state_ == nullptr, name_.topic, name_.partition);
   if (has_new_role || isr_before != isr_) wake_all();
 }
 
@@ -60,25 +60,25 @@ void Partition::configure(const PartitionConfig& config) {
   storage::LogOptions options = config.log;
   options.flush_on_ack = log_.options().flush_on_ack;
   log_.set_options(options);
-  flush_on_ack_ = config.flush_on_ack;
+  commit_rules_.flush_on_ack = config.flush_on_ack;
   rules_ = config.rules;
-  min_insync_replicas_ = config.min_insync_replicas;
-  lag_max_ = config.lag_max;
-  keep_flushing_as_needed();
+  commit_rules_.min_insync_replicas = config.min_insync_replicas;
+  commit_rules_.lag_max = config.lag_max;
+  update_flush_mode();
   advance_high_watermark();
 }
 
 // The log syncs at once for as long as this copy counts only as far as it is synced.
-void Partition::keep_flushing_as_needed() {
-  const bool is_needed = leading_ ? leading_->isr_state.requires_sync(flush_on_ack_) : requires_sync(flush_on_ack_, isr_);
+void Partition::update_flush_mode() {
+  const bool is_needed = leader_state_ ? leader_state_->requires_sync() : requires_sync(commit_rules_.flush_on_ack, isr_);
   if (log_.options().flush_on_ack == is_needed) return;
   storage::LogOptions options = log_.options();
   options.flush_on_ack = is_needed;
   log_.set_options(options);
 }
 
-Task<void> Partition::settled() {
-  while (cutting_) (void)co_await settled_.wait(environment_.executor);
+Task<void> Partition::wait_for_truncation() {
+  while (truncating_) (void)co_await truncation_waiters_.wait(environment_.executor);
 }
 
 void Partition::retire(ErrorCode reason) {
@@ -110,14 +110,15 @@ Result<void> Partition::check_leader(LeaderEpoch expected) const {
   return {};
 }
 
-bool Partition::has_enough_in_sync() const {
-  return isr_ >= std::min(static_cast<size_t>(std::max(min_insync_replicas_, 1)), replicas_);
+bool Partition::meets_min_isr() const {
+  return isr_ >= std::min(static_cast<size_t>(std::max(commit_rules_.min_insync_replicas, 1)), replicas_);
 }
 
 Result<storage::AppendResult> Partition::append(SharedBytes batch, const storage::AppendInfo& info, int acks) {
   WEIR_CHECK(check_leader(kNoLeaderEpoch));
-  if (acks == -1 && !has_enough_in_sync()) {
-    return fail(ErrorCode::kNotEnoughReplicas, fmt::format("{} of {} replicas in sync, min.insync.replicas asks for {}", isr_, replicas_, min_insync_replicas_));
+  if (acks == -1 && !meets_min_isr()) {
+    return fail(ErrorCode::kNotEnoughReplicas, fmt::format("{} of {} replicas in sync, min.insync.replicas asks for {}", isr_,
+                                                           replicas_, commit_rules_.min_insync_replicas));
   }
   storage::AppendInfo stamped = info;
   stamped.leader_epoch = leader_epoch_;
@@ -136,7 +137,7 @@ Task<Result<void>> Partition::committed(Offset last, LeaderEpoch epoch, Deadline
   while (leader_epoch_ != epoch || high_watermark_ <= last) {
     WEIR_CO_CHECK(check_leads_in(epoch));
     WEIR_ASSERT(last < log_.end_offset(), last, log_.end_offset());
-    if (!has_enough_in_sync()) co_return fail(ErrorCode::kNotEnoughReplicasAfterAppend);
+    if (!meets_min_isr()) co_return fail(ErrorCode::kNotEnoughReplicasAfterAppend);
     const Result<void> woken = co_await progress_.wait(environment_.executor, deadline);
     if (!woken && high_watermark_ <= last) co_return fail(ErrorCode::kRequestTimedOut);
   }
@@ -145,7 +146,7 @@ Task<Result<void>> Partition::committed(Offset last, LeaderEpoch epoch, Deadline
 
 Task<Result<void>> Partition::written(Offset last, LeaderEpoch epoch, Deadline deadline) {
   // Nobody else will have it: what acks=1 promises here is that a consumer finds it, and that is the high watermark.
-  if (leading_ == nullptr) co_return co_await committed(last, epoch, deadline);
+  if (leader_state_ == nullptr) co_return co_await committed(last, epoch, deadline);
   while (leader_epoch_ != epoch || log_.written_end() <= last) {
     WEIR_CO_CHECK(check_leads_in(epoch));
     const Result<void> woken = co_await progress_.wait(environment_.executor, deadline);
@@ -202,12 +203,13 @@ Task<Result<Offset>> Partition::delete_records(Offset target, Deadline deadline)
   WEIR_CO_CHECK(check_leader(kNoLeaderEpoch));
   // An empty policy, which keeps everything, does not forbid it: Kafka refuses where compaction alone decides what goes.
   if (!log_.options().cleanup_delete && rules().keys_required) {
-    co_return fail(ErrorCode::kPolicyViolation, fmt::format("{} is compacted: its cleanup.policy has no \"delete\"", name_.topic));
+    co_return fail(ErrorCode::kPolicyViolation,
+                   fmt::format("{} is compacted: its cleanup.policy has no \"delete\"", name_.topic));
   }
   if (target == kNoOffset) target = high_watermark_;
   if (target < Offset(0) || target > high_watermark_) {
-    co_return fail(ErrorCode::kOffsetOutOfRange,
-                   fmt::format("offset {} of {}-{} is not within 0 .. {}", target, name_.topic, name_.partition, high_watermark_));
+    co_return fail(ErrorCode::kOffsetOutOfRange, fmt::format("offset {} of {}-{} is not within 0 .. {}", target, name_.topic,
+                                                             name_.partition, high_watermark_));
   }
   const Result<void> moved = co_await log_.advance_start_offset(target, high_watermark_, deadline);
   if (!moved && moved.error().code() == ErrorCode::kDeadlineExceeded) co_return fail(ErrorCode::kRequestTimedOut);
@@ -216,14 +218,17 @@ Task<Result<Offset>> Partition::delete_records(Offset target, Deadline deadline)
 }
 
 void Partition::on_written(Offset written_end) {
-  if (leading_) tell_followers(written_end);
+  if (leader_state_) {
+    leader_state_->on_written(written_end);
+    follower_watches_.for_each([](PartitionWatch& watch) { watch.on_progress(); });
+  }
   if (!log_.options().flush_on_ack) advance_high_watermark();
   progress_.notify_all();
 }
 
 void Partition::on_durable(Offset) {
   if (log_.options().flush_on_ack) advance_high_watermark();
-  if (leading_ && leading_->awaits_sync) consider_isr();
+  if (leader_state_ && leader_state_->awaits_sync()) consider_isr();
 }
 
 void Partition::on_start_moved(Offset) { wake_all(); }
@@ -235,7 +240,7 @@ void Partition::on_failed(const Error& error) {
 
 void Partition::advance_high_watermark() {
   if (!is_leader()) return;
-  if (leading_) return raise_high_watermark(leading_->isr_state.high_watermark(leader_view(), min_insync_replicas_));
+  if (leader_state_) return raise_high_watermark(leader_state_->high_watermark(high_watermark_));
   // A log that this broker alone holds is committed as far as it reaches.
   raise_high_watermark(log_.options().flush_on_ack ? log_.durable_end() : log_.written_end());
 }
@@ -247,13 +252,13 @@ void Partition::raise_high_watermark(Offset offset) {
   log_.note_high_watermark(high_watermark_);
   progress_.notify_all();
   watches_.for_each([this](PartitionWatch& watch) { watch.on_committed(*this); });
-  copy_watches_.for_each([](PartitionWatch& watch) { watch.on_progress(); });
+  follower_watches_.for_each([](PartitionWatch& watch) { watch.on_progress(); });
 }
 
 void Partition::wake_all() {
   progress_.notify_all();
   watches_.for_each([](PartitionWatch& watch) { watch.on_progress(); });
-  copy_watches_.for_each([](PartitionWatch& watch) { watch.on_progress(); });
+  follower_watches_.for_each([](PartitionWatch& watch) { watch.on_progress(); });
 }
 
 }  // namespace weir::replication

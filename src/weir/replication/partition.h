@@ -24,7 +24,7 @@
 #include "weir/metadata/image.h"
 #include "weir/record/validate.h"
 #include "weir/replication/fetch_plan.h"
-#include "weir/replication/isr_state.h"
+#include "weir/replication/leader_state.h"
 #include "weir/replication/partition_config.h"
 #include "weir/runtime/environment.h"
 #include "weir/runtime/wait_queue.h"
@@ -35,9 +35,9 @@ namespace weir::replication {
 
 using runtime::Task;
 
-struct LeaderState;
-struct FollowerState;
+class FollowerState;
 struct LeaderResponse;
+struct LogUpdate;
 
 // By its topic's id: a topic of the same name may come after it.
 struct PartitionId {
@@ -91,8 +91,8 @@ class PartitionWatch : public ListHook {
 };
 
 struct FetchedRecords {
-  std::vector<SharedBytes> slices;   // whole batches
-  std::optional<FileRange> file;     // or they lie here, to be sent without being read
+  std::vector<SharedBytes> slices;  // whole batches
+  std::optional<FileRange> file;    // or they lie here, to be sent without being read
   size_t bytes = 0;
   Offset high_watermark;
   Offset last_stable_offset;
@@ -135,8 +135,8 @@ class Partition final : private storage::LogObserver {
   // Takes the role the image gives: leader or follower of `state`, in its epoch. Not while its log is being cut.
   void apply(const metadata::Partition& state, BrokerId self);
   // The log is being cut to follow a leader; the role waits for settled().
-  bool is_truncating() const { return cutting_; }
-  Task<void> settled();
+  bool is_truncating() const { return truncating_; }
+  Task<void> wait_for_truncation();
   void configure(const PartitionConfig& config);
   const record::ValidationRules& rules() const { return rules_; }
   // The topic is going away, or the process: every waiter ends with `reason`; nothing is taken any more.
@@ -180,19 +180,21 @@ class Partition final : private storage::LogObserver {
   // batch without records stands for it: else a reader that wants to come to the end never does.
   // Errors: kOffsetOutOfRange, kKafkaStorageError, kCorruptMessage.
   // `by_file` allows a range of a file in place of slices.
-  Task<Result<FetchedRecords>> fetch(Offset from, Isolation isolation, size_t bytes_max, bool at_least_one_batch, bool by_file = false) {
+  Task<Result<FetchedRecords>> fetch(Offset from, Isolation isolation, size_t bytes_max, bool at_least_one_batch,
+                                     bool by_file = false) {
     const Offset below = readable_end(isolation);
-    return read(from, {below, by_file ? below : Offset(0), isolation == Isolation::kReadCommitted}, bytes_max, at_least_one_batch);
+    return read(from, {below, by_file ? below : Offset(0), isolation == Isolation::kReadCommitted}, bytes_max,
+                at_least_one_batch);
   }
 
   // --- leading while others keep copies ---
   // Errors: kOffsetNotAvailable: a leader that has just begun does not know yet which of its records are committed.
   Result<void> check_committed_end_known() const;
-  bool has_followers() const { return leading_ != nullptr; }
+  bool has_followers() const { return leader_state_ != nullptr; }
   // Copies that are on their way to a new broker are not missing yet (KIP-352).
   bool is_under_replicated() const { return is_leader() && isr_ + adding_ < replicas_; }
   // Records with acks=all are refused.
-  bool is_under_min_isr() const { return is_leader() && !has_enough_in_sync(); }
+  bool is_under_min_isr() const { return is_leader() && !meets_min_isr(); }
   void set_eligible(EligibleBrokers eligible);
   // A follower's fetch came: see Followers::fetched(). It may commit something.
   Result<std::optional<storage::EpochEnd>> follower_fetched(const FollowerFetch& fetch);
@@ -216,7 +218,7 @@ class Partition final : private storage::LogObserver {
 
   void watch(PartitionWatch& watch) { watches_.push_back(watch); }
   // Of a follower: also told when something was written.
-  void watch_as_follower(PartitionWatch& watch) { copy_watches_.push_back(watch); }
+  void watch_as_follower(PartitionWatch& watch) { follower_watches_.push_back(watch); }
   PartitionTraffic& traffic() { return traffic_; }
   const PartitionTraffic& traffic() const { return traffic_; }
   storage::Log& log() { return log_; }
@@ -232,7 +234,7 @@ class Partition final : private storage::LogObserver {
   void wake_all();
   Result<void> check_usable() const;
   Result<void> check_leads_in(LeaderEpoch epoch) const;
-  bool has_enough_in_sync() const;
+  bool meets_min_isr() const;
   // What a reader may have: batches below `below`; below `by_file_below` also as a range of a file.
   struct ReadBounds {
     Offset below;
@@ -241,16 +243,11 @@ class Partition final : private storage::LogObserver {
   };
   Task<Result<FetchedRecords>> read(Offset from, ReadBounds bounds, size_t bytes_max, bool at_least_one_batch);
   void raise_high_watermark(Offset offset);
-  void keep_flushing_as_needed();
-  // partition_leader.cc
+  void update_flush_mode();
   void lead(const metadata::Partition& state, bool is_new_epoch);
   void consider_isr();
-  LeaderView leader_view() const;
-  void tell_followers(Offset written_end);
-  // partition_follower.cc
-  FollowerLog follower_log() const;
-  Task<Result<void>> change_log(LogChange change, SharedBytes records);
-  Task<Result<void>> cut(Offset offset, bool is_anew);
+  Task<Result<void>> update_log(LogUpdate update);
+  Task<Result<void>> truncate(Offset offset, bool restart);
 
   runtime::Environment& environment_;
   storage::TopicPartition name_;
@@ -262,24 +259,22 @@ class Partition final : private storage::LogObserver {
   size_t replicas_ = 1;
   size_t adding_ = 0;  // of them: by a reassignment that is under way
   size_t isr_ = 1;
-  int min_insync_replicas_ = 1;
-  Duration lag_max_ = 30s;
-  metadata::FlushOnAck flush_on_ack_ = metadata::FlushOnAck::kAuto;
+  CommitRules commit_rules_;
   record::ValidationRules rules_;
   Offset high_watermark_{0};
   IsrProposer* proposer_;
-  std::unique_ptr<LeaderState> leading_;
-  std::unique_ptr<FollowerState> following_;
-  bool cutting_ = false;
+  std::unique_ptr<LeaderState> leader_state_;
+  std::unique_ptr<FollowerState> follower_state_;
+  bool truncating_ = false;
   bool retired_ = false;
   ErrorCode retired_reason_ = ErrorCode::kNone;
   PartitionTraffic traffic_;
   size_t references_ = 0;
   runtime::WaitQueue progress_;
   runtime::WaitQueue unreferenced_;
-  runtime::WaitQueue settled_;
+  runtime::WaitQueue truncation_waiters_;
   IntrusiveList<PartitionWatch> watches_;
-  IntrusiveList<PartitionWatch> copy_watches_;
+  IntrusiveList<PartitionWatch> follower_watches_;
 };
 
 inline PartitionRef::PartitionRef(Partition* partition) : partition_(partition) {

@@ -316,7 +316,7 @@ Task<void> PartitionManager::update_topic(const metadata::MetadataDelta* delta, 
     }
     if (Partition* partition = held.get()) {
       if (partition->is_retired()) continue;  // the node stops
-      if (partition->is_truncating()) co_await partition->settled();
+      if (partition->is_truncating()) co_await partition->wait_for_truncation();
       if (partition->is_retired()) continue;
       partition->configure(config);
       partition->apply(*state, self_);
