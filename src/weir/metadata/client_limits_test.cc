@@ -15,7 +15,7 @@ QuotaEntity limits_entity(const char* client, const char* user) {
 
 // Property: of all quotas that fit, the one that stands first in Kafka's order holds, and when it is taken away the next one
 // does. Fails when a quota for a client id beats one for a user, or a default beats a name.
-TEST(ClientLimits, the_most_specific_wins) {
+TEST(ClientLimits, the_most_specific_quota_applies) {
   const QuotaEntity order[] = {limits_entity("c", "u"),     limits_entity("*", "u"),    limits_entity(nullptr, "u"),
                                limits_entity("c", "*"),     limits_entity("*", "*"),    limits_entity(nullptr, "*"),
                                limits_entity("c", nullptr), limits_entity("*", nullptr)};
@@ -37,7 +37,7 @@ TEST(ClientLimits, the_most_specific_wins) {
 
 // Property: clients share a user's quota, and each has that for any client id for itself. Fails when the default of client ids is
 // one allowance for all, or a user gets more by naming its clients differently.
-TEST(ClientLimits, who_shares) {
+TEST(ClientLimits, quotas_are_shared_by_entity) {
   QuotaMap map;
   map.set("consumer_byte_rate", 10.0);
   QuotaTable by_client;

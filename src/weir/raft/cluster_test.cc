@@ -98,7 +98,7 @@ Task<void> serve(runtime::Environment env, runtime::Listener* listener, Quorum* 
 
 }  // namespace
 
-Cluster::NodeState& Cluster::life(int32_t id) {
+Cluster::NodeState& Cluster::state_of(int32_t id) {
   for (const auto& one : nodes_) {
     if (one->node.id == id) return *one;
   }
@@ -124,61 +124,61 @@ void Cluster::add(Node node) {
   begin(*nodes_.back());
 }
 
-void Cluster::begin(NodeState& life) {
-  life.recorder = std::make_unique<Recorder>();
-  life.stop = runtime::StopSource();
-  life.machine.spawn(&Cluster::live, this, &life);
+void Cluster::begin(NodeState& state) {
+  state.recorder = std::make_unique<Recorder>();
+  state.stop = runtime::StopSource();
+  state.machine.spawn(&Cluster::run_node, this, &state);
 }
 
 void Cluster::crash(int32_t id) {
-  NodeState& gone = life(id);
+  NodeState& gone = state_of(id);
   world.crash(gone.machine);
   gone.quorum = nullptr;
   gone.ready = false;
 }
 
 void Cluster::restart(int32_t id) {
-  NodeState& back = life(id);
+  NodeState& back = state_of(id);
   if (!back.machine.is_up()) world.restart(back.machine);
   begin(back);
 }
 
 void Cluster::stop(int32_t id) {
-  NodeState& leaving = life(id);
+  NodeState& leaving = state_of(id);
   leaving.stop.request_stop();
   world.run_until_true([&] { return leaving.quorum == nullptr; }, kStepwise);
 }
 
-Task<void> Cluster::live(Cluster* cluster, NodeState* life) {
-  runtime::Environment env = life->machine.environment();
+Task<void> Cluster::run_node(Cluster* cluster, NodeState* state) {
+  runtime::Environment env = state->machine.environment();
   storage::testing::LogKit kit(env);
-  auto opened = co_await Quorum::open(kit.services(), cluster->options_of(life->node), *life->recorder);
+  auto opened = co_await Quorum::open(kit.services(), cluster->options_of(state->node), *state->recorder);
   if (!opened) {
-    cluster->errors_.push_back(fmt::format("node {}: {}", life->node.id, opened.error().describe()));
+    cluster->errors_.push_back(fmt::format("node {}: {}", state->node.id, opened.error().describe()));
     co_return;
   }
   const std::unique_ptr<Quorum> quorum = std::move(*opened);
-  auto listener = co_await env.network.listen({"", life->node.port});
+  auto listener = co_await env.network.listen({"", state->node.port});
   runtime::TaskGroup server(env.executor);
   server.spawn(&serve, env, listener->get(), quorum.get());
-  life->quorum = quorum.get();
-  const Result<void> ready = co_await quorum->ready({Deadline::never(), life->stop.token()});
-  life->ready = ready.has_value();
+  state->quorum = quorum.get();
+  const Result<void> ready = co_await quorum->ready({Deadline::never(), state->stop.token()});
+  state->ready = ready.has_value();
   if (!ready && ready.error().code() != ErrorCode::kCancelled) {
-    cluster->errors_.push_back(fmt::format("node {}: {}", life->node.id, ready.error().describe()));
+    cluster->errors_.push_back(fmt::format("node {}: {}", state->node.id, ready.error().describe()));
   }
-  (void)co_await runtime::sleep_until(env.executor, kFarFuture, life->stop.token());
+  (void)co_await runtime::sleep_until(env.executor, kFarFuture, state->stop.token());
   const Result<void> closed = co_await quorum->close();
-  if (!closed) cluster->errors_.push_back(fmt::format("node {}: {}", life->node.id, closed.error().describe()));
+  if (!closed) cluster->errors_.push_back(fmt::format("node {}: {}", state->node.id, closed.error().describe()));
   (*listener)->close();
   (void)co_await server.join();
-  life->quorum = nullptr;
-  life->ready = false;
+  state->quorum = nullptr;
+  state->ready = false;
 }
 
 int32_t Cluster::leader() {
-  for (const auto& life : nodes_) {
-    if (life->quorum != nullptr && life->quorum->leads()) return life->node.id;
+  for (const auto& state : nodes_) {
+    if (state->quorum != nullptr && state->quorum->leads()) return state->node.id;
   }
   return 0;
 }
@@ -188,20 +188,21 @@ bool Cluster::append(const std::string& value) {
   if (id == 0) return false;
   std::vector<Bytes> values;
   values.push_back(to_bytes(value));
-  const auto last = world.try_run(life(id).machine, quorum(id)->append(std::move(values)), kStepwise);
+  const auto last = world.try_run(state_of(id).machine, quorum(id)->append(std::move(values)), kStepwise);
   return last && last->has_value();
 }
 
 Result<SnapshotId> Cluster::snapshot(int32_t id) {
-  return world.run(life(id).machine, quorum(id)->write_snapshot(recorder(id).content(), life(id).machine.clock().wall_ms()));
+  return world.run(state_of(id).machine,
+                   quorum(id)->write_snapshot(recorder(id).content(), state_of(id).machine.clock().wall_ms()));
 }
 
 bool Cluster::agree() {
   const NodeState* first = nullptr;
-  for (const auto& life : nodes_) {
-    if (life->quorum == nullptr) continue;
-    if (first == nullptr) first = life.get();
-    if (life->recorder->values != first->recorder->values) return false;
+  for (const auto& state : nodes_) {
+    if (state->quorum == nullptr) continue;
+    if (first == nullptr) first = state.get();
+    if (state->recorder->values != first->recorder->values) return false;
   }
   return true;
 }

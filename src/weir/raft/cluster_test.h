@@ -36,9 +36,9 @@ class Cluster {
   // Closes the quorum of a node until restart().
   void stop(int32_t id);
 
-  Quorum* quorum(int32_t id) { return life(id).quorum; }  // null while it is not open
-  bool ready(int32_t id) { return quorum(id) != nullptr && life(id).ready; }
-  Node& node(int32_t id) { return life(id).node; }  // what is changed counts from restart() on
+  Quorum* quorum(int32_t id) { return state_of(id).quorum; }  // null while it is not open
+  bool ready(int32_t id) { return quorum(id) != nullptr && state_of(id).ready; }
+  Node& node(int32_t id) { return state_of(id).node; }  // what is changed counts from restart() on
   // Asks a node as another one would.
   template <protocol::WireMessage Request>
   typename Request::Response call(int32_t id, Request request) {
@@ -46,8 +46,8 @@ class Cluster {
     WEIR_ASSERT(response.has_value());
     return std::move(*response);
   }
-  runtime::SimNode& machine(int32_t id) { return life(id).machine; }
-  const Recorder& recorder(int32_t id) { return *life(id).recorder; }
+  runtime::SimNode& machine(int32_t id) { return state_of(id).machine; }
+  const Recorder& recorder(int32_t id) { return *state_of(id).recorder; }
   // The node that leads, as it says itself; none: 0.
   int32_t leader();
   // Appends at the leader, whoever that is; false when it cannot say that the value is committed.
@@ -70,10 +70,10 @@ class Cluster {
     bool ready = false;
     runtime::StopSource stop;
   };
-  NodeState& life(int32_t id);
-  void begin(NodeState& life);
+  NodeState& state_of(int32_t id);
+  void begin(NodeState& state);
   QuorumOptions options_of(const Node& node);
-  static runtime::Task<void> live(Cluster* cluster, NodeState* life);
+  static runtime::Task<void> run_node(Cluster* cluster, NodeState* state);
 
   std::vector<std::unique_ptr<NodeState>> nodes_;
   std::vector<std::string> errors_;

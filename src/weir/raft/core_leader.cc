@@ -95,8 +95,8 @@ void Leader::fetched(RequestId request, const FetchRequest& message) {
 
 void Leader::complete_waiting() {
   std::erase_if(waiting_, [&](const Waiting& waiting) {
-    const bool news = waiting.offset < state_.log.end() || waiting.high_watermark < state_.high_watermark;
-    if (!news && state_.now < waiting.until) return false;
+    const bool has_update = waiting.offset < state_.log.end() || waiting.high_watermark < state_.high_watermark;
+    if (!has_update && state_.now < waiting.until) return false;
     reply_fetch(waiting.request);
     return true;
   });

@@ -62,7 +62,7 @@ TEST(LogOutline, agrees_with_the_batches) {
 }
 
 // Property: a majority has reached what more than half of the voters have.
-TEST(VoterSet, knows_what_a_majority_has_reached) {
+TEST(VoterSet, computes_the_majority_value) {
   for (int voters = 1; voters <= 6; ++voters) {
     VoterSet set;
     for (int id = 1; id <= voters; ++id) set = set.with({BrokerId(id), {}, {}});

@@ -47,11 +47,12 @@ void Peers::learn(BrokerId id, std::vector<ListenerAddress> endpoints) {
 void Peers::learn(const std::vector<KnownNode>& nodes) {
   for (const KnownNode& node : nodes) {
     if (node.id == kNoBroker || node.at.host.empty() || node.at.port == 0) continue;
-    const auto said = listeners_.find(node.id);
-    const bool is_listed = said != listeners_.end() && std::ranges::any_of(said->second, [&](const ListenerAddress& one) {
-                             return runtime::Endpoint{one.host, one.port} == node.at;
-                           });
-    known_[node.id] = is_listed ? select_endpoint(said->second) : node.at;
+    const auto advertised = listeners_.find(node.id);
+    const bool is_listed =
+        advertised != listeners_.end() && std::ranges::any_of(advertised->second, [&](const ListenerAddress& one) {
+          return runtime::Endpoint{one.host, one.port} == node.at;
+        });
+    known_[node.id] = is_listed ? select_endpoint(advertised->second) : node.at;
   }
 }
 

@@ -9,7 +9,7 @@ namespace {
 
 // Property: a controller is dialled at the listener that has our name, also when others tell of it as they reach it themselves;
 // one that has moved is found where it says. Fails when a quorum cannot change from one listener to another, node by node.
-TEST(Peers, are_dialled_at_the_listener_of_our_name) {
+TEST(Peers, are_reached_at_the_listener_with_the_same_name) {
   runtime::SimWorld world(1);
   runtime::SimNode& machine = world.add_node("node1");
   Peers peers(machine.environment(), {.node_id = BrokerId(1), .listeners = {{"NODES", "n1", 9095}, {"CONTROLLER", "n1", 9093}}});

@@ -157,8 +157,8 @@ void Core::learn(BrokerId leader, LeaderEpoch epoch) {
   }
   if (!names_other || state_.leader_gone || role_ == Role::kFollower || role_ == Role::kLeader) return;
   // Who asks for intentions because its leader is silent learns nothing from hearing that leader's name.
-  const bool news = state_.election.leader == kNoBroker;
-  if (news || (role_ == Role::kUnattached && state_.election.leader == leader)) follow(leader);
+  const bool is_new = state_.election.leader == kNoBroker;
+  if (is_new || (role_ == Role::kUnattached && state_.election.leader == leader)) follow(leader);
 }
 
 // ---- Time
@@ -178,10 +178,10 @@ void Core::run_timers() {
 }
 
 void Core::run_follower() {
-  const bool silent = role_ == Role::kFollower && follower_.leader_timed_out();
+  const bool timed_out = role_ == Role::kFollower && follower_.leader_timed_out();
   const bool due = role_ == Role::kUnattached && state_.now >= election_.deadline();
-  if ((silent || due) && may_be_candidate()) return start_election();
-  if (silent) become_unattached(Duration(0));
+  if ((timed_out || due) && may_be_candidate()) return start_election();
+  if (timed_out) become_unattached(Duration(0));
   follower_.tick();
 }
 

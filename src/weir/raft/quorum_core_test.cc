@@ -78,7 +78,7 @@ class OneCore {
 
 // Property: a quorum of one needs nobody: its vote and its outcome are one write, in an epoch above every one that was seen; it
 // commits when the record that opens the epoch is on disk. Fails when an epoch is used twice, or something waits for others.
-TEST(QuorumCore, leads_alone_at_once) {
+TEST(QuorumCore, a_single_voter_leads_immediately) {
   for (const int voted_epoch : {0, 3, 9}) {
     OneCore one(log_of(voters({1}), {{LeaderEpoch(5), Offset(40)}}), {.epoch = LeaderEpoch(voted_epoch)});
     Actions actions = one.step(Tick());
@@ -103,7 +103,7 @@ TEST(QuorumCore, leads_alone_at_once) {
 
 // Property: a quorum of one whose disk hangs leads when the disk answers, however late, and may leave before. Fails when it gives
 // its own election up.
-TEST(QuorumCore, leads_alone_after_a_slow_save) {
+TEST(QuorumCore, a_single_voter_leads_after_a_slow_save) {
   OneCore one(log_of(voters({1}), {{LeaderEpoch(5), Offset(40)}}), {.epoch = LeaderEpoch(3)});
   ASSERT_TRUE(one.step(Tick()).save.has_value());
   for (int i = 0; i < 20; ++i) {
@@ -142,7 +142,7 @@ TEST(QuorumCore, votes_once_and_after_the_save) {
 }
 
 // Property: an epoch that no quorum can have reached is not believed. Fails when one broken message uses up all epochs.
-TEST(QuorumCore, believes_no_absurd_epoch) {
+TEST(QuorumCore, ignores_an_implausible_epoch) {
   OneCore one(log_of(voters({1, 2, 3}), {{LeaderEpoch(2), Offset(10)}}), {.epoch = LeaderEpoch(2)});
   one.step(Tick());
   for (const bool pre_vote : {false, true}) {
@@ -153,7 +153,7 @@ TEST(QuorumCore, believes_no_absurd_epoch) {
 }
 
 // Property: votes and intentions go only to logs that are at least as good. Fails when a log that lacks records can win.
-TEST(QuorumCore, votes_for_logs_as_good_as_its_own) {
+TEST(QuorumCore, votes_only_for_up_to_date_logs) {
   struct Row {
     int last_epoch;
     int end;
@@ -173,7 +173,7 @@ TEST(QuorumCore, votes_for_logs_as_good_as_its_own) {
 
 // Property: a node that was cut off disturbs no working leader: who hears the leader has no vote to promise, and no epoch is used
 // up. Fails when one bad cable ends a leadership.
-TEST(QuorumCore, keeps_a_leader_that_it_hears) {
+TEST(QuorumCore, rejects_pre_votes_while_it_has_a_leader) {
   OneCore one(log_of(voters({1, 2, 3}), {{LeaderEpoch(2), Offset(10)}}), {.epoch = LeaderEpoch(2), .leader = BrokerId(2)});
   const std::vector<Send> fetch = one.step(Tick()).send;
   ASSERT_THAT(fetch, SizeIs(1));
@@ -193,7 +193,7 @@ TEST(QuorumCore, keeps_a_leader_that_it_hears) {
 
 // Property: the leader counts itself as far as it has synced, the others as far as they have fetched, and commits nothing before
 // a record of its own epoch. Fails when a power cut could take back what was committed.
-TEST(QuorumCore, commits_what_a_majority_has_on_disk) {
+TEST(QuorumCore, commits_records_synced_by_a_majority) {
   OneCore one(log_of(voters({1, 2, 3}), {{LeaderEpoch(2), Offset(10)}}), {.epoch = LeaderEpoch(2)});
   one.win();
   const Offset opened = one.core.log().end();
@@ -210,33 +210,33 @@ TEST(QuorumCore, commits_what_a_majority_has_on_disk) {
 
 // Property: a replica whose log is another one is told where they part, and nothing that it has counts. One that is behind the
 // log gets the snapshot. Fails when records that nobody else has are taken for fetched.
-TEST(QuorumCore, tells_replicas_where_to_go_on) {
+TEST(QuorumCore, returns_the_divergence_point_or_a_snapshot) {
   OneCore one(log_of(voters({1, 2, 3}), {{LeaderEpoch(2), Offset(10)}, {LeaderEpoch(4), Offset(20)}}), {.epoch = LeaderEpoch(4)});
   one.win();
   const Offset end = one.core.log().end();
   one.step(Synced{end});
-  const auto told = [&](int offset, int last_epoch) {
+  const auto reported = [&](int offset, int last_epoch) {
     return one.receive(one.fetch_of(2, Offset(offset), LeaderEpoch(last_epoch))).reply.at(0).response.fetch.value();
   };
-  EXPECT_EQ(told(15, 3).diverging, (EpochEnd{LeaderEpoch(2), Offset(10)}));
-  EXPECT_EQ(told(12, 2).diverging, (EpochEnd{LeaderEpoch(2), Offset(10)}));
-  EXPECT_EQ(told(99, 4).diverging, (EpochEnd{LeaderEpoch(4), Offset(20)}));
+  EXPECT_EQ(reported(15, 3).diverging, (EpochEnd{LeaderEpoch(2), Offset(10)}));
+  EXPECT_EQ(reported(12, 2).diverging, (EpochEnd{LeaderEpoch(2), Offset(10)}));
+  EXPECT_EQ(reported(99, 4).diverging, (EpochEnd{LeaderEpoch(4), Offset(20)}));
   EXPECT_EQ(one.core.high_watermark(), Offset(0));
-  EXPECT_FALSE(told(15, 4).diverging.has_value());
+  EXPECT_FALSE(reported(15, 4).diverging.has_value());
 
   one.receive(one.fetch_of(2, end, one.core.epoch()));
   const SnapshotId snapshot{Offset(15), LeaderEpoch(4)};
   one.step(SnapshotsChanged{snapshot, snapshot});
-  EXPECT_EQ(told(0, 0).snapshot, snapshot);
-  EXPECT_EQ(told(10, 2).snapshot, snapshot);
-  EXPECT_FALSE(told(15, 4).snapshot.has_value());
+  EXPECT_EQ(reported(0, 0).snapshot, snapshot);
+  EXPECT_EQ(reported(10, 2).snapshot, snapshot);
+  EXPECT_FALSE(reported(15, 4).snapshot.has_value());
 }
 
 // Property: a follower cuts its log where the leader says that they part, also when it does not know that epoch, and refuses to
 // cut what is committed. Fails when old records stay, or committed ones go.
-TEST(QuorumCore, cuts_what_the_leader_does_not_have) {
+TEST(QuorumCore, truncates_a_diverging_log) {
   struct Row {
-    EpochEnd told;
+    EpochEnd reported;
     std::optional<Offset> cut;
   };
   for (const Row& row : {Row{{LeaderEpoch(4), Offset(15)}, Offset(15)}, Row{{LeaderEpoch(2), Offset(30)}, Offset(10)},
@@ -246,7 +246,7 @@ TEST(QuorumCore, cuts_what_the_leader_does_not_have) {
     Actions actions = one.step(Tick());
     CoreResponse response{.leader = BrokerId(2), .epoch = LeaderEpoch(5), .fetch = FetchResult{.high_watermark = Offset(6)}};
     actions = one.respond(actions.send.at(0), response);
-    response.fetch->diverging = row.told;
+    response.fetch->diverging = row.reported;
     actions = one.respond(actions.send.at(0), response);
     EXPECT_EQ(actions.truncate, row.cut);
     EXPECT_EQ(actions.failure.has_value(), !row.cut.has_value());
@@ -271,7 +271,7 @@ TEST(QuorumCore, syncs_before_it_fetches) {
 
 // Property: records that do not continue the log, or are of a later epoch than the leader's, are not taken. Fails when a late or
 // wrong answer ends up in the log.
-TEST(QuorumCore, takes_only_records_that_follow) {
+TEST(QuorumCore, appends_only_contiguous_records) {
   for (const BatchOutline& wrong :
        {BatchOutline{Offset(9), Offset(12), LeaderEpoch(4), {}}, BatchOutline{Offset(11), Offset(12), LeaderEpoch(4), {}},
         BatchOutline{Offset(10), Offset(10), LeaderEpoch(4), {}}, BatchOutline{Offset(10), Offset(12), LeaderEpoch(1), {}},
@@ -288,7 +288,7 @@ TEST(QuorumCore, takes_only_records_that_follow) {
 
 // Property: a leader that no majority fetches from gives up by itself, and not while one does. Fails when a leader that is cut
 // off goes on promising, or one slow voter ends a leadership.
-TEST(QuorumCore, gives_up_without_a_majority) {
+TEST(QuorumCore, resigns_without_a_majority) {
   OneCore one(log_of(voters({1, 2, 3}), {}));
   one.win();
   for (int i = 0; i < 10; ++i) {
@@ -379,7 +379,7 @@ TEST(QuorumCore, grows_from_one_voter_to_three) {
 
 // Property: a node without a leader asks every voter that its log names and the addresses that it was given, in turn. Fails when
 // it depends on one address.
-TEST(QuorumCore, looks_for_a_leader_everywhere) {
+TEST(QuorumCore, probes_all_known_nodes_for_the_leader) {
   OneCore one(log_of(voters({2, 3}), {}), {.epoch = LeaderEpoch(2)});
   std::vector<BrokerId> asked;
   for (int i = 0; i < 6; ++i) {
@@ -392,7 +392,7 @@ TEST(QuorumCore, looks_for_a_leader_everywhere) {
 
 // Property: a quorum whose only voter was fixed names it in the log before it takes another one. Fails when a log of
 // kraft.version 0 gets a second voter that nobody else would know of, or when such a node can never grow into a cluster.
-TEST(QuorumCore, a_fixed_voter_is_named_before_another_comes) {
+TEST(QuorumCore, records_a_static_voter_before_adding_another) {
   OneCore one(log_of(voters({1}), {{LeaderEpoch(3), Offset(10)}}), {.epoch = LeaderEpoch(3)}, true, 0);
   Actions actions = one.step(Tick());
   for (int i = 0; i < 10 && !actions.append; ++i) actions = actions.save ? one.step(Saved()) : one.pass(1s);

@@ -38,7 +38,7 @@ TEST(QuorumHandover, replaces_a_leader_that_crashed) {
 }
 
 // Property: a leader that leaves is replaced without the silence. Fails when its successor is not told, or is refused.
-TEST(QuorumHandover, replaces_a_leader_that_leaves_sooner) {
+TEST(QuorumHandover, replaces_a_resigning_leader_faster) {
   Duration all{0};
   for (int seed = 1; seed <= kHandovers; ++seed) {
     QuorumModel model(three_voters(seed));

@@ -113,7 +113,7 @@ TEST(QuorumRules, an_old_record_commits_with_a_new_one) {
 }
 
 // Property: a vote is on disk before it is spoken. Fails when a node that crashed can vote twice in one epoch.
-TEST(QuorumRules, a_vote_is_not_forgotten) {
+TEST(QuorumRules, a_vote_survives_a_crash) {
   EXPECT_EQ(first_violation(&voter_forgets, {}), 0);
   EXPECT_GT(first_violation(&voter_forgets, {.vote_before_sync = true}), 0);
 }

@@ -173,7 +173,7 @@ int seed_that_finds(PlantedBugs planted) {
 // Property: under loss, delay, crashes that forget what was not synced, partitions and changing voters, an epoch has one leader,
 // equal offsets and epochs mean equal logs, every leader has what was committed before it, what was committed never changes, and
 // a healthy majority soon has a leader. Fails when the core breaks a rule of Raft, or stops.
-TEST(QuorumSchedules, keep_what_was_committed) {
+TEST(QuorumSchedules, preserve_committed_records) {
   size_t leaders = 0;
   size_t committed = 0;
   for (int seed = 1; seed <= kSeeds; ++seed) {

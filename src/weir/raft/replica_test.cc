@@ -102,7 +102,7 @@ struct Writer {
 
 // Property: three voters lose any one of them, leader or not, and go on; nothing that was acknowledged is lost, and all hand over
 // the same records in the same order. Fails when a vote, a cut or a sync comes in the wrong order.
-TEST(Replica, three_voters_survive_each_of_them) {
+TEST(Replica, three_voters_tolerate_any_single_failure) {
   for (uint64_t seed = 1; seed <= 10; ++seed) {
     const std::unique_ptr<Cluster> cluster = three_voters(seed);
     Writer writer(*cluster);
@@ -167,7 +167,7 @@ void survive(uint64_t seed) {
 
 // Property: what was acknowledged is on every node in the end, in one order, whatever crashes, stands still, is slow or gets
 // lost.
-TEST(Replica, keeps_what_was_acknowledged) {
+TEST(Replica, preserves_acknowledged_records) {
   for (uint64_t seed = 1; seed <= kWorlds; ++seed) {
     survive(seed);
     if (testing::Test::HasFailure()) break;
@@ -197,7 +197,7 @@ TEST(Replica, a_leader_that_stops_hands_over) {
 
 // Property: who is behind the start of the leader's log begins with its snapshot, and goes on with the log. Fails when pieces are
 // put together wrongly, or records between the two are missing.
-TEST(Replica, begins_with_a_snapshot) {
+TEST(Replica, catches_up_from_a_snapshot) {
   Cluster cluster(7, calm());
   cluster.add({.id = 1, .retention_bytes = 1});
   cluster.add({.id = 2, .bootstrap = {1}});
@@ -283,7 +283,7 @@ TEST(Replica, an_operator_changes_the_voters) {
 }
 
 // Property: a voter that is reached elsewhere after a restart tells the leader, and is found there when it leads itself.
-TEST(Replica, a_voter_that_moved_says_so) {
+TEST(Replica, a_voter_reports_its_new_endpoint) {
   const std::unique_ptr<Cluster> cluster = three_voters(11);
   const int32_t moved = cluster->leader() % 3 + 1;
   cluster->stop(moved);
@@ -326,7 +326,7 @@ TEST(Replica, a_leader_whose_disk_fails_is_replaced) {
 
 // Property: a node that was to join never begins a quorum of its own, also when it is started again without an address before it
 // has found anybody. Fails when two clusters come of one.
-TEST(Replica, who_was_to_join_begins_nothing) {
+TEST(Replica, a_joining_node_never_forms_its_own_quorum) {
   Cluster cluster(13, calm());
   cluster.add({.id = 2, .bootstrap = {1}});
   cluster.world.run_for(100ms);

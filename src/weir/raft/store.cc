@@ -52,9 +52,10 @@ Task<Result<RecoveredLog>> Store::open() {
     WEIR_CO_TRY(found.snapshot, co_await load_snapshot_file(environment_.disk, path_of(found.snapshot_id)));
     control = found.snapshot->control;
     // Beyond the log, or of another history: it came from a leader, and the log was not emptied for it before the stop.
-    const LeaderEpoch there = log_->epoch_at(found.snapshot_id.end.prev());
-    const bool parts = there != kNoLeaderEpoch && there != found.snapshot_id.epoch && found.snapshot_id.end > Offset(0);
-    if (found.snapshot_id.end > log_->end_offset() || parts) {
+    const LeaderEpoch log_epoch = log_->epoch_at(found.snapshot_id.end.prev());
+    const bool diverges =
+        log_epoch != kNoLeaderEpoch && log_epoch != found.snapshot_id.epoch && found.snapshot_id.end > Offset(0);
+    if (found.snapshot_id.end > log_->end_offset() || diverges) {
       WEIR_CO_CHECK(co_await log_->truncate_fully_and_start_at(found.snapshot_id.end));
     }
   }

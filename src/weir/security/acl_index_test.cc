@@ -65,7 +65,7 @@ Acl random_acl(Prng& draw) {
 
 // Property: after any additions and removals each question is answered as the rules read one by one say. Fails when a prefix, a
 // host, an operation that another one gives, or a removal is forgotten.
-TEST(AclIndex, answers_as_the_rules_read) {
+TEST(AclIndex, matches_the_reference_authorizer) {
   for (uint64_t seed = 1; seed <= 40; ++seed) {
     Prng draw(seed);
     AclIndex index;
@@ -97,7 +97,7 @@ TEST(AclIndex, answers_as_the_rules_read) {
 
 // Property: a right on any topic is found by one rule that gives it, unless a denial covers all that the rule names. Fails when a
 // denial of a part takes the whole away, or one of the whole does not.
-TEST(AclIndex, rights_on_any_resource) {
+TEST(AclIndex, authorizes_by_resource_type) {
   const auto rule = [](const char* name, PatternType pattern, Operation operation, Permission permission) {
     return Acl{2,
                name,
@@ -122,7 +122,7 @@ TEST(AclIndex, rights_on_any_resource) {
 }
 
 // Property: names of operations and resources are understood as people write them. Fails when "describe_configs" is none.
-TEST(Operations, names_there_and_back) {
+TEST(Operations, names_round_trip) {
   for (int8_t number = 1; number <= kOperationMax; ++number) {
     const auto operation = static_cast<Operation>(number);
     EXPECT_EQ(operation_named(name_of(operation)), operation);

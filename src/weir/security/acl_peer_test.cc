@@ -29,7 +29,7 @@ metadata::Acl read_acl(std::istream& line) {
 
 // Property: Apache Kafka's authorizer says the same to every question, whatever the rules. Fails with the first that it answers
 // otherwise.
-TEST(AclPeer, answers_as_apache_kafka) {
+TEST(AclPeer, matches_apache_kafka) {
   const char* const file = std::getenv("WEIR_KAFKA_ANSWERS");
   if (file == nullptr) GTEST_SKIP() << "NOT COMPARED with Kafka: tests/peers/authorizer_check does";
   std::ifstream answers(file);

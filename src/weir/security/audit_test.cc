@@ -34,7 +34,7 @@ std::vector<std::string> errors_in(const std::vector<std::string>& records) {
 }
 
 // Property: a record says who did what, in words that come back as they were. Fails when a text is lost, or breaks the JSON.
-TEST(AuditChain, a_record_comes_back) {
+TEST(AuditChain, a_record_round_trips) {
   const std::string value = three_records().front();
   const Result<AuditRecord> record = parse_audit_record(value);
   ASSERT_TRUE(record.has_value());
@@ -48,7 +48,7 @@ TEST(AuditChain, a_record_comes_back) {
 }
 
 // Property: every change of one byte, and every record that is missing or was put in, is found. Fails when one goes unseen.
-TEST(AuditChain, one_changed_byte_is_found) {
+TEST(AuditChain, detects_tampering) {
   const std::vector<std::string> records = three_records();
   EXPECT_THAT(errors_in(records), IsEmpty());
   for (size_t at = 0; at < records[1].size(); ++at) {
@@ -63,7 +63,7 @@ TEST(AuditChain, one_changed_byte_is_found) {
 
 // Property: a record that was stored twice is no fault, nodes have chains of their own, and a chain may be read from its middle.
 // Fails when any of these is told as one.
-TEST(AuditChain, what_is_no_fault) {
+TEST(AuditChain, accepts_duplicates_and_partial_chains) {
   std::vector<std::string> records = three_records();
   AuditChain second(BrokerId(2), {});
   records.insert(records.begin() + 2, {second.add(entry("login")), records[0], records[1]});
@@ -74,7 +74,7 @@ TEST(AuditChain, what_is_no_fault) {
 
 // Property: what comes often becomes one record a minute with its number; a change is a record of its own at once. Fails when a
 // flood of refusals fills the log, or a change waits.
-TEST(AuditTrail, counts_what_comes_often) {
+TEST(AuditTrail, aggregates_frequent_events) {
   AuditTrail trail(true);
   for (int i = 0; i < 5; ++i) trail.count(entry("login"));
   trail.note(entry("CreateTopics"));
@@ -109,7 +109,7 @@ TEST(AuditTrail, is_bounded) {
 // Property: stored() resolves once the log has what was noted before the call, not when it has less. When that takes too long it
 // fails, and then at once, until the log takes something; behind the last writer it fails for good. Fails when a change is made
 // whose record is lost, or each one waits in vain for as long as the first.
-TEST(AuditTrail, says_what_is_stored) {
+TEST(AuditTrail, reports_when_entries_are_stored) {
   runtime::SimWorld world(1);
   runtime::SimNode& node = world.add_node("n");
   runtime::Executor& executor = node.executor();

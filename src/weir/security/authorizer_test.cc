@@ -7,14 +7,14 @@
 namespace weir::security {
 namespace {
 
-runtime::Task<void> tell(Authorizer* authorizer, metadata::ImageRef image) {
+runtime::Task<void> publish(Authorizer* authorizer, metadata::ImageRef image) {
   const metadata::MetadataDelta delta(image);
   co_await authorizer->on_metadata(delta, image);
 }
 
 // Property: before the rules are known nobody may do anything but super users, also where everything is allowed that no rule is
 // about. Fails when a node that is still starting does what a rule forbids.
-TEST(Authorizer, allows_nothing_before_it_knows_the_rules) {
+TEST(Authorizer, denies_everything_until_acls_are_loaded) {
   runtime::SimWorld world(1);
   runtime::SimNode& node = world.add_node("node");
   Authorizer authorizer({.is_on = true, .super_users = {"User:admin"}, .allows_without_acl = true});
@@ -24,7 +24,7 @@ TEST(Authorizer, allows_nothing_before_it_knows_the_rules) {
   };
   EXPECT_EQ(may("User:alice"), std::pair(false, false));
   EXPECT_EQ(may("User:admin"), std::pair(true, true));
-  world.run(node, tell(&authorizer, std::make_shared<const metadata::MetadataImage>()));
+  world.run(node, publish(&authorizer, std::make_shared<const metadata::MetadataImage>()));
   EXPECT_EQ(may("User:alice"), std::pair(true, true));
 }
 

@@ -47,7 +47,7 @@ std::string unsecured(std::string_view header, std::string_view claims) {
 }
 
 // Property: tokens signed with either kind of key let in whom they name until they end. Fails when a valid one is refused.
-TEST(WebToken, signed_tokens_name_their_user) {
+TEST(Jwt, signed_tokens_identify_their_user) {
   EXPECT_EQ(keys().size(), 2U) << "the symmetric key is none of a provider";
   for (const std::string_view token : {kByRsa, kByCurve}) {
     const Result<auth::Bearer> bearer = check_jwt(token, keys(), rules(), kWithin);
@@ -58,7 +58,7 @@ TEST(WebToken, signed_tokens_name_their_user) {
 }
 
 // Property: one changed letter anywhere makes a token worthless. Fails when claims or header are read that nobody signed.
-TEST(WebToken, changed_tokens_are_refused) {
+TEST(Jwt, modified_tokens_are_rejected) {
   for (const std::string_view token : {kByRsa, kByCurve}) {
     for (size_t at = 0; at < token.size(); at += 7) {
       std::string changed(token);
@@ -72,7 +72,7 @@ TEST(WebToken, changed_tokens_are_refused) {
 
 // Property: each rule is looked at; a key that is not known is told apart, so that the provider can be asked again. Fails when a
 // token for somebody else's service opens this one.
-TEST(WebToken, rules_are_kept) {
+TEST(Jwt, claims_are_validated) {
   const auto code = [](const auth::BearerRules& by, TimestampMs now) {
     const auto checked = check_jwt(kByCurve, keys(), by, now);
     return checked ? ErrorCode::kNone : checked.error().code();
@@ -94,7 +94,7 @@ TEST(WebToken, rules_are_kept) {
 }
 
 // Property: tokens that nobody signed open only where somebody has said that they do. Fails when "none" counts as a signature.
-TEST(WebToken, unsecured_tokens_are_a_choice) {
+TEST(Jwt, unsecured_tokens_must_be_enabled) {
   const std::string token = unsecured(R"({"alg":"none"})", R"({"sub":"alice","iat":1000,"exp":2000})");
   auth::BearerRules by;
   EXPECT_FALSE(check_jwt(token, keys(), by, kWithin).has_value());

@@ -84,7 +84,7 @@ struct ProviderWorld {
 
 // Property: a key that is new at the provider is found when the first token names it, and tokens with made-up keys make us ask at
 // most every ten seconds. Fails when a provider that changes its keys locks everybody out, or strangers can make us flood it.
-TEST(IdentityProvider, looks_again_for_unknown_keys) {
+TEST(IdentityProvider, refetches_for_unknown_keys) {
   ProviderWorld w;
   w.script.body = key_set("first");
   w.refresh();
@@ -101,7 +101,7 @@ TEST(IdentityProvider, looks_again_for_unknown_keys) {
 
 // Property: what is no key set, too much or nothing at all leaves the keys that are there, within seconds. Fails when a provider
 // that is down for a while, or was taken over, ends all logins or fills the memory.
-TEST(IdentityProvider, keeps_its_keys_when_no_better_come) {
+TEST(IdentityProvider, keeps_cached_keys_when_a_fetch_fails) {
   ProviderWorld w;
   w.script.body = key_set("first");
   w.refresh();
@@ -123,7 +123,7 @@ TEST(IdentityProvider, keeps_its_keys_when_no_better_come) {
 
 // Property: a provider that is down when the node starts lets people in soon after it is there. Fails when the first of them
 // waits for as long as between two questions of strangers.
-TEST(IdentityProvider, is_found_soon_after_its_start) {
+TEST(IdentityProvider, retries_quickly_while_it_has_no_keys) {
   ProviderWorld w;
   w.script.body = "<html>";
   w.refresh();

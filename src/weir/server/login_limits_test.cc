@@ -11,7 +11,7 @@ constexpr Duration kFirst = 100ms;
 
 // Property: who guesses waits twice as long each time, up to 5 seconds, whether he changes the name or the address; after some
 // quiet he begins anew. Fails when guesses by many addresses, or at many users, go on at full speed.
-TEST(FailedLogins, each_guess_waits_longer) {
+TEST(FailedLogins, each_failure_doubles_the_delay) {
   FailedLogins failures;
   const MonoTime start = MonoTime() + 60min;
   const Duration waits[] = {100ms, 200ms, 400ms, 800ms, 1600ms, 3200ms, 5s, 5s};
@@ -24,7 +24,7 @@ TEST(FailedLogins, each_guess_waits_longer) {
 
 // Property: who hangs up in the place of waiting gains nothing, and nobody else waits for him. Fails when a guesser goes on at
 // once with a new connection, or locks out a user who comes from elsewhere.
-TEST(FailedLogins, hanging_up_gains_nothing) {
+TEST(FailedLogins, disconnecting_does_not_avoid_the_delay) {
   FailedLogins failures;
   const MonoTime now = MonoTime() + 60min;
   for (int i = 0; i < 4; ++i) (void)failures.count("10.0.0.1", "alice", kFirst, now);
@@ -35,7 +35,7 @@ TEST(FailedLogins, hanging_up_gains_nothing) {
 
 // Property: what is kept of strangers' names is bounded, and a flood of them does not end the waits of those who go on. Fails
 // when memory grows with the names that somebody makes up.
-TEST(FailedLogins, floods_of_names_are_forgotten) {
+TEST(FailedLogins, memory_is_bounded_under_a_flood_of_names) {
   FailedLogins failures;
   const MonoTime now = MonoTime() + 60min;
   for (size_t i = 0; i < 3 * FailedLogins::kNamesMax; ++i) {

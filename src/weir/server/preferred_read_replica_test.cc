@@ -7,7 +7,7 @@ namespace {
 
 // Property: a consumer is sent to a copy in its rack that is in sync, alive and within its reach, and to the leader in any other
 // case. Fails when it is sent away from a leader that stands beside it.
-TEST(NearestCopy, by_rack) {
+TEST(PreferredReadReplica, is_selected_by_rack) {
   metadata::MetadataImage image;
   const auto add = [&](int id, const char* rack, bool fenced = false) {
     metadata::Broker broker{.id = BrokerId(id), .rack = rack, .fenced = fenced};

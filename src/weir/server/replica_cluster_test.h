@@ -51,12 +51,12 @@ class ScriptedLink final : public metadata::ControllerLink {
     const rpc::Call& call = retriable.call;
     WEIR_ASSERT(&call.request_type == &protocol::AlterPartitionRequest::kMessage);
     WEIR_CO_CHECK(co_await runtime::sleep_until(executor_, executor_.now() + script_.some(20ms), patience.stop));
-    const bool is_heard = script_.cut_off != self_;
-    if (is_heard) {
+    const bool is_delivered = script_.cut_off != self_;
+    if (is_delivered) {
       const auto* request = static_cast<const protocol::AlterPartitionRequest*>(call.request);
       *static_cast<protocol::AlterPartitionResponse*>(call.answer) = script_.controller.alter(*request);
     }
-    if (!is_heard || script_.prng.chance(script_.lost_percent)) {
+    if (!is_delivered || script_.prng.chance(script_.lost_percent)) {
       WEIR_CO_CHECK(co_await runtime::sleep_until(executor_, patience.deadline.when, patience.stop));
       co_return fail(ErrorCode::kDeadlineExceeded);
     }
@@ -82,7 +82,7 @@ class ReplicatingBroker {
 
   replication::PartitionManager& partitions() { return *partitions_; }
   bool is_serving() const { return is_serving_; }
-  void ask_to_stop() { is_stopping_ = true; }
+  void request_stop() { is_stopping_ = true; }
   // Ends before what it may refer to.
   runtime::TaskGroup& tasks() { return tasks_; }
 
@@ -149,7 +149,7 @@ class ReplicatingBroker {
     while (!is_stopping_) {
       if (script_.cut_off != self_) {
         script_.controller.heartbeat(self_, epoch, script_.world.now());
-        if (told_ < script_.controller.changes().size()) co_await follow_metadata(1 + script_.prng.below(3));
+        if (applied_ < script_.controller.changes().size()) co_await follow_metadata(1 + script_.prng.below(3));
       }
       WEIR_CO_CHECK(co_await runtime::sleep_until(environment_.executor, environment_.executor.now() + script_.some(200ms)));
     }
@@ -173,10 +173,10 @@ class ReplicatingBroker {
   Task<void> follow_metadata(size_t most) {
     metadata::MetadataDelta delta(metadata_.image());
     const auto& changes = script_.controller.changes();
-    for (; most > 0 && told_ < changes.size(); --most) {
-      ++told_;
-      for (const metadata::MetadataRecord& record : changes[told_ - 1]) {
-        const Result<void> applied = delta.apply(record, Offset(static_cast<int64_t>(told_)));
+    for (; most > 0 && applied_ < changes.size(); --most) {
+      ++applied_;
+      for (const metadata::MetadataRecord& record : changes[applied_ - 1]) {
+        const Result<void> applied = delta.apply(record, Offset(static_cast<int64_t>(applied_)));
         EXPECT_TRUE(applied) << applied.error().describe();
       }
     }
@@ -195,7 +195,7 @@ class ReplicatingBroker {
   Bytes scratch_;
   MetricRegistry metrics_;
   ScriptedMetadata metadata_;
-  size_t told_ = 0;
+  size_t applied_ = 0;
   ByteBudgets bytes_{.requests = ByteBudget(1 << 30), .answers = ByteBudget(1 << 30)};
   FetchSessionCache fetch_sessions_{100, 1};
   NoPeers peers_;
@@ -231,40 +231,40 @@ class ReplicaCluster {
 
   explicit ReplicaCluster(uint64_t seed, int partitions = 3, int min_insync_replicas = 2)
       : world(seed, quiet()), script(world, partitions, brokers(), min_insync_replicas) {
-    for (const BrokerId id : brokers()) lives_[id].node = &world.add_node(ScriptedController::host_of(id));
+    for (const BrokerId id : brokers()) slots_[id].node = &world.add_node(ScriptedController::host_of(id));
     watch_sessions();
   }
 
   static std::vector<BrokerId> brokers() { return {BrokerId(1), BrokerId(2), BrokerId(3)}; }
   BrokerId any() { return BrokerId(static_cast<int32_t>(script.prng.between(1, 3))); }
-  runtime::SimNode& node(BrokerId id) { return *lives_.at(id).node; }
+  runtime::SimNode& node(BrokerId id) { return *slots_.at(id).node; }
 
   void start(BrokerId id) {
-    Life& life = lives_.at(id);
-    life.node->spawn(&ReplicatingBroker::run, &script, life.node->environment(), id, &life.broker);
+    BrokerSlot& slot = slots_.at(id);
+    slot.node->spawn(&ReplicatingBroker::run, &script, slot.node->environment(), id, &slot.broker);
   }
   void start_all() {
     for (const BrokerId id : brokers()) start(id);
   }
   void crash(BrokerId id, runtime::LoseUnsynced mode = runtime::LoseUnsynced::kBySeed) {
-    lives_.at(id).broker = nullptr;
+    slots_.at(id).broker = nullptr;
     world.crash(node(id), mode);
   }
   void stop(BrokerId id) {
-    ReplicatingBroker* const& broker = lives_.at(id).broker;
-    broker->ask_to_stop();
+    ReplicatingBroker* const& broker = slots_.at(id).broker;
+    broker->request_stop();
     EXPECT_TRUE(world.run_until_true([&] { return broker == nullptr; }, 10s)) << "a stop takes too long";
   }
   void restart(BrokerId id) {
     world.restart(node(id));
     start(id);
   }
-  bool is_serving(BrokerId id) { return lives_.at(id).broker != nullptr && lives_.at(id).broker->is_serving(); }
+  bool is_serving(BrokerId id) { return slots_.at(id).broker != nullptr && slots_.at(id).broker->is_serving(); }
 
   // The partition as broker `id` has it; empty when it has none.
   replication::PartitionRef partition(BrokerId id, size_t index) {
     if (!is_serving(id)) return {};
-    return lives_.at(id).broker->partitions().find(kReplicatedTopicId, PartitionIndex(static_cast<int32_t>(index)));
+    return slots_.at(id).broker->partitions().find(kReplicatedTopicId, PartitionIndex(static_cast<int32_t>(index)));
   }
   // One batch to whoever takes itself for the leader of each partition.
   void produce() {
@@ -272,7 +272,7 @@ class ReplicaCluster {
       for (const BrokerId id : brokers()) {
         const replication::PartitionRef led = partition(id, p);
         if (!led || !led->is_leader()) continue;
-        lives_.at(id).broker->tasks().spawn(&ReplicaCluster::produce_to, this, &node(id).executor(), led, p, ++value_);
+        slots_.at(id).broker->tasks().spawn(&ReplicaCluster::produce_to, this, &node(id).executor(), led, p, ++value_);
       }
     }
   }
@@ -305,7 +305,7 @@ class ReplicaCluster {
   ClusterScript script;
 
  private:
-  struct Life {
+  struct BrokerSlot {
     runtime::SimNode* node = nullptr;
     ReplicatingBroker* broker = nullptr;
   };
@@ -369,7 +369,7 @@ class ReplicaCluster {
     }
   }
 
-  std::map<BrokerId, Life> lives_;
+  std::map<BrokerId, BrokerSlot> slots_;
   std::vector<Acknowledged> acknowledged_;
   uint64_t value_ = 0;
 };

@@ -15,15 +15,15 @@ std::optional<FetchingReplica> fetching_replica(const protocol::FetchRequest& re
 }
 
 Result<std::optional<storage::EpochEnd>> record_follower_fetch(const HandlerContext& context, const FetchingReplica& replica,
-                                                               replication::Partition& partition, const FetchWish& wish) {
+                                                               replication::Partition& partition, const FetchWish& position) {
   const metadata::Broker* broker = context.image().broker(replica.id);
   if (broker != nullptr && replica.epoch != kNoBrokerEpoch && replica.epoch < broker->epoch) {
     return fail(ErrorCode::kNotLeaderOrFollower, "the fetch has a stale broker epoch");
   }
   return partition.follower_fetched({.broker = replica.id,
                                      .broker_epoch = replica.epoch,
-                                     .offset = wish.fetch_offset,
-                                     .last_fetched_epoch = wish.last_fetched_epoch});
+                                     .offset = position.fetch_offset,
+                                     .last_fetched_epoch = position.last_fetched_epoch});
 }
 
 }  // namespace weir::server

@@ -25,6 +25,6 @@ std::optional<FetchingReplica> fetching_replica(const protocol::FetchRequest& re
 // Returns where the logs part; nullopt: they agree. Errors: those of Partition::follower_fetched(), and kNotLeaderOrFollower (it
 // was sent before that broker's last start).
 Result<std::optional<storage::EpochEnd>> record_follower_fetch(const HandlerContext& context, const FetchingReplica& replica,
-                                                               replication::Partition& partition, const FetchWish& wish);
+                                                               replication::Partition& partition, const FetchWish& position);
 
 }  // namespace weir::server

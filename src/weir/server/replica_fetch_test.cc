@@ -12,7 +12,7 @@ uint64_t seeds(uint64_t usual) {
 
 // Property: what a leader takes is committed on three brokers, and their logs are the same bytes. Fails when a follower is not
 // told of new records, or patches them.
-TEST(ReplicaCluster, copies_what_its_leaders_take) {
+TEST(ReplicaCluster, followers_replicate_the_leader_log) {
   ReplicaCluster cluster(1);
   cluster.start_all();
   cluster.world.run_for(3s);
@@ -53,7 +53,7 @@ class FaultInjector {
  public:
   explicit FaultInjector(ReplicaCluster& cluster) : cluster_(cluster), prng_(cluster.world.stream("cluster", "trouble")) {}
 
-  void happen() {
+  void inject() {
     const BrokerId one = cluster_.any();
     runtime::SimWorld& world = cluster_.world;
     switch (prng_.below(5)) {
@@ -108,7 +108,7 @@ void keep_producing(ReplicaCluster* cluster, const bool* is_over) {
 // Property: nothing that was acknowledged with acks=all is missing, and all replicas are the same bytes in the end, after power
 // cuts, lost connections and changes of leaders. Fails when a follower counts for what it has not synced, a demoted leader keeps
 // its own records, or somebody who lags stays in the in-sync set.
-TEST(ReplicaCluster, loses_nothing_that_was_acknowledged) {
+TEST(ReplicaCluster, loses_no_acknowledged_record) {
   for (uint64_t seed = 1; seed <= seeds(10); ++seed) {
     SCOPED_TRACE(seed);
     ReplicaCluster cluster(seed);
@@ -116,9 +116,9 @@ TEST(ReplicaCluster, loses_nothing_that_was_acknowledged) {
     cluster.world.run_for(3s);
     bool is_over = false;
     keep_producing(&cluster, &is_over);
-    FaultInjector trouble(cluster);
+    FaultInjector faults(cluster);
     for (int i = 0; i < 10; ++i) {
-      trouble.happen();
+      faults.inject();
       cluster.world.run_for(500ms);
     }
     is_over = true;

@@ -60,7 +60,7 @@ class ScriptedController {
   void heartbeat(BrokerId id, BrokerEpoch epoch, MonoTime now) {
     Member& member = members_[id];
     if (member.epoch != epoch) return;
-    member.heard = now;
+    member.last_contact = now;
     if (!member.fenced) return;
     member.fenced = false;
     for (metadata::Partition& state : partitions_) {
@@ -70,7 +70,7 @@ class ScriptedController {
   }
   void expire(MonoTime now) {
     for (auto& [id, member] : members_) {
-      if (!member.fenced && now - member.heard > kSession) fence(id);
+      if (!member.fenced && now - member.last_contact > kSession) fence(id);
     }
   }
   // Prefers `wanted` where it may lead.
@@ -111,7 +111,7 @@ class ScriptedController {
   struct Member {
     BrokerEpoch epoch = kNoBrokerEpoch;
     bool fenced = true;
-    MonoTime heard;
+    MonoTime last_contact;
     friend bool operator==(const Member& a, const Member& b) { return a.epoch == b.epoch && a.fenced == b.fenced; }
   };
 
@@ -204,34 +204,36 @@ class ScriptedMetadata final : public metadata::MetadataService {
 
   Task<void> subscribe(metadata::MetadataSubscriber&) override { co_return; }
   void unsubscribe(metadata::MetadataSubscriber&) override {}
-  Task<Result<void>> ready(rpc::Patience) override { return no<void>(); }
+  Task<Result<void>> ready(rpc::Patience) override { return not_controller<void>(); }
   metadata::ControllerLink& here() override { return *this; }
   void lost_connection(BrokerId) override {}
   raft::Quorum& quorum() override { return quorum_; }
-  Task<Result<raft::SnapshotId>> snapshot() override { return no<raft::SnapshotId>(); }
-  Task<Result<void>> stop() override { return no<void>(); }
+  Task<Result<raft::SnapshotId>> snapshot() override { return not_controller<raft::SnapshotId>(); }
+  Task<Result<void>> stop() override { return not_controller<void>(); }
 
  private:
   template <typename T>
-  static Task<Result<T>> no() {
+  static Task<Result<T>> not_controller() {
     co_return fail(ErrorCode::kNotController);
   }
-  Task<Result<void>> dispatch(metadata::RetriableCall, rpc::Patience) override { return no<void>(); }
+  Task<Result<void>> dispatch(metadata::RetriableCall, rpc::Patience) override { return not_controller<void>(); }
 
   struct NoQuorum final : raft::Quorum {
-    Task<Result<void>> ready(rpc::Patience) override { return no<void>(); }
+    Task<Result<void>> ready(rpc::Patience) override { return not_controller<void>(); }
     void seek_vote() override {}
     bool leads() const override { return false; }
     std::optional<runtime::Endpoint> leader_endpoint() const override { return std::nullopt; }
-    Task<Result<void>> result(rpc::Call, runtime::StopToken) override { return no<void>(); }
+    Task<Result<void>> result(rpc::Call, runtime::StopToken) override { return not_controller<void>(); }
     Offset next_offset() const override { return Offset(0); }
     LeaderEpoch epoch() const override { return LeaderEpoch(0); }
-    Task<Result<Offset>> append_all(std::vector<std::vector<Bytes>>) override { return no<Offset>(); }
-    Task<Result<raft::SnapshotId>> write_snapshot(std::vector<Bytes>, TimestampMs) override { return no<raft::SnapshotId>(); }
+    Task<Result<Offset>> append_all(std::vector<std::vector<Bytes>>) override { return not_controller<Offset>(); }
+    Task<Result<raft::SnapshotId>> write_snapshot(std::vector<Bytes>, TimestampMs) override {
+      return not_controller<raft::SnapshotId>();
+    }
     Task<void> hand_over() override { co_return; }
     uint64_t bytes_since_snapshot() const override { return 0; }
     raft::QuorumDescription describe() const override { return {}; }
-    Task<Result<void>> close() override { return no<void>(); }
+    Task<Result<void>> close() override { return not_controller<void>(); }
   };
   NoQuorum quorum_;
   metadata::ImageRef image_ = std::make_shared<const metadata::MetadataImage>();

@@ -47,8 +47,8 @@ ErrorCode check_set(const MetadataImage& image, const Partition& partition, cons
   if (!ids.contains(partition.leader)) return ErrorCode::kInvalidRequest;
   const auto recovery = static_cast<LeaderRecoveryState>(requested.leader_recovery_state);
   if (recovery != LeaderRecoveryState::kRecovered) {
-    const bool goes_on = recovery == LeaderRecoveryState::kRecovering && partition.recovery_state == recovery;
-    if (!goes_on || members.size() > 1) return ErrorCode::kInvalidRequest;
+    const bool still_recovering = recovery == LeaderRecoveryState::kRecovering && partition.recovery_state == recovery;
+    if (!still_recovering || members.size() > 1) return ErrorCode::kInvalidRequest;
   }
   const bool all_eligible = std::ranges::all_of(members, [&](const Member& member) { return may_be_in_sync(image, member); });
   return all_eligible ? ErrorCode::kNone : ErrorCode::kIneligibleReplica;

@@ -39,7 +39,7 @@ struct LedCluster : Cluster {
 };
 
 // Property: a set that the leader may have is in the image, and the answer says the state as it is then, in both versions.
-TEST(AlterPartition, a_granted_set_is_answered_as_it_is) {
+TEST(AlterPartition, returns_the_accepted_isr) {
   LedCluster cluster;
   const auto smaller = cluster.send(cluster.request_for({1, 3}));
   EXPECT_EQ(smaller.error_code, ErrorCode::kNone);
@@ -61,7 +61,7 @@ struct Rejection {
 
 // Property: each mistake has its code, by which the leader knows whether to wait, to ask again or to give up; and changes
 // nothing.
-TEST(AlterPartition, refusals_say_what_to_do) {
+TEST(AlterPartition, each_rejection_has_its_error_code) {
   const Rejection rejections[] = {
       {"later leader epoch", [](auto&, auto& requested) { requested.leader_epoch = LeaderEpoch(2); }, ErrorCode::kNotController},
       {"later partition epoch", [](auto&, auto& requested) { requested.partition_epoch = 9; }, ErrorCode::kNotController},
@@ -112,7 +112,7 @@ TEST(AlterPartition, refusals_say_what_to_do) {
 }
 
 // Property: a leader who is not among the new replicas loses the partition with the set that ends the move, and hears it.
-TEST(AlterPartition, the_end_of_a_move_may_take_the_leader_away) {
+TEST(AlterPartition, completing_a_reassignment_can_change_the_leader) {
   LedCluster cluster;
   PartitionChangeRecord move;
   move.topic_id = cluster.image->topic("t")->id;

@@ -76,7 +76,7 @@ struct Members : Cluster {
 
 // Property: a new leader of the quorum gives every broker that is not fenced a whole session. Fails when it fences those that
 // have not found it yet, or forgets those that died with the leader before it.
-TEST(Sessions, a_leadership_begins_with_everybody_in_session) {
+TEST(Sessions, a_new_controller_starts_full_sessions) {
   Members members(3, true);
   members.apply({FenceBrokerRecord{BrokerId(3), 3}});
   members.sessions.begin(*members.image, members.now);
@@ -93,7 +93,7 @@ TEST(Sessions, a_leadership_begins_with_everybody_in_session) {
 }
 
 // Property: a quick broker is given up soon after it closes its connection or falls silent; any other after the whole timeout.
-TEST(Sessions, quick_brokers_are_given_up_early) {
+TEST(Sessions, quick_sessions_expire_early) {
   for (const bool quick : {true, false}) {
     Members members(2, quick);
     for (const int id : {1, 2}) members.heartbeat(members.of(id));
@@ -108,7 +108,7 @@ TEST(Sessions, quick_brokers_are_given_up_early) {
 }
 
 // Property: a broker that connects again in time is not given up. Fails when the closed connection is held against it for ever.
-TEST(Sessions, a_new_connection_makes_up_for_the_closed_one) {
+TEST(Sessions, reconnecting_in_time_keeps_the_session) {
   Members members(1, true);
   members.heartbeat(members.of(1));
   members.sessions.closed_connection(BrokerId(1), members.now);
@@ -119,7 +119,7 @@ TEST(Sessions, a_new_connection_makes_up_for_the_closed_one) {
 
 // Property: an old connection that ends late, long after its broker has another one, costs nothing. Fails when a half-open
 // connection that is closed after ten idle minutes takes the leaderships of a broker that lives.
-TEST(Sessions, the_end_of_an_old_connection_costs_nothing) {
+TEST(Sessions, closing_a_stale_connection_keeps_the_session) {
   Members members(1, true);
   members.heartbeat(members.of(1));
   members.sessions.closed_connection(BrokerId(1), members.now);
@@ -129,7 +129,7 @@ TEST(Sessions, the_end_of_an_old_connection_costs_nothing) {
 }
 
 // Property: within a minute of an early end the next one waits for the whole session.
-TEST(Sessions, a_flapping_broker_gets_its_whole_session) {
+TEST(Sessions, a_flapping_broker_gets_the_full_timeout) {
   Members members(1, true);
   members.heartbeat(members.of(1));
   EXPECT_EQ(members.lost_after(2s).size(), 1u);
@@ -144,7 +144,7 @@ TEST(Sessions, a_flapping_broker_gets_its_whole_session) {
 
 // Property: once most brokers have found a new leader of the quorum, one that it has not heard is given up after a second: it
 // died with the leader before. Fails when all of its partitions wait for the whole session.
-TEST(Sessions, who_died_with_the_last_leader_is_given_up_early) {
+TEST(Sessions, a_broker_that_failed_with_the_controller_expires_early) {
   Members members(3, true);
   members.sessions.begin(*members.image, members.now);
   members.heartbeat(members.of(2));
@@ -154,7 +154,7 @@ TEST(Sessions, who_died_with_the_last_leader_is_given_up_early) {
 }
 
 // Property: a controller that was away himself first reads what came in meanwhile. Fails when a pause of his fences everybody.
-TEST(Sessions, a_late_look_gives_grace_once) {
+TEST(Sessions, a_late_check_grants_one_grace_period) {
   Members members(2);
   for (const int id : {1, 2}) members.heartbeat(members.of(id));
   EXPECT_THAT(members.lost_after(30s), IsEmpty());
@@ -200,7 +200,7 @@ TEST(Heartbeats, a_broker_is_unfenced_when_it_has_applied_its_registration) {
 
 // Property: leaders move as soon as a broker wants to go, and it goes when everybody else knows. A late heartbeat does not bring
 // it back, and its next incarnation registers at once.
-TEST(Heartbeats, a_broker_leaves_when_the_others_know) {
+TEST(Heartbeats, controlled_shutdown_waits_for_the_other_brokers) {
   Members members(3);
   members.run(create_topics, CreateTopicsRequest{{assigned("t", {{0, {1, 2, 3}}}), assigned("single", {{0, {1}}})}});
   for (const int id : {1, 2, 3}) members.heartbeat(members.of(id));
@@ -228,7 +228,7 @@ TEST(Heartbeats, a_broker_leaves_when_the_others_know) {
 }
 
 // Property: a node that is alone stops and starts with a handful of records, however many partitions it has.
-TEST(Heartbeats, a_node_alone_leaves_its_partitions_as_they_are) {
+TEST(Heartbeats, a_single_node_restarts_without_partition_changes) {
   Members members(1);
   members.apply({FeatureLevelRecord{std::string(kElrFeature), 0}});
   members.run(create_topics, CreateTopicsRequest{{topic("t", 100)}});
@@ -245,7 +245,7 @@ TEST(Heartbeats, a_node_alone_leaves_its_partitions_as_they_are) {
 }
 
 // Property: who leads nothing may go at once.
-TEST(Heartbeats, a_broker_without_leaderships_goes_at_once) {
+TEST(Heartbeats, a_broker_that_leads_nothing_shuts_down_immediately) {
   Members members(2);
   members.run(create_topics, CreateTopicsRequest{{assigned("t", {{0, {1, 2}}})}});
   BrokerHeartbeatRequest leaves = members.of(2);
@@ -311,7 +311,7 @@ TEST(Registrations, a_restarted_node_registers_at_once) {
 }
 
 // Property: an id is refused to another machine, and not to its own with a new disk or a new address.
-TEST(Registrations, a_taken_id_is_refused_to_another_machine) {
+TEST(Registrations, another_machine_cannot_reuse_a_broker_id) {
   Cluster cluster(1);
   RegisterBrokerRecord record;
   record.broker_id = BrokerId(2);

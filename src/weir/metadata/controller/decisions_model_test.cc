@@ -32,10 +32,10 @@ void ModelCluster::commit(const std::vector<MetadataRecord>& records) {
   const ImageRef before = image;
   apply(records);
   log_end_ = Offset(log_end_.value() + static_cast<int64_t>(records.size()));
-  for (auto& [name, copies] : replicas_) check(name, copies, *before->topic(name)->partition(PartitionIndex(0)));
+  for (auto& [name, replicas] : replicas_) check(name, replicas, *before->topic(name)->partition(PartitionIndex(0)));
 }
 
-void ModelCluster::check(const std::string& topic, Replicas& copies, const Partition& before) {
+void ModelCluster::check(const std::string& topic, Replicas& replicas, const Partition& before) {
   const Partition& now = state(topic);
   SCOPED_TRACE(fmt::format("{}: {}\n was {}", topic, text_of(now), text_of(before)));
   const auto within = [&](const std::vector<BrokerId>& some) {
@@ -53,17 +53,17 @@ void ModelCluster::check(const std::string& topic, Replicas& copies, const Parti
   if (now.leader != kNoBroker) {
     ASSERT_NE(std::ranges::find(now.isr, now.leader), now.isr.end());
     ASSERT_TRUE(image->is_alive(now.leader));
-    const auto [known, fresh] = copies.leaders.emplace(now.leader_epoch, now.leader);
+    const auto [known, fresh] = replicas.leaders.emplace(now.leader_epoch, now.leader);
     ASSERT_EQ(known->second, now.leader) << "two leaders in one epoch";
   }
   // Who has crashed and is not given up yet serves nobody, and does not lead by this epoch when it is back.
   if (!serves(now.leader) || now.leader_epoch == before.leader_epoch) return;
-  const ModelLog& log = copies.logs[now.leader];
-  copies.epoch_start = log.size();
-  const size_t kept = common_length(log, copies.committed);
+  const ModelLog& log = replicas.logs[now.leader];
+  replicas.epoch_start = log.size();
+  const size_t kept = common_length(log, replicas.committed);
   // Who leads as "recovering" may lack records, and says so.
-  if (now.recovery_state == LeaderRecoveryState::kRecovering) copies.committed.resize(kept);
-  ASSERT_EQ(kept, copies.committed.size()) << "the new leader lacks what was committed";
+  if (now.recovery_state == LeaderRecoveryState::kRecovering) replicas.committed.resize(kept);
+  ASSERT_EQ(kept, replicas.committed.size()) << "the new leader lacks what was committed";
 }
 
 void ModelCluster::pass(Duration time) {
@@ -116,8 +116,8 @@ void ModelCluster::crash(BrokerId id) {
   Process& process = processes_[id];
   if (!process.runs) return;
   process.runs = process.leaves = false;
-  for (auto& [name, copies] : replicas_) {
-    ModelLog& log = copies.logs[id];
+  for (auto& [name, replicas] : replicas_) {
+    ModelLog& log = replicas.logs[id];
     log.resize(log.size() - static_cast<size_t>(any(static_cast<int>(log.size()) + 1)));
   }
   if (any(2) == 0) sessions_.closed_connection(id, now_);
@@ -139,19 +139,19 @@ void ModelCluster::replicate(const std::string& topic, BrokerId follower) {
 
 void ModelCluster::raise_high_watermark(const std::string& topic) {
   const Partition& now = state(topic);
-  Replicas& copies = replicas_[topic];
+  Replicas& replicas = replicas_[topic];
   const TopicConfig config = effective_topic_config(context().configs(), image->topic_config(topic));
   if (now.isr.size() < std::min(static_cast<size_t>(config.min_insync_replicas), now.replicas.size())) return;
-  const ModelLog& log = copies.logs[now.leader];
+  const ModelLog& log = replicas.logs[now.leader];
   size_t held = log.size();
-  for (const BrokerId id : now.isr) held = std::min(held, common_length(log, copies.logs[id]));
-  if (held > copies.committed.size()) copies.committed.assign(log.begin(), log.begin() + static_cast<ptrdiff_t>(held));
+  for (const BrokerId id : now.isr) held = std::min(held, common_length(log, replicas.logs[id]));
+  if (held > replicas.committed.size()) replicas.committed.assign(log.begin(), log.begin() + static_cast<ptrdiff_t>(held));
 }
 
 void ModelCluster::propose_isr(const std::string& topic, bool shrink) {
   const Partition& now = state(topic);
   if (!serves(now.leader)) return;
-  Replicas& copies = replicas_[topic];
+  Replicas& replicas = replicas_[topic];
   AlterPartitionRequest request;
   request.broker_id = now.leader;
   request.broker_epoch = image->broker(now.leader)->epoch;
@@ -161,10 +161,10 @@ void ModelCluster::propose_isr(const std::string& topic, bool shrink) {
   requested.leader_epoch = now.leader_epoch;
   requested.partition_epoch = now.partition_epoch;
   for (const BrokerId id : now.replicas) {
-    const size_t held = common_length(copies.logs[now.leader], copies.logs[id]);
+    const size_t held = common_length(replicas.logs[now.leader], replicas.logs[id]);
     const bool is_in = std::ranges::find(now.isr, id) != now.isr.end();
-    const bool caught_up = held >= std::max(copies.committed.size(), copies.epoch_start) && image->is_alive(id);
-    const bool stays = is_in && !(shrink && held < copies.logs[now.leader].size());
+    const bool caught_up = held >= std::max(replicas.committed.size(), replicas.epoch_start) && image->is_alive(id);
+    const bool stays = is_in && !(shrink && held < replicas.logs[now.leader].size());
     const bool joins = !is_in && !shrink && caught_up && !image->broker(id)->in_controlled_shutdown;
     if (id == now.leader || stays || joins) requested.new_isr_with_epochs.push_back({id, image->broker(id)->epoch});
   }
@@ -215,12 +215,12 @@ void ModelCluster::recover_all() {
   for (int round = 0; round < 20; ++round) {
     for (int id = 1; id <= kBrokers; ++id) start(BrokerId(id));
     pass(1s);
-    for (const auto& [name, copies] : replicas_) {
+    for (const auto& [name, replicas] : replicas_) {
       for (int id = 1; id <= kBrokers; ++id) replicate(name, BrokerId(id));
       propose_isr(name, false);
     }
   }
-  for (const auto& [name, copies] : replicas_) {
+  for (const auto& [name, replicas] : replicas_) {
     const Partition& now = state(name);
     SCOPED_TRACE(fmt::format("{}: {}", name, text_of(now)));
     EXPECT_NE(now.leader, kNoBroker);
@@ -236,7 +236,7 @@ namespace {
 // Property: after any history of crashes, stops, moves, elections and changes of min.insync.replicas, a leader that does not call
 // itself recovering has every committed record, no epoch has two, and when all brokers are back every partition is whole.
 // Fails when somebody counts as complete who is not, or a partition waits for nobody.
-TEST(Decisions, keep_what_was_committed) {
+TEST(Decisions, preserve_committed_records) {
   constexpr uint64_t kSeeds = 200;
   constexpr int kSteps = 400;
   for (uint64_t seed = 1; seed <= kSeeds && !testing::Test::HasFailure(); ++seed) {

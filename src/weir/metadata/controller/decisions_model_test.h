@@ -60,7 +60,7 @@ class ModelCluster : Cluster {
     return decision->response;
   }
   void commit(const std::vector<MetadataRecord>& records);
-  void check(const std::string& topic, Replicas& copies, const Partition& before);
+  void check(const std::string& topic, Replicas& replicas, const Partition& before);
 
   void pass(Duration time);
   void heartbeat(BrokerId id);

@@ -37,8 +37,8 @@ void elect_everywhere(Draft& draft, Election election, protocol::ElectLeadersRes
     out.topic = name;
     for (const auto& entry : topic->partitions) {
       const Result<void> elected = elect_one(draft, topic.get(), entry.key, election);
-      const bool is_news = elected || elected.error().code() != ErrorCode::kElectionNotNeeded;
-      if (is_news) add_result(out, entry.key, elected);
+      const bool is_reported = elected || elected.error().code() != ErrorCode::kElectionNotNeeded;
+      if (is_reported) add_result(out, entry.key, elected);
     }
   }
 }

@@ -51,7 +51,7 @@ std::vector<ErrorCode> codes_of(const ElectLeadersResponse& response) {
 }
 
 // Property: an election gives the partition to whom it was asked for, or says why not.
-TEST(ElectLeaders, answers_for_each_partition) {
+TEST(ElectLeaders, returns_a_result_for_each_partition) {
   ElectionCluster cluster;
   EXPECT_THAT(codes_of(cluster.send(0, {{"moved", "moved", "fine", "dark", "nosuch"}})),
               ElementsAre(ErrorCode::kNone, ErrorCode::kElectionNotNeeded, ErrorCode::kElectionNotNeeded,
@@ -62,7 +62,7 @@ TEST(ElectLeaders, answers_for_each_partition) {
 }
 
 // Property: without a list everything is meant, and only what was done or failed is told.
-TEST(ElectLeaders, everywhere) {
+TEST(ElectLeaders, a_null_list_means_all_partitions) {
   ElectionCluster cluster;
   EXPECT_THAT(codes_of(cluster.send(0, std::nullopt)), ElementsAre(ErrorCode::kPreferredLeaderNotAvailable, ErrorCode::kNone));
   ElectLeadersRequest odd;
@@ -71,7 +71,7 @@ TEST(ElectLeaders, everywhere) {
 }
 
 // Property: rebalancing moves what can be moved, and then rests. Leaderless partitions wait for somebody who is allowed to lead.
-TEST(Elections, by_the_clock) {
+TEST(Elections, periodic_rebalance_and_unclean_election) {
   ElectionCluster cluster;
   const auto moves = rebalance_leaders(cluster.context());
   EXPECT_EQ(moves.size(), 1u);

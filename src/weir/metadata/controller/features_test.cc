@@ -15,7 +15,7 @@ MetadataImage led_by(const ControllerRegistration& leader) {
 // Property: a cluster counts as Apache Kafka's only when its leading controller has said who it is.
 // Fails when a broker of a cluster that has just begun, whose controller has not registered yet, takes it for Kafka's and is
 // cordoned.
-TEST(Features, say_whose_controller_leads) {
+TEST(Features, identify_a_weir_controller) {
   EXPECT_EQ(is_led_by_weir(led_by({.id = BrokerId(2)})), std::nullopt);
   EXPECT_EQ(is_led_by_weir(led_by({.id = BrokerId(1)})), false);
   ControllerRegistration ours{.id = BrokerId(1)};

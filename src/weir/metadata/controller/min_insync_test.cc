@@ -43,7 +43,7 @@ struct GrowingCluster : Cluster {
 
 // Property: from the third broker on a record is acknowledged when two have it, and topics of two copies go on without one of
 // them.
-TEST(ThirdBroker, two_must_have_a_record) {
+TEST(ThirdBroker, raises_min_insync_replicas_to_two) {
   GrowingCluster cluster;
   EXPECT_EQ(cluster.everywhere(), "unset");
   CreateTopicsRequest topics{{assigned("one", {{0, {1}}}), assigned("two", {{0, {1, 2}}}), assigned("own", {{0, {1, 2}}})}};
@@ -60,7 +60,7 @@ TEST(ThirdBroker, two_must_have_a_record) {
 }
 
 // Property: what somebody has set stays, and fewer brokers do not lower it.
-TEST(ThirdBroker, what_is_set_stays) {
+TEST(ThirdBroker, keeps_an_explicit_setting) {
   GrowingCluster cluster;
   cluster.apply({ConfigRecord{4, "", kNumber, "1"}});
   cluster.join(3);
@@ -78,7 +78,7 @@ TEST(ThirdBroker, what_is_set_stays) {
 }
 
 // Property: eligible leaders wait until every node knows them. The number does not.
-TEST(ThirdBroker, an_old_broker_leaves_eligible_leaders_off) {
+TEST(ThirdBroker, an_old_broker_keeps_elr_disabled) {
   GrowingCluster cluster;
   cluster.join(3, false);
   EXPECT_EQ(cluster.everywhere(), "2");
@@ -87,7 +87,7 @@ TEST(ThirdBroker, an_old_broker_leaves_eligible_leaders_off) {
 
 // Property: who is eligible by the old number, and not by the new one, is struck with the change. Fails when a later election
 // gives the partition to a replica that lacks what was committed without it.
-TEST(MinInsync, a_lower_number_ends_eligibility) {
+TEST(MinInsync, lowering_it_clears_the_elr) {
   GrowingCluster cluster;
   cluster.join(3);
   cluster.run(create_topics, CreateTopicsRequest{{assigned("led", {{0, {1, 2, 3}}}), assigned("dark", {{0, {2, 3}}})}});
@@ -109,7 +109,7 @@ TEST(MinInsync, a_lower_number_ends_eligibility) {
 }
 
 // Property: while there are eligible leaders the number is one for all brokers, and there is one.
-TEST(MinInsync, is_one_for_all_brokers) {
+TEST(MinInsync, is_cluster_wide_with_elr) {
   GrowingCluster cluster;
   cluster.join(3);
   const auto code = [&](std::string broker, int8_t operation) {
@@ -130,7 +130,7 @@ struct FeatureCase {
 };
 
 // Property: a feature gets a level that everybody supports, and falls only when asked to and when nothing is lost.
-TEST(UpdateFeatures, judges_each_level) {
+TEST(UpdateFeatures, validates_each_level) {
   GrowingCluster cluster;
   const FeatureCase cases[] = {
       {"metadata.version", 30, 1, ErrorCode::kNone},
@@ -160,7 +160,7 @@ TEST(UpdateFeatures, judges_each_level) {
 }
 
 // Property: metadata.version falls where no record would be lost, and what rises in the same request may rest on it.
-TEST(UpdateFeatures, a_version_without_news_can_be_left) {
+TEST(UpdateFeatures, allows_a_lossless_metadata_downgrade) {
   GrowingCluster cluster;
   cluster.apply({FeatureLevelRecord{"metadata.version", 22}});
   UpdateFeaturesRequest request;

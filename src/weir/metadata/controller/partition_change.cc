@@ -65,8 +65,8 @@ class NextState {
   }
 
   bool enough_in_sync() const {
-    const auto copies = static_cast<int64_t>(next_.replicas.size());
-    return static_cast<int64_t>(next_.isr.size()) >= std::min(rules_.min_insync_replicas, copies);
+    const auto replica_count = static_cast<int64_t>(next_.replicas.size());
+    return static_cast<int64_t>(next_.isr.size()) >= std::min(rules_.min_insync_replicas, replica_count);
   }
 
   void update_elr() {

@@ -309,7 +309,7 @@ TEST(PartitionChange, the_last_leader_is_a_replica) {
 }
 
 // Property: brokers older than 3.6 hear of a smaller in-sync set by a new leader epoch, newer ones keep theirs.
-TEST(PartitionChange, a_smaller_isr_is_a_new_epoch_for_old_clusters_only) {
+TEST(PartitionChange, isr_shrink_bumps_the_epoch_only_in_old_clusters) {
   for (const int16_t version : {11, 12}) {
     Cluster cluster(2);
     cluster.apply({FeatureLevelRecord{"metadata.version", version}});

@@ -21,7 +21,7 @@ AlterClientQuotasRequest one_quota(const Entity& entity, const char* key, double
 }
 
 // Property: each quota of each kind of entity is taken or refused with Kafka's code, and what is refused changes nothing.
-TEST(AlterClientQuotas, judges_each_as_kafka_does) {
+TEST(AlterClientQuotas, validates_as_kafka_does) {
   struct Case {
     Entity entity;
     const char* key;
@@ -58,7 +58,7 @@ TEST(AlterClientQuotas, judges_each_as_kafka_does) {
 
 // Property: what is set again or removed when absent writes nothing, the last quota takes its entity along, validate_only changes
 // nothing, and an entity named twice is refused once. Fails when the metadata log grows with each repeated request.
-TEST(AlterClientQuotas, writes_only_what_changes) {
+TEST(AlterClientQuotas, writes_records_only_for_changes) {
   Cluster cluster(1);
   const Entity client = {{"client-id", "c"}};
   AlterClientQuotasRequest only_checked = one_quota(client, "producer_byte_rate", 5);

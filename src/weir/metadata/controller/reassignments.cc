@@ -60,11 +60,11 @@ Result<PartitionUpdate> cancelled_move(const PartitionRules& rules, const Partit
   update.isr = select(partition.isr, partition.adding_replicas, false);
   update.adding.emplace();
   update.removing.emplace();
-  const auto lives = [&](BrokerId id) { return rules.may_lead(partition, id); };
-  const bool goes_on = !select(*update.replicas, complete_replicas(partition), true).empty() ||
-                       std::ranges::any_of(select(*update.replicas, partition.elr, true), lives);
-  if (goes_on) return update;
-  if (!rules.unclean_election || std::ranges::none_of(*update.replicas, lives)) {
+  const auto is_available = [&](BrokerId id) { return rules.may_lead(partition, id); };
+  const bool is_safe = !select(*update.replicas, complete_replicas(partition), true).empty() ||
+                       std::ranges::any_of(select(*update.replicas, partition.elr, true), is_available);
+  if (is_safe) return update;
+  if (!rules.unclean_election || std::ranges::none_of(*update.replicas, is_available)) {
     return fail(ErrorCode::kInvalidReplicaAssignment,
                 "cannot cancel the reassignment without losing records: none of the original replicas is in sync");
   }

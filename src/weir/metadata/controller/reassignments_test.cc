@@ -45,7 +45,7 @@ struct MoveCluster : Cluster {
 
 // Property: a partition has its old and its new replicas while it moves; a second request replaces the first, and taking it back
 // restores what was. Fails when a replica that was being added counts as settled.
-TEST(Reassignments, begin_change_and_go_back) {
+TEST(Reassignments, start_replace_and_cancel) {
   MoveCluster cluster;
   EXPECT_EQ(cluster.move(std::nullopt), ErrorCode::kNoReassignmentInProgress);
   EXPECT_EQ(cluster.move(Ids{4, 2, 3}), ErrorCode::kNone);
@@ -64,7 +64,7 @@ TEST(Reassignments, begin_change_and_go_back) {
 }
 
 // Property: going back by a request of one's own ends too. Fails when the replica that was being added is waited for.
-TEST(Reassignments, the_former_replicas_as_a_new_target) {
+TEST(Reassignments, reassigning_to_the_original_replicas_completes) {
   MoveCluster cluster;
   cluster.move(Ids{4, 2, 3});
   EXPECT_EQ(cluster.move(Ids{1, 2, 3}), ErrorCode::kNone);
@@ -72,7 +72,7 @@ TEST(Reassignments, the_former_replicas_as_a_new_target) {
 }
 
 // Property: requests that would lose records or mean nothing are refused.
-TEST(Reassignments, refusals) {
+TEST(Reassignments, invalid_requests_are_rejected) {
   MoveCluster cluster;
   EXPECT_EQ(cluster.move(Ids{1}, true, "nosuch"), ErrorCode::kUnknownTopicOrPartition);
   EXPECT_EQ(cluster.move(Ids{}), ErrorCode::kInvalidReplicaAssignment);
@@ -99,7 +99,7 @@ AssignReplicasToDirsRequest assignment_to(Uuid directory, Uuid topic, int32_t pa
 }
 
 // Property: the image says where a replica lies; one on a disk that is gone is not in sync.
-TEST(Directories, replicas_are_where_their_broker_says) {
+TEST(Directories, assignments_are_recorded) {
   MoveCluster cluster;
   const Uuid topic = cluster.image->topic("t")->id;
   const auto code = [&](const AssignReplicasToDirsRequest& request) {
@@ -124,7 +124,7 @@ TEST(Directories, replicas_are_where_their_broker_says) {
 }
 
 // Property: a replica made anew on a new disk is not taken for the one that was lost, not even as the last leader.
-TEST(Directories, a_new_disk_does_not_lead_by_its_former_merits) {
+TEST(Directories, a_replica_on_a_new_disk_is_not_elected) {
   MoveCluster cluster;
   cluster.apply({FeatureLevelRecord{std::string(kElrFeature), 1}});
   cluster.run(create_topics, CreateTopicsRequest{{assigned("single", {{0, {1}}})}});
@@ -145,7 +145,7 @@ TEST(Directories, a_new_disk_does_not_lead_by_its_former_merits) {
 }
 
 // Property: a broker that is struck leads nothing, and is not in sync where others are.
-TEST(Brokers, unregistering_takes_leadership) {
+TEST(Brokers, unregistering_moves_leadership) {
   MoveCluster cluster;
   cluster.apply(unregister_broker(cluster.context(), {BrokerId(1)})->records);
   EXPECT_EQ(cluster.now().leader, BrokerId(2));

@@ -44,7 +44,7 @@ struct TokenCluster : Cluster {
 
 // Property: a token lasts a day, or as long as it is renewed, and never longer than its largest life; owner and renewers may do
 // that, nobody else. Fails when a renewal outlives the maximum, or a stranger moves the end.
-TEST(Tokens, are_renewed_by_whom_they_name) {
+TEST(Tokens, are_renewed_by_owner_and_renewers) {
   TokenCluster cluster;
   const auto token = cluster.create("alice", {"bob"}, 3 * kDay);
   ASSERT_EQ(token.error_code, ErrorCode::kNone);
@@ -67,7 +67,7 @@ TEST(Tokens, are_renewed_by_whom_they_name) {
 
 // Property: what has ended goes, at once when somebody ends it, else with the next sweep, and with its owner. Fails when tokens
 // pile up, or one of another user goes too.
-TEST(Tokens, leave_the_log) {
+TEST(Tokens, are_removed_on_expiry_and_with_their_owner) {
   TokenCluster cluster;
   const auto ended = cluster.create("alice");
   const auto shorter = cluster.create("alice", {}, 1'000);
@@ -103,7 +103,7 @@ AlterUserScramCredentialsRequest password_of(const std::string& user, int8_t mec
 
 // Property: a new password leaves a user's tokens alone, says how many there are, and ends them when it is told to; another
 // user's stay. Fails when programs lose their logins without being asked for, or a thief keeps his.
-TEST(Tokens, outlive_a_password_unless_told_otherwise) {
+TEST(Tokens, survive_a_password_change_by_default) {
   TokenCluster cluster;
   cluster.create("alice");
   cluster.create("alice");
@@ -124,7 +124,7 @@ TEST(Tokens, outlive_a_password_unless_told_otherwise) {
 
 // Property: a user is the same one with each new password, also in a snapshot, and another one once he was removed. Fails when a
 // new password takes away what somebody made, or a name alone gives it to the next one who has it.
-TEST(Users, are_others_after_a_removal) {
+TEST(Users, get_a_new_id_after_deletion) {
   TokenCluster cluster;
   const auto set = [&](int8_t mechanism) {
     cluster.apply(alter_user_scram_credentials(cluster.context(), password_of("alice", mechanism)).records);

@@ -74,15 +74,15 @@ template <typename Resources, typename Results>
 void remove_denied_configs(const HandlerContext& context, Operation operation, Resources& resources, Results& results) {
   remove_denied(
       resources,
-      [&](const auto& wanted) {
-        return !is_config_type(wanted.resource_type) ||
-               context.may(operation, owner_of(wanted.resource_type, wanted.resource_name).resource);
+      [&](const auto& requested) {
+        return !is_config_type(requested.resource_type) ||
+               context.may(operation, owner_of(requested.resource_type, requested.resource_name).resource);
       },
-      [&](const auto& wanted) {
+      [&](const auto& requested) {
         auto& result = results.emplace_back();
-        result.resource_type = wanted.resource_type;
-        result.resource_name = wanted.resource_name;
-        deny(result, owner_of(wanted.resource_type, wanted.resource_name).missing);
+        result.resource_type = requested.resource_type;
+        result.resource_name = requested.resource_name;
+        deny(result, owner_of(requested.resource_type, requested.resource_name).missing);
       });
 }
 

@@ -50,11 +50,11 @@ TYPED_TEST_SUITE(RejectAll, Changes);
 
 // Property: whatever a request for a change names, its refusal can be sent in the version that was asked in, and says why. Fails
 // when a client hears nothing, or takes a change for done that was not made.
-TYPED_TEST(RejectAll, says_why_in_each_version) {
+TYPED_TEST(RejectAll, reports_the_error_in_every_version) {
   const protocol::ApiInfo& api = protocol::api_info(TypeParam::kApiKey);
   Prng prng(1);
   for (int16_t version = api.served.first; version <= api.served.last; ++version) {
-    int told = 0;
+    int reported = 0;
     for (int i = 0; i < 100; ++i) {
       const auto request = protocol::random<TypeParam>(prng, version);
       typename TypeParam::Response rejected;
@@ -62,9 +62,9 @@ TYPED_TEST(RejectAll, says_why_in_each_version) {
       const bool is_old_election = TypeParam::kApiKey == protocol::ApiKey::kElectLeaders && version == 0;  // of every partition
       const auto sent = protocol::write_response(TypeParam::Response::kMessage, &rejected, version, 1);
       EXPECT_TRUE(sent || is_old_election) << api.name << " " << version << ": " << sent.error().describe();
-      told += protocol::describe(rejected).contains("POLICY_VIOLATION") ? 1 : 0;
+      reported += protocol::describe(rejected).contains("POLICY_VIOLATION") ? 1 : 0;
     }
-    EXPECT_GT(told, 10) << api.name << " " << version;
+    EXPECT_GT(reported, 10) << api.name << " " << version;
   }
 }
 

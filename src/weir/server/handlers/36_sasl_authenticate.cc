@@ -10,13 +10,13 @@ namespace weir::server {
 namespace {
 
 // Names that do not exist are not kept: people type passwords there.
-void record_login(const HandlerContext& context, bool is_in) {
+void record_login(const HandlerContext& context, bool succeeded) {
   const Session& session = *context.request().session;
   context.services().audit.count({.at = context.wall_ms(),
-                                  .who = is_in ? session.principal : "",
+                                  .who = succeeded ? session.principal : "",
                                   .from = session.peer->host,
                                   .did = "login",
-                                  .outcome = is_in ? "" : "refused"});
+                                  .outcome = succeeded ? "" : "refused"});
 }
 
 }  // namespace

@@ -12,7 +12,7 @@
 namespace weir::server {
 namespace {
 
-bool is_asked_for(const protocol::DescribeDelegationTokenRequest& request, const std::string& owner) {
+bool is_requested(const protocol::DescribeDelegationTokenRequest& request, const std::string& owner) {
   if (!request.owners) return true;
   return std::ranges::any_of(*request.owners, [&](const auto& one) {
     return auth::Principal{.type = one.principal_type, .name = one.principal_name}.text() == owner;
@@ -41,7 +41,7 @@ Task<protocol::DescribeDelegationTokenResponse> describe_delegation_token(
     response.error_code = ErrorCode::kDelegationTokenAuthDisabled;
   if (response.error_code != ErrorCode::kNone) co_return response;
   for (const auto& [id, token] : context.image().delegation_tokens) {
-    if (!is_asked_for(request, token.owner) || !may_see(context, caller.text(), id, token)) continue;
+    if (!is_requested(request, token.owner) || !may_see(context, caller.text(), id, token)) continue;
     const auth::Principal owner = auth::Principal::parse(token.owner);
     const auth::Principal requester = auth::Principal::parse(token.requester);
     auto& shown = response.tokens.emplace_back();

@@ -12,7 +12,7 @@ constexpr MonoTime kQuotaStart = MonoTime{} + 60min;
 
 // Property: the rate is taken over a whole window even at the start, the rest brings it back to the limit, and what is older than
 // the window counts no more. Fails when a first burst counts as a storm, or a debt is never forgiven.
-TEST(SampleWindow, rests_as_kafka_does) {
+TEST(SampleWindow, throttles_as_kafka_does) {
   const WindowShape shape;
   SampleWindow window;
   window.record(10'000, kQuotaStart, shape);
@@ -28,7 +28,7 @@ TEST(SampleWindow, rests_as_kafka_does) {
 
 // Property: a bucket begins full, lets through what overdraws it once, and is open again when the debt is paid. Fails when a
 // burst is refused that the rate has saved up for.
-TEST(TokenBucket, overdrawn_until_paid) {
+TEST(TokenBucket, throttles_until_the_debt_is_repaid) {
   const WindowShape shape;
   TokenBucket bucket;
   EXPECT_EQ(bucket.throttle_time(5, kQuotaStart, shape), 0ms);
@@ -100,7 +100,7 @@ TEST_F(ClientQuotasTest, limits_hold_for_a_thousand_clients) {
 
 // Property: two connections of one client share its quota, and a quota that was taken away limits no more. Fails when each
 // connection may use all of it.
-TEST_F(ClientQuotasTest, connections_share) {
+TEST_F(ClientQuotasTest, connections_of_a_client_share_its_quota) {
   limit("client-id", "c", "consumer_byte_rate", 1000);
   Session one, other;
   EXPECT_EQ(quotas.charge(table, request(one, "c"), {.fetched_bytes = 10'000}, kQuotaStart), 0ms);
@@ -113,7 +113,7 @@ TEST_F(ClientQuotasTest, connections_share) {
 
 // Property: the work of a client counts in percent of one thread, and nobody rests longer for it than a sample. Fails when a slow
 // request locks a client out.
-TEST_F(ClientQuotasTest, percent_of_a_thread) {
+TEST_F(ClientQuotasTest, request_quota_is_a_percentage_of_one_thread) {
   limit("user", std::nullopt, "request_percentage", 10);
   Session session;
   EXPECT_EQ(quotas.charge(table, request(session, "c"), {.busy = 1s}, kQuotaStart), 0ms);  // a tenth of the window
@@ -123,7 +123,7 @@ TEST_F(ClientQuotasTest, percent_of_a_thread) {
 
 // Property: an address gets its connections at the rate, those refused do not count, and others have their own. Fails when
 // somebody who tries too often is never let in again.
-TEST_F(ClientQuotasTest, connections_of_an_address) {
+TEST_F(ClientQuotasTest, connection_rate_is_limited_per_address) {
   limit("ip", std::nullopt, "connection_creation_rate", 2);
   int served = 0;
   for (int i = 0; i < 1000; ++i) served += quotas.admit_connection(table, "10.0.0.1", kQuotaStart + i * 100ms) == 0ms ? 1 : 0;

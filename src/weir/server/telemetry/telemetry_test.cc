@@ -41,7 +41,7 @@ std::string push_of(const std::string& metrics) { return message(1, message(1, "
 
 // Property: names, attributes and numbers of gauges and sums are read, other kinds passed over. Fails when one metric's points
 // get the name of another.
-TEST(OtlpMetrics, read) {
+TEST(OtlpMetrics, reads_gauges_and_sums) {
   const std::string data = push_of(gauge("a.b", point(1.5, "7") + point(2)) +
                                    message(2, message(1, "h") + message(9, std::string("\x0a\x00", 2))) + sum("c", point(3), 1));
   const auto points = read_metrics(as_bytes(data));
@@ -56,7 +56,7 @@ TEST(OtlpMetrics, read) {
 
 // Property: whatever bytes come, reading ends, within its bounds, with an answer. Fails with a read beyond the end, or memory
 // that a length in the input promises.
-TEST(OtlpMetrics, any_bytes) {
+TEST(OtlpMetrics, handles_arbitrary_input) {
   const std::string good = push_of(gauge("a.b", point(1.5, "7") + point(2)) + sum("c", point(3), 2));
   Prng prng(7);
   for (int i = 0; i < 100'000; ++i) {
@@ -101,7 +101,7 @@ class ClientTelemetryTest : public ::testing::Test {
 
 // Property: a client is asked for what all subscriptions that match it want, at the shortest interval, and for nothing when none
 // does. Fails when an expression that matches a part of a name is enough.
-TEST_F(ClientTelemetryTest, subscriptions_add_up) {
+TEST_F(ClientTelemetryTest, matching_subscriptions_are_merged) {
   subscribe("a", {{"metrics", "org.apache.kafka.producer., org.apache.kafka.consumer."},
                   {"interval.ms", "5000"},
                   {"match", "client_id=we.*"}});
@@ -116,7 +116,7 @@ TEST_F(ClientTelemetryTest, subscriptions_add_up) {
 
 // Property: pushes come in their time, with the subscription of now, and none after the last. Fails when a client that must ask
 // anew is told to wait.
-TEST_F(ClientTelemetryTest, when_a_client_may_push) {
+TEST_F(ClientTelemetryTest, pushes_follow_the_interval_and_subscription) {
   subscribe("all", {{"metrics", "*"}, {"interval.ms", "1000"}});
   const Uuid me{5, 5};
   const std::string data = push_of(gauge("a", point(1)));
@@ -142,7 +142,7 @@ TEST_F(ClientTelemetryTest, when_a_client_may_push) {
 
 // Property: /metrics shows what each client said last, sums of differences as totals, in words that Prometheus reads, and forgets
 // who is silent. Fails when a client can break the page by its names, or fill it for ever.
-TEST_F(ClientTelemetryTest, shown) {
+TEST_F(ClientTelemetryTest, exports_the_latest_values) {
   subscribe("all", {{"metrics", "*"}, {"interval.ms", "1000"}});
   const Uuid me{5, 5};
   const std::string data = push_of(gauge("org.apache.kafka.producer.x-y", point(1.5, "7\"\n\xff")) + sum("records", point(3), 1));
@@ -160,7 +160,7 @@ TEST_F(ClientTelemetryTest, shown) {
 
 // Property: however many clients come, a bounded number is kept, and the newest are. Fails when names that come once fill the
 // memory.
-TEST_F(ClientTelemetryTest, bounded) {
+TEST_F(ClientTelemetryTest, clients_and_series_are_bounded) {
   subscribe("all", {{"metrics", "*"}});
   std::string points;
   for (int i = 0; i < 9'000; ++i) points += point(1, std::to_string(i));
