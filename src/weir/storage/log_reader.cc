@@ -102,7 +102,7 @@ Task<Result<ReadResult>> LogReader::read(Offset from, Offset below, size_t bytes
     const std::shared_ptr<Segment> segment = segments_[index];
     const std::optional<Offset> next =
         index + 1 < segments_.size() ? std::optional(segments_[index + 1]->base_offset()) : std::nullopt;
-    Result<SegmentRead> found = co_await segment->read(cursor, below, bytes_max, at_least_one_batch);
+    Result<SegmentRead> found = co_await segment->reader().read(cursor, below, bytes_max, at_least_one_batch);
     repair_index_if_corrupt(segment);
     if (const std::optional<Error>& failure = context_.status.failure()) co_return fail(*failure);
     if (from < context_.offsets.start || from > context_.offsets.end)
@@ -140,7 +140,7 @@ Task<std::optional<LogRange>> LogReader::find_range(Offset from, Offset below, s
   const Offset segment_end = is_finished ? segments_[index + 1]->base_offset() : context_.offsets.written;
   below = std::min(below, segment_end);
   Result<std::optional<LogRange>> range =
-      co_await segment->find_range(from, below, segment_end, bytes_max, context_.services.range_bytes_min);
+      co_await segment->reader().find_range(from, below, segment_end, bytes_max, context_.services.range_bytes_min);
   repair_index_if_corrupt(segment);
   // Removed or cut while we looked, damaged, no descriptor: read() meets it too and tells them apart.
   if (!range || context_.status.has_failed() || segment->is_removed() || generation != segments_.generation() ||
@@ -192,8 +192,8 @@ Task<Result<std::optional<TimestampOffset>>> LogReader::find_timestamp(Timestamp
     WEIR_CO_TRY(const TimestampOffset largest, co_await segment->load_largest_timestamp());
     repair_index_if_corrupt(segment);
     if (largest.timestamp < target) continue;
-    WEIR_CO_TRY(const Offset begin, co_await segment->offset_before(target));
-    WEIR_CO_TRY(SegmentScan scan, co_await segment->scan_from(std::max(context_.offsets.start, begin)));
+    WEIR_CO_TRY(const Offset begin, co_await segment->reader().offset_before(target));
+    WEIR_CO_TRY(SegmentScan scan, co_await segment->reader().scan_from(std::max(context_.offsets.start, begin)));
     for (;;) {
       WEIR_CO_TRY(const std::optional<record::AnyBatch> batch, co_await scan.next());
       if (!batch || batch->first_offset() >= below) break;
@@ -224,7 +224,7 @@ Task<Result<std::optional<TimestampOffset>>> LogReader::find_max_timestamp(codec
   if (holder == nullptr) co_return std::nullopt;
   WEIR_CO_CHECK(co_await writer_.wait_written(std::min(context_.offsets.end, largest.offset.next()), deadline));
   // Its batch is known by its last offset; the record is the first in it with that timestamp.
-  WEIR_CO_TRY(SegmentScan scan, co_await holder->scan_from(largest.offset));
+  WEIR_CO_TRY(SegmentScan scan, co_await holder->reader().scan_from(largest.offset));
   for (;;) {
     WEIR_CO_TRY(const std::optional<record::AnyBatch> batch, co_await scan.next());
     if (!batch || batch->first_offset() > largest.offset) co_return std::nullopt;  // compacted or cut meanwhile

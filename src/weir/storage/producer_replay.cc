@@ -34,7 +34,7 @@ Task<Result<void>> replay_producers(ProducerState& producers, const SegmentList&
     Segment& segment = *segments[i];
     if (segment.written_bytes() == 0) continue;
     const Offset begin = segment.base_offset() < from ? from : kNoOffset;
-    WEIR_CO_TRY(SegmentScan scan, co_await segment.scan_from(begin, kReplayChunkBytes));
+    WEIR_CO_TRY(SegmentScan scan, co_await segment.reader().scan_from(begin, kReplayChunkBytes));
     for (;;) {
       WEIR_CO_TRY(const std::optional<record::AnyBatch> batch, co_await scan.next());
       if (!batch || batch->first_offset() >= up_to) break;

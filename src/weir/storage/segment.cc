@@ -3,43 +3,44 @@
 #include <algorithm>
 #include <utility>
 
-#include <fmt/format.h>
-
 #include "weir/base/assert.h"
 
 namespace weir::storage {
 namespace {
 
-constexpr size_t kIndexSpillEntries = 256;   // in memory of one index before the writer moves them to the file
-constexpr size_t kCopyBytes = 1 << 20;         // at once
+constexpr size_t kIndexSpillEntries = 256;  // in memory of one index before the writer moves them to the file
+constexpr size_t kCopyBytes = 1 << 20;      // at once
 constexpr std::string_view kAllSuffixes[] = {kLogSuffix, kOffsetIndexSuffix, kTimeIndexSuffix, kTxnIndexSuffix};
 
 }  // namespace
 
-std::string Segment::path(std::string_view suffix) const {
-  return fmt::format("{}/{:020}{}{}", dir_, base_offset_.value(), suffix, mark_);
-}
-
-bool Segment::must_roll(const LogOptions& options, size_t bytes, TimestampMs max_timestamp, Offset last_offset, TimestampMs now) const {
-  if (size_bytes_ == 0) return last_offset - base_offset_ > INT32_MAX;   // a leader's log may begin with a large gap
+bool Segment::must_roll(const LogOptions& options, size_t bytes, TimestampMs max_timestamp, Offset last_offset,
+                        TimestampMs now) const {
+  if (size_bytes_ == 0) return last_offset - data_.base_offset > INT32_MAX;  // a leader's log may begin with a large gap
   if (size_bytes_ > options.segment_bytes - static_cast<int64_t>(bytes)) return true;
-  if (last_offset - base_offset_ > INT32_MAX) return true;
-  if (static_cast<int64_t>(offset_index_.entries()) >= options.segment_index_bytes / static_cast<int64_t>(OffsetEntry::kBytes)) return true;
-  if (static_cast<int64_t>(time_index_.entries()) >= options.segment_index_bytes / static_cast<int64_t>(TimeEntry::kBytes) - 1) return true;
+  if (last_offset - data_.base_offset > INT32_MAX) return true;
+  if (static_cast<int64_t>(data_.offset_index.entries()) >=
+      options.segment_index_bytes / static_cast<int64_t>(OffsetEntry::kBytes))
+    return true;
+  if (static_cast<int64_t>(data_.time_index.entries()) >=
+      options.segment_index_bytes / static_cast<int64_t>(TimeEntry::kBytes) - 1)
+    return true;
   // Age by the records' own clock where they have one, so that a replica rolls where its leader did.
   const bool has_time = first_timestamp_.value_or(kNoTimestamp) >= 0;
   // In 128 bits: a producer's timestamp may be anything.
-  const __int128 age = has_time ? static_cast<__int128>(max_timestamp) - *first_timestamp_ : static_cast<__int128>(now) - created_ms_;
+  const __int128 age =
+      has_time ? static_cast<__int128>(max_timestamp) - *first_timestamp_ : static_cast<__int128>(now) - created_ms_;
   return age > options.segment_ms - roll_jitter_ms_;
 }
 
 void Segment::account(Offset last_offset, TimestampMs max_timestamp, size_t bytes, int64_t index_interval_bytes) {
-  WEIR_ASSERT(!sealed_ && last_offset >= base_offset_, last_offset, base_offset_);
-  WEIR_ASSERT(last_offset - base_offset_ <= INT32_MAX && size_bytes_ <= INT32_MAX, last_offset, base_offset_, size_bytes_);
+  WEIR_ASSERT(!sealed_ && last_offset >= data_.base_offset, last_offset, data_.base_offset);
+  WEIR_ASSERT(last_offset - data_.base_offset <= INT32_MAX && size_bytes_ <= INT32_MAX, last_offset, data_.base_offset,
+              size_bytes_);
   if (size_bytes_ == 0) first_timestamp_ = max_timestamp;
   if (max_timestamp > largest_.timestamp) largest_ = {max_timestamp, last_offset, kNoLeaderEpoch};
   if (bytes_since_entry_ > index_interval_bytes) {
-    offset_index_.append({static_cast<int32_t>(last_offset - base_offset_), static_cast<int32_t>(size_bytes_)});
+    data_.offset_index.append({static_cast<int32_t>(last_offset - data_.base_offset), static_cast<int32_t>(size_bytes_)});
     append_time_entry();
     bytes_since_entry_ = 0;
   }
@@ -49,26 +50,26 @@ void Segment::account(Offset last_offset, TimestampMs max_timestamp, size_t byte
 }
 
 void Segment::append_time_entry() {
-  if (largest_.timestamp < 0 || (time_index_.newest() && time_index_.newest()->timestamp >= largest_.timestamp)) return;
-  time_index_.append({largest_.timestamp, static_cast<int32_t>(largest_.offset - base_offset_)});
+  if (largest_.timestamp < 0 || (data_.time_index.newest() && data_.time_index.newest()->timestamp >= largest_.timestamp)) return;
+  data_.time_index.append({largest_.timestamp, static_cast<int32_t>(largest_.offset - data_.base_offset)});
 }
 
 void Segment::note_written(size_t bytes) {
-  written_bytes_ += static_cast<int64_t>(bytes);
-  WEIR_ASSERT(written_bytes_ <= size_bytes_, written_bytes_, size_bytes_);
+  data_.written_bytes += static_cast<int64_t>(bytes);
+  WEIR_ASSERT(data_.written_bytes <= size_bytes_, data_.written_bytes, size_bytes_);
 }
 
 void Segment::note_synced(int64_t bytes) {
-  WEIR_ASSERT(bytes >= 0 && bytes <= written_bytes_, bytes, written_bytes_);
+  WEIR_ASSERT(bytes >= 0 && bytes <= data_.written_bytes, bytes, data_.written_bytes);
   synced_bytes_ = std::max(synced_bytes_, bytes);
 }
 
 bool Segment::becomes_nearly_full(int64_t segment_bytes) {
-  return written_bytes_ >= segment_bytes - segment_bytes / 16 && !std::exchange(was_nearly_full_, true);
+  return data_.written_bytes >= segment_bytes - segment_bytes / 16 && !std::exchange(was_nearly_full_, true);
 }
 
 void Segment::seal() {
-  WEIR_ASSERT(!sealed_ && largest_known_, base_offset_);
+  WEIR_ASSERT(!sealed_ && largest_known_, data_.base_offset);
   sealed_ = true;
   append_time_entry();
 }
@@ -76,8 +77,8 @@ void Segment::seal() {
 runtime::Task<Result<SegmentCut>> Segment::find_cut(Offset offset) {
   SegmentCut at{.end = offset};
   WEIR_CO_TRY(at.file, co_await log_file());
-  at.position = written_bytes_;
-  SegmentScan scan(at.file, 0, written_bytes_);
+  at.position = data_.written_bytes;
+  SegmentScan scan(at.file, 0, data_.written_bytes);
   for (;;) {
     WEIR_CO_TRY(const std::optional<record::AnyBatch> batch, co_await scan.next());
     if (!batch) co_return at;
@@ -86,15 +87,16 @@ runtime::Task<Result<SegmentCut>> Segment::find_cut(Offset offset) {
       at.end = std::min(offset, batch->first_offset());
       co_return at;
     }
-    if (batch->max_timestamp() > at.largest.timestamp) at.largest = {batch->max_timestamp(), batch->last_offset(), kNoLeaderEpoch};
+    if (batch->max_timestamp() > at.largest.timestamp)
+      at.largest = {batch->max_timestamp(), batch->last_offset(), kNoLeaderEpoch};
   }
 }
 
 // The old file has no name afterwards and goes with the last range that was lent.
 runtime::Task<Result<void>> Segment::go_on_in_copy(std::shared_ptr<runtime::File> file, int64_t bytes) {
   const std::string name = path(kLogSuffix);
-  const std::string copy_name = name + std::string(kCleanedSuffix);   // what a stop leaves of it is dropped at the next start
-  WEIR_CO_TRY(const std::unique_ptr<runtime::File> copy, co_await files_.disk().open(copy_name, runtime::OpenMode::kCreate));
+  const std::string copy_name = name + std::string(kCleanedSuffix);  // what a stop leaves of it is dropped at the next start
+  WEIR_CO_TRY(const std::unique_ptr<runtime::File> copy, co_await data_.files.disk().open(copy_name, runtime::OpenMode::kCreate));
   WEIR_CO_CHECK(co_await copy->truncate(0));
   const auto end = static_cast<uint64_t>(bytes);
   Bytes chunk(std::min<uint64_t>(end, kCopyBytes));
@@ -105,27 +107,28 @@ runtime::Task<Result<void>> Segment::go_on_in_copy(std::shared_ptr<runtime::File
     WEIR_CO_CHECK(co_await copy->write_at(at, {&part, 1}));
   }
   WEIR_CO_CHECK(co_await copy->sync_data());
-  WEIR_CO_CHECK(co_await files_.disk().rename(copy_name, name));
-  log_handle_.close();
+  WEIR_CO_CHECK(co_await data_.files.disk().rename(copy_name, name));
+  data_.log_handle.close();
   co_return Result<void>();
 }
 
 runtime::Task<Result<void>> Segment::cut(SegmentCut at) {
-  WEIR_ASSERT(at.position <= written_bytes_ && written_bytes_ == size_bytes_, at.position, written_bytes_, size_bytes_);
-  if (is_lent_beyond(at.position)) {
+  WEIR_ASSERT(at.position <= data_.written_bytes && data_.written_bytes == size_bytes_, at.position, data_.written_bytes,
+              size_bytes_);
+  if (reader_.is_lent_beyond(at.position)) {
     WEIR_CO_CHECK(co_await go_on_in_copy(std::move(at.file), at.position));
   } else {
     WEIR_CO_CHECK(co_await at.file->truncate(static_cast<uint64_t>(at.position)));
   }
   WEIR_CO_TRY(std::vector<AbortedTransaction> aborted, co_await load_aborted());
   std::erase_if(aborted, [&](const AbortedTransaction& entry) { return entry.last_offset >= at.end; });
-  WEIR_CO_CHECK(co_await files_.disk().remove(path(kTxnIndexSuffix)));
+  WEIR_CO_CHECK(co_await data_.files.disk().remove(path(kTxnIndexSuffix)));
   txn_index_.replace(std::move(aborted));
-  const int64_t relative_end = at.end - base_offset_;
+  const int64_t relative_end = at.end - data_.base_offset;
   const auto is_gone = [=](const auto& entry) { return entry.relative_offset >= relative_end; };
-  WEIR_CO_CHECK(co_await offset_index_.truncate(files_, path(kOffsetIndexSuffix), is_gone));
-  WEIR_CO_CHECK(co_await time_index_.truncate(files_, path(kTimeIndexSuffix), is_gone));
-  size_bytes_ = written_bytes_ = at.position;
+  WEIR_CO_CHECK(co_await data_.offset_index.truncate(data_.files, path(kOffsetIndexSuffix), is_gone));
+  WEIR_CO_CHECK(co_await data_.time_index.truncate(data_.files, path(kTimeIndexSuffix), is_gone));
+  size_bytes_ = data_.written_bytes = at.position;
   synced_bytes_ = kSyncUnknown;
   sealed_ = indexes_synced_ = false;
   if (at.position == 0) first_timestamp_.reset();
@@ -134,71 +137,69 @@ runtime::Task<Result<void>> Segment::cut(SegmentCut at) {
   co_return Result<void>();
 }
 
-runtime::Task<Result<std::shared_ptr<runtime::File>>> Segment::log_file(runtime::OpenMode mode) {
-  return files_.get(log_handle_, path(kLogSuffix), mode);
-}
-
 runtime::Task<TimestampMs> Segment::last_write_ms() {
   if (size_bytes_ == 0) co_return created_ms_;
-  const Result<runtime::DirEntry> file = co_await files_.disk().stat(path(kLogSuffix));
-  co_return file ? file->modified_ms : created_ms_;   // what is wrong with the disk shows elsewhere
+  const Result<runtime::DirEntry> file = co_await data_.files.disk().stat(path(kLogSuffix));
+  co_return file ? file->modified_ms : created_ms_;  // what is wrong with the disk shows elsewhere
 }
 
 void Segment::close_files() {
-  log_handle_.close();
-  offset_index_.close_file();
-  time_index_.close_file();
+  data_.log_handle.close();
+  data_.offset_index.close_file();
+  data_.time_index.close_file();
 }
 
 bool Segment::must_spill() const {
-  return !sealed_ && (offset_index_.unwritten() >= kIndexSpillEntries || time_index_.unwritten() >= kIndexSpillEntries);
+  return !sealed_ && (data_.offset_index.unwritten() >= kIndexSpillEntries || data_.time_index.unwritten() >= kIndexSpillEntries);
 }
 
 runtime::Task<Result<void>> Segment::write_indexes() {
-  WEIR_CO_CHECK(co_await offset_index_.write(files_, path(kOffsetIndexSuffix)));
-  WEIR_CO_CHECK(co_await time_index_.write(files_, path(kTimeIndexSuffix)));
-  co_return co_await txn_index_.write(files_.disk(), path(kTxnIndexSuffix));
+  WEIR_CO_CHECK(co_await data_.offset_index.write(data_.files, path(kOffsetIndexSuffix)));
+  WEIR_CO_CHECK(co_await data_.time_index.write(data_.files, path(kTimeIndexSuffix)));
+  co_return co_await txn_index_.write(data_.files.disk(), path(kTxnIndexSuffix));
 }
 
-runtime::Task<Result<void>> Segment::write_aborted() { return txn_index_.write(files_.disk(), path(kTxnIndexSuffix)); }
-runtime::Task<Result<void>> Segment::sync_aborted() { return txn_index_.sync(files_.disk(), path(kTxnIndexSuffix)); }
-runtime::Task<Result<void>> Segment::keep_aborted_anew() { return txn_index_.write_anew(files_.disk(), path(kTxnIndexSuffix)); }
+runtime::Task<Result<void>> Segment::write_aborted() { return txn_index_.write(data_.files.disk(), path(kTxnIndexSuffix)); }
+runtime::Task<Result<void>> Segment::sync_aborted() { return txn_index_.sync(data_.files.disk(), path(kTxnIndexSuffix)); }
+runtime::Task<Result<void>> Segment::keep_aborted_anew() {
+  return txn_index_.write_anew(data_.files.disk(), path(kTxnIndexSuffix));
+}
 
 runtime::Task<Result<void>> Segment::sync_indexes() {
-  WEIR_CO_CHECK(co_await offset_index_.sync(files_, path(kOffsetIndexSuffix)));
-  WEIR_CO_CHECK(co_await time_index_.sync(files_, path(kTimeIndexSuffix)));
-  co_return co_await txn_index_.sync(files_.disk(), path(kTxnIndexSuffix));
+  WEIR_CO_CHECK(co_await data_.offset_index.sync(data_.files, path(kOffsetIndexSuffix)));
+  WEIR_CO_CHECK(co_await data_.time_index.sync(data_.files, path(kTimeIndexSuffix)));
+  co_return co_await txn_index_.sync(data_.files.disk(), path(kTxnIndexSuffix));
 }
 
 void Segment::begin_cleaned() {
   begin_recovery();
-  mark_ = kCleanedSuffix;
+  data_.mark = kCleanedSuffix;
 }
 
 runtime::Task<Result<void>> Segment::mark_files(std::string_view mark) {
   for (const std::string_view suffix : kAllSuffixes) {
     const std::string from = path(suffix);
-    Result<void> renamed = co_await files_.disk().rename(from, from.substr(0, from.size() - mark_.size()).append(mark));
+    Result<void> renamed = co_await data_.files.disk().rename(from, from.substr(0, from.size() - data_.mark.size()).append(mark));
     // A full disk may have no room for a name; and it is now that space is wanted.
     const bool is_going = mark == kDeletedSuffix;
-    if (!renamed && is_going && renamed.error().code() == ErrorCode::kNoSpace) renamed = co_await files_.disk().remove(from);
+    if (!renamed && is_going && renamed.error().code() == ErrorCode::kNoSpace) renamed = co_await data_.files.disk().remove(from);
     if (!renamed && renamed.error().code() != ErrorCode::kNotFound) co_return fail(renamed.error());
   }
-  mark_ = mark;
+  data_.mark = mark;
   co_return Result<void>();
 }
 
 runtime::Task<Result<void>> Segment::mark_deleted() {
   close_files();
   WEIR_CO_CHECK(co_await mark_files(kDeletedSuffix));
-  close_files();   // a read may have opened one meanwhile, under its old name
+  close_files();  // a read may have opened one meanwhile, under its old name
   co_return Result<void>();
 }
 
 runtime::Task<Result<void>> Segment::remove_files() {
   close_files();
-  for (const std::string_view suffix : kAllSuffixes) WEIR_CO_CHECK(co_await files_.disk().remove(path(suffix)));
-  mark_ = kDeletedSuffix;
+  for (const std::string_view suffix : kAllSuffixes) WEIR_CO_CHECK(co_await data_.files.disk().remove(path(suffix)));
+  data_.mark = kDeletedSuffix;
   co_return Result<void>();
 }
 

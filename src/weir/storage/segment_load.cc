@@ -11,12 +11,12 @@ bool is_damage(const Error& error) { return error.code() == ErrorCode::kCorruptM
 }  // namespace
 
 void Segment::found(uint64_t bytes) {
-  WEIR_ASSERT(size_bytes_ == 0 && !sealed_, base_offset_);
-  size_bytes_ = written_bytes_ = synced_bytes_ = static_cast<int64_t>(bytes);
+  WEIR_ASSERT(size_bytes_ == 0 && !sealed_, data_.base_offset);
+  size_bytes_ = data_.written_bytes = synced_bytes_ = static_cast<int64_t>(bytes);
   index_files_ = 0;
   txn_index_.found(false);
   largest_ = {};
-  largest_known_ = false;   // its time index knows
+  largest_known_ = false;  // its time index knows
 }
 
 void Segment::found_beside(std::string_view suffix, uint64_t bytes) {
@@ -25,21 +25,23 @@ void Segment::found_beside(std::string_view suffix, uint64_t bytes) {
     return;
   }
   WEIR_ASSERT(suffix == kOffsetIndexSuffix || suffix == kTimeIndexSuffix, suffix);
-  if (suffix == kOffsetIndexSuffix) offset_index_.start(bytes);
-  else time_index_.start(bytes);
+  if (suffix == kOffsetIndexSuffix)
+    data_.offset_index.start(bytes);
+  else
+    data_.time_index.start(bytes);
   ++index_files_;
 }
 
 runtime::Task<Result<bool>> Segment::indexes_look_right(bool is_newest) {
   const bool are_there = index_files_ == kIndexFiles;
   if (size_bytes_ > 0 && !are_there) co_return false;
-  if (size_bytes_ == 0 && offset_index_.entries() + time_index_.entries() > 0) co_return false;
+  if (size_bytes_ == 0 && data_.offset_index.entries() + data_.time_index.entries() > 0) co_return false;
   if (size_bytes_ == 0 || !is_newest) {
     indexes_synced_ = are_there;
     co_return true;
   }
-  const Result<std::optional<OffsetEntry>> last = co_await offset_index_.load_newest(files_, path(kOffsetIndexSuffix));
-  const Result<std::optional<TimeEntry>> newest = co_await time_index_.load_newest(files_, path(kTimeIndexSuffix));
+  const Result<std::optional<OffsetEntry>> last = co_await data_.offset_index.load_newest(data_.files, path(kOffsetIndexSuffix));
+  const Result<std::optional<TimeEntry>> newest = co_await data_.time_index.load_newest(data_.files, path(kTimeIndexSuffix));
   for (const Error* error : {last ? nullptr : &last.error(), newest ? nullptr : &newest.error()}) {
     if (error == nullptr) continue;
     if (is_damage(*error)) co_return false;
@@ -54,17 +56,17 @@ runtime::Task<Result<bool>> Segment::indexes_look_right(bool is_newest) {
 runtime::Task<Result<bool>> Segment::indexes_survived() {
   indexes_synced_ = true;
   if (size_bytes_ == 0) co_return true;
-  const Result<std::optional<OffsetEntry>> last = co_await offset_index_.load_newest(files_, path(kOffsetIndexSuffix));
+  const Result<std::optional<OffsetEntry>> last = co_await data_.offset_index.load_newest(data_.files, path(kOffsetIndexSuffix));
   if (!last && !is_damage(last.error())) co_return fail(last.error());
-  indexes_synced_ = index_files_ == kIndexFiles && last &&
-                    (!*last || ((*last)->relative_offset > 0 && (*last)->position < size_bytes_));
+  indexes_synced_ =
+      index_files_ == kIndexFiles && last && (!*last || ((*last)->relative_offset > 0 && (*last)->position < size_bytes_));
   co_return indexes_synced_;
 }
 
 runtime::Task<Result<TimestampMs>> Segment::load_first_timestamp() {
-  if (!first_timestamp_ && written_bytes_ > 0) {
+  if (!first_timestamp_ && data_.written_bytes > 0) {
     WEIR_CO_TRY(auto file, co_await log_file());
-    SegmentScan head(std::move(file), 0, written_bytes_, record::kHeaderBytes);
+    SegmentScan head(std::move(file), 0, data_.written_bytes, record::kHeaderBytes);
     WEIR_CO_TRY(const std::optional<record::AnyBatch> first, co_await head.next());
     if (first) first_timestamp_ = first->max_timestamp();
   }
@@ -74,14 +76,15 @@ runtime::Task<Result<TimestampMs>> Segment::load_first_timestamp() {
 runtime::Task<Result<Offset>> Segment::load_end() {
   WEIR_CO_TRY(const TimestampOffset from_index, co_await load_largest_timestamp());
   WEIR_ASSERT(from_index.timestamp >= kNoTimestamp);
-  if (size_bytes_ == 0) co_return base_offset_;
+  if (size_bytes_ == 0) co_return data_.base_offset;
   if (from_index.timestamp >= 0) {
-    WEIR_CO_TRY(const bool right, co_await is_right({from_index.timestamp, static_cast<int32_t>(from_index.offset - base_offset_)}));
+    WEIR_CO_TRY(const bool right,
+                co_await reader_.verify({from_index.timestamp, static_cast<int32_t>(from_index.offset - data_.base_offset)}));
     if (!right) co_return fail(ErrorCode::kCorruptMessage, "the time index does not agree with the log");
   }
   WEIR_CO_CHECK(co_await load_first_timestamp());
-  WEIR_CO_TRY(SegmentScan scan, co_await scan_from(Offset(INT64_MAX)));
-  Offset end = base_offset_;
+  WEIR_CO_TRY(SegmentScan scan, co_await reader_.scan_from(Offset(INT64_MAX)));
+  Offset end = data_.base_offset;
   for (;;) {
     WEIR_CO_TRY(const std::optional<record::AnyBatch> batch, co_await scan.next());
     if (!batch) break;
@@ -95,20 +98,21 @@ runtime::Task<Result<Offset>> Segment::load_end() {
 }
 
 void Segment::begin_recovery() {
-  size_bytes_ = written_bytes_ = synced_bytes_ = 0;
+  size_bytes_ = data_.written_bytes = synced_bytes_ = 0;
   bytes_since_entry_ = 0;
   largest_ = {};
   largest_known_ = true;
   first_timestamp_.reset();
-  offset_index_.reset();
-  time_index_.reset();
+  data_.offset_index.reset();
+  data_.time_index.reset();
   txn_index_.replace({});
-  sealed_ = indexes_synced_ = indexes_damaged_ = false;
+  sealed_ = indexes_synced_ = false;
+  reader_.trust_indexes();
 }
 
 void Segment::end_recovery() {
-  WEIR_ASSERT(written_bytes_ == 0 && !sealed_, written_bytes_);
-  written_bytes_ = size_bytes_;
+  WEIR_ASSERT(data_.written_bytes == 0 && !sealed_, data_.written_bytes);
+  data_.written_bytes = size_bytes_;
   synced_bytes_ = kSyncUnknown;
 }
 
