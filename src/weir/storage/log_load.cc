@@ -23,7 +23,7 @@ Task<Result<void>> find_segments(const LogContext& context, LogContents contents
     if (name->suffix == kSnapshotSuffix) snapshots.push_back(name->base);
     if (name->suffix != kLogSuffix) continue;
     auto segment = segments.make_segment(name->base);
-    segment->found(file.size);
+    segment->on_log_found(file.size);
     found.push_back(std::move(segment));
   }
   segments.assign(std::move(found));
@@ -36,7 +36,7 @@ Task<Result<void>> find_segments(const LogContext& context, LogContents contents
       context.logger().warning("log {}: {} belongs to no segment and is removed", context.path(), file.name);
       WEIR_CO_CHECK(co_await context.files.disk().remove(context.files.path_of(file.name)));
     } else {
-      segments[i]->found_beside(name->suffix, file.size);
+      segments[i]->on_index_found(name->suffix, file.size);
     }
   }
   co_return Result<void>();
@@ -62,7 +62,7 @@ Task<Result<LoadedLog>> load_segments(LogContext& context, LogContents contents,
   offsets.start = std::max(offsets.start, segments.first_base_offset());
   bool trusted = recovery.clean;
   for (size_t i = 0; trusted && i < segments.size(); ++i) {
-    WEIR_CO_TRY(trusted, co_await segments[i]->indexes_look_right(i + 1 == segments.size()));
+    WEIR_CO_TRY(trusted, co_await segments[i]->check_indexes_after_clean_stop(i + 1 == segments.size()));
   }
   if (trusted) {
     const Result<Offset> found = co_await segments.active().load_end();

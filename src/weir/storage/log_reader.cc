@@ -152,8 +152,8 @@ Task<std::optional<LogRange>> LogReader::find_range(Offset from, Offset below, s
 // Starts a background rebuild of the indexes of a finished segment if a read has found them corrupt.
 void LogReader::repair_index_if_corrupt(const std::shared_ptr<Segment>& segment) {
   const LogStatus& status = context_.status;
-  if (!segment->needs_mending() || !segments_.is_behind_writer(*segment) || status.is_closing() || status.has_failed()) return;
-  segment->begin_mending();
+  if (!segment->needs_repair() || !segments_.is_behind_writer(*segment) || status.is_closing() || status.has_failed()) return;
+  segment->begin_repair();
   context_.logger().error("log {}: an index of segment {} does not agree with the log: it is made anew", context_.path(),
                           segment->base_offset());
   tasks_.spawn(&LogReader::rebuild_index, this, segment);
@@ -169,7 +169,7 @@ Task<void> LogReader::rebuild_index(LogReader* self, std::shared_ptr<Segment> se
   Result<void> done;
   if (is_finished) done = co_await segment->rebuild_indexes(context.options.index_interval_bytes);
   if (done && is_finished) done = co_await segment->write_indexes();
-  segment->end_mending(!done && done.error().code() == ErrorCode::kCorruptMessage);
+  segment->end_repair(!done && done.error().code() == ErrorCode::kCorruptMessage);
   if (!done) {
     context.logger().error("log {}: the index of segment {} cannot be made anew: {}", context.path(), segment->base_offset(),
                            done.error().describe());

@@ -120,7 +120,7 @@ Task<Result<LoadedLog>> recover_log(LogContext& context, LogContents contents, O
   size_t first = segments.index_of(recovery_point);
   for (size_t i = 0; i < first; ++i) {
     // A segment whose indexes did not survive is read again too.
-    WEIR_CO_TRY(const bool survived, co_await segments[i]->indexes_survived());
+    WEIR_CO_TRY(const bool survived, co_await segments[i]->check_indexes_after_crash());
     if (!survived) first = i;
   }
   end = segments[first]->base_offset();
@@ -139,7 +139,7 @@ Task<Result<LoadedLog>> recover_log(LogContext& context, LogContents contents, O
           co_await context.files.disk().remove(segment->path(kTxnIndexSuffix)));  // it is written when the segment is complete
     } else {
       segment->seal();
-      WEIR_CO_CHECK(co_await segment->keep_aborted_anew());
+      WEIR_CO_CHECK(co_await segment->rewrite_aborted());
       WEIR_CO_CHECK(co_await segment->write_indexes());
     }
   }

@@ -37,8 +37,8 @@ Task<Result<void>> Log::Core::do_truncate_to(Offset offset) {
   if (offset < segments_.first_base_offset()) co_return co_await do_truncate_fully(offset);
   const size_t index = segments_.index_of(offset);
   const std::shared_ptr<Segment> segment = segments_[index];
-  WEIR_CO_TRY(SegmentCut cut, co_await segment->find_cut(offset));
-  const Offset new_end = cut.end;
+  WEIR_CO_TRY(TruncationPoint point, co_await segment->find_truncation_point(offset));
+  const Offset new_end = point.end;
   LogOffsets& offsets = context_.offsets;
   offsets.durable = std::min(offsets.durable, new_end);
   offsets.end = offsets.written = new_end;
@@ -48,7 +48,7 @@ Task<Result<void>> Log::Core::do_truncate_to(Offset offset) {
   WEIR_CO_CHECK(co_await checkpoint_recovery_point());
 
   WEIR_CO_CHECK(co_await segments_.delete_from(index + 1));
-  WEIR_CO_CHECK(co_await segment->cut(std::move(cut)));
+  WEIR_CO_CHECK(co_await segment->truncate(std::move(point)));
   context_.files.note_changed();
   segments_.set_writing(segment);
 

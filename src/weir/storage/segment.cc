@@ -74,8 +74,8 @@ void Segment::seal() {
   append_time_entry();
 }
 
-runtime::Task<Result<SegmentCut>> Segment::find_cut(Offset offset) {
-  SegmentCut at{.end = offset};
+runtime::Task<Result<TruncationPoint>> Segment::find_truncation_point(Offset offset) {
+  TruncationPoint at{.end = offset};
   WEIR_CO_TRY(at.file, co_await log_file());
   at.position = data_.written_bytes;
   SegmentScan scan(at.file, 0, data_.written_bytes);
@@ -93,7 +93,7 @@ runtime::Task<Result<SegmentCut>> Segment::find_cut(Offset offset) {
 }
 
 // The old file has no name afterwards and goes with the last range that was lent.
-runtime::Task<Result<void>> Segment::go_on_in_copy(std::shared_ptr<runtime::File> file, int64_t bytes) {
+runtime::Task<Result<void>> Segment::replace_with_prefix_copy(std::shared_ptr<runtime::File> file, int64_t bytes) {
   const std::string name = path(kLogSuffix);
   const std::string copy_name = name + std::string(kCleanedSuffix);  // what a stop leaves of it is dropped at the next start
   WEIR_CO_TRY(const std::unique_ptr<runtime::File> copy, co_await data_.files.disk().open(copy_name, runtime::OpenMode::kCreate));
@@ -112,11 +112,11 @@ runtime::Task<Result<void>> Segment::go_on_in_copy(std::shared_ptr<runtime::File
   co_return Result<void>();
 }
 
-runtime::Task<Result<void>> Segment::cut(SegmentCut at) {
+runtime::Task<Result<void>> Segment::truncate(TruncationPoint at) {
   WEIR_ASSERT(at.position <= data_.written_bytes && data_.written_bytes == size_bytes_, at.position, data_.written_bytes,
               size_bytes_);
   if (reader_.is_lent_beyond(at.position)) {
-    WEIR_CO_CHECK(co_await go_on_in_copy(std::move(at.file), at.position));
+    WEIR_CO_CHECK(co_await replace_with_prefix_copy(std::move(at.file), at.position));
   } else {
     WEIR_CO_CHECK(co_await at.file->truncate(static_cast<uint64_t>(at.position)));
   }
@@ -125,9 +125,9 @@ runtime::Task<Result<void>> Segment::cut(SegmentCut at) {
   WEIR_CO_CHECK(co_await data_.files.disk().remove(path(kTxnIndexSuffix)));
   txn_index_.replace(std::move(aborted));
   const int64_t relative_end = at.end - data_.base_offset;
-  const auto is_gone = [=](const auto& entry) { return entry.relative_offset >= relative_end; };
-  WEIR_CO_CHECK(co_await data_.offset_index.truncate(data_.files, path(kOffsetIndexSuffix), is_gone));
-  WEIR_CO_CHECK(co_await data_.time_index.truncate(data_.files, path(kTimeIndexSuffix), is_gone));
+  const auto is_truncated = [=](const auto& entry) { return entry.relative_offset >= relative_end; };
+  WEIR_CO_CHECK(co_await data_.offset_index.truncate(data_.files, path(kOffsetIndexSuffix), is_truncated));
+  WEIR_CO_CHECK(co_await data_.time_index.truncate(data_.files, path(kTimeIndexSuffix), is_truncated));
   size_bytes_ = data_.written_bytes = at.position;
   synced_bytes_ = kSyncUnknown;
   sealed_ = indexes_synced_ = false;
@@ -161,7 +161,7 @@ runtime::Task<Result<void>> Segment::write_indexes() {
 
 runtime::Task<Result<void>> Segment::write_aborted() { return txn_index_.write(data_.files.disk(), path(kTxnIndexSuffix)); }
 runtime::Task<Result<void>> Segment::sync_aborted() { return txn_index_.sync(data_.files.disk(), path(kTxnIndexSuffix)); }
-runtime::Task<Result<void>> Segment::keep_aborted_anew() {
+runtime::Task<Result<void>> Segment::rewrite_aborted() {
   return txn_index_.write_anew(data_.files.disk(), path(kTxnIndexSuffix));
 }
 
@@ -181,8 +181,9 @@ runtime::Task<Result<void>> Segment::mark_files(std::string_view mark) {
     const std::string from = path(suffix);
     Result<void> renamed = co_await data_.files.disk().rename(from, from.substr(0, from.size() - data_.mark.size()).append(mark));
     // A full disk may have no room for a name; and it is now that space is wanted.
-    const bool is_going = mark == kDeletedSuffix;
-    if (!renamed && is_going && renamed.error().code() == ErrorCode::kNoSpace) renamed = co_await data_.files.disk().remove(from);
+    const bool is_deletion = mark == kDeletedSuffix;
+    if (!renamed && is_deletion && renamed.error().code() == ErrorCode::kNoSpace)
+      renamed = co_await data_.files.disk().remove(from);
     if (!renamed && renamed.error().code() != ErrorCode::kNotFound) co_return fail(renamed.error());
   }
   data_.mark = mark;

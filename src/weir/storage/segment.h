@@ -33,7 +33,7 @@
 namespace weir::storage {
 
 // Where a truncation cuts a segment.
-struct SegmentCut {
+struct TruncationPoint {
   std::shared_ptr<runtime::File> file;  // the .log file: the cut itself needs no descriptor
   int64_t position = 0;                 // what stays of it
   Offset end;                           // of the log afterwards
@@ -66,13 +66,13 @@ class Segment {
   runtime::Task<TimestampMs> last_write_ms();
 
   // When the log is opened: its .log file is there; so is one of the others; it is not the newest segment.
-  void found(uint64_t bytes);
-  void found_beside(std::string_view suffix, uint64_t bytes);
-  void take_as_sealed() { sealed_ = true; }
+  void on_log_found(uint64_t bytes);
+  void on_index_found(std::string_view suffix, uint64_t bytes);
+  void mark_sealed() { sealed_ = true; }
   // After a clean stop: false when its indexes are not what such a stop leaves. Cheap signs: missing entries, a tail of zeros.
-  runtime::Task<Result<bool>> indexes_look_right(bool is_newest);
+  runtime::Task<Result<bool>> check_indexes_after_clean_stop(bool is_newest);
   // After any other stop, below the recovery point: false when its offset index did not survive.
-  runtime::Task<Result<bool>> indexes_survived();
+  runtime::Task<Result<bool>> check_indexes_after_crash();
   // After a clean stop, of the newest segment: the offset behind its last batch. Only the batches behind the last index entry are
   // looked at. Errors: kCorruptMessage (it needs recovery).
   runtime::Task<Result<Offset>> load_end();
@@ -93,8 +93,8 @@ class Segment {
   void seal();
   // Where to cut so that nothing at or after `offset` stays; and the cut, of a segment without unwritten bytes. Ranges that were
   // lent keep their bytes: where one reaches beyond the cut, the segment goes on in a copy of what stays.
-  runtime::Task<Result<SegmentCut>> find_cut(Offset offset);
-  runtime::Task<Result<void>> cut(SegmentCut at);
+  runtime::Task<Result<TruncationPoint>> find_truncation_point(Offset offset);
+  runtime::Task<Result<void>> truncate(TruncationPoint at);
 
   runtime::Task<Result<std::shared_ptr<runtime::File>>> log_file(runtime::OpenMode mode = runtime::OpenMode::kReadWrite) {
     return data_.log_file(mode);
@@ -134,13 +134,13 @@ class Segment {
   runtime::Task<Result<void>> write_aborted();
   runtime::Task<Result<void>> sync_aborted();
   // Both, after the segment was read again.
-  runtime::Task<Result<void>> keep_aborted_anew();
+  runtime::Task<Result<void>> rewrite_aborted();
   runtime::Task<Result<void>> sync_indexes();
   // An entry did not say what the log says: reads go without, until somebody has mended them.
   bool indexes_damaged() const { return reader_.indexes_damaged(); }
-  bool needs_mending() const { return sealed_ && reader_.indexes_damaged() && !indexes_mending_; }
-  void begin_mending() { indexes_mending_ = true; }
-  void end_mending(bool is_hopeless) { indexes_mending_ = is_hopeless; }  // `is_hopeless`: it would end so again
+  bool needs_repair() const { return sealed_ && reader_.indexes_damaged() && !repair_blocked_; }
+  void begin_repair() { repair_blocked_ = true; }
+  void end_repair(bool is_unrepairable) { repair_blocked_ = is_unrepairable; }  // `is_unrepairable`: it would end so again
   // Makes the indexes of a whole segment anew, in memory, from its batches.
   runtime::Task<Result<void>> rebuild_indexes(int64_t index_interval_bytes);
 
@@ -149,7 +149,7 @@ class Segment {
   static constexpr int64_t kSyncUnknown = -1;  // synced_bytes_ after recovery or a cut: whatever is there is synced again
 
   void append_time_entry();  // of the largest timestamp so far, unless it has one
-  runtime::Task<Result<void>> go_on_in_copy(std::shared_ptr<runtime::File> file, int64_t bytes);
+  runtime::Task<Result<void>> replace_with_prefix_copy(std::shared_ptr<runtime::File> file, int64_t bytes);
 
   SegmentData data_;
   SegmentReader reader_;
@@ -168,7 +168,7 @@ class Segment {
   int64_t bytes_since_entry_ = 0;
   int index_files_ = kIndexFiles;  // of offset and time index, those that were there when the log was opened
   bool indexes_synced_ = false;
-  bool indexes_mending_ = false;  // or beyond it
+  bool repair_blocked_ = false;  // or beyond it
 };
 
 }  // namespace weir::storage

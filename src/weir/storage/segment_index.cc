@@ -16,13 +16,13 @@ runtime::Task<Result<TimestampOffset>> Segment::load_largest_timestamp() {
   TimestampOffset found;
   if (newest && *newest) found = {(*newest)->timestamp, data_.base_offset + (*newest)->relative_offset, kNoLeaderEpoch};
   // The newest segment's index has no entry for its end yet; what lies there was accounted for when it was loaded.
-  bool right = newest.has_value();
-  if (right && sealed_ && *newest) {
-    WEIR_CO_TRY(right, co_await reader_.verify_newest(**newest));
-  } else if (right && sealed_ && data_.written_bytes > 0) {
-    right = false;  // no timestamps at all, or all entries are lost
+  bool is_valid = newest.has_value();
+  if (is_valid && sealed_ && *newest) {
+    WEIR_CO_TRY(is_valid, co_await reader_.verify_newest(**newest));
+  } else if (is_valid && sealed_ && data_.written_bytes > 0) {
+    is_valid = false;  // no timestamps at all, or all entries are lost
   }
-  if (!right) {
+  if (!is_valid) {
     WEIR_CO_TRY(found, co_await reader_.find_largest_timestamp());
   }
   if (!largest_known_) largest_ = found;

@@ -10,7 +10,7 @@ bool is_damage(const Error& error) { return error.code() == ErrorCode::kCorruptM
 
 }  // namespace
 
-void Segment::found(uint64_t bytes) {
+void Segment::on_log_found(uint64_t bytes) {
   WEIR_ASSERT(size_bytes_ == 0 && !sealed_, data_.base_offset);
   size_bytes_ = data_.written_bytes = synced_bytes_ = static_cast<int64_t>(bytes);
   index_files_ = 0;
@@ -19,7 +19,7 @@ void Segment::found(uint64_t bytes) {
   largest_known_ = false;  // its time index knows
 }
 
-void Segment::found_beside(std::string_view suffix, uint64_t bytes) {
+void Segment::on_index_found(std::string_view suffix, uint64_t bytes) {
   if (suffix == kTxnIndexSuffix) {
     txn_index_.found(true);
     return;
@@ -32,12 +32,12 @@ void Segment::found_beside(std::string_view suffix, uint64_t bytes) {
   ++index_files_;
 }
 
-runtime::Task<Result<bool>> Segment::indexes_look_right(bool is_newest) {
-  const bool are_there = index_files_ == kIndexFiles;
-  if (size_bytes_ > 0 && !are_there) co_return false;
+runtime::Task<Result<bool>> Segment::check_indexes_after_clean_stop(bool is_newest) {
+  const bool both_exist = index_files_ == kIndexFiles;
+  if (size_bytes_ > 0 && !both_exist) co_return false;
   if (size_bytes_ == 0 && data_.offset_index.entries() + data_.time_index.entries() > 0) co_return false;
   if (size_bytes_ == 0 || !is_newest) {
-    indexes_synced_ = are_there;
+    indexes_synced_ = both_exist;
     co_return true;
   }
   const Result<std::optional<OffsetEntry>> last = co_await data_.offset_index.load_newest(data_.files, path(kOffsetIndexSuffix));
@@ -53,7 +53,7 @@ runtime::Task<Result<bool>> Segment::indexes_look_right(bool is_newest) {
   co_return true;
 }
 
-runtime::Task<Result<bool>> Segment::indexes_survived() {
+runtime::Task<Result<bool>> Segment::check_indexes_after_crash() {
   indexes_synced_ = true;
   if (size_bytes_ == 0) co_return true;
   const Result<std::optional<OffsetEntry>> last = co_await data_.offset_index.load_newest(data_.files, path(kOffsetIndexSuffix));
@@ -78,9 +78,9 @@ runtime::Task<Result<Offset>> Segment::load_end() {
   WEIR_ASSERT(from_index.timestamp >= kNoTimestamp);
   if (size_bytes_ == 0) co_return data_.base_offset;
   if (from_index.timestamp >= 0) {
-    WEIR_CO_TRY(const bool right,
+    WEIR_CO_TRY(const bool is_valid,
                 co_await reader_.verify({from_index.timestamp, static_cast<int32_t>(from_index.offset - data_.base_offset)}));
-    if (!right) co_return fail(ErrorCode::kCorruptMessage, "the time index does not agree with the log");
+    if (!is_valid) co_return fail(ErrorCode::kCorruptMessage, "the time index does not agree with the log");
   }
   WEIR_CO_CHECK(co_await load_first_timestamp());
   WEIR_CO_TRY(SegmentScan scan, co_await reader_.scan_from(Offset(INT64_MAX)));
