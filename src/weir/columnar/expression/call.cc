@@ -73,6 +73,7 @@ class Call final : public Compound {
     return result;
   }
   std::string text() const override {
+    if (!function_.plan_name.empty()) return call_text(function_.plan_name, arguments());
     if (function_.name != kCast) return call_text(function_.name, arguments());
     return fmt::format("{}::{}", arguments()[0]->text(), name_of(type()));
   }

@@ -78,6 +78,8 @@ inline constexpr size_t kDeferredColumn = SIZE_MAX;  // what it says that it rea
 // A function or an operator by its name: "lower", "+", "=", "||", "->>", "~~" (LIKE), "date_trunc", "coalesce", "and", "or",
 // "not", "is null", "is not null", "is distinct from", "in" (the value, then the list).
 Result<ExpressionPtr> make_call(std::string_view name, std::vector<ExpressionPtr> arguments);
+// initcap() with the word boundaries of planner version 1. A view that stored its results needs the same ones to retract them.
+Result<ExpressionPtr> make_initcap_v1(std::vector<ExpressionPtr> arguments);
 // CAST(value AS type), also with `implicit`, where only the casts that PostgreSQL does by itself are allowed.
 Result<ExpressionPtr> make_cast(ExpressionPtr value, Type type, bool implicit = false);
 // value = ANY (array), or ALL: `comparison` is any operator that gives a boolean.

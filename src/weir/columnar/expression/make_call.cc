@@ -4,6 +4,7 @@
 
 #include "weir/columnar/expression/array_call.h"
 #include "weir/columnar/expression/special_form.h"
+#include "weir/columnar/functions/families.h"
 #include "weir/columnar/functions/function.h"
 #include "weir/columnar/hinted_error.h"
 
@@ -140,6 +141,12 @@ Result<ExpressionPtr> make_call(std::string_view name, std::vector<ExpressionPtr
   }
   if (function->checks_literals) WEIR_CHECK(check_literals(*function, arguments));
   return check_depth(apply(*function, std::move(arguments)));
+}
+
+Result<ExpressionPtr> make_initcap_v1(std::vector<ExpressionPtr> arguments) {
+  if (arguments.size() != 1 || !is_text(arguments[0])) return make_call("initcap", std::move(arguments));  // reports the error
+  WEIR_TRY(arguments[0], make_cast(std::move(arguments[0]), {TypeKind::kText}, true));
+  return check_depth(apply(initcap_v1_function(), std::move(arguments)));
 }
 
 Result<ExpressionPtr> make_cast(ExpressionPtr value, Type type, bool implicit) {

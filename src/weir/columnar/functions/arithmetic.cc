@@ -12,7 +12,7 @@ using enum TypeKind;
 
 enum class Fault : uint8_t { kNone, kRange, kDivisionByZero, kOverflow, kUnderflow };
 
-constexpr __int128 kUnitsMax = [] {
+constexpr __int128 kUnitsLimit = [] {
   __int128 units = 1;
   for (int i = 0; i < kNumericDigitsMax; ++i) units *= 10;
   return units;  // the first number with too many digits
@@ -46,7 +46,7 @@ struct Plus {
   static Numeric compute(const Numeric& a, const Numeric& b, Fault& fault) {
     if (a.scale != b.scale) return unwrap(add(a, b), fault);
     const __int128 units = a.units() + b.units();
-    if (units >= kUnitsMax || units <= -kUnitsMax) fault = Fault::kOverflow;
+    if (units >= kUnitsLimit || units <= -kUnitsLimit) fault = Fault::kOverflow;
     return Numeric::of(units, static_cast<int>(a.scale));
   }
 };
@@ -64,7 +64,7 @@ struct Minus {
   static Numeric compute(const Numeric& a, const Numeric& b, Fault& fault) {
     if (a.scale != b.scale) return unwrap(subtract(a, b), fault);
     const __int128 units = a.units() - b.units();
-    if (units >= kUnitsMax || units <= -kUnitsMax) fault = Fault::kOverflow;
+    if (units >= kUnitsLimit || units <= -kUnitsLimit) fault = Fault::kOverflow;
     return Numeric::of(units, static_cast<int>(a.scale));
   }
 };

@@ -1,16 +1,28 @@
 #include "weir/columnar/functions/characters.h"
 
 #include <algorithm>
+#include <span>
+
+#include "weir/base/text_file.h"
+#include "weir/codec/unicode.h"
 
 namespace weir::columnar {
 namespace {
 
-struct Codes {
+struct CodeRange {
   uint32_t first;
   uint32_t last;
 };
-// Signs, not letters, in places where people write texts; the rest behind ASCII counts as letters.
-constexpr Codes kSigns[] = {
+
+bool is_in_ranges(std::span<const CodeRange> ranges, uint32_t code) {
+  return std::ranges::any_of(ranges, [code](CodeRange range) { return code >= range.first && code <= range.last; });
+}
+
+// Combining marks that belong to no script, and variation selectors.
+constexpr CodeRange kGenericMarks[] = {{0x300, 0x36F}, {0x20D0, 0x20FF}, {0xFE00, 0xFE2F}};
+
+// The non-ASCII characters that end a word in planner version 1. Stored views depend on this table: do not change it.
+constexpr CodeRange kWordSeparatorsV1[] = {
     {0x80, 0xA9},     {0xAB, 0xB4},     {0xB6, 0xB9},     {0xBB, 0xBF},     {0xD7, 0xD7},
     {0xF7, 0xF7},     {0x2EF, 0x344},   {0x346, 0x36F},   {0x2000, 0x2070}, {0x2074, 0x207E},
     {0x2080, 0x208E}, {0x20A0, 0x2101}, {0x2140, 0x2144}, {0x2189, 0x24B5}, {0x24EA, 0x2BFF},
@@ -27,7 +39,8 @@ void append_case(std::string_view character, bool to_lower, std::string& out) {
     return;
   }
   const uint32_t code = decode_character(character);
-  const uint32_t changed = to_lower ? small_letter(code) : large_letter(code);
+  // An overlong encoding of an ASCII letter is not a letter.
+  const uint32_t changed = code < 0x80 ? code : to_lower ? codec::to_lowercase(code) : codec::to_uppercase(code);
   if (changed == code) {
     out += character;
   } else {
@@ -56,13 +69,33 @@ void append_case_of_all(std::string_view text, bool to_lower, std::string& out) 
   }
 }
 
-bool is_word_character(std::string_view character) {
-  if (character.size() > 1) {
-    const uint32_t code = decode_character(character);
-    return std::none_of(std::begin(kSigns), std::end(kSigns), [&](Codes c) { return code >= c.first && code <= c.last; });
+// PostgreSQL tests for digits and Unicode's Alphabetic property, which utf8proc lacks. The approximation differs only in some
+// marks and enclosed letters.
+bool is_word_character(uint32_t code) {
+  if (codec::to_lowercase(code) != codec::to_uppercase(code)) return true;
+  switch (codec::character_class(code)) {
+    case codec::CharacterClass::kLetter:
+    case codec::CharacterClass::kDigit:
+    case codec::CharacterClass::kLetterNumber: return true;
+    case codec::CharacterClass::kMark: return !is_in_ranges(kGenericMarks, code);
+    default: return false;
   }
-  const char c = character[0];
-  return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
+}
+
+bool is_word_character_v1(uint32_t code) { return !is_in_ranges(kWordSeparatorsV1, code); }
+
+bool is_ascii_alphanumeric(char c) { return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); }
+
+// `continues_word` classifies the non-ASCII characters.
+template <bool (*continues_word)(uint32_t)>
+void capitalize_words(std::string_view text, std::string& out) {
+  bool is_in_word = false;
+  for (size_t at = 0; at < text.size();) {
+    const std::string_view character = text.substr(at, character_bytes(text, at));
+    append_case(character, is_in_word, out);
+    is_in_word = character.size() == 1 ? is_ascii_alphanumeric(character[0]) : continues_word(decode_character(character));
+    at += character.size();
+  }
 }
 
 }  // namespace
@@ -97,15 +130,8 @@ size_t character_begin(std::string_view text, size_t number) {
 void append_lower(std::string_view text, std::string& out) { append_case_of_all(text, true, out); }
 void append_upper(std::string_view text, std::string& out) { append_case_of_all(text, false, out); }
 
-void append_initcap(std::string_view text, std::string& out) {
-  bool is_inside = false;
-  for (size_t at = 0; at < text.size();) {
-    const std::string_view character = text.substr(at, character_bytes(text, at));
-    append_case(character, is_inside, out);
-    is_inside = is_word_character(character);
-    at += character.size();
-  }
-}
+void append_initcap(std::string_view text, std::string& out) { capitalize_words<is_word_character>(text, out); }
+void append_initcap_v1(std::string_view text, std::string& out) { capitalize_words<is_word_character_v1>(text, out); }
 
 uint32_t decode_character(std::string_view character) {
   const auto byte = [&](size_t i) { return static_cast<uint32_t>(static_cast<unsigned char>(character[i])); };
@@ -119,23 +145,7 @@ uint32_t decode_character(std::string_view character) {
 
 bool append_character(uint32_t code, std::string& out) {
   if (code == 0 || code > 0x10FFFF || (code >= 0xD800 && code < 0xE000)) return false;
-  const auto add = [&](uint32_t byte) { out += static_cast<char>(byte); };
-  const auto follow = [&](int shift) { add(0x80 | ((code >> shift) & 0x3F)); };
-  if (code < 0x80) {
-    add(code);
-  } else if (code < 0x800) {
-    add(0xC0 | code >> 6);
-    follow(0);
-  } else if (code < 0x10000) {
-    add(0xE0 | code >> 12);
-    follow(6);
-    follow(0);
-  } else {
-    add(0xF0 | code >> 18);
-    follow(12);
-    follow(6);
-    follow(0);
-  }
+  append_utf8(out, code);
   return true;
 }
 

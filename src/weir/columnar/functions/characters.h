@@ -19,10 +19,8 @@ void append_lower(std::string_view text, std::string& out);
 void append_upper(std::string_view text, std::string& out);
 // The first letter of each word large, the others small.
 void append_initcap(std::string_view text, std::string& out);
-
-// The letter itself when it has no other case, or lies in ASCII.
-uint32_t small_letter(uint32_t code);
-uint32_t large_letter(uint32_t code);
+// The same with the word boundaries of planner version 1, which treats many symbols and punctuation marks as letters.
+void append_initcap_v1(std::string_view text, std::string& out);
 
 uint32_t decode_character(std::string_view character);
 // False when there is no such character.

@@ -32,6 +32,9 @@ std::span<const Function> text_edit_functions();
 std::span<const Function> number_format_functions();
 std::span<const Function> json_edit_functions();
 
+// Not in any table: only `make_initcap_v1` calls it.
+const Function& initcap_v1_function();
+
 // The last step of every cast to numeric(precision, scale): rounds the results and refuses those with too many digits before the
 // point.
 void fit_numerics(Frame& frame);

@@ -85,6 +85,8 @@ struct Function {
   bool can_fail = true;          // false: it may run over rows that do not need it
   bool is_strict = true;         // NULL when an argument is NULL
   bool checks_literals = false;  // its literals can be wrong by themselves (the name of a unit): try_literals finds it
+  // Replaces `name` in Expression::text(). Set when stored plans use `name` for an older definition with different results.
+  std::string_view plan_name = {};
 
   size_t arity() const;
 };

@@ -1,5 +1,6 @@
 #include <gtest/gtest.h>
 
+#include "weir/codec/unicode.h"
 #include "weir/columnar/expression/expression_fixture_test.h"
 
 // What PostgreSQL 15 answers; tests/sql compares far more of it with a real one.
@@ -27,6 +28,30 @@ TEST(TextFunctions, count_characters) {
   EXPECT_EQ(result(call("rpad", {quoted("łw"), integer(1), quoted("żó")})), "ł");
   EXPECT_EQ(of_texts("upper", {"żółw ß"}), "ŻÓŁW ß");
   EXPECT_EQ(of_texts("initcap", {"łÓDŹ o'HARE"}), "Łódź O'Hare");
+}
+
+// Property: a word ends at any punctuation mark or symbol, as in PostgreSQL, while planner version 1 keeps its results and its
+// plan text. Fails if a stored view computes a different key, or if the two definitions share a text and therefore state.
+TEST(TextFunctions, initcap_word_boundaries_depend_on_the_planner_version) {
+  const char* const text = "a，b™c❤️d ⓐb 中a";
+  EXPECT_EQ(of_texts("initcap", {text}), "A，B™C❤️D Ⓐb 中a");
+  EXPECT_EQ(result(*make_initcap_v1({quoted(text)})), "A，b™c❤️D Ⓐb 中a");
+  const ExpressionPtr column = make_column(0, {kText}, "t");
+  EXPECT_EQ(call("initcap", {column})->text(), "initcap_v2(t)");
+  const ExpressionPtr stored = make_initcap_v1({column}).value()->substitute({column});
+  EXPECT_EQ(stored->text(), "initcap(t)");
+  EXPECT_EQ(results(stored, batch_of({column_of({kText}, {"a，b"})}))[0], "A，b");
+  EXPECT_FALSE(make_initcap_v1({integer(1)}).has_value());
+}
+
+// Property: upper() and lower() map every code point as earlier releases did. Fails if a new utf8proc changes a mapping: stored
+// views could no longer retract their rows, so the old mapping must then be kept for the existing planner versions.
+TEST(TextFunctions, case_mappings_are_stable) {
+  uint64_t checksum = 0;
+  for (uint32_t code = 0x80; code <= 0x10FFFF; ++code) {
+    checksum = (checksum * 31 + codec::to_lowercase(code)) * 31 + codec::to_uppercase(code);
+  }
+  EXPECT_EQ(checksum, 11835166350072895445U);
 }
 
 // Property: parts and ends of texts are those of PostgreSQL. Fails at empty texts and at counts beyond the ends.

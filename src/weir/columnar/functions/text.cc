@@ -172,7 +172,7 @@ constexpr Function kTextFunctions[] = {
     {"||", {kText, kText}, kText, each<join_texts>},
     {"lower", {kText}, kText, each<append_lower>},
     {"upper", {kText}, kText, each<append_upper>},
-    {"initcap", {kText}, kText, each<append_initcap>},
+    {.name = "initcap", .parameters = {kText}, .result = kText, .kernel = each<append_initcap>, .plan_name = "initcap_v2"},
     {"length", {kText}, kInteger, each<text_length>, false},
     {"char_length", {kText}, kInteger, each<text_length>, false},
     {"character_length", {kText}, kInteger, each<text_length>, false},
@@ -208,7 +208,11 @@ constexpr Function kTextFunctions[] = {
     {"chr", {kInteger}, kText, each<character_of>},
 };
 
+constexpr Function kInitcapV1 = {"initcap", {kText}, kText, each<append_initcap_v1>};
+
 }  // namespace
+
+const Function& initcap_v1_function() { return kInitcapV1; }
 
 std::span<const Function> text_functions() { return kTextFunctions; }
 
