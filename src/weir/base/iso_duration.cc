@@ -3,25 +3,25 @@
 #include <charconv>
 #include <cmath>
 
+#include "weir/base/text.h"
+
 namespace weir {
 namespace {
 
 constexpr double kMillisecondsMax = 1e15;
 
-char upper_letter(char c) { return c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c; }
-
 }  // namespace
 
 // PnDTnHnMn.nS, of which at least one part is there.
 std::optional<int64_t> parse_iso_duration_ms(std::string_view text) {
-  if (text.empty() || upper_letter(text.front()) != 'P') return std::nullopt;
+  if (text.empty() || ascii_upper(text.front()) != 'P') return std::nullopt;
   text.remove_prefix(1);
   double total = 0;
   bool is_time = false;
   std::string_view units = "D";
   bool has_part = false;
   while (!text.empty()) {
-    if (upper_letter(text.front()) == 'T' && !is_time) {
+    if (ascii_upper(text.front()) == 'T' && !is_time) {
       is_time = true;
       units = "HMS";
       text.remove_prefix(1);
@@ -31,7 +31,7 @@ std::optional<int64_t> parse_iso_duration_ms(std::string_view text) {
     double number = 0;
     const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number, std::chars_format::fixed);
     if (error != std::errc() || end == text.data() + text.size() || number < 0) return std::nullopt;
-    const char unit = upper_letter(*end);
+    const char unit = ascii_upper(*end);
     const size_t place = units.find(unit);
     if (place == std::string_view::npos || (unit != 'S' && number != std::floor(number))) return std::nullopt;
     units.remove_prefix(place + 1);

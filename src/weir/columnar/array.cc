@@ -3,16 +3,14 @@
 #include <algorithm>
 
 #include "weir/base/assert.h"
+#include "weir/base/text.h"
 #include "weir/columnar/row.h"
 
 namespace weir::columnar {
 
 namespace {
 
-bool is_null_word(std::string_view text) {
-  constexpr std::string_view kNull = "null";
-  return std::ranges::equal(text, kNull, [](char a, char b) { return (a | 0x20) == b; });
-}
+bool is_null_word(std::string_view text) { return equals_ignore_case(text, "null"); }
 
 void append_element(std::string& out, std::string_view text) {
   const bool is_plain =
@@ -27,12 +25,6 @@ void append_element(std::string& out, std::string_view text) {
     out += c;
   }
   out += '"';
-}
-
-std::string_view without_outer_spaces(std::string_view text) {
-  constexpr std::string_view kBlanks = " \t\n\r\f\v";
-  const size_t begin = text.find_first_not_of(kBlanks);
-  return begin == std::string_view::npos ? std::string_view() : text.substr(begin, text.find_last_not_of(kBlanks) + 1 - begin);
 }
 
 }  // namespace
@@ -71,11 +63,11 @@ std::string array_json(std::string_view array, TypeKind element) {
 }
 
 std::optional<std::vector<std::optional<std::string>>> parse_array(std::string_view text) {
-  text = without_outer_spaces(text);
+  text = trim(text);
   if (text.size() < 2 || text.front() != '{' || text.back() != '}') return std::nullopt;
   text = text.substr(1, text.size() - 2);
   std::vector<std::optional<std::string>> elements;
-  if (without_outer_spaces(text).empty()) return elements;
+  if (trim(text).empty()) return elements;
   for (size_t at = 0;; ++at) {
     while (at < text.size() && text[at] == ' ') ++at;
     std::string element;
@@ -94,7 +86,7 @@ std::optional<std::vector<std::optional<std::string>>> parse_array(std::string_v
         if (text[at] == '\\' && at + 1 < text.size()) ++at;
         element += text[at];
       }
-      element = without_outer_spaces(element);
+      element = trim(element);
       if (element.empty()) return std::nullopt;
     }
     if (!is_quoted && is_null_word(element))

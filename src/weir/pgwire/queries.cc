@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/text.h"
 #include "weir/pgwire/positions.h"
 #include "weir/pgwire/session.h"
 
@@ -36,7 +37,7 @@ bool is_one_unit(const ScriptStatement& first, Script rest) {
 }
 
 bool mentions(std::string_view sql, std::string_view lowercase_name) {
-  const auto lowercase = [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; };
+  const auto lowercase = [](char c) { return ascii_lower(c); };
   return !std::ranges::search(sql, lowercase_name, {}, lowercase).empty();
 }
 

@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "weir/columnar/json/field_name.h"
+#include "weir/base/text.h"
 #include "weir/pgwire/token_reader.h"
 
 namespace weir::pgwire {
@@ -50,7 +50,7 @@ Result<std::string> setting_name(TokenReader& tokens) {
     WEIR_TRY(const std::string part, tokens.name("the name of a setting"));
     name += "." + part;
   }
-  return columnar::in_small_letters(name);
+  return ascii_lower(name);
 }
 
 // Words, strings and signed numbers, separated by commas.

@@ -6,7 +6,7 @@
 
 #include "weir/base/is_among.h"
 #include "weir/base/sql_state.h"
-#include "weir/columnar/json/field_name.h"
+#include "weir/base/text.h"
 #include "weir/sql/pg_catalog/setting_rules.h"
 #include "weir/sql/pg_catalog/system_settings.h"
 
@@ -33,8 +33,7 @@ constexpr std::string_view kTransactionModes[] = {"transaction_read_only", "tran
 const Settings::Values& server_values() {
   static const Settings::Values values = [] {
     Settings::Values all;
-    for (const sql::SystemSetting& setting : sql::system_settings())
-      all.emplace(columnar::in_small_letters(setting.name), setting.value);
+    for (const sql::SystemSetting& setting : sql::system_settings()) all.emplace(ascii_lower(setting.name), setting.value);
     return all;
   }();
   return values;
@@ -114,7 +113,7 @@ Result<std::vector<std::string>> Settings::start(const SessionStart& start) {
 }
 
 Result<std::string> Settings::set(std::string_view name, std::optional<std::string_view> value, Scope scope) {
-  const std::string key = columnar::in_small_letters(name);
+  const std::string key = ascii_lower(name);
   if (is_among(kTransactionModes, key)) scope = Scope::kLocal;
   Values& layer = scope == Scope::kLocal ? local_ : session_;
   if (key.size() + value.value_or("").size() > kValueBytesMax || (layer.size() >= kValuesMax && !layer.contains(key))) {
@@ -161,7 +160,7 @@ const std::string* Settings::stored(std::string_view lowercase_name) const {
 }
 
 std::optional<std::string> Settings::find(std::string_view name) const {
-  std::string key = columnar::in_small_letters(name);
+  std::string key = ascii_lower(name);
   if (is_among(kTransactionModes, key) && !local_.contains(key)) key.insert(0, "default_");
   const std::string* const value = stored(key);
   return value == nullptr ? std::nullopt : std::optional(*value);

@@ -5,6 +5,7 @@
 
 #include <fmt/core.h>
 
+#include "weir/base/text.h"
 #include "weir/columnar/functions/function.h"
 
 namespace weir::columnar {
@@ -29,12 +30,6 @@ constexpr Spelling kSpelled[] = {
 std::string_view shown(std::string_view name) {
   const auto* found = std::find_if(std::begin(kSpelled), std::end(kSpelled), [&](const Spelling& s) { return s.name == name; });
   return found == std::end(kSpelled) ? name : found->shown;
-}
-
-std::string upper_words(std::string_view name) {
-  std::string text(name);
-  for (char& c : text) c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
-  return text;
 }
 
 }  // namespace
@@ -88,7 +83,7 @@ std::string joined(std::span<const std::string> texts, std::string_view between)
 
 std::string call_text(std::string_view name, std::span<const ExpressionPtr> arguments) {
   const std::vector<std::string> texts = argument_texts(arguments);
-  if (name.starts_with("is ") && texts.size() == 1) return fmt::format("({} {})", texts[0], upper_words(name));
+  if (name.starts_with("is ") && texts.size() == 1) return fmt::format("({} {})", texts[0], ascii_upper(name));
   if (name == "not") return fmt::format("(NOT {})", texts[0]);
   if (is_operator(name)) {
     if (texts.size() == 1) return fmt::format("({} {})", name, texts[0]);

@@ -3,6 +3,7 @@
 
 #include <fmt/core.h>
 
+#include "weir/base/text.h"
 #include "weir/columnar/expression/special_form.h"
 #include "weir/columnar/functions/function.h"
 #include "weir/columnar/hinted_error.h"
@@ -130,18 +131,7 @@ const Function* choose(Candidates candidates, Kinds arguments, bool is_operator)
 // How many letters to change, add, leave out or swap; few enough for a typing error, else `limit`.
 size_t distance(std::string_view a, std::string_view b, size_t limit) {
   if (a.size() > b.size() + limit || b.size() > a.size() + limit) return limit;
-  std::vector<size_t> before(b.size() + 1), row(b.size() + 1), next(b.size() + 1);
-  for (size_t j = 0; j <= b.size(); ++j) row[j] = j;
-  for (size_t i = 1; i <= a.size(); ++i) {
-    next[0] = i;
-    for (size_t j = 1; j <= b.size(); ++j) {
-      next[j] = std::min({row[j] + 1, next[j - 1] + 1, row[j - 1] + (a[i - 1] == b[j - 1] ? 0 : 1)});
-      if (i > 1 && j > 1 && a[i - 1] == b[j - 2] && a[i - 2] == b[j - 1]) next[j] = std::min(next[j], before[j - 2] + 1);
-    }
-    before = row;
-    row = next;
-  }
-  return std::min(row.back(), limit);
+  return std::min(edit_distance(a, b), limit);
 }
 
 // What other databases call them.

@@ -1,6 +1,7 @@
 // jsonb made of values.
 #include <fmt/core.h>
 
+#include "weir/codec/json_writer.h"
 #include "weir/columnar/expression/array_call.h"
 #include "weir/columnar/json/json_parts.h"
 #include "weir/columnar/json/json_text.h"
@@ -42,25 +43,25 @@ void add_json(const ArrayRow& row, std::string_view json) {
 void json_value(const ArrayRow& row) { add_json(row, json_at(row, 0)); }
 
 void json_list(const ArrayRow& row) {
-  std::string json = "[";
-  for (size_t i = 0; i < row.arguments.size(); ++i) json += (i > 0 ? ", " : "") + json_at(row, i);
-  add_json(row, json + "]");
+  codec::JsonWriter json;
+  json.begin_array();
+  for (size_t i = 0; i < row.arguments.size(); ++i) json.raw(json_at(row, i));
+  add_json(row, json.end_array().take());
 }
 
 void json_object(const ArrayRow& row) {
   if (row.arguments.size() % 2 != 0)
     return row.fail(SqlState::kInvalidParameterValue, "argument list must have even number of elements");
-  std::string json = "{";
+  codec::JsonWriter json;
+  json.begin_object();
   for (size_t i = 0; i < row.arguments.size(); i += 2) {
     if (row.is_null(i))
       return row.fail(SqlState::kInvalidParameterValue, fmt::format("argument {}: key must not be null", i + 1));
     if (const TypeKind kind = row.arguments[i].column().type.kind; kind == kArray || kind == kJsonb)
       return row.fail(SqlState::kInvalidParameterValue, "key value must be scalar, not array, composite, or json");
-    if (i > 0) json += ", ";
-    append_json_string(json, text_of(row.value(i)->value(0)));
-    json += ": " + json_at(row, i + 1);
+    json.key(text_of(row.value(i)->value(0))).raw(json_at(row, i + 1));
   }
-  add_json(row, json + "}");
+  add_json(row, json.end_object().take());
 }
 
 // Names and values as two arrays of one length.
@@ -68,14 +69,13 @@ void json_object_of_arrays(const ArrayRow& row) {
   const ColumnPtr names = row.elements(0);
   const ColumnPtr values = row.elements(1);
   if (names->rows != values->rows) return row.fail(SqlState::kArraySubscriptError, "mismatched array dimensions");
-  std::string json = "{";
+  codec::JsonWriter json;
+  json.begin_object();
   for (uint32_t i = 0; i < names->rows; ++i) {
     if (names->is_null(i)) return row.fail(SqlState::kInvalidParameterValue, "field name must not be null");
-    if (i > 0) json += ", ";
-    append_json_string(json, text_of(names->value(i)));
-    json += ": " + json_with_zone(values->value(i));
+    json.key(text_of(names->value(i))).raw(json_with_zone(values->value(i)));
   }
-  add_json(row, json + "}");
+  add_json(row, json.end_object().take());
 }
 
 constexpr ArrayFunction kJsonBuilders[] = {

@@ -4,6 +4,7 @@
 
 #include <fmt/core.h>
 
+#include "weir/base/text.h"
 #include "weir/columnar/functions/each.h"
 #include "weir/columnar/functions/families.h"
 #include "weir/columnar/functions/number_pattern.h"
@@ -32,9 +33,7 @@ void write_roman(const NumberPattern& pattern, double value, std::string& out) {
   } else {
     roman.assign(kRomanWidth, '#');
   }
-  if (pattern.is_lowercase_roman) {
-    for (char& c : roman) c = c == '#' ? c : static_cast<char>(c | 0x20);
-  }
+  if (pattern.is_lowercase_roman) roman = ascii_lower(roman);
   out += pattern.is_padded ? fmt::format("{:>{}}", roman, kRomanWidth) : roman;
 }
 

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <optional>
 
+#include "weir/base/text.h"
+
 namespace weir::columnar {
 
 namespace {
@@ -41,9 +43,7 @@ constexpr PatternWord kWords[] = {
 };
 
 bool begins_with_word(std::string_view text, std::string_view word) {
-  if (text.size() < word.size()) return false;
-  const auto as_capital = [](char c) { return c >= 'a' && c <= 'z' ? static_cast<char>(c - 0x20) : c; };
-  return std::ranges::equal(text.substr(0, word.size()), word, {}, as_capital);
+  return equals_ignore_case(text.substr(0, word.size()), word);
 }
 
 void add_digit_place(NumberPattern& pattern, bool is_zero) {
@@ -188,7 +188,7 @@ class NumberWriter {
     const char last = digits_.back();
     const bool is_teen = digits_.size() > 1 && digits_[digits_.size() - 2] == '1';
     const std::string_view small = is_teen || last > '3' || last == '0' ? "th" : last == '1' ? "st" : last == '2' ? "nd" : "rd";
-    for (const char c : small) out_ += is_uppercase ? static_cast<char>(c - 0x20) : c;
+    for (const char c : small) out_ += is_uppercase ? ascii_upper(c) : c;
   }
 
   void write_sign() {

@@ -5,6 +5,7 @@
 
 #include <fmt/core.h>
 
+#include "weir/base/text.h"
 #include "weir/columnar/array.h"
 #include "weir/columnar/expression/array_call.h"
 #include "weir/columnar/functions/characters.h"
@@ -186,8 +187,7 @@ void parts_of_name(const ArrayRow& row) {
       if (at++ >= name.size())
         return row.fail(SqlState::kInvalidParameterValue, fmt::format("string is not a valid identifier: \"{}\"", name));
     } else {
-      for (; at < name.size() && name[at] != '.'; ++at)
-        part += static_cast<char>(name[at] >= 'A' && name[at] <= 'Z' ? name[at] + 32 : name[at]);
+      for (; at < name.size() && name[at] != '.'; ++at) part += ascii_lower(name[at]);
     }
     if (part.empty())
       return row.fail(SqlState::kInvalidParameterValue, fmt::format("string is not a valid identifier: \"{}\"", name));

@@ -5,6 +5,7 @@
 
 #include <fmt/core.h>
 
+#include "weir/base/text.h"
 #include "weir/columnar/functions/each.h"
 #include "weir/columnar/functions/families.h"
 #include "weir/columnar/time/time_text.h"
@@ -14,25 +15,13 @@ namespace {
 
 using enum TypeKind;
 
-std::string_view without_spaces(std::string_view text) {
-  constexpr std::string_view kSpaces = " \t\n\r\f\v";
-  const size_t begin = text.find_first_not_of(kSpaces);
-  return begin == std::string_view::npos ? std::string_view() : text.substr(begin, text.find_last_not_of(kSpaces) + 1 - begin);
-}
-
-std::string small_letters(std::string_view text) {
-  std::string word(text);
-  for (char& c : word) c = static_cast<char>(c >= 'A' && c <= 'Z' ? c + 32 : c);
-  return word;
-}
-
 std::string invalid(std::string_view text, TypeKind kind) {
   return fmt::format("invalid input syntax for type {}: \"{}\"", name_of({kind}), text);
 }
 
 template <typename T, TypeKind kind>
 T read_integer(std::string_view text, Row& row) {
-  std::string_view digits = without_spaces(text);
+  std::string_view digits = trim(text);
   if (digits.starts_with('+') && !digits.starts_with("+-")) digits.remove_prefix(1);
   T value = 0;
   const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), value);
@@ -45,7 +34,7 @@ T read_integer(std::string_view text, Row& row) {
 }
 
 double read_float(std::string_view text, Row& row) {
-  std::string_view digits = without_spaces(text);
+  std::string_view digits = trim(text);
   if (digits.starts_with('+') && !digits.starts_with("+-")) digits.remove_prefix(1);
   const bool is_negative = digits.starts_with('-');
   if (is_negative) digits.remove_prefix(1);
@@ -63,7 +52,7 @@ double read_float(std::string_view text, Row& row) {
 }
 
 Numeric read_numeric(std::string_view text, Row& row) {
-  const std::string_view digits = without_spaces(text);
+  const std::string_view digits = trim(text);
   const auto value = parse_numeric(digits);
   if (!value) {
     const bool is_number = digits.find_first_not_of("0123456789.+-eE") == std::string_view::npos && !digits.empty();
@@ -78,7 +67,7 @@ Numeric read_numeric(std::string_view text, Row& row) {
 
 // Any beginning of true, false, yes, no, on, off that tells them apart; 1 and 0.
 bool read_boolean(std::string_view text, Row& row) {
-  const std::string word = small_letters(without_spaces(text));
+  const std::string word = ascii_lower(trim(text));
   const auto begins = [&](std::string_view whole, size_t least) { return word.size() >= least && whole.starts_with(word); };
   if (begins("true", 1) || begins("yes", 1) || word == "on" || word == "1") return true;
   if (!begins("false", 1) && !begins("no", 1) && !begins("off", 2) && word != "0")
@@ -89,8 +78,8 @@ bool read_boolean(std::string_view text, Row& row) {
 // Words that stand for times: PostgreSQL's 'epoch' is 1970; those that need a clock are refused.
 template <TypeKind kind, auto parse>
 auto read_time(std::string_view text, Row& row) {
-  const std::string word = small_letters(without_spaces(text));
-  auto value = parse(word == "epoch" ? "1970-01-01" : without_spaces(text));
+  const std::string word = ascii_lower(trim(text));
+  auto value = parse(word == "epoch" ? "1970-01-01" : trim(text));
   if (word == "now" || word == "today" || word == "tomorrow" || word == "yesterday") {
     row.fail(
         SqlState::kFeatureNotSupported,

@@ -4,6 +4,7 @@
 
 #include <fmt/core.h>
 
+#include "weir/base/text.h"
 #include "weir/columnar/functions/each.h"
 #include "weir/columnar/functions/families.h"
 #include "weir/columnar/functions/time_pattern.h"
@@ -38,7 +39,7 @@ void write_piece(const TimePiece& piece, const DateTimeFields& at, std::string& 
     const std::string_view word = piece.word->value(at);
     for (size_t i = 0; i < word.size(); ++i) {
       const bool is_uppercase = piece.letters == LetterCase::kUpper || (piece.letters == LetterCase::kCapitalized && i == 0);
-      out += is_uppercase ? in_capitals(word[i]) : in_small(word[i]);
+      out += is_uppercase ? ascii_upper(word[i]) : ascii_lower(word[i]);
     }
     if (piece.is_padded && word.size() < piece.word->width) out.append(piece.word->width - word.size(), ' ');
   } else {

@@ -5,6 +5,7 @@
 
 #include <fmt/core.h>
 
+#include "weir/base/text.h"
 #include "weir/columnar/functions/each.h"
 #include "weir/columnar/functions/families.h"
 #include "weir/columnar/functions/time_pattern.h"
@@ -18,7 +19,7 @@ using enum TypeKind;
 constexpr std::string_view kBlankCharacters = " \t\n\r\f\v";
 bool is_blank(char c) { return kBlankCharacters.contains(c); }
 bool is_digit(char c) { return c >= '0' && c <= '9'; }
-bool is_separator(char c) { return c > ' ' && c < 0x7F && !is_digit(c) && !(in_small(c) >= 'a' && in_small(c) <= 'z'); }
+bool is_separator(char c) { return c > ' ' && c < 0x7F && !is_digit(c) && !(ascii_lower(c) >= 'a' && ascii_lower(c) <= 'z'); }
 
 // What has been read so far.
 struct ReadTime {
@@ -163,10 +164,7 @@ class TimeReader {
   // The number of the name that stands next, whole or its first three letters.
   template <size_t count>
   int64_t take_name(const std::string_view (&names)[count], std::string_view pattern) {
-    const auto begins = [&](std::string_view name) {
-      return rest_.size() >= name.size() &&
-             std::ranges::equal(rest_.substr(0, name.size()), name, [](char a, char b) { return in_small(a) == in_small(b); });
-    };
+    const auto begins = [&](std::string_view name) { return equals_ignore_case(rest_.substr(0, name.size()), name); };
     const bool is_short = pattern == "MON" || pattern == "DY";
     for (size_t i = 0; i < count; ++i) {
       const std::string_view name = is_short ? names[i].substr(0, 3) : names[i];
@@ -183,7 +181,7 @@ class TimeReader {
   static std::string as_written(std::string_view name, LetterCase letters) {
     std::string written(name);
     for (size_t i = letters == LetterCase::kCapitalized ? 1 : 0; letters != LetterCase::kUpper && i < written.size(); ++i) {
-      written[i] = in_small(written[i]);
+      written[i] = ascii_lower(written[i]);
     }
     return written;
   }

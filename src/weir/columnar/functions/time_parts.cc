@@ -2,6 +2,7 @@
 // looked up once.
 #include <fmt/core.h>
 
+#include "weir/base/text.h"
 #include "weir/columnar/functions/each.h"
 #include "weir/columnar/functions/families.h"
 #include "weir/columnar/time/calendar.h"
@@ -228,8 +229,7 @@ int64_t date_bin(Interval stride, int64_t moment, int64_t origin, Row& row) {
 }
 
 void check_zone(std::string_view zone, Row& row) {
-  std::string name;
-  for (const char c : zone) name += c >= 'A' && c <= 'Z' ? static_cast<char>(c | 0x20) : c;
+  const std::string name = ascii_lower(zone);
   for (const std::string_view known : {"utc", "gmt", "z", "zulu", "etc/utc", "etc/gmt", "uct", "universal", "greenwich"}) {
     if (name == known) return;
   }

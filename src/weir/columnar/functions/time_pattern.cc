@@ -4,6 +4,8 @@
 #include <optional>
 #include <type_traits>
 
+#include "weir/base/text.h"
+
 namespace weir::columnar {
 
 namespace {
@@ -79,9 +81,9 @@ std::optional<LetterCase> written_as(std::string_view text, std::string_view nam
     }
     return true;
   };
-  if (all(0, in_capitals)) return LetterCase::kUpper;
-  if (all(0, in_small)) return LetterCase::kLower;
-  return is_word && text[0] == name[0] && all(1, in_small) ? std::optional(LetterCase::kCapitalized) : std::nullopt;
+  if (all(0, ascii_upper)) return LetterCase::kUpper;
+  if (all(0, ascii_lower)) return LetterCase::kLower;
+  return is_word && text[0] == name[0] && all(1, ascii_lower) ? std::optional(LetterCase::kCapitalized) : std::nullopt;
 }
 
 template <typename Pattern, size_t count>

@@ -57,9 +57,6 @@ struct TimePiece {
 
 std::vector<TimePiece> read_time_pattern(std::string_view text);
 
-constexpr char in_capitals(char c) { return c >= 'a' && c <= 'z' ? static_cast<char>(c - 0x20) : c; }
-constexpr char in_small(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c | 0x20) : c; }
-
 inline constexpr std::string_view kMonthNames[] = {"January", "February", "March",     "April",   "May",      "June",
                                                    "July",    "August",   "September", "October", "November", "December"};
 inline constexpr std::string_view kWeekdayNames[] = {"Monday", "Tuesday",  "Wednesday", "Thursday",

@@ -10,7 +10,7 @@
 #include <fmt/core.h>
 
 #include "weir/base/sql_state.h"
-#include "weir/columnar/json/field_name.h"
+#include "weir/base/text.h"
 #include "weir/columnar/json/json_parts.h"
 #include "weir/columnar/json/json_text.h"
 #include "weir/columnar/json/json_value.h"
@@ -162,7 +162,7 @@ const FieldSlot& JsonReader::State::slot_of(size_t index, const char* name) {
   slot.is_exact = exact != by_name.end();
   if (slot.is_exact) {
     slot.column = exact->second;
-  } else if (const auto close = by_lowercase_name.find(in_small_letters(plain)); close != by_lowercase_name.end()) {
+  } else if (const auto close = by_lowercase_name.find(ascii_lower(plain)); close != by_lowercase_name.end()) {
     slot.column = close->second;
   }
   // Fields are matched against all columns: which column a field belongs to must not depend on which ones are wanted.
@@ -280,7 +280,7 @@ JsonReader::JsonReader(SchemaPtr schema, size_t columns, EpochUnit unit, std::op
     (is_wanted ? state_->wanted : state_->unwanted).push_back(i);
     const std::string& name = schema->fields[i].name;
     state_->by_name.emplace(name, i);
-    state_->by_lowercase_name.emplace(in_small_letters(name), i);
+    state_->by_lowercase_name.emplace(ascii_lower(name), i);
   }
   state_->schema = std::move(schema);
 }

@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "weir/base/assert.h"
-#include "weir/codec/json.h"
+#include "weir/codec/json_writer.h"
 #include "weir/columnar/json/json_reader.h"
 
 namespace weir::columnar {
@@ -30,12 +30,10 @@ const SchemaPtr& schema_of_all_types() {
 }
 
 std::string as_json(const Batch& row) {
-  std::string record = "{";
-  for (size_t i = 0; i < row.columns.size(); ++i) {
-    if (i != 0) record += ',';
-    record += codec::json_string(row.schema->fields[i].name) + ":" + json_of(row.columns[i]->value(0));
-  }
-  return record + "}";
+  codec::JsonWriter json;
+  json.begin_object();
+  for (size_t i = 0; i < row.columns.size(); ++i) json.key(row.schema->fields[i].name).raw(json_of(row.columns[i]->value(0)));
+  return json.end_object().take();
 }
 
 // The rows are empty or one.

@@ -5,8 +5,8 @@
 #include <set>
 
 #include "weir/base/assert.h"
+#include "weir/base/text.h"
 #include "weir/codec/json.h"
-#include "weir/columnar/json/field_name.h"
 #include "weir/columnar/numeric.h"
 
 namespace weir::columnar {
@@ -62,7 +62,7 @@ std::vector<Field> JsonShape::fields() const {
   for (const Seen& field : seen_) taken.insert(field.name);
   std::vector<Field> fields;
   for (const Seen& field : seen_) {
-    const std::string small = in_small_letters(field.name);
+    const std::string small = ascii_lower(field.name);
     const TypeKind type = field.type == TypeKind::kUnknown ? TypeKind::kText : field.type;
     fields.push_back({taken.insert(small).second ? small : field.name, {.kind = type}});
   }

@@ -2,6 +2,8 @@
 
 #include <string>
 
+#include "weir/base/text.h"
+
 namespace weir::columnar {
 
 namespace {
@@ -39,9 +41,7 @@ constexpr UnitNames kUnitNames[] = {
 
 std::optional<TimeUnit> time_unit_named(std::string_view name) {
   if (name.empty() || name.find(' ') != std::string_view::npos) return std::nullopt;
-  std::string word = " ";
-  for (const char c : name) word += c >= 'A' && c <= 'Z' ? static_cast<char>(c | 0x20) : c;
-  word += ' ';
+  const std::string word = " " + ascii_lower(name) + " ";
   for (const UnitNames& row : kUnitNames) {
     if (row.names.find(word) != std::string_view::npos) return row.unit;
   }

@@ -7,7 +7,6 @@
 #include "weir/base/text.h"
 #include "weir/columnar/array.h"
 #include "weir/columnar/expression/lookup.h"
-#include "weir/columnar/json/field_name.h"
 #include "weir/sql/parser/print.h"
 #include "weir/sql/pg_catalog/object_names.h"
 #include "weir/sql/pg_catalog/session_functions.h"
@@ -131,7 +130,7 @@ Result<Found> encoding_name(const CatalogCall& call) {
 }
 // "utf-8" is UTF8: only letters and digits count.
 std::string bare_encoding(std::string_view name) {
-  std::string bare = columnar::in_small_letters(name);
+  std::string bare = ascii_lower(name);
   std::erase_if(bare, [](char c) { return !((c >= 'a' && c <= 'z') || (c >= '0' && c <= '9')); });
   return bare == "unicode" ? "utf8" : bare;
 }
@@ -174,7 +173,7 @@ Result<Found> is_allowed(std::string_view privileges, bool can_write) {
   bool is_one = false;
   for (size_t at = 0; at <= privileges.size();) {
     const size_t end = std::min(privileges.find(',', at), privileges.size());
-    std::string wanted = columnar::in_small_letters(privileges.substr(at, end - at));
+    std::string wanted = ascii_lower(privileges.substr(at, end - at));
     at = end + 1;
     const size_t option = wanted.find(" with ");
     if (option != std::string::npos) wanted.resize(option);

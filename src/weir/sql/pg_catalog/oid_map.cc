@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <set>
 
-#include "weir/columnar/json/field_name.h"
+#include "weir/base/text.h"
 #include "weir/sql/parser/syntax.h"
 #include "weir/sql/pg_catalog/session_context.h"
 #include "weir/sql/pg_catalog/system_settings.h"
@@ -113,7 +113,7 @@ void OidMap::add(const ObjectPtr& object, std::set<int64_t>& taken) {
 
 std::optional<std::string> OidMap::setting(std::string_view name) const {
   if (session_ != nullptr) {
-    const auto own = session_->settings.find(columnar::in_small_letters(name));
+    const auto own = session_->settings.find(ascii_lower(name));
     if (own != session_->settings.end()) return own->second;
   }
   const SystemSetting* const known = system_setting(name);

@@ -4,9 +4,9 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/text.h"
 #include "weir/columnar/expression/compound.h"
 #include "weir/columnar/expression/expression_text.h"
-#include "weir/columnar/json/field_name.h"
 #include "weir/sql/parser/source_text.h"
 #include "weir/sql/pg_catalog/session_context.h"
 #include "weir/sql/pg_catalog/setting_rules.h"
@@ -58,7 +58,7 @@ Result<Value> record_signal(const EffectRow& row) {
 }
 
 Result<Value> record_setting(const EffectRow& row) {
-  SessionEffects::SettingChange change{.name = columnar::in_small_letters(std::get<std::string>(row.arguments[0].datum)),
+  SessionEffects::SettingChange change{.name = ascii_lower(std::get<std::string>(row.arguments[0].datum)),
                                        .value = std::get<std::string>(row.arguments[1].datum),
                                        .is_local = std::get<bool>(row.arguments[2].datum)};
   Result<CheckedSetting> checked = check_setting(change.name, change.value);

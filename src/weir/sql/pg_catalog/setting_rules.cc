@@ -10,7 +10,6 @@
 #include "weir/base/is_among.h"
 #include "weir/base/sql_state.h"
 #include "weir/base/text.h"
-#include "weir/columnar/json/field_name.h"
 #include "weir/sql/pg_catalog/system_settings.h"
 
 namespace weir::sql {
@@ -242,8 +241,7 @@ std::optional<Duration> parse_setting_duration(std::string_view text) {
 
 Result<CheckedSetting> check_setting(std::string_view name, std::string_view value) {
   const SystemSetting* const known = system_setting(name);
-  const Assignment set{
-      .name = known == nullptr ? name : known->name, .value = value, .lowercase = columnar::in_small_letters(value)};
+  const Assignment set{.name = known == nullptr ? name : known->name, .value = value, .lowercase = ascii_lower(value)};
   if (known != nullptr && known->context == "internal")
     return set.reject(SqlState::kCantChangeRuntimeParam, fmt::format("parameter \"{}\" cannot be changed", name), "");
   const auto* const rule = std::ranges::find(kSettingRules, name, &SettingRule::name);

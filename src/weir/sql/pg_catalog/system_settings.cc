@@ -5,8 +5,8 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/text.h"
 #include "weir/base/version.h"
-#include "weir/columnar/json/field_name.h"
 
 namespace weir::sql {
 namespace {
@@ -70,8 +70,8 @@ std::span<const SystemSetting> system_settings() {
 }
 
 const SystemSetting* system_setting(std::string_view name) {
-  const std::string wanted = columnar::in_small_letters(name);
-  const auto matches = [&](const SystemSetting& setting) { return columnar::in_small_letters(setting.name) == wanted; };
+  const std::string wanted = ascii_lower(name);
+  const auto matches = [&](const SystemSetting& setting) { return ascii_lower(setting.name) == wanted; };
   const auto found = std::ranges::find_if(system_settings(), matches);
   return found == system_settings().end() ? nullptr : &*found;
 }
