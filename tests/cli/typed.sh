@@ -12,7 +12,7 @@ typed() {  # OPTIONS...: of a broker
   holds "a file from Windows" "$weir" produce typed windows.txt -k = "${at[@]}"
   holds "empty lines between objects" "$weir" produce typed blank.jsonl --input json "${at[@]}"
   gives "no mark in a key, no CR in a value" $'[a|1]\n[b|2]\n[|c]\n[|d]' "$weir" consume typed --format '[%k|%v]\n' "${at[@]}"
-  says "UTF-16" 1 "line 1 of utf16.txt: it is UTF-16" "iconv" -- "$weir" produce typed utf16.txt "${at[@]}"
+  says "UTF-16" 1 "line 1 of utf16.txt: UTF-16 input is not supported" "iconv" -- "$weir" produce typed utf16.txt "${at[@]}"
   says "a file that is not there, behind one that is" 1 "cannot read nowhere: No such file" -- "$weir" produce typed windows.txt nowhere "${at[@]}"
   printf '{"value":1}\n{"sensor":"a","value":21.5}\n' >sensors.jsonl
   says "an object that is no record" 2 'line 2 of sensors.jsonl: unknown field "sensor" in a record' "use --input lines" "1 record before it was stored" \

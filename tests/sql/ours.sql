@@ -13,7 +13,7 @@ SELECT json_build_object('name', name, 'city', city) FROM shoppers ORDER BY id;
 --> {"city": null, "name": "Dora"}
 --> {"city": null, "name": "Eli"}
 SELECT 'infinity'::timestamptz > TIMESTAMPTZ '2026-01-01';
---> error: there is no time "infinity": take a far one, such as 9999-12-31
+--> error: date/time value "infinity" is not supported; use a distant date such as 9999-12-31
 SELECT jsonb_agg(city) FROM shoppers;
 --> ["Berlin", "Berlin", "Paris", null, null]
 SELECT 'aa' ~ '(a)\1';

@@ -48,4 +48,4 @@ SELECT '2026-13-01'::date;
 --> error: date/time field value out of range: "2026-13-01"
 -- ours
 SELECT 'infinity'::timestamptz > TIMESTAMPTZ '2026-01-01';
---> error: there is no time "infinity": take a far one, such as 9999-12-31
+--> error: date/time value "infinity" is not supported; use a distant date such as 9999-12-31

@@ -91,7 +91,7 @@ TEST(AssertDeathTest, tells_condition_operands_and_events) {
   const int have = 3;
   const int want = 4;
   note_event("read", 7, 8);
-  EXPECT_DEATH(WEIR_ASSERT(have == want, have, want), "have == want does not hold\n.*base_test.*\n.*have, want = 3 4\n.*read 7 8");
+  EXPECT_DEATH(WEIR_ASSERT(have == want, have, want), "assertion failed: have == want\n.*base_test.*\n.*have, want = 3 4\n.*read 7 8");
   EXPECT_DEATH(WEIR_UNREACHABLE(Offset(9)), "Offset\\(9\\) = 9");
 }
 

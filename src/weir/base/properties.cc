@@ -61,14 +61,14 @@ class LogicalLines {
 };
 
 std::unexpected<Error> bad_escape(int line, std::string_view escape) {
-  return fail(ErrorCode::kMalformedFile, fmt::format("{}: \"{}\" is not an escape of four hexadecimal digits", line, escape));
+  return fail(ErrorCode::kMalformedFile, fmt::format("{}: invalid Unicode escape \"{}\": expected four hexadecimal digits", line, escape));
 }
 
 // Characters above U+FFFF are written as two escapes.
 bool is_high_half(uint32_t code) { return code >= 0xD800 && code < 0xDC00; }
 bool is_low_half(uint32_t code) { return code >= 0xDC00 && code < 0xE000; }
 std::unexpected<Error> half_character(int line, std::string_view escape) {
-  return fail(ErrorCode::kMalformedFile, fmt::format("{}: \"{}\" is half a character: a pair of escapes makes one", line, escape));
+  return fail(ErrorCode::kMalformedFile, fmt::format("{}: invalid Unicode escape \"{}\": unpaired surrogate", line, escape));
 }
 
 Result<uint32_t> hex4(std::string_view text, size_t at, int line) {

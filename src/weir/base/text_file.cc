@@ -41,7 +41,7 @@ bool is_high_surrogate(uint32_t unit) { return unit >= 0xD800 && unit < 0xDC00; 
 bool is_low_surrogate(uint32_t unit) { return unit >= 0xDC00 && unit < 0xE000; }
 
 Result<std::string> from_utf16(std::string_view bytes, bool is_big) {
-  constexpr const char* kDamaged = "it is UTF-16, and damaged or cut short: save it as UTF-8";
+  constexpr const char* kDamaged = "invalid or truncated UTF-16; save the file as UTF-8";
   if (bytes.size() % 2 != 0) return malformed(kDamaged);
   std::string text;
   text.reserve(bytes.size() / 2);
@@ -87,22 +87,22 @@ void append_utf8(std::string& to, uint32_t code) {
 
 Result<std::string> text_of_file(std::string bytes) {
   const Found found = encoding_of(bytes);
-  if (found.encoding == Encoding::kUtf32) return malformed("it is UTF-32: save it as UTF-8");
+  if (found.encoding == Encoding::kUtf32) return malformed("UTF-32 is not supported; save the file as UTF-8");
   if (found.encoding != Encoding::kUtf8) {
     WEIR_TRY(bytes, from_utf16(std::string_view(bytes).substr(found.mark), found.encoding == Encoding::kUtf16Big));
   } else if (found.mark > 0) {
     bytes.erase(0, found.mark);
   }
-  if (bytes.contains('\0')) return malformed("it is no text: it has a zero byte");
+  if (bytes.contains('\0')) return malformed("not a text file: it contains a zero byte");
   return bytes;
 }
 
 Result<std::string_view> text_of_first_piece(std::string_view bytes) {
   const Found found = encoding_of(bytes);
   if (found.encoding == Encoding::kUtf32)
-    return malformed("it is UTF-32: save it as UTF-8, or pipe it through iconv -f UTF-32 -t UTF-8");
+    return malformed("UTF-32 input is not supported; save it as UTF-8, or pipe it through iconv -f UTF-32 -t UTF-8");
   if (found.encoding != Encoding::kUtf8)
-    return malformed("it is UTF-16: save it as UTF-8, or pipe it through iconv -f UTF-16 -t UTF-8");
+    return malformed("UTF-16 input is not supported; save it as UTF-8, or pipe it through iconv -f UTF-16 -t UTF-8");
   return bytes.substr(found.mark);
 }
 

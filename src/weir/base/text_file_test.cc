@@ -36,8 +36,8 @@ TEST(TextFile, forms_of_one_text) {
 // Property: bytes that are no text are refused with what they are. Fails when damage is read as text.
 TEST(TextFile, what_is_no_text_is_named) {
   EXPECT_NE(text_of_file("\xFF\xFE\0\0a\0\0\0"s).error().message().find("UTF-32"), std::string::npos);
-  EXPECT_NE(text_of_file("\xFF\xFE" + in_utf16(u"ab", false) + "c").error().message().find("cut short"), std::string::npos);
-  EXPECT_NE(text_of_file("\xFF\xFE\x00\xD8"s).error().message().find("damaged"), std::string::npos);
+  EXPECT_NE(text_of_file("\xFF\xFE" + in_utf16(u"ab", false) + "c").error().message().find("truncated"), std::string::npos);
+  EXPECT_NE(text_of_file("\xFF\xFE\x00\xD8"s).error().message().find("invalid"), std::string::npos);
   EXPECT_NE(text_of_file("ELF\0\0\0\x01"s).error().message().find("zero byte"), std::string::npos);
 }
 

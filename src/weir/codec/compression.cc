@@ -57,7 +57,7 @@ Result<void> Codecs::decompress_into(Compression compression, ByteView input, si
   switch (compression) {
     case Compression::kNone:
       if (input.size() > output_bytes_max) {
-        return fail(ErrorCode::kOutputTooLarge, fmt::format("more than {} bytes", output_bytes_max));
+        return fail(ErrorCode::kOutputTooLarge, fmt::format("output exceeds {} bytes", output_bytes_max));
       }
       output.assign(input.begin(), input.end());
       return {};

@@ -194,7 +194,7 @@ TEST(Gzip, checksum_is_checked) {
   compressed[compressed.size() - 6] ^= std::byte{1};
   const Result<Bytes> refused = decompress(Compression::kGzip, compressed, kPlenty);
   ASSERT_FALSE(refused);
-  EXPECT_EQ(refused.error().message(), "gzip checksum is wrong");
+  EXPECT_EQ(refused.error().message(), "gzip checksum mismatch");
 }
 
 // Property: zlib, which every other client uses, reads what we write; fails when a member is not RFC 1952.

@@ -17,7 +17,7 @@ constexpr size_t kFrameMagicBytes = 4;
 constexpr std::byte kLz4Magic[] = {std::byte{0x04}, std::byte{0x22}, std::byte{0x4d}, std::byte{0x18}};
 
 std::unexpected<Error> unreadable(std::string_view codec, std::string_view what) {
-  return fail(ErrorCode::kCorruptMessage, fmt::format("not {} that every client reads: {}", codec, what));
+  return fail(ErrorCode::kCorruptMessage, fmt::format("invalid or unsupported {} data: {}", codec, what));
 }
 
 bool begins_with(ByteView input, ByteView magic) {
@@ -27,7 +27,7 @@ bool begins_with(ByteView input, ByteView magic) {
 Result<void> check_gzip(ByteView input) {
   constexpr std::byte kMagic[] = {std::byte{0x1f}, std::byte{0x8b}, std::byte{8}};
   constexpr size_t kLeastBytes = 18;  // header and trailer
-  if (input.size() < kLeastBytes || !begins_with(input, kMagic)) return unreadable("gzip", "no gzip header");
+  if (input.size() < kLeastBytes || !begins_with(input, kMagic)) return unreadable("gzip", "missing gzip header");
   return {};
 }
 
@@ -44,17 +44,17 @@ Result<Lz4Head> check_lz4_head(ByteView frame) {
   constexpr unsigned kUnknownFlags = 0x03;  // a dictionary, and one that is reserved
   constexpr unsigned kUnknownSizes = 0x8f;  // of BD: all but the size of blocks
   constexpr unsigned kBlockSizeMin = 4;     // 64 KiB
-  if (!begins_with(frame, kLz4Magic) || frame.size() < kFrameMagicBytes + 3) return unreadable("lz4", "no lz4 frame");
+  if (!begins_with(frame, kLz4Magic) || frame.size() < kFrameMagicBytes + 3) return unreadable("lz4", "missing frame header");
   const auto flags = static_cast<unsigned>(frame[kFrameMagicBytes]);
   const auto sizes = static_cast<unsigned>(frame[kFrameMagicBytes + 1]);
   if (flags >> 6 != 1) return unreadable("lz4", fmt::format("frame version {}", flags >> 6));
-  if ((flags & kIndependentBlocks) == 0) return unreadable("lz4", "its blocks are linked, and must be independent");
-  if ((flags & kUnknownFlags) != 0) return unreadable("lz4", "it needs a dictionary, or sets a reserved bit");
-  if ((sizes & kUnknownSizes) != 0 || sizes >> 4 < kBlockSizeMin) return unreadable("lz4", "impossible size of blocks");
+  if ((flags & kIndependentBlocks) == 0) return unreadable("lz4", "linked blocks are not supported; use independent blocks");
+  if ((flags & kUnknownFlags) != 0) return unreadable("lz4", "the frame requires a dictionary or sets a reserved bit");
+  if ((sizes & kUnknownSizes) != 0 || sizes >> 4 < kBlockSizeMin) return unreadable("lz4", "invalid block size");
   const size_t descriptor = (flags & kContentSize) != 0 ? 10 : 2;
-  if (frame.size() <= kFrameMagicBytes + descriptor) return unreadable("lz4", "its header is cut short");
+  if (frame.size() <= kFrameMagicBytes + descriptor) return unreadable("lz4", "truncated frame header");
   const auto checksum = static_cast<std::byte>(lz4_header_checksum(frame.subspan(kFrameMagicBytes, descriptor)));
-  if (frame[kFrameMagicBytes + descriptor] != checksum) return unreadable("lz4", "its header checksum is wrong");
+  if (frame[kFrameMagicBytes + descriptor] != checksum) return unreadable("lz4", "header checksum mismatch");
   return Lz4Head{kFrameMagicBytes + descriptor + 1, (flags & kBlockChecksums) != 0};
 }
 
@@ -75,7 +75,7 @@ Result<void> check_lz4(ByteView input) {
     if (block > rest.size()) break;
     rest = rest.subspan(block);
   }
-  return unreadable("lz4", "the frame is cut short");
+  return unreadable("lz4", "truncated frame");
 }
 
 }  // namespace

@@ -42,7 +42,7 @@ Gzip::~Gzip() = default;
 Result<Bytes> Gzip::compress(int level, ByteView input) {
   if (level < 1) level = kLevelDefault;
   level = std::min(level, kLevelMax);
-  if (input.size() > kPieceBytesMax) return fail(ErrorCode::kInvalidArgument, "more than 4 GiB to compress at once");
+  if (input.size() > kPieceBytesMax) return fail(ErrorCode::kInvalidArgument, "cannot compress more than 4 GiB at once");
   return level <= kFastLevelMax ? compress_fast(level, input) : compress_tight(level, input);
 }
 
@@ -79,7 +79,7 @@ Result<Bytes> Gzip::compress_tight(int level, ByteView input) {
     contexts_->tight.reset(libdeflate_alloc_compressor(level));
     contexts_->tight_level = level;
   }
-  if (!contexts_->tight) return fail(ErrorCode::kInternal, "gzip compressor could not be made");
+  if (!contexts_->tight) return fail(ErrorCode::kInternal, "could not create gzip compressor");
   Bytes output(libdeflate_gzip_compress_bound(contexts_->tight.get(), input.size()));
   const size_t size = libdeflate_gzip_compress(contexts_->tight.get(), input.data(), input.size(), output.data(), output.size());
   if (size == 0) return fail(ErrorCode::kInternal, "gzip compressor failed");
@@ -88,7 +88,7 @@ Result<Bytes> Gzip::compress_tight(int level, ByteView input) {
 }
 
 Result<void> Gzip::decompress(ByteView input, size_t output_bytes_max, Bytes& output) {
-  if (input.size() > kPieceBytesMax) return fail(ErrorCode::kCorruptMessage, "more than 4 GiB of gzip");
+  if (input.size() > kPieceBytesMax) return fail(ErrorCode::kCorruptMessage, "gzip data exceeds 4 GiB");
   if (!contexts_->inflate) contexts_->inflate = std::make_unique<inflate_state>();
   inflate_state& state = *contexts_->inflate;
   isal_inflate_init(&state);
@@ -104,7 +104,7 @@ Result<void> Gzip::decompress(ByteView input, size_t output_bytes_max, Bytes& ou
     state.avail_out = room;
     const int status = isal_inflate(&state);
     if (status != ISAL_DECOMP_OK) {
-      return fail(ErrorCode::kCorruptMessage, status == ISAL_INCORRECT_CHECKSUM ? "gzip checksum is wrong" : "not valid gzip");
+      return fail(ErrorCode::kCorruptMessage, status == ISAL_INCORRECT_CHECKSUM ? "gzip checksum mismatch" : "invalid gzip data");
     }
     WEIR_CHECK(out.produced(room - state.avail_out));
     if (state.block_state == ISAL_BLOCK_FINISH) {
@@ -113,7 +113,7 @@ Result<void> Gzip::decompress(ByteView input, size_t output_bytes_max, Bytes& ou
       isal_inflate_reset(&state);  // another member follows
       state.crc_flag = ISAL_GZIP;
     } else if (state.avail_in == 0 && state.avail_out != 0) {
-      return fail(ErrorCode::kCorruptMessage, "gzip is cut short");
+      return fail(ErrorCode::kCorruptMessage, "truncated gzip data");
     }
   }
   out.finish();

@@ -107,7 +107,7 @@ Result<JsonValue> parse_json(std::string_view text) {
   json::error_code error;
   const size_t read = parser.write_some(false, text.data(), text.size(), error);
   if (!error && text.substr(read).find_first_not_of(" \t\r\n") != std::string_view::npos) error = json::error::extra_data;
-  if (error) return fail(ErrorCode::kInvalidArgument, fmt::format("no JSON: {} at byte {}", error.message(), read));
+  if (error) return fail(ErrorCode::kInvalidArgument, fmt::format("invalid JSON: {} at byte {}", error.message(), read));
   return std::move(parser.handler().tree());
 }
 

@@ -54,7 +54,7 @@ Bytes mended_header(ByteView frame) {
 }
 
 std::unexpected<Error> not_lz4(size_t status) {
-  return fail(ErrorCode::kCorruptMessage, fmt::format("not valid lz4: {}", LZ4F_getErrorName(status)));
+  return fail(ErrorCode::kCorruptMessage, fmt::format("invalid lz4 data: {}", LZ4F_getErrorName(status)));
 }
 
 }  // namespace
@@ -73,7 +73,7 @@ Result<Bytes> Lz4::compress(int level, ByteView input) {
   if (!contexts_->compression) {
     LZ4F_cctx* context = nullptr;
     if (LZ4F_isError(LZ4F_createCompressionContext(&context, LZ4F_VERSION))) {
-      return fail(ErrorCode::kInternal, "lz4 compressor could not be made");
+      return fail(ErrorCode::kInternal, "could not create lz4 compressor");
     }
     contexts_->compression.reset(context);
   }
@@ -104,7 +104,7 @@ Result<void> Lz4::decompress(ByteView input, HeaderChecksum header_checksum, siz
   if (!contexts_->decompression) {
     LZ4F_dctx* context = nullptr;
     if (LZ4F_isError(LZ4F_createDecompressionContext(&context, LZ4F_VERSION))) {
-      return fail(ErrorCode::kInternal, "lz4 decompressor could not be made");
+      return fail(ErrorCode::kInternal, "could not create lz4 decompressor");
     }
     contexts_->decompression.reset(context);
   }
@@ -112,7 +112,7 @@ Result<void> Lz4::decompress(ByteView input, HeaderChecksum header_checksum, siz
   LZ4F_resetDecompressionContext(context);
 
   CappedOutput out(output, input.size(), output_bytes_max);
-  if (input.empty()) return fail(ErrorCode::kCorruptMessage, "not valid lz4: empty");
+  if (input.empty()) return fail(ErrorCode::kCorruptMessage, "invalid lz4 data: empty input");
   bool at_frame_start = true;
   for (;;) {
     if (at_frame_start && header_checksum == HeaderChecksum::kIgnored) {
@@ -121,7 +121,7 @@ Result<void> Lz4::decompress(ByteView input, HeaderChecksum header_checksum, siz
       size_t taken = header.size();
       const size_t status = LZ4F_decompress(context, nullptr, &nothing, header.data(), &taken, nullptr);
       if (LZ4F_isError(status)) return not_lz4(status);
-      if (taken == 0) return fail(ErrorCode::kCorruptMessage, "lz4 frame is cut short");
+      if (taken == 0) return fail(ErrorCode::kCorruptMessage, "truncated lz4 frame");
       input = input.subspan(taken);
     }
     if (out.is_full()) WEIR_CHECK(out.grow());
@@ -133,7 +133,7 @@ Result<void> Lz4::decompress(ByteView input, HeaderChecksum header_checksum, siz
     input = input.subspan(taken);
     at_frame_start = status == 0;
     if (at_frame_start && input.empty()) break;
-    if (taken == 0 && written == 0) return fail(ErrorCode::kCorruptMessage, "lz4 frame is cut short");
+    if (taken == 0 && written == 0) return fail(ErrorCode::kCorruptMessage, "truncated lz4 frame");
   }
   out.finish();
   return {};

@@ -33,7 +33,7 @@ const char* chars(const std::byte* at) { return reinterpret_cast<const char*>(at
 Result<size_t> size_of_block(ByteView block) {
   size_t size = 0;
   if (!snappy::GetUncompressedLength(chars(block.data()), block.size(), &size) || size / kExpansionMax > block.size()) {
-    return fail(ErrorCode::kCorruptMessage, "not valid snappy: impossible length");
+    return fail(ErrorCode::kCorruptMessage, "invalid snappy data: bad length");
   }
   return size;
 }
@@ -43,7 +43,7 @@ Result<void> snappy_block(ByteView block, CappedOutput& out) {
   WEIR_CHECK(out.reserve(size));
   if (out.room() < size) return out.produced(size);  // says that it is too large
   if (!snappy::RawUncompress(chars(block.data()), block.size(), reinterpret_cast<char*>(out.at()))) {
-    return fail(ErrorCode::kCorruptMessage, "not valid snappy");
+    return fail(ErrorCode::kCorruptMessage, "invalid snappy data");
   }
   return out.produced(size);
 }
@@ -57,12 +57,12 @@ Result<void> each_snappy_block(ByteView input, Block block) {
       input = input.subspan(sizeof kXerialHeader);
       continue;
     }
-    if (input.size() < sizeof(int32_t)) return fail(ErrorCode::kCorruptMessage, "snappy frame is cut short");
+    if (input.size() < sizeof(int32_t)) return fail(ErrorCode::kCorruptMessage, "truncated snappy frame");
     const auto size = load_be<int32_t>(input.data());
     input = input.subspan(sizeof(int32_t));
     if (size <= 0 || static_cast<size_t>(size) > input.size()) {
       return fail(ErrorCode::kCorruptMessage,
-                  fmt::format("snappy frame names a block of {} bytes, {} are left", size, input.size()));
+                  fmt::format("snappy frame declares a block of {} bytes, but only {} remain", size, input.size()));
     }
     WEIR_CHECK(block(input.first(static_cast<size_t>(size))));
     input = input.subspan(static_cast<size_t>(size));
@@ -76,12 +76,12 @@ Result<void> check_snappy_blocks(ByteView input) {
   return each_snappy_block(input, [](ByteView block) -> Result<void> {
     WEIR_TRY(const size_t size, size_of_block(block));
     if (block.size() / kShrinkingMax <= size) return {};
-    return fail(ErrorCode::kCorruptMessage, "not valid snappy: impossible length");
+    return fail(ErrorCode::kCorruptMessage, "invalid snappy data: bad length");
   });
 }
 
 Result<Bytes> Snappy::compress(ByteView input) {
-  if (input.size() > std::numeric_limits<int32_t>::max()) return fail(ErrorCode::kInvalidArgument, "more than 2 GiB to compress");
+  if (input.size() > std::numeric_limits<int32_t>::max()) return fail(ErrorCode::kInvalidArgument, "cannot compress more than 2 GiB at once");
   const size_t blocks = (input.size() + kXerialBlockBytes - 1) / kXerialBlockBytes;
   Bytes output(sizeof kXerialHeader + blocks * (sizeof(int32_t) + snappy::MaxCompressedLength(kXerialBlockBytes)));
   std::memcpy(output.data(), kXerialHeader, sizeof kXerialHeader);

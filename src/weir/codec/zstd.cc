@@ -25,13 +25,13 @@ Result<void> check_needs(ByteView frame) {
   constexpr unsigned kWindowLogMin = 10;
   if (frame[0] != kMagicBegin) return {};
   const auto descriptor = static_cast<unsigned>(frame[kMagicBytes]);
-  if ((descriptor & kDictionary) != 0) return fail(ErrorCode::kCorruptMessage, "zstd frame needs a dictionary");
+  if ((descriptor & kDictionary) != 0) return fail(ErrorCode::kCorruptMessage, "zstd frame requires a dictionary");
   if ((descriptor & kSingleSegment) != 0) return {};
   const auto window = static_cast<unsigned>(frame[kMagicBytes + 1]);
   const uint64_t base = uint64_t{1} << (kWindowLogMin + (window >> kMantissaBits));
   const uint64_t bytes = base + base / 8 * (window & 7);
   if (bytes <= kWindowMax) return {};
-  return fail(ErrorCode::kCorruptMessage, fmt::format("zstd frame needs a window of {} MiB, readers have {}", bytes >> 20, kWindowMax >> 20));
+  return fail(ErrorCode::kCorruptMessage, fmt::format("zstd frame requires a window of {} MiB; the limit is {} MiB", bytes >> 20, kWindowMax >> 20));
 }
 
 struct ZstdCompressorFree {
@@ -44,10 +44,10 @@ struct ZstdDecompressorFree {
 }  // namespace
 
 Result<void> check_zstd_frames(ByteView input) {
-  if (input.empty()) return fail(ErrorCode::kCorruptMessage, "not valid zstd: empty");
+  if (input.empty()) return fail(ErrorCode::kCorruptMessage, "invalid zstd data: empty input");
   while (!input.empty()) {
     const size_t bytes = ZSTD_findFrameCompressedSize(input.data(), input.size());
-    if (ZSTD_isError(bytes)) return fail(ErrorCode::kCorruptMessage, fmt::format("not valid zstd: {}", ZSTD_getErrorName(bytes)));
+    if (ZSTD_isError(bytes)) return fail(ErrorCode::kCorruptMessage, fmt::format("invalid zstd data: {}", ZSTD_getErrorName(bytes)));
     WEIR_CHECK(check_needs(input));
     input = input.subspan(bytes);
   }
@@ -65,7 +65,7 @@ Zstd::~Zstd() = default;
 Result<Bytes> Zstd::compress(int level, ByteView input) {
   if (!contexts_->compression) contexts_->compression.reset(ZSTD_createCCtx());
   ZSTD_CCtx* context = contexts_->compression.get();
-  if (context == nullptr) return fail(ErrorCode::kInternal, "zstd compressor could not be made");
+  if (context == nullptr) return fail(ErrorCode::kInternal, "could not create zstd compressor");
   const int clamped = std::clamp(level, ZSTD_minCLevel(), ZSTD_maxCLevel());
   ZSTD_CCtx_setParameter(context, ZSTD_c_compressionLevel, clamped);
   Bytes output(ZSTD_compressBound(input.size()));
@@ -80,13 +80,13 @@ Result<Bytes> Zstd::compress(int level, ByteView input) {
 Result<void> Zstd::decompress(ByteView input, size_t output_bytes_max, Bytes& output) {
   if (!contexts_->decompression) contexts_->decompression.reset(ZSTD_createDCtx());
   ZSTD_DCtx* context = contexts_->decompression.get();
-  if (context == nullptr) return fail(ErrorCode::kInternal, "zstd decompressor could not be made");
+  if (context == nullptr) return fail(ErrorCode::kInternal, "could not create zstd decompressor");
 
   CappedOutput out(output, input.size(), output_bytes_max);
   do {
     const size_t frame_bytes = ZSTD_findFrameCompressedSize(input.data(), input.size());
     if (ZSTD_isError(frame_bytes)) {
-      return fail(ErrorCode::kCorruptMessage, fmt::format("not valid zstd: {}", ZSTD_getErrorName(frame_bytes)));
+      return fail(ErrorCode::kCorruptMessage, fmt::format("invalid zstd data: {}", ZSTD_getErrorName(frame_bytes)));
     }
     const unsigned long long claimed = ZSTD_getFrameContentSize(input.data(), frame_bytes);
     if (claimed != ZSTD_CONTENTSIZE_UNKNOWN && claimed != ZSTD_CONTENTSIZE_ERROR) {
@@ -98,7 +98,7 @@ Result<void> Zstd::decompress(ByteView input, size_t output_bytes_max, Bytes& ou
       size = ZSTD_decompressDCtx(context, out.at(), out.room(), input.data(), frame_bytes);
       if (!ZSTD_isError(size)) break;
       if (ZSTD_getErrorCode(size) != ZSTD_error_dstSize_tooSmall) {
-        return fail(ErrorCode::kCorruptMessage, fmt::format("not valid zstd: {}", ZSTD_getErrorName(size)));
+        return fail(ErrorCode::kCorruptMessage, fmt::format("invalid zstd data: {}", ZSTD_getErrorName(size)));
       }
       WEIR_CHECK(out.grow());
     }

@@ -17,7 +17,7 @@ constexpr char kNullCell = 0;
 constexpr char kValueCell = 1;
 
 std::unexpected<Error> invalid_row(std::string_view why) {
-  return fail(ErrorCode::kMalformedFile, fmt::format("no row: {}", why));
+  return fail(ErrorCode::kMalformedFile, fmt::format("invalid stored row: {}", why));
 }
 
 bool is_valid(bool) { return true; }
@@ -37,8 +37,7 @@ class CellReader {
   bool is_done() const { return rest_.empty(); }
 
   Result<void> read(ColumnBuilder& into) {
-    if (rest_.empty() || (rest_.front() != kNullCell && rest_.front() != kValueCell))
-      return invalid_row("a cell begins with no 0 or 1");
+    if (rest_.empty() || (rest_.front() != kNullCell && rest_.front() != kValueCell)) return invalid_row("invalid null flag");
     const bool is_null = rest_.front() == kNullCell;
     rest_.remove_prefix(1);
     if (is_null) {
@@ -52,13 +51,13 @@ class CellReader {
  private:
   template <typename T>
   Result<void> read_fixed(ColumnBuilder& into) {
-    if (rest_.size() < sizeof(T)) return invalid_row("it ends inside a value");
+    if (rest_.size() < sizeof(T)) return invalid_row("truncated value");
     if constexpr (std::same_as<T, bool>) {
-      if (rest_.front() != 0 && rest_.front() != 1) return invalid_row("a boolean is neither 0 nor 1");
+      if (rest_.front() != 0 && rest_.front() != 1) return invalid_row("invalid boolean");
     }
     T value;
     std::memcpy(&value, rest_.data(), sizeof(T));
-    if (!is_valid(value)) return invalid_row("a numeric has more digits than there are");
+    if (!is_valid(value)) return invalid_row("numeric out of range");
     rest_.remove_prefix(sizeof(T));
     into.add(value);
     return {};
@@ -68,7 +67,7 @@ class CellReader {
     uint64_t size = 0;
     const auto* begin = reinterpret_cast<const std::byte*>(rest_.data());
     const std::byte* text = get_unsigned_varint(begin, begin + rest_.size(), kVarintBytesMax, size);
-    if (text == nullptr || size > rest_.size() - static_cast<size_t>(text - begin)) return invalid_row("it ends inside a text");
+    if (text == nullptr || size > rest_.size() - static_cast<size_t>(text - begin)) return invalid_row("truncated string");
     rest_.remove_prefix(static_cast<size_t>(text - begin));
     into.add_text(rest_.substr(0, size));
     rest_.remove_prefix(size);
@@ -131,7 +130,7 @@ Result<void> read_row(std::string_view bytes, BatchBuilder& into, int64_t weight
   }
   if (!cells.is_done()) {
     into.drop_unfinished_row();
-    return invalid_row("bytes follow its last cell");
+    return invalid_row("trailing bytes after the last column");
   }
   into.end_row(weight);
   return {};
@@ -146,7 +145,7 @@ Result<std::vector<Value>> read_row(std::string_view bytes, const Schema& schema
     WEIR_CHECK(cells.read(cell));
     values.push_back(cell.finish()->value(0));
   }
-  if (!cells.is_done()) return invalid_row("bytes follow its last cell");
+  if (!cells.is_done()) return invalid_row("trailing bytes after the last column");
   return values;
 }
 

@@ -47,7 +47,7 @@ TEST(RecordSplitter, cut_anywhere) {
     EXPECT_THAT(split("[1]\n[2,3]", step, false), ElementsAre("[1]", "[2,3]"));
     EXPECT_THAT(split("42", step), ElementsAre("42"));
     EXPECT_THAT(split("\xEF\xBB\xBF{\"a\":1}\r\n{\"a\":2}\r\n", step), ElementsAre("{\"a\":1}", "{\"a\":2}"));
-    EXPECT_THAT(split(std::string_view("\xFF\xFE{\0}\0", 6), step), ElementsAre(HasSubstr("it is UTF-16")));
+    EXPECT_THAT(split(std::string_view("\xFF\xFE{\0}\0", 6), step), ElementsAre(HasSubstr("UTF-16 input is not supported")));
     EXPECT_THAT(split("[]", step), IsEmpty());
     EXPECT_THAT(split(" \n", step), IsEmpty());
   }

@@ -354,7 +354,7 @@ TEST(Config, files_as_people_save_them) {
   }
   EXPECT_THAT(bad("log.dirs=~/data"), ElementsAre(HasSubstr("~ is a word of the shell: write the path out")));
   EXPECT_THAT(bad("log.dirs=\"/data\""), ElementsAre(HasSubstr("did you mean log.dirs = /data ?")));
-  EXPECT_THAT(bad(std::string("\xFF\xFE\0", 3)), ElementsAre(HasSubstr("UTF-16, and damaged")));
+  EXPECT_THAT(bad(std::string("\xFF\xFE\0", 3)), ElementsAre(HasSubstr("invalid or truncated UTF-16")));
 }
 
 // Property: what is written down and not followed is told.

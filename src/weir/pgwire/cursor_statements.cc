@@ -36,7 +36,8 @@ Result<void> set_option(TokenReader& tokens, CopyStatement& copy, const std::str
   value = tokens.take().text;
   if (option == "format") {
     if (value != "csv" && value != "text")
-      return fail(ErrorCode::kUnsupportedFeature, fmt::format("COPY has no format {}: there are text and csv", value));
+      return fail(ErrorCode::kUnsupportedFeature,
+                  fmt::format("COPY format \"{}\" is not supported; supported formats: text, csv", value));
     copy.is_csv = value == "csv";
   } else if (option == "delimiter") {
     if (value.size() != 1) return fail(SqlState::kFeatureNotSupported, "COPY delimiter must be a single one-byte character");
@@ -56,7 +57,7 @@ Result<DeclareStatement> parse_declare(std::string_view text) {
   TokenReader tokens(text);
   tokens.take();
   DeclareStatement declared;
-  WEIR_TRY(declared.name, tokens.name("a name for the cursor"));
+  WEIR_TRY(declared.name, tokens.name("a cursor name"));
   while (!tokens.take_keywords("cursor")) {
     if (tokens.take_keywords("no")) continue;
     if (tokens.peek().is_word("binary"))
@@ -97,7 +98,7 @@ Result<FetchStatement> parse_fetch(std::string_view text) {
     tokens.take_keywords("first");
   }
   if (!tokens.take_keywords("from")) tokens.take_keywords("in");
-  WEIR_TRY(fetch.name, tokens.name("the name of a cursor"));
+  WEIR_TRY(fetch.name, tokens.name("a cursor name"));
   WEIR_CHECK(tokens.expect_end());
   return fetch;
 }
@@ -117,7 +118,7 @@ Result<CopyStatement> parse_copy(std::string_view text) {
       length = tokens.peek().at.end - (static_cast<size_t>(from.data() - text.data()));
       if (tokens.peek().is_symbol("("))
         return tokens.reject(SqlState::kFeatureNotSupported, "COPY with a list of columns is not supported",
-                             "write COPY (SELECT ...) TO STDOUT");
+                             "use COPY (SELECT ...) TO STDOUT");
       tokens.take();
     }
     copy.query = "SELECT * FROM ";
@@ -127,7 +128,7 @@ Result<CopyStatement> parse_copy(std::string_view text) {
   }
   if (tokens.peek().is_word("from"))
     return tokens.reject(SqlState::kFeatureNotSupported, "COPY FROM is not supported",
-                         "write INSERT, or send records to the topic");
+                         "use INSERT, or produce records to the topic");
   if (!tokens.take_keywords("to") || !tokens.take_keywords("stdout")) return tokens.unexpected("TO STDOUT");
   tokens.take_keywords("with");
   const bool is_listed = tokens.take_symbol("(");

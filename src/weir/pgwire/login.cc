@@ -25,7 +25,7 @@ Result<Login::Step> Login::take(ByteView message) {
   const Result<std::string> signature = scram_->finish(as_text(message));
   if (!signature) return fail(ErrorCode::kSaslAuthenticationFailed, signature.error().message());
   if (!proof_.is_still_valid(credentials_))
-    return fail(ErrorCode::kSaslAuthenticationFailed, "the password was changed meanwhile");
+    return fail(ErrorCode::kSaslAuthenticationFailed, "the password changed during authentication");
   return Step{*signature, true};
 }
 

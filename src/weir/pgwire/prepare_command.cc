@@ -11,7 +11,7 @@ Result<PrepareCommand> parse_prepare(std::string_view text) {
   if (tokens.peek().is_word("transaction") && tokens.peek(1).kind == sql::TokenKind::kString)
     return tokens.reject(SqlState::kFeatureNotSupported, "prepared transactions are not supported");
   PrepareCommand prepare;
-  WEIR_TRY(prepare.name, tokens.name("a name for the statement"));
+  WEIR_TRY(prepare.name, tokens.name("a prepared statement name"));
   if (tokens.peek().is_symbol("(")) {
     WEIR_TRY(prepare.types, tokens.parenthesized_list());
   }
@@ -28,7 +28,7 @@ Result<ExecuteCommand> parse_execute(std::string_view text) {
   while (!tokens.is_at_end() && !tokens.peek().is_word("execute")) tokens.take();
   ExecuteCommand execute;
   execute.explain = text.substr(0, tokens.take().at.begin);
-  WEIR_TRY(execute.name, tokens.name("the name of a prepared statement"));
+  WEIR_TRY(execute.name, tokens.name("a prepared statement name"));
   if (tokens.peek().is_symbol("(")) {
     WEIR_TRY(execute.arguments, tokens.parenthesized_list());
   }

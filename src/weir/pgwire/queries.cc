@@ -171,7 +171,7 @@ Task<Result<Session::Outcome>> Session::declare(std::string_view text) {
   WEIR_CO_TRY(const DeclareStatement declared, parse_declare(text));
   if (transaction_.status() == TransactionStatus::kNone && !is_in_script_ && !declared.is_held) {
     co_return fail_with_hint(SqlState::kNoActiveSqlTransaction, "DECLARE CURSOR can only be used in transaction blocks",
-                             "Write BEGIN before it, or declare the cursor WITH HOLD.");
+                             "Run BEGIN first, or declare the cursor WITH HOLD.");
   }
   if (portals_.contains(declared.name))
     co_return fail(SqlState::kDuplicateCursor, fmt::format("cursor \"{}\" already exists", declared.name));

@@ -87,7 +87,7 @@ Result<void> check_statement_size(size_t bytes) {
   if (bytes <= sql::kTextBytesMax) return {};
   return fail_with_hint(SqlState::kProgramLimitExceeded,
                         fmt::format("the statement is longer than {} MiB", sql::kTextBytesMax >> 20),
-                        "Split it into several statements. The values of parameters count, too.");
+                        "Split it into several statements. Parameter values count toward the limit.");
 }
 
 Result<size_t> parameter_count(std::string_view text) {

@@ -45,9 +45,9 @@ Result<std::string> setting_name(TokenReader& tokens) {
   for (const auto& [words, name] : kSpellings) {
     if (tokens.take_keywords(words)) return std::string(name);
   }
-  WEIR_TRY(std::string name, tokens.name("the name of a setting"));
+  WEIR_TRY(std::string name, tokens.name("a parameter name"));
   while (tokens.take_symbol(".")) {
-    WEIR_TRY(const std::string part, tokens.name("the name of a setting"));
+    WEIR_TRY(const std::string part, tokens.name("a parameter name"));
     name += "." + part;
   }
   return ascii_lower(name);
@@ -120,7 +120,7 @@ Result<SessionCommand> parse_begin(TokenReader& tokens, std::string tag) {
 
 Result<SessionCommand> parse_savepoint(TokenReader& tokens, std::string tag, SavepointCommand::Action action) {
   if (tokens.peek(1).kind != sql::TokenKind::kEnd) tokens.take_keywords("savepoint");
-  WEIR_TRY(std::string name, tokens.name("the name of a savepoint"));
+  WEIR_TRY(std::string name, tokens.name("a savepoint name"));
   return SessionCommand{std::move(tag), SavepointCommand{action, std::move(name)}};
 }
 
@@ -160,17 +160,17 @@ Result<SessionCommand> parse_by_first_word(TokenReader& tokens) {
   if (tokens.take_keywords("deallocate")) {
     if (tokens.peek(1).kind != sql::TokenKind::kEnd) tokens.take_keywords("prepare");
     if (tokens.take_keywords("all")) return SessionCommand{"DEALLOCATE ALL", DeallocateCommand{}};
-    WEIR_TRY(std::string name, tokens.name("the name of a prepared statement, or ALL"));
+    WEIR_TRY(std::string name, tokens.name("a prepared statement name or ALL"));
     return SessionCommand{"DEALLOCATE", DeallocateCommand{std::move(name)}};
   }
   if (tokens.take_keywords("close")) {
     if (tokens.take_keywords("all")) return SessionCommand{"CLOSE CURSOR ALL", CloseCommand{}};
-    WEIR_TRY(std::string name, tokens.name("the name of a cursor, or ALL"));
+    WEIR_TRY(std::string name, tokens.name("a cursor name or ALL"));
     return SessionCommand{"CLOSE CURSOR", CloseCommand{std::move(name)}};
   }
   const bool listens = tokens.take_keywords("listen");
   if (!listens && !tokens.take_keywords("unlisten")) return tokens.unexpected("a statement");
-  if (listens || !tokens.take_symbol("*")) WEIR_CHECK(tokens.name("the name of a channel"));
+  if (listens || !tokens.take_symbol("*")) WEIR_CHECK(tokens.name("a channel name"));
   return SessionCommand{listens ? "LISTEN" : "UNLISTEN", NoOpCommand{}};
 }
 

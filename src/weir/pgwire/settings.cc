@@ -129,7 +129,7 @@ Result<std::string> Settings::set(std::string_view name, std::optional<std::stri
   const bool is_role = key == "role" || key == "session_authorization";
   if (is_role && value && *value != "none" && (authenticated_user_.empty() || *value != authenticated_user_)) {
     if (!authenticated_user_.empty())
-      return fail(SqlState::kInsufficientPrivilege, fmt::format("permission denied to become \"{}\"", *value));
+      return fail(SqlState::kInsufficientPrivilege, fmt::format("permission denied to set role \"{}\"", *value));
     checked->warning = "this node does not require authentication: every role has all permissions";
   }
   local_.erase(key);

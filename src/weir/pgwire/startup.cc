@@ -96,8 +96,9 @@ Task<Result<void>> Startup::handle_startup_message(const Message* startup) {
     co_return rejected;
   }
   if (server_.sessions_.size() > Server::kConnectionsMax) {
-    const Result<void> rejected = co_await send_fatal(SqlState::kTooManyConnections, ErrorCode::kUnavailable,
-                                                      fmt::format("there are {} sessions already", Server::kConnectionsMax));
+    const Result<void> rejected =
+        co_await send_fatal(SqlState::kTooManyConnections, ErrorCode::kUnavailable,
+                            fmt::format("sorry, too many clients already\nThe limit is {} sessions.", Server::kConnectionsMax));
     co_return rejected;
   }
   std::vector<std::string_view> unknown;
@@ -139,9 +140,9 @@ Task<Result<void>> Startup::identify_client(std::string* user) {
 Task<Result<void>> Startup::authenticate(const auth::AccessControl* access_control, std::string* user) {
   const std::string address = connection_.stream().peer().host;
   if (!connection_.stream().is_encrypted() && !is_loopback(address)) {
-    const Result<void> rejected = co_await send_fatal(
-        SqlState::kInvalidAuthorizationSpecification, ErrorCode::kInvalidRequest,
-        "no encryption: from another machine passwords are taken over TLS only\nconnect with sslmode=verify-full");
+    const Result<void> rejected =
+        co_await send_fatal(SqlState::kInvalidAuthorizationSpecification, ErrorCode::kInvalidRequest,
+                            "no encryption: remote password authentication requires TLS\nConnect with sslmode=verify-full.");
     co_return rejected;
   }
   runtime::Environment& environment = server_.environment_;
@@ -168,7 +169,7 @@ Task<Result<void>> Startup::authenticate(const auth::AccessControl* access_contr
       environment.executor, now + server_.login_throttle_.record_failure(address, startup_user, now), connection_.closing());
   const Result<void> rejected =
       co_await send_fatal(SqlState::kInvalidPassword, ErrorCode::kSaslAuthenticationFailed,
-                          has_token ? "the token is not taken here, or has ended"
+                          has_token ? "token authentication failed: the token is invalid or has expired"
                                     : fmt::format("password authentication failed for user \"{}\"", startup_user));
   co_return rejected;
 }
@@ -183,7 +184,7 @@ Task<Result<bool>> Startup::authenticate_scram(const auth::AccessControl* access
     WEIR_CO_TRY(const Message message, co_await connection_.read(true, kStartupBytesMax));
     const bool is_login = message.type == static_cast<char>(Request::kPassword);
     const Result<Login::Step> step =
-        is_login ? login.take(message.fields) : fail(ErrorCode::kInvalidRequest, "expected a SASL response");
+        is_login ? login.take(message.fields) : fail(ErrorCode::kInvalidRequest, "expected SASL response");
     if (!step && step.error().code() != ErrorCode::kSaslAuthenticationFailed) {
       const Result<void> rejected =
           co_await send_fatal(SqlState::kProtocolViolation, step.error().code(), step.error().message());
@@ -207,7 +208,7 @@ Task<Result<bool>> Startup::authenticate_token(auth::BearerTokenValidator* provi
   const std::string token(read_text(reader));
   if (message.type != static_cast<char>(Request::kPassword) || reader.failed()) {
     const Result<void> rejected =
-        co_await send_fatal(SqlState::kProtocolViolation, ErrorCode::kInvalidRequest, "expected a password");
+        co_await send_fatal(SqlState::kProtocolViolation, ErrorCode::kInvalidRequest, "expected password response");
     co_return fail(rejected.error());
   }
   auto bearer = co_await auth::check_token(*provider, token, server_.environment_.clock.wall_ms());

@@ -72,8 +72,9 @@ std::unexpected<Error> TokenReader::unexpected(std::string_view expected) const 
   constexpr size_t kShownBytesMax = 80;
   const size_t size = next.at.end - next.at.begin;
   const std::string summary = next.kind == sql::TokenKind::kEnd ? "syntax error at end of input"
-                              : size > kShownBytesMax           ? "syntax error"
-                                                      : fmt::format("syntax error at \"{}\"", text_.substr(next.at.begin, size));
+                              : size > kShownBytesMax
+                                  ? "syntax error"
+                                  : fmt::format("syntax error at or near \"{}\"", text_.substr(next.at.begin, size));
   return reject(SqlState::kSyntaxError, summary, fmt::format("expected {}", expected));
 }
 

@@ -72,14 +72,16 @@ std::string Aggregate::text() const {
 
 Result<Aggregate> make_aggregate(std::string_view name, ExpressionPtr argument, bool is_distinct, ExpressionPtr filter) {
   if (!is_aggregate(name)) {
-    return fail(Error(ErrorCode::kNotFound, fmt::format("there is no aggregate {}", name)).with(SqlState::kUndefinedFunction));
+    return fail(Error(ErrorCode::kNotFound, fmt::format("aggregate function {} does not exist", name))
+                    .with(SqlState::kUndefinedFunction));
   }
   if (filter != nullptr) {
     WEIR_TRY(filter, as_condition("FILTER", std::move(filter)));
   }
   if (argument == nullptr) {
     if (name != "count")
-      return fail_with_hint(SqlState::kUndefinedFunction, fmt::format("{}(*) does not exist", name), "count(*) does");
+      return fail_with_hint(SqlState::kUndefinedFunction, fmt::format("function {}(*) does not exist", name),
+                            "only count accepts *");
     return Aggregate{AggregateKind::kCountRows, nullptr, is_distinct, std::move(filter), {kBigint}};
   }
   if (argument->type().kind == kUnknown) {

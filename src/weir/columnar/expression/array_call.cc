@@ -323,7 +323,7 @@ Result<ExpressionPtr> make_quantified(std::string_view comparison, ExpressionPtr
     WEIR_TRY(array, make_cast(std::move(array), array_of(wanted)));
   }
   if (array->type().kind != TypeKind::kArray) {
-    return fail(SqlState::kWrongObjectType, "op ANY/ALL (array) requires an array on the right side");
+    return fail(SqlState::kWrongObjectType, "op ANY/ALL (array) requires array on right side");
   }
   const Type element = element_of(array->type());
   if (value->type().kind == TypeKind::kUnknown) {

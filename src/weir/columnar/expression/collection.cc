@@ -60,7 +60,7 @@ Result<Aggregate> make_collection(ExpressionPtr value, std::vector<SortKey> orde
     WEIR_TRY(value, make_cast(std::move(value), {TypeKind::kText}));
   }
   if (value->type().kind == TypeKind::kArray) {
-    return fail(SqlState::kFeatureNotSupported, "arrays have one dimension: take jsonb for lists of lists");
+    return fail(SqlState::kFeatureNotSupported, "multidimensional arrays are not supported; use jsonb for nested lists");
   }
   if (filter != nullptr) {
     WEIR_TRY(filter, as_condition("FILTER", std::move(filter)));

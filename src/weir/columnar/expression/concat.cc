@@ -70,7 +70,7 @@ Result<ExpressionPtr> make_concat(std::string_view name, std::vector<ExpressionP
     texts.push_back(make_literal({{TypeKind::kText}, std::string()}));
   } else if (arguments.front()->type().kind != TypeKind::kText && arguments.front()->type().kind != TypeKind::kUnknown) {
     return fail(SqlState::kUndefinedFunction,
-                fmt::format("the separator of concat_ws must be text, not {}", name_of(arguments.front()->type())));
+                fmt::format("the separator of concat_ws must be type text, not type {}", name_of(arguments.front()->type())));
   }
   for (ExpressionPtr& argument : arguments) {
     WEIR_TRY(ExpressionPtr text, as_output(std::move(argument)));

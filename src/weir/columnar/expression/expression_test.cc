@@ -67,13 +67,13 @@ TEST(Expression, errors_are_sentences) {
   EXPECT_EQ(error_of("+", {kQuantity, quoted("x")}), "invalid input syntax for type integer: \"x\"");
   EXPECT_EQ(error_of("and", {kEvent, kQuantity}), "argument of AND must be type boolean, not type text");
   EXPECT_EQ(error_of("coalesce", {kEvent, kQuantity}), "COALESCE types text and integer cannot be matched");
-  EXPECT_EQ(error_of("lenght", {kEvent}), "function lenght(text) does not exist; nearest: length(text)");
-  EXPECT_EQ(error_of("coalesc", {kEvent}), "function coalesc(text) does not exist; nearest: coalesce(...)");
+  EXPECT_EQ(error_of("lenght", {kEvent}), "function lenght(text) does not exist; did you mean \"length(text)\"?");
+  EXPECT_EQ(error_of("coalesc", {kEvent}), "function coalesc(text) does not exist; did you mean \"coalesce(...)\"?");
   EXPECT_EQ(error_of("round", {typed(kFloat8, "2.5"), kQuantity}),
-            "function round(double precision, integer) does not exist; nearest: round(numeric, integer)");
-  EXPECT_EQ(error_of("ifnull", {kEvent, kEvent}), "function ifnull(text, text) does not exist; write coalesce");
+            "function round(double precision, integer) does not exist; did you mean \"round(numeric, integer)\"?");
+  EXPECT_EQ(error_of("ifnull", {kEvent, kEvent}), "function ifnull(text, text) does not exist; use coalesce");
   EXPECT_EQ(error_of("foo", {kEvent}), "function foo(text) does not exist");
-  EXPECT_THAT(error_of("now", {}), HasSubstr("views cannot use it"));
+  EXPECT_THAT(error_of("now", {}), HasSubstr("is not allowed in views"));
   EXPECT_EQ(error_of("=", {kEvent, call("is null", {kEvent})}), "operator does not exist: text = boolean");
 }
 

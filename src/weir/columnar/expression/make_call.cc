@@ -91,7 +91,7 @@ Result<ExpressionPtr> make_in_zone(std::string_view, std::vector<ExpressionPtr> 
 
 Result<ExpressionPtr> check_depth(ExpressionPtr made) {
   if (made->depth() <= kExpressionDepthMax) return made;
-  return fail(SqlState::kStatementTooComplex, fmt::format("the expression is nested more than {} deep", kExpressionDepthMax));
+  return fail(SqlState::kStatementTooComplex, fmt::format("expression is nested more than {} levels deep", kExpressionDepthMax));
 }
 
 }  // namespace
@@ -110,7 +110,7 @@ Result<ExpressionPtr> make_call(std::string_view name, std::vector<ExpressionPtr
       return fail(arguments.size() > special->arguments_max && special->arguments_max >= kArgumentsMax
                       ? SqlState::kTooManyArguments
                       : SqlState::kUndefinedFunction,
-                  fmt::format("{} cannot take {} arguments", name, arguments.size()));
+                  fmt::format("wrong number of arguments for {}: {}", name, arguments.size()));
     }
     WEIR_TRY(ExpressionPtr made, special->make(name, std::move(arguments)));
     return check_depth(std::move(made));
@@ -118,7 +118,7 @@ Result<ExpressionPtr> make_call(std::string_view name, std::vector<ExpressionPtr
   const bool is_age_now = name == "age" && arguments.size() == 1;
   if (is_age_now || std::find(std::begin(kVolatile), std::end(kVolatile), name) != std::end(kVolatile)) {
     return fail(SqlState::kFeatureNotSupported,
-                fmt::format("{} gives another value each time, so views cannot use it; use a column of the event", name));
+                fmt::format("nondeterministic function {} is not allowed in views; use a column of the event instead", name));
   }
   if (const ArrayFunction* const function = find_array_function(name, arguments)) {
     WEIR_TRY(ExpressionPtr made, make_array_call(*function, std::move(arguments)));
@@ -168,7 +168,7 @@ Result<ExpressionPtr> make_cast(ExpressionPtr value, Type type, bool implicit) {
     const ExpressionPtr text = make_literal({{TypeKind::kText}, known->datum});
     if (type.kind == TypeKind::kText) return text;
     const Function* const read = find_cast(TypeKind::kText, type.kind);
-    if (read == nullptr) return fail(SqlState::kUndefinedObject, fmt::format("there are no values of type {}", name_of(type)));
+    if (read == nullptr) return fail(SqlState::kUndefinedObject, fmt::format("type \"{}\" does not exist", name_of(type)));
     Result<Value> parsed = constant(*apply(*read, {text}, type));
     if (!parsed) return fail_in_literal(parsed.error(), std::get<std::string>(known->datum));
     return make_literal(std::move(*parsed));

@@ -143,19 +143,19 @@ constexpr std::pair<std::string_view, std::string_view> kFunctionAliases[] = {
 
 // What PostgreSQL has, but not this.
 constexpr std::pair<std::string_view, std::string_view> kUnsupportedFunctions[] = {
-    {"encode", "there is no type bytea"},
-    {"decode", "there is no type bytea"},
-    {"sha256", "there is no type bytea; md5(text) is a checksum too"},
-    {"digest", "there is no type bytea; md5(text) is a checksum too"},
-    {"to_number", "write replace(text, ',', '')::numeric"},
-    {"row_to_json", "write jsonb_build_object('name', column, ...)"},
-    {"jsonb_path_query", "write json #> '{path}', and jsonb_array_elements for its parts"},
-    {"jsonb_path_exists", "write json #> '{path}' IS NOT NULL"},
-    {"jsonb_to_recordset", "write jsonb_array_elements(json) AS row, and row->>'name'"},
-    {"jsonb_to_record", "write json->>'name'"},
-    {"array_fill", "write ARRAY(SELECT 0 FROM generate_series(1, 10))"},
-    {"to_tsvector", "write text ILIKE '%word%'"},
-    {"to_tsquery", "write text ILIKE '%word%'"},
+    {"encode", "type bytea is not supported"},
+    {"decode", "type bytea is not supported"},
+    {"sha256", "type bytea is not supported; use md5(text) for a checksum"},
+    {"digest", "type bytea is not supported; use md5(text) for a checksum"},
+    {"to_number", "use replace(text, ',', '')::numeric"},
+    {"row_to_json", "use jsonb_build_object('name', column, ...)"},
+    {"jsonb_path_query", "use json #> '{path}', and jsonb_array_elements for its elements"},
+    {"jsonb_path_exists", "use json #> '{path}' IS NOT NULL"},
+    {"jsonb_to_recordset", "use jsonb_array_elements(json) AS row, and row->>'name'"},
+    {"jsonb_to_record", "use json->>'name'"},
+    {"array_fill", "use ARRAY(SELECT 0 FROM generate_series(1, 10))"},
+    {"to_tsvector", "use text ILIKE '%word%'"},
+    {"to_tsquery", "use text ILIKE '%word%'"},
 };
 
 // "nearest: length(text)", or nothing.
@@ -179,7 +179,7 @@ std::string nearest(std::string_view name, Kinds arguments) {
   for (const SpecialForm& special : special_forms()) {
     look_at(special.name, 0, [&] { return fmt::format("{}(...)", special.name); });
   }
-  return found.empty() ? found : "nearest: " + found;
+  return found.empty() ? found : fmt::format("did you mean \"{}\"?", found);
 }
 
 }  // namespace
@@ -221,7 +221,7 @@ Result<const Function*> find_function(std::string_view name, Kinds arguments) {
     return fail_with_hint(
         SqlState::kAmbiguousFunction,
         is_operator(name) ? "operator is not unique: " + signature : fmt::format("function {} is not unique", signature),
-        "add casts");
+        "add explicit type casts");
   }
   if (is_operator(name)) return fail(SqlState::kUndefinedFunction, "operator does not exist: " + signature);
   const auto* other =
@@ -229,7 +229,7 @@ Result<const Function*> find_function(std::string_view name, Kinds arguments) {
   const auto* absent =
       std::find_if(std::begin(kUnsupportedFunctions), std::end(kUnsupportedFunctions), [&](auto& a) { return a.first == name; });
   std::string hint = absent != std::end(kUnsupportedFunctions) ? std::string(absent->second)
-                     : other != std::end(kFunctionAliases)     ? fmt::format("write {}", other->second)
+                     : other != std::end(kFunctionAliases)     ? fmt::format("use {}", other->second)
                                                                : nearest(name, arguments);
   return fail_with_hint(SqlState::kUndefinedFunction, fmt::format("function {} does not exist", signature), std::move(hint));
 }

@@ -52,14 +52,14 @@ Result<Type> elements_to_array(std::string_view, Arguments& arguments) {
   if (arguments.empty()) return array_of(kText);
   WEIR_TRY(const Type type, common_type("ARRAY", arguments));
   if (type.kind == kArray)
-    return fail(SqlState::kFeatureNotSupported, "arrays have one dimension: take jsonb for lists of lists");
+    return fail(SqlState::kFeatureNotSupported, "multidimensional arrays are not supported; use jsonb for nested lists");
   for (size_t i = 0; i < arguments.size(); ++i) WEIR_CHECK(convert(arguments, i, without_modifiers(type)));
   return array_of(type.kind);
 }
 
 Result<Type> subscript_type(std::string_view name, Arguments& arguments) {
   if (arguments[0]->type().kind == kJsonb) {
-    return fail(SqlState::kDatatypeMismatch, "jsonb is no array: take one value with column->0 or column->>'name'");
+    return fail(SqlState::kDatatypeMismatch, "subscripting jsonb is not supported; use column->0 or column->>'name'");
   }
   if (const Type& type = arguments[0]->type(); type.kind != kArray && type.kind != kUnknown) {
     return fail(SqlState::kDatatypeMismatch,

@@ -36,7 +36,7 @@ std::string json_at(const ArrayRow& row, size_t argument) {
 // In the form that every jsonb has.
 void add_json(const ArrayRow& row, std::string_view json) {
   const auto text = jsonb_text(json);
-  if (!text) return row.fail(SqlState::kStatementTooComplex, "this is nested too deep for jsonb");
+  if (!text) return row.fail(SqlState::kStatementTooComplex, "jsonb value is nested too deeply");
   row.out.add_text(*text);
 }
 

@@ -21,7 +21,7 @@ std::string_view inside_of(std::string_view json) { return json.substr(1, json.s
 // In the form that every jsonb has: of two fields with one name the last stays.
 void put_canonical(const std::string& json, std::string& out, Row& row) {
   const auto text = jsonb_text(json);
-  text ? static_cast<void>(out += *text) : row.fail(SqlState::kStatementTooComplex, "this is nested too deep for jsonb");
+  text ? static_cast<void>(out += *text) : row.fail(SqlState::kStatementTooComplex, "jsonb value is nested too deeply");
 }
 
 // Two objects become one, everything else a list.

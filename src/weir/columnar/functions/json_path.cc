@@ -21,7 +21,8 @@ const std::vector<std::string>* CachedPath::of(std::string_view text, Row& row) 
     steps_ = read_json_path(text);
   }
   if (steps_) return &*steps_;
-  row.fail(SqlState::kInvalidTextRepresentation, fmt::format("\"{}\" is no path: write it as '{{items,0,name}}'", text));
+  row.fail(SqlState::kInvalidTextRepresentation,
+           fmt::format("malformed array literal: \"{}\"; write the path as '{{items,0,name}}'", text));
   return nullptr;
 }
 

@@ -81,7 +81,7 @@ Numeric from_float(double value, Row& row) {
   const auto made = from_double(value);
   if (!made)
     row.fail(std::isfinite(value) ? SqlState::kNumericValueOutOfRange : SqlState::kFeatureNotSupported,
-             std::isfinite(value) ? "value overflows numeric format" : "numeric has no NaN and no infinity");
+             std::isfinite(value) ? "value overflows numeric format" : "cannot convert NaN or infinity to numeric");
   return made.value_or(Numeric{});
 }
 

@@ -91,7 +91,8 @@ void series(const ArrayRow& row) {
     const std::string key = key_of_row(*next, 0);
     if (*is_up ? key > last : key < last) break;
     if (count == kElementsMax)
-      return row.fail(SqlState::kProgramLimitExceeded, fmt::format("a series has at most {} values", kElementsMax));
+      return row.fail(SqlState::kProgramLimitExceeded,
+                      fmt::format("generate_series cannot return more than {} values", kElementsMax));
     if (!row.has_room(array.size())) return;
     append_cell(array, *next, 0);
     RowErrors errors;
@@ -112,7 +113,8 @@ void integer_series(const ArrayRow& row) {
   const __int128 count =
       step > 0 ? (first > last ? 0 : (last - first) / step + 1) : (first < last ? 0 : (first - last) / -step + 1);
   if (count > kElementsMax)
-    return row.fail(SqlState::kProgramLimitExceeded, fmt::format("a series has at most {} values", kElementsMax));
+    return row.fail(SqlState::kProgramLimitExceeded,
+                    fmt::format("generate_series cannot return more than {} values", kElementsMax));
   if (!row.has_room(static_cast<size_t>(count) * fixed_width(row.result.element))) return;
   ColumnBuilder numbers({row.result.element});
   numbers.reserve(static_cast<uint32_t>(count));

@@ -83,9 +83,10 @@ auto read_time(std::string_view text, Row& row) {
   if (word == "now" || word == "today" || word == "tomorrow" || word == "yesterday") {
     row.fail(
         SqlState::kFeatureNotSupported,
-        fmt::format("\"{}\" is another time each time it is asked, so views cannot use it; use a column of the event", word));
+        fmt::format("nondeterministic date/time value \"{}\" is not allowed in views; use a column of the event instead", word));
   } else if (word == "infinity" || word == "-infinity") {
-    row.fail(SqlState::kFeatureNotSupported, fmt::format("there is no time \"{}\": take a far one, such as 9999-12-31", text));
+    row.fail(SqlState::kFeatureNotSupported,
+             fmt::format("date/time value \"{}\" is not supported; use a distant date such as 9999-12-31", text));
   } else if (!value && is_time_out_of_range(text)) {
     row.fail(SqlState::kDatetimeFieldOverflow, fmt::format("date/time field value out of range: \"{}\"", text));
   } else if (!value) {

@@ -235,7 +235,7 @@ void check_zone(std::string_view zone, Row& row) {
   }
   row.fail(
       SqlState::kFeatureNotSupported,
-      fmt::format("time zone \"{}\" is not there; UTC is, and a fixed distance from it: AT TIME ZONE INTERVAL '2 hours'", zone));
+      fmt::format("time zone \"{}\" is not supported; use UTC or a fixed offset such as AT TIME ZONE INTERVAL '2 hours'", zone));
 }
 int64_t at_zone(int64_t moment, std::string_view zone, Row& row) {
   check_zone(zone, row);
@@ -245,7 +245,7 @@ int64_t at_zone(int64_t moment, std::string_view zone, Row& row) {
 template <int sign>
 int64_t at_offset(int64_t moment, Interval east, Row& row) {
   if (east.months != 0 || east.days != 0)
-    row.fail(SqlState::kInvalidParameterValue, "an interval that is a time zone has hours and minutes only");
+    row.fail(SqlState::kInvalidParameterValue, "interval time zone must not include months or days");
   const __int128 moved = __int128{moment} + sign * __int128{east.microseconds};
   if (moved < detail::kTimestampMin || moved >= detail::kTimestampMax)
     row.fail(SqlState::kDatetimeFieldOverflow, "timestamp out of range");

@@ -68,11 +68,11 @@ std::string shortened(std::string_view value) {
 bool is_json_space(char c) { return c == ' ' || c == '\n' || c == '\r' || c == '\t'; }
 
 std::unexpected<Error> invalid_json(std::string_view reason) {
-  return fail(SqlState::kInvalidTextRepresentation, fmt::format("the record is no JSON: {}", reason));
+  return fail(SqlState::kInvalidTextRepresentation, fmt::format("record is not valid JSON: {}", reason));
 }
 
 std::unexpected<Error> expected(std::string_view what, uint32_t at) {
-  return invalid_json(fmt::format("{} is expected at byte {}", what, at));
+  return invalid_json(fmt::format("expected {} at byte {}", what, at));
 }
 
 // Finds where the brackets, colons, commas, strings and other values of a record begin.
@@ -84,7 +84,7 @@ class StructureFinder {
     if (finder_ == nullptr || finder_->capacity() < text.size()) {
       const size_t capacity = std::max(text.size(), kFirstCapacityBytes);
       if (simdjson::get_active_implementation()->create_dom_parser_implementation(capacity, 1, finder_) != simdjson::SUCCESS)
-        return invalid_json("it is too long");
+        return invalid_json("the record is too large");
     }
     const auto* const bytes = reinterpret_cast<const uint8_t*>(text.data());
     if (const auto error = finder_->stage1(bytes, text.size(), simdjson::stage1_mode::regular))
@@ -175,8 +175,8 @@ std::unexpected<Error> JsonReader::State::type_error(std::string_view value, siz
   const bool wants_unit = (field.type.kind == TypeKind::kTimestamp || field.type.kind == TypeKind::kTimestamptz) &&
                           unit == EpochUnit::kNone && value.find_first_not_of("-0123456789.") == std::string_view::npos;
   return fail(SqlState::kInvalidTextRepresentation,
-              fmt::format("field {}: {} is no {}{}", field.name, shortened(value), name_of(field.type),
-                          wants_unit ? " (a number is one where the source declares its unit)" : ""));
+              fmt::format("field {}: cannot parse {} as {}{}", field.name, shortened(value), name_of(field.type),
+                          wants_unit ? "; to read numbers as timestamps, set time_unit on the source" : ""));
 }
 
 bool JsonReader::State::add_value(std::string_view value, ColumnBuilder& column) {
@@ -221,14 +221,14 @@ Result<void> JsonReader::State::read_fields(std::string_view text, BatchBuilder&
   bytes[text.size()] = '\0';  // fits nowhere, so no step leads past the end
   WEIR_TRY(const std::span<const uint32_t> found, finder.find(std::string_view(bytes, text.size())));
   const uint32_t* at = found.data();
-  if (bytes[*at++] != '{') return fail(SqlState::kInvalidTextRepresentation, "the record is no JSON object");
+  if (bytes[*at++] != '{') return fail(SqlState::kInvalidTextRepresentation, "record is not a JSON object");
   size_t missing = wanted.size();
   std::string_view json_nulls;
   null_columns.clear();
   for (size_t index = 0; bytes[*at] != '}'; ++index) {
     if (index != 0 && bytes[*at++] != ',') return expected("a comma or the end of the object", at[-1]);
     const char* const name = bytes + *at;
-    if (*name != '"') return expected("the name of a field", *at);
+    if (*name != '"') return expected("a field name", *at);
     if (bytes[*++at] != ':') return expected("a colon", *at);
     const uint32_t begin = *++at;
     const uint32_t* const after = skip_value(bytes, at);
@@ -243,7 +243,7 @@ Result<void> JsonReader::State::read_fields(std::string_view text, BatchBuilder&
     while (is_json_space(bytes[end - 1])) --end;
     WEIR_CHECK(read_field(slot, std::string_view(bytes + begin, end - begin), into, missing));
   }
-  if (at + 2 != found.data() + found.size()) return invalid_json("something follows the object");
+  if (at + 2 != found.data() + found.size()) return invalid_json("unexpected content after the object");
   if (missing != 0) {
     for (const size_t column : wanted) {
       if (into.column(column).rows() == into.rows()) into.column(column).add_null();

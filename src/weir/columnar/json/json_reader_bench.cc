@@ -44,7 +44,7 @@ void read_events(benchmark::State& state, std::optional<std::vector<size_t>> wan
   BatchBuilder builder(schema);
   size_t next = 0;
   for (auto _ : state) {
-    if (!reader.read(records[next], builder)) state.SkipWithError("an event is refused");
+    if (!reader.read(records[next], builder)) state.SkipWithError("an event was rejected");
     builder.end_row();
     next = next + 1 == records.size() ? 0 : next + 1;
     if (builder.is_full()) benchmark::DoNotOptimize(builder.finish());
@@ -96,12 +96,12 @@ void read_events_row(benchmark::State& state) {
   const SchemaPtr schema = events_schema();
   JsonReader reader(schema, schema->fields.size());
   BatchBuilder builder(schema);
-  if (!reader.read(shop_records().front(), builder)) state.SkipWithError("an event is refused");
+  if (!reader.read(shop_records().front(), builder)) state.SkipWithError("an event was rejected");
   builder.end_row();
   std::string bytes;
   append_row(bytes, builder.finish(), 0);
   for (auto _ : state) {
-    if (!read_row(bytes, builder)) state.SkipWithError("a row is refused");
+    if (!read_row(bytes, builder)) state.SkipWithError("a row was rejected");
     if (builder.is_full()) benchmark::DoNotOptimize(builder.finish());
   }
   state.SetItemsProcessed(static_cast<int64_t>(state.iterations()));

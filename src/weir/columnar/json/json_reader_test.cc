@@ -137,7 +137,8 @@ TEST(JsonReader, epoch_units) {
   EXPECT_EQ(read_one(type, "-1", EpochUnit::kMilliseconds), "1969-12-31 23:59:59.999+00|");
   EXPECT_EQ(read_one(type, "1765985339000001", EpochUnit::kMicroseconds), "2025-12-17 15:28:59.000001+00|");
   EXPECT_EQ(read_one(type, "\"2026-03-29\"", EpochUnit::kSeconds), "2026-03-29 00:00:00+00|");
-  EXPECT_EQ(read_one(type, "1765985339000000", EpochUnit::kSeconds), "field x: 1765985339000000 is no timestamp with time zone");
+  EXPECT_EQ(read_one(type, "1765985339000000", EpochUnit::kSeconds),
+            "field x: cannot parse 1765985339000000 as timestamp with time zone");
 }
 
 // Property: who made the record can mend it from the sentence, and a refused record leaves nothing in the columns, wherever the
@@ -145,9 +146,10 @@ TEST(JsonReader, epoch_units) {
 TEST(JsonReader, refuses_with_a_sentence) {
   const SchemaPtr schema = shop_events();
   JsonReader reader(schema, schema->fields.size());
-  EXPECT_EQ(read_one(reader, schema, R"({"event":"view","quantity":"two"})"), "field quantity: \"two\" is no integer");
+  EXPECT_EQ(read_one(reader, schema, R"({"event":"view","quantity":"two"})"), "field quantity: cannot parse \"two\" as integer");
   EXPECT_EQ(read_one(reader, schema, R"({"at":1765985339})"),
-            "field at: 1765985339 is no timestamp with time zone (a number is one where the source declares its unit)");
+            "field at: cannot parse 1765985339 as timestamp with time zone; to read numbers as timestamps, set time_unit on the "
+            "source");
   const std::string long_value = read_one(reader, schema, "{\"price\":\"" + std::string(1000, 'x') + "\"}");
   EXPECT_LT(long_value.size(), 120u) << long_value;
   for (const char* record : {"",
@@ -186,7 +188,7 @@ TEST(JsonReader, reads_only_what_is_wanted) {
       {{"a", {TypeKind::kBigint}}, {"b", {TypeKind::kBigint}}, {"c", {TypeKind::kBigint}}, {"_offset", {TypeKind::kBigint}}});
   JsonReader reader(schema, 3, EpochUnit::kNone, std::vector<size_t>{2, 0, 2, 3});
   BatchBuilder builder(schema);
-  ASSERT_TRUE(reader.read(R"({"a":1,"b":"no number","c":3,"_offset":4})", builder).has_value());
+  ASSERT_TRUE(reader.read(R"({"a":1,"b":"not a number","c":3,"_offset":4})", builder).has_value());
   builder.column(3).add(int64_t{77});
   builder.end_row();
   EXPECT_EQ(row_text(builder.finish(), 0), "1|NULL|3|77|");

@@ -5,8 +5,8 @@
 namespace weir::columnar {
 namespace {
 
-std::string shown(std::optional<TimestampUs> time) { return time ? iso_text(*time) : "refused"; }
-std::string shown(const std::optional<Interval>& interval) { return interval ? interval_text(*interval) : "refused"; }
+std::string shown(std::optional<TimestampUs> time) { return time ? iso_text(*time) : "rejected"; }
+std::string shown(const std::optional<Interval>& interval) { return interval ? interval_text(*interval) : "rejected"; }
 
 // Property: the forms that programs write mean the same moment, and what is no moment is refused. Fails when an offset is added
 // instead of taken off, or when the 30th of February becomes the 2nd of March.
@@ -25,7 +25,7 @@ TEST(TimeText, reads_moments) {
        {"", "now", "2026", "2026-02-30T00:00:00Z", "2026-13-01T00:00:00Z", "2026-00-01", "0000-01-01", "2026-01-01T25:00:00Z",
         "2026-01-01T24:00:01Z", "2026-01-01T00:60:00Z", "2026-01-01T00:00:00.Z", "2026-01-01T00:00:00X", "2026-01-01T00:00:00Z1",
         "2026-01-0/T00:00:00Z", "2026-01-01T", "26-01-01", "300000-01-01", "2026-01-01T00:00:00+17"}) {
-    EXPECT_EQ(shown(parse_timestamptz(text)), "refused") << text;
+    EXPECT_EQ(shown(parse_timestamptz(text)), "rejected") << text;
   }
 }
 
@@ -62,7 +62,7 @@ TEST(TimeText, intervals) {
   for (const auto& [text, expected] : rows) EXPECT_EQ(shown(parse_interval(text)), expected) << text;
   for (const char* text : {"", "day", "1 dya", "P", "PT", "P1H", "1 day ago 1 day", "1:2:3:4", "ago", "1..5 hours",
                            "99999999999999999999 days", "3000000000 days", "1 2"}) {
-    EXPECT_EQ(shown(parse_interval(text)), "refused") << text;
+    EXPECT_EQ(shown(parse_interval(text)), "rejected") << text;
   }
 }
 
