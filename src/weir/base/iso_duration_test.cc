@@ -7,7 +7,7 @@ namespace {
 
 // Property: what Java's Duration reads is read, and nothing else. Fails when a unit is taken for another, or a wrong text is
 // silently some duration.
-TEST(IsoDuration, reads) {
+TEST(IsoDuration, parses_java_durations) {
   EXPECT_EQ(parse_iso_duration_ms("P1DT2H3M4.5S"), (26 * 3600 + 3 * 60 + 4) * 1000 + 500);
   EXPECT_EQ(parse_iso_duration_ms("pt5m"), 300'000);
   for (const char* const wrong : {"", "P", "PT", "1h", "P1H", "PT1D", "PT1.5H", "PT-1S", "PT1S2H", "PT1", "PTnanS", "PTinfS"})

@@ -20,7 +20,7 @@ std::string in_utf16(std::u16string_view text, bool is_big) {
 
 // Property: a text is the same however it was saved. Fails when the first line of a file from Windows begins with a mark that
 // nobody sees, and is lost.
-TEST(TextFile, forms_of_one_text) {
+TEST(TextFile, decodes_each_encoding) {
   const std::u16string_view wide = u"log.dirs=/data\r\nname=Zoë \U0001F600\r\n";
   const std::string text = "log.dirs=/data\r\nname=Zo\xC3\xAB \xF0\x9F\x98\x80\r\n";
   EXPECT_EQ(text_of_file(text), text);
@@ -34,7 +34,7 @@ TEST(TextFile, forms_of_one_text) {
 }
 
 // Property: bytes that are no text are refused with what they are. Fails when damage is read as text.
-TEST(TextFile, what_is_no_text_is_named) {
+TEST(TextFile, rejects_invalid_text_with_a_reason) {
   EXPECT_NE(text_of_file("\xFF\xFE\0\0a\0\0\0"s).error().message().find("UTF-32"), std::string::npos);
   EXPECT_NE(text_of_file("\xFF\xFE" + in_utf16(u"ab", false) + "c").error().message().find("truncated"), std::string::npos);
   EXPECT_NE(text_of_file("\xFF\xFE\x00\xD8"s).error().message().find("invalid"), std::string::npos);
@@ -42,7 +42,7 @@ TEST(TextFile, what_is_no_text_is_named) {
 }
 
 // Property: only the beginning of a stream may have a mark, and UTF-16 is named there.
-TEST(TextFile, the_first_piece_of_a_stream) {
+TEST(TextFile, strips_the_byte_order_mark_of_a_stream) {
   EXPECT_EQ(text_of_first_piece("\xEF\xBB\xBF"
                                 "a"),
             "a");

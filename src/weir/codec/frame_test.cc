@@ -34,7 +34,7 @@ Bytes lz4_with(size_t at, unsigned value) {
 
 // Property: what we write passes, at any length that holds its header, and under another codec's number nothing does.
 // Fails when a good frame is refused, or a client that names the wrong codec is believed.
-TEST(Frames, each_codec_knows_its_own) {
+TEST(Frames, each_codec_accepts_only_its_own_frames) {
   constexpr Compression kFramed[] = {Compression::kGzip, Compression::kSnappy, Compression::kLz4, Compression::kZstd};
   for (const Compression compression : kFramed) {
     const Bytes block = sample(compression);
@@ -52,7 +52,7 @@ TEST(Frames, each_codec_knows_its_own) {
 
 // Property: lz4 frames are judged as Kafka 4.3.1 did when it was given the same ones.
 // Fails when linked blocks are stored: every Java consumer stops there.
-TEST(Frames, lz4_frames_that_java_does_not_read) {
+TEST(Frames, rejects_lz4_frames_that_java_cannot_read) {
   EXPECT_TRUE(passes(Compression::kLz4, lz4_with(kLz4Flags, 0x60)));
   EXPECT_TRUE(passes(Compression::kLz4, lz4_with(kLz4Sizes, 0x70))) << "4 MiB blocks";
   EXPECT_FALSE(passes(Compression::kLz4, lz4_with(kLz4Flags, 0x40))) << "linked blocks";
@@ -68,7 +68,7 @@ TEST(Frames, lz4_frames_that_java_does_not_read) {
 
 // Property: a block that is cut anywhere, or goes on as no reader expects, is refused; gzip tells nothing behind its header.
 // Fails when what a producer cut off at its buffer's end is stored, and stops its consumers.
-TEST(Frames, what_is_not_whole) {
+TEST(Frames, rejects_truncated_frames) {
   for (const Compression compression : {Compression::kSnappy, Compression::kLz4, Compression::kZstd}) {
     Bytes block = *Codecs().compress(compression, default_level(compression), noise_of(200'000));
     ASSERT_TRUE(passes(compression, block)) << name_of(compression);
@@ -97,7 +97,7 @@ TEST(Frames, zstd_windows) {
 }
 
 // Property: no bytes, however few, are read beyond their end.
-TEST(Frames, any_bytes) {
+TEST(Frames, never_reads_past_the_end) {
   Prng prng(1);
   for (int i = 0; i < 20'000; ++i) {
     const auto compression = static_cast<Compression>(prng.below(kCompressionCount));

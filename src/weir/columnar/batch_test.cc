@@ -33,7 +33,7 @@ std::string shown(const Batch& batch, uint32_t row) {
 
 // Property: what was added is there, in its place, with its weight, and the builder begins anew. Fails when a NULL moves what
 // follows it, or when weights begin at the first that is not 1.
-TEST(Batch, holds_what_was_added) {
+TEST(Batch, builder_preserves_values_and_weights) {
   BatchBuilder builder(purchases());
   for (int round = 0; round < 2; ++round) {
     add_purchase(builder, 412, "Heron rain jacket", "129.90");
@@ -67,7 +67,7 @@ TEST(Batch, drops_an_unfinished_row) {
 }
 
 // Property: rows come back from their bytes; bytes cut short are refused and leave the builder as it was.
-TEST(Row, there_and_back) {
+TEST(Row, round_trips) {
   BatchBuilder builder(purchases());
   add_purchase(builder, 412, "Heron rain jacket", "129.90");
   add_purchase(builder, 7, std::string_view("\0a", 2), "");

@@ -17,7 +17,7 @@ std::string shown(const NumericResult& result) {
 }
 
 // Property: text comes back as it was written, with its zeros; what is no decimal of 38 digits is refused.
-TEST(Numeric, text_there_and_back) {
+TEST(Numeric, text_round_trips) {
   for (const char* text : {"0", "0.00", "-12.50", "129.90", "0.05", "-0.001", "99999999999999999999999999999999999999",
                            "-0.00000000000000000000000000000000000001", "123456789012345678901234567890.12345678"}) {
     EXPECT_EQ(text_of(number(text)), text);

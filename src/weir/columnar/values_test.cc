@@ -89,7 +89,7 @@ int sign_of(int order) { return order < 0 ? -1 : order > 0 ? 1 : 0; }
 
 // Property: keys compare as bytes as their values do in SQL, NULL last, and no key begins another: else rows of two columns mix.
 // Fails at signs, at fractions, and where equal values look different.
-TEST(Values, keys_keep_the_order) {
+TEST(Values, keys_preserve_order) {
   constexpr uint32_t kRows = 120;
   for (const TypeKind kind : kAllKinds) {
     const ColumnPtr column = any_column(kind, kRows, 42);
@@ -118,7 +118,7 @@ TEST(Values, keys_keep_the_order) {
 }
 
 // Property: every value is the same after CAST to text and back. Fails when a text says less than the value, or is not read.
-TEST(Values, text_there_and_back) {
+TEST(Values, text_round_trips) {
   constexpr uint32_t kRows = 1000;
   for (const TypeKind kind : kAllKinds) {
     const Batch batch = batch_of({any_column(kind, kRows, 7)});
@@ -138,7 +138,7 @@ TEST(Values, text_there_and_back) {
 }
 
 // Property: a row of every type comes back from its bytes with every bit. Fails when a width or a NULL is misread.
-TEST(Values, rows_there_and_back) {
+TEST(Values, rows_round_trip) {
   constexpr uint32_t kRows = 200;
   std::vector<ColumnPtr> columns;
   Schema schema;

@@ -54,7 +54,7 @@ Outcome log_in(std::string user, const char* password) {
 
 // Property: the user of the startup message gets in with his password, and with no other; one who does not exist is answered with
 // as many messages of the same length. Fails when somebody learns who exists, or gets in as another.
-TEST(Login, right_password_only) {
+TEST(Login, accepts_only_the_correct_password) {
   EXPECT_EQ(log_in("alice", "pencil").error, ErrorCode::kNone);
   const Outcome wrong = log_in("alice", "pen");
   const Outcome unknown = log_in("bob", "pencil");
@@ -65,7 +65,7 @@ TEST(Login, right_password_only) {
 
 // Property: a login that began before the password was changed comes to nothing after it, and one that was over before holds no
 // more. Fails when whoever knows an old password stays, or still gets in.
-TEST(Login, ends_with_the_password) {
+TEST(Login, password_change_invalidates_the_login) {
   OneUser credentials;
   for (const bool is_changed_before_the_end : {true, false}) {
     credentials.password = "pencil";
@@ -81,7 +81,7 @@ TEST(Login, ends_with_the_password) {
 
 // Property: over TLS the bound form comes first, and a client that was not told of it is refused. Fails when somebody between the
 // two can take it out of the list.
-TEST(Login, channel_is_bound) {
+TEST(Login, enforces_channel_binding) {
   const OneUser credentials;
   const Bytes channel = to_bytes("hash of the certificate");
   EXPECT_THAT(Login(credentials, "alice", {}, "n").mechanisms(), ElementsAre("SCRAM-SHA-256"));
@@ -93,7 +93,7 @@ TEST(Login, channel_is_bound) {
 }
 
 // Property: what is no login is refused, whatever its lengths say. Fails when a read goes beyond the message.
-TEST(Login, malformed_messages_are_refused) {
+TEST(Login, rejects_malformed_messages) {
   const OneUser credentials;
   Bytes cut = initial("SCRAM-SHA-256", "n,,n=,r=abc");
   cut.pop_back();
@@ -107,7 +107,7 @@ TEST(Login, malformed_messages_are_refused) {
 
 // Property: each failure waits longer than the one before, up to a bound; one user's do not slow another's. Fails when guessing
 // stays cheap, or keeps somebody else out.
-TEST(LoginThrottle, take_longer_each_time) {
+TEST(LoginThrottle, delay_grows_with_each_failure) {
   LoginThrottle throttle;
   MonoTime now{1};
   Duration before{};

@@ -37,7 +37,7 @@ TEST(PgScript, size) {
 }
 
 // Property: what is about the session alone never reaches the engine. Fails when SHOW SOURCES is taken for a setting.
-TEST(PgScript, what_a_session_understands) {
+TEST(PgScript, classifies_statements) {
   const auto kind = [](std::string_view text) { return Script(text).next().value_or(ScriptStatement{}).kind; };
   EXPECT_EQ(kind("select 1"), StatementKind::kQuery);
   EXPECT_EQ(kind("WITH a AS (SELECT 1) SELECT * FROM a"), StatementKind::kQuery);

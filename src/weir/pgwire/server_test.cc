@@ -99,7 +99,7 @@ class PgStartup : public testing::Test {
 };
 
 // Property: from another machine nobody is asked for a password without TLS. Fails when a password can be read on the way.
-TEST_F(PgStartup, passwords_are_not_taken_in_the_open) {
+TEST_F(PgStartup, remote_passwords_require_tls) {
   const auto one = exchange(startup(3 << 16, std::string_view("user\0eve\0\0", 10)));
   ASSERT_TRUE(world_.run_until_true([&] { return one->is_closed; }, 5s));
   EXPECT_THAT(one->response, HasSubstr("28000"));
@@ -108,7 +108,7 @@ TEST_F(PgStartup, passwords_are_not_taken_in_the_open) {
 
 // Property: what comes together with the question for TLS is not taken for a part of what follows. Fails when somebody on the way
 // can put his words before those of the client.
-TEST_F(PgStartup, nothing_comes_before_tls) {
+TEST_F(PgStartup, rejects_data_sent_with_the_ssl_request) {
   Bytes request = startup(kSslRequestCode);
   const Bytes more = startup(3 << 16, std::string_view("user\0eve\0\0", 10));
   request.insert(request.end(), more.begin(), more.end());
@@ -119,7 +119,7 @@ TEST_F(PgStartup, nothing_comes_before_tls) {
 
 // Property: who says nothing is sent away, after a while or when others want his place. Fails when connections that never log in
 // keep users out.
-TEST_F(PgStartup, silent_ones_go) {
+TEST_F(PgStartup, closes_idle_unauthenticated_connections) {
   const auto silent = exchange({});
   world_.run_for(Server::kAuthenticationTimeout - 1s);
   EXPECT_FALSE(silent->is_closed);

@@ -56,7 +56,7 @@ TEST(PgSettings, startup_parameters) {
 }
 
 // Property: a value that would change results is honoured, rejected or reported. Fails when one is accepted in silence.
-TEST(PgSettings, honoured_or_rejected) {
+TEST(PgSettings, values_are_honored_or_rejected) {
   EXPECT_EQ(outcome_of("timezone", "Etc/UTC"), "UTC");
   EXPECT_EQ(outcome_of("timezone", "+00:00"), "UTC");
   EXPECT_EQ(outcome_of("timezone", "GMT+10"), "UTC, with a warning");
@@ -77,7 +77,7 @@ TEST(PgSettings, honoured_or_rejected) {
 }
 
 // Property: the names that drivers compare are PostgreSQL's. Fails when pgjdbc is told "datestyle", which it does not know.
-TEST(PgSettings, names_that_clients_are_told) {
+TEST(PgSettings, reports_postgresql_spellings) {
   EXPECT_EQ(Settings::display_name("datestyle"), "DateStyle");
   EXPECT_TRUE(is_among(Settings::reported(), "DateStyle"));
   EXPECT_FALSE(is_among(Settings::reported(), "search_path"));

@@ -63,7 +63,7 @@ TEST(PgTypes, arrays_in_binary) {
 }
 
 // Property: whatever a parameter holds, it stays one value of the statement.
-TEST(PgTypes, texts_stay_texts) {
+TEST(PgTypes, parameters_are_quoted) {
   EXPECT_EQ(literal_of(kTextOid, Format::kText, as_bytes("a'; DROP VIEW x --")), " 'a''; DROP VIEW x --'");
   EXPECT_EQ(literal_of(20, Format::kText, as_bytes("7")), " '7'::bigint");
   EXPECT_EQ(literal_of(20, Format::kText, std::nullopt), "NULL::bigint");

@@ -61,7 +61,7 @@ TEST(Expression, text_is_canonical) {
 }
 
 // Property: a wrong query is answered in PostgreSQL's words. Fails when an error names other types than the person wrote.
-TEST(Expression, errors_are_sentences) {
+TEST(Expression, errors_match_postgresql) {
   EXPECT_EQ(error_of("+", {kEvent, kQuantity}), "operator does not exist: text + integer");
   EXPECT_EQ(error_of("=", {kEvent, kQuantity}), "operator does not exist: text = integer");
   EXPECT_EQ(error_of("+", {kQuantity, quoted("x")}), "invalid input syntax for type integer: \"x\"");
@@ -78,7 +78,7 @@ TEST(Expression, errors_are_sentences) {
 }
 
 // Property: CASE, AND and COALESCE evaluate only rows that get there. Fails when another row is: its division by zero shows.
-TEST(Expression, evaluates_only_rows_that_get_there) {
+TEST(Expression, short_circuits_per_row) {
   const Batch batch = shop();
   const ExpressionPtr ratio = call("/", {integer(12), kQuantity});
   const ExpressionPtr is_some = call("<>", {kQuantity, integer(0)});
@@ -96,7 +96,7 @@ TEST(Expression, evaluates_only_rows_that_get_there) {
 }
 
 // Property: NULL is neither true nor false. Fails when it decides an AND, or when what decides yields to it.
-TEST(Expression, logic_has_three_values) {
+TEST(Expression, uses_three_valued_logic) {
   const char* const values[] = {"t", "f", nullptr};
   ColumnBuilder a({kBoolean}), b({kBoolean});
   for (const char* x : values) {
@@ -115,7 +115,7 @@ TEST(Expression, logic_has_three_values) {
 }
 
 // Property: all ways to compare agree: by word, by bytes, by loops over a list, by search. Fails at the borders between them.
-TEST(Expression, compares_and_finds_in_lists) {
+TEST(Expression, comparisons_and_in_lists_agree) {
   const Batch batch = shop();
   EXPECT_THAT(results(call("=", {kEvent, quoted("view")}), batch), ElementsAre("t", "f", "f", "-", "f"));
   EXPECT_THAT(results(call("<>", {kEvent, quoted("a longer text")}), batch), ElementsAre("t", "t", "t", "-", "t"));
@@ -171,7 +171,7 @@ TEST(Expression, substitutes_and_collects_in_every_node) {
 }
 
 // Property: no query can exhaust the stack. Fails when depth is not counted.
-TEST(Expression, refuses_endless_nesting) {
+TEST(Expression, rejects_excessive_nesting) {
   Result<ExpressionPtr> sum = kQuantity;
   uint32_t depth = 1;
   for (; sum && depth <= kExpressionDepthMax + 1; ++depth) sum = make_call("+", {*sum, kQuantity});

@@ -55,7 +55,7 @@ TEST(TextFunctions, case_mappings_are_stable) {
 }
 
 // Property: parts and ends of texts are those of PostgreSQL. Fails at empty texts and at counts beyond the ends.
-TEST(TextFunctions, take_texts_apart) {
+TEST(TextFunctions, split_trim_and_replace) {
   EXPECT_EQ(result(call("split_part", {quoted("a,b,c"), quoted(","), integer(-2)})), "b");
   EXPECT_EQ(result(call("split_part", {quoted("a,b,c"), quoted(","), integer(4)})), "");
   EXPECT_EQ(result(call("split_part", {quoted("a"), quoted(","), integer(0)})), "!field position must not be zero");
@@ -88,7 +88,7 @@ TEST(Like, matches_as_postgresql) {
 }
 
 // Property: results have PostgreSQL's type, value and digits. Fails when a numeric goes through a float8.
-TEST(MathFunctions, have_postgresql_digits) {
+TEST(MathFunctions, match_postgresql_precision) {
   const auto of_decimal = [](std::string_view name, std::string_view digits) { return result(call(name, {decimal(digits)})); };
   EXPECT_EQ(of_decimal("round", "2.5"), "3");
   EXPECT_EQ(of_decimal("ceil", "-2.5"), "-2");

@@ -15,7 +15,7 @@ ExpressionPtr json(const char* text) { return typed(kJsonb, text); }
 
 // Property: a jsonb prints as PostgreSQL prints it, however it was written. Fails when order, spaces or digits are those of the
 // writer.
-TEST(Json, text) {
+TEST(Json, prints_canonical_text) {
   const std::pair<const char*, const char*> rows[] = {
       {R"({"b":1,"a":[1,2.50,1e3,-0,-0.0],"aa":{},"c":1,"c":2})", R"({"a": [1, 2.50, 1000, 0, 0.0], "b": 1, "c": 2, "aa": {}})"},
       {R"(["x\u00e9\u0001\/\t\"\\\ud83d\ude00" , null,true,[] ])", "[\"x\u00e9\\u0001/\\t\\\"\\\\\U0001F600\", null, true, []]"},
@@ -31,7 +31,7 @@ TEST(Json, text) {
 
 // Property: -> gives JSON, ->> its characters, and what is not there is NULL. Fails when JSON's null is NULL to -> or is not to
 // ->>, or when a bracket within a string counts.
-TEST(Json, parts) {
+TEST(Json, extracts_fields_and_elements) {
   const ExpressionPtr event =
       json(R"({"id": 7, "tags": ["a", "]}", {"x\"y": 1.50}], "none": null, "": "empty", "name": "Zo\u00eb\n"})");
   const auto part = [](std::string_view name, const ExpressionPtr& of, const ExpressionPtr& key) {

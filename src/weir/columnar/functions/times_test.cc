@@ -68,7 +68,7 @@ TEST(Times, types) {
 }
 
 // Property: a clock is refused wherever it hides, with what to do instead.
-TEST(Times, no_clocks) {
+TEST(Times, rejects_the_current_time) {
   EXPECT_THAT(error_of("now", {}), HasSubstr("column of the event"));
   EXPECT_THAT(error_of("age", {moment("2026-12-18")}), HasSubstr("column of the event"));
   EXPECT_THAT(error_of(">", {moment("2026-12-18"), quoted("today")}), HasSubstr("column of the event"));
@@ -159,7 +159,7 @@ TEST(Times, to_char) {
 }
 
 // Property: a unit or a zone that does not exist is an error of the query, not one of each row.
-TEST(Times, names_are_checked_with_the_query) {
+TEST(Times, units_and_zones_are_checked_at_bind_time) {
   const ExpressionPtr at = make_column(0, {kTimestamptz}, "at");
   EXPECT_EQ(error_of("date_trunc", {quoted("moth"), at}), "unit \"moth\" not recognized for type timestamp with time zone");
   EXPECT_THAT(error_of("at time zone", {at, quoted("Europe/Warsaw")}), HasSubstr("AT TIME ZONE INTERVAL"));

@@ -62,7 +62,7 @@ TEST(JsonReader, reads_shop_events) {
 
 // Property: of a field that comes twice the last counts; names match whatever their capitals, but the exact one wins wherever it
 // stands; an escaped name is the name. Fails when a column gets two values for one row.
-TEST(JsonReader, names_of_fields) {
+TEST(JsonReader, matches_field_names) {
   const SchemaPtr schema = schema_of({{"userid", {TypeKind::kBigint}}, {"name", {TypeKind::kText}}});
   JsonReader reader(schema, 2);
   EXPECT_EQ(read_one(reader, schema, R"({"userid":1,"name":"a","userid":2,"name":"b"})"), "2|b|");
@@ -143,7 +143,7 @@ TEST(JsonReader, epoch_units) {
 
 // Property: who made the record can mend it from the sentence, and a refused record leaves nothing in the columns, wherever the
 // mistake stands.
-TEST(JsonReader, refuses_with_a_sentence) {
+TEST(JsonReader, rejects_malformed_records_with_a_reason) {
   const SchemaPtr schema = shop_events();
   JsonReader reader(schema, schema->fields.size());
   EXPECT_EQ(read_one(reader, schema, R"({"event":"view","quantity":"two"})"), "field quantity: cannot parse \"two\" as integer");
@@ -183,7 +183,7 @@ TEST(JsonReader, refuses_with_a_sentence) {
 
 // Property: columns that are not wanted are NULL whatever stands in their fields, the others as ever; columns past the reader's
 // own are left to the caller.
-TEST(JsonReader, reads_only_what_is_wanted) {
+TEST(JsonReader, reads_only_requested_columns) {
   const SchemaPtr schema = schema_of(
       {{"a", {TypeKind::kBigint}}, {"b", {TypeKind::kBigint}}, {"c", {TypeKind::kBigint}}, {"_offset", {TypeKind::kBigint}}});
   JsonReader reader(schema, 3, EpochUnit::kNone, std::vector<size_t>{2, 0, 2, 3});
@@ -209,7 +209,7 @@ TEST(JsonReader, reads_arrays) {
 }
 
 // Property: null is NULL, unless the record lists the jsonb column as a JSON null. The list changes no other value.
-TEST(JsonReader, tells_json_null_from_null) {
+TEST(JsonReader, distinguishes_json_null_from_sql_null) {
   const SchemaPtr schema = schema_of({{"a", {TypeKind::kJsonb}}, {"b", {TypeKind::kJsonb}}, {"t", {TypeKind::kText}}});
   JsonReader reader(schema, schema->fields.size());
   EXPECT_EQ(read_one(reader, schema, R"({"a":null,"b":null,"t":null,"_json_nulls":["b","t","z",1]})"), "NULL|null|NULL|");

@@ -14,7 +14,7 @@ std::string columns_of(std::initializer_list<std::string_view> records) {
 }
 
 // Property: a value that was looked at is never refused by the column that it gave rise to.
-TEST(JsonShape, columns_have_the_narrowest_type_that_takes_all_values) {
+TEST(JsonShape, infers_the_narrowest_type) {
   EXPECT_EQ(columns_of({R"({"id": 7, "price": 2, "ok": true, "name": "a", "tags": [1, 2], "at": {"x": 1}})",
                         R"({"id": -1, "price": 2.50, "ok": null, "name": "b\n", "extra": null})"}),
             "id bigint, price numeric, ok boolean, name text, tags jsonb, at jsonb, extra text");
@@ -23,13 +23,13 @@ TEST(JsonShape, columns_have_the_narrowest_type_that_takes_all_values) {
 }
 
 // Property: each field has a column, though its name may differ in capitals only.
-TEST(JsonShape, names_are_as_sql_reads_them_unless_two_would_be_one) {
+TEST(JsonShape, lowercases_names_unless_they_collide) {
   EXPECT_EQ(columns_of({R"({"userId": 1, "ID": 2, "id": 3, "userid ": 4})"}),
             "userid bigint, ID bigint, id bigint, userid  bigint");
 }
 
 // Property: records of other formats give no columns.
-TEST(JsonShape, what_is_no_object_changes_nothing) {
+TEST(JsonShape, ignores_non_objects) {
   JsonShape shape;
   for (const std::string_view record : {"", "plain text", "[1]", "7", R"({"a": 1)", R"({"a": 1} x)", R"({"a"})", "\xff\xfe"}) {
     EXPECT_FALSE(shape.add(record)) << record;

@@ -10,7 +10,7 @@ std::string shown(const std::optional<Interval>& interval) { return interval ? i
 
 // Property: the forms that programs write mean the same moment, and what is no moment is refused. Fails when an offset is added
 // instead of taken off, or when the 30th of February becomes the 2nd of March.
-TEST(TimeText, reads_moments) {
+TEST(TimeText, parses_timestamps) {
   for (const char* text :
        {"2026-12-18T06:08:59.123Z", "2026-12-18 06:08:59.123+00", "2026-12-18T07:08:59.123+01:00", "2026-12-18 06:08:59.123",
         "2026-12-17T20:38:59.123-0930", " 2026-12-18t06:08:59.123000000 UTC ", "20261218T060859.123Z"}) {
@@ -31,7 +31,7 @@ TEST(TimeText, reads_moments) {
 
 // Property: every day of a thousand years, and days far away, are written and read back as they were. Fails at leap years, at the
 // turn of a century and before Christ.
-TEST(TimeText, dates_there_and_back) {
+TEST(TimeText, dates_round_trip) {
   for (int32_t days = -60'000; days < 60'000; ++days) ASSERT_EQ(parse_date(date_text(days)), days) << date_text(days);
   for (int32_t days = -2'400'000; days < 2'000'000'000; days += 1'000'003)
     ASSERT_EQ(parse_date(date_text(days)), days) << date_text(days);
