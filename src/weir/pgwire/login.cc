@@ -41,8 +41,8 @@ Result<Login::Step> Login::begin(ByteView message) {
   auth::ChannelBinding binding{.is_required = is_bound, .end_point = std::nullopt};
   if (!channel_.empty()) binding.end_point = channel_;
   auth::ScramServer scram(kHash, std::move(binding), std::move(nonce_));
-  const Result<auth::ScramServer::Asking> asking = scram.begin(as_text(message.last(static_cast<size_t>(length))));
-  if (!asking) return fail(ErrorCode::kInvalidRequest, asking.error().message());
+  const Result<auth::ScramServer::ClientFirst> first = scram.begin(as_text(message.last(static_cast<size_t>(length))));
+  if (!first) return fail(ErrorCode::kInvalidRequest, first.error().message());
   const std::optional<auth::ScramKeys> keys = credentials_.scram_keys(kHash, user_);
   proof_ = {.kind = auth::CredentialRef::Kind::kPassword,
             .hash = kHash,
