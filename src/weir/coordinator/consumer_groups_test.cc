@@ -23,8 +23,8 @@ group::Join classic_newcomer() {
   return event;
 }
 
-// Property: a group of the new protocol is there again after its coordinator was away, members, epochs and positions; who is not
-// in it may not commit; and it goes with all its records. Fails when the log does not tell all of it.
+// Property: a consumer group's members, epochs and offsets survive a coordinator restart; a commit with the wrong epoch is
+// rejected; and the group can be deleted once it is empty. Fails if part of the state is not in the log.
 TEST(ConsumerGroups, outlive_their_coordinator) {
   with_coordinator([](CoordinatorKit& kit, runtime::SimNode&) -> Task<void> {
     const Uuid topic = co_await kit.create_topic("t");
@@ -59,8 +59,8 @@ TEST(ConsumerGroups, outlive_their_coordinator) {
   });
 }
 
-// Property: who has kept a partition may commit its position with the epoch before, also where the request names topics alone, as
-// those within transactions do. Fails when a rebalance ends a producer whose positions were on their way.
+// Property: a member can commit with its previous epoch for a partition that it still owns, even if the request identifies topics
+// by name only, as transactional commits do. Fails if a rebalance fences a producer whose commit was in flight.
 TEST(ConsumerGroups, positions_of_the_epoch_before) {
   with_coordinator([](CoordinatorKit& kit, runtime::SimNode&) -> Task<void> {
     (void)co_await kit.create_topic("t");
@@ -82,15 +82,15 @@ TEST(ConsumerGroups, positions_of_the_epoch_before) {
   });
 }
 
-// Property: a member that died while its end could not be written goes as soon as it can. Fails when nobody looks at it again:
-// what it had would be read by nobody.
+// Property: an expired member whose removal could not be written is removed once writes succeed again. Fails if the removal is
+// not retried, which would leave its partitions unconsumed.
 TEST(ConsumerGroups, a_dead_member_goes_when_that_can_be_written) {
   with_coordinator([](CoordinatorKit& kit, runtime::SimNode& node) -> Task<void> {
     const Uuid topic = co_await kit.create_topic("t");
     EXPECT_EQ((co_await kit.groups->consumer_groups().heartbeat("g", member_joins("a", "t"))).error, ErrorCode::kNone);
     const uint64_t room = std::exchange(node.disk().options().capacity_bytes, 0);
     EXPECT_FALSE(co_await kit.groups->offsets().commit(CoordinatorKit::position("other", "t", topic, 7)));
-    co_await kit.pause(100s);  // more than a session
+    co_await kit.pause(100s);  // longer than the session timeout
     const auto kept = kit.groups->consumer_groups().find("g");
     EXPECT_TRUE(kept && (*kept)->member_count() == 1);
     node.disk().options().capacity_bytes = room;
@@ -100,9 +100,9 @@ TEST(ConsumerGroups, a_dead_member_goes_when_that_can_be_written) {
   });
 }
 
-// Property: a classic group becomes one of the new protocol with its first new member, and classic again when that leaves; the
-// members of the classic protocol stay throughout, positions too, and the page says why each rebalance was. Fails when a rolling
-// change of clients loses a member or a position.
+// Property: a classic group is upgraded when the first member of the consumer protocol joins and downgraded when it leaves.
+// Classic members and offsets are preserved, and the history has the cause of each rebalance. Fails if a rolling upgrade of
+// clients loses a member or an offset.
 TEST(ConsumerGroups, come_from_the_classic_protocol_and_go_back) {
   with_coordinator([](CoordinatorKit& kit, runtime::SimNode&) -> Task<void> {
     const Uuid topic = co_await kit.create_topic("t");

@@ -7,16 +7,16 @@
 namespace weir::coordinator {
 namespace {
 
-constexpr size_t kOffsetsPerSlice = 1000;  // some hundred microseconds
+constexpr size_t kOffsetsPerSlice = 1000;  // a few hundred microseconds of work
 
-// What retention has removed cannot be read any more: it is no lag.
+// Records deleted by retention cannot be consumed and do not count as lag.
 int64_t lag_of(const replication::PartitionManager& partitions, const std::string& topic, PartitionIndex index, Offset position) {
   const replication::PartitionRef partition = partitions.find(topic, index);
   if (!partition) return 0;
   return std::max<int64_t>(0, partition->high_watermark() - std::max(position, partition->log_start_offset()));
 }
 
-// Records that a share group is not done with in one partition; 0 as long as nobody has read there.
+// The number of unsettled records of a share partition; 0 until it is first read.
 int64_t share_lag(const replication::PartitionManager& partitions, const share::ShareCoordinator& states,
                   const std::string& topic, const share::ShareKey& key) {
   const Result<std::shared_ptr<share::ShareStatePartition>> state_partition = states.partition_for(key);
@@ -42,7 +42,7 @@ size_t add_share_lags(MetricRows& rows, const std::string& group, const share::G
 Task<void> add_lag_metrics(std::string& text, runtime::Executor& executor, const GroupCoordinator& groups,
                            const replication::PartitionManager& partitions, const share::ShareCoordinator& states) {
   MetricRows rows(text, "weir_group_lag_records", "gauge", "Consumer lag: retained records past the group's committed offsets.");
-  // Groups come and go between the turns.
+  // Look groups up by name, because they can be created or deleted while this task yields.
   std::vector<std::string> names;
   (void)groups.for_each([&](const GroupEntry& entry) { names.push_back(entry.state.id); });
   size_t looked_at = 0;

@@ -1,4 +1,4 @@
-// What /metrics says of groups: how far they are behind, and what became of the records of share groups.
+// Group metrics for /metrics: consumer lag, share sessions and acknowledgements.
 #pragma once
 
 #include <string>
@@ -8,8 +8,8 @@
 
 namespace weir::coordinator {
 
-// One value for each group and topic: looked up now, a thousand positions at a time so that others are served meanwhile. Share
-// groups have theirs where this broker keeps their state.
+// Adds one value per group and topic. Yields after every thousand offsets so that requests are served meanwhile. The lag of a
+// share partition is included only if this broker is its share coordinator.
 Task<void> add_lag_metrics(std::string& text, runtime::Executor& executor, const GroupCoordinator& groups,
                            const replication::PartitionManager& partitions, const share::ShareCoordinator& states);
 void add_share_metrics(std::string& text, const share::SharePartitionManager& shares);

@@ -1,9 +1,12 @@
-// The brokers of the cluster, this one among them, as coordinators and partition leaders put questions to each other: whether a
-// partition is in a transaction (AddPartitionsToTxn), to write its marker (WriteTxnMarkers), the state of a share partition.
+// Sends requests between coordinators and partition leaders on any broker, including this one: AddPartitionsToTxn,
+// WriteTxnMarkers and the share state APIs.
 //
-// Owner    node. Shard    the broker shard.
-// Holds    a question to this broker is a call of its handler; to others it goes over the network, on connections of its API, so
-//          that one that waits holds up no other API
+// Owner: the node.
+//
+// Shard: the broker shard.
+//
+// Invariants: a request to this broker calls the handler directly. Requests to other brokers use separate connections per API, so
+// that a slow request does not block other APIs.
 #pragma once
 
 #include "weir/rpc/connection.h"
@@ -14,8 +17,8 @@ class Peers {
  public:
   virtual ~Peers() = default;
 
-  // Once; the caller decides whether to ask again, and whom. Errors: those of rpc::Connection::call, kUnavailable (the broker is
-  // not known or cannot be reached).
+  // Makes one attempt; retries are up to the caller. Errors: those of rpc::Connection::call, and kUnavailable (the broker is
+  // unknown or unreachable).
   template <protocol::WireMessage Request>
   runtime::Task<Result<typename Request::Response>> send_request(BrokerId broker, Request request, rpc::Patience patience) {
     Result<typename Request::Response> response;

@@ -1,4 +1,4 @@
-// Positions that transactions write.
+// Tests of transactional offset commits that are waiting for their marker.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -18,8 +18,8 @@ std::optional<int64_t> known(const Offsets& offsets) {
   return found == nullptr ? std::nullopt : std::optional(found->offset.value());
 }
 
-// Property: a marker brings back nothing that was overtaken, whichever came first. Fails when a group goes on from an old
-// position, and reads again what it has done.
+// Property: the record that is later in the log wins, regardless of the order of the markers. Fails if a marker restores an old
+// offset, which would make the group reprocess records.
 TEST(UndecidedOffsets, the_last_record_in_the_log_counts) {
   Offsets offsets;
   offsets.hold(kFirst, kPlace, position(105, 0));
@@ -49,8 +49,8 @@ TEST(UndecidedOffsets, the_last_record_in_the_log_counts) {
   EXPECT_EQ(known(offsets), 2) << "a later transaction that ended before";
 }
 
-// Property: what was given up changes nothing and leaves nothing. Fails when a position stays undecided for ever: its readers
-// wait.
+// Property: an aborted transaction changes nothing and leaves nothing pending. Fails if an offset stays pending, which would
+// block consumers that require stable offsets.
 TEST(UndecidedOffsets, aborted) {
   Offsets offsets;
   offsets.hold(kFirst, kPlace, position(200, 0));
@@ -62,8 +62,7 @@ TEST(UndecidedOffsets, aborted) {
   EXPECT_TRUE(offsets.empty());
 }
 
-// Property: a position that a transaction is about to move does not expire meanwhile. Fails when a group whose transaction takes
-// long begins anew.
+// Property: an offset with a pending transactional commit does not expire. Fails if a long transaction causes an offset reset.
 TEST(UndecidedOffsets, keep_their_place_from_expiring) {
   Offsets offsets;
   offsets.apply({kPlace, position(50, 0)});

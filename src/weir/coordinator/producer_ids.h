@@ -1,7 +1,10 @@
-// Hands out producer ids one by one from blocks that the controller allocates; an id is never given twice.
+// Issues producer IDs from blocks allocated by the controller. An ID is never issued twice.
 //
-// Owner    node. Shard    the broker shard.
-// Format   ProducerIdsRecord in the metadata log (KIP-730).
+// Owner: the node.
+//
+// Shard: the broker shard.
+//
+// Format: ProducerIdsRecord in the metadata log (KIP-730).
 #pragma once
 
 #include "weir/base/error.h"
@@ -16,7 +19,7 @@ class ProducerIds {
   ProducerIds(runtime::Environment& environment, metadata::MetadataService& metadata, BrokerId self)
       : environment_(environment), metadata_(metadata), self_(self) {}
 
-  // Errors: kRequestTimedOut (or called off), and what the controller answers.
+  // Errors: kRequestTimedOut (also on cancellation) and those returned by the controller.
   runtime::Task<Result<ProducerId>> next(rpc::Patience patience);
 
  private:

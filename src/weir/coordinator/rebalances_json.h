@@ -1,4 +1,4 @@
-// The last rebalances of a group as JSON, for weir group why.
+// Formats the rebalance history of a group as JSON for `weir group why`.
 #pragma once
 
 #include <string>
@@ -7,8 +7,8 @@
 
 namespace weir::coordinator {
 
-// {"group":"g","state":"Stable","rebalances":[{"began":MS,"epoch":N,"what":"joined","who":"...","took_ms":N or null}]}, the
-// latest first. Errors: kGroupIdNotFound, kNotCoordinator, kCoordinatorLoadInProgress.
+// Returns {"group":"g","state":"Stable","rebalances":[{"began":MS,"epoch":N,"what":"joined","who":"...","took_ms":N or null}]},
+// newest first. Errors: kGroupIdNotFound, kNotCoordinator, kCoordinatorLoadInProgress.
 Result<std::string> rebalances_json(const GroupCoordinator& groups, const std::string& group);
 
 }  // namespace weir::coordinator

@@ -1,4 +1,4 @@
-// Options that a group may have values of its own for: kafka-configs --entity-type groups.
+// Reads settings that can be overridden per group (kafka-configs --entity-type groups).
 #pragma once
 
 #include <algorithm>
@@ -12,18 +12,18 @@ namespace weir::coordinator::group {
 
 struct GroupOption {
   std::string_view own;
-  std::string_view all;  // of the brokers, for groups without
+  std::string_view all;  // the broker setting, used if the group has no override
   std::string_view min;
   std::string_view max;
 };
 
 class GroupValues {
  public:
-  // Both outlive it.
+  // `context` must outlive this object.
   GroupValues(const metadata::ConfigContext& context, std::string_view group)
       : context_(context), set_(context.image.config({metadata::ConfigResourceType::kGroup, std::string(group)})) {}
 
-  // Within the brokers' least and most, which may have changed since it was set.
+  // Clamps an override to the broker's minimum and maximum, which may have changed since it was set.
   int64_t number(const GroupOption& option) const {
     if (set_.find(option.own) == nullptr) return broker(option.all);
     return std::clamp(own_or_broker(option.own, option.all), broker(option.min), broker(option.max));

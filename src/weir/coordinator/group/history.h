@@ -1,7 +1,11 @@
-// The last rebalances of a group: what for, whose doing, how long. For weir group why.
+// The cause and duration of a group's recent rebalances, shown by `weir group why`.
 //
-// Owner    GroupEntry. Shard    the broker shard.
-// Holds    in memory alone: it begins when this broker begins to coordinate the group; the latest kKept are there
+// Owner: GroupEntry.
+//
+// Shard: the broker shard.
+//
+// Invariants: holds at most kRebalancesMax entries. The history is not persisted; it starts when this broker becomes the
+// coordinator.
 #pragma once
 
 #include <algorithm>
@@ -13,13 +17,13 @@
 
 namespace weir::coordinator::group {
 
-// Why a group rebalances.
+// The cause of a rebalance.
 struct Cause {
-  std::string reason;  // "joined", "exceeded its session timeout"
-  std::string member;  // the member, by what people know: client id, host, member id; "" when nobody did it
+  std::string reason;  // for example "joined" or "exceeded its session timeout"
+  std::string member;  // from describe_member(); empty if no member caused the rebalance
 };
 
-// "billing-1 at 10.0.0.7 (billing-1-4f2a...)"
+// Returns, for example, "billing-1 at 10.0.0.7 (billing-1-4f2a...)".
 inline std::string describe_member(const std::string& client_id, const std::string& client_host, const std::string& member_id) {
   const std::string host = client_host.starts_with('/') ? client_host.substr(1) : client_host;
   return (client_id.empty() ? "a client" : client_id) + (host.empty() ? "" : " at " + host) + " (" + member_id + ")";
@@ -27,16 +31,16 @@ inline std::string describe_member(const std::string& client_id, const std::stri
 
 struct Rebalance {
   Cause cause;
-  int32_t epoch = 0;  // generation or group epoch that came of it
+  int32_t epoch = 0;  // the resulting generation or group epoch
   TimestampMs began = kNoTimestamp;
-  std::optional<int64_t> took_ms;  // none: it is under way
+  std::optional<int64_t> took_ms;  // empty while in progress
 };
 
 class History {
  public:
   static constexpr size_t kRebalancesMax = 32;
 
-  // One that is under way ends with it.
+  // Also ends a rebalance that is in progress.
   void begin(Cause cause, int32_t epoch, TimestampMs now) {
     end(now);
     if (rebalances_.size() == kRebalancesMax) rebalances_.erase(rebalances_.begin());

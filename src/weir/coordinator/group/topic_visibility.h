@@ -1,6 +1,6 @@
-// What a member may know of: a pattern of its group matches no other topics.
+// Tells which topics a member is authorized to see. Subscription patterns match only these topics.
 //
-// Owner    whoever answers the member; borrowed for one decision.
+// Owner: the request handler. Borrowed for one state machine call.
 #pragma once
 
 #include <string_view>

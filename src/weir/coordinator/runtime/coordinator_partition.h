@@ -1,9 +1,12 @@
-// What one partition of an internal topic means to the coordinator that leads it, in one leadership of this broker.
+// A coordinator's in-memory state for one partition of its internal topic, during one leader epoch of this broker.
 //
-// Owner    Keeper, which makes it when the leadership begins. Tasks that serve requests share it.
-// Shard    the broker shard.
-// Holds    - on_record() for each record of the log, in order, then opened(); closed() at last, also when it was never opened
-//          - what a book adds to the log itself it has applied already: on_record() does not come for it
+// Owner: CoordinatorRuntime, which creates it when this broker becomes the leader. Tasks that serve requests share it.
+//
+// Shard: the broker shard.
+//
+// Invariants:
+// - on_record() is called for each record in log order, then opened(). closed() is called last, even if opened() never was.
+// - on_record() is not called for records that the partition appends itself.
 #pragma once
 
 #include "weir/record/batch.h"
@@ -14,11 +17,11 @@ namespace weir::coordinator {
 class CoordinatorPartition {
  public:
   virtual ~CoordinatorPartition() = default;
-  // While it is loaded. `one` lives during the call. Records of transactions come as they lie, before their markers.
+  // Called while loading. `one` is valid only during the call. Transactional records arrive in log order, before their markers.
   virtual void on_record(const record::BatchView& batch, const record::Record& one) = 0;
-  // Everything was read and is committed: take up timers and unfinished work.
+  // All records are loaded and committed. Starts timers and resumes unfinished work.
   virtual void opened() = 0;
-  // The leadership is over: whoever waits hears kNotCoordinator, and nothing is written any more.
+  // The leadership has ended. Fails waiting requests with kNotCoordinator and stops writing.
   virtual void closed() = 0;
 };
 

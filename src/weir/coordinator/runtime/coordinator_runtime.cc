@@ -15,9 +15,9 @@ namespace weir::coordinator {
 namespace {
 
 constexpr Duration kRetryPause = 10s;
-constexpr Duration kAbsentRetryPause = 100ms;  // where the log has only to be made or recovered
+constexpr Duration kAbsentRetryPause = 100ms;  // while the log is being created or recovered
 constexpr Duration kControllerTimeout = 30s;
-constexpr std::string_view kAnyKey = "weir:AAAAAAAAAAAAAAAAAAAAAQ:0";  // good for each kind of coordinator
+constexpr std::string_view kAnyKey = "weir:AAAAAAAAAAAAAAAAAAAAAQ:0";  // a valid key for every coordinator type
 
 int8_t key_type_of(std::string_view topic) { return topic == kOffsetsTopic ? 0 : topic == kTransactionsTopic ? 1 : 2; }
 
@@ -65,7 +65,7 @@ Task<void> CoordinatorRuntime::ensure_topic() {
   creating_topic_.release();
 }
 
-// Who makes the topic for this broker; kNoBroker: it does so itself.
+// The broker that creates the topic on behalf of this one, or kNoBroker if this broker creates it itself.
 BrokerId CoordinatorRuntime::delegate() const {
   if (peers_ == nullptr) return kNoBroker;
   BrokerId other = kNoBroker;
@@ -76,7 +76,7 @@ BrokerId CoordinatorRuntime::delegate() const {
   return other;
 }
 
-// It is there a moment after the answer, which says that there is no coordinator yet.
+// FindCoordinator triggers the creation. The topic may appear only after the response, which then reports no coordinator.
 Task<void> CoordinatorRuntime::create_through(BrokerId delegate) {
   protocol::FindCoordinatorRequest request;
   request.key_type = key_type_of(topic_.name);
@@ -107,8 +107,8 @@ Task<void> CoordinatorRuntime::create_topic() {
   services_.environment.log.warning("could not create topic {}: {}", topic_.name, error.describe());
 }
 
-// A topic that somebody made as an ordinary one would lose records to retention. Its partitions stay as many as they are: keys
-// are found by their number.
+// Applies the internal topic's configuration to a topic that a user created, whose records retention would delete. The partition
+// count is not changed, because keys are mapped to partitions by it.
 Task<void> CoordinatorRuntime::repair_topic_config(CoordinatorRuntime* self) {
   const std::string& name = self->topic_.name;
   protocol::IncrementalAlterConfigsRequest request;
@@ -148,13 +148,13 @@ void CoordinatorRuntime::on_metadata(const metadata::MetadataImage& image) {
     if (const metadata::Partition* const partition = led(PartitionIndex(i)))
       begin_load(PartitionIndex(i), partition->leader_epoch);
   }
-  // Who set a policy meant it.
+  // An explicit cleanup policy is left as it is.
   if (has_repaired_topic_ || image.topic_config(topic_.name).contains("cleanup.policy")) return;
   has_repaired_topic_ = true;
   tasks_.spawn(&CoordinatorRuntime::repair_topic_config, this);
 }
 
-// Where that is not so already and has not failed just now.
+// Does nothing if the partition is already loaded or loading, or is in its backoff period.
 void CoordinatorRuntime::begin_load(PartitionIndex index, LeaderEpoch epoch) {
   if (resigned_ || entries_.contains(index)) return;
   const auto failed = failures_.find(index);

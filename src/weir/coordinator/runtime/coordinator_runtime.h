@@ -1,8 +1,13 @@
-// One internal topic: made when it is first needed, and a Book for each partition of it that this broker leads.
+// Manages the internal topic of one coordinator: creates it on first use, and loads a CoordinatorPartition for each partition
+// that this broker leads.
 //
-// Owner    the coordinator of that topic. Shard    the broker shard.
-// Holds    - a key belongs to one partition, and to the broker that leads it
-//          - what could not be loaded or written is taken up again, but not at once
+// Owner: the coordinator of the topic.
+//
+// Shard: the broker shard.
+//
+// Invariants:
+// - Each key maps to one partition, whose leader is the key's coordinator.
+// - A partition that failed to load or write is loaded again only after a backoff, or in a new leader epoch.
 #pragma once
 
 #include <map>
@@ -24,7 +29,7 @@ class Peers;
 struct InternalTopicSpec {
   std::string name;
   int32_t partitions = 50;
-  int16_t replicas = 3;  // or as many as there are brokers
+  int16_t replicas = 3;  // limited to the number of unfenced brokers
   std::vector<std::pair<std::string, std::string>> configs;
   Duration commit_timeout = 5s;
   size_t load_bytes = 5 << 20;
@@ -41,29 +46,30 @@ struct RuntimeServices {
 
 class CoordinatorRuntime {
  public:
-  // `make_partition(WriterPlace)` gives a new, empty book that writes there, by shared_ptr.
+  // `make_partition(WriterPlace)` returns a shared_ptr to a new, empty CoordinatorPartition.
   template <typename Make>
   CoordinatorRuntime(RuntimeServices services, InternalTopicSpec topic, Make make_partition)
       : CoordinatorRuntime(services, std::move(topic),
                            std::unique_ptr<Factory>(std::make_unique<FactoryOf<Make>>(std::move(make_partition)))) {}
   ~CoordinatorRuntime();
 
-  // Call it from the coordinator's own on_metadata().
+  // Loads and unloads partitions. Call it from the coordinator's on_metadata().
   void on_metadata(const metadata::MetadataImage& image);
 
-  // A broker that is given no partitions by itself is a guest among others, and asks one of them to make the topic: how many
-  // partitions it must have is in their options. Before the first question.
+  // A broker that is excluded from automatic replica placement has another broker create the topic, because that broker's
+  // configuration has the cluster's partition count. Call this before the first request.
   void create_topic_through(Peers& peers) { peers_ = &peers; }
 
-  // Makes the topic when it is missing; nobody else may, since an ordinary one loses records to retention.
+  // Creates the topic if it does not exist. No other code may create it: with the default configuration, retention would delete
+  // its records.
   Task<void> ensure_topic();
-  // The broker that leads the partition of `key`; makes the topic when it is missing. Errors: kCoordinatorNotAvailable.
+  // Returns the leader of the partition of `key`, creating the topic if necessary. Errors: kCoordinatorNotAvailable.
   Task<Result<BrokerId>> coordinator_of(std::string key);
 
-  // The book that has `key`, opened; not to be kept across an await but by shared_ptr. Errors: kNotCoordinator,
+  // Returns the loaded partition of `key`. Across an await, keep it only by shared_ptr. Errors: kNotCoordinator,
   // kCoordinatorLoadInProgress.
   Result<std::shared_ptr<CoordinatorPartition>> partition_for(std::string_view key) const;
-  // Calls `visit(PartitionIndex, CoordinatorPartition&)` for each that is open. False when some are still loaded.
+  // Calls `visit(PartitionIndex, CoordinatorPartition&)` for each loaded partition. Returns false if some are still loading.
   template <typename Visit>
   bool for_each(Visit visit) const {
     bool complete = true;
@@ -76,19 +82,19 @@ class CoordinatorRuntime {
     return complete;
   }
 
-  // nullptr when this broker does not lead the partition, or still loads it.
+  // Returns null if this broker does not lead the partition or is still loading it.
   std::shared_ptr<CoordinatorPartition> loaded_partition(PartitionIndex index) const {
     const auto entry = entries_.find(index);
     return entry == entries_.end() || !entry->second->is_open ? nullptr : entry->second->partition;
   }
-  // All of them, those that are still loaded too.
+  // All partitions, including those that are loading.
   std::vector<std::shared_ptr<CoordinatorPartition>> all() const;
 
-  // A book cannot write any more: it is closed, and loaded again after a pause if this broker still leads.
+  // Closes a partition that can no longer write. It can be loaded again after a backoff if this broker is still the leader.
   void unload(PartitionIndex index);
-  // Every book is closed and none taken up.
+  // Closes all partitions and stops loading new ones.
   void resign();
-  // Resolves when no task of ours is left; after resign().
+  // Waits for all background tasks. Call resign() first.
   Task<void> stop();
 
  private:
@@ -133,12 +139,12 @@ class CoordinatorRuntime {
   bool has_repaired_topic_ = false;
   runtime::Semaphore creating_topic_{1};
   std::map<PartitionIndex, std::shared_ptr<Entry>> entries_;
-  std::map<PartitionIndex, Failure> failures_;  // until they are loaded
+  std::map<PartitionIndex, Failure> failures_;  // removed after a successful load
   runtime::StopSource stop_;
   runtime::TaskGroup tasks_;
 };
 
-// What a book does that cannot write any more.
+// The callback with which a partition unloads itself when it can no longer write.
 struct UnloadPartition {
   CoordinatorRuntime& coordinator_runtime;
   PartitionIndex partition;

@@ -3,7 +3,7 @@
 namespace weir::coordinator {
 namespace {
 
-// Of a ledger that has written nothing yet: what was loaded is committed, whatever its offset.
+// The committed offset before the first write: every loaded record is committed.
 constexpr Offset kAllLoaded{INT64_MAX};
 
 }  // namespace

@@ -1,21 +1,25 @@
-// Writes what a Book decides. A record counts for later decisions as soon as it is queued; whoever is to hear of it waits until
-// it is committed.
+// Appends the records of a CoordinatorPartition. A record affects later decisions as soon as it is queued; a response that
+// depends on it waits until it is committed.
 //
-// Owner    a Book. Shard    the broker shard.
-// Holds    - what write() refused was not written, and nothing has changed
-//          - when the leadership is lost the whole partition is loaded again: nothing has to be taken back
+// Owner: a CoordinatorPartition.
+//
+// Shard: the broker shard.
+//
+// Invariants:
+// - A write() that fails has appended nothing.
+// - Nothing is rolled back: after a loss of leadership the whole partition is loaded again.
 #pragma once
 
 #include "weir/coordinator/partition_writer.h"
 
 namespace weir::coordinator {
 
-// What a ledger's writer remembers of a write: its offset says it all.
+// No state is needed per write; its offset identifies it.
 struct RecordWrite {};
 
 class RecordWriter final : public PartitionWriter<RecordWrite>::Listener {
  public:
-  // `on_lost()`: the partition is of no more use; must close the ledger (Keeper::give_up).
+  // `on_lost()` is called when the partition can no longer be written. It must close the writer (CoordinatorRuntime::unload).
   template <typename Lost>
   RecordWriter(WriterPlace place, Lost on_lost)
       : RecordWriter(std::move(place), std::unique_ptr<LossHandler>(std::make_unique<LossHandlerOf<Lost>>(std::move(on_lost)))) {}
@@ -23,15 +27,15 @@ class RecordWriter final : public PartitionWriter<RecordWrite>::Listener {
   RecordWriter(const RecordWriter&) = delete;
   RecordWriter& operator=(const RecordWriter&) = delete;
 
-  // Queues one batch and returns the offset of its last record. Apply what it says in this turn. Errors:
-  // PartitionWriter::append().
+  // Queues one batch and returns the offset of its last record. The caller must apply the batch before it suspends. Errors: those
+  // of PartitionWriter::append().
   Result<Offset> write(SharedBytes batch);
-  // Resolves when the record at `offset` is committed. An answer waits for the last write of its own group or id, also when it
-  // wrote nothing. Errors: kCoordinatorNotAvailable (not in time; it may still be), kNotCoordinator, kCancelled.
+  // Waits until the record at `offset` is committed. A response waits for the last write of its key even if the request wrote
+  // nothing. Errors: kCoordinatorNotAvailable (timed out; the record may still be committed), kNotCoordinator, kCancelled.
   Task<Result<void>> committed(Offset offset, runtime::StopToken stop = {});
   bool is_committed(Offset offset) const { return offset <= state_->committed; }
 
-  // Whoever waits hears kNotCoordinator.
+  // Fails all waiters with kNotCoordinator.
   void close();
 
  private:
@@ -47,14 +51,14 @@ class RecordWriter final : public PartitionWriter<RecordWrite>::Listener {
   };
   RecordWriter(WriterPlace place, std::unique_ptr<LossHandler> on_lost);
 
-  // Shared with those that wait: the ledger may go first.
+  // Shared with the waiters, which can outlive the writer.
   struct State {
     Offset committed = kNoOffset;
     bool is_closed = false;
     runtime::WaitQueue waiters;
   };
   void on_committed(RecordWrite& entry, Offset last) override;
-  void on_given_up(RecordWrite& entry) override {}  // whoever waits has a deadline of its own
+  void on_given_up(RecordWrite& entry) override {}  // each waiter has its own deadline
   void on_lost() override { on_lost_->notify(); }
 
   runtime::Executor& executor_;

@@ -11,12 +11,13 @@ using modern::Partitions;
 
 constexpr size_t kUnassigned = SIZE_MAX;
 
-// One of `boxes` for each of `items`, so that no box has two more than another; `now` says where an item lies, or kUndealt.
+// Assigns each of `items` to one of `boxes` so that box sizes differ by at most one. `now` returns an item's current box, or
+// kUnassigned.
 std::vector<size_t> distribute(size_t items, size_t boxes, FunctionRef<size_t(size_t)> now) {
   std::vector<size_t> places(items, kUnassigned);
   std::vector<size_t> counts(boxes, 0);
   const size_t least = items / boxes;
-  size_t fuller = items % boxes;  // boxes that may have one more
+  size_t fuller = items % boxes;  // boxes that may get one extra item
   const auto has_room = [&](size_t box) { return counts[box] < least || (counts[box] == least && fuller > 0); };
   const auto put = [&](size_t item, size_t box) {
     if (counts[box]++ == least) --fuller;

@@ -1,17 +1,17 @@
-// Deals partitions out to the members of a share group, each to one or to several: all get about as much to do, and keep what
-// they have where that is even.
+// The assignor of share groups. It balances the load, may assign a partition to several members, and keeps existing assignments
+// where the balance allows.
 #pragma once
 
 #include "weir/coordinator/group/modern/target.h"
 
 namespace weir::coordinator::share {
 
-// "simple", as Kafka calls its own.
+// Has the same name as Kafka's assignor, "simple".
 class SimpleAssignor final : public modern::Assignor {
  public:
   std::string_view name() const override { return "simple"; }
-  // With at least as many members as partitions each member has one partition, of each topic when not all read the same; with
-  // fewer each partition has one member.
+  // With at least as many members as partitions, each member gets one partition (one per topic if subscriptions differ).
+  // Otherwise each partition gets one member.
   std::vector<modern::Partitions> assign(const modern::AssignmentSpec& spec) const override;
 };
 

@@ -8,7 +8,7 @@
 namespace weir::coordinator::share {
 namespace {
 
-// As a consumer of read_committed does it: a transaction is aborted from its first offset to its marker.
+// Filters like a read_committed consumer: a transaction is aborted from its first offset to its marker.
 class Aborted {
  public:
   explicit Aborted(const std::optional<std::vector<storage::AbortedTransaction>>& all) {

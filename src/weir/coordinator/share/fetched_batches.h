@@ -1,4 +1,4 @@
-// The batches of a read of the log: which may be delivered, and the bytes of those that were.
+// Parses the result of a log read: finds the deliverable batches and extracts the bytes of the acquired ones.
 #pragma once
 
 #include <span>
@@ -16,12 +16,12 @@ struct FetchedBatches {
     size_t size;
   };
   std::vector<LogBatch> batches;
-  std::vector<Place> places;  // of each
+  std::vector<Place> places;  // parallel to `batches`
 };
 
-// With a list of aborted transactions their batches are not delivered; markers never are. Errors: kCorruptMessage.
+// Control batches and batches of the listed aborted transactions are not deliverable. Errors: kCorruptMessage.
 Result<FetchedBatches> batches_in(const replication::FetchedRecords& fetched);
-// The bytes of the batches that `acquired` touches; neighbours stay one slice.
+// Returns the bytes of the batches that overlap `acquired`. Adjacent batches are returned as one slice.
 std::vector<SharedBytes> bytes_of(const FetchedBatches& read, std::span<const SharedBytes> slices,
                                   std::span<const Acquired> acquired);
 

@@ -3,7 +3,7 @@
 namespace weir::coordinator::share {
 namespace {
 
-// A compacted log may have a member's assignment before its profile.
+// In a compacted log, a member's assignment can precede its metadata.
 GroupMember known_member(const GroupState& group, const std::string& id) {
   const GroupMember* const known = group.member(id);
   if (known != nullptr) return *known;

@@ -1,9 +1,14 @@
-// A share group: who is in it, and which partitions have a state that members can read from.
+// The persistent state of a share group: its members and the partitions whose share state is initialized.
 //
-// Owner    KeptShareGroup. Shard    the broker shard.
-// Format   records 10 to 15 of __consumer_offsets, docs/formats/consumer-offsets.md
-// Holds    - see modern::Group; a partition may be any number of members'
-//          - nobody is given a partition that is not in `initialized`
+// Owner: ShareGroup.
+//
+// Shard: the broker shard.
+//
+// Format: docs/formats/consumer-offsets.md (records 10 to 15)
+//
+// Invariants:
+// - Those of modern::Group. A partition can be assigned to any number of members.
+// - Only partitions in `initialized` are assigned.
 #pragma once
 
 #include "weir/coordinator/group/modern/group.h"
@@ -53,7 +58,7 @@ using InitializedRecord =
 using GroupRecord = std::variant<MemberRecord, EpochRecord, TargetEpochRecord, TargetRecord, AssignedRecord, InitializedRecord>;
 using GroupRecords = std::vector<GroupRecord>;
 
-// What a record does to its group, live and on replay.
+// Applies a record, both when it is queued and on replay.
 void apply(GroupState& group, const GroupRecord& record);
 
 }  // namespace weir::coordinator::share

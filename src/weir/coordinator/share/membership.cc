@@ -15,7 +15,7 @@ namespace {
 using modern::DeadlineKind;
 using modern::Partitions;
 
-// The group as it will be, and the records that make it so.
+// A working copy of the group, and the records that have been applied to it.
 class Draft {
  public:
   Draft(const GroupState& group, const HeartbeatContext& context) : state_(group), context_(context) {}
@@ -219,7 +219,7 @@ GroupRecords initialized(const GroupState& group, const Partitions& partitions, 
   }
   GroupRecords records;
   records.push_back(InitializedRecord{{.group_id = group.id}, std::move(value)});
-  // With a new epoch members are dealt what there is now.
+  // Bump the epoch so that the next target covers the changed partitions.
   records.push_back(EpochRecord{{.group_id = group.id}, protocol::ShareGroupMetadataValue{group.epoch + 1, group.metadata_hash}});
   return records;
 }

@@ -1,7 +1,7 @@
-// Members of share groups join, report and leave by heartbeats (KIP-932). Pure: the group and the request in, records and the
-// answer out.
+// The membership state machine of share groups (KIP-932): takes a group and a heartbeat, and returns a response and records. No
+// I/O.
 //
-// A member has its target at once: others may read the same partitions, so that nobody has to give up anything first.
+// A member gets its target immediately. Partitions are shared, so no member has to revoke them first.
 #pragma once
 
 #include "weir/coordinator/group/machine.h"
@@ -15,7 +15,7 @@ struct Heartbeat {
   std::string member_id;
   int32_t epoch = 0;
   std::optional<std::string> rack_id;
-  std::optional<std::vector<std::string>> topics;  // none: as before
+  std::optional<std::vector<std::string>> topics;  // empty optional if unchanged
   std::string client_id;
   std::string client_host;
 };
@@ -25,42 +25,42 @@ struct HeartbeatResponse {
   std::string error_message;
   int32_t epoch = 0;
   int32_t interval_ms = 0;
-  std::optional<modern::Partitions> assignment;  // none: as before
+  std::optional<modern::Partitions> assignment;  // empty optional if unchanged
 };
 
-// Not to be kept across an await.
+// Must not be kept across an await.
 struct HeartbeatContext {
   const metadata::MetadataImage& image;
-  Offset topics_changed;  // of the image in which topics last came, went or grew
+  Offset topics_changed;  // metadata offset of the last change to topics or partitions
   GroupSettings settings;
   group::Now now;
 };
 
-// What no record tells of a group.
+// Group state that is not stored in the log.
 struct VolatileState {
   modern::Deadlines deadlines;
-  Offset topics_seen = kNoOffset;  // the change of topics that the group's epoch knows of
+  Offset topics_seen = kNoOffset;  // the last `topics_changed` that the group epoch reflects
 };
 
 struct HeartbeatDecision {
   GroupRecords records;
   HeartbeatResponse response;
 };
-// Errors, in the answer: kGroupMaxSizeReached, kUnknownMemberId, kFencedMemberEpoch; nothing has changed then.
+// Errors, in the response: kGroupMaxSizeReached, kUnknownMemberId, kFencedMemberEpoch. Nothing changes on error.
 HeartbeatDecision heartbeat(const GroupState& group, VolatileState& volatile_state, const HeartbeatContext& context,
                             const Heartbeat& event);
 
-// Members that are gone.
+// Returns the records that remove `members` and bump the group epoch.
 GroupRecords remove_members(const GroupState& group, VolatileState& volatile_state, const HeartbeatContext& context,
                             const std::vector<std::string>& members);
 
-// Partitions of `topics` and of what the group reads that have no state yet.
+// The partitions of `topics` and of the group's subscriptions that have no share state yet.
 modern::Partitions uninitialized(const GroupState& group, const std::vector<std::string>& topics,
                                  const metadata::MetadataImage& image);
-// They have one now, and `gone` have none any more.
+// Returns the records that mark `partitions` as initialized and the topics in `gone` as uninitialized.
 GroupRecords initialized(const GroupState& group, const modern::Partitions& partitions, const std::vector<Uuid>& gone,
                          const metadata::MetadataImage& image);
-// Everything that a group without members has in the log.
+// Returns the tombstones of all records of an empty group.
 GroupRecords tombstones_of(const GroupState& group);
 
 }  // namespace weir::coordinator::share

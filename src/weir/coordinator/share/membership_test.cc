@@ -18,8 +18,8 @@ modern::AssignmentSpec spec_of(const std::vector<std::string>& ids, int32_t part
   return spec;
 }
 
-// Property: every partition has a member and every member a partition, as evenly as can be, and who comes or goes moves no more
-// than it must. Fails when a partition is read by nobody, or members trade places for nothing.
+// Property: every partition has a member and every member a partition, the load is balanced, and a new member moves as few
+// partitions as possible. Fails if a partition is unassigned or partitions move needlessly.
 TEST(SimpleShareAssignor, deals_evenly_and_keeps_what_it_can) {
   std::vector<std::string> ids;
   std::vector<modern::Partitions> now;
@@ -59,8 +59,8 @@ struct ShareFixture {
   VolatileState volatile_state;
 };
 
-// Property: a member is known by its epoch, may begin anew, and is gone when it leaves or is silent. Fails when one that was
-// removed goes on, or an answer that was lost costs a member its place.
+// Property: heartbeats are validated by member epoch, a member can rejoin with epoch 0, and a member that leaves is removed.
+// Fails if a removed member is accepted or a rejoining member is rejected.
 TEST(ShareMembership, follows_epochs) {
   ShareFixture fixture;
   EXPECT_EQ(fixture.beat("a", 1).error, ErrorCode::kUnknownMemberId);
@@ -79,7 +79,7 @@ TEST(ShareMembership, follows_epochs) {
   EXPECT_FALSE(fixture.group.is_recorded);
 }
 
-// Property: Kafka's three words, of which one has a duration. Fails when a wrong text means something.
+// Property: Kafka's three reset strategies are parsed, including the duration. Fails if an invalid value is accepted.
 TEST(ShareReset, reads_its_words) {
   EXPECT_EQ(parse_offset_reset("by_duration:PT1.5S"),
             (OffsetReset{.strategy = OffsetReset::Strategy::kByDuration, .duration_ms = 1500}));

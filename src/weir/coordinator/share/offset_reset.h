@@ -1,4 +1,4 @@
-// share.auto.offset.reset: where a share group begins in a partition that it never read.
+// Parses share.auto.offset.reset, which sets where a share group starts in a partition that it has never read.
 #pragma once
 
 #include <cstdint>
@@ -10,12 +10,12 @@ namespace weir::coordinator::share {
 struct OffsetReset {
   enum class Strategy : uint8_t { kLatest, kEarliest, kByDuration };
   Strategy strategy = Strategy::kLatest;
-  int64_t duration_ms = 0;  // kBack: at the first record that is not older
+  int64_t duration_ms = 0;  // for kByDuration: start at the first record that is at most this old
   friend bool operator==(const OffsetReset&, const OffsetReset&) = default;
 };
 
-// "latest", "earliest", or "by_duration:" and an ISO 8601 duration of days, hours, minutes and seconds, as Java's Duration reads
-// it.
+// Accepts "latest", "earliest", or "by_duration:" followed by an ISO 8601 duration in days, hours, minutes and seconds, as parsed
+// by Java's Duration.
 std::optional<OffsetReset> parse_offset_reset(std::string_view text);
 
 }  // namespace weir::coordinator::share

@@ -1,4 +1,4 @@
-// What the configuration says about share groups: of all, and of one.
+// The broker-wide and per-group configuration of share groups.
 #pragma once
 
 #include <string>
@@ -9,7 +9,7 @@
 
 namespace weir::coordinator::share {
 
-// Read at the start. Names and defaults are Kafka's.
+// Read at startup. Names and defaults are the same as in Kafka.
 struct Options {
   int32_t topic_partitions = 50;            // share.coordinator.state.topic.num.partitions
   int16_t topic_replicas = 3;               // share.coordinator.state.topic.replication.factor
@@ -24,7 +24,7 @@ struct Options {
 };
 Options options_from(const metadata::StaticConfig& fixed);
 
-// Of one group: what is set for it (share.*), within what the brokers allow, else what they say (group.share.*). Read each time.
+// The group's own share.* settings within the broker's limits, or else the broker's group.share.* settings. Read on each use.
 struct GroupSettings {
   Limits limits;
   bool reads_committed = false;  // share.isolation.level

@@ -12,7 +12,7 @@ namespace {
 constexpr Duration kFirstPause = 20ms;
 constexpr Duration kLongestPause = 1s;
 
-// Another broker may keep it soon, or this one in a moment.
+// Whether a retry can succeed, on this coordinator or on a new one.
 bool is_transient(ErrorCode code) {
   return code == ErrorCode::kNotCoordinator || code == ErrorCode::kCoordinatorLoadInProgress ||
          code == ErrorCode::kCoordinatorNotAvailable || code == ErrorCode::kUnavailable || code == ErrorCode::kConnectionClosed;

@@ -1,9 +1,11 @@
-// Asks for the state of share partitions, wherever it is kept: partition leaders read and write it, coordinators of share groups
-// initialise and delete it.
+// The client of the share coordinator. Partition leaders read and write share state; group coordinators initialize and delete it.
 //
-// Owner    node. Shard    the broker shard.
-// Errors   of all questions: what the one who keeps it says (state_book.h), and kCoordinatorNotAvailable when nobody could be
-//          asked until the deadline; then it may have been done all the same.
+// Owner: the node.
+//
+// Shard: the broker shard.
+//
+// Errors: those of the share coordinator (share_state_partition.h), and kCoordinatorNotAvailable if no attempt succeeded before
+// the deadline. In that case the request may still have taken effect.
 #pragma once
 
 #include "weir/coordinator/peers.h"
@@ -16,13 +18,13 @@ class Persister {
   Persister(runtime::Environment& environment, ShareCoordinator& states, Peers& peers)
       : environment_(environment), states_(states), peers_(peers) {}
 
-  // `start` is kNoOffset where no leader has read yet. Nor where nothing was initialised.
+  // `start` is kNoOffset if no leader has read the partition yet or its state is not initialized.
   Task<Result<SavedState>> read(ShareKey key, LeaderEpoch leader_epoch, rpc::Patience patience);
   Task<Result<void>> write(ShareKey key, int32_t state_epoch, LeaderEpoch leader_epoch, StateUpdate update,
                            rpc::Patience patience);
   Task<Result<void>> initialize(ShareKey key, int32_t state_epoch, Offset start, rpc::Patience patience);
   Task<Result<void>> remove(ShareKey key, rpc::Patience patience);
-  // Without its batches. `start` is kNoOffset also where nothing was initialised.
+  // Returns the state without its batches. `start` is as for read().
   Task<Result<SavedState>> summary(ShareKey key, rpc::Patience patience);
 
  private:

@@ -23,7 +23,7 @@ void SavedState::apply(const StateUpdate& update) {
   std::vector<StateBatch> merged;
   merged.reserve(batches.size() + update.batches.size());
   auto old = batches.begin();
-  // The parts of old batches before `end`; a batch that goes on behind it is left there.
+  // Copies the parts of the old batches before `end`. The rest of a batch that crosses `end` remains for later.
   const auto take_old = [&](Offset end) {
     for (; old != batches.end() && old->first < end; ++old) {
       StateBatch part = *old;

@@ -1,7 +1,8 @@
-// The state of one share partition as the state topic keeps it: what the leaders of the partition have said of it.
+// The state of one share partition as stored in __share_group_state: the merged updates of its leaders. No I/O.
 //
-// Owner    StateBook. Pure.
-// Holds    batches are in order, beyond the start, and none overlaps another
+// Owner: ShareStatePartition.
+//
+// Invariants: the batches are sorted, do not overlap, and begin at or after `start`.
 #pragma once
 
 #include "weir/coordinator/share/share_partition.h"
@@ -9,14 +10,14 @@
 namespace weir::coordinator::share {
 
 struct SavedState {
-  int32_t state_epoch = 0;                    // grows when an administrator sets the start
-  LeaderEpoch leader_epoch = kNoLeaderEpoch;  // of the leader that read or wrote last
-  Offset start = kNoOffset;                   // none: nobody has read yet
-  int32_t settled = -1;                       // records beyond the start that are done with; -1: not said
+  int32_t state_epoch = 0;                    // bumped when an administrator sets the start offset
+  LeaderEpoch leader_epoch = kNoLeaderEpoch;  // of the leader that last read or wrote the state
+  Offset start = kNoOffset;                   // kNoOffset until the partition is first read
+  int32_t settled = -1;                       // settled records after `start`; -1 if unknown
   std::vector<StateBatch> batches;
   friend bool operator==(const SavedState&, const SavedState&) = default;
 
-  // What is newer holds. A `start` of kNoOffset leaves the start where it is.
+  // The update replaces overlapping batches. A `start` of kNoOffset leaves the start offset unchanged.
   void apply(const StateUpdate& update);
 };
 

@@ -20,7 +20,7 @@ void Sessions::lose(const Session& session) {
 }
 
 Result<SessionRef> Sessions::open(const MemberKey& key, const runtime::StopToken& connection) {
-  // What it had of an earlier session stays its own: it may still say what became of it.
+  // The member keeps the records acquired in the session that this one replaces, and can still acknowledge them.
   const auto found = sessions_.find(key);
   const bool is_known = found != sessions_.end();
   if (!is_known && sessions_.size() >= sessions_max_) return fail(ErrorCode::kShareSessionLimitReached);

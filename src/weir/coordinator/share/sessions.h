@@ -1,12 +1,15 @@
-// Share sessions: what a member fetches from this broker, told once and then only what changes; and whose the records are that it
-// has. Without I/O.
+// Share sessions. A session holds the partitions that a member fetches from this broker, so that requests send only changes, and
+// identifies the member as the holder of acquired records. No I/O.
 //
-//   epoch 0 opens one, each request after it has the next number, -1 closes it
+// Epoch 0 opens a session, each further request increments the epoch, and -1 closes it.
 //
-// Owner    SharedPartitions.
-// Shard    the broker shard.
-// Holds    - a member of a group has one session at most; a session ends with its connection
-//          - a holder's number belongs to one session for ever, also when the member opens it anew
+// Owner: SharePartitionManager.
+//
+// Shard: the broker shard.
+//
+// Invariants:
+// - A member has at most one session, which ends with its connection.
+// - A holder ID is never reused for another member, and is kept when a member replaces its open session.
 #pragma once
 
 #include <map>
@@ -37,13 +40,13 @@ class Session final : runtime::StopCallback {
 
   const MemberKey key;
   const Holder holder;
-  std::vector<modern::TopicPartition> partitions;  // in the order in which they are looked at
+  std::vector<modern::TopicPartition> partitions;  // in fetch order
 
   void add(const modern::TopicPartition& partition);
   void forget(const modern::TopicPartition& partition);
-  // The next request begins with another one, so that each gets its turn.
+  // Starts the next fetch with another partition, so that none is starved.
   void rotate();
-  // It was closed, or opened anew: its requests take nothing any more.
+  // Whether the session was closed or replaced. Its requests must then acquire no more records.
   bool is_closed() const { return is_closed_; }
 
  private:
@@ -60,7 +63,7 @@ class Sessions {
  public:
   class Owner {
    public:
-    // Its connection has ended: close it.
+    // The session's connection has closed. The owner must close the session.
     virtual void on_lost(SessionRef session) = 0;
 
    protected:
@@ -68,13 +71,13 @@ class Sessions {
   };
   Sessions(size_t sessions_max, Owner& owner) : sessions_max_(sessions_max), owner_(owner) {}
 
-  // The session of a request with `epoch`, which is used up. Errors: kShareSessionNotFound, kInvalidShareSessionEpoch,
-  // kShareSessionLimitReached; for kOpensSession also when `connection` has ended: kCancelled.
+  // Returns the session of a request and advances its epoch. Errors: kShareSessionNotFound, kInvalidShareSessionEpoch,
+  // kShareSessionLimitReached; kCancelled if `epoch` is kOpensSession and `connection` is already closed.
   Result<SessionRef> begin(const MemberKey& key, int32_t epoch, const runtime::StopToken& connection);
-  // False when another one has taken its place.
+  // Returns false if the session was already closed or replaced.
   bool close(const Session& session);
 
-  // Whether the member has a session, be it a later one.
+  // Whether the member has any open session.
   bool has(const MemberKey& key) const { return sessions_.contains(key); }
   bool has_group(std::string_view group) const;
   size_t size() const { return sessions_.size(); }

@@ -5,8 +5,8 @@
 namespace weir::coordinator::share {
 namespace {
 
-// Property: a request belongs to a session only in its order, and a session that is opened anew keeps what the member has. Fails
-// when an old or doubled request is taken for the next one, or records are left with a holder that nobody is.
+// Property: a session accepts requests only in epoch order, and a reopened session keeps the member's records. Fails if a stale
+// or duplicate request is accepted, or records are left with an orphaned holder.
 TEST(ShareSessions, follow_their_epochs) {
   struct Lost final : Sessions::Owner {
     void on_lost(SessionRef session) override { members.push_back(session->key.member); }
@@ -27,7 +27,7 @@ TEST(ShareSessions, follow_their_epochs) {
   EXPECT_EQ((*again)->holder, (*opened)->holder);
   ASSERT_TRUE(sessions.begin({"g", "b"}, kOpensSession, connection.token()));
   EXPECT_EQ(sessions.begin({"g", "c"}, kOpensSession, connection.token()).error().code(), ErrorCode::kShareSessionLimitReached);
-  EXPECT_FALSE(sessions.close(**opened));  // an old one: the session that took its place stays
+  EXPECT_FALSE(sessions.close(**opened));  // closing a replaced session does not affect the new one
   EXPECT_EQ(sessions.size(), 2U);
   connection.request_stop();
   std::ranges::sort(lost.members);

@@ -11,7 +11,7 @@ InternalTopicSpec state_topic(const Options& options) {
   return {.name = std::string(kShareStateTopic),
           .partitions = options.topic_partitions,
           .replicas = options.topic_replicas,
-          // As Kafka has it: what is not needed is cut from the front.
+          // As in Kafka, the topic is not compacted; obsolete records are deleted from its start.
           .configs = {{"cleanup.policy", "delete"},
                       {"compression.type", "producer"},
                       {"min.insync.replicas", fmt::format("{}", options.topic_min_isr)},
@@ -72,10 +72,10 @@ Task<void> ShareCoordinator::prune(ShareCoordinator* self) {
   }
 }
 
-// What cannot be cut now is cut the next time.
+// After a failure the records are deleted in the next round.
 Task<void> ShareCoordinator::prune_one(std::shared_ptr<ShareStatePartition> state_partition) {
   const Offset needed = state_partition->needed_from();
-  // What was written anew is the only copy once the old one is cut.
+  // Rewritten snapshots must be committed before the old ones are deleted.
   if (state_partition->end() > Offset(0)) {
     const Result<void> durable = co_await state_partition->committed(state_partition->end().prev());
     if (!durable) co_return;

@@ -1,8 +1,11 @@
-// Keeps the state of share partitions whose partition of __share_group_state this broker leads: the share coordinator of KIP-932.
+// The share coordinator (KIP-932): stores the state of the share partitions whose partition of __share_group_state this broker
+// leads.
 //
-// Owner    node; subscribes to the metadata service after the PartitionManager.
-// Shard    the broker shard.
-// Errors   of book_of() and coordinator_of(): those of Keeper.
+// Owner: the node. Subscribes to the metadata service after the PartitionManager.
+//
+// Shard: the broker shard.
+//
+// Errors: partition_for() and coordinator_of() return those of CoordinatorRuntime.
 #pragma once
 
 #include "weir/coordinator/runtime/coordinator_runtime.h"
@@ -17,15 +20,15 @@ class ShareCoordinator final : public metadata::MetadataSubscriber {
   ShareCoordinator(RuntimeServices services, storage::LogManager& logs, const Options& options);
 
   void create_topic_through(Peers& peers) { runtime_.create_topic_through(peers); }
-  // Begins to cut what is not needed any more from the topic, every now and then.
+  // Starts the periodic deletion of obsolete records from the topic.
   void start() { tasks_.spawn(&ShareCoordinator::prune, this); }
   void resign();
-  // Resolves when no task of ours is left; after resign().
+  // Waits for all background tasks. Call resign() first.
   Task<void> stop();
 
   Task<void> on_metadata(const metadata::MetadataDelta& delta, metadata::ImageRef image) override;
 
-  // Of ShareKey::text().
+  // `key` is a ShareKey::text().
   Task<Result<BrokerId>> coordinator_of(std::string key) { return runtime_.coordinator_of(std::move(key)); }
   Result<std::shared_ptr<ShareStatePartition>> partition_for(const ShareKey& key) const;
 

@@ -1,4 +1,4 @@
-// A share group in its partition of __consumer_offsets.
+// A share group (KIP-932) in its partition of __consumer_offsets.
 #pragma once
 
 #include "weir/coordinator/group/consumer/group_context.h"
@@ -12,7 +12,7 @@ class ShareGroup final : public modern::ModernGroup {
  public:
   static constexpr modern::Kind kKind = modern::Kind::kShare;
 
-  // `site` and `fixed` outlive it.
+  // `group_context` and `fixed` must outlive the group.
   ShareGroup(std::string id, const consumer::GroupContext& group_context, const metadata::StaticConfig& fixed)
       : group_context_(group_context), fixed_(fixed) {
     state_.id = std::move(id);
@@ -36,7 +36,7 @@ class ShareGroup final : public modern::ModernGroup {
   const GroupState& group() const { return state_; }
   VolatileState& volatile_state() { return volatile_state_; }
   HeartbeatContext heartbeat_context(group::Now now) const;
-  // While somebody has states initialised for it; set when that is over.
+  // Non-null while share state is being initialized or deleted; the event is set when that ends.
   std::shared_ptr<runtime::Event> initializing;
 
  private:

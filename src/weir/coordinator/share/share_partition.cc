@@ -10,7 +10,8 @@ namespace {
 
 int64_t records_in(Offset first, Offset last) { return last - first + 1; }
 
-// From so many deliveries on a record comes with fewer others, so that one that nobody can take does not take them along.
+// From this delivery count on, a record is delivered with fewer others, so that a poison record does not exhaust their deliveries
+// too.
 int32_t throttle_threshold(const Limits& limits) { return std::max(2, (limits.deliveries + 1) / 2); }
 
 int64_t throttled_count(int64_t records, int16_t deliveries, const Limits& limits) {
@@ -45,7 +46,7 @@ SharePartition::SharePartition(Offset start, std::span<const StateBatch> saved, 
   for (const StateBatch& batch : saved) {
     const Offset first = std::max(batch.first, end_);
     if (batch.last < first) continue;
-    // What is in no batch was acquired when the state was saved, or never was.
+    // Records in no batch were either acquired at the time of the save or never delivered.
     Run between{.last = first.prev()};
     if (planted_.lock_lost_on_reload) between.state = RecordState::kAcquired;
     if (end_ < first) runs_.emplace(end_, between);
@@ -62,7 +63,7 @@ int32_t SharePartition::settled() const {
   return static_cast<int32_t>(count);
 }
 
-// The run that begins at `at`, made of the one that holds it; runs_.end() at the end.
+// Splits the run that contains `at` and returns the run that starts there, or runs_.end() at the end.
 SharePartition::Runs::iterator SharePartition::split(Offset at) {
   const auto after = runs_.upper_bound(at);
   if (after == runs_.begin()) return after;
@@ -73,7 +74,7 @@ SharePartition::Runs::iterator SharePartition::split(Offset at) {
   return runs_.emplace_hint(after, at, rest);
 }
 
-// Neighbours from `first` to `last` and beside them that are alike become one.
+// Merges equal adjacent runs from `first` to `last`, including their neighbors.
 void SharePartition::coalesce(Offset first, Offset last) {
   auto it = runs_.upper_bound(first);
   for (int back = 0; back < 2 && it != runs_.begin(); ++back) --it;
@@ -109,7 +110,7 @@ std::optional<Offset> SharePartition::next_read(const Limits& limits) {
   return end_;
 }
 
-// Not saved: it is found out again where the state is read.
+// This change is not saved: it is derived from the log again after a reload.
 void SharePartition::settle_available(Offset first, Offset last) {
   if (last < first) return;
   split(last.next());
@@ -134,7 +135,7 @@ void SharePartition::acquire_range(Acquisition& acquisition, Offset first, Offse
   for (auto it = split(first); it != runs_.end() && it->first <= last && !acquisition.is_done; ++it) {
     if (it->second.state != RecordState::kAvailable) continue;
     if (it->second.deliveries >=
-        acquisition.limits.deliveries) {  // the limit was higher, or its last holder is gone with a leadership
+        acquisition.limits.deliveries) {  // the limit was lowered, or the leader changed during the last delivery
       change(it->second, RecordState::kArchived);
       it->second.save = next_save_;
       has_changed_ = true;
@@ -255,7 +256,7 @@ void SharePartition::release(Holder holder, const Limits& limits, MonoTime now) 
     if (is_undecided(run)) {
       release_run(first, run, limits);
     } else {
-      run.lock_end = now;  // if its save fails
+      run.lock_end = now;  // expires immediately if the save fails
       run.holder = kNoHolder;
     }
   }
@@ -335,7 +336,7 @@ uint64_t SharePartition::end_save(bool is_saved) {
     run.save = 0;
     if (run.pending_state == RecordState::kAcquired) continue;
     if (is_saved) change(run, run.pending_state);
-    run.pending_state = RecordState::kAcquired;  // else it keeps its lock
+    run.pending_state = RecordState::kAcquired;  // after a failed save the run keeps its lock
     if (run.state == RecordState::kAvailable) available_from_ = std::min(available_from_, first);
   }
   must_save_all_ = !is_saved;

@@ -1,21 +1,24 @@
-// What became of the records of one partition for one share group, without I/O: who has which, until when, how often each was
-// delivered, and what has to be saved of it.
+// The delivery state of one partition's records for one share group: holders, acquisition locks, delivery counts and unsaved
+// changes. No I/O. A record is settled when it is acknowledged or archived.
 //
 //   read, acquire()          acknowledge(), saved             saved, first in line
 //   ------> acquired ------------------------------> settled ----------------------> below start()
 //              |   ^
-//   release,   |   |  acquire(), up to Limits::deliveries times
-//   lock over  v   |
+//   released,  |   |  acquire(), up to Limits::deliveries times
+//   lock ended v   |
 //            available
 //
-// Owner    SharedPartitions, one for each group and partition that this broker leads.
-// Shard    the broker shard.
-// Holds    - runs cover start() .. end() without gap or overlap; whatever is not acquired or settled there can be acquired
-//          - start() never passes a record that is not settled, nor one whose end is not saved
-//          - what is acquired has a lock that ends, also when its acknowledgement could not be saved
-//          - one save at a time; who acknowledged waits for the one whose number it got
+// Implements KIP-932, KIP-1206 (strict record limits), KIP-1222 (lock renewal) and KIP-1226 (the count of settled records).
 //
-// KIP-932, 1206 (exact numbers of records), 1222 (renewal), 1226 (how many are settled beyond the start).
+// Owner: SharePartitionDriver.
+//
+// Shard: the broker shard.
+//
+// Invariants:
+// - The runs cover start() to end() without gaps or overlaps. A record that is neither acquired nor settled can be acquired.
+// - start() never passes a record that is unsettled or whose settlement is waiting to be saved.
+// - Every acquired record has a lock that expires, even if its acknowledgement could not be saved.
+// - At most one save is in progress. An acknowledgement waits for the save whose number acknowledge() returned.
 #pragma once
 
 #include <cstdint>
@@ -30,22 +33,22 @@
 
 namespace weir::coordinator::share {
 
-// Who has records; the numbers are the caller's.
+// Identifies the holder of acquired records. The caller assigns the IDs.
 using Holder = uint64_t;
 inline constexpr Holder kNoHolder = 0;
 
-// The numbers are those of the state topic.
+// The values are stored in __share_group_state.
 enum class RecordState : int8_t { kAvailable = 0, kAcquired = 1, kAcknowledged = 2, kArchived = 4 };
-// The numbers are those of ShareAcknowledge.
+// The values are those of the ShareAcknowledge API.
 enum class AckType : int8_t { kGap = 0, kAccept = 1, kRelease = 2, kReject = 3, kRenew = 4 };
 
 struct Limits {
-  int32_t deliveries = 5;   // of one record
-  int32_t records = 2'000;  // between start() and end(), but for the rest of a batch
+  int32_t deliveries = 5;   // maximum deliveries per record
+  int32_t records = 2'000;  // maximum records between start() and end(); a batch may exceed it
   Duration lock = 30s;
 };
 
-// Neighbours that are alike, as they are saved.
+// Consecutive records with the same state, as they are saved.
 struct StateBatch {
   Offset first;
   Offset last;
@@ -54,15 +57,15 @@ struct StateBatch {
   friend bool operator==(const StateBatch&, const StateBatch&) = default;
 };
 
-// What is to be saved: the start, and what changed beyond it.
+// One save: the start offset and the changes after it.
 struct StateUpdate {
   Offset start;
-  int32_t settled = 0;  // records beyond `start` that are done with
+  int32_t settled = 0;  // settled records after `start`
   std::vector<StateBatch> batches;
   friend bool operator==(const StateUpdate&, const StateUpdate&) = default;
 };
 
-// A batch of the log; its records are passed over when it is a marker, or of an aborted transaction.
+// A batch in the log. Control batches and batches of aborted transactions are not delivered.
 struct LogBatch {
   Offset first;
   Offset last;
@@ -76,58 +79,58 @@ struct Acquired {
   friend bool operator==(const Acquired&, const Acquired&) = default;
 };
 
-// One verdict for all records from `first` to `last`, or one for each.
+// One acknowledgement type for all records from `first` to `last`, or one per record.
 struct Acknowledgement {
   Offset first;
   Offset last;
   std::span<const int8_t> ack_types;
 };
 
-// Tests of the tests: bugs that the model must find. No configuration sets them.
+// Injected bugs that the model test must detect. They cannot be set by configuration.
 struct PlantedBugs {
-  bool lock_lost_on_reload = false;     // what was acquired when the state was read stays so, and nobody has it
-  bool start_passes_unsettled = false;  // the start moves behind what is still acquired
+  bool lock_lost_on_reload = false;     // records acquired before a reload stay acquired without a holder
+  bool start_passes_unsettled = false;  // the start offset passes acquired records
 };
 
 class SharePartition {
  public:
-  // How a request takes records: `records_max` exactly, or up to the end of the batch that reaches it.
+  // Acquires at most `records_max` records if `is_exact`; otherwise completes the batch that reaches the limit.
   struct AcquireParams {
     Holder holder = kNoHolder;
     int32_t records_max = 500;
     bool is_exact = false;
   };
 
-  // As it was saved; without batches everything from `start` on is available.
+  // Restores the saved state. Without batches, all records from `start` on are available.
   SharePartition(Offset start, std::span<const StateBatch> saved, PlantedBugs planted = {});
 
   Offset start() const { return start_; }
   Offset end() const { return end_; }
-  // Records beyond start() that are settled.
+  // The number of settled records after start().
   int32_t settled() const;
 
-  // Where to read next. None: as many records as may be are under way.
+  // The next offset to read, or nullopt if the limit of in-flight records is reached.
   std::optional<Offset> next_read(const Limits& limits);
-  // The log was read from `from` on and gave `batches`, in order. Takes what is available there; what is in no batch is settled,
-  // for it is no more. A record that failed often comes with fewer others, at last alone.
+  // Acquires the available records in `batches`, which were read from `from` on. Offsets that are in no batch no longer exist and
+  // are settled. A record with a high delivery count is delivered with fewer other records, and finally alone.
   std::vector<Acquired> acquire(const AcquireParams& acquire_params, Offset from, std::span<const LogBatch> batches,
                                 const Limits& limits, MonoTime now);
 
-  // All or nothing. Returns the number of the save that the caller has to wait for, 0 for none. What lies below start() is passed
-  // over. Errors: kInvalidRequest (never acquired, batches that overlap, unknown verdicts), kInvalidRecordState (not acquired
-  // by `holder`, or acknowledged already).
+  // Applies all acknowledgements or none. Returns the number of the save to wait for, or 0 if there is none. Records below
+  // start() are skipped. Errors: kInvalidRequest (never acquired, overlapping batches, unknown type), kInvalidRecordState (not
+  // acquired by `holder`, or already acknowledged).
   Result<uint64_t> acknowledge(Holder holder, std::span<const Acknowledgement> batches, const Limits& limits, MonoTime now);
-  // Its session is over: what it has counts as released. It has nothing afterwards.
+  // Releases all records of a holder whose session has ended.
   void release(Holder holder, const Limits& limits, MonoTime now);
-  // Ends the locks that are over.
+  // Releases the records whose locks have expired.
   void expire(const Limits& limits, MonoTime now);
-  // When the next lock ends; kFarFuture without any.
+  // When the next lock expires; kFarFuture if there is none.
   MonoTime next_expiry() const;
-  // The log begins later now.
+  // Advances start() to the new log start offset.
   void log_starts_at(Offset offset);
 
   bool must_save() const { return !is_saving_ && (has_changed_ || must_save_all_); }
-  // Not while one is under way. After one that failed the next says everything.
+  // Must not be called while a save is in progress. After a failed save, the next one contains the full state.
   StateUpdate begin_save();
   // Returns the number of the save that has ended.
   uint64_t end_save(bool is_saved);
@@ -137,10 +140,10 @@ class SharePartition {
     Offset last;
     RecordState state = RecordState::kAvailable;
     int16_t deliveries = 0;
-    RecordState pending_state = RecordState::kAcquired;  // what it becomes when it is saved; kAcquired: nothing
+    RecordState pending_state = RecordState::kAcquired;  // the state once saved; kAcquired if no change is pending
     Holder holder = kNoHolder;
     MonoTime lock_end = kFarFuture;
-    uint64_t save = 0;  // the one that it waits for
+    uint64_t save = 0;  // number of the save that it waits for, or 0
     friend bool operator==(const Run&, const Run&) = default;
   };
   using Runs = std::map<Offset, Run>;
@@ -149,7 +152,7 @@ class SharePartition {
   static bool is_undecided(const Run& run) {
     return run.state == RecordState::kAcquired && run.pending_state == RecordState::kAcquired;
   }
-  // What it is once the save `number` has succeeded.
+  // The state of `run` once save `number` has succeeded.
   static RecordState state_after(const Run& run, uint64_t number);
 
   Runs::iterator split(Offset at);
@@ -168,7 +171,7 @@ class SharePartition {
   PlantedBugs planted_;
   Offset start_;
   Offset end_;
-  Offset available_from_;  // below it nothing is available
+  Offset available_from_;  // no record below it is available
   Runs runs_;
   uint64_t next_save_ = 1;
   bool is_saving_ = false;

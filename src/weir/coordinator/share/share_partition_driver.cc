@@ -6,13 +6,13 @@
 namespace weir::coordinator::share {
 namespace {
 
-constexpr size_t kReadBytes = 1 << 20;  // at once; who wants more asks again
-constexpr int kReadsMax = 16;           // for one request, while what was read holds nothing to deliver
+constexpr size_t kReadBytes = 1 << 20;  // per read of the log
+constexpr int kReadsMax = 16;           // per request, while reads find nothing to deliver
 constexpr Duration kLoadTimeout = 10s;
 constexpr Duration kSaveTimeout = 5s;
-constexpr Duration kSavePause = 1s;  // after one that failed
+constexpr Duration kSavePause = 1s;  // after a failed save
 
-// Somebody else has changed the state, or it is gone.
+// Whether another leader or an administrator has changed or deleted the state.
 bool is_fenced(ErrorCode code) {
   return code == ErrorCode::kFencedStateEpoch || code == ErrorCode::kFencedLeaderEpoch || code == ErrorCode::kInvalidRequest ||
          code == ErrorCode::kGroupIdNotFound;
@@ -48,7 +48,7 @@ Result<replication::PartitionRef> SharePartitionDriver::leader_partition() {
 
 Task<Result<void>> SharePartitionDriver::ready(rpc::Patience patience) {
   if (!loaded_.is_set() && !is_saving_) {
-    is_saving_ = true;  // the state is being read: nothing is to be saved before
+    is_saving_ = true;  // blocks saves until the state is loaded
     tasks_.spawn(&SharePartitionDriver::load, shared_from_this());
   }
   const Result<void> loaded = co_await loaded_.wait(services_.environment.executor, patience.deadline, patience.stop);
@@ -69,7 +69,7 @@ Task<Result<void>> SharePartitionDriver::read_state() {
   WEIR_CO_TRY(SavedState saved, co_await services_.persister.read(key_, epoch_, patience));
   if (saved.start == kNoOffset) {
     WEIR_CO_TRY(saved.start, co_await initial_start());
-    // At once: a later leader would begin at what is the end then.
+    // Save the start offset now; otherwise a later leader would resolve the reset strategy to a later offset.
     const Result<void> written =
         co_await services_.persister.write(key_, saved.state_epoch, epoch_, {.start = saved.start, .batches = {}}, patience);
     if (!written && written.error().code() == ErrorCode::kInvalidRequest) {
@@ -118,14 +118,14 @@ Task<Result<void>> SharePartitionDriver::read_and_acquire(const FetchParams& par
     const auto fetched =
         co_await partition->fetch(*from, isolation, std::min(params.bytes_max, kReadBytes), params.at_least_one_batch);
     if (is_closed()) co_return fail(closed_for_);
-    if (!fetched && fetched.error().code() == ErrorCode::kOffsetOutOfRange) continue;  // the log begins later now
+    if (!fetched && fetched.error().code() == ErrorCode::kOffsetOutOfRange) continue;  // the log start offset has advanced
     if (!fetched) co_return fail(fetched.error());
     if (fetched->slices.empty()) break;
     WEIR_CO_TRY(const FetchedBatches read, batches_in(*fetched));
     const SharePartition::AcquireParams acquire_params{
         .holder = params.holder, .records_max = params.records_max, .is_exact = params.is_exact};
     result.acquired = state_->acquire(acquire_params, *from, read.batches, current.limits, now());
-    save_if_needed();  // what was given out too often is done with
+    save_if_needed();  // records over the delivery limit were archived
     result.records = bytes_of(read, fetched->slices, result.acquired);
     for (const SharedBytes& slice : result.records) result.bytes += slice.size();
     partition->traffic().bytes_out += result.bytes;
@@ -175,7 +175,7 @@ Task<void> SharePartitionDriver::save(std::shared_ptr<SharePartitionDriver> self
       self->close(ErrorCode::kNotLeaderOrFollower);
       break;
     }
-    self->state_->expire(self->settings().limits, executor.now());  // locks that ended meanwhile
+    self->state_->expire(self->settings().limits, executor.now());  // locks that expired during the save
     self->arm_at(self->state_->next_expiry());
     self->wake_next();
     if (!written) (void)co_await runtime::sleep_until(executor, executor.now() + kSavePause);
@@ -200,7 +200,7 @@ void SharePartitionDriver::on_fire() {
 
 bool SharePartitionDriver::has_available() {
   const Result<replication::PartitionRef> partition = leader_partition();
-  if (!partition) return true;  // to hear why
+  if (!partition) return true;  // the waiter must see the error
   const GroupSettings current = settings();
   const auto isolation =
       current.reads_committed ? replication::Isolation::kReadCommitted : replication::Isolation::kReadUncommitted;

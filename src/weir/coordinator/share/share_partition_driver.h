@@ -1,13 +1,17 @@
-// One partition that this broker leads, as one share group reads it: takes records from the log for members, and saves what they
-// say.
+// Performs the I/O of one SharePartition on its leader: reads the log to acquire records for members, and saves their
+// acknowledgements.
 //
-// Owner    SharedPartitions; tasks and requests share it.
-// Shard    the broker shard.
-// Holds    - one read of the log at a time: a second one would find the same records
-//          - one save at a time; who acknowledges meanwhile goes with the next
-//          - a save that fails leaves what was acknowledged acquired, until its lock ends
-//          - it ends with this leadership, or when another one or an administrator has changed the state; then it is closed
-// Errors   of all requests: those of the partition (kNotLeaderOrFollower, kUnknownTopicId ...), and what Persister says.
+// Owner: SharePartitionManager. Tasks and requests share it.
+//
+// Shard: the broker shard.
+//
+// Invariants:
+// - At most one log read is in progress, since a second one would find the same records.
+// - At most one save is in progress; acknowledgements that arrive meanwhile go into the next.
+// - After a failed save, the acknowledged records stay acquired until their locks expire.
+// - The driver is closed when the leadership ends, or when another leader or an administrator has changed the state.
+//
+// Errors: any request can return those of the partition (such as kNotLeaderOrFollower or kUnknownTopicId) and of Persister.
 #pragma once
 
 #include <memory>
@@ -26,8 +30,8 @@ struct ShareServices {
   BrokerId self;
 };
 
-// A request that waits for records of several partitions. Each wakes one of those who wait for it; who is woken looks, or passes
-// it on.
+// A fetch request that waits for records from several partitions. A partition wakes one waiter at a time, which must either fetch
+// or wake the next.
 struct Waiter {
   runtime::Event progress;
 };
@@ -44,7 +48,7 @@ class SharePartitionDriver final : public std::enable_shared_from_this<SharePart
   bool is_closed() const { return closed_for_ != ErrorCode::kNone; }
   GroupSettings settings() const;
 
-  // Resolves when its state is known. Errors: kGroupIdNotFound (the group reads no such partition).
+  // Waits until the state is loaded. Errors: kGroupIdNotFound (the partition is not initialized for the group).
   Task<Result<void>> ready(rpc::Patience patience);
 
   struct FetchParams {
@@ -55,22 +59,22 @@ class SharePartitionDriver final : public std::enable_shared_from_this<SharePart
     bool at_least_one_batch = false;
   };
   struct FetchResult {
-    std::vector<SharedBytes> records;  // the batches that hold what was acquired, whole
+    std::vector<SharedBytes> records;  // the whole batches that contain the acquired records
     size_t bytes = 0;
     std::vector<Acquired> acquired;
   };
-  // Nothing when there is nothing now, or another request reads.
+  // The result is empty if no record is available or another request is reading.
   Task<Result<FetchResult>> fetch(FetchParams params);
 
-  // How a save ended, for those who wait for it.
+  // The result of a save, shared with the requests that wait for it.
   struct Save {
     runtime::Event done;
     ErrorCode error = ErrorCode::kNone;
   };
-  // Null: there is nothing to wait for. Errors: those of SharePartition::acknowledge().
+  // Returns the save to wait for, or null if there is none. Errors: those of SharePartition::acknowledge().
   Result<std::shared_ptr<Save>> acknowledge(Holder holder, std::span<const Acknowledgement> batches);
   void release(Holder holder);
-  // Nothing is acquired, and everything is saved.
+  // Whether no record is acquired and all changes are saved.
   bool is_idle() const { return !is_saving_ && (!state_ || (!state_->must_save() && state_->next_expiry() == kFarFuture)); }
 
   struct WaitEntry : ListHook {
@@ -78,14 +82,14 @@ class SharePartitionDriver final : public std::enable_shared_from_this<SharePart
     bool was_woken = false;
   };
   void wait(WaitEntry& wait_entry) { wait_entries_.push_back(wait_entry); }
-  // One of those who wait, if there is something for it.
+  // Wakes the first waiter if records are available.
   void wake_next();
 
-  // Everybody who waits hears `reason`.
+  // Fails all waiting and future requests with `reason`.
   void close(ErrorCode reason);
 
  private:
-  // Watches: before the log is read. Errors: see above.
+  // Returns the partition if this broker still leads it in this epoch, and registers the watch. Call it before reading the log.
   Result<replication::PartitionRef> leader_partition();
   static Task<void> load(std::shared_ptr<SharePartitionDriver> self);
   Task<Result<void>> read_state();
@@ -107,14 +111,14 @@ class SharePartitionDriver final : public std::enable_shared_from_this<SharePart
   ErrorCode closed_for_ = ErrorCode::kNone;
   runtime::Event loaded_;
   int32_t state_epoch_ = 0;
-  std::optional<SharePartition> state_;              // once it is loaded
-  const replication::Partition* watched_ = nullptr;  // compared only
+  std::optional<SharePartition> state_;              // set once loaded
+  const replication::Partition* watched_ = nullptr;  // only compared, never dereferenced
   bool is_reading_ = false;
   bool is_saving_ = false;
   std::shared_ptr<Save> next_save_ = std::make_shared<Save>();
   MonoTime armed_for_ = kFarFuture;
   IntrusiveList<WaitEntry> wait_entries_;
-  mutable Offset settings_at_ = kNoOffset;  // of the metadata
+  mutable Offset settings_at_ = kNoOffset;  // metadata offset of the cached settings
   mutable GroupSettings settings_;
 };
 

@@ -1,4 +1,4 @@
-// A share partition over a real log on the simulator, with a keeper of states that does not always answer.
+// Tests a share partition over a real log in the simulator, with an unreliable share coordinator.
 #include "weir/coordinator/share/share_partition_manager.h"
 
 #include "weir/coordinator/coordinator_fixture_test.h"
@@ -10,7 +10,7 @@
 namespace weir::coordinator::share {
 namespace {
 
-// The only row of an answer.
+// Adds the only result row to a response.
 template <typename Response>
 auto& row_of(const rpc::Call& call) {
   auto& response = *static_cast<Response*>(call.answer);
@@ -18,7 +18,7 @@ auto& row_of(const rpc::Call& call) {
   return topic.partitions.emplace_back();
 }
 
-// Keeps the state of one share partition; fails as long as it is told to, after it has written or before.
+// A share coordinator for one partition. It can be told to fail writes, before or after applying them.
 class FlakyPeers final : public Peers {
  public:
   ErrorCode failure = ErrorCode::kNone;
@@ -66,9 +66,8 @@ Task<void> produce_ten(CoordinatorKit& kit, std::string topic) {
   EXPECT_TRUE(co_await partition->committed(Offset(9), partition->leader_epoch(), Deadline::at(kit.now() + 10s)));
 }
 
-// Property: what was acquired is free again when its lock ends, also when its acknowledgement could not be saved, whether the
-// keeper had written it or not; and who acknowledged hears that it was not. Fails when such records have no lock any more, or
-// two.
+// Property: acquired records become available when their lock expires, even if saving their acknowledgement failed, whether or
+// not the coordinator applied it; and the acknowledgement returns the error. Fails if such records have no lock or two holders.
 TEST(SharePartitionDriver, a_save_that_fails_leaves_nothing_acquired_beyond_its_lock) {
   with_coordinator([](CoordinatorKit& kit, runtime::SimNode&) -> Task<void> {
     const Uuid topic = co_await kit.create_topic("t");
@@ -98,7 +97,7 @@ TEST(SharePartitionDriver, a_save_that_fails_leaves_nothing_acquired_beyond_its_
       EXPECT_EQ((*save)->error, ErrorCode::kUnknownServerError);
       const auto others = co_await (*shared)->fetch({.holder = 2, .bytes_max = 1 << 20});
       EXPECT_TRUE(others.has_value() && others->acquired.empty());
-      co_await kit.pause(31s);  // a lock
+      co_await kit.pause(31s);  // longer than the lock duration
       const auto again = co_await (*shared)->fetch({.holder = 2, .bytes_max = 1 << 20});
       EXPECT_TRUE(again.has_value() && again->acquired == (std::vector<Acquired>{{Offset(0), Offset(9), 2}}));
       peers.failure = ErrorCode::kNone;
@@ -116,8 +115,8 @@ TEST(SharePartitionDriver, a_save_that_fails_leaves_nothing_acquired_beyond_its_
   });
 }
 
-// Property: records that were given out too often, by a limit that was lowered meanwhile, are done with by the next one who asks.
-// Fails when nobody saves that, and the partition stands still as soon as its whole window is of such.
+// Property: records that exceed a lowered delivery limit are archived by the next fetch. Fails if that is not saved, which would
+// stall the partition once its whole window consists of such records.
 TEST(SharePartitionDriver, a_lowered_limit_stops_nothing) {
   with_coordinator([](CoordinatorKit& kit, runtime::SimNode&) -> Task<void> {
     const Uuid topic = co_await kit.create_topic("t");
@@ -156,9 +155,9 @@ Task<std::shared_ptr<ShareStatePartition>> loaded_partition(CoordinatorKit& kit,
   co_return nullptr;
 }
 
-// Property: of a state that was set to an offset it is known that nothing beyond is done, and of one without, nothing is; and
-// what was loaded again is committed. Fails when the lag of a group is unknown after an administrator has set its positions, or
-// when nobody can read a partition after a restart until something else is written.
+// Property: the settled count is 0 for a state initialized with an offset and unknown for one without, and reloaded state counts
+// as committed. Fails if the lag is unknown after an administrator sets offsets, or if reads block after a restart until the next
+// write.
 TEST(ShareCoordinator, say_what_they_know_also_after_a_restart) {
   with_coordinator([](CoordinatorKit& kit, runtime::SimNode&) -> Task<void> {
     const RuntimeServices services{kit.environment, *kit.metadata, *kit.partitions, kit.codecs, kSelf};
@@ -186,8 +185,8 @@ TEST(ShareCoordinator, say_what_they_know_also_after_a_restart) {
   });
 }
 
-// Property: records are counted by verdict, whether a batch has one for all or one for each. Fails when /metrics hides that
-// members reject what they get.
+// Property: records are counted by acknowledgement type, whether a batch has one type or one per record. Fails if /metrics misses
+// rejected records.
 TEST(AckCounts, count_records) {
   const std::vector<int8_t> all = {static_cast<int8_t>(AckType::kAccept)};
   const std::vector<int8_t> each = {static_cast<int8_t>(AckType::kRelease), static_cast<int8_t>(AckType::kReject),

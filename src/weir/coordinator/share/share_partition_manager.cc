@@ -3,7 +3,7 @@
 namespace weir::coordinator::share {
 namespace {
 
-// What cannot be saved for so long is forgotten: the state is as it was saved last.
+// Changes that cannot be saved within this time are discarded; the last saved state applies.
 constexpr Duration kEvictTimeout = 30s;
 constexpr Duration kEvictPause = 100ms;
 
@@ -48,7 +48,7 @@ void SharePartitionManager::release_records(const Session& session) {
   for_each_of(session.key.group, [&](auto it) { it->second->release(session.holder); });
 }
 
-// Nobody of the group reads here: an administrator may set its positions now.
+// Evicts the partitions of a group that has no sessions here, so that offsets set by an administrator take effect.
 Task<void> SharePartitionManager::evict_group(SharePartitionManager* self, std::string group) {
   runtime::Executor& executor = self->services_.environment.executor;
   const MonoTime latest = executor.now() + kEvictTimeout;

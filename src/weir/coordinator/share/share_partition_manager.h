@@ -1,8 +1,13 @@
-// The partitions that share groups read from this broker, and the members that do.
+// The share partitions and share sessions of this broker.
 //
-// Owner    node. Shard    the broker shard.
-// Holds    - a state is here while the group has a session, or something of it is not saved; else it is read again
-//          - the records of a session that ends are there for others at once
+// Owner: the node.
+//
+// Shard: the broker shard.
+//
+// Invariants:
+// - A share partition stays in memory while its group has a session here or, for a limited time, unsaved changes. Otherwise it is
+//   evicted and loaded again on demand.
+// - The records of a closed session are released immediately.
 #pragma once
 
 #include "weir/coordinator/share/sessions.h"
@@ -10,7 +15,7 @@
 
 namespace weir::coordinator::share {
 
-// Records by what members said of them, since the start.
+// Records by acknowledgement type since startup.
 struct AckCounts {
   int64_t accepted = 0;
   int64_t released = 0;
@@ -26,13 +31,13 @@ class SharePartitionManager final : Sessions::Owner {
   Result<SessionRef> begin(const MemberKey& key, int32_t epoch, const runtime::StopToken& connection) {
     return sessions_.begin(key, epoch, connection);
   }
-  // What it has goes back.
+  // Closes the session and releases its records.
   void close(SessionRef session);
-  // A request of a session that is over took records all the same: they go back, unless its member has another one.
+  // Releases the records that a request acquired after its session was closed, unless the member has a new session.
   void release_records(const Session& session);
 
   using Ref = std::shared_ptr<SharePartitionDriver>;
-  // Errors: those of the partition, when this broker does not lead it.
+  // Errors: those of the partition if this broker is not its leader.
   Result<Ref> find(const ShareKey& key);
 
   size_t sessions() const { return sessions_.size(); }
@@ -40,7 +45,7 @@ class SharePartitionManager final : Sessions::Owner {
   const AckCounts& ack_counts() const { return ack_counts_; }
 
   void resign();
-  // Resolves when no task of ours is left; after resign().
+  // Waits for all background tasks. Call resign() first.
   Task<void> stop();
 
  private:

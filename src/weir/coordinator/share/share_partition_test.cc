@@ -1,4 +1,4 @@
-// A share partition against consumers that do anything, a state topic that fails, and leaders that come and go.
+// Model test of a share partition with random consumers, failing saves and leader changes.
 #include "weir/coordinator/share/share_partition.h"
 
 #include <memory>
@@ -14,12 +14,12 @@ namespace {
 constexpr int64_t kRecords = 120;
 
 struct RecordHistory {
-  int deliveries = 0;  // that the present leader knows of
+  int deliveries = 0;  // as known to the current leader
   bool is_settled = false;
   bool is_exhausted = false;
 };
 
-// One group and one partition with batches, markers and holes.
+// One group and one partition with data batches, control batches and gaps.
 class Model {
  public:
   Model(uint64_t seed, PlantedBugs planted) : random_(seed), planted_(planted) {
@@ -48,7 +48,7 @@ class Model {
     partition_->expire(limits_, now_);
   }
 
-  // Honest consumers and a disk that works, for as long as it takes.
+  // Consumes all remaining records without faults.
   void drain() {
     for (int round = 0; round < 400; ++round) {
       fetch(9);
@@ -59,7 +59,7 @@ class Model {
     }
   }
 
-  // What became of a record that it should not; empty when all is well.
+  // Returns a violation, or an empty string.
   std::string violation() const {
     for (const LogBatch& batch : log_) {
       for (Offset at = batch.first; batch.is_delivered && at <= batch.last; at = at.next()) {
@@ -87,7 +87,7 @@ class Model {
   void each(Offset first, Offset last, Visit visit) {
     for (Offset at = first; at <= last; at = at.next()) visit(histories_[static_cast<size_t>(at.value())]);
   }
-  // Another leader knows what was saved.
+  // A new leader knows only the saved state.
   void load() {
     held_.clear();
     waiting_.clear();
@@ -113,7 +113,7 @@ class Model {
         .holder = holder, .records_max = static_cast<int32_t>(1 + random_.below(20)), .is_exact = random_.below(2) == 0};
     const int64_t room = acquire_params.is_exact ? acquire_params.records_max : acquire_params.records_max + 9;
     int64_t taken = 0;
-    std::erase_if(held_[holder], [&](const Held& held) { return held.until <= now_; });  // it may get the same again
+    std::erase_if(held_[holder], [&](const Held& held) { return held.until <= now_; });  // it may acquire them again
     for (const Acquired& range : partition_->acquire(acquire_params, *from, read, limits_, now_)) {
       held_[holder].push_back({range, now_ + limits_.lock});
       taken += range.last - range.first + 1;
@@ -137,7 +137,7 @@ class Model {
       if (wait && *wait != 0) waiting_.push_back({*wait, holder, held, ack_type});
     }
   }
-  // What fails may have been written all the same.
+  // A failed save may still have been written.
   void save(bool fails) {
     if (!partition_->must_save()) return;
     const StateUpdate update = partition_->begin_save();
@@ -147,7 +147,7 @@ class Model {
     for (const Waiting& one : std::exchange(waiting_, {})) {
       if (one.save > number) waiting_.push_back(one);
       if (one.save != number) continue;
-      if (fails && one.holder != kNoHolder) held_[one.holder].push_back(one.held);  // it may try again
+      if (fails && one.holder != kNoHolder) held_[one.holder].push_back(one.held);  // the consumer may retry
       if (!is_written || one.ack_type == AckType::kRelease) continue;
       each(one.held.range.first, one.held.range.last, [](RecordHistory& history) { history.is_settled = true; });
     }
@@ -173,8 +173,8 @@ std::string run(uint64_t seed, PlantedBugs planted = {}) {
   return model.violation();
 }
 
-// Property: each record is accepted, rejected or delivered again, never above the limit, whatever consumers, the state topic and
-// leaders do. Fails when a record gets lost between two states, or keeps its lock.
+// Property: each record is accepted, rejected or redelivered up to the delivery limit, whatever the consumers, the state topic
+// and the leaders do. Fails if a record is lost or stays locked.
 TEST(SharePartition, every_record_finds_its_end) {
   for (uint64_t seed = 1; seed <= 300; ++seed) {
     const std::string violation = run(seed);
@@ -182,7 +182,7 @@ TEST(SharePartition, every_record_finds_its_end) {
   }
 }
 
-// Property: the model sees what it is for. Fails when it would miss either bug.
+// Property: the model detects both injected bugs. Fails if it misses one.
 TEST(SharePartition, planted_bugs_are_found) {
   for (const PlantedBugs planted : {PlantedBugs{.lock_lost_on_reload = true}, PlantedBugs{.start_passes_unsettled = true}}) {
     int found = 0;

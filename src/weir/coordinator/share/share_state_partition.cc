@@ -11,7 +11,7 @@ namespace weir::coordinator::share {
 namespace {
 
 constexpr int16_t kStateValueVersion = 0;
-// States are written anew when there are so many records that nobody needs, and four for each state.
+// Old snapshots are rewritten when more than this many records, plus four per state, are retained.
 constexpr int64_t kObsoleteRecordsMax = 1'000;
 
 template <typename Rows>
@@ -126,7 +126,7 @@ Result<Offset> ShareStatePartition::initialize(const ShareKey& key, int32_t stat
   if (found != entries_.end()) {
     const SavedState& known = found->second.state;
     if (known.state_epoch > state_epoch) return fail(ErrorCode::kFencedStateEpoch);
-    // Asked twice: by now somebody may have begun to read.
+    // A retry must not reset the state, because a leader may have started reading.
     if (known.state_epoch == state_epoch && start == kNoOffset) return found->second.written;
     next.snapshot_epoch = found->second.snapshot_epoch + 1;
     next.created = found->second.created;
@@ -221,7 +221,7 @@ Result<void> ShareStatePartition::read(const record::Record& one) {
     WEIR_TRY(const auto key, protocol::decode_key<protocol::ShareUpdateKey>(*one.key));
     WEIR_TRY(const auto value, protocol::decode_value<protocol::ShareUpdateValue>(*one.value));
     const auto found = entries_.find(share_key_of(key));
-    if (found == entries_.end()) return {};  // what it changed is gone, or begins later
+    if (found == entries_.end()) return {};  // the state was deleted, or its snapshot comes later
     Entry& entry = found->second;
     entry.state.apply(
         {.start = value.start_offset, .settled = value.delivery_complete_count, .batches = batches_of(value.state_batches)});

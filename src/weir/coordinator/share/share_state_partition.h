@@ -1,10 +1,15 @@
-// The state of share partitions as one partition of __share_group_state keeps it.
+// The share partition states stored in one partition of __share_group_state.
 //
-// Owner    Keeper of ShareStates.
-// Shard    the broker shard.
-// Format   docs/formats/share-state.md
-// Holds    - a state is whole once in Options::updates_per_snapshot records; what lies before the oldest of these is not needed
-//          - who led the partition of a topic before, or knew it before an administrator changed it, changes nothing any more
+// Owner: the CoordinatorRuntime of ShareCoordinator.
+//
+// Shard: the broker shard.
+//
+// Format: docs/formats/share-state.md
+//
+// Invariants:
+// - Each state is written as a snapshot after Options::updates_per_snapshot updates. Records before the oldest current snapshot
+//   are obsolete.
+// - Writes with an old leader epoch or state epoch are fenced.
 #pragma once
 
 #include <map>
@@ -22,32 +27,32 @@ struct ShareKey {
   Uuid topic;
   PartitionIndex partition;
   friend auto operator<=>(const ShareKey&, const ShareKey&) = default;
-  // As FindCoordinator names it; the partition of the state topic goes by it.
+  // The FindCoordinator key, which also determines the partition of the state topic.
   std::string text() const;
 };
 
 class ShareStatePartition final : public CoordinatorPartition {
  public:
-  // `on_lost` must close the book (Keeper::give_up).
+  // `on_lost` must close the partition (CoordinatorRuntime::unload).
   ShareStatePartition(WriterPlace place, codec::Codecs& codecs, int32_t updates_per_snapshot, UnloadPartition on_lost);
 
-  // Each returns an offset: the answer waits until that is committed. Errors: those of Ledger::write(), and
-  //   kFencedStateEpoch  the state has another epoch (initialize: a later one)
-  //   kFencedLeaderEpoch  a later leader has been here
-  //   kInvalidRequest    nobody initialised it
+  // Each returns the offset that must be committed before the response is sent. Errors: those of RecordWriter::write(), and
+  // - kFencedStateEpoch: the state has a different epoch (for initialize(): a later one)
+  // - kFencedLeaderEpoch: a later leader has accessed the state
+  // - kInvalidRequest: the state is not initialized
   Result<Offset> initialize(const ShareKey& key, int32_t state_epoch, Offset start);
   Result<Offset> begin_reading(const ShareKey& key, LeaderEpoch leader_epoch);
   Result<Offset> update(const ShareKey& key, int32_t state_epoch, LeaderEpoch leader_epoch, const StateUpdate& update);
   Result<Offset> remove(const ShareKey& key);
-  // nullptr: there is none.
+  // Returns null if the state does not exist.
   const SavedState* find(const ShareKey& key) const;
   size_t size() const { return entries_.size(); }
 
   Task<Result<void>> committed(Offset offset) { return writer_.committed(offset); }
 
-  // The topic is gone; its states go, at once or when they are loaded.
+  // Deletes the states of a deleted topic: now if the partition is loaded, otherwise after the load.
   void delete_topic(Uuid topic);
-  // The first record that is needed. States that hold back many records that are not are written anew.
+  // Returns the offset of the first record that is still needed. First rewrites old snapshots that retain many obsolete records.
   Offset needed_from();
   Offset end() const { return end_; }
 
@@ -66,7 +71,7 @@ class ShareStatePartition final : public CoordinatorPartition {
     int32_t updates = 0;  // since the snapshot
     TimestampMs created = kNoTimestamp;
     Offset snapshot;
-    Offset written;  // its last record
+    Offset written;  // offset of the state's last record
   };
 
   Result<Offset> write_snapshot(const ShareKey& key, Entry& entry);
@@ -84,7 +89,7 @@ class ShareStatePartition final : public CoordinatorPartition {
   bool is_open_ = false;
   Offset end_{0};
   std::map<ShareKey, Entry> entries_;
-  std::vector<Uuid> deleted_topics_;  // while it was loaded
+  std::vector<Uuid> deleted_topics_;  // deleted during the load
 };
 
 }  // namespace weir::coordinator::share

@@ -9,7 +9,7 @@ namespace weir::coordinator::txn {
 namespace {
 
 constexpr Duration kProducerIdTimeout = 10s;
-constexpr size_t kExpireBatchSize = 500;  // then others are served
+constexpr size_t kExpireBatchSize = 500;  // IDs expired between two yields
 
 InternalTopicSpec topic_of(const Options& options) {
   return {.name = std::string(kTransactionsTopic),
@@ -90,7 +90,7 @@ Task<Result<Producer>> Coordinator::execute(std::string id, Decide decide) {
       now.fresh_id = *fresh;
       continue;
     }
-    // Who has to come again need not wait to hear it.
+    // The client retries on this error, so there is no need to wait for a commit.
     if (decision.error == ErrorCode::kConcurrentTransactions && !decision.next) co_return fail(decision.error);
     WEIR_CO_TRY(const Offset last, txn_partition->write(id, std::move(decision.next)));
     WEIR_CO_CHECK(co_await txn_partition->committed(last));
@@ -143,7 +143,7 @@ Result<const TxnState*> Coordinator::find(std::string_view id) const {
   return txn_partition->find(id);
 }
 
-// A transaction whose time is up: its producer is fenced, so that nothing it still sends counts.
+// Aborts a timed-out transaction and fences its producer, so that late writes are rejected.
 Task<void> Coordinator::abort_timed_out(Coordinator* self, std::string id, Producer who) {
   const TxnVersion txn_version = self->finalized();
   const Result<Producer> ended = co_await self->execute(id, [txn_version, who](const TxnState* state, const Now& now) {
@@ -162,7 +162,8 @@ Task<void> Coordinator::watch_timeouts(Coordinator* self) {
   runtime::Executor& executor = self->services_.environment.executor;
   const Duration pause = std::chrono::milliseconds(self->options_.timeout_check_ms);
   while (co_await runtime::sleep_until(executor, executor.now() + pause, self->stop_.token())) {
-    // What was given up may have transactions that end, and nobody else asks for it.
+    // Reload partitions that were unloaded after a failure. They may have transactions to complete, and no client may ask for
+    // them.
     self->runtime_.on_metadata(*self->image_);
     const TimestampMs time = self->services_.environment.clock.wall_ms();
     self->timeouts_.begin_round();

@@ -1,13 +1,17 @@
-// Coordinates the transactions whose id belongs to a partition of __transaction_state that this broker leads.
+// The transaction coordinator: serves the transactional IDs whose partition of __transaction_state this broker leads.
 //
-// Decides by machine.h and writes it down; the answer comes when that is committed. Then the leaders of the transaction's
-// partitions are asked for their markers, and when each has written its own the next transaction may begin.
+// Each request runs the state machine (machine.h) and appends the new state; the response waits until it is committed. When a
+// transaction ends, the leaders of its partitions are asked to write markers. The next transaction can begin once all markers are
+// written.
 //
-// Owner    node; subscribes to the metadata service after the PartitionManager.
-// Shard    the broker shard.
-// Format   docs/formats/transaction-state.md
-// Errors   of all requests: kNotCoordinator (another broker leads, or this one is stopping), kCoordinatorLoadInProgress,
-//          kCoordinatorNotAvailable (not committed in time, or no producer id could be had); besides those of machine.h.
+// Owner: the node. Subscribes to the metadata service after the PartitionManager.
+//
+// Shard: the broker shard.
+//
+// Format: docs/formats/transaction-state.md
+//
+// Errors: besides those of machine.h, any request can fail with kNotCoordinator (another broker is the leader, or this one is
+// stopping), kCoordinatorLoadInProgress or kCoordinatorNotAvailable (not committed in time, or no producer ID is available).
 #pragma once
 
 #include "weir/coordinator/peers.h"
@@ -25,29 +29,29 @@ class Coordinator final : public metadata::MetadataSubscriber {
  public:
   Coordinator(RuntimeServices services, Peers& peers, ProducerIds& producer_ids, Options options);
 
-  // Begins to end transactions whose time is up, and to forget ids.
+  // Starts aborting timed-out transactions and expiring unused transactional IDs.
   void start();
-  // Whoever waits hears kNotCoordinator, and nothing more is taken.
+  // Fails all waiting and future requests with kNotCoordinator.
   void resign();
-  // Resolves when no task of ours is left; after resign().
+  // Waits for all background tasks. Call resign() first.
   Task<void> stop();
 
   Task<void> on_metadata(const metadata::MetadataDelta& delta, metadata::ImageRef image) override;
 
-  // The broker that coordinates `id`; makes __transaction_state when it is missing. Errors: kCoordinatorNotAvailable.
+  // Returns the coordinator of `id`, creating __transaction_state if necessary. Errors: kCoordinatorNotAvailable.
   Task<Result<BrokerId>> coordinator_of(std::string id) { return runtime_.coordinator_of(std::move(id)); }
 
-  // The producer as it is from here on. Errors: also kInvalidTransactionTimeout.
+  // Returns the new producer ID and epoch. Errors: also kInvalidTransactionTimeout.
   Task<Result<Producer>> init(std::string id, Init request);
   Task<Result<void>> add(std::string id, Add request);
-  // Whether each partition is in the open transaction of `who`: kNone when it is, and the record that says so is committed.
+  // Returns one code per partition: kNone if it is in the open transaction of `who` and that record is committed.
   Task<Result<std::vector<ErrorCode>>> verify(std::string id, Producer who, std::vector<TopicPartition> partitions);
-  // The producer as it goes on (version 2).
+  // In transaction version 2, returns the producer ID and epoch for the next transaction.
   Task<Result<Producer>> end(std::string id, End request);
 
-  // Null when the id is not known; not to be kept across an await.
+  // Returns null if the ID is unknown. The result must not be kept across an await.
   Result<const TxnState*> find(std::string_view id) const;
-  // Calls `visit(const std::string& id, const TxnState&)` for each. False when some are not loaded yet.
+  // Calls `visit(const std::string& id, const TxnState&)` for each ID. Returns false if some partitions are still loading.
   template <typename Visit>
   bool for_each(Visit visit) const {
     return runtime_.for_each([&](PartitionIndex, const CoordinatorPartition& txn_partition) {
@@ -57,10 +61,10 @@ class Coordinator final : public metadata::MetadataSubscriber {
   bool is_resigned() const { return resigned_; }
 
  private:
-  // transaction.version as finalized: for what no client asked for.
+  // The finalized transaction.version, used for aborts that the coordinator initiates.
   TxnVersion finalized() const;
   Result<std::shared_ptr<TxnPartition>> partition_for(std::string_view id) const;
-  // `decide(const TxnState*, const Now&)` may be asked twice.
+  // `decide(const TxnState*, const Now&)` is called a second time if it needs a new producer ID.
   template <typename Decide>
   Task<Result<Producer>> execute(std::string id, Decide decide);
   static Task<void> abort_timed_out(Coordinator* self, std::string id, Producer who);
@@ -70,7 +74,7 @@ class Coordinator final : public metadata::MetadataSubscriber {
   RuntimeServices services_;
   ProducerIds& producer_ids_;
   Options options_;
-  metadata::ImageRef image_;  // the newest that we were shown
+  metadata::ImageRef image_;  // the latest image passed to on_metadata()
   bool resigned_ = false;
   runtime::StopSource stop_;
   TimeoutTracker timeouts_;

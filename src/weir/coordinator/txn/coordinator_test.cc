@@ -1,4 +1,4 @@
-// The coordinator on a broker's own log, with partition leaders that answer as a test wants.
+// Tests the transaction coordinator over a real log, with scripted partition leaders.
 #include "weir/coordinator/txn/coordinator.h"
 
 #include <gmock/gmock.h>
@@ -12,7 +12,7 @@ namespace {
 using protocol::WriteTxnMarkersRequest;
 using protocol::WriteTxnMarkersResponse;
 
-// Writes each marker down and gives the next answer of the script; kNone when there is none left.
+// Records each marker and returns the next code of the script, or kNone when the script is empty.
 class ScriptedLeaders final : public Peers {
  public:
   struct Written {
@@ -54,7 +54,7 @@ class ScriptedLeaders final : public Peers {
   }
 };
 
-// A coordinator of its own beside the groups of the kit.
+// A transaction coordinator added to a CoordinatorKit.
 struct TxnKit {
   TxnKit(CoordinatorKit& kit, runtime::SimNode& node, Options options)
       : kit(kit), node(node), options(options), ids(kit.environment, *kit.metadata, kSelf) {}
@@ -78,7 +78,7 @@ struct TxnKit {
     EXPECT_TRUE(found && *found != nullptr);
     return found && *found != nullptr ? (*found)->status : Status::kEmpty;
   }
-  // A producer with an open transaction in topic `t`.
+  // Returns a producer with an open transaction on topic `t`.
   Task<Producer> begin(std::string id, int32_t timeout_ms = 60'000) {
     const Result<Producer> producer = co_await coordinator->init(id, {.timeout_ms = timeout_ms});
     EXPECT_TRUE(producer.has_value());
@@ -110,8 +110,8 @@ void with_transactions(Body body, Options options = {.topic_partitions = 1}) {
       [body, options](CoordinatorKit& kit, runtime::SimNode& node) { return run_transactions(kit, node, body, options); });
 }
 
-// Property: a commit reaches its partition with the new epoch, after leaders that were not ready, and the next transaction
-// begins. Fails when a refused marker is forgotten: readers would wait for ever.
+// Property: a commit marker with the new epoch reaches the partition after retriable errors, and the next transaction can begin.
+// Fails if a rejected marker is not retried, which would block consumers forever.
 TEST(TxnCoordinator, commits) {
   with_transactions([](TxnKit& kit) -> Task<void> {
     kit.leaders.script = {ErrorCode::kNotLeaderOrFollower, ErrorCode::kRequestTimedOut};
@@ -133,7 +133,7 @@ Task<void> commit_and_record(Coordinator* coordinator, Producer producer, bool* 
   *done = true;
 }
 
-// While the disk takes its time with the record that decides, is a marker asked for?
+// Checks whether a marker is sent while the PrepareCommit record is still being flushed.
 Task<void> commit_on_a_slow_disk(TxnKit& kit) {
   const Producer producer = co_await kit.begin("a");
   kit.node.disk().options().sync_min = 4s;
@@ -149,13 +149,13 @@ Task<void> commit_on_a_slow_disk(TxnKit& kit) {
   EXPECT_EQ(kit.leaders.written.size(), 1u);
 }
 
-// Property: neither the client nor a partition hears of a commit that a power cut could take back.
+// Property: neither the client nor a partition learns of a commit that a power failure could undo.
 TEST(TxnCoordinator, no_marker_before_the_decision_lasts) {
   with_transactions(&commit_on_a_slow_disk);
   with_transactions(&commit_on_a_slow_disk, {.topic_partitions = 1, .planted = {.marker_before_prepare = true}});
 }
 
-// Property: what was decided goes on after a restart. Fails when the partitions stay without markers.
+// Property: a prepared transaction is completed after a restart. Fails if its partitions get no markers.
 TEST(TxnCoordinator, ends_what_was_decided_before_a_restart) {
   with_transactions([](TxnKit& kit) -> Task<void> {
     kit.leaders.is_down = true;
@@ -172,7 +172,7 @@ TEST(TxnCoordinator, ends_what_was_decided_before_a_restart) {
   });
 }
 
-// Property: a topic that is deleted while its transaction ends holds up nothing.
+// Property: deleting a topic does not block the completion of a transaction.
 TEST(TxnCoordinator, deleted_topics_need_no_marker) {
   with_transactions([](TxnKit& kit) -> Task<void> {
     kit.leaders.is_down = true;
@@ -186,8 +186,8 @@ TEST(TxnCoordinator, deleted_topics_need_no_marker) {
   });
 }
 
-// Property: a transaction whose time is up is aborted with an epoch that its producer does not have; an id that nobody uses is
-// forgotten, also after a restart; one that is in use is not.
+// Property: a timed-out transaction is aborted with a bumped epoch. An unused ID expires and stays expired after a restart; an ID
+// in use does not expire.
 TEST(TxnCoordinator, time_goes_by) {
   const Options options{.retention_ms = 60'000, .retention_check_ms = 10'000, .topic_partitions = 1};
   with_transactions(
@@ -210,7 +210,7 @@ TEST(TxnCoordinator, time_goes_by) {
       options);
 }
 
-// Property: no producer may ask for more time than the broker allows, since readers wait for it.
+// Property: a timeout that is not positive or exceeds the broker's maximum is rejected, since open transactions block consumers.
 TEST(TxnCoordinator, bounds_timeouts) {
   with_transactions([](TxnKit& kit) -> Task<void> {
     for (const int32_t timeout_ms : {-1, 0, 900'001}) {

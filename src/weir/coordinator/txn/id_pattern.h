@@ -1,4 +1,4 @@
-// A regular expression that transactional ids match whole, in RE2's language as Kafka's.
+// A regular expression that must match a transactional ID in full. Uses RE2 syntax, as in Kafka.
 #pragma once
 
 #include <memory>
@@ -15,7 +15,7 @@ namespace weir::coordinator::txn {
 
 class IdPattern {
  public:
-  // Errors: kInvalidRegularExpression, with what is wrong.
+  // Errors: kInvalidRegularExpression.
   static Result<IdPattern> compile(const std::string& expression);
   bool matches(std::string_view id) const;
 

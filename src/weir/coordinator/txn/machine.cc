@@ -11,7 +11,7 @@ constexpr Decision kNeedsId{.needs_id = true};
 
 ProducerEpoch epoch_after(ProducerEpoch epoch) { return epoch.value() == INT16_MAX ? epoch : epoch.next(); }
 
-// Whoever changes the state begins with this.
+// The starting point of every state transition.
 TxnState changed(const TxnState& state, TimestampMs time) {
   TxnState next = state;
   next.previous_id = state.producer.id;
@@ -29,12 +29,12 @@ Decision new_producer(const Init& request, const Now& now) {
   return {.producer = next.producer, .next = next};
 }
 
-// Whether a producer that goes on is the one that the state knows, or the same before its epochs were used up.
+// Whether a recovering producer has the current ID, or the previous ID with an exhausted epoch.
 bool is_expected(const TxnState& state, const Producer& expected) {
   return expected.id == state.producer.id || (expected.id == state.previous_id && expected.epoch >= kLastEpoch);
 }
 
-// The state of a producer that begins anew, between transactions.
+// The state of a reinitialized producer, without a transaction.
 TxnState begun(const TxnState& state, const Init& request, TimestampMs time) {
   TxnState next = changed(state, time);
   next.status = Status::kEmpty;
@@ -50,7 +50,7 @@ Decision next_epoch(const TxnState& state, const Init& request, const Now& now) 
   TxnState next = begun(state, request, now.time);
   if (!resumes) {
     if (request.expected->epoch != state.previous_epoch) return reject(ErrorCode::kProducerFenced);
-    next.previous_id = state.previous_id;  // it did not hear the answer, and may miss this one too
+    next.previous_id = state.previous_id;  // the response was lost, and this one may be too
     return {.producer = state.producer, .next = next};
   }
   const bool is_exhausted = state.producer.epoch >= kLastEpoch;
@@ -61,7 +61,7 @@ Decision next_epoch(const TxnState& state, const Init& request, const Now& now) 
   return {.producer = next.producer, .next = next};
 }
 
-// The transaction's fate is decided. Version 2: with a new epoch, which its markers and all that follows have.
+// Moves to PrepareCommit or PrepareAbort. Version 2 also bumps the epoch, which the markers then carry.
 Decision prepare(const TxnState& state, Status status, TxnVersion txn_version, const Now& now) {
   TxnState next = changed(state, now.time);
   next.status = status;
@@ -90,15 +90,16 @@ Decision end_version_1(const TxnState& state, const End& request, const Now& now
   return has_ended(state, request.commit) ? succeed({}) : reject(ErrorCode::kInvalidTxnState);
 }
 
-// Whether the producer has the epoch before: the request was answered already, and the answer was lost.
+// Whether the producer has the previous epoch, which means that it is retrying after a lost response.
 bool is_retry(const TxnState& state, const Producer& who) {
   if (who.id == state.producer.id) return who.epoch.value() + 1 == state.producer.epoch.value();
   return who.id == state.previous_id && who.epoch == kLastEpoch && state.producer.epoch == ProducerEpoch(0);
 }
 
-// An abort is good for whoever does not know whether a transaction is open. A commit without one has lost something.
+// An abort without an open transaction succeeds, because the producer may not know whether one is open. A commit without one
+// means that writes were lost.
 Decision end_version_2(const TxnState& state, const End& request, const Now& now) {
-  // The producer has its next epoch already, perhaps of an id that the state does not have yet.
+  // Checked first: the producer already has its next epoch, possibly with an ID that the state does not have yet.
   if (is_ending(state.status)) return reject(ErrorCode::kConcurrentTransactions);
   const bool has_completed = state.status == Status::kCompleteCommit || state.status == Status::kCompleteAbort;
   if (has_completed && is_retry(state, request.who)) {
@@ -124,7 +125,7 @@ Decision init(const TxnState* state, const Init& request, const Now& now) {
   if (is_ending(state->status)) return reject(ErrorCode::kConcurrentTransactions);
   if (request.expected && !is_expected(*state, *request.expected)) return reject(ErrorCode::kProducerFenced);
   if (state->status != Status::kOngoing) return next_epoch(*state, request, now);
-  // Only who is fenced itself would come with another epoch: it must not end what its successor has begun.
+  // A different epoch means that the producer is fenced. It must not abort its successor's transaction.
   if (request.expected && request.expected->epoch != state->producer.epoch) return reject(ErrorCode::kProducerFenced);
   Decision fenced = fence(*state, request.fencing, now);
   fenced.error = ErrorCode::kConcurrentTransactions;
@@ -159,7 +160,7 @@ ErrorCode verify(const TxnState* state, const Producer& who, const TopicPartitio
 }
 
 bool has_timeout(const TxnState& state) {
-  // Those of two-phase commit, which Kafka writes with the longest timeout, wait for whoever decides about them.
+  // Kafka marks two-phase commit transactions with the maximum timeout. They wait for the external coordinator.
   return state.status == Status::kOngoing && state.timeout_ms != INT32_MAX;
 }
 

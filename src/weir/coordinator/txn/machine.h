@@ -1,15 +1,15 @@
-// The life of one transactional id, without I/O: state and request in; answer and next state out.
+// The state machine of one transactional ID: takes a state and a request, and returns a result and the next state. No I/O.
 //
 //      add                end(commit)                 markers written
 // Empty ---> Ongoing ---------> PrepareCommit ------------------> CompleteCommit
 //               |                                                       | next add
-//               +-- end(abort), time is up, ---> PrepareAbort ---> CompleteAbort ---> Ongoing
-//                   another producer comes
+//               +-- end(abort), timeout, ------> PrepareAbort ---> CompleteAbort ---> Ongoing
+//                   init of a new producer
 //
-// A null state is an id that nobody has used. Which rules hold is said by the version of the client's request; for what the
-// coordinator begins itself, by the finalized transaction.version.
+// A null state means that the ID is unknown. The transaction version follows from the version of the client's request or, for
+// aborts that the coordinator initiates, from the finalized transaction.version.
 //
-// KIP-98, 360 (a producer goes on after an error), 588, 890 (version 2).
+// Implements KIP-98, KIP-360 (epoch bump after an error), KIP-588 and KIP-890 (version 2).
 #pragma once
 
 #include <optional>
@@ -21,23 +21,23 @@ namespace weir::coordinator::txn {
 
 struct Now {
   TimestampMs time = kNoTimestamp;
-  ProducerId fresh_id = kNoProducerId;  // one that nobody has, after a decision that needs it
+  ProducerId fresh_id = kNoProducerId;  // an unused producer ID; set after a decision with `needs_id`
 };
 
 struct Decision {
-  bool needs_id = false;  // nothing else is decided: ask again with a fresh id
+  bool needs_id = false;  // nothing was decided; call again with a fresh ID
   ErrorCode error = ErrorCode::kNone;
-  Producer producer;             // for the answer
-  std::optional<TxnState> next;  // to be written; the answer waits until it is committed
+  Producer producer;             // for the response
+  std::optional<TxnState> next;  // the state to write; the response waits until it is committed
 };
 
-// A producer comes, or comes back: with `expected` it goes on after an error.
+// InitProducerId. `expected` is set if the producer is recovering from an error.
 struct Init {
   int32_t timeout_ms = 0;
   std::optional<Producer> expected;
   TxnVersion fencing = TxnVersion::kVersion1;
 };
-// Errors: kConcurrentTransactions (a transaction of its predecessor ends first: it asks again), kProducerFenced.
+// Errors: kConcurrentTransactions (the previous transaction must end first; the client retries), kProducerFenced.
 Decision init(const TxnState* state, const Init& request, const Now& now);
 
 struct Add {
@@ -56,19 +56,20 @@ struct End {
 // Errors: kInvalidProducerIdMapping, kProducerFenced, kConcurrentTransactions, kInvalidTxnState.
 Decision end(const TxnState* state, const End& request, const Now& now);
 
-// Whether `who` may write to a partition: kNone or kTransactionAbortable for a partition that is in the open transaction or not.
+// Returns kNone if the partition is in the open transaction of `who`, and kTransactionAbortable if it is not. Other errors are as
+// for add().
 ErrorCode verify(const TxnState* state, const Producer& who, const TopicPartition& partition);
 
-// It is open, and ends by itself when it takes too long.
+// Whether the transaction is open and subject to a timeout.
 bool has_timeout(const TxnState& state);
-// It is open for longer than its producer wanted.
+// Whether the transaction has exceeded its timeout.
 bool is_timed_out(const TxnState& state, TimestampMs time);
-// Ends the open transaction, and whoever wrote in it may not go on with its epoch.
+// Aborts the open transaction and bumps the producer epoch.
 Decision fence(const TxnState& state, TxnVersion txn_version, const Now& now);
 
-// What follows when each partition has its marker.
+// The state after all markers are written.
 TxnState completed(const TxnState& state, TimestampMs time);
-// Nobody has used the id for `retention_ms`.
+// Whether the ID has no transaction and has been unused for `retention_ms`.
 bool is_expired(const TxnState& state, TimestampMs time, int64_t retention_ms);
 
 }  // namespace weir::coordinator::txn

@@ -1,5 +1,5 @@
-// The tables of transactions, row by row, as Kafka 4.3.1 answers. A row that answers otherwise makes a producer retry for ever,
-// give up, or commit what is not there.
+// Checks the transaction state machine against the behavior of Kafka 4.3.1. A difference would make a producer retry forever,
+// fail, or commit data that was lost.
 #include "weir/coordinator/txn/machine.h"
 #include "weir/coordinator/txn/timeout_tracker.h"
 
@@ -17,7 +17,7 @@ const TopicPartition kOther{"views", PartitionIndex(3)};
 Producer producer(int epoch, ProducerId id = kId) { return {id, ProducerEpoch(static_cast<int16_t>(epoch))}; }
 Now now(ProducerId fresh = kNoProducerId) { return {kNow, fresh}; }
 
-// A producer of epoch 5 in that state, which it reached by `rules`.
+// The state of a producer with epoch 5 that reached `status` under `txn_version`.
 TxnState in(Status status, TxnVersion txn_version = TxnVersion::kVersion2) {
   TxnState state;
   state.producer = producer(5);
@@ -33,18 +33,18 @@ TxnState in(Status status, TxnVersion txn_version = TxnVersion::kVersion2) {
 
 struct EndRow {
   Status status;
-  int epoch;  // of who asks; the state has 5
+  int epoch;  // of the request; the state has 5
   ErrorCode abort;
   ErrorCode commit;
 };
 
-// The answer to an end; kNone for a new transaction's fate or for the same answer again.
+// The result of EndTxn: kNone if it ends the transaction or is a valid retry.
 ErrorCode end_result(const EndRow& row, bool commit, TxnVersion txn_version) {
   const TxnState state = in(row.status);
   return end(&state, {producer(row.epoch), commit, txn_version}, now()).error;
 }
 
-// Property: EndTxn 5+ answers as section EndTxn of Kafka's table.
+// Property: EndTxn 5+ returns the same errors as Kafka in every state.
 TEST(TxnMachine, ends_of_version_2) {
   constexpr auto kOk = ErrorCode::kNone;
   constexpr auto kBad = ErrorCode::kInvalidTxnState;
@@ -54,7 +54,7 @@ TEST(TxnMachine, ends_of_version_2) {
       {Status::kEmpty, 5, kOk, kBad},
       {Status::kEmpty, 4, kFenced, kFenced},
       {Status::kOngoing, 5, kOk, kOk},
-      {Status::kOngoing, 4, kFenced, kFenced},  // late: it must not end the next transaction
+      {Status::kOngoing, 4, kFenced, kFenced},  // a late request must not end the next transaction
       {Status::kOngoing, 6, kFenced, kFenced},
       {Status::kPrepareCommit, 4, kAgain, kAgain},
       {Status::kPrepareAbort, 4, kAgain, kAgain},
@@ -72,7 +72,7 @@ TEST(TxnMachine, ends_of_version_2) {
   }
 }
 
-// Property: EndTxn 0 to 4 answers as Kafka, and never changes the epoch.
+// Property: EndTxn 0 to 4 returns the same errors as Kafka and never changes the epoch.
 TEST(TxnMachine, ends_of_version_1) {
   constexpr auto kOk = ErrorCode::kNone;
   constexpr auto kBad = ErrorCode::kInvalidTxnState;
@@ -100,8 +100,8 @@ TEST(TxnMachine, ends_of_version_1) {
   EXPECT_EQ(completed(*ended.next, kNow).producer, producer(5));
 }
 
-// Property: in version 2 the record that decides has the new epoch already, the answer names it, and so do markers and end.
-// Fails when a late append of the old epoch could follow the marker.
+// Property: in version 2 the prepare record, the response, the markers and the complete record all have the bumped epoch. Fails
+// if a late append with the old epoch could follow the marker.
 TEST(TxnMachine, the_new_epoch_comes_with_the_decision) {
   const TxnState open = in(Status::kOngoing, TxnVersion::kVersion1);
   const Decision ended = end(&open, {producer(5), true, TxnVersion::kVersion2}, now());
@@ -118,7 +118,7 @@ TEST(TxnMachine, the_new_epoch_comes_with_the_decision) {
   EXPECT_EQ(end(&done, {producer(5), true, TxnVersion::kVersion2}, now()).producer, producer(6)) << "retry";
 }
 
-// Property: no client gets epoch 32767: an end at 32766 gives a new id with epoch 0, and whoever asks again hears the same.
+// Property: no client gets epoch 32767. Ending a transaction at 32766 returns a new ID with epoch 0, and so does a retry.
 TEST(TxnMachine, used_up_epochs_give_a_new_id) {
   TxnState open = in(Status::kOngoing);
   open.producer = producer(INT16_MAX - 1);
@@ -144,7 +144,8 @@ TEST(TxnMachine, used_up_epochs_give_a_new_id) {
   EXPECT_EQ(init(&*resumes.next, {.timeout_ms = 1, .expected = empty.producer}, now()).producer, producer(0, kFresh)) << "retry";
 }
 
-// Property: each newcomer fences who was there; who goes on after an error does so once, and hears the same when it asks again.
+// Property: each new producer fences the previous one. A recovering producer gets one epoch bump, and a retry returns the same
+// epoch.
 TEST(TxnMachine, producers_come) {
   EXPECT_TRUE(init(nullptr, {.timeout_ms = 9}, now()).needs_id);
   const Decision first = init(nullptr, {.timeout_ms = 9}, now(kFresh));
@@ -160,7 +161,8 @@ TEST(TxnMachine, producers_come) {
   EXPECT_EQ(init(&*third.next, {.timeout_ms = 9, .expected = producer(2, kId)}, now()).error, ErrorCode::kProducerFenced);
 }
 
-// Property: who comes into an open transaction ends it, hears 51, and then gets the epoch after the one that fenced: two more.
+// Property: a new producer aborts the open transaction, gets CONCURRENT_TRANSACTIONS, and on retry gets an epoch that is two
+// higher.
 TEST(TxnMachine, a_newcomer_ends_the_open_transaction) {
   for (const TxnVersion txn_version : {TxnVersion::kVersion1, TxnVersion::kVersion2}) {
     const TxnState open = in(Status::kOngoing);
@@ -175,7 +177,7 @@ TEST(TxnMachine, a_newcomer_ends_the_open_transaction) {
   }
 }
 
-// Property: a producer that is fenced itself cannot end what its successor has begun.
+// Property: a fenced producer cannot abort its successor's transaction.
 TEST(TxnMachine, a_fenced_producer_ends_nothing) {
   const TxnState open = in(Status::kOngoing);
   const Decision rejected = init(&open, {.timeout_ms = 9, .expected = producer(4)}, now());
@@ -183,8 +185,8 @@ TEST(TxnMachine, a_fenced_producer_ends_nothing) {
   EXPECT_FALSE(rejected.next);
 }
 
-// Property: a transaction is due after its time, whatever became of the wall clock meanwhile. Fails when only the wall clock
-// counts: one that was set back by an hour would hold readers for an hour.
+// Property: a transaction times out even if the wall clock is set back. Fails if only the wall clock is used: setting it back by
+// an hour would block consumers for an hour.
 TEST(TxnMachine, time_passes_while_the_clock_is_set_back) {
   TxnState open = in(Status::kOngoing);
   open.started = kNow;
@@ -198,12 +200,12 @@ TEST(TxnMachine, time_passes_while_the_clock_is_set_back) {
   EXPECT_FALSE(is_due_at(0s));
   EXPECT_FALSE(is_due_at(timeout));
   EXPECT_TRUE(is_due_at(timeout + 1ms));
-  open.producer = producer(open.producer.epoch.value() + 1);  // the next one
+  open.producer = producer(open.producer.epoch.value() + 1);  // the next transaction
   EXPECT_FALSE(is_due_at(timeout + 1ms));
 }
 
-// Property: a transaction whose time is up costs one epoch. Version 2: an abort is good and tells the new epoch, a commit is
-// lost, and the producer may go on. Version 1: it is fenced.
+// Property: a timeout bumps the epoch once. In version 2 an abort then succeeds and returns the new epoch, a commit fails, and
+// the producer can continue. In version 1 the producer is fenced.
 TEST(TxnMachine, time_is_up) {
   TxnState open = in(Status::kOngoing);
   open.started = kNow - open.timeout_ms;
@@ -224,7 +226,7 @@ TEST(TxnMachine, time_is_up) {
   EXPECT_EQ(init(&by_1, {.timeout_ms = 9, .expected = producer(5)}, now()).error, ErrorCode::kProducerFenced);
 }
 
-// Property: the first partition opens a transaction and starts its clock; one that is in it already costs no record.
+// Property: the first partition opens the transaction and starts its timeout. Adding a partition again writes no record.
 TEST(TxnMachine, partitions_come) {
   const TxnState before = in(Status::kCompleteCommit);
   const Decision first = add(&before, {producer(5), {kPlace}, TxnVersion::kVersion2}, now());
@@ -248,7 +250,8 @@ TEST(TxnMachine, partitions_come) {
       << "the state does not have the next id yet";
 }
 
-// Property: a partition leader hears 120 for a partition that is not in the transaction, and never yes to a fenced producer.
+// Property: verification returns TRANSACTION_ABORTABLE for a partition outside the transaction, and never succeeds for a fenced
+// producer.
 TEST(TxnMachine, verifies) {
   const TxnState open = in(Status::kOngoing);
   EXPECT_EQ(verify(&open, producer(5), kPlace), ErrorCode::kNone);
@@ -262,7 +265,7 @@ TEST(TxnMachine, verifies) {
   EXPECT_EQ(verify(&done, producer(5), kPlace), ErrorCode::kTransactionAbortable);
 }
 
-// Property: only an id without a transaction is forgotten: who holds up readers stays known.
+// Property: an ID expires only if it has no open or ending transaction.
 TEST(TxnMachine, forgets) {
   for (const Status status : {Status::kEmpty, Status::kCompleteCommit, Status::kCompleteAbort}) {
     EXPECT_TRUE(is_expired(in(status), kNow, 10)) << name_of(status);

@@ -12,7 +12,7 @@ protocol::WriteTxnMarkersRequest::WritableTxnMarker to_wire(const Marker& marker
   out.transaction_result = marker.commit;
   out.coordinator_epoch = marker.coordinator_epoch.value();
   out.transaction_version = static_cast<int8_t>(marker.txn_version);
-  for (const TopicPartition& one : marker.partitions) {  // those of a topic lie together
+  for (const TopicPartition& one : marker.partitions) {  // grouped by topic
     if (out.topics.empty() || out.topics.back().name != one.topic) out.topics.push_back({.name = one.topic});
     out.topics.back().partition_indexes.push_back(one.partition);
   }
@@ -49,9 +49,9 @@ Task<std::vector<ErrorCode>> MarkerQueue::write(BrokerId leader, Marker marker, 
   co_return pending->results;
 }
 
-// Until nothing waits for this broker.
+// Sends batches until the broker's queue is empty.
 Task<void> MarkerQueue::send(MarkerQueue* self, BrokerId leader) {
-  BrokerQueue& queue = self->queues_.at(leader);  // stays: lines are never removed
+  BrokerQueue& queue = self->queues_.at(leader);  // stays valid: queues are never removed
   while (!queue.waiting.empty()) {
     Batch batch;
     while (!queue.waiting.empty() && batch.size() < kMarkersMax) {

@@ -1,8 +1,12 @@
-// Asks the leaders of partitions to write markers: few requests to a broker at a time, each with all that came meanwhile.
+// Sends WriteTxnMarkers requests to partition leaders, batching the markers that queue up while earlier requests are in flight.
 //
-// Owner    Coordinator. Shard    the broker shard.
-// Holds    - a broker has at most kRequestsMax of our requests, each with at most kMarkersMax markers
-//          - a producer ends one transaction at a time, so no request names it twice
+// Owner: Coordinator.
+//
+// Shard: the broker shard.
+//
+// Invariants:
+// - At most kRequestsMax requests per broker are in flight, each with at most kMarkersMax markers.
+// - A producer ends one transaction at a time, so no request contains it twice.
 #pragma once
 
 #include <deque>
@@ -20,12 +24,12 @@ namespace weir::coordinator::txn {
 
 using runtime::Task;
 
-// That a transaction has ended, in some partitions of one leader.
+// The marker of one transaction, for the partitions of one leader.
 struct Marker {
   Producer producer;
   bool commit = false;
   TxnVersion txn_version = TxnVersion::kVersion1;
-  LeaderEpoch coordinator_epoch;  // of the partition of __transaction_state: the newer coordinator wins
+  LeaderEpoch coordinator_epoch;  // of the __transaction_state partition; fences older coordinators
   std::vector<TopicPartition> partitions;
 };
 
@@ -37,9 +41,9 @@ class MarkerQueue {
   MarkerQueue(runtime::Environment& environment, Peers& peers)
       : environment_(environment), peers_(peers), senders_(environment.executor) {}
 
-  // What the leader answers for each partition, in their order; the same for all when it cannot be asked.
+  // Returns the leader's code for each partition, in order; kUnavailable for all if the request fails.
   Task<std::vector<ErrorCode>> write(BrokerId leader, Marker marker, runtime::StopToken stop);
-  // Every write ends. Resolves when no request is under way.
+  // Fails all pending writes and waits for the requests in flight.
   Task<void> stop();
 
  private:

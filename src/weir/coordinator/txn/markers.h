@@ -1,4 +1,4 @@
-// Which partitions of an ended transaction still need its marker, whom to ask, and what an answer means. Pure.
+// Routes the missing markers of an ending transaction to partition leaders, and classifies their responses. No I/O.
 #pragma once
 
 #include <map>
@@ -10,18 +10,18 @@
 
 namespace weir::coordinator::txn {
 
-// Whom to ask for the markers that are missing, as the cluster is now.
+// The missing markers, grouped by the current leader.
 struct MarkerRound {
   std::map<BrokerId, std::vector<TopicPartition>> by_leader;
-  std::vector<TopicPartition> gone;  // no partition of the cluster: nobody needs a marker there
-  // What is in neither has no leader now: later.
+  std::vector<TopicPartition> gone;  // deleted partitions, which need no marker
+  // Partitions in neither list have no leader and are retried later.
 };
 MarkerRound next_round(const std::set<TopicPartition>& missing, const metadata::MetadataImage& image);
 
 enum class MarkerOutcome : uint8_t {
   kWritten,  // or not needed
-  kRetry,    // ask again, whoever leads then
-  kFenced,   // somebody newer has ended what the producer had there
+  kRetry,    // retry with the current leader
+  kFenced,   // a newer producer or coordinator has already ended the transaction there
 };
 MarkerOutcome outcome_of(ErrorCode code);
 

@@ -22,8 +22,8 @@ metadata::MetadataImage image_with(BrokerId leader, bool fenced) {
   return image;
 }
 
-// Property: what was deleted needs no marker, and what has no leader now is asked later. Fails when a topic that is deleted
-// within a transaction leaves it without an end, or when a partition without a leader is forgotten.
+// Property: a deleted partition needs no marker, and a leaderless partition is retried later. Fails if deleting a topic blocks
+// the transaction, or a leaderless partition is dropped.
 TEST(Markers, rounds) {
   const TopicPartition there{"clicks", PartitionIndex(0)};
   const std::set<TopicPartition> missing{there, {"clicks", PartitionIndex(1)}, {"gone", PartitionIndex(0)}};
@@ -37,7 +37,7 @@ TEST(Markers, rounds) {
   }
 }
 
-// Property: whatever may pass is asked again, so that no transaction stays without its end.
+// Property: every transient error is retried, so that each transaction completes.
 TEST(Markers, outcomes) {
   EXPECT_EQ(outcome_of(ErrorCode::kNone), MarkerOutcome::kWritten);
   EXPECT_EQ(outcome_of(ErrorCode::kInvalidProducerEpoch), MarkerOutcome::kFenced);

@@ -1,5 +1,5 @@
-// Producers of one transactional id that crash, ask twice, miss answers and are replaced, a coordinator that restarts between any
-// two records, and partitions that keep what they are told. Epochs begin where they are nearly used up.
+// Model test of one transactional ID. Producers crash, retry, miss responses and are replaced, and the coordinator restarts
+// between any two records. Epochs start close to exhaustion.
 #include <map>
 
 #include <gtest/gtest.h>
@@ -16,11 +16,11 @@ constexpr int kStepsOfModel = 3'000;
 
 TopicPartition place(uint64_t index) { return {"t", PartitionIndex(static_cast<int32_t>(index))}; }
 
-// What a partition knows of a producer, and what became of each transaction's data.
+// A partition's producer state and the outcome of each transaction's data.
 struct ModelPartition {
   std::map<ProducerId, ProducerEpoch> epochs;
-  std::map<ProducerId, int> open;  // the number of the transaction
-  std::map<int, bool> ended;       // whether it was committed
+  std::map<ProducerId, int> open;  // transaction number by producer
+  std::map<int, bool> ended;       // true if committed
 
   bool append(const Producer& who, int transaction) {
     if (epochs.contains(who.id) && epochs[who.id] > who.epoch) return false;
@@ -60,7 +60,7 @@ class Model {
       else if (what < 33)
         restart();
       else if (what < 35)
-        client_ = {.number = client_.number + 1};  // it died; another one comes
+        client_ = {.number = client_.number + 1};  // the client crashes and is replaced
       else if (what < 38)
         deliver_late();
       else if (what < 39 && state_ && state_->status == Status::kOngoing)
@@ -107,7 +107,7 @@ class Model {
   }
   const TxnState* state() const { return state_ ? &*state_ : nullptr; }
 
-  // One marker, or the end.
+  // Writes one marker, or completes the transaction.
   void coordinate() {
     if (!state_ || !is_ending(state_->status)) return;
     if (missing_.empty()) return write(completed(*state_, now_.time));
@@ -118,7 +118,7 @@ class Model {
   }
   void restart() {
     if (!state_) return;
-    state_->previous_epoch = kNoProducerEpoch;  // in no record
+    state_->previous_epoch = kNoProducerEpoch;  // not persisted
     if (is_ending(state_->status)) missing_ = state_->partitions;
   }
   void deliver_late() {
@@ -144,7 +144,7 @@ class Model {
     take(decision.producer);
     begin();
   }
-  // Nobody else may have it, and one epoch must be left.
+  // Checks that no other client has this ID and epoch, and that one epoch is left for fencing.
   void take(const Producer& given) {
     const auto [owner, is_new] = owners_.try_emplace({given.id, given.epoch}, client_.number);
     if (!is_new && owner->second != client_.number) fail_check("two producers have the same epoch");
@@ -183,7 +183,8 @@ class Model {
     begin();
   }
 
-  // Each transaction is committed everywhere or nowhere; everywhere when its client was told so; nowhere when it did not ask.
+  // Checks that each transaction is committed in all partitions or none: in all if the commit was acknowledged, and in none if it
+  // was not requested.
   void check_data() {
     for (const auto& [transaction, places] : written_) {
       size_t committed = 0;
@@ -218,9 +219,9 @@ class Model {
   std::vector<std::string> violations_;
 };
 
-// Property: a transaction is committed in all its partitions or in none, by who asked for it, and stays so when it was promised;
-// no two producers have one epoch, and no client the last. Fails when an end that comes late hits the next transaction, when a
-// marker is lost in a restart, or when epochs that are used up are given again.
+// Property: a transaction is committed atomically, only on request, and stays committed once acknowledged. No two producers share
+// an epoch, and no client gets the maximum epoch. Fails if a late EndTxn ends the next transaction, a marker is lost in a
+// restart, or exhausted epochs are reused.
 TEST(TxnModel, producers_crash_and_ask_twice) {
   int commits = 0;
   int ids = 0;
@@ -237,7 +238,7 @@ TEST(TxnModel, producers_crash_and_ask_twice) {
   EXPECT_GT(ids, 100) << "epochs were not exhausted";
 }
 
-// Property: the model sees what version 1 cannot prevent: an end that comes late counts for the next transaction.
+// Property: the model detects the known flaw of version 1: a late EndTxn ends the next transaction.
 TEST(TxnModel, finds_late_ends_of_version_1) {
   size_t violations = 0;
   for (uint64_t seed = 1; seed <= 40; ++seed) {

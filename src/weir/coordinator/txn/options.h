@@ -1,4 +1,4 @@
-// What the configuration says about transactions. Names and defaults are Kafka's; all are read at the start.
+// The configuration of the transaction coordinator, read at startup. Names and defaults are the same as in Kafka.
 #pragma once
 
 #include <cstdint>
@@ -7,10 +7,10 @@
 
 namespace weir::coordinator::txn {
 
-// Tests of the tests: bugs that the simulator's checkers must find. No configuration sets them.
+// Injected bugs that the simulator's checkers must detect. They cannot be set by configuration.
 struct PlantedBugs {
-  bool marker_before_prepare = false;  // partitions hear of an end that is not stored for good
-  bool zombie_epoch = false;           // who takes an id over gets the epoch of whoever had it
+  bool marker_before_prepare = false;  // markers are sent before the prepare record is committed
+  bool zombie_epoch = false;           // a new producer gets the epoch of the previous one
   bool late_end_hits_next = false;     // EndTxn of an earlier transaction ends the open one
 };
 

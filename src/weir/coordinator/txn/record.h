@@ -1,6 +1,6 @@
-// Records of one partition of __transaction_state, in and out.
+// Encodes and decodes the records of __transaction_state.
 //
-// Format   docs/formats/transaction-state.md
+// Format: docs/formats/transaction-state.md
 #pragma once
 
 #include <optional>
@@ -14,17 +14,17 @@
 
 namespace weir::coordinator::txn {
 
-// What one record says.
+// A decoded record.
 struct TxnRecord {
   std::string id;
-  std::optional<TxnState> state;  // none: the id is forgotten
+  std::optional<TxnState> state;  // empty for a tombstone
 };
 
-// Nothing for a type or version of a later Kafka: passed over. Errors: kCorruptMessage.
+// Returns nullopt for an unknown record type or version, which the caller skips. Errors: kCorruptMessage.
 Result<std::optional<TxnRecord>> read_record(const record::Record& record);
 
-// A batch of one record. `level` is that of transaction.version: from 1 on the value has version 1, which version 0 of Kafka's
-// servers cannot read. Errors: those of protocol::encode.
+// Returns a batch with one record. `level` is the finalized transaction.version; from level 1 on the value has version 1, which
+// brokers at level 0 cannot read. Errors: those of protocol::encode.
 Result<SharedBytes> write_record(const TxnRecord& record, int16_t level, TimestampMs time, codec::Codecs& codecs);
 
 }  // namespace weir::coordinator::txn

@@ -15,7 +15,7 @@ Bytes from_hex(std::string_view hex) {
   return bytes;
 }
 
-// What is written as it would be loaded. `value` is given its bytes.
+// Encodes and decodes `record`. `value` receives the encoded value.
 Result<std::optional<TxnRecord>> reload(const TxnRecord& record, int16_t level, Bytes* value = nullptr) {
   codec::Codecs codecs;
   WEIR_TRY(const SharedBytes batch, write_record(record, level, 1'000, codecs));
@@ -27,15 +27,15 @@ Result<std::optional<TxnRecord>> reload(const TxnRecord& record, int16_t level, 
   return read_record(records[0]);
 }
 
-// The record of a transaction that Apache Kafka 4.3.1 is about to commit, in tests/golden/kafka.records.
+// A PrepareCommit record written by Apache Kafka 4.3.1, from tests/golden/kafka.records.
 constexpr std::string_view kKafkasKey = "00000006636f70696572";
 constexpr std::string_view kKafkasValue =
     "0001000000000000000100010000ea6002030c676f6c64656e2d636f7079020000000000135f5f636f6e73756d65725f6f666673657473020000001f0000"
     "0001"
     "a213e218cb000001a213e217e0020008000000000000000102020002";
 
-// Property: what Kafka has written means the same to us, and comes out with the same fields. Fails when a directory that changes
-// hands would lose a transaction, or commit it with another epoch.
+// Property: a record written by Kafka is decoded correctly and round-trips with the same fields. Fails if migrating a log
+// directory would lose a transaction or commit it with another epoch.
 TEST(TxnRecord, of_kafka) {
   const Bytes key = from_hex(kKafkasKey);
   const Bytes value = from_hex(kKafkasValue);
@@ -60,7 +60,7 @@ TEST(TxnRecord, of_kafka) {
   EXPECT_EQ(written.size(), value.size()) << "only the order of topics differs";
 }
 
-// Property: below level 1 the value has version 0, which older servers read; partitions are null when there was no transaction.
+// Property: below level 1 the value has version 0, which older brokers can read. The partition list is null in the Empty state.
 TEST(TxnRecord, versions) {
   TxnRecord record{.id = "a", .state = TxnState{}};
   record.state->producer = {ProducerId(4), ProducerEpoch(2)};
@@ -75,7 +75,7 @@ TEST(TxnRecord, versions) {
   EXPECT_EQ(value[2 + 8 + 2 + 4 + 1], std::byte(1)) << "empty";
 }
 
-// Property: a tombstone forgets the id; what a later Kafka writes is passed over; what is broken is an error.
+// Property: a tombstone deletes the ID, unknown types and versions are skipped, and a corrupt record is an error.
 TEST(TxnRecord, others) {
   const auto gone = reload({.id = "a", .state = std::nullopt}, 2);
   ASSERT_TRUE(gone && *gone);

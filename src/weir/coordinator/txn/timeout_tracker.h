@@ -1,9 +1,9 @@
-// Which open transactions have had their time.
+// Detects open transactions that have exceeded their timeout. No I/O; the caller passes the time.
 //
-// Owner    Coordinator. Pure: times come in by call.
-// Holds    - the wall clock counts over restarts
-//          - so does the time for which this coordinator has seen a transaction open: a wall clock that was set back would keep
-//            readers waiting for as long
+// Two clocks are checked: the wall clock, which works across restarts, and the monotonic time for which this coordinator has seen
+// the transaction open. Without the second, setting the wall clock back would block consumers for as long.
+//
+// Owner: Coordinator.
 #pragma once
 
 #include <map>
@@ -15,7 +15,7 @@ namespace weir::coordinator::txn {
 
 class TimeoutTracker {
  public:
-  // Before each round over all transactions: what is not asked about in a round is forgotten with the next.
+  // Call before each scan of all transactions. An ID that a scan does not pass to is_due() is dropped at the next one.
   void begin_round() { before_ = std::exchange(open_, {}); }
   bool is_due(const std::string& id, const TxnState& state, TimestampMs wall, MonoTime now);
 

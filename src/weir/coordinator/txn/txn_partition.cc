@@ -83,10 +83,10 @@ Task<bool> TxnPartition::pause(int failures) {
   co_return over.has_value();
 }
 
-// From the record that decides the transaction's fate to the one that says that all know it.
+// Takes a transaction from its prepare record to its complete record.
 Task<void> TxnPartition::finish(std::shared_ptr<TxnPartition> self, std::string id) {
-  const Entry& entry = self->entries_.at(id);  // stays as it is until we change it
-  // A marker of what is not decided for good would let readers see what is taken back.
+  const Entry& entry = self->entries_.at(id);  // only this task changes the entry
+  // A marker for an uncommitted prepare record could expose data that a new coordinator then aborts.
   while (!self->services_.planted_marker_before_prepare && !self->writer_.is_committed(entry.last)) {
     const Result<void> committed = co_await self->writer_.committed(entry.last, self->stop_.token());
     if (self->stop_.stop_requested()) co_return;
@@ -99,7 +99,7 @@ Task<void> TxnPartition::finish(std::shared_ptr<TxnPartition> self, std::string 
   }
 }
 
-// Until each partition that the cluster still has has its marker, or the leadership is over.
+// Retries until every existing partition has its marker or the leadership ends.
 Task<void> TxnPartition::write_markers(TxnState ended) {
   std::set<TopicPartition> missing = std::move(ended.partitions);
   for (int failures = 1; !missing.empty(); ++failures) {

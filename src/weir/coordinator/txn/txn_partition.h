@@ -1,9 +1,12 @@
-// The transactional ids of one partition of __transaction_state, in one leadership of this broker.
+// The transactional IDs of one partition of __transaction_state during one leader epoch of this broker.
 //
-// Owner    Keeper; tasks that serve requests or wait for markers share it.
-// Shard    the broker shard.
-// Holds    - a state counts from the moment its record is queued; who is told of it waits until that is committed
-//          - an id whose transaction ends has one task that asks for the markers, and nobody else changes its state
+// Owner: CoordinatorRuntime. Tasks that serve requests or wait for markers share it.
+//
+// Shard: the broker shard.
+//
+// Invariants:
+// - A state takes effect when its record is queued; a response waits until the record is committed.
+// - An ending transaction has exactly one task that writes its markers, and only that task changes its state.
 #pragma once
 
 #include <map>
@@ -34,32 +37,32 @@ class TxnPartition final : public CoordinatorPartition, public std::enable_share
   void opened() override;
   void closed() override;
 
-  // Null when the id is not known; until the next change.
+  // Returns null if the ID is unknown. The result is valid until the next change.
   const TxnState* find(std::string_view id) const;
   template <typename Visit>
   void for_each(Visit visit) const {
     for (const auto& [id, entry] : entries_) visit(id, entry.state);
   }
 
-  // Queues `next`, if there is one, and what follows from it begins. The offset that an answer about `id` waits for. Errors:
-  // those of Ledger::write; nothing has changed then.
+  // Queues `next`, if given, and starts writing markers if it ends a transaction. Returns the offset that a response about `id`
+  // must wait for. Errors: those of RecordWriter::write(); nothing changes on error.
   Result<Offset> write(const std::string& id, std::optional<TxnState> next);
   Task<Result<void>> committed(Offset offset) { return writer_.committed(offset, stop_.token()); }
 
-  // Forgets at most `count` ids that nobody has used for `retention_ms`; how many it were.
+  // Deletes up to `count` IDs that have been unused for `retention_ms`, and returns how many it deleted.
   size_t expire_ids(int64_t retention_ms, size_t count);
 
  private:
   struct Entry {
     TxnState state;
-    Offset last = kNoOffset;  // its last record, unless that was there before us
+    Offset last = kNoOffset;  // its last record; kNoOffset if it was loaded
   };
 
   Result<Offset> append(const TxnRecord& record);
   static Task<void> finish(std::shared_ptr<TxnPartition> self, std::string id);
   Task<void> write_markers(TxnState ended);
   static Task<void> send_marker(TxnPartition* self, BrokerId leader, Marker marker, std::set<TopicPartition>* missing);
-  // False when the leadership is over.
+  // Waits for the retry backoff. Returns false if the leadership has ended.
   Task<bool> pause(int failures);
 
   WriterPlace place_;

@@ -1,4 +1,4 @@
-// What each record does to a consumer group, live and on replay.
+// Builds the records of a consumer group and applies them, both when they are queued and on replay.
 #include "weir/coordinator/group/consumer/state.h"
 
 namespace weir::coordinator::consumer {
@@ -132,7 +132,7 @@ struct Applier {
   }
 };
 
-// The tombstone of a record with this key.
+// Returns the tombstone for `key`.
 template <typename Key, typename Value>
 Record tombstone_of(Key key) {
   return modern::Change<Key, Value>{std::move(key), std::nullopt};
@@ -157,7 +157,7 @@ Record member_metadata_record(const std::string& group, const MemberMetadata& me
   value.subscribed_topic_regex = member.pattern;
   value.rebalance_timeout_ms = member.rebalance_timeout_ms;
   value.server_assignor = member.assignor;
-  value.classic_member_metadata.reset();  // it is there by default, in Kafka too
+  value.classic_member_metadata.reset();  // present by default, as in Kafka's schema
   if (member.classic) {
     auto& classic = value.classic_member_metadata.emplace();
     classic.session_timeout_ms = member.classic->session_timeout_ms;

@@ -1,9 +1,10 @@
-// The assignors of the server: `uniform` and `range`, with the results that Kafka's promise.
+// The server-side assignors, with the same guarantees as Kafka's:
+// - uniform: partition counts differ by at most one between members with the same subscription, and as few partitions as possible
+//   are moved.
+// - range: each member gets a contiguous range of each topic, ordered by instance ID and then member ID. Partition n of topics
+//   with the same partition count goes to the same member, as joins require.
 //
-//   uniform  as many partitions for each as for the others, give or take one, and as few moved as that allows
-//   range    of each topic a run of neighbours, in the order of instance ids, then member ids: partition n of topics with the
-//            same count goes to the same member, which joins need
-// Holds    each partition of a topic that somebody reads goes to one member that reads it
+// Invariants: each partition of a subscribed topic is assigned to exactly one of its subscribers.
 #pragma once
 
 #include "weir/coordinator/group/modern/target.h"

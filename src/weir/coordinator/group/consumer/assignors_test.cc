@@ -34,7 +34,7 @@ Scenario random_scenario(Prng& random) {
   }
   for (const auto& [topic, count] : scenario.spec.partitions) {
     for (int32_t index = 0; index < count; ++index) {
-      const size_t owner = random.below(members + 2);  // some are new
+      const size_t owner = random.below(members + 2);  // some partitions have no owner
       if (owner < members) scenario.now[owner].push_back({topic, PartitionIndex(index)});
     }
   }
@@ -57,8 +57,8 @@ void expect_each_has_one_reader(const AssignmentSpec& scenario, const std::vecto
   for (const auto& [one, count] : owners) EXPECT_EQ(count, 1);
 }
 
-// Property: whatever the members have and read, each partition gets one member that reads it; with equal subscriptions uniform
-// gives all the same number but for one. Fails when a partition is forgotten, or one member does the work of all.
+// Property: for any subscriptions and current assignment, each partition is assigned to exactly one subscriber. With equal
+// subscriptions, the counts of `uniform` differ by at most one. Fails if a partition is unassigned or the load is unbalanced.
 TEST(Assignors, deal_each_partition_once) {
   for (uint64_t seed = 0; seed < 300; ++seed) {
     Prng random(seed);
@@ -73,7 +73,7 @@ TEST(Assignors, deal_each_partition_once) {
   }
 }
 
-// Property: uniform moves nothing when nothing has to move. Fails when each target shuffles the group.
+// Property: `uniform` does not change a balanced assignment. Fails if every new target moves partitions.
 TEST(Assignors, uniform_is_sticky) {
   for (uint64_t seed = 0; seed < 100; ++seed) {
     Prng random(seed);
@@ -84,8 +84,8 @@ TEST(Assignors, uniform_is_sticky) {
   }
 }
 
-// Property: range gives neighbours, the same numbers of each topic to the same member, static members first by instance id.
-// Fails when a join reads two halves of one key.
+// Property: `range` assigns contiguous ranges and the same partition numbers of each topic to the same member, with static
+// members first, by instance ID. Fails if copartitioned topics are split between members.
 TEST(Assignors, range_keeps_topics_side_by_side) {
   const Partitions none;
   AssignmentSpec scenario{.partitions = {{{0, 1}, 3}, {{0, 2}, 3}}, .is_homogeneous = true};

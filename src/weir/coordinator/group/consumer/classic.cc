@@ -18,7 +18,7 @@ Result<Subscription> subscription_of(const std::vector<group::Protocol>& protoco
   return protocol::decode_growing_value<Subscription>(protocols.front().metadata.view());
 }
 
-// Some protocol that all members of the classic protocol know must be among its own.
+// Whether the joining member supports a protocol that all classic members of the group support.
 bool fits(const State& group, const group::Join& event) {
   if (event.protocol_type != "consumer" || event.protocols.empty()) return false;
   return std::ranges::any_of(event.protocols, [&](const group::Protocol& offered) {
@@ -51,7 +51,7 @@ MemberMetadata updated_metadata(const Member& before, const group::Join& event, 
   std::ranges::sort(member_metadata.topics);
   const auto duplicates = std::ranges::unique(member_metadata.topics);
   member_metadata.topics.erase(duplicates.begin(), duplicates.end());
-  member_metadata.pattern.clear();  // the client resolves its own
+  member_metadata.pattern.clear();  // classic clients resolve patterns themselves
   member_metadata.client_id = event.client_id;
   member_metadata.client_host = event.client_host;
   member_metadata.classic = ClassicMetadata{event.session_timeout_ms, event.protocols};
@@ -112,7 +112,7 @@ Result<JoinDecision> try_join(const State& group, VolatileState& volatile_state,
   return decision;
 }
 
-// The member of the classic protocol that speaks. Errors: kUnknownMemberId, kFencedInstanceId, kIllegalGeneration.
+// Returns the classic member that sent the request. Errors: kUnknownMemberId, kFencedInstanceId, kIllegalGeneration.
 Result<const Member*> requester_of(const State& group, const group::Identity& who, int32_t generation) {
   const Member* member = who.instance_id ? group.static_member(*who.instance_id) : group.member(who.member_id);
   if (member == nullptr) return fail(ErrorCode::kUnknownMemberId);
@@ -137,14 +137,14 @@ SharedBytes assignment_for(const Partitions& partitions, const group::Protocol& 
   return protocol::encode_value(assignment, version).value_or(SharedBytes());
 }
 
-// Something of its target is free that another held.
+// Whether all the partitions that the member is waiting for have been released.
 bool can_proceed(const State& group, const Member& member) {
   return std::ranges::none_of(group.target(member.id), [&](const TopicPartition& one) {
     return member.assignment.find(one) == nullptr && group.is_taken(one, member.id);
   });
 }
 
-// Errors: kMalformedFrame and the like; kUnsupportedVersion when an assignor of its own added data that would be lost.
+// Errors: decoding errors such as kMalformedFrame; kUnsupportedVersion if a custom assignor added user data, which would be lost.
 Result<Partitions> assigned(const group::Member& member, const metadata::MetadataImage& image) {
   Partitions partitions;
   if (member.assignment.view().empty()) return partitions;

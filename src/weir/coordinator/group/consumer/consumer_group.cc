@@ -20,7 +20,7 @@ std::string_view removal_reason(DeadlineKind kind) {
 
 }  // namespace
 
-// A compacted log has its records in any order: what came first may be any of them.
+// Checks every record type: after compaction, any of them can be replayed first.
 bool ConsumerGroup::is_deleted() const {
   return !state_.is_recorded && state_.members.empty() && state_.targets.empty() && state_.patterns.empty() &&
          state_.target_epoch == modern::kFirstEpoch;

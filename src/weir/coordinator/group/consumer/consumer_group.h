@@ -1,4 +1,4 @@
-// A consumer group of the new protocol in its partition of __consumer_offsets.
+// A consumer group (KIP-848) in its partition of __consumer_offsets.
 #pragma once
 
 #include "weir/coordinator/group/consumer/group_context.h"
@@ -11,7 +11,7 @@ class ConsumerGroup final : public modern::ModernGroup {
  public:
   static constexpr modern::Kind kKind = modern::Kind::kConsumer;
 
-  // `site` outlives it.
+  // `group_context` must outlive the group.
   ConsumerGroup(std::string id, const GroupContext& group_context) : group_context_(group_context) { state_.id = std::move(id); }
 
   modern::Kind kind() const override { return kKind; }
@@ -29,7 +29,7 @@ class ConsumerGroup final : public modern::ModernGroup {
   modern::Rows tombstones() const override;
 
   const State& group() const { return state_; }
-  // What most members want, or the default.
+  // The assignor that most members request, or the default.
   std::string_view assignor() const;
   VolatileState& volatile_state() { return volatile_state_; }
   HeartbeatContext heartbeat_context(group::Now now) const { return group_context_.heartbeat_context(state_.id, now); }

@@ -17,7 +17,7 @@ bool topics_differ(const metadata::MetadataDelta& delta) {
   });
 }
 
-// Of a list with commas; they lie in `text`.
+// Splits a comma-separated list. The results point into `text`.
 std::vector<std::string_view> split_list(std::string_view text) {
   std::vector<std::string_view> found;
   for (size_t at = 0; at < text.size();) {

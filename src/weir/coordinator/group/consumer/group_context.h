@@ -1,6 +1,8 @@
-// What the consumer groups of a broker see around them: topics, and what the configuration says of each group.
+// The topic metadata and configuration that the modern groups of a broker depend on.
 //
-// Owner    GroupCoordinator. Shard    the broker shard.
+// Owner: GroupCoordinator.
+//
+// Shard: the broker shard.
 #pragma once
 
 #include "weir/coordinator/group/consumer/assignors.h"
@@ -11,7 +13,7 @@
 
 namespace weir::coordinator::consumer {
 
-// Tests of the tests.
+// Injected bugs that the model tests must detect.
 struct Planted {
   bool given_before_released = false;
   bool epoch_forgotten = false;
@@ -22,16 +24,16 @@ class GroupContext {
   GroupContext(metadata::StaticConfig fixed, BrokerId self, Planted planted = {});
 
   void on_metadata(const metadata::MetadataDelta& delta, metadata::ImageRef image);
-  // The same for an image that has other topics, or other partitions of them.
+  // Installs an image in which topics or their partitions have changed.
   void on_topics(metadata::ImageRef image);
-  // Group options (kafka-configs --entity-type groups) go before those of the broker, within the broker's limits.
+  // Per-group settings (kafka-configs --entity-type groups) override the broker's, within the broker's limits.
   HeartbeatContext heartbeat_context(std::string_view group, group::Now now) const;
   const metadata::MetadataImage& image() const { return *image_; }
   metadata::ConfigContext config_context() const { return {*image_, fixed_, self_}; }
   Offset topics_changed() const { return topics_changed_; }
-  // The same of streams.version, for streams groups.
+  // Whether streams.version is finalized and the broker's configuration enables the streams protocol.
   bool has_streams() const { return has_streams_ && image_->feature_level("streams.version") > 0; }
-  // The cluster has finalized group.version 1, and this broker's configuration does not leave the protocol out.
+  // Whether group.version is finalized and the broker's configuration enables the consumer protocol.
   bool is_enabled() const { return is_configured_ && image_->feature_level("group.version") > 0; }
   const Planted& planted() const { return planted_; }
   bool has_assignor(std::string_view name) const;
@@ -50,7 +52,7 @@ class GroupContext {
   std::vector<const modern::Assignor*> assignors_;
   metadata::ImageRef image_;
   Offset topics_changed_{0};
-  GroupConfig config_;  // what does not change while the broker runs
+  GroupConfig config_;  // the settings that are fixed at startup
 };
 
 }  // namespace weir::coordinator::consumer

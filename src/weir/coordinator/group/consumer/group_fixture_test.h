@@ -1,4 +1,4 @@
-// A consumer group of the new protocol with its log and a clock, without a broker. For *_test.cc files of this folder only.
+// Test fixture for this directory: a consumer group with a log and a clock, but no broker.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -60,7 +60,7 @@ struct GroupFixture {
     return std::move(decision.response);
   }
   void tick() { log(consumer_group->tick(now)); }
-  // The broker starts again and reads the log.
+  // Simulates a restart: replays the log into a new group.
   void reload() {
     consumer_group = std::make_unique<ConsumerGroup>("g", group_context);
     for (const modern::Row& row : written) ASSERT_TRUE(consumer_group->apply(row).has_value());
@@ -76,7 +76,7 @@ struct GroupFixture {
             .client_id = "c",
             .client_host = "/h"};
   }
-  // It has what it was given.
+  // A heartbeat that reports the member's current assignment as owned.
   Heartbeat report(const std::string& member) const {
     const MemberAssignment& assignment = consumer_group->group().members.at(member).assignment;
     Partitions owned;

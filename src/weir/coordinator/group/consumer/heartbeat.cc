@@ -120,7 +120,7 @@ Result<Decision> leave(const State& group, VolatileState& volatile_state, const 
     left.records = remove(group, volatile_state, context, {member->id});
     return left;
   }
-  // Its place is kept for the next one with its instance id, to whom everything counts as given from the start.
+  // Keep the assignment for the next member with this instance ID, which can commit for it from epoch 0.
   MemberAssignment kept = member->assignment;
   kept.epoch = modern::kStaticLeaveEpoch;
   kept.revoking.clear();
@@ -129,14 +129,15 @@ Result<Decision> leave(const State& group, VolatileState& volatile_state, const 
   return left;
 }
 
-// A rebalance would take several whole intervals if each member came but once in one. So members ask again soon while the group
-// moves, and for an interval after its last target: what one gives up, others wait for.
+// With one heartbeat per interval, a rebalance would take several intervals, because members wait for partitions that others must
+// revoke first. The interval is therefore shortened during a rebalance and for one interval after a new target.
 int32_t next_interval_ms(const State& group, const HeartbeatContext& context, const MemberUpdate& member_update) {
   const int32_t interval_ms = context.config.heartbeat_interval_ms;
   const bool is_target_new =
       member_update.target_epoch() != group.target_epoch || context.now.wall - group.target_time < interval_ms;
   if (member_update.member().assignment.is_at(member_update.epoch()) && !is_target_new) return interval_ms;
-  const auto members = static_cast<int32_t>(std::min<size_t>(group.members.size(), INT32_MAX));  // 1,000 a second at most
+  const auto members =
+      static_cast<int32_t>(std::min<size_t>(group.members.size(), INT32_MAX));  // limits the group to 1,000 heartbeats/s
   return std::min(std::max(members, kMinIntervalMs), interval_ms);
 }
 
@@ -217,7 +218,7 @@ Records remove(const State& group, VolatileState& volatile_state, const Heartbea
 CommitCheck check_commit(const State& group, std::string_view member_id, int32_t epoch, bool has_member_epoch,
                          bool in_transaction) {
   if (in_transaction && epoch < 0 && member_id.empty()) return {};
-  if (epoch < 0 && group.members.empty()) return {};  // who assigns partitions to itself, or an administrator
+  if (epoch < 0 && group.members.empty()) return {};  // manual assignment or an admin client
   const Member* member = group.member(member_id);
   if (member == nullptr) return {ErrorCode::kUnknownMemberId};
   if (!member->classic && !has_member_epoch && !in_transaction) return {ErrorCode::kUnsupportedVersion};

@@ -1,4 +1,4 @@
-// What the configuration says about one consumer group of the new protocol, and what a decision may look at beside the group.
+// The inputs of a consumer group's state machine besides its persistent state: configuration, metadata and volatile state.
 #pragma once
 
 #include <span>
@@ -13,14 +13,14 @@ namespace weir::coordinator::consumer {
 struct GroupConfig {
   int32_t heartbeat_interval_ms = 5'000;
   int64_t session_timeout_ms = 45'000;
-  int64_t assignment_interval_ms = 1'000;  // between targets
+  int64_t assignment_interval_ms = 1'000;  // minimum time between target assignments
   int64_t pattern_refresh_ms = 600'000;
   int32_t members_max = INT32_MAX;
   int32_t classic_members_max = INT32_MAX;
-  bool may_upgrade = true;    // a group of the classic protocol becomes one of the new when a new member comes
-  bool may_downgrade = true;  // and the other way round when the last one leaves
-  std::span<const modern::Assignor* const> assignors;  // the default first
-  // Tests of the tests.
+  bool may_upgrade = true;                             // a classic group may be converted to a consumer group
+  bool may_downgrade = true;                           // a consumer group may be converted to a classic group
+  std::span<const modern::Assignor* const> assignors;  // the first is the default
+  // Injected bug for the model test.
   bool planted_given_before_released = false;
 
   const modern::Assignor* assignor(std::string_view name) const {
@@ -31,20 +31,20 @@ struct GroupConfig {
   }
 };
 
-// Not to be kept across an await.
+// Must not be kept across an await.
 struct HeartbeatContext {
   const metadata::MetadataImage& image;
-  Offset topics_changed;  // of the image in which topics last came, went, grew or moved
+  Offset topics_changed;  // metadata offset of the last change to topics, partitions or replicas
   GroupConfig config;
   group::Now now;
-  const group::TopicVisibility* visibility = nullptr;  // of the member whose turn it is; none: all topics
+  const group::TopicVisibility* visibility = nullptr;  // of the requesting member; null means all topics
 };
 
-// What no record tells of a group.
+// Group state that is not stored in the log.
 struct VolatileState {
   modern::Deadlines deadlines;
-  Offset topics_seen = kNoOffset;  // the change of topics that the group's epoch knows of
-  group::Cause cause;              // of the last rise of the epoch
+  Offset topics_seen = kNoOffset;  // the last `topics_changed` that the group epoch reflects
+  group::Cause cause;              // of the last epoch bump
 };
 
 }  // namespace weir::coordinator::consumer

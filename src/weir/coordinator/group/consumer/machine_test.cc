@@ -8,8 +8,8 @@ namespace {
 
 using Types = std::vector<int16_t>;
 
-// Property: the first member gets everything in epoch 2, and the records are Kafka's, in its order. Fails when a Kafka that takes
-// the log over would read another group.
+// Property: the first member gets all partitions in epoch 2, and the records have Kafka's types and order. Fails if Kafka would
+// load a different group from the log.
 TEST(ConsumerGroup, first_join_writes_what_kafka_writes) {
   GroupFixture fixture;
   const HeartbeatResponse joined = fixture.send(GroupFixture::join("a"));
@@ -26,8 +26,8 @@ std::string hex(ByteView bytes) {
   return text;
 }
 
-// Property: what a member told of itself and what it owns are written as Kafka 4.3.1 writes them; the bytes are its own, but for
-// the topic's id. Fails when Kafka would read another member.
+// Property: member metadata and assignments are encoded as by Kafka 4.3.1; the expected bytes are its output, except for the
+// topic ID. Fails if Kafka would load a different member.
 TEST(ConsumerGroup, writes_the_bytes_of_kafka) {
   GroupFixture fixture;
   fixture.add_topic("t", {0, 1}, 2);
@@ -45,7 +45,7 @@ TEST(ConsumerGroup, writes_the_bytes_of_kafka) {
             "000000000002000000000002" + topic_id + "0300000000000000010100090300000002000000020100");
 }
 
-// Property: a second member gets its half only when the first has given it up. Fails when a partition is in two hands.
+// Property: a second member gets its partitions only after the first has revoked them. Fails if a partition has two owners.
 TEST(ConsumerGroup, partitions_move_by_way_of_nobody) {
   GroupFixture fixture;
   fixture.send(GroupFixture::join("a"));
@@ -64,8 +64,8 @@ TEST(ConsumerGroup, partitions_move_by_way_of_nobody) {
   EXPECT_EQ(fixture.consumer_group->state(), "Stable");
 }
 
-// Property: members are asked to come soon while the group moves, and at their ease later. Fails when a rebalance takes several
-// whole intervals, or a quiet group keeps its broker busy.
+// Property: the heartbeat interval is short during a rebalance and normal afterwards. Fails if a rebalance takes several full
+// intervals, or a stable group keeps the broker busy.
 TEST(ConsumerGroup, members_hurry_while_the_group_moves) {
   GroupFixture fixture;
   EXPECT_EQ(fixture.send(GroupFixture::join("a")).interval_ms, 500);
@@ -74,8 +74,8 @@ TEST(ConsumerGroup, members_hurry_while_the_group_moves) {
   EXPECT_EQ(fixture.send(GroupFixture::join("b")).interval_ms, 500);
 }
 
-// Property: wrong epochs are answered as Kafka does, a lost answer is forgiven, and epoch 0 keeps the place. Fails when a fenced
-// member makes the group rebalance for ever, or goes on with partitions of others.
+// Property: wrong epochs return the same errors as in Kafka, a lost response is tolerated, and rejoining with epoch 0 keeps the
+// assignment. Fails if a fenced member causes endless rebalances or keeps other members' partitions.
 TEST(ConsumerGroup, epochs_fence) {
   GroupFixture fixture;
   EXPECT_EQ(fixture.send({.member_id = "x", .epoch = 3}).error, ErrorCode::kUnknownMemberId);
@@ -98,14 +98,14 @@ TEST(ConsumerGroup, epochs_fence) {
     return fixture.report("a");
   }();
   EXPECT_EQ(fixture.send(gave_up).epoch, 3);
-  EXPECT_EQ(fixture.send(gave_up).epoch, 3);  // that answer was lost
+  EXPECT_EQ(fixture.send(gave_up).epoch, 3);  // the previous response was lost
   Heartbeat greedy = gave_up;
   greedy.owned->push_back({kOrders, PartitionIndex(99)});
   EXPECT_EQ(fixture.send(greedy).error, ErrorCode::kFencedMemberEpoch);
 }
 
-// Property: a static member that says that it will be back keeps its partitions for the next one of its name; until then nobody
-// takes the name. Fails when a restart moves partitions.
+// Property: a static member that leaves with epoch -2 keeps its partitions for the next member with its instance ID, which cannot
+// join before that. Fails if a restart moves partitions.
 TEST(ConsumerGroup, static_members_come_back) {
   GroupFixture fixture;
   Heartbeat first = GroupFixture::join("a1");
@@ -125,14 +125,14 @@ TEST(ConsumerGroup, static_members_come_back) {
   EXPECT_EQ(fixture.send({.member_id = "a1", .epoch = 2, .instance_id = "i"}).error, ErrorCode::kFencedInstanceId);
 }
 
-// Property: whoever is silent for a session, or keeps for too long what it has to give up, is removed. Fails when a dead member
-// holds its partitions for ever.
+// Property: a member is removed when its session expires or it does not revoke partitions in time. Fails if a dead member keeps
+// its partitions forever.
 TEST(ConsumerGroup, silent_members_go) {
   GroupFixture fixture;
   fixture.send(GroupFixture::join("a"));
   fixture.pass(30s);
   fixture.send(GroupFixture::join("b"));
-  fixture.send(fixture.report("a"));  // is asked to give up three
+  fixture.send(fixture.report("a"));  // must revoke three partitions
   fixture.pass(44s);
   fixture.tick();
   EXPECT_EQ(fixture.consumer_group->member_count(), 2u);
@@ -147,8 +147,8 @@ TEST(ConsumerGroup, silent_members_go) {
   EXPECT_EQ(fixture.send(fixture.report("b")).assignment->size(), 6u);
 }
 
-// Property: a pattern is a subscription to what it matches, also to topics that come later; a wrong one says so. Fails when a new
-// topic has no reader.
+// Property: a pattern subscribes to all matching topics, including those created later, and an invalid pattern is rejected. Fails
+// if a new topic is not assigned.
 TEST(ConsumerGroup, patterns_follow_topics) {
   GroupFixture fixture;
   Heartbeat event = GroupFixture::join("a", {});
@@ -172,8 +172,8 @@ struct HiddenTopic final : group::TopicVisibility {
   bool is_visible(std::string_view topic) const override { return topic != name; }
 };
 
-// Property: a pattern matches no topic that its member may not know of, and follows its rights when it is looked up again. Fails
-// when a member reads the names of hidden topics from its assignment, or keeps a topic that was taken away.
+// Property: a pattern matches only topics that are visible to the member, and a refresh applies changed permissions. Fails if an
+// assignment reveals a hidden topic or keeps a topic that is no longer visible.
 TEST(ConsumerGroup, patterns_see_what_their_member_sees) {
   GroupFixture fixture;
   fixture.add_topic("payments", kPayments, 2);
@@ -200,7 +200,7 @@ TEST(ConsumerGroup, patterns_see_what_their_member_sees) {
   ASSERT_EQ(fixture.consumer_group->group().members.at("a").assignment.owned.size(), 2u);
 }
 
-// Property: a topic that grows is assigned anew though nobody changed a subscription. Fails when new partitions are not read.
+// Property: new partitions are assigned without a subscription change. Fails if they are not consumed.
 TEST(ConsumerGroup, topics_grow) {
   GroupFixture fixture;
   fixture.send(GroupFixture::join("a"));
@@ -209,8 +209,8 @@ TEST(ConsumerGroup, topics_grow) {
   EXPECT_EQ(fixture.send(fixture.report("a")).assignment->size(), 8u);
 }
 
-// Property: commits of an older epoch are good for what was the member's then, and for nothing else. Fails when the last commit
-// before a revocation is lost, or a position of the next owner is overwritten.
+// Property: a commit with an older epoch is valid only for partitions that the member has owned since then. Fails if the last
+// commit before a revocation is lost, or the next owner's offset is overwritten.
 TEST(ConsumerGroup, commits_need_an_epoch) {
   GroupFixture fixture;
   fixture.send(GroupFixture::join("a"));
@@ -226,7 +226,7 @@ TEST(ConsumerGroup, commits_need_an_epoch) {
   EXPECT_EQ(check_fetch(group, "a", 1), ErrorCode::kStaleMemberEpoch);
 }
 
-// Property: the log alone tells the group. Fails when something that matters is only in memory.
+// Property: the group is fully restored from its log. Fails if required state exists only in memory.
 TEST(ConsumerGroup, comes_back_from_its_log) {
   GroupFixture fixture;
   fixture.send(GroupFixture::join("a"));
@@ -258,8 +258,8 @@ group::Join classic_join(std::string member) {
           .protocols = {{"range", encoded}}};
 }
 
-// Property: a member of the classic protocol lives in such a group by its own requests. Fails when a rolling change of clients
-// has to stop them all.
+// Property: a classic member takes part in a consumer group with classic requests. Fails if migrating clients requires stopping
+// all of them.
 TEST(ConsumerGroup, takes_members_of_the_classic_protocol) {
   GroupFixture fixture;
   fixture.send(GroupFixture::join("a"));
@@ -284,21 +284,21 @@ TEST(ConsumerGroup, takes_members_of_the_classic_protocol) {
                            {.member_id = "old", .generation = 3})
                 .error,
             ErrorCode::kNone);
-  EXPECT_EQ(beat(), ErrorCode::kNone);  // what it is to have is still in other hands
+  EXPECT_EQ(beat(), ErrorCode::kNone);  // its target partitions are not released yet
   fixture.send(fixture.report("a"));
   fixture.send(fixture.report("a"));
   EXPECT_EQ(beat(), ErrorCode::kRebalanceInProgress);
   EXPECT_EQ(send(classic_join("old")).generation, 3);
   EXPECT_EQ(beat(), ErrorCode::kNone);
   EXPECT_EQ(fixture.consumer_group->group().member("old")->assignment.owned.size(), 3u);
-  // The last of the new protocol leaves.
+  // The last member of the consumer protocol leaves.
   EXPECT_FALSE(should_downgrade(fixture.consumer_group->group(), context.config));
   fixture.send({.member_id = "a", .epoch = -1});
   ASSERT_TRUE(should_downgrade(fixture.consumer_group->group(), context.config));
   const group::GroupState classic = downgraded(fixture.consumer_group->group(), context);
   EXPECT_EQ(classic.generation, fixture.consumer_group->group().epoch);
   EXPECT_EQ(classic.protocol, "range");
-  // And back again: everybody has what it had.
+  // Upgrade again: every member keeps its assignment.
   const Result<State> upgrade = upgraded(classic, context);
   ASSERT_TRUE(upgrade.has_value());
   EXPECT_EQ(upgrade->members.at("old").assignment.owned.size(), 3u);

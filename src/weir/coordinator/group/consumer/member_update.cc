@@ -6,7 +6,7 @@
 namespace weir::coordinator::consumer {
 namespace {
 
-constexpr int64_t kPatternMinIntervalMs = 10'000;  // between two searches for the same patterns, whatever topics come
+constexpr int64_t kPatternMinIntervalMs = 10'000;  // minimum time between refreshes when topics change
 
 void sort_unique(auto& list) {
   std::ranges::sort(list);
@@ -82,14 +82,15 @@ void MemberUpdate::bump_epoch(int64_t metadata_hash) {
       {.group_id = group_.id}, std::nullopt});
 }
 
-// The member's pattern until now goes with its last reader.
+// Deletes the member's previous pattern if no other member uses it.
 bool MemberUpdate::drop_pattern() {
   if (before_.pattern.empty() || others_use(before_.pattern)) return false;
   add_pattern_tombstone(records_, group_.id, before_.pattern);
   return patterns_.erase(before_.pattern) > 0;
 }
 
-// Whether it matches other topics than before. Each time the member whose turn it is decides what there is to match, as in Kafka.
+// Returns whether the matching topics have changed. As in Kafka, the requesting member's permissions decide which topics can
+// match.
 Result<bool> MemberUpdate::resolve_pattern(const std::string& pattern) {
   ResolvedPattern matched{.version = context_.image.offset.value(), .resolved_at = context_.now.wall};
   WEIR_TRY(matched.topics, topics_matching(pattern, context_.image, context_.visibility));
@@ -143,7 +144,7 @@ std::vector<Uuid> MemberUpdate::topics_of(const MemberMetadata& member) const {
   return ids;
 }
 
-// Most members decide; the first of the configuration when none has a wish.
+// The assignor that most members request, or the first configured one.
 std::string_view MemberUpdate::preferred_assignor() const {
   std::map<std::string_view, size_t> votes;
   const auto vote = [&](const Member& member) {

@@ -1,8 +1,8 @@
-// One member's turn: it says what it wants, the group's epoch and target follow, and the member goes on towards its target. The
-// same for members of both protocols.
+// Processes one heartbeat or JoinGroup request of a consumer group: updates the member's metadata, the group epoch and the target
+// assignment, and then reconciles the member with its target.
 //
-// Nothing changes here: the records say what is to become true, and apply() makes it so. Until then the group is seen with this
-// one member as it will be.
+// The group is not modified. The result is a list of records for apply(); until then, this class overlays the updated member on
+// the group.
 #pragma once
 
 #include "weir/coordinator/group/consumer/heartbeat_context.h"
@@ -10,12 +10,12 @@
 
 namespace weir::coordinator::consumer {
 
-// Who speaks: the member as the group knows it, or a new one.
+// The member that sent the request: an existing member or a new one.
 struct Requester {
   Member member;
-  std::string replaces;  // the static member whose place it takes; "": none
+  std::string replaces;  // ID of the static member that it replaces, or empty
 };
-// The next one with the instance id of `holder`, which owns what that one owned.
+// Returns the member that replaces the static member `holder` and inherits its assignment.
 Requester replacement_for(const Member& holder, std::string id);
 void replace_static_member(Records& records, const State& group, const Requester& replacement);
 
@@ -23,19 +23,19 @@ class MemberUpdate {
  public:
   MemberUpdate(const State& group, const HeartbeatContext& context, const Requester& requester);
 
-  // Notes what the member is from now on; the group's epoch rises when that, or its topics since `topics_seen`, ask for it.
-  // Errors: kInvalidRegularExpression.
+  // Sets the member's metadata. Bumps the group epoch if the subscription has changed, or if the subscribed topics have changed
+  // since `topics_seen`. Errors: kInvalidRegularExpression.
   Result<void> update(MemberMetadata member_metadata, Offset topics_seen);
-  // Makes a new target when the epoch asks for one and it is time.
+  // Computes a new target assignment if the current one is outdated and the assignment interval has passed.
   void update_target();
-  // Brings the member nearer to its target; `owned` is what it says that it owns.
+  // Moves the member toward its target. `owned` holds the partitions that it reports, or is null.
   void reconcile_member(const Partitions* owned);
 
   const Member& member() const { return after_; }
   const Member& before() const { return before_; }
-  // Why the epoch rose; "" when it did not.
+  // The reason for the epoch bump; empty if there was none.
   std::string_view cause() const { return cause_; }
-  int32_t epoch() const { return epoch_; }  // of the group, from now on
+  int32_t epoch() const { return epoch_; }  // the group epoch after the update
   int32_t target_epoch() const { return target_epoch_; }
   Records take_records() && { return std::move(records_); }
 
@@ -49,7 +49,7 @@ class MemberUpdate {
   std::vector<std::string_view> topics_of_group() const;
   std::vector<Uuid> topics_of(const MemberMetadata& member) const;
   std::string_view preferred_assignor() const;
-  const std::string& current_id() const { return replaces_.empty() ? after_.id : replaces_; }  // where the group has it until now
+  const std::string& current_id() const { return replaces_.empty() ? after_.id : replaces_; }  // its ID in `group_`
 
   const State& group_;
   const HeartbeatContext& context_;

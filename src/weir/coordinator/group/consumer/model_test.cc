@@ -1,5 +1,5 @@
-// Members that come, go, fall silent and are fenced, whose heartbeats are lost or doubled, and a coordinator that starts again
-// and loads a compacted log: nothing is ever in two hands.
+// Model test of a consumer group. Members join, leave, time out and are fenced; heartbeats are lost or duplicated; and the
+// coordinator restarts from a compacted log. No partition may ever have two owners.
 #include "weir/base/prng.h"
 #include "weir/coordinator/group/consumer/group_fixture_test.h"
 
@@ -8,13 +8,13 @@ namespace {
 
 constexpr int kSteps = 300;
 
-// A client as the protocol asks it to be: gives up what it is told to, says so, and begins anew when it is fenced.
+// A client that follows the protocol: it revokes partitions when told to, reports that, and rejoins when it is fenced.
 struct Reader {
   std::string id;
   std::optional<std::string> instance_id;
   int32_t epoch = 0;
-  Partitions owned;                 // what it reads now
-  std::optional<Partitions> given;  // an assignment that it has not carried out yet
+  Partitions owned;                 // the partitions that it consumes
+  std::optional<Partitions> given;  // an assignment that it has not applied yet
   bool is_gone = false;
 };
 
@@ -22,7 +22,7 @@ class Model {
  public:
   Model(uint64_t seed, Planted planted) : random_(seed), fixture_(planted) { fixture_.add_topic("payments", kPayments, 3); }
 
-  // What went wrong; "" when nothing did.
+  // Returns the first violation, or an empty string.
   std::string run() {
     for (int step = 0; step < kSteps && fault_.empty(); ++step) {
       act();
@@ -40,7 +40,7 @@ class Model {
     const uint64_t what = random_.below(100);
     if (readers_.size() < 2 || (what < 8 && readers_.size() < 7)) return arrive();
     if (what < 11) return leave(any());
-    if (what < 13) return (void)(any().is_gone = true);  // without a word
+    if (what < 13) return (void)(any().is_gone = true);  // crashes without leaving
     if (what < 15) return restart();
     if (what < 16) return fixture_.add_topic("payments", kPayments, ++payments_);
     if (what < 20) return fixture_.tick();
@@ -65,7 +65,7 @@ class Model {
     if (random_.below(2) == 0) compact();
     fixture_.reload();
   }
-  // Of each key the last record stays.
+  // Keeps the last record of each key.
   void compact() {
     std::set<std::string> seen;
     modern::Rows kept;
@@ -87,10 +87,10 @@ class Model {
     event.epoch = reader.epoch;
     event.owned = reader.owned;
     const uint64_t fate = is_reliable ? 99 : random_.below(100);
-    if (fate < 10) return;  // lost on the way
+    if (fate < 10) return;  // the request is lost
     HeartbeatResponse response = fixture_.send(event);
-    if (fate < 20) response = fixture_.send(event);  // sent twice
-    if (fate < 30) return;                           // the answer is lost
+    if (fate < 20) response = fixture_.send(event);  // the request is duplicated
+    if (fate < 30) return;                           // the response is lost
     if (response.error != ErrorCode::kNone) {
       reader.given.reset();
       reader.owned.clear();
@@ -124,14 +124,14 @@ class Model {
     }
     owners.clear();
     for (const Reader& reader : readers_) {
-      // Who has missed an answer may read for a moment what is another's; what counts is that only one can commit.
+      // A member that missed a response may briefly consume another member's partition, but only one of them can commit.
       for (const TopicPartition& one : reader.owned) {
         if (can_commit(reader, one)) claim(one, reader.id, "commit");
       }
     }
   }
 
-  // Without faults the group comes to rest, and every partition is read.
+  // Without faults the group becomes stable and every partition is consumed.
   void converge() {
     for (int round = 0; round < 60; ++round) {
       fixture_.pass(2s);
@@ -159,8 +159,8 @@ class Model {
   std::string fault_;
 };
 
-// Property: no partition ever has two owners, in the records or among those who may commit, and after trouble all are read. Fails
-// when one is given before its last owner has released it.
+// Property: no partition has two owners, in the records or among the members that can commit, and all partitions are consumed
+// once the faults stop. Fails if a partition is assigned before its previous owner has released it.
 TEST(ConsumerGroupModel, nothing_has_two_owners) {
   for (uint64_t seed = 0; seed < 100; ++seed) {
     const std::string fault = Model(seed, {}).run();
@@ -168,7 +168,7 @@ TEST(ConsumerGroupModel, nothing_has_two_owners) {
   }
 }
 
-// Property: the model sees the two bugs that it is there for. Fails when it would not notice them.
+// Property: the model detects both injected bugs. Fails if it misses one.
 TEST(ConsumerGroupModel, finds_planted_bugs) {
   const auto finds = [](Planted planted) {
     for (uint64_t seed = 0; seed < 50; ++seed) {

@@ -1,6 +1,6 @@
-// Topics by a regular expression over their names (KIP-848: the coordinator resolves it, not the member).
+// Resolves regular expression subscriptions, which KIP-848 moves from the client to the coordinator.
 //
-// Expressions are RE2's, as Kafka recommends to its clients; the time for a name grows with its length alone.
+// Patterns use RE2 syntax, as in Kafka. Matching takes time linear in the length of the topic name.
 #pragma once
 
 #include <string>
@@ -12,7 +12,7 @@
 
 namespace weir::coordinator::consumer {
 
-// The names of topics that match it whole and that `sight` sees, sorted. Errors: kInvalidRegularExpression, with what is wrong.
+// Returns the sorted names of the visible topics that match `pattern` in full. Errors: kInvalidRegularExpression.
 Result<std::vector<std::string>> topics_matching(const std::string& pattern, const metadata::MetadataImage& image,
                                                  const group::TopicVisibility* visibility);
 

@@ -10,7 +10,7 @@ using modern::Partitions;
 std::vector<Partitions> RangeAssignor::assign(const modern::AssignmentSpec& spec) const {
   std::vector<size_t> order(spec.members.size());
   std::iota(order.begin(), order.end(), 0);
-  // Static members first: their places outlive them.
+  // Static members come first, so that their ranges are stable across restarts.
   std::ranges::sort(order, {}, [&](size_t at) {
     const MemberSpec& member = spec.members[at];
     return std::tuple(!member.instance_id.has_value(), member.instance_id.value_or(member.id));
@@ -20,7 +20,7 @@ std::vector<Partitions> RangeAssignor::assign(const modern::AssignmentSpec& spec
     for (const Uuid& topic : spec.members[at].topics) readers[topic].push_back(at);
   }
   std::vector<Partitions> targets(spec.members.size());
-  for (const auto& [topic, members] : readers) {  // by id, so that each target comes out sorted
+  for (const auto& [topic, members] : readers) {  // in topic ID order, so that each target is sorted
     const int32_t count = spec.partitions.at(topic);
     const auto share = count / static_cast<int32_t>(members.size());
     const auto larger = static_cast<size_t>(count) % members.size();

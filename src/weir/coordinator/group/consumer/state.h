@@ -1,9 +1,14 @@
-// What a consumer group of the new protocol is between two records (KIP-848), members of the classic protocol among them.
+// The persistent state of a consumer group (KIP-848), including its classic members, and the records that change it.
 //
-// Owner    consumer::Kept. Shard    the broker shard.
-// Format   docs/formats/consumer-offsets.md (records 3 to 8 and 16)
-// Holds    - owners names who owns or still revokes each partition, and nobody else does: a partition has one owner at most
-//          - patterns holds what a pattern matched, for each that a member subscribes to and that was looked up
+// Owner: ConsumerGroup.
+//
+// Shard: the broker shard.
+//
+// Format: docs/formats/consumer-offsets.md (records 3 to 8 and 16)
+//
+// Invariants:
+// - `owners` maps each partition that is owned or being revoked to its only owner.
+// - `patterns` has the matching topics of each subscribed pattern that has been resolved.
 #pragma once
 
 #include "weir/coordinator/group/modern/group.h"
@@ -26,38 +31,38 @@ using modern::Partitions;
 using modern::TopicPartition;
 using MemberAssignment = modern::MemberAssignment<TopicPartition>;
 
-// What a member that speaks the classic protocol said when it joined.
+// The JoinGroup metadata of a classic member.
 struct ClassicMetadata {
   int32_t session_timeout_ms = 0;
-  std::vector<group::Protocol> protocols;  // in its order of preference
+  std::vector<group::Protocol> protocols;  // in order of preference
   friend bool operator==(const ClassicMetadata&, const ClassicMetadata&) = default;
 };
 
-// What a member tells of itself (record 5).
+// The metadata that a member sends (record 5).
 struct MemberMetadata : modern::Subscriber {
-  std::string pattern;  // of topic names; "": none
+  std::string pattern;  // subscribed topic pattern, or empty
   int32_t rebalance_timeout_ms = -1;
   std::optional<std::string> assignor;
-  std::optional<ClassicMetadata> classic;  // only of members of the classic protocol
+  std::optional<ClassicMetadata> classic;  // set for classic members only
   friend bool operator==(const MemberMetadata&, const MemberMetadata&) = default;
 };
 
 struct Member : MemberMetadata {
-  MemberAssignment assignment;  // what it owns, in which epoch (record 8)
+  MemberAssignment assignment;  // current epoch and partitions (record 8)
 };
 
-// What a pattern matched (record 16).
+// The topics that match a pattern (record 16).
 struct ResolvedPattern {
   std::vector<std::string> topics;  // sorted
-  int64_t version = 0;              // offset of the metadata that it was looked up in
+  int64_t version = 0;              // metadata offset at which it was resolved
   TimestampMs resolved_at = 0;
 };
 
 struct State : modern::Group<Member> {
   std::map<std::string, ResolvedPattern, std::less<>> patterns;
   std::map<TopicPartition, std::string> owners;
-  bool is_recorded = false;     // its epoch is in the log
-  bool has_topic_list = false;  // record 4, which Kafka 4.0 wrote: gone with the next epoch
+  bool is_recorded = false;     // the group's epoch record is in the log
+  bool has_topic_list = false;  // record 4, written by Kafka 4.0; deleted at the next epoch bump
 
   size_t classic_count() const {
     return static_cast<size_t>(std::ranges::count_if(members, [](const auto& row) { return row.second.classic.has_value(); }));
@@ -78,10 +83,10 @@ using Record = std::variant<
     modern::Change<protocol::ConsumerGroupRegularExpressionKey, protocol::ConsumerGroupRegularExpressionValue>>;
 using Records = std::vector<Record>;
 
-// The one way in which a group changes.
+// The only function that changes a group.
 void apply(State& group, const Record& record);
 
-// Records of one fact each; without the second argument, or with null, its tombstone.
+// Record builders.
 Record epoch_record(const std::string& group, int32_t epoch, int64_t metadata_hash);
 Record member_metadata_record(const std::string& group, const MemberMetadata& member);
 Record target_record(const std::string& group, const std::string& member, const Partitions& target);
@@ -91,7 +96,7 @@ Record pattern_record(const std::string& group, const std::string& pattern, cons
 
 void add_member_tombstones(Records& records, const std::string& group, const std::string& member);
 void add_pattern_tombstone(Records& records, const std::string& group, const std::string& pattern);
-// Every record that the group can have in the log, as Kafka ends one.
+// Adds tombstones for every record that the group can have, in Kafka's order.
 void add_group_tombstones(Records& records, const State& group);
 
 }  // namespace weir::coordinator::consumer

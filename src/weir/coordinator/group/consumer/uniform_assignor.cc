@@ -12,7 +12,7 @@ using modern::TopicPartition;
 constexpr int kBalanceRoundsMax = 16;
 constexpr size_t kUnassigned = SIZE_MAX;
 
-// Who owns each partition while the targets are made.
+// Tracks the owner of each partition and the load of each member while the targets are computed.
 class AssignmentBuilder {
  public:
   explicit AssignmentBuilder(const AssignmentSpec& spec) : spec_(spec), loads_(spec.members.size(), 0) {
@@ -30,7 +30,7 @@ class AssignmentBuilder {
     owner_now = member;
     ++loads_[member];
   }
-  // What each has until now and may keep; no more than `most(member)`.
+  // Keeps each member's current partitions that are still valid, up to `most(member)`.
   template <typename Most>
   void keep(Most most) {
     for (size_t member = 0; member < members(); ++member) {
@@ -58,7 +58,8 @@ class AssignmentBuilder {
   std::vector<size_t> loads_;
 };
 
-// All read the same: each gets total / members, the first few one more, those that have it already before others.
+// All members have the same subscription. Each gets total / members partitions. The remainder goes first to members that already
+// have more than that.
 std::vector<Partitions> assign_homogeneous(const AssignmentSpec& spec) {
   AssignmentBuilder builder(spec);
   size_t total = 0;
@@ -94,7 +95,7 @@ ByLoad by_load(const AssignmentBuilder& builder, const std::vector<size_t>& memb
   return sorted;
 }
 
-// Moves partitions of one topic from the fullest of its readers to the emptiest, while that makes a difference.
+// Moves partitions of one topic from its most loaded subscriber to its least loaded one while that improves the balance.
 bool balance(AssignmentBuilder& builder, const Uuid& topic, const std::vector<size_t>& members) {
   std::map<size_t, std::vector<int32_t>> held;
   const std::vector<size_t>& owners = builder.topics().at(topic);
@@ -121,7 +122,7 @@ bool balance(AssignmentBuilder& builder, const Uuid& topic, const std::vector<si
   return moved;
 }
 
-// Members read different topics: the topics with the fewest readers first, each partition to the emptiest reader.
+// Subscriptions differ. Topics with the fewest subscribers are assigned first, each partition to the least loaded subscriber.
 std::vector<Partitions> assign_heterogeneous(const AssignmentSpec& spec) {
   AssignmentBuilder builder(spec);
   builder.keep([](size_t) { return SIZE_MAX; });

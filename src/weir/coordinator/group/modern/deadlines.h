@@ -1,7 +1,10 @@
-// What members must have done by when. In no record: after a load everybody has a whole session before it.
+// The deadlines of a group's members. They are not persisted: after a load every member gets a full session timeout.
 //
-// Owner    a KeptGroup, which arms one timer for next(). Shard    the broker shard.
-// Holds    next() is at or before each deadline; it may be earlier, and then due() finds nothing
+// Owner: a ModernGroup, whose timer fires at next().
+//
+// Shard: the broker shard.
+//
+// Invariants: next() is no later than any deadline. It may be earlier, in which case due() returns nothing.
 #pragma once
 
 #include <algorithm>
@@ -15,12 +18,12 @@
 
 namespace weir::coordinator::modern {
 
-// What a member is removed for.
+// A member is removed when any of these deadlines expires.
 enum class DeadlineKind : uint8_t {
-  kHeartbeat,  // its session
-  kRevoke,     // to give up partitions, within its rebalance timeout
-  kJoin,       // a member of the classic protocol heard that there is a rebalance
-  kSync,       // and has joined, but did not ask for its assignment
+  kHeartbeat,  // the session timeout
+  kRevoke,     // partitions must be revoked within the rebalance timeout
+  kJoin,       // a classic member that was told of a rebalance must rejoin
+  kSync,       // a classic member that has joined must send SyncGroup
 };
 inline constexpr size_t kDeadlineKinds = 4;
 
@@ -48,7 +51,7 @@ class Deadlines {
     std::string member;
     DeadlineKind kind;
   };
-  // Each member that failed in something, once; they stay until they are forgotten.
+  // Returns each member with an expired deadline once. Its deadlines stay until remove() is called.
   std::vector<Due> due(MonoTime now) {
     std::vector<Due> late;
     next_ = kFarFuture;
@@ -77,7 +80,7 @@ class Deadlines {
   MonoTime next_ = kFarFuture;
 };
 
-// Those of due() that are still in the group; what is kept of the others goes.
+// Returns the members from due() that are still in the group, and removes the deadlines of the others.
 template <typename Group>
 std::vector<Deadlines::Due> late_members(Deadlines& deadlines, const Group& group, MonoTime now) {
   std::vector<Deadlines::Due> late = deadlines.due(now);

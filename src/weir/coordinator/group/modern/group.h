@@ -1,17 +1,27 @@
-// A group of one of the new protocols (KIP-848, 932, 1071): who is in it, which partitions each is to have, in which epochs.
+// The state common to the modern group types (consumer, share and streams; KIP-848, 932 and 1071): members, target assignments
+// and epochs.
 //
-//   members change, or their topics --> epoch + 1 --> a new target, with target_epoch = epoch --> each member comes to it by
-//   heartbeats of its own (reconcile.h)
+// A change of members or topics bumps `epoch`. A new target assignment is then computed and `target_epoch` is set to `epoch`.
+// Each member converges to its target through its own heartbeats.
 //
-// The parts that consumer, share and streams groups have in common are pure and lie in this folder:
-//   member.h     what a member tells of itself        target.h     who is to have what: the seam of the assignors
-//   reconcile.h  how a member comes to its target      deadlines.h  who must have done what by when
-//   record.h     records, out and in                  kept_group.h the seam to the partition that keeps them all
-// A kind of group plugs in: its Member (a Subscriber and more), its records, its assignors, and a KeptGroup that applies them.
+// The common code in this directory does no I/O:
+// - member.h: member metadata and states
+// - target.h: the assignor interface
+// - reconcile.h: moves a member toward its target
+// - deadlines.h: session and rebalance timeouts
+// - record.h: encodes and decodes records
+// - modern_group.h: the interface used by the coordinator
 //
-// Owner    the kind's KeptGroup. Shard    the broker shard.
-// Holds    - only applying a record changes it, when it is queued and when it is replayed
-//          - target_epoch <= epoch; readers counts the members that name each topic
+// A group type provides a Member derived from Subscriber, its records, its assignors and a ModernGroup that applies the records.
+//
+// Owner: the group type's ModernGroup.
+//
+// Shard: the broker shard.
+//
+// Invariants:
+// - The state changes only by applying records, when they are queued or replayed.
+// - target_epoch <= epoch.
+// - `readers` counts the members that subscribe to each topic by name.
 #pragma once
 
 #include <cstdint>
@@ -24,20 +34,20 @@
 
 namespace weir::coordinator::modern {
 
-// Of a group without records, and of its empty target: who waits for the first one is in this epoch, since 0 means to join.
+// The epoch of a new group and of its empty target. Members wait for the first target in this epoch, because 0 means "join".
 inline constexpr int32_t kFirstEpoch = 1;
 
 template <typename Member, typename Target = Partitions>
 struct Group {
   std::string id;
-  int32_t epoch = kFirstEpoch;         // rises when the target must be made anew
-  int64_t metadata_hash = 0;           // of the topics as they were then (metadata_hash.h)
-  int32_t target_epoch = kFirstEpoch;  // of the group when the target was made
-  TimestampMs target_time = 0;         // when that was; 0 when it is not known
+  int32_t epoch = kFirstEpoch;         // bumped when a new target is needed
+  int64_t metadata_hash = 0;           // of the subscribed topics at that bump (metadata_hash.h)
+  int32_t target_epoch = kFirstEpoch;  // the group epoch for which the target was computed
+  TimestampMs target_time = 0;         // when it was computed; 0 if unknown
   std::map<std::string, Member, std::less<>> members;
-  std::map<std::string, Target, std::less<>> targets;       // by member
-  std::map<std::string, int32_t, std::less<>> readers;      // by topic, those by name only
-  std::map<std::string, std::string, std::less<>> statics;  // member by instance id
+  std::map<std::string, Target, std::less<>> targets;       // by member ID
+  std::map<std::string, int32_t, std::less<>> readers;      // subscriber count by topic, excluding patterns
+  std::map<std::string, std::string, std::less<>> statics;  // member ID by instance ID
 
   const Member* member(std::string_view member_id) const {
     const auto found = members.find(member_id);
@@ -52,7 +62,7 @@ struct Group {
     const auto found = targets.find(member_id);
     return found == targets.end() ? kNone : found->second;
   }
-  // Whether all members read the same topics; then an assignment is simpler.
+  // Whether all members subscribe to the same topics, which simplifies assignment.
   bool is_homogeneous() const {
     for (const auto& [topic, count] : readers) {
       if (count != static_cast<int32_t>(members.size())) return false;
@@ -60,7 +70,7 @@ struct Group {
     return true;
   }
 
-  // For those who apply records. One without a profile is made: compaction keeps the last record of each kind, in whatever order.
+  // For applying records. Creates a missing member, because after compaction its records can be replayed in any order.
   Member& at(const std::string& member_id) {
     if (members.find(member_id) == members.end()) {
       Member fresh;

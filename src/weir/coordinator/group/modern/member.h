@@ -1,7 +1,6 @@
-// What the members of all groups of the new protocols have. Consumer groups and streams groups derive theirs and add to it; for
-// share groups it is enough.
+// The member metadata common to all modern groups. Each group type derives its member from Subscriber.
 //
-// A member is a value: a heartbeat makes the next one, and the record of what changed is what changes the group (group.h).
+// A member is a value: a heartbeat computes an updated copy, and only the record of that change modifies the group (group.h).
 #pragma once
 
 #include <cstdint>
@@ -13,25 +12,25 @@
 
 namespace weir::coordinator::modern {
 
-// Numbers are those of the records.
+// The values are stored in records.
 enum class MemberState : int8_t {
-  kStable = 0,      // has its target
-  kUnrevoked = 1,   // must give up partitions before it may have the next epoch
-  kUnreleased = 2,  // is in the target's epoch and waits for partitions that others have not given up
+  kStable = 0,      // has its target assignment
+  kUnrevoked = 1,   // must revoke partitions before it moves to the next epoch
+  kUnreleased = 2,  // is in the target epoch and waits for other members to release partitions
 };
 
-// Epochs that mean something else in a heartbeat.
-inline constexpr int32_t kJoinEpoch = 0;  // joins, or begins anew
+// Special member epochs in a heartbeat.
+inline constexpr int32_t kJoinEpoch = 0;  // joins or rejoins
 inline constexpr int32_t kLeaveEpoch = -1;
-inline constexpr int32_t kStaticLeaveEpoch = -2;  // leaves and will be back: keeps its place
+inline constexpr int32_t kStaticLeaveEpoch = -2;  // leaves temporarily and keeps its assignment
 
 struct Subscriber {
   std::string id;
   std::optional<std::string> instance_id;
   std::optional<std::string> rack_id;
   std::string client_id;
-  std::string client_host;          // with the "/" before it that Kafka writes
-  std::vector<std::string> topics;  // by name; sorted, each once
+  std::string client_host;          // with a leading "/", as in Kafka
+  std::vector<std::string> topics;  // subscribed topic names; sorted and unique
 
   friend bool operator==(const Subscriber&, const Subscriber&) = default;
 };

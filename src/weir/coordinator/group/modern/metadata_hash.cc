@@ -10,7 +10,7 @@
 namespace weir::coordinator::modern {
 namespace {
 
-// Collects what Kafka's hash stream is given: little-endian integers, text as UTF-16 with its length behind it.
+// Builds the input of Kafka's hash stream: little-endian integers, and strings as UTF-16 followed by their length.
 class HashInput {
  public:
   template <typename T>

@@ -1,5 +1,5 @@
-// The number by which a group notices that its topics changed: it is in the group's record, and the same on every broker, Kafka's
-// too, or each change of coordinator would rebalance (KIP-1101).
+// The hash by which a group detects changes to its topics (KIP-1101). It is stored in the group's record and must be the same on
+// every broker, including Kafka; otherwise each change of coordinator would cause a rebalance.
 #pragma once
 
 #include <string>
@@ -9,7 +9,7 @@
 
 namespace weir::coordinator::modern {
 
-// Of topics given by name, sorted; those that do not exist do not count. 0 when none does.
+// `topics` must be sorted. Topics that do not exist are skipped; returns 0 if none exists.
 int64_t metadata_hash(const std::vector<std::string_view>& topics, const metadata::MetadataImage& image);
 
 }  // namespace weir::coordinator::modern

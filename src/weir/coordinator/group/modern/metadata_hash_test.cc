@@ -15,8 +15,8 @@ metadata::TopicRef topic_of(std::string name, Uuid id, int32_t partitions) {
   return topic;
 }
 
-// Property: the hash is the one that Kafka's own library gives for the same topics (the numbers are its output). Fails when the
-// layout of what is hashed differs: each change of coordinator between Kafka and Weir would then rebalance every group.
+// Property: the hash equals Kafka's for the same topics; the expected values are Kafka's output. Fails if the hash input differs,
+// which would rebalance every group whose coordinator moves between Kafka and Weir.
 TEST(MetadataHash, is_that_of_kafka) {
   metadata::MetadataImage image;
   image.topics_by_name.set("orders", topic_of("orders", {1, 2}, 1));
@@ -27,7 +27,7 @@ TEST(MetadataHash, is_that_of_kafka) {
   EXPECT_EQ(metadata_hash({"orders", "payments"}, image), 6514909855194592237);
 }
 
-// Property: the racks of the replicas count. Fails when a broker that moves to another rack leaves the hash as it was.
+// Property: the hash covers the racks of the replicas. Fails if moving a broker to another rack does not change it.
 TEST(MetadataHash, counts_racks) {
   metadata::MetadataImage image;
   image.topics_by_name.set("orders", topic_of("orders", {1, 2}, 1));

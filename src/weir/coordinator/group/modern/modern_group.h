@@ -1,12 +1,16 @@
-// A group of one of the new protocols, as the partition of __consumer_offsets keeps it beside classic groups and positions.
+// The interface between the coordinator and a consumer, share or streams group.
 //
-// The coordinator finds it, hands it to the kind's own requests (consumer_groups.cc), and asks it what every group is asked.
-// Whatever changes is a row: GroupCoordinator::write() queues it and calls apply() for it in the same turn; the answer waits
+// Requests are served by the group type's own class (such as ConsumerGroups); this interface has the operations common to all
+// types. Every change is a row: GroupPartition::write() queues it and calls apply() without suspending, and the response waits
 // until it is committed.
 //
-// Owner    GroupEntry. Shard    the broker shard.
-// Holds    - apply() alone changes what records tell; it is the same live and on replay
-//          - once is_deleted() nothing of it is in the log, and the coordinator forgets it
+// Owner: GroupEntry.
+//
+// Shard: the broker shard.
+//
+// Invariants:
+// - Only apply() changes persistent state, and it behaves the same on replay.
+// - If is_deleted() is true, the group has no live records in the log, and the coordinator drops it on load.
 #pragma once
 
 #include <string_view>
@@ -18,7 +22,7 @@ namespace weir::coordinator::modern {
 
 enum class Kind : uint8_t { kConsumer, kShare, kStreams };
 
-// Kafka's word, as ListGroups says it.
+// The group type as returned by ListGroups.
 constexpr std::string_view name_of(Kind kind) {
   switch (kind) {
     case Kind::kConsumer: return "consumer";
@@ -33,28 +37,28 @@ class ModernGroup {
   virtual ~ModernGroup() = default;
 
   virtual Kind kind() const = 0;
-  virtual std::string_view state() const = 0;          // Kafka's word for it
-  virtual std::string_view protocol_type() const = 0;  // of ListGroups: "consumer", "share", "streams"
+  virtual std::string_view state() const = 0;          // Kafka's state name
+  virtual std::string_view protocol_type() const = 0;  // for ListGroups: "consumer", "share" or "streams"
   virtual size_t member_count() const = 0;
-  virtual bool reads(std::string_view topic) const = 0;  // positions of what nobody reads expire
+  virtual bool reads(std::string_view topic) const = 0;  // offsets of subscribed topics do not expire
   virtual bool is_deleted() const = 0;
-  virtual int32_t epoch() const = 0;                       // a rebalance is a new one
-  virtual group::Cause cause() const { return {"", ""}; }  // of the last
-  // Everybody has what it is to have.
+  virtual int32_t epoch() const = 0;                       // each rebalance has a new epoch
+  virtual group::Cause cause() const { return {"", ""}; }  // of the last rebalance
+  // Whether every member has its target assignment.
   virtual bool is_stable() const { return state() == "Stable" || state() == "Empty"; }
 
-  // Errors: those of read(); the group is as it was.
+  // Errors: those of read(). The group is unchanged on error.
   virtual Result<void> apply(const Row& row) = 0;
-  // Loaded whole: sessions begin.
+  // Starts the members' sessions. Called after loading.
   virtual void opened(group::Now now) = 0;
-  // What must be written since time has come to wake_at().
+  // Returns the rows that remove expired members. Called at wake_at().
   virtual Rows tick(group::Now now) = 0;
   virtual MonoTime wake_at() const = 0;
-  // All that it has in the log ends; only of a group without members.
+  // Returns the tombstones of all the group's records. The group must be empty.
   virtual Rows tombstones() const = 0;
 };
 
-// The kind that has records of this type; nothing when we know none.
+// Returns the group type that uses this record type, if any.
 constexpr std::optional<Kind> kind_of_record(int16_t type) {
   if ((type >= 3 && type <= 8) || type == 16) return Kind::kConsumer;
   if (type == 17 || (type >= 19 && type <= 23)) return Kind::kStreams;

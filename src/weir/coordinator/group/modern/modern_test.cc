@@ -42,8 +42,8 @@ Units units(const std::vector<Held<int>>& held) {
   return all;
 }
 
-// Property: what is taken away stays the member's own, in its old epoch, until it says that it gave it up. Fails when it gets
-// the new epoch first: its commits would be refused while it still reads.
+// Property: a member keeps revoked partitions and its old epoch until it confirms the revocation. Fails if it gets the new epoch
+// first, because its commits would be rejected while it is still consuming.
 TEST(Reconcile, gives_up_before_it_gets_the_next_epoch) {
   const Hold before = stable(5, {1, 2, 3});
   const Hold asked = next(before, 6, {.target = {1, 4}});
@@ -61,7 +61,7 @@ TEST(Reconcile, gives_up_before_it_gets_the_next_epoch) {
   EXPECT_EQ(done.find(4)->since, 6);
 }
 
-// Property: what another member holds is not given, and comes when it is free. Fails when a partition has two owners.
+// Property: a partition owned by another member is assigned only after it is released. Fails if a partition has two owners.
 TEST(Reconcile, waits_for_what_others_hold) {
   const Hold waiting = next(stable(5, {}), 6, {.target = {1, 2}, .taken = {2}});
   EXPECT_EQ(waiting.state, MemberState::kUnreleased);
@@ -72,7 +72,8 @@ TEST(Reconcile, waits_for_what_others_hold) {
   EXPECT_EQ(units(whole.owned), Units({1, 2}));
 }
 
-// Property: a member that stops reading a topic gives its partitions up though the target is the same. Fails when it keeps them.
+// Property: a member that unsubscribes from a topic revokes its partitions even if the target is unchanged. Fails if it keeps
+// them.
 TEST(Reconcile, drops_what_is_not_read_any_more) {
   const Hold before = stable(5, {1, 2});
   EXPECT_EQ(next(before, 5, {.target = {1, 2}}), before);
@@ -85,7 +86,8 @@ TEST(Reconcile, drops_what_is_not_read_any_more) {
   EXPECT_EQ(units(without.owned), Units({1}));
 }
 
-// Property: each member that failed in something is found once, none too early. Fails when a heartbeat does not save a member.
+// Property: each member with an expired deadline is reported once and never early. Fails if a heartbeat does not extend the
+// session.
 TEST(Deadlines, find_who_is_late) {
   Deadlines deadlines;
   const MonoTime start{};
@@ -106,7 +108,7 @@ TEST(Deadlines, find_who_is_late) {
   EXPECT_EQ(deadlines.next(), kFarFuture);
 }
 
-// Property: targets keep their distance. Fails when each of 1,000 members who join makes a new one.
+// Property: target assignments are at least one interval apart. Fails if each of 1,000 joining members triggers a new one.
 TEST(Target, is_not_made_too_often) {
   EXPECT_TRUE(may_assign(0, 1'000, 5));
   EXPECT_TRUE(may_assign(1'000, 0, 1));

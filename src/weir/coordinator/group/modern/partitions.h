@@ -1,4 +1,4 @@
-// Partitions as the groups of the new protocols deal them out: by topic id, since a name may come back as another topic.
+// Sets of partitions in modern groups. Topics are identified by ID, because a name can be reused by a new topic.
 #pragma once
 
 #include <algorithm>
@@ -16,12 +16,12 @@ struct TopicPartition {
   friend constexpr auto operator<=>(const TopicPartition&, const TopicPartition&) = default;
 };
 
-// Sorted, each once.
+// Sorted and unique.
 using Partitions = std::vector<TopicPartition>;
 
 inline bool holds(const Partitions& all, const TopicPartition& one) { return std::ranges::binary_search(all, one); }
 
-// From the rows {topic_id, partitions} of a message or record.
+// Converts from the {topic_id, partitions} rows of a message or record.
 template <typename Rows>
 Partitions flat(const Rows& rows) {
   Partitions all;
@@ -34,7 +34,7 @@ Partitions flat(const Rows& rows) {
   return all;
 }
 
-// Into such rows, one for each topic.
+// Converts to {topic_id, partitions} rows, one per topic.
 template <typename Row>
 std::vector<Row> by_topic(const Partitions& partitions) {
   std::vector<Row> rows;

@@ -1,12 +1,14 @@
-// How a member that owns its share alone comes to its target: it gives up first, and takes what no other holds any more.
+// Moves a member with an exclusive assignment toward its target: it first revokes what it must, then acquires what other members
+// have released.
 //
-//            target without some of its own          has given them up, or kept all
-//   kStable ---------------------------> kUnrevoked ------------------------------> kStable, in the target's epoch
-//                                                   \-- others hold some of it ---> kUnreleased --> kStable
+//            target drops an owned unit              revocation confirmed
+//   kStable ---------------------------> kUnrevoked ------------------------------> kStable, in the target epoch
+//                                                   \-- units not yet released ---> kUnreleased --> kStable
 //
-// Unit is a partition in consumer groups and an active task in streams groups. Members of share groups own nothing alone: they
-// take their target as it is.
-// Property: nothing is in `owned` or `revoking` of two members, as long as `is_taken` tells of everything in either.
+// Unit is a partition in consumer groups and a task in streams groups. Share groups have no exclusive assignments; their members
+// get the target directly.
+//
+// Invariants: no unit is in `owned` or `revoking` of two members, provided that `is_taken` covers both lists.
 #pragma once
 
 #include "weir/base/function_ref.h"
@@ -17,7 +19,7 @@ namespace weir::coordinator::modern {
 template <typename Unit>
 struct Held {
   Unit unit;
-  int32_t since = 0;  // the member's epoch when it got it: commits of that epoch and later are good
+  int32_t since = 0;  // member epoch at assignment; commits with this or a later epoch are valid
   friend bool operator==(const Held&, const Held&) = default;
 };
 
@@ -26,8 +28,8 @@ struct MemberAssignment {
   int32_t epoch = 0;
   int32_t previous_epoch = -1;
   MemberState state = MemberState::kStable;
-  std::vector<Held<Unit>> owned;     // both sorted by unit
-  std::vector<Held<Unit>> revoking;  // still its own until it says that it has given them up
+  std::vector<Held<Unit>> owned;     // both lists are sorted by unit
+  std::vector<Held<Unit>> revoking;  // still owned until the member confirms the revocation
 
   const Held<Unit>* find(const Unit& unit) const {
     for (const auto* list : {&owned, &revoking}) {
@@ -42,12 +44,12 @@ struct MemberAssignment {
 
 template <typename Unit>
 struct ReconcileInput {
-  int32_t epoch = 0;                            // of the target
+  int32_t epoch = 0;                            // the target epoch
   const std::vector<Unit>& target;              // sorted
-  const std::vector<Unit>* reported = nullptr;  // what the member says that it owns, sorted; null when it did not say
+  const std::vector<Unit>* reported = nullptr;  // units that the member reports as owned, sorted; null if omitted
   bool subscription_changed = false;
-  FunctionRef<bool(const Unit&)> is_subscribed;  // what it does not read any more it must give up at once
-  FunctionRef<bool(const Unit&)> is_taken;       // another member holds it
+  FunctionRef<bool(const Unit&)> is_subscribed;  // unsubscribed units are revoked immediately
+  FunctionRef<bool(const Unit&)> is_taken;       // whether another member owns the unit
 };
 
 namespace detail {
@@ -69,7 +71,7 @@ MemberAssignment<Unit> enter(const MemberAssignment<Unit>& member, int32_t epoch
   return next;
 }
 
-// The target did not change, but what the member reads did.
+// Handles a subscription change while the target is unchanged.
 template <typename Unit>
 MemberAssignment<Unit> drop_unsubscribed(const MemberAssignment<Unit>& member, const ReconcileInput<Unit>& input) {
   std::vector<Held<Unit>> kept;
@@ -117,7 +119,7 @@ MemberAssignment<Unit> approach(const MemberAssignment<Unit>& member, const Reco
 
 }  // namespace detail
 
-// The member after this heartbeat; equal to `member` when it cannot go on yet.
+// Returns the member's assignment after a heartbeat; equal to `member` if it cannot make progress yet.
 template <typename Unit>
 MemberAssignment<Unit> reconcile(const MemberAssignment<Unit>& member, const ReconcileInput<Unit>& input) {
   if (member.is_at(input.epoch) && !input.subscription_changed) return member;

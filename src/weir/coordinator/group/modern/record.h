@@ -1,10 +1,12 @@
-// Records of the new groups in __consumer_offsets: what a decision asks to be written, and what alone changes a group.
+// Encodes and decodes the records of modern groups in __consumer_offsets.
 //
-// Format   docs/formats/consumer-offsets.md
-// A kind of group lists its records once:
+// A group type lists its records once:
+//
 //     using Record = std::variant<Change<protocol::XKey, protocol::XValue>, ...>;
-// makes them in its decisions, turns them into rows with write(), and gets them back with read<Record>() when a row was queued or
-// is replayed.
+//
+// Its state machine produces them, write() encodes them as rows, and read<Record>() decodes a row that was queued or is replayed.
+//
+// Format: docs/formats/consumer-offsets.md
 #pragma once
 
 #include <optional>
@@ -15,7 +17,7 @@
 
 namespace weir::coordinator::modern {
 
-// Without a value: the tombstone.
+// A change without a value is a tombstone.
 template <typename K, typename V>
 struct Change {
   using Key = K;
@@ -24,14 +26,14 @@ struct Change {
   std::optional<Value> value;
 };
 
-// As it lies in the log.
+// An encoded record.
 struct Row {
   SharedBytes key;
   std::optional<SharedBytes> value;
 };
 using Rows = std::vector<Row>;
 
-inline constexpr int16_t kValueVersion = 0;  // of all of them until now
+inline constexpr int16_t kValueVersion = 0;  // all record types currently have version 0
 
 // Errors: those of protocol::encode.
 template <typename... Changes>
@@ -86,7 +88,7 @@ bool is_type_of(int16_t type) {
   return detail::Reader<Record>::knows(type);
 }
 
-// Nothing when the record is of another kind. Errors: kMalformedFrame, kUnsupportedVersion.
+// Returns nullopt for a record of another group type. Errors: kMalformedFrame, kUnsupportedVersion.
 template <typename Record>
 Result<std::optional<Record>> read(const Row& row) {
   WEIR_TRY(const int16_t type, protocol::leading_number(row.key.view()));

@@ -1,7 +1,7 @@
-// Who is to have which partitions: the question to an assignor, and the seam behind which each kind of group has its own.
+// The interface of the assignors, which compute a group's target assignment.
 //
-// An assignor is a pure function of the question. It must answer for each member, in their order, and name no partition that is
-// not there; whether several may have the same one is the kind's affair (share groups: yes).
+// An assignor is a pure function of the AssignmentSpec. It returns one assignment per member, in the same order, and only
+// partitions that exist. Whether a partition may be assigned to several members depends on the group type; share groups allow it.
 #pragma once
 
 #include <map>
@@ -18,14 +18,14 @@ namespace weir::coordinator::modern {
 struct MemberSpec {
   std::string_view id;
   std::optional<std::string_view> instance_id;
-  std::vector<Uuid> topics;         // that it reads and that exist; sorted
-  const Partitions* now = nullptr;  // what it is to have until now; never null
+  std::vector<Uuid> topics;         // subscribed topics that exist; sorted
+  const Partitions* now = nullptr;  // the current target; never null
 };
 
 struct AssignmentSpec {
-  std::vector<MemberSpec> members;     // sorted by id
-  std::map<Uuid, int32_t> partitions;  // of each topic that somebody reads
-  bool is_homogeneous = false;         // all read the same topics
+  std::vector<MemberSpec> members;     // sorted by ID
+  std::map<Uuid, int32_t> partitions;  // partition count of each subscribed topic
+  bool is_homogeneous = false;         // all members subscribe to the same topics
 };
 
 class Assignor {
@@ -35,8 +35,8 @@ class Assignor {
   virtual std::vector<Partitions> assign(const AssignmentSpec& spec) const = 0;
 };
 
-// Whether a new target may be made: targets are at least `interval_ms` apart, so that 1,000 members who join at once cost a few
-// of them. A target of unknown time (0) may be replaced at once.
+// Whether a new target may be computed. Targets are at least `interval_ms` apart, so that 1,000 members joining at once cause
+// only a few computations. A target whose time is unknown (0) may be replaced immediately.
 inline bool may_assign(TimestampMs last, int64_t interval_ms, TimestampMs now) {
   return last == 0 || interval_ms == 0 || now >= last + interval_ms;
 }

@@ -1,4 +1,4 @@
-// What each record does to a streams group, live and on replay.
+// Builds the records of a streams group and applies them, both when they are queued and on replay.
 #include "weir/coordinator/group/streams/state.h"
 
 namespace weir::coordinator::streams {
@@ -26,7 +26,7 @@ void read_held(std::vector<Held<AssignedTask>>& held, Role role, const auto& row
   }
 }
 
-// Only active tasks have epochs: positions are committed for them.
+// Only active tasks have assignment epochs, because offsets are committed only for them.
 template <typename Rows>
 void write_held(Rows& rows, Role role, const std::vector<Held<AssignedTask>>& held) {
   for (const Held<AssignedTask>& one : held) {

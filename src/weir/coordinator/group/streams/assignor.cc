@@ -7,8 +7,8 @@
 namespace weir::coordinator::streams {
 namespace {
 
-// How many tasks each member may have, so that the last ones do not get all the rest: who is full leaves the reckoning with its
-// tasks.
+// The maximum number of tasks per member. A member that reaches it is removed from the calculation together with its tasks, so
+// that the remaining tasks are spread evenly.
 class Quota {
  public:
   Quota(int32_t tasks, size_t members) : tasks_(tasks), members_(static_cast<int32_t>(members)) {}
@@ -66,7 +66,7 @@ class TaskAssignor {
     for (const auto& [id, part] : spec_.subtopologies) count += with_state_only && !part.has_state ? 0 : part.tasks;
     return count;
   }
-  // Those of one partition number one after another, so that joined subtopologies of a partition tend to meet.
+  // Sorted by partition number first, so that the subtopologies of one partition tend to be assigned together.
   std::vector<TaskId> tasks(bool with_state_only) const {
     std::vector<TaskId> all;
     for (const auto& [id, part] : spec_.subtopologies) {
@@ -85,7 +85,7 @@ class TaskAssignor {
     if (role == Role::kActive) active_quota_.on_assigned(count);
     quota_.on_assigned(count);
   }
-  // The one with the least to do among the holders of a standby copy; null when there is none.
+  // The least loaded member that had a standby of the task, or null.
   const size_t* least_loaded_standby(const TaskId& task, bool may_have_it) const {
     const size_t* best = nullptr;
     const auto [first, last] = was_standby_.equal_range(task);
@@ -97,7 +97,7 @@ class TaskAssignor {
   }
   std::tuple<double, int32_t> load_of(size_t member) const { return {members_[member].process->load(), members_[member].count}; }
 
-  // In the process with the least load that does not have the task yet. False: all have it.
+  // Assigns the task to the least loaded process that does not have it yet. Returns false if all processes have it.
   bool assign_to_least_loaded(Role role, const TaskId& task) {
     Process* best = nullptr;
     for (auto& [id, process] : processes_) {
@@ -144,7 +144,7 @@ class TaskAssignor {
       }
     }
   }
-  // Where its state is already.
+  // Assigns a standby to a member that already has the task's state, if possible.
   bool stays_as_standby(const TaskId& task) {
     const auto holder = was_active_.find(task);
     const size_t* member = holder == was_active_.end() ? nullptr : &holder->second;

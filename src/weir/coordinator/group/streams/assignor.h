@@ -1,7 +1,10 @@
-// Which member of a streams group runs which tasks. Tasks stay where their state is, as far as the load allows.
+// The sticky task assignor of streams groups: tasks stay with their state as far as the load allows. A pure function.
 //
-// Pure. Property: each task is active at one member; standby tasks lie in other processes than the active one, as many as asked
-// for or as there are processes; members' loads differ by little.
+// Invariants:
+// - Each task is active on exactly one member.
+// - A task's standbys run in other processes than the active task. Their number is as configured, limited by the number of
+//   processes.
+// - The members' loads are approximately equal.
 #pragma once
 
 #include <map>
@@ -17,16 +20,16 @@ namespace weir::coordinator::streams {
 struct MemberSpec {
   std::string_view id;
   std::string_view process;
-  const AssignedTasks* now = nullptr;  // what it is to have until now; never null
+  const AssignedTasks* now = nullptr;  // the current target; never null
 };
 
 struct AssignmentSpec {
   std::vector<MemberSpec> members;
   const std::map<std::string, Subtopology>& subtopologies;
-  int32_t standbys = 0;  // copies of each task's state
+  int32_t standbys = 0;  // standby replicas per stateful task
 };
 
-// For each member, in their order.
+// Returns one assignment per member, in the same order.
 std::vector<AssignedTasks> assign(const AssignmentSpec& spec);
 
 }  // namespace weir::coordinator::streams

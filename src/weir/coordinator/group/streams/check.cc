@@ -1,4 +1,4 @@
-// What a heartbeat must be before anybody looks at the group.
+// Validates a StreamsGroupHeartbeat request independently of the group's state.
 #include <fmt/format.h>
 
 #include "weir/base/internal_topics.h"
@@ -16,7 +16,7 @@ std::unexpected<Error> invalid_topology(std::string reason) {
   return fail(ErrorCode::kStreamsInvalidTopology, std::move(reason));
 }
 
-// What Kafka 4.3 has no support for either.
+// Rejects the features that Kafka 4.3 does not support either.
 Result<void> check_features(const Request& request) {
   if (request.instance_id) return invalid_request("Static membership is not yet supported.");
   if (request.task_offsets) return invalid_request("TaskOffsets are not supported yet.");

@@ -1,4 +1,4 @@
-// A streams group as StreamsGroupDescribe shows it.
+// Builds the StreamsGroupDescribe response for one group.
 #include "weir/coordinator/group/streams/machine.h"
 
 namespace weir::coordinator::streams {

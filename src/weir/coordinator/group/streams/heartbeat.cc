@@ -14,7 +14,7 @@ using Response = protocol::StreamsGroupHeartbeatResponse;
 
 constexpr std::string_view kStandbysOption = "num.standby.replicas";
 
-// The tasks that a member says it runs; null when it did not say.
+// The tasks that the member reports, or nullopt if it omitted them.
 std::optional<AssignedTasks> reported(const Request& request) {
   if (!request.active_tasks) return std::nullopt;
   AssignedTasks assigned_tasks;
@@ -34,7 +34,7 @@ bool owns_nothing_else(const std::optional<AssignedTasks>& owned, const MemberAs
 Result<void> check_epoch(const Member& member, int32_t epoch, const std::optional<AssignedTasks>& owned) {
   const MemberAssignment& assignment = member.assignment;
   if (epoch == modern::kJoinEpoch || epoch == assignment.epoch) return {};
-  // The answer with the later epoch was lost.
+  // The response with the new epoch was lost.
   if (epoch == assignment.previous_epoch && epoch < assignment.epoch && owns_nothing_else(owned, assignment)) return {};
   return fail(ErrorCode::kFencedMemberEpoch,
               fmt::format("The streams group member has a {} member epoch ({}) than the one known by the group coordinator ({}). "
@@ -107,8 +107,8 @@ AssignedTasks owned_by(const MemberAssignment& assignment) {
   return owned;
 }
 
-// One member's turn: it says what it wants, the group's epoch and target follow, and it goes on towards its target. Nothing
-// changes here but what no record tells: until the records are applied the group is seen with this one member as it will be.
+// Processes one heartbeat: updates the member's metadata, the group epoch and the target assignment, and then reconciles the
+// member. Only volatile state is modified; until the records are applied, this class overlays the updated member on the group.
 class MemberUpdate {
  public:
   MemberUpdate(const State& group, VolatileState& volatile_state, const HeartbeatContext& context, const Heartbeat& event,
@@ -270,7 +270,7 @@ class MemberUpdate {
     response.heartbeat_interval_ms = context_.config.heartbeat_interval_ms;
     const AssignedTasks owned = owned_by(after_.assignment);
     const bool has_changed = owned != owned_by(before_.assignment);
-    // Who is behind, or runs something else, has missed an answer.
+    // A member with an old epoch or different tasks has missed a response.
     const bool has_missed =
         event_.request.member_epoch != before_.assignment.epoch || (reported != nullptr && *reported != owned);
     if (event_.request.member_epoch == modern::kJoinEpoch || has_changed || has_missed) {
@@ -296,7 +296,7 @@ class MemberUpdate {
     return decision;
   }
 
-  // Where the state of each partition can be asked for.
+  // The partitions served by each endpoint, for interactive queries.
   std::vector<Response::EndpointToPartitions> endpoints() const {
     std::vector<Response::EndpointToPartitions> all;
     const auto add = [&](const Member& member) {
@@ -401,7 +401,7 @@ Records remove(const State& group, VolatileState& volatile_state, const std::vec
 }
 
 CommitCheck check_commit(const State& group, std::string_view member_id, int32_t epoch, bool has_member_epoch) {
-  if (epoch < 0 && group.members.empty()) return {};  // who assigns partitions to itself, or an administrator
+  if (epoch < 0 && group.members.empty()) return {};  // manual assignment or an admin client
   const Member* const member = group.member(member_id);
   if (member == nullptr) return {ErrorCode::kUnknownMemberId};
   if (!has_member_epoch) return {ErrorCode::kUnsupportedVersion};

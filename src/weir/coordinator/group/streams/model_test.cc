@@ -1,4 +1,4 @@
-// A streams group and the members of it, with answers that get lost, members that come, go and fall silent, and reloads.
+// Model test of a streams group with lost responses, reloads, and members that join, leave and time out.
 #include <random>
 
 #include <gtest/gtest.h>
@@ -35,7 +35,7 @@ Request::Topology app() {
   return topology;
 }
 
-// An instance with one thread, as Kafka Streams behaves: it runs what the last answer said, and reports that.
+// A single-threaded Kafka Streams instance: it runs the tasks of the last response and reports them.
 struct Instance {
   std::string id;
   int32_t epoch = 0;
@@ -56,7 +56,7 @@ class Model {
       for (size_t at = 0; at < instances_.size(); ++at) beat(at, false);
     }
   }
-  // Everything runs once.
+  // Checks that the group is stable and every task is active.
   void expect_settled() const {
     if (instances_.empty()) return;
     EXPECT_EQ(state_of(group_), "Stable");
@@ -132,7 +132,7 @@ class Model {
     instances_.erase(instances_.begin() + static_cast<std::ptrdiff_t>(at));
   }
 
-  // Who is removed for its silence has stopped its tasks by then.
+  // A member whose session expires has stopped its tasks by then.
   void pass(Duration time) {
     now_.mono = now_.mono + time;
     now_.wall += time / 1ms;
@@ -149,7 +149,7 @@ class Model {
     }
   }
 
-  // Another coordinator reads the log: it comes to the same.
+  // A new coordinator replays the log and must reach the same state.
   void reload() {
     State other;
     other.id = group_.id;
@@ -184,9 +184,9 @@ class Model {
   int last_id_ = 0;
 };
 
-// Property: no active task runs at two instances, whatever is lost, and in the end each runs at one. Fails when a task is given
-// before the one that had it has said that it stopped, when a reloaded group differs, or when who waits for the first target
-// is told to join again.
+// Property: no task is ever active on two instances, whichever responses are lost, and eventually each is active on one. Fails if
+// a task is assigned before its previous owner has released it, a reloaded group differs, or a member that waits for the first
+// target gets the join epoch.
 TEST(StreamsGroup, runs_each_task_once) {
   for (uint64_t seed = 1; seed <= 150; ++seed) {
     SCOPED_TRACE(seed);
@@ -197,8 +197,8 @@ TEST(StreamsGroup, runs_each_task_once) {
   }
 }
 
-// Property: loads differ by one task at most, and a newcomer takes only what it needs. Fails when tasks move for nothing: each
-// move reads a whole state again.
+// Property: loads differ by at most one task, and a new member takes only its share. Fails if tasks move needlessly, since each
+// move restores the task's whole state.
 TEST(StreamsAssignor, moves_little) {
   const std::map<std::string, Subtopology> parts = {{"0", {.tasks = 6, .has_state = true, .topics = {"lines"}}}};
   const AssignedTasks none;
@@ -212,7 +212,7 @@ TEST(StreamsAssignor, moves_little) {
   EXPECT_TRUE(std::ranges::includes(first[1], second[1]));
 }
 
-// Property: a copy of the state lies in another process, and takes over when the active one goes. Fails when both die together.
+// Property: a standby runs in another process and takes over when the active member leaves. Fails if both share a process.
 TEST(StreamsAssignor, keeps_copies_elsewhere) {
   const std::map<std::string, Subtopology> parts = {{"0", {.tasks = 4, .has_state = true, .topics = {"lines"}}}};
   const AssignedTasks none;

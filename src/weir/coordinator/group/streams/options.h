@@ -1,5 +1,5 @@
-// What the configuration says about one streams group: streams.* where the group has them, within what the brokers allow, else
-// group.streams.* of the brokers.
+// Reads the configuration of a streams group: its own streams.* settings within the broker's limits, or else the broker's
+// group.streams.* settings.
 #pragma once
 
 #include <string_view>

@@ -1,8 +1,13 @@
-// What a streams group is between two records (KIP-1071): an application whose instances share its tasks.
+// The persistent state of a streams group (KIP-1071), which distributes the tasks of one application, and the records that change
+// it.
 //
-// Owner    streams::Kept. Shard    the broker shard.
-// Format   docs/formats/consumer-offsets.md (records 17 and 19 to 23)
-// Holds    - holders names who has each task, or still gives it up: an active task has one holder at most
+// Owner: StreamsGroup.
+//
+// Shard: the broker shard.
+//
+// Format: docs/formats/consumer-offsets.md (records 17 and 19 to 23)
+//
+// Invariants: `holders` has every member that owns or is revoking a task. An active task has at most one holder.
 #pragma once
 
 #include "weir/coordinator/group/modern/group.h"
@@ -22,18 +27,18 @@ using modern::Held;
 using modern::MemberState;
 using MemberAssignment = modern::MemberAssignment<AssignedTask>;
 
-// Where an instance answers queries of its state.
+// The address at which an instance serves interactive queries.
 struct Endpoint {
   std::string host;
   uint16_t port = 0;
   friend bool operator==(const Endpoint&, const Endpoint&) = default;
 };
 
-// What a member tells of itself (record 19): a thread of an instance of the application.
+// The metadata that a member sends (record 19). A member is one thread of an application instance.
 struct MemberMetadata : modern::Subscriber {
   int32_t rebalance_timeout_ms = -1;
   int32_t topology_epoch = 0;
-  std::string process_id;  // of the instance: its threads share a state directory
+  std::string process_id;  // identifies the instance, whose threads share a state directory
   std::optional<Endpoint> endpoint;
   std::map<std::string, std::string> tags;
   friend bool operator==(const MemberMetadata&, const MemberMetadata&) = default;
@@ -50,13 +55,13 @@ struct Holder {
 };
 
 struct State : modern::Group<Member, AssignedTasks> {
-  std::optional<Topology> topology;                     // of the application, as the first member told it
-  int32_t validated_epoch = -1;                         // of the topology, when the topics fitted it
-  std::map<std::string, std::string> assignor_options;  // that the last target was made with
+  std::optional<Topology> topology;                     // as sent by the first member
+  int32_t validated_epoch = -1;                         // the topology epoch if the topics match the topology, else -1
+  std::map<std::string, std::string> assignor_options;  // the options used for the last target
   std::multimap<TaskId, Holder> holders;
-  bool is_recorded = false;  // its epoch is in the log
+  bool is_recorded = false;  // the group's epoch record is in the log
 
-  // Whether somebody else has what `member` is to do: an active task, or anything of that task in its own state directory.
+  // Whether another member blocks the task: both would run it as active, or the other member has it in the same process.
   bool is_taken(const AssignedTask& assigned, const MemberMetadata& member) const;
 };
 
@@ -69,7 +74,7 @@ using Record = std::variant<
     modern::Change<protocol::StreamsGroupTopologyKey, protocol::StreamsGroupTopologyValue>>;
 using Records = std::vector<Record>;
 
-// The one way in which a group changes.
+// The only function that changes a group.
 void apply(State& group, const Record& record);
 
 struct EpochFields {
@@ -86,7 +91,7 @@ Record assignment_record(const std::string& group, const std::string& member, co
 Record topology_record(const std::string& group, Topology topology);
 
 void add_member_tombstones(Records& records, const std::string& group, const std::string& member);
-// Every record that the group can have in the log, as Kafka ends one.
+// Adds tombstones for every record that the group can have, in Kafka's order.
 void add_group_tombstones(Records& records, const State& group);
 
 }  // namespace weir::coordinator::streams

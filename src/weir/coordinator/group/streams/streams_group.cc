@@ -5,7 +5,7 @@
 
 namespace weir::coordinator::streams {
 
-// A compacted log has its records in any order: what came first may be any of them.
+// Checks every record type: after compaction, any of them can be replayed first.
 bool StreamsGroup::is_deleted() const {
   return !state_.is_recorded && state_.members.empty() && state_.targets.empty() && !state_.topology &&
          state_.target_epoch == modern::kFirstEpoch;

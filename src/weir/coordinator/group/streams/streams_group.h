@@ -1,4 +1,4 @@
-// A streams group in its partition of __consumer_offsets.
+// A streams group (KIP-1071) in its partition of __consumer_offsets.
 #pragma once
 
 #include "weir/coordinator/group/consumer/group_context.h"
@@ -11,7 +11,7 @@ class StreamsGroup final : public modern::ModernGroup {
  public:
   static constexpr modern::Kind kKind = modern::Kind::kStreams;
 
-  // `site` outlives it.
+  // `group_context` must outlive the group.
   StreamsGroup(std::string id, const consumer::GroupContext& group_context) : group_context_(group_context) {
     state_.id = std::move(id);
   }

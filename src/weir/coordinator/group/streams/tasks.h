@@ -1,5 +1,4 @@
-// What the members of a streams group run: a task is a part of the topology (a subtopology) for one partition number of its
-// source topics.
+// The tasks of a streams group. A task is one subtopology for one partition number of its source topics.
 #pragma once
 
 #include <algorithm>
@@ -17,22 +16,22 @@ struct TaskId {
 };
 
 enum class Role : uint8_t {
-  kActive,   // reads, computes and writes: one member at a time
-  kStandby,  // keeps a copy of the state, so that it can take over quickly
-  kWarmup,   // fetches the state before it becomes active; no assignor of Kafka 4.3 gives any
+  kActive,   // processes records; runs on one member at a time
+  kStandby,  // maintains a replica of the state for fast failover
+  kWarmup,   // restores the state before becoming active; never assigned by Kafka 4.3
 };
 
-// One thing that a member does or is to do.
+// A task and the role in which a member runs it.
 struct AssignedTask {
   Role role = Role::kActive;
   TaskId task;
   friend auto operator<=>(const AssignedTask&, const AssignedTask&) = default;
 };
 
-// Sorted, each once.
+// Sorted and unique.
 using AssignedTasks = std::vector<AssignedTask>;
 
-// From rows {subtopology_id, partitions} of a message or record.
+// Adds the {subtopology_id, partitions} rows of a message or record.
 template <typename Rows>
 void add_tasks(AssignedTasks& assigned_tasks, Role role, const Rows& rows) {
   for (const auto& row : rows) {
@@ -47,7 +46,7 @@ inline AssignedTasks sorted(AssignedTasks assigned_tasks) {
   return assigned_tasks;
 }
 
-// Into such rows, one for each subtopology.
+// Converts the tasks with `role` to such rows, one per subtopology.
 template <typename Row>
 std::vector<Row> by_subtopology(const AssignedTasks& assigned_tasks, Role role) {
   std::vector<Row> rows;

@@ -22,7 +22,7 @@ std::string list_names(const std::set<std::string>& names) {
   return fmt::format("{}{}", fmt::join(first, ", "), rest);
 }
 
-// Settles how many partitions each topic has or is to have, in the order in which one follows from another.
+// Derives the partition count of each internal topic, in dependency order.
 class Planner {
  public:
   Planner(const Topology& topology, PartitionsOf partitions_of) : topology_(topology), partitions_of_(partitions_of) {}
@@ -103,8 +103,8 @@ class Planner {
     return std::nullopt;
   }
 
-  // A topic between two subtopologies gets as many partitions as the one that writes it has tasks, which may follow from another
-  // such topic.
+  // A repartition topic gets one partition per task of the subtopology that writes it. That number may depend on another
+  // repartition topic.
   std::optional<TopologyError> resolve_repartition() {
     for (bool is_moving = true; is_moving;) {
       is_moving = false;
@@ -125,11 +125,11 @@ class Planner {
     return std::nullopt;
   }
 
-  // Topics that are joined have the same number of partitions: that of the source topics among them.
+  // Copartitioned topics must have the same partition count, which is set by the topics whose count is fixed.
   template <typename Group>
   std::optional<TopologyError> resolve_copartition(const Part& part, const Group& group) {
-    std::map<std::string, int32_t> given;   // that nobody may change
-    std::map<std::string, int32_t> follow;  // that follow
+    std::map<std::string, int32_t> given;   // topics with a fixed count
+    std::map<std::string, int32_t> follow;  // topics whose count can be adjusted
     for (const int16_t at : group.source_topics) {
       if (!is_index(at, part.source_topics)) return unknown_topic(part);
       const std::string& topic = part.source_topics[static_cast<size_t>(at)];
@@ -166,8 +166,8 @@ class Planner {
 
   const Topology& topology_;
   PartitionsOf partitions_of_;
-  std::map<std::string, int32_t> fixed_;    // by the application
-  std::map<std::string, int32_t> decided_;  // of topics that are made for it
+  std::map<std::string, int32_t> fixed_;    // counts set by the application
+  std::map<std::string, int32_t> decided_;  // counts of the internal topics
 };
 
 }  // namespace

@@ -1,6 +1,7 @@
-// What a streams application asks of the topics: which must be there, which are made for it, and how many tasks that gives.
+// Matches a streams topology against the existing topics: checks the source topics, sizes the internal topics and counts the
+// tasks. No I/O.
 //
-// Pure. Format   docs/formats/consumer-offsets.md (record 23)
+// Format: docs/formats/consumer-offsets.md (record 23)
 #pragma once
 
 #include <map>
@@ -16,7 +17,7 @@ namespace weir::coordinator::streams {
 
 using Topology = protocol::StreamsGroupTopologyValue;
 
-// Why members get no tasks, or not the ones they want: Kafka's numbers.
+// The status codes of StreamsGroupHeartbeat, which explain a missing or outdated assignment.
 enum class Status : int8_t {
   kStaleTopology = 0,
   kMissingSourceTopics = 1,
@@ -34,21 +35,21 @@ struct TopologyError {
 struct InternalTopic {
   std::string name;
   int32_t partitions = 0;
-  int16_t replicas = 0;  // 0: as topics are made otherwise
+  int16_t replicas = 0;  // 0 means the broker's default
   std::map<std::string, std::string> configs;
 };
 
 struct Subtopology {
   int32_t tasks = 0;
-  bool has_state = false;           // standby tasks are of use
-  std::vector<std::string> topics;  // that its tasks read; sorted
+  bool has_state = false;           // only stateful tasks get standbys
+  std::vector<std::string> topics;  // source topics; sorted
 };
 
-// A topology as it fits the topics that are there.
+// The result of matching a topology against the existing topics.
 struct Plan {
-  std::map<std::string, Subtopology> subtopologies;  // empty when the topics do not fit
-  std::map<std::string, int32_t> partitions;         // of the topics that are made for the application
-  std::vector<InternalTopic> missing;                // to be made
+  std::map<std::string, Subtopology> subtopologies;  // empty if source topics are missing or partition counts conflict
+  std::map<std::string, int32_t> partitions;         // partition counts of the internal topics
+  std::vector<InternalTopic> missing;                // internal topics to create
   std::optional<TopologyError> error;
   bool is_ready() const { return !error; }
 };
@@ -56,9 +57,9 @@ struct Plan {
 using PartitionsOf = FunctionRef<std::optional<int32_t>(const std::string& topic)>;
 
 Plan plan_of(const Topology& topology, PartitionsOf partitions_of);
-// Topics that are read or written by the tasks, those made for them among them.
+// All source, repartition and changelog topics of the topology.
 std::set<std::string> topics_of(const Topology& topology);
-// Which subtopology reads `topic`. Null: none.
+// The ID of the subtopology that reads `topic`, or null.
 const std::string* reader_of(const Topology& topology, const std::string& topic);
 
 }  // namespace weir::coordinator::streams

@@ -14,7 +14,7 @@ Plan plan_with(const Topology& topology, const Topics& topics) {
   });
 }
 
-// Words are read, counted by a key of their own, and joined with a table.
+// Reads lines, repartitions by word, counts, and joins with a table.
 Topology word_count() {
   Topology topology;
   Topology::Subtopology& split = topology.subtopologies.emplace_back();
@@ -29,8 +29,8 @@ Topology word_count() {
   return topology;
 }
 
-// Property: topics of the application get as many partitions as the tasks that write them. Fails when a changelog or a topic
-// between subtopologies has another number: tasks would find no place for their state.
+// Property: an internal topic gets one partition per task that writes it. Fails if a changelog or repartition topic has another
+// count, which would leave tasks without a partition for their state.
 TEST(Topology, sizes_the_topics_that_are_to_be_made) {
   const Plan plan = plan_with(word_count(), {{"lines", 6}, {"weights", 3}});
   ASSERT_TRUE(plan.error);
@@ -47,8 +47,8 @@ TEST(Topology, sizes_the_topics_that_are_to_be_made) {
   EXPECT_FALSE(ready.subtopologies.at("0").has_state);
 }
 
-// Property: topics that are joined have the number of partitions that nobody may change. Fails when the topic between
-// subtopologies keeps its own: equal keys would meet in different tasks.
+// Property: copartitioned topics get the partition count of the topic whose count is fixed. Fails if the repartition topic keeps
+// its own count, which would send equal keys to different tasks.
 TEST(Topology, joined_topics_have_the_same_number_of_partitions) {
   Topology topology = word_count();
   topology.subtopologies[1].copartition_groups = {{.source_topics = {0}, .repartition_source_topics = {0}}};
@@ -60,7 +60,7 @@ TEST(Topology, joined_topics_have_the_same_number_of_partitions) {
   EXPECT_TRUE(fixed.missing.empty());
 }
 
-// Property: what does not fit is named, and nothing is made. Fails when the members get tasks all the same.
+// Property: missing topics and conflicting partition counts are reported. Fails if the plan is ready despite them.
 TEST(Topology, names_what_does_not_fit) {
   const Plan without = plan_with(word_count(), {{"weights", 3}});
   ASSERT_TRUE(without.error);
