@@ -1,7 +1,8 @@
-// What the current thread is executing, so that a crash report can name the SQL object or statement.
+// Tracks the SQL object or statement that the current thread is executing, so that a crash report can name it.
 //
-// Invariants  - a scope covers synchronous work only and never spans a co_await
-//             - the name outlives the scope
+// Invariants:
+// - A scope covers synchronous work only and never spans a co_await.
+// - The name outlives the scope.
 #pragma once
 
 #include <cstdint>
@@ -12,7 +13,7 @@ namespace weir {
 struct Activity {
   enum class Kind : uint8_t { kNone, kObject, kStatement };
   Kind kind = Kind::kNone;
-  std::string_view name;  // of a view, sink or alert, or the text of a statement
+  std::string_view name;  // the name of a view, sink or alert, or the text of a statement
 };
 
 // The innermost scope of this thread. Safe to call from a signal handler.

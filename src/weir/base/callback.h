@@ -1,4 +1,4 @@
-// A stored lambda without arguments that captures at most two pointers or numbers, where std::function would be a heavy header.
+// A light replacement for std::function: stores a lambda that takes no arguments and captures at most two pointers or numbers.
 #pragma once
 
 #include <cstddef>

@@ -1,5 +1,5 @@
-// A callable passed down a call and not kept: a reference and one pointer, where std::function would be a heavy header and an
-// allocation. It must not outlive the call that it is an argument of.
+// A non-owning reference to a callable, without std::function's heavy header and allocation. It must not outlive the call that it
+// is passed to.
 #pragma once
 
 #include <memory>
@@ -16,7 +16,7 @@ class FunctionRef<R(Args...)> {
  public:
   template <typename F>
     requires(!std::is_same_v<std::remove_cvref_t<F>, FunctionRef> && std::is_invocable_r_v<R, F&, Args...>)
-  FunctionRef(F&& callable)  // NOLINT(google-explicit-constructor): a lambda is given where one is wanted
+  FunctionRef(F&& callable)  // NOLINT(google-explicit-constructor): converts implicitly from a lambda
       : object_(const_cast<void*>(static_cast<const void*>(std::addressof(callable)))),
         call_([](void* object, Args... args) -> R {
           return (*static_cast<std::add_pointer_t<F>>(object))(std::forward<Args>(args)...);

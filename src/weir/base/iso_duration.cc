@@ -12,7 +12,7 @@ constexpr double kMillisecondsMax = 1e15;
 
 }  // namespace
 
-// PnDTnHnMn.nS, of which at least one part is there.
+// The syntax is PnDTnHnMn.nS, with at least one component.
 std::optional<int64_t> parse_iso_duration_ms(std::string_view text) {
   if (text.empty() || ascii_upper(text.front()) != 'P') return std::nullopt;
   text.remove_prefix(1);
@@ -39,7 +39,7 @@ std::optional<int64_t> parse_iso_duration_ms(std::string_view text) {
     has_part = true;
     text.remove_prefix(static_cast<size_t>(end - text.data()) + 1);
   }
-  if (!has_part || !(total <= kMillisecondsMax)) return std::nullopt;  // nor what is no number
+  if (!has_part || !(total <= kMillisecondsMax)) return std::nullopt;  // also rejects NaN
   return static_cast<int64_t>(total);
 }
 

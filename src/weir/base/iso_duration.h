@@ -1,4 +1,4 @@
-// ISO 8601 durations of days, hours, minutes and seconds ("P1DT2H", "PT0.5S"), as Java's Duration reads them.
+// Parses ISO 8601 durations of days, hours, minutes and seconds ("P1DT2H", "PT0.5S"), like Java's Duration.parse.
 #pragma once
 
 #include <cstdint>
@@ -7,7 +7,7 @@
 
 namespace weir {
 
-// Null when `text` is none. A part of a millisecond is dropped.
+// Returns nullopt if `text` is not a valid duration. Truncates fractions of a millisecond.
 std::optional<int64_t> parse_iso_duration_ms(std::string_view text);
 
 }  // namespace weir

@@ -5,8 +5,8 @@
 namespace weir {
 namespace {
 
-// Property: what Java's Duration reads is read, and nothing else. Fails when a unit is taken for another, or a wrong text is
-// silently some duration.
+// Property: the syntax of Java's Duration is accepted, and nothing else. Fails if units are confused or invalid text yields a
+// duration.
 TEST(IsoDuration, parses_java_durations) {
   EXPECT_EQ(parse_iso_duration_ms("P1DT2H3M4.5S"), (26 * 3600 + 3 * 60 + 4) * 1000 + 500);
   EXPECT_EQ(parse_iso_duration_ms("pt5m"), 300'000);

@@ -1,8 +1,10 @@
-// Lets synchronous work ask before it allocates memory that is not proportional to its input, without passing a limit down to it.
+// Lets synchronous work check a memory limit before an allocation that is not proportional to its input, without passing the
+// limit down to it.
 //
-// Invariants  - a scope covers synchronous work only and never spans a co_await
-//             - charges add up until the scope ends; after one is denied, all later ones are
-//             - the owner of a scope with a denied charge discards the work, so the caller may return any placeholder
+// Invariants:
+// - A scope covers synchronous work only and never spans a co_await.
+// - Charges accumulate until the scope ends. After one is denied, all later ones are denied.
+// - The owner of a scope discards the work after a denied charge, so the caller may return any placeholder.
 #pragma once
 
 #include <cstdint>
@@ -38,7 +40,8 @@ class ChargeScope {
   bool is_denied_ = false;
 };
 
-// Charges `count` times `bytes` to this thread's innermost scope. False: do not allocate them. True without a scope.
+// Charges `count` times `bytes` to this thread's innermost scope. Returns false if the caller must not allocate them. Always true
+// outside a scope.
 [[nodiscard]] bool charge_memory(uint64_t bytes, uint64_t count = 1);
 
 // Whether a charge to this thread's innermost scope was denied.

@@ -1,6 +1,7 @@
-// For types of ours that print as one number or text: "{}" and nothing between the braces.
+// A minimal fmt formatter for types that print as one number or string. It supports only "{}", without format specifiers.
 //
-// fmt::formatter<int> as a base would do the same, and bring fmt's whole formatting into each file that prints an id: 0.6 s.
+// Deriving from fmt::formatter<int> would pull all of fmt's formatting code into each file that prints an id, which adds 0.6 s of
+// compile time per file.
 #pragma once
 
 #include <array>

@@ -22,15 +22,15 @@ struct SqlDetail {
   std::string summary;      // the message without the quoted line and the hint
   std::string hint = {};    // how to fix it
   uint32_t position = 0;    // in the statement text, in characters, from 1; 0: none
-  std::string object = {};  // the relation that is missing or exists already
+  std::string object = {};  // the relation that is missing or already exists
   // The value of the string literal that is invalid. The binder uses it to choose the position; it is not sent to clients.
   std::optional<std::string> literal = {};
 };
 
-// The five characters: "42P01". kNone is "XX000".
+// The five-character code, such as "42P01". kNone is "XX000".
 std::string_view code_of(SqlState state);
 
-// The error's SQLSTATE. For an error without one, such as a broker's, the nearest to its ErrorCode.
+// The error's SQLSTATE. For an error without one, such as a broker error, the closest match to its ErrorCode.
 SqlState sql_state_of(const Error& error);
 
 }  // namespace weir

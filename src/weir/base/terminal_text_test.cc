@@ -17,7 +17,7 @@ TEST(TerminalText, escapes_controls_only) {
   EXPECT_EQ(escape_controls(kPlain), kPlain);
 }
 
-// Property: JSON stays JSON. Fails when an escape is used that JSON does not have.
+// Property: JSON stays valid. Fails if an escape that JSON does not define is used.
 TEST(TerminalText, json_uses_json_escapes) {
   EXPECT_EQ(escape_controls_in_json("{\"a\":\r\"\xc2\x9b\x7f\xff ż\\u001b\"}\n"),
             "{\"a\": \"\\u009b\\u007f\\ufffd ż\\u001b\"}\n");

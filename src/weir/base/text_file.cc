@@ -12,9 +12,9 @@ struct Found {
   size_t mark = 0;  // bytes of the byte order mark
 };
 
-constexpr size_t kLookedAt = 256;  // bytes of text without a mark
+constexpr size_t kLookedAt = 256;  // bytes examined when there is no byte order mark
 
-// Text in Latin letters has a zero in every other byte when it is UTF-16.
+// In UTF-16, every other byte of Latin text is zero.
 bool has_zeros_at(std::string_view bytes, size_t first) {
   const size_t end = std::min(bytes.size(), kLookedAt) / 2 * 2;
   if (end < 4) return false;

@@ -1,4 +1,4 @@
-// Text as people and programs save it: UTF-8 with or without a byte order mark, or UTF-16, as Windows writes it.
+// Decodes text files: UTF-8 with or without a byte order mark, and UTF-16, which Windows programs write.
 #pragma once
 
 #include <cstdint>
@@ -9,15 +9,15 @@
 
 namespace weir {
 
-// Appends the character `code`.
+// Appends the UTF-8 encoding of code point `code`.
 void append_utf8(std::string& to, uint32_t code);
 
-// As UTF-8 without a mark. Line ends stay as they are. Errors: kMalformedFile, with what it is: UTF-32, a cut or damaged UTF-16,
-// or no text at all (a zero byte).
+// Converts to UTF-8 without a byte order mark. Line endings are unchanged.
+// Errors: kMalformedFile for UTF-32, invalid or truncated UTF-16, and binary data (a zero byte).
 Result<std::string> text_of_file(std::string bytes);
 
-// For input that is read piece by piece: the beginning of the first piece without a mark. Errors: kMalformedFile when it is
-// UTF-16 or UTF-32, with how to convert it.
+// For streamed input: returns the first chunk without its byte order mark.
+// Errors: kMalformedFile for UTF-16 and UTF-32; the message explains how to convert the input.
 Result<std::string_view> text_of_first_piece(std::string_view bytes);
 
 }  // namespace weir

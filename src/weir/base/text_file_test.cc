@@ -18,8 +18,7 @@ std::string in_utf16(std::u16string_view text, bool is_big) {
   return bytes;
 }
 
-// Property: a text is the same however it was saved. Fails when the first line of a file from Windows begins with a mark that
-// nobody sees, and is lost.
+// Property: every supported encoding decodes to the same text. Fails if a byte order mark from Windows corrupts the first line.
 TEST(TextFile, decodes_each_encoding) {
   const std::u16string_view wide = u"log.dirs=/data\r\nname=Zoë \U0001F600\r\n";
   const std::string text = "log.dirs=/data\r\nname=Zo\xC3\xAB \xF0\x9F\x98\x80\r\n";
@@ -33,7 +32,7 @@ TEST(TextFile, decodes_each_encoding) {
   EXPECT_EQ(text_of_file("\xEF\xBB\xBF"), "");
 }
 
-// Property: bytes that are no text are refused with what they are. Fails when damage is read as text.
+// Property: invalid input is rejected with a message that names the problem. Fails if corrupt data is read as text.
 TEST(TextFile, rejects_invalid_text_with_a_reason) {
   EXPECT_NE(text_of_file("\xFF\xFE\0\0a\0\0\0"s).error().message().find("UTF-32"), std::string::npos);
   EXPECT_NE(text_of_file("\xFF\xFE" + in_utf16(u"ab", false) + "c").error().message().find("truncated"), std::string::npos);
@@ -41,7 +40,7 @@ TEST(TextFile, rejects_invalid_text_with_a_reason) {
   EXPECT_NE(text_of_file("ELF\0\0\0\x01"s).error().message().find("zero byte"), std::string::npos);
 }
 
-// Property: only the beginning of a stream may have a mark, and UTF-16 is named there.
+// Property: a byte order mark is removed only at the start of a stream, and UTF-16 is reported there.
 TEST(TextFile, strips_the_byte_order_mark_of_a_stream) {
   EXPECT_EQ(text_of_first_piece("\xEF\xBB\xBF"
                                 "a"),

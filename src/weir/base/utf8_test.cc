@@ -5,8 +5,8 @@
 namespace weir {
 namespace {
 
-// Property: exactly what other readers of UTF-8 take is text. Fails when an overlong form or half of a pair passes, and a JSON
-// parser refuses what we printed.
+// Property: exactly the standard UTF-8 sequences are accepted. Fails if an overlong form or a surrogate passes, which would make
+// JSON parsers reject our output.
 TEST(Utf8, accepts_only_valid_sequences) {
   for (const char* good : {"", "a", "\xc3\xa4", "\xe6\x97\xa5", "\xf0\x9f\x98\x80", "\xf4\x8f\xbf\xbf"})
     EXPECT_TRUE(is_utf8(good)) << good;

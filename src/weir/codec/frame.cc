@@ -36,13 +36,13 @@ struct Lz4Head {
   bool has_block_checksums = false;
 };
 
-// Frame format 1.6.4: magic, FLG, BD, perhaps a content size, checksum.
+// LZ4 frame format 1.6.4: magic number, FLG, BD, optional content size, header checksum.
 Result<Lz4Head> check_lz4_head(ByteView frame) {
   constexpr unsigned kIndependentBlocks = 0x20;
   constexpr unsigned kBlockChecksums = 0x10;
   constexpr unsigned kContentSize = 0x08;
-  constexpr unsigned kUnknownFlags = 0x03;  // a dictionary, and one that is reserved
-  constexpr unsigned kUnknownSizes = 0x8f;  // of BD: all but the size of blocks
+  constexpr unsigned kUnknownFlags = 0x03;  // the dictionary flag and a reserved bit
+  constexpr unsigned kUnknownSizes = 0x8f;  // all bits of BD except the block size
   constexpr unsigned kBlockSizeMin = 4;     // 64 KiB
   if (!begins_with(frame, kLz4Magic) || frame.size() < kFrameMagicBytes + 3) return unreadable("lz4", "missing frame header");
   const auto flags = static_cast<unsigned>(frame[kFrameMagicBytes]);
@@ -58,7 +58,7 @@ Result<Lz4Head> check_lz4_head(ByteView frame) {
   return Lz4Head{kFrameMagicBytes + descriptor + 1, (flags & kBlockChecksums) != 0};
 }
 
-// Java's reader stops behind the first frame: what follows may be anything but records.
+// The Java clients stop after the first frame, so trailing bytes are allowed unless they are another frame.
 Result<void> check_lz4(ByteView input) {
   constexpr uint32_t kIsUncompressed = 0x80000000;
   constexpr size_t kSizeBytes = 4;

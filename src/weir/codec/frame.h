@@ -1,7 +1,7 @@
-// What the framing of a compressed block tells without decompressing it: whether Kafka's Java clients can read it.
+// Checks, without decompressing, that Kafka's Java clients can read the framing of compressed data. It walks the block headers;
+// for gzip it can check only the file header. Pure.
 //
-// Owner    nobody: a pure function. It steps from block to block; gzip has only its header to look at.
-// Format   docs/formats/record-batch.md, "Codecs"
+// Format: docs/formats/record-batch.md, "Codecs".
 #pragma once
 
 #include "weir/base/bytes.h"
@@ -10,7 +10,7 @@
 
 namespace weir::codec {
 
-// Errors: kCorruptMessage (not of that codec, cut short, or with a feature that Java's reader does not have).
+// Errors: kCorruptMessage if the data belongs to another codec, is truncated, or uses a feature that the Java clients lack.
 Result<void> check_frame(Compression compression, ByteView input);
 
 }  // namespace weir::codec

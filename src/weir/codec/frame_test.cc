@@ -24,7 +24,7 @@ Bytes noise_of(size_t size) {
   return bytes;
 }
 
-// An lz4 frame with one byte of its header changed, and its checksum made right.
+// An lz4 frame with one header byte changed and the header checksum recomputed.
 Bytes lz4_with(size_t at, unsigned value) {
   Bytes frame = sample(Compression::kLz4);
   frame[at] = static_cast<std::byte>(value);
@@ -32,8 +32,8 @@ Bytes lz4_with(size_t at, unsigned value) {
   return frame;
 }
 
-// Property: what we write passes, at any length that holds its header, and under another codec's number nothing does.
-// Fails when a good frame is refused, or a client that names the wrong codec is believed.
+// Property: our own frames pass under their codec and under no other. Fails if a valid frame is rejected, or a batch that names
+// the wrong codec is accepted.
 TEST(Frames, each_codec_accepts_only_its_own_frames) {
   constexpr Compression kFramed[] = {Compression::kGzip, Compression::kSnappy, Compression::kLz4, Compression::kZstd};
   for (const Compression compression : kFramed) {
@@ -50,8 +50,8 @@ TEST(Frames, each_codec_accepts_only_its_own_frames) {
       << "a raw block";
 }
 
-// Property: lz4 frames are judged as Kafka 4.3.1 did when it was given the same ones.
-// Fails when linked blocks are stored: every Java consumer stops there.
+// Property: lz4 frames are accepted or rejected as Kafka 4.3.1 did with the same frames. Fails if linked blocks are stored, which
+// would stop every Java consumer.
 TEST(Frames, rejects_lz4_frames_that_java_cannot_read) {
   EXPECT_TRUE(passes(Compression::kLz4, lz4_with(kLz4Flags, 0x60)));
   EXPECT_TRUE(passes(Compression::kLz4, lz4_with(kLz4Sizes, 0x70))) << "4 MiB blocks";
@@ -66,8 +66,8 @@ TEST(Frames, rejects_lz4_frames_that_java_cannot_read) {
   EXPECT_FALSE(passes(Compression::kLz4, wrong)) << "its checksum";
 }
 
-// Property: a block that is cut anywhere, or goes on as no reader expects, is refused; gzip tells nothing behind its header.
-// Fails when what a producer cut off at its buffer's end is stored, and stops its consumers.
+// Property: truncated data and unexpected trailing frames are rejected, except for gzip, whose header does not reveal them. Fails
+// if a batch that a producer truncated is stored and stops its consumers.
 TEST(Frames, rejects_truncated_frames) {
   for (const Compression compression : {Compression::kSnappy, Compression::kLz4, Compression::kZstd}) {
     Bytes block = *Codecs().compress(compression, default_level(compression), noise_of(200'000));
@@ -81,9 +81,9 @@ TEST(Frames, rejects_truncated_frames) {
   }
 }
 
-// Property: a zstd frame that needs more memory than readers give, or a dictionary, is refused.
+// Property: a zstd frame that requires a dictionary, or a larger window than clients allow, is rejected.
 TEST(Frames, zstd_windows) {
-  // One last block of one byte.
+  // A frame with a single one-byte block.
   const auto frame = [](unsigned descriptor, unsigned window) {
     Bytes bytes = to_bytes(std::string("\x28\xb5\x2f\xfd??\x09\0\0x", 10));
     bytes[4] = static_cast<std::byte>(descriptor);
@@ -96,7 +96,7 @@ TEST(Frames, zstd_windows) {
   EXPECT_TRUE(passes(Compression::kZstd, frame(0x20, 0xff))) << "a single segment has no window";
 }
 
-// Property: no bytes, however few, are read beyond their end.
+// Property: short or corrupt input never causes a read past its end.
 TEST(Frames, never_reads_past_the_end) {
   Prng prng(1);
   for (int i = 0; i < 20'000; ++i) {

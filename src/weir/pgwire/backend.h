@@ -1,4 +1,4 @@
-// What executes the SQL of a session. Implemented by node over the engine.
+// Executes the SQL of one session. The node implements it on top of the engine.
 #pragma once
 
 #include <memory>
@@ -16,24 +16,23 @@ namespace weir::pgwire {
 
 using runtime::Task;
 
-// A statement of the session, and what cancels it while the call runs.
+// The request context of a statement, and the token that cancels the call.
 struct Submission {
   engine::RequestPtr request;
   runtime::StopToken stop;
 };
 
-// For one session.
 class Backend {
  public:
   virtual ~Backend() = default;
-  // As engine::Engine::execute, outside of any unit.
+  // Like engine::Engine::execute, outside any unit.
   virtual Task<Result<std::vector<engine::StatementResult>>> execute(std::string sql, Submission submission) = 0;
-  // As engine::Engine has them.
+  // These forward to the engine. `query` opens a cursor and waits up to `max_wait` for the first rows.
   virtual Task<Result<engine::FetchedRows>> query(std::string sql, Duration max_wait, Submission submission) = 0;
   virtual Task<Result<engine::FetchedRows>> fetch(uint64_t cursor) = 0;
   virtual Task<Result<void>> authorize(engine::RequestPtr request) = 0;
   virtual Task<void> close_cursor(uint64_t cursor) = 0;
-  // As engine::Engine::describe.
+  // Like engine::Engine::describe.
   virtual Task<Result<engine::Described>> describe(std::string sql, std::vector<columnar::Type> parameters,
                                                    Submission submission) = 0;
 };

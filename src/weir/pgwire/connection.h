@@ -1,7 +1,8 @@
-// The messages of one client's connection: reads them whole, and sends the responses that were collected.
+// Message framing for one client connection: reads complete messages and sends buffered responses.
 //
-// Owner    whoever accepted the stream; used by Startup, then by Session.
-// Holds    once watch() is called, only its task reads from the stream
+// Owner: the task that accepted the stream. Startup uses it first, then Session.
+//
+// Invariants: after watch() is called, only its task reads from the stream.
 #pragma once
 
 #include <memory>
@@ -21,30 +22,30 @@ struct Message {
 
 class Connection {
  public:
-  // `unread`: bytes that were already taken from `stream`.
+  // `unread` holds bytes that were already read from `stream`.
   Connection(runtime::Executor& executor, std::unique_ptr<runtime::Stream> stream, Bytes unread = {});
 
   runtime::Stream& stream() { return *stream_; }
   // For TLS: `wrap` gets the stream and returns the one to use from now on. No read or write may be pending.
   void wrap_stream(auto wrap) { stream_ = wrap(std::move(stream_)); }
-  // Received, and not yet returned by read().
+  // Bytes received but not yet returned by read().
   ByteView unread() const { return ByteView(in_).subspan(read_); }
 
-  // Errors: kMalformedFrame (longer than `bytes_max`, or no message), kConnectionClosed; kDeadlineExceeded and kCancelled, only
-  // under watch().
+  // Errors: kMalformedFrame (the length is invalid or exceeds `bytes_max`), kConnectionClosed. After watch(), also
+  // kDeadlineExceeded and kCancelled.
   Task<Result<Message>> read(bool has_type, size_t bytes_max, Deadline deadline = Deadline::never(),
                              runtime::StopToken stop = {});
-  // Reads ahead until the input ends, so that a disconnect is noticed while a statement runs. True: the client ended its input;
-  // false: the connection was reset or closed.
+  // Reads ahead until the input ends, so that a disconnect is noticed while a statement runs. Returns true if the client shut
+  // down its side, false if the connection was reset or closed.
   Task<bool> watch() {
     is_watched_ = true;  // before the task starts
     return read_ahead();
   }
 
   MessageWriter& out() { return out_; }
-  // Sends out(). Unless `is_last`, only when enough has been collected.
+  // Sends out(). Unless `is_last`, it does so only once enough bytes are buffered.
   Task<Result<void>> send(bool is_last = true);
-  // A send has failed.
+  // Whether the last send failed.
   bool is_lost() const { return is_lost_; }
 
   void close();
@@ -53,9 +54,9 @@ class Connection {
 
  private:
   Task<bool> read_ahead();
-  // Until unread() has `bytes`.
+  // Waits until unread() has at least `bytes`.
   Task<Result<void>> fill(size_t bytes, Deadline deadline, runtime::StopToken stop);
-  // False: the client ended its input.
+  // Returns false at the end of the input.
   Task<Result<bool>> receive();
 
   runtime::Executor& executor_;
@@ -63,10 +64,10 @@ class Connection {
   runtime::StopSource closing_;
   Bytes chunk_;  // the target of a pending read
   Bytes in_;
-  size_t read_ = 0;    // of in_
-  size_t wanted_ = 0;  // by fill()
+  size_t read_ = 0;    // bytes of in_ already consumed
+  size_t wanted_ = 0;  // bytes that fill() is waiting for
   bool is_watched_ = false;
-  bool has_ended_ = false;       // the input, under watch()
+  bool has_ended_ = false;       // watch() reached the end of the input
   runtime::WaitQueue received_;  // fill() waits here
   runtime::WaitQueue consumed_;  // watch() waits here
   MessageWriter out_;

@@ -133,7 +133,7 @@ Result<CopyStatement> parse_copy(std::string_view text) {
   tokens.take_keywords("with");
   const bool is_listed = tokens.take_symbol("(");
   char delimiter = '\0';
-  std::string null = "\n";  // none was given
+  std::string null = "\n";  // marks the option as not given
   std::swap(copy.delimiter, delimiter);
   std::swap(copy.null, null);
   while (!tokens.is_at_end() && !tokens.take_symbol(")")) {

@@ -1,6 +1,6 @@
-// A session's calls to the engine, which a cancellation or the statement timeout can end.
+// Runs a session's calls to the engine, subject to cancellation and the statement timeout.
 //
-// Owner    Session. Order    begin() for each statement; join() before it is destroyed
+// Owner: Session. It calls begin() for each statement, and join() before destruction.
 #pragma once
 
 #include <memory>
@@ -19,20 +19,20 @@ class EngineCalls {
       : executor_(executor), backend_(std::move(backend)), tasks_(executor) {}
 
   Backend& backend() { return *backend_; }
-  // `most`: how long the statement may take.
+  // `limit` is the statement timeout.
   void begin(Duration limit);
   // Stops when the current statement is cancelled or has timed out.
   runtime::StopToken token() const { return cancelled_.token(); }
   void cancel() { cancelled_.request_stop(); }
   // Cancels the current statement and all later ones.
   void cancel_all();
-  // Errors: kCancelled, if the statement has been cancelled or its time is over.
+  // Errors: kCancelled if the statement was cancelled or has timed out.
   Result<void> check();
   Task<void> join() { (void)co_await tasks_.join(); }
-  // The rest of its rows is not wanted.
+  // Closes the cursor in the background, discarding its remaining rows.
   void close_cursor(uint64_t cursor);
 
-  // For a call that changes nothing: a cancellation returns at once, and the call ends in the background.
+  // For read-only calls: a cancellation returns immediately, and the call finishes in the background.
   // Errors: those of `task` and of check().
   template <typename T>
   Task<Result<T>> wait_for(Task<Result<T>> task) {
@@ -42,8 +42,8 @@ class EngineCalls {
     if (call->is_abandoned) co_return fail(interrupt());
     co_return with_cancel_reason(std::move(call->result));
   }
-  // For a call that may change something: the engine decides whether a cancellation came in time, so that the client is never
-  // told of a failure when the change was made.
+  // For calls that may write: the engine decides whether a cancellation arrived in time, so that a change that was applied is
+  // never reported as failed.
   template <typename T>
   Task<Result<T>> wait_for_outcome(Task<Result<T>> task) {
     WEIR_CO_CHECK(check());
@@ -75,7 +75,7 @@ class EngineCalls {
         backend_.get(), std::move(task), call);
     return call;
   }
-  // The engine does not know why a call was cancelled.
+  // Replaces the engine's kCancelled with an error that names the cause: a timeout or a user request.
   template <typename T>
   Result<T> with_cancel_reason(Result<T> result) {
     if (!result && result.error().code() == ErrorCode::kCancelled && cancelled_.stop_requested()) return fail(interrupt());

@@ -1,4 +1,4 @@
-// The extended protocol: statements that are prepared, given parameters, and executed in pieces.
+// The extended query protocol: Parse, Bind, Describe, Execute, Close, Flush and Sync.
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -32,7 +32,7 @@ Result<std::vector<Format>> read_formats(Reader& fields) {
   return formats;
 }
 
-// There is no format code, one for all, or one for each.
+// A Bind message has no format codes, one for all values, or one per value.
 Result<void> check_formats(const std::vector<Format>& formats, size_t count, std::string_view of_what) {
   if (formats.size() <= 1 || formats.size() == count) return {};
   return fail(SqlState::kProtocolViolation, fmt::format("bind message has {} formats for {} {}", formats.size(), count, of_what));
@@ -175,7 +175,7 @@ Task<Result<void>> Session::execute(Reader* fields) {
   entry_.begin_statement(found->second.statement.original(), now_us());
   begin_statement();
   const std::vector<Format> formats = found->second.formats;
-  Outcomes orphaned;  // of a statement that closes its own portal, such as COMMIT
+  Outcomes orphaned;  // holds the results of a statement that closes its own portal, such as COMMIT
   if (!found->second.outcomes) {
     const BoundText bound = found->second.statement;
     const DescribedColumns description = found->second.description;
@@ -198,7 +198,7 @@ Task<Result<void>> Session::execute(Reader* fields) {
     if (sent) sent = co_await send_result(&outcome, &formats, false, limit <= 0 ? UINT64_MAX : static_cast<uint64_t>(limit));
     if (!sent) break;
   }
-  if (!sent) portals_.erase(name);  // its query ends
+  if (!sent) portals_.erase(name);  // closes its query
   co_return sent;
 }
 

@@ -6,7 +6,7 @@
 namespace weir::pgwire {
 namespace {
 
-constexpr auth::Hash kHash = auth::Hash::kSha256;  // the only one that PostgreSQL's clients know
+constexpr auth::Hash kHash = auth::Hash::kSha256;  // the only hash that PostgreSQL clients support
 constexpr std::string_view kPlain = "SCRAM-SHA-256";
 constexpr std::string_view kBound = "SCRAM-SHA-256-PLUS";
 

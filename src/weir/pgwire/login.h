@@ -1,5 +1,4 @@
-// A login with a password as PostgreSQL's clients make it, without I/O: SASL with SCRAM-SHA-256, over TLS also bound to the
-// channel.
+// The server side of PostgreSQL's SASL exchange, without I/O: SCRAM-SHA-256, with optional channel binding over TLS.
 //
 //   client                          server
 //                               <-  mechanisms()
@@ -8,7 +7,9 @@
 //   last message                ->
 //                               <-  Final
 //
-// Owner    Session. Holds    a user that does not exist is answered as one with another password, step by step
+// Owner: Startup.
+//
+// Invariants: at every step, an unknown user gets the same response as a user with a wrong password.
 #pragma once
 
 #include <optional>
@@ -24,25 +25,25 @@ namespace weir::pgwire {
 
 class Login {
  public:
-  // `channel`: Stream::channel_binding(), empty without TLS. `nonce` is random base64. `credentials` outlives it.
+  // `channel` is Stream::channel_binding(), empty without TLS. `nonce` is random base64. `credentials` must outlive the login.
   Login(const auth::Credentials& credentials, std::string user, ByteView channel, std::string nonce);
 
-  // What the client may choose from, the best first.
+  // The mechanisms to offer, strongest first.
   std::vector<std::string_view> mechanisms() const;
   struct Step {
     std::string reply;
-    bool is_complete = false;  // he is who he says
+    bool is_complete = false;  // the client is authenticated
   };
-  // Errors: kSaslAuthenticationFailed: wrong user or password; kInvalidRequest: this is no login, with why.
+  // Errors: kSaslAuthenticationFailed for a wrong user or password; kInvalidRequest for a malformed message.
   Result<Step> take(ByteView message);
-  // With what he is in, once that is over.
+  // The credential that the client authenticated with. Valid once the exchange is complete.
   const auth::CredentialRef& proof() const { return proof_; }
 
  private:
   Result<Step> begin(ByteView message);
 
   const auth::Credentials& credentials_;
-  const std::string user_;  // of the startup message: clients leave it out of SCRAM's
+  const std::string user_;  // from the startup message; clients omit it from the SCRAM messages
   const Bytes channel_;
   std::string nonce_;
   std::optional<auth::ScramServer> scram_;

@@ -11,7 +11,7 @@ namespace {
 
 using testing::ElementsAre;
 
-// Alice, whose password may change.
+// One user, alice, whose password can be changed.
 class OneUser final : public auth::Credentials {
  public:
   std::optional<auth::ScramKeys> scram_keys(auth::Hash hash, std::string_view user) const override {
@@ -38,7 +38,7 @@ struct Outcome {
   size_t challenge_bytes = 0;
 };
 
-// `user` types `password`, without TLS. Clients leave SCRAM's own user name empty.
+// Logs in without TLS. Like real clients, it leaves the SCRAM user name empty.
 Outcome log_in(std::string user, const char* password) {
   const OneUser credentials;
   Login login(credentials, std::move(user), {}, "server");
@@ -52,8 +52,8 @@ Outcome log_in(std::string user, const char* password) {
   return {end ? ErrorCode::kNone : end.error().code(), challenge->reply.size()};
 }
 
-// Property: the user of the startup message gets in with his password, and with no other; one who does not exist is answered with
-// as many messages of the same length. Fails when somebody learns who exists, or gets in as another.
+// Property: only the password of the startup message's user is accepted, and an unknown user gets the same number and length of
+// messages. Fails if a client can discover user names or log in as another user.
 TEST(Login, accepts_only_the_correct_password) {
   EXPECT_EQ(log_in("alice", "pencil").error, ErrorCode::kNone);
   const Outcome wrong = log_in("alice", "pen");
@@ -63,8 +63,8 @@ TEST(Login, accepts_only_the_correct_password) {
   EXPECT_EQ(wrong.challenge_bytes, unknown.challenge_bytes);
 }
 
-// Property: a login that began before the password was changed comes to nothing after it, and one that was over before holds no
-// more. Fails when whoever knows an old password stays, or still gets in.
+// Property: a password change fails a login in progress and invalidates a completed one. Fails if the old password still gives
+// access.
 TEST(Login, password_change_invalidates_the_login) {
   OneUser credentials;
   for (const bool is_changed_before_the_end : {true, false}) {
@@ -79,8 +79,8 @@ TEST(Login, password_change_invalidates_the_login) {
   }
 }
 
-// Property: over TLS the bound form comes first, and a client that was not told of it is refused. Fails when somebody between the
-// two can take it out of the list.
+// Property: over TLS, channel binding is offered first, and a client that believes it was not offered is rejected. Fails if a man
+// in the middle can remove it from the list.
 TEST(Login, enforces_channel_binding) {
   const OneUser credentials;
   const Bytes channel = to_bytes("hash of the certificate");
@@ -92,7 +92,7 @@ TEST(Login, enforces_channel_binding) {
   EXPECT_FALSE(Login(credentials, "alice", {}, "n").take(initial("SCRAM-SHA-256-PLUS", "p=tls-server-end-point,,n=,r=abc")));
 }
 
-// Property: what is no login is refused, whatever its lengths say. Fails when a read goes beyond the message.
+// Property: malformed messages are rejected, whatever lengths they declare. Fails if a read goes past the end of the message.
 TEST(Login, rejects_malformed_messages) {
   const OneUser credentials;
   Bytes cut = initial("SCRAM-SHA-256", "n,,n=,r=abc");
@@ -105,8 +105,8 @@ TEST(Login, rejects_malformed_messages) {
   }
 }
 
-// Property: each failure waits longer than the one before, up to a bound; one user's do not slow another's. Fails when guessing
-// stays cheap, or keeps somebody else out.
+// Property: the delay grows with each failure, up to a limit, separately for each user and address. Fails if guessing stays cheap
+// or locks out other users.
 TEST(LoginThrottle, delay_grows_with_each_failure) {
   LoginThrottle throttle;
   MonoTime now{1};
@@ -115,7 +115,7 @@ TEST(LoginThrottle, delay_grows_with_each_failure) {
     const Duration pause = throttle.record_failure("10.0.0.1", "alice", now);
     EXPECT_TRUE(pause > before || pause == LoginThrottle::kDelayMax);
     before = pause;
-    EXPECT_EQ(throttle.next_attempt_at("10.0.0.1", "alice"), now + pause);  // though he hangs up
+    EXPECT_EQ(throttle.next_attempt_at("10.0.0.1", "alice"), now + pause);  // also after a reconnect
     now = now + pause;
   }
   EXPECT_EQ(before, LoginThrottle::kDelayMax);

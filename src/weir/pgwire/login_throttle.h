@@ -1,5 +1,5 @@
-// How long a login that failed waits for its answer: longer each time for one user at one address, so that guessing takes for
-// ever. Pure.
+// Slows down password guessing: the delay after a failed login doubles with each failure of the same user from the same address.
+// Pure.
 #pragma once
 
 #include <algorithm>
@@ -15,7 +15,7 @@ class LoginThrottle {
  public:
   static constexpr Duration kDelayMin = 100ms;
   static constexpr Duration kDelayMax = 5s;
-  static constexpr Duration kExpiry = std::chrono::minutes(5);  // after the last one
+  static constexpr Duration kExpiry = std::chrono::minutes(5);  // counted from the last failure
   static constexpr size_t kEntriesMax = 10'000;
 
   Duration record_failure(std::string_view address, std::string_view user, MonoTime now) {
@@ -29,7 +29,7 @@ class LoginThrottle {
     entry.last = now;
     return entry.delay;
   }
-  // When the pause of the last failure is over: the next login begins then.
+  // The time at which the delay after the last failure ends.
   MonoTime next_attempt_at(std::string_view address, std::string_view user) const {
     const auto found = entries_.find(key_of(address, user));
     return found == entries_.end() ? MonoTime() : found->second.last + found->second.delay;
@@ -41,7 +41,7 @@ class LoginThrottle {
     MonoTime last;
     Duration delay{};
   };
-  // What strangers send is not kept.
+  // A hash, so that strings from unauthenticated clients are not retained.
   static size_t key_of(std::string_view address, std::string_view user) {
     return std::hash<std::string_view>()(address) * 31 + std::hash<std::string_view>()(user);
   }

@@ -90,7 +90,7 @@ void MessageWriter::columns(const columnar::Schema& schema, std::span<const Form
   for (size_t i = 0; i < schema.fields.size(); ++i) {
     const columnar::Field& field = schema.fields[i];
     text(field.name);
-    out_.i32(0);  // of no table
+    out_.i32(0);  // no table OID
     out_.i16(0);
     out_.i32(oid_of(field.type));
     out_.i16(size_of(field.type));

@@ -1,4 +1,5 @@
-// Messages of PostgreSQL's protocol 3: a type, a length, fields. Answers are collected and sent together.
+// Messages of PostgreSQL's protocol version 3. Each has a type byte, a length and fields. Responses are buffered and sent
+// together.
 #pragma once
 
 #include <cstdint>
@@ -14,7 +15,7 @@
 
 namespace weir::pgwire {
 
-// What comes; the byte that begins each.
+// The type bytes of frontend messages.
 enum class Request : char {
   kBind = 'B',
   kClose = 'C',
@@ -28,30 +29,30 @@ enum class Request : char {
   kTerminate = 'X',
 };
 
-// Where a session stands, as ReadyForQuery tells it.
+// The transaction status in ReadyForQuery.
 enum class TransactionStatus : char { kNone = 'I', kOpen = 'T', kFailed = 'E' };
 
-// A text that ends with a zero byte. The reader fails when there is none.
+// Reads a null-terminated string. Puts `reader` in the failed state if the terminator is missing.
 std::string_view read_text(Reader& reader);
 
-// Of a column or a parameter. `forms` is empty (all text), has one for all, or has one for each.
+// The format of a column or parameter. `formats` is empty (all text), has one entry for all, or has one entry each.
 Format format_at(std::span<const Format> formats, size_t column);
 
 class MessageWriter {
  public:
   void authenticated();
-  // SASL: the mechanisms that the client may choose from, then a message of the one that it chose.
+  // AuthenticationSASL, then AuthenticationSASLContinue or AuthenticationSASLFinal.
   void request_sasl(std::span<const std::string_view> mechanisms);
   void sasl_message(std::string_view message, bool is_last);
   void request_cleartext_password();
   void parameter(std::string_view name, std::string_view value);
   void key(int32_t process, int32_t secret);
   void ready(TransactionStatus transaction);
-  // `version`: the whole protocol version, major and minor.
+  // `version` includes both the major and the minor version.
   void negotiate(int32_t version, std::span<const std::string_view> unknown);
   void columns(const columnar::Schema& schema, std::span<const Format> formats);
   void row(const columnar::Batch& batch, uint32_t row, std::span<const Format> formats);
-  // COPY: how many columns there are, lines of text, the end.
+  // CopyOutResponse, CopyData and CopyDone.
   void begin_copy(size_t columns);
   void copy_line(std::string_view line);
   void end_copy() { empty_message('c'); }

@@ -1,5 +1,5 @@
-// The position of an error must point into the text that the client sent, while the engine sees a part of that text, with
-// literals in the place of parameters. Each step that derives a text maps errors back. Pure.
+// Maps error positions back to the text that the client sent. The engine sees only a part of that text, with literals substituted
+// for parameters, so each step that derives a text must map its errors back. Pure.
 #pragma once
 
 #include <optional>
@@ -13,13 +13,13 @@ namespace weir::pgwire {
 // An error whose hint clients display separately.
 [[nodiscard]] std::unexpected<Error> fail_with_hint(SqlState state, std::string summary, std::string hint);
 
-// The byte of `text` that the error's position names. Nothing: it has no position.
+// The byte offset in `text` of the error's position, or nullopt if it has none.
 std::optional<size_t> error_offset(const Error& error, std::string_view text);
-// The same error at byte `offset` of `text`.
+// A copy of `error` positioned at byte `offset` of `text`.
 Error positioned(const Error& error, std::string_view text, size_t offset);
-// An error in `part`, which is a substring of `whole`, as an error in `whole`.
+// Maps the position of an error in `part`, a substring of `whole`, to `whole`.
 Error positioned_in(const Error& error, std::string_view part, std::string_view whole);
-// For an error in a text that the client has not just sent.
+// Removes the position, for an error in a text other than the one that the client just sent.
 Error unpositioned(const Error& error);
 
 }  // namespace weir::pgwire

@@ -1,4 +1,4 @@
-// PREPARE and EXECUTE. The views point into the statement's text. Pure.
+// Parses PREPARE and EXECUTE. The string views point into the statement text. Pure.
 #pragma once
 
 #include <string>
@@ -19,7 +19,7 @@ Result<PrepareCommand> parse_prepare(std::string_view text);
 
 // [EXPLAIN ...] EXECUTE name [(argument, ...)]
 struct ExecuteCommand {
-  std::string_view explain;  // what precedes EXECUTE
+  std::string_view explain;  // the text before EXECUTE
   std::string name;
   std::vector<std::string_view> arguments;
 };

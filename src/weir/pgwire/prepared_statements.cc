@@ -1,4 +1,4 @@
-// Prepared statements: their description, and PREPARE and EXECUTE, which share their names with the extended protocol.
+// Describes prepared statements, and executes PREPARE and EXECUTE, which share a namespace with the extended protocol.
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -17,14 +17,14 @@ std::unexpected<Error> undefined_statement(std::string_view name) {
 // A query whose select list is made of pieces of the client's statement, so that the engine resolves or evaluates them.
 class SelectList {
  public:
-  // The item is `before`, `piece`, `after`.
+  // Adds an item that is the concatenation of `before`, `piece` and `after`.
   void add(std::string_view before, std::string_view piece, std::string_view after) {
     sql_ += fmt::format("{} {}", pieces_.empty() ? "SELECT" : ",", before);
     pieces_.emplace_back(sql_.size(), piece);
     sql_.append(piece).append(after);
   }
   const std::string& sql() const { return sql_; }
-  // An error in sql() as an error in `statement`, which contains the pieces.
+  // Maps the position of an error in sql() to `statement`, which contains the pieces.
   Error in_statement(const Error& error, std::string_view statement) const {
     const std::optional<size_t> offset = error_offset(error, sql_);
     if (!offset) return error;
@@ -41,10 +41,10 @@ class SelectList {
   std::vector<Piece> pieces_;
 };
 
-// Items of one SelectList; well below the engine's limit of columns.
+// The most items in one SelectList; well below the engine's column limit.
 constexpr size_t kSelectListMax = 500;
 
-// Appends the values of the current row, as literals of the next types.
+// Appends the values of the current row to `literals`, each with the type of its parameter.
 Result<void> add_literals(const RowReader& row, const std::vector<Oid>& types, std::vector<std::string>& literals) {
   for (const columnar::ColumnPtr& column : row.batch().columns) {
     const columnar::Value value = column->value(row.row());

@@ -10,12 +10,12 @@
 namespace weir::pgwire {
 namespace {
 
-// Most queries are over by then, and take one call.
+// Most queries finish within this time and need only one call to the engine.
 constexpr Duration kFirstRowsWait = 20ms;
 
 columnar::Value text_value(std::string text) { return {.type = {.kind = columnar::TypeKind::kText}, .datum = std::move(text)}; }
 
-// A text as rows, a line each.
+// Returns the result's text as one row per line.
 std::shared_ptr<RowReader> rows_of_text(const engine::StatementResult& result) {
   std::vector<std::vector<columnar::Value>> rows;
   for (std::string_view rest = result.text; !rest.empty();) {
@@ -26,7 +26,7 @@ std::shared_ptr<RowReader> rows_of_text(const engine::StatementResult& result) {
   return std::make_shared<RowReader>(std::make_shared<const columnar::Schema>(engine::text_columns(result.tag)), rows, "");
 }
 
-// DDL statements that come together are executed together: a file of views is one unit.
+// DDL statements in one message are executed as one unit, like a file of views.
 bool is_one_unit(const ScriptStatement& first, Script rest) {
   if (first.kind != StatementKind::kOther) return false;
   size_t count = 1;
@@ -140,7 +140,7 @@ Task<Result<std::shared_ptr<RowReader>>> Session::open_rows(std::string_view sql
   auto rows = std::make_shared<RowReader>(calls_, std::move(first), submission.request);
   const sql::SessionContext& context = submission.request->session;
   if (context.has_signal_call || context.has_setting_call) {
-    WEIR_CO_CHECK(co_await rows->has_next());  // such a query returns rows only when it has ended
+    WEIR_CO_CHECK(co_await rows->has_next());  // such a query returns rows only after it has finished
     WEIR_CO_CHECK(apply_effects(context));
     if (calls_.token().stop_requested()) WEIR_CO_CHECK(calls_.check());  // it may have signalled its own session
   }

@@ -1,4 +1,4 @@
-// What came of a statement, as messages.
+// Sends the result of a statement: rows, COPY data, warnings and the command tag.
 #include <fmt/format.h>
 
 #include "weir/pgwire/session.h"

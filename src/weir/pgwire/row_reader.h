@@ -1,6 +1,6 @@
-// The rows of one statement, fetched as they are sent.
+// Iterates over the rows of one statement, fetching them from the engine on demand.
 //
-// Owner    a statement that is answered, or a portal.
+// Owner: the statement whose result is being sent, or a portal.
 #pragma once
 
 #include <string>
@@ -12,28 +12,28 @@ namespace weir::pgwire {
 
 class RowReader {
  public:
-  // Rows that are at hand.
+  // Reads rows that are already in memory.
   RowReader(columnar::SchemaPtr columns, const std::vector<std::vector<columnar::Value>>& rows, std::string warning);
-  // Those of a query that goes on. `calls` outlives it.
+  // Reads the rows of a running query. `calls` must outlive the reader.
   RowReader(EngineCalls& calls, engine::FetchedRows first, engine::RequestPtr request);
   RowReader(const RowReader&) = delete;
   RowReader& operator=(const RowReader&) = delete;
-  // What was not fetched is not wanted.
+  // Closes the cursor, discarding the remaining rows.
   ~RowReader();
 
   const columnar::Schema& columns() const { return *fetched_.columns; }
-  // The rows are not read by the statement that opened the query.
+  // Call when a later statement will read the rows, so that resume() checks permissions again.
   void suspend() { is_new_ = false; }
-  // Before each FETCH or Execute: rows that were fetched ahead are not sent once a permission has been revoked.
+  // Call before each FETCH or Execute, so that prefetched rows are not sent after a permission was revoked.
   // Errors: kTopicAuthorizationFailed, kCancelled; 55000 after an earlier error.
   Task<Result<void>> resume();
-  // Whether there is one more. Errors: those of the query; kCancelled.
+  // Errors: those of the query; kCancelled.
   Task<Result<bool>> has_next();
-  // The row at hand, after has_next() said so.
+  // The current row. Valid after has_next() returned true.
   const columnar::Batch& batch() const { return fetched_.batches[batch_]; }
   uint32_t row() const { return row_; }
   void advance();
-  // So many rows were read.
+  // The number of rows read so far.
   uint64_t count() const { return count_; }
   const std::string& warning() const { return fetched_.warning; }
 

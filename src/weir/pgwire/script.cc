@@ -41,12 +41,12 @@ StatementKind kind_of(const std::vector<Token>& tokens) {
   if (word.is_word("prepare")) return StatementKind::kPrepare;
   if (word.is_word("execute") || (word.is_word("explain") && explains_execute(tokens))) return StatementKind::kExecute;
   if (is_among(kCommandWords, word.text)) return StatementKind::kCommand;
-  // SHOW SOURCES asks the engine, SHOW timezone the session.
+  // The engine executes SHOW SOURCES; the session executes SHOW timezone.
   constexpr std::string_view kObjects[] = {"create", "sources", "tables", "sinks", "views", "materialized", "alerts"};
   return word.is_word("show") && !is_among(kObjects, tokens[1].text) ? StatementKind::kCommand : StatementKind::kOther;
 }
 
-// Enough tokens for kind_of(): those of the statement's beginning, if that suffices.
+// Enough tokens for kind_of(). Tokenizes only the start of the statement where that suffices.
 std::vector<Token> first_tokens(std::string_view statement) {
   constexpr size_t kBeginningBytes = 128;
   std::vector<Token> tokens = sql::tokens_of(statement.substr(0, kBeginningBytes));

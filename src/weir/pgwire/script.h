@@ -1,4 +1,4 @@
-// A text that a client sent, statement by statement; and literals in the place of a statement's parameters. Pure.
+// Splits a client's text into statements, and substitutes literals for parameters. Pure.
 #pragma once
 
 #include <optional>
@@ -13,11 +13,11 @@ namespace weir::pgwire {
 enum class StatementKind : uint8_t {
   kQuery,    // returns rows
   kWrite,    // INSERT, UPDATE, DELETE
-  kOther,    // DDL, EXPLAIN, SHOW of objects, and whatever is malformed
+  kOther,    // DDL, EXPLAIN, SHOW of objects, and malformed statements
   kCommand,  // session_command.h
   kPrepare,  // prepare_command.h
   kExecute,
-  kDeclare,  // cursor_words.h
+  kDeclare,  // cursor_statements.h
   kFetch,
   kCopy,
 };
@@ -27,11 +27,11 @@ struct ScriptStatement {
   StatementKind kind = StatementKind::kOther;
 };
 
-// Needs constant memory, and lexes no statement that is too long.
+// Iterates over the statements of a text in constant memory. An overlong statement is not tokenized.
 class Script {
  public:
   explicit Script(std::string_view text) : text_(text) {}
-  // Skips what is empty or only a comment. A malformed or overlong statement extends to the end of the text.
+  // Skips empty statements and comments. A malformed or overlong statement extends to the end of the text.
   std::optional<ScriptStatement> next();
 
  private:
@@ -43,10 +43,10 @@ class Script {
 Result<void> check_statement_size(size_t bytes);
 
 inline constexpr size_t kParametersMax = 65'535;  // the protocol counts them in 16 bits
-// The highest number of a parameter. Errors: 42P02.
+// The highest parameter number in `text`. Errors: 42P02.
 Result<size_t> parameter_count(std::string_view text);
 
-// A statement with literals in the place of $1, $2 ...
+// A statement with literals substituted for $1, $2 ...
 class BoundText {
  public:
   BoundText() = default;
@@ -55,7 +55,7 @@ class BoundText {
 
   const std::string& original() const { return original_; }
   const std::string& text() const { return replacements_.empty() ? original_ : text_; }
-  // An error in text() as an error in original(): one in a literal points at its parameter.
+  // Maps the position of an error in text() to original(). An error inside a literal points at its parameter.
   Error in_original(const Error& error) const;
 
  private:

@@ -19,7 +19,7 @@ std::vector<std::string> texts(std::string_view script) {
   return found;
 }
 
-// Property: a text is cut where its statements end, not where a semicolon stands in a value or a comment.
+// Property: a text is split at the ends of statements. Fails if a semicolon in a string or a comment splits it.
 TEST(PgScript, statements) {
   EXPECT_THAT(texts("SELECT 1; SELECT 'a;b' ;-- c; d\n /* ; */ BEGIN;"), ElementsAre("SELECT 1", "SELECT 'a;b' ", "BEGIN"));
   EXPECT_THAT(texts(" ; -- ping"), IsEmpty());
@@ -36,7 +36,7 @@ TEST(PgScript, size) {
   EXPECT_FALSE(BoundText::of("SELECT $1, $1, $1", {half}));
 }
 
-// Property: what is about the session alone never reaches the engine. Fails when SHOW SOURCES is taken for a setting.
+// Property: statements that concern only the session never reach the engine. Fails if SHOW SOURCES is treated as a setting.
 TEST(PgScript, classifies_statements) {
   const auto kind = [](std::string_view text) { return Script(text).next().value_or(ScriptStatement{}).kind; };
   EXPECT_EQ(kind("select 1"), StatementKind::kQuery);
@@ -50,7 +50,7 @@ TEST(PgScript, classifies_statements) {
   EXPECT_EQ(kind("/*" + std::string(500, ' ') + "*/ DELETE FROM t"), StatementKind::kWrite);
 }
 
-// Property: a parameter is put where its number stands, and nowhere else.
+// Property: a parameter is replaced at each of its references, but not in strings or comments.
 TEST(PgScript, parameters) {
   EXPECT_EQ(parameter_count("SELECT $2, '$9', $1 -- $7"), 2u);
   EXPECT_EQ(parameter_count("SELECT $65535"), kParametersMax);

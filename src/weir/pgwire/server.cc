@@ -7,7 +7,7 @@
 namespace weir::pgwire {
 
 namespace {
-constexpr Duration kAcceptPause = 50ms;  // after running out of descriptors
+constexpr Duration kAcceptPause = 50ms;  // after running out of file descriptors
 constexpr Duration kUserCheck = 500ms;
 }  // namespace
 
@@ -86,7 +86,7 @@ Task<void> Server::serve_session(Server* server, std::unique_ptr<runtime::Stream
 void Server::evict_unauthenticated() {
   const auto is_unauthenticated = [](const auto& one) { return one.second->is_unauthenticated(); };
   if (static_cast<size_t>(std::ranges::count_if(sessions_, is_unauthenticated)) < kUnauthenticatedMax) return;
-  std::ranges::find_if(sessions_, is_unauthenticated)->second->close();  // the oldest: numbers grow
+  std::ranges::find_if(sessions_, is_unauthenticated)->second->close();  // the oldest, since connection numbers increase
 }
 
 }  // namespace weir::pgwire

@@ -1,9 +1,11 @@
-// The SQL door: PostgreSQL's protocol 3, so that psql, drivers and tools connect.
+// A server for PostgreSQL's protocol version 3, used by psql, drivers and BI tools.
 //
-// Owner    node, or `weir sql run`. Stop by request_stop() and then join the group that runs `serve`.
-// Bounds   kConnectionsMax sessions at once: one more is refused with 53300. Of them kStrangersMax before they have logged in:
-// then
-//          the oldest of those goes, and each after kLoginMax
+// Owner: the node, or `weir sql run`. To stop it, call request_stop() and join the group that runs `serve`.
+//
+// Invariants:
+// - At most kConnectionsMax sessions run at once; a further one is rejected with 53300.
+// - At most kUnauthenticatedMax connections are unauthenticated; a further one closes the oldest of them.
+// - A connection that has not authenticated within kAuthenticationTimeout is closed.
 #pragma once
 
 #include <map>
@@ -27,15 +29,16 @@ class Server {
   static constexpr size_t kUnauthenticatedMax = kConnectionsMax / 4;
   static constexpr Duration kAuthenticationTimeout = 30s;
 
-  // Both outlive the server.
+  // Both must outlive the server.
   Server(runtime::Environment& environment, ServerContext& context);
   ~Server();
 
   // Errors: those of Network::listen.
   Task<Result<void>> listen(runtime::Endpoint at);
-  // A socket that only the owner of this process reaches: who comes there may everything, and is asked nothing. After listen().
+  // Listens on a Unix socket that only the owner of this process can reach. Its clients have all permissions and are not
+  // authenticated. Call after listen().
   Task<Result<void>> listen_on_owner_socket(std::string path);
-  // The port is the real one when 0 was asked.
+  // Has the assigned port if port 0 was requested.
   const runtime::Endpoint& local() const;
   // Accepts until stopped; returns when every session has ended.
   Task<void> serve();
@@ -50,12 +53,12 @@ class Server {
   static Task<void> accept(Server* server, const Socket* socket);
   static Task<void> serve_session(Server* server, std::unique_ptr<runtime::Stream> stream, bool is_owner_socket);
   void evict_unauthenticated();
-  // Closes the sessions of users who are gone, or have another password.
+  // Closes the sessions of users who were deleted or whose password changed.
   static Task<void> watch_users(Server* server, const auth::AccessControl* access_control);
 
   runtime::Environment& environment_;
   ServerContext& context_;
-  std::vector<std::unique_ptr<Socket>> sockets_;  // the first is for everybody
+  std::vector<std::unique_ptr<Socket>> sockets_;  // the first is the TCP listener
   LoginThrottle login_throttle_;
   runtime::TaskGroup serving_;
   std::map<uint64_t, Startup*> sessions_;  // every open connection, oldest first

@@ -1,4 +1,4 @@
-// What the server needs from its node: authentication, TLS, and a place to run sessions.
+// The services that the server needs from its node: authentication, TLS and a runner for sessions.
 #pragma once
 
 #include <memory>
@@ -9,24 +9,24 @@
 
 namespace weir::pgwire {
 
-// Where a session runs after its login: in this process, or in another one to which its bytes are relayed.
+// Runs authenticated sessions, either in this process or by relaying their bytes to another one.
 class SessionRunner {
  public:
   virtual ~SessionRunner() = default;
   // Returns when the session has ended. Closing `connection` ends it.
   virtual Task<void> serve_session(Connection* connection, SessionStart start) = 0;
-  // A CancelRequest. Does nothing unless both numbers match a session.
+  // Handles a CancelRequest. Does nothing unless both `pid` and `secret` match a session.
   virtual Task<void> cancel(int32_t pid, int32_t secret) = 0;
 };
 
 class ServerContext {
  public:
   virtual ~ServerContext() = default;
-  // Checks logins. Null: no authentication is required.
+  // Null when authentication is off.
   virtual const auth::AccessControl* access_control() const = 0;
-  // False: there is no certificate.
+  // Whether the node has a certificate.
   virtual bool can_encrypt() const = 0;
-  // The rest of `plain` with TLS.
+  // Wraps `plain` in TLS.
   virtual std::unique_ptr<runtime::Stream> encrypt(std::unique_ptr<runtime::Stream> plain) = 0;
   virtual SessionRunner& session_runner() = 0;
 };

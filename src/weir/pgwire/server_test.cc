@@ -1,4 +1,4 @@
-// Strangers at the door, in the simulator: what they send before they have logged in, or that they send nothing.
+// Unauthenticated clients against a server in the simulator.
 #include "weir/pgwire/server.h"
 
 #include <gmock/gmock.h>
@@ -15,7 +15,7 @@ using testing::HasSubstr;
 constexpr uint16_t kServerPort = 5433;
 constexpr int32_t kSslRequestCode = 80877103;
 
-// Asks everybody, and lets nobody in.
+// Requires authentication and has no users.
 class DenyingContext final : public ServerContext, public SessionRunner, public auth::AccessControl, public auth::Credentials {
  public:
   const auth::AccessControl* access_control() const override { return this; }
@@ -60,7 +60,7 @@ Task<void> run_server(runtime::Environment environment, ServerContext* context) 
   co_await server.serve();
 }
 
-// Says what he has to say, then listens to the end.
+// Sends the request, then reads until the server closes the connection.
 Task<void> run_client(runtime::Environment environment, std::shared_ptr<Exchange> exchange) {
   auto stream = co_await environment.network.connect({"db", kServerPort}, Deadline::never());
   EXPECT_TRUE(stream);
@@ -98,7 +98,7 @@ class PgStartup : public testing::Test {
   runtime::SimNode& clients_;
 };
 
-// Property: from another machine nobody is asked for a password without TLS. Fails when a password can be read on the way.
+// Property: a remote client is never asked for a password without TLS. Fails if a password could be sent unencrypted.
 TEST_F(PgStartup, remote_passwords_require_tls) {
   const auto one = exchange(startup(3 << 16, std::string_view("user\0eve\0\0", 10)));
   ASSERT_TRUE(world_.run_until_true([&] { return one->is_closed; }, 5s));
@@ -106,8 +106,8 @@ TEST_F(PgStartup, remote_passwords_require_tls) {
   EXPECT_THAT(one->response, HasSubstr("no encryption"));
 }
 
-// Property: what comes together with the question for TLS is not taken for a part of what follows. Fails when somebody on the way
-// can put his words before those of the client.
+// Property: data sent together with an SSLRequest is rejected. Fails if a man in the middle can inject messages ahead of the
+// client's.
 TEST_F(PgStartup, rejects_data_sent_with_the_ssl_request) {
   Bytes request = startup(kSslRequestCode);
   const Bytes more = startup(3 << 16, std::string_view("user\0eve\0\0", 10));
@@ -117,8 +117,8 @@ TEST_F(PgStartup, rejects_data_sent_with_the_ssl_request) {
   EXPECT_THAT(one->response, HasSubstr("received unencrypted data after SSL request"));
 }
 
-// Property: who says nothing is sent away, after a while or when others want his place. Fails when connections that never log in
-// keep users out.
+// Property: an idle unauthenticated connection is closed after the timeout, or when too many are open. Fails if such connections
+// can lock users out.
 TEST_F(PgStartup, closes_idle_unauthenticated_connections) {
   const auto silent = exchange({});
   world_.run_for(Server::kAuthenticationTimeout - 1s);

@@ -1,8 +1,10 @@
 // The session of one client, from AuthenticationOk until the connection ends.
 //
-// Owner    whoever owns the connection.
-// Holds    - responses are sent in the order of the requests; after an error in the extended protocol nothing is done until Sync
-//          - a function that takes a statement's text returns errors with positions in that text (positions.h)
+// Owner: the owner of the connection.
+//
+// Invariants:
+// - Responses are sent in request order. After an error in the extended protocol, messages are skipped until Sync.
+// - A function that takes a statement's text returns errors with positions in that text (positions.h).
 #pragma once
 
 #include <map>
@@ -30,37 +32,38 @@ class Session final : private engine::SignalTarget {
   Session(runtime::Environment& environment, Connection& connection, SessionStart start, std::unique_ptr<Backend> backend,
           engine::SessionRegistry& registry);
 
-  // Returns when the connection has ended and nothing runs for it any more. To end a session, close its connection.
+  // Returns when the connection has ended and all its work has finished. To end a session, close its connection.
   Task<void> serve();
 
  private:
   // The result of a statement.
   struct Outcome {
-    std::string tag;                       // with "{}" for the number of rows
-    std::shared_ptr<RowReader> rows = {};  // null: it returns none
-    std::optional<uint64_t> left = {};     // of the rows that it returns; none: all
+    std::string tag;                       // "{}" stands for the row count
+    std::shared_ptr<RowReader> rows = {};  // null if the statement returns no rows
+    std::optional<uint64_t> left = {};     // rows still to return; nullopt means all
     std::optional<CopyStatement> copy = {};
-    std::string warning = {};  // besides that of the rows
+    std::string warning = {};  // in addition to the warning of `rows`
   };
   using Outcomes = std::vector<Outcome>;
-  // The columns that a client was told of, and decodes rows by; none: it did not ask, or there are no rows.
+  // The columns described to the client, which it decodes rows by. Nullopt if it sent no Describe, or the statement returns no
+  // rows.
   using DescribedColumns = std::optional<columnar::Schema>;
   struct Prepared {
     std::string text;  // with at most one statement
     std::vector<Oid> parameters = {};
     DescribedColumns description = {};
-    std::string declaration = {};  // the PREPARE statement; empty: it came from a Parse message
+    std::string declaration = {};  // the PREPARE statement; empty if created by a Parse message
     int64_t prepare_time_us = 0;
   };
   struct Portal {
     BoundText statement = {};
     std::vector<Format> formats = {};
     DescribedColumns description = {};
-    std::optional<Outcomes> outcomes = {};  // once executed
-    bool is_held = false;                   // beyond the transaction
+    std::optional<Outcomes> outcomes = {};  // set once executed
+    bool is_held = false;                   // WITH HOLD: the portal outlives the transaction
   };
 
-  // session.cc: the life of the session
+  // session.cc: life cycle
   Result<void> complete_startup();
   Task<void> handle_messages();
   static Task<void> watch(Session* session, Task<bool> input_ends);
@@ -83,7 +86,7 @@ class Session final : private engine::SignalTarget {
   Task<Result<Outcomes>> execute_text(std::string_view sql);
   Task<Result<Outcome>> declare(std::string_view text);
   Result<Outcome> fetch(std::string_view text);
-  // answer.cc: at most `most` rows, then the command tag if that was all
+  // results.cc: sends at most `limit` rows, then the command tag if no rows remain
   Task<Result<void>> send_result(Outcome* outcome, const std::vector<Format>* formats, bool with_columns, uint64_t limit);
   Task<Result<void>> copy(Outcome* outcome);
   // session_commands.cc
@@ -111,10 +114,10 @@ class Session final : private engine::SignalTarget {
   engine::SessionRegistry& registry_;
   engine::SessionRegistry::Entry entry_;
   TransactionState transaction_;
-  std::shared_ptr<const Settings> reported_;  // as the client knows them
+  std::shared_ptr<const Settings> reported_;  // the settings last reported to the client
   bool skips_until_sync_ = false;
   bool is_in_script_ = false;   // the Query message has several statements
-  std::optional<Error> fatal_;  // why the server ends the session
+  std::optional<Error> fatal_;  // the reason why the server is terminating the session
   runtime::StopSource ending_;
   EngineCalls calls_;
   std::map<std::string, Prepared, std::less<>> prepared_;
@@ -122,7 +125,7 @@ class Session final : private engine::SignalTarget {
   runtime::TaskGroup watching_;
 };
 
-// Errors: 0A000, when a prepared statement's columns no longer have the types that the client was told.
+// Errors: 0A000 if a prepared statement's columns no longer have the types described to the client.
 Result<void> check_result_types(const std::optional<columnar::Schema>& description, const RowReader* rows);
 
 }  // namespace weir::pgwire

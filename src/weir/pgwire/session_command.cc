@@ -12,7 +12,7 @@ namespace {
 
 using Assignments = std::vector<SettingAssignment>;
 
-// `prefix` makes them the modes of later transactions.
+// A `prefix` of "default_" sets the modes of later transactions.
 Result<Assignments> transaction_modes(TokenReader& tokens, std::string_view prefix) {
   struct Mode {
     std::string_view words, setting, value;

@@ -13,7 +13,7 @@ namespace weir::pgwire {
 
 struct SettingAssignment {
   std::string name;
-  std::optional<std::string> value;  // none: DEFAULT
+  std::optional<std::string> value;  // nullopt means DEFAULT
 };
 
 // SET and RESET; also SET TRANSACTION and SET SESSION CHARACTERISTICS, whose modes are settings.
@@ -23,7 +23,7 @@ struct SetCommand {
 };
 struct ResetAllCommand {};
 struct ShowCommand {
-  std::string name;  // "all": every setting
+  std::string name;  // "all" shows every setting
 };
 struct BeginCommand {
   std::vector<SettingAssignment> modes;
@@ -38,13 +38,13 @@ struct SavepointCommand {
   std::string name;
 };
 struct DeallocateCommand {
-  std::optional<std::string> name;  // none: ALL
+  std::optional<std::string> name;  // nullopt means ALL
 };
 struct CloseCommand {
-  std::optional<std::string> name;  // none: ALL
+  std::optional<std::string> name;  // nullopt means ALL
 };
 struct DiscardAllCommand {};
-// It concerns what Weir does not have: LISTEN, SET CONSTRAINTS, DISCARD TEMP.
+// Accepted without effect, because Weir lacks the feature: LISTEN, SET CONSTRAINTS, DISCARD TEMP.
 struct NoOpCommand {};
 
 struct SessionCommand {

@@ -20,8 +20,8 @@ std::string assignments_of(std::string_view text) {
   return found;
 }
 
-// Property: each spelling of a setting or a transaction mode is understood, and what is not understood is an error. Fails when a
-// word is skipped, which would leave a transaction writable or a timeout unset.
+// Property: every spelling of a setting or transaction mode is parsed, and anything else is an error. Fails if a keyword is
+// skipped, which could leave a transaction writable or a timeout unset.
 TEST(PgSessionCommand, spellings) {
   const std::pair<std::string_view, std::string_view> cases[] = {
       {"SET SESSION \"Statement_Timeout\" TO 1.5", "statement_timeout=1.5 "},

@@ -25,7 +25,7 @@ Result<std::shared_ptr<RowReader>> rows_of_setting(const Settings& settings, con
   return std::make_shared<RowReader>(std::make_shared<const columnar::Schema>(std::move(columns)), rows, "");
 }
 
-// No `name`: all, except the unnamed one, which belongs to the extended protocol.
+// Without a `name`, erases all entries except the unnamed one, which belongs to the extended protocol.
 Result<void> erase_named(auto& entries, const std::optional<std::string>& name, SqlState missing, std::string_view kind) {
   if (!name) std::erase_if(entries, [](const auto& entry) { return !entry.first.empty(); });
   if (name && entries.erase(*name) == 0) return fail(missing, fmt::format("{} \"{}\" does not exist", kind, *name));

@@ -1,4 +1,4 @@
-// What the startup phase hands to a session: the authenticated user and the parameters of the startup message. A plain value.
+// The result of the startup phase: the authenticated user and the parameters of the startup message. A plain value.
 #pragma once
 
 #include <cstdint>

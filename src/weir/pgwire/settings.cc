@@ -39,7 +39,7 @@ const Settings::Values& server_values() {
   return values;
 }
 
-// Separated by white space; a backslash escapes the next character.
+// Splits at whitespace. A backslash escapes the next character.
 std::vector<std::string> option_words(std::string_view options) {
   std::vector<std::string> words(1);
   for (size_t i = 0; i < options.size(); ++i) {
@@ -99,7 +99,7 @@ Result<std::vector<std::string>> Settings::start(const SessionStart& start) {
   std::vector<std::string> warnings;
   for (const auto& [name, value] : settings) {
     Result<std::string> warning = set(name, value);
-    // Clients send these from their locale, unasked, and adopt the value that is reported back.
+    // Clients derive these from their locale, and adopt the value that the server reports back.
     if (!warning && warning.error().sql_state() == SqlState::kFeatureNotSupported && is_among(kReported, display_name(name)))
       warning = fmt::format("{} \"{}\" is not supported: the session uses {}", name, value, find(name).value_or(""));
     if (!warning) return fail(warning.error());

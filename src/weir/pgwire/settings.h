@@ -1,7 +1,7 @@
-// The settings of one session, in four layers: the server's, the startup message's (to which RESET returns), SET and SET LOCAL.
-// A value: a transaction keeps a copy to roll back to. Names are case-insensitive. Pure.
+// The settings of one session, in four layers: server defaults, the startup message (to which RESET returns), SET and SET LOCAL.
+// A value type: a transaction keeps a copy to roll back to. Names are case-insensitive. Pure.
 //
-// Holds    every stored value has passed sql::check_setting
+// Invariants: every stored value has passed sql::check_setting.
 #pragma once
 
 #include <map>
@@ -26,27 +26,28 @@ class Settings {
 
   // Applies the user, the `options` parameter and then the other parameters. Returns warnings. Errors: as set(); 42601.
   Result<std::vector<std::string>> start(const SessionStart& start);
-  // No `value`: DEFAULT. Returns a warning, or "". Errors: those of sql::check_setting; 42501 (another role); 54000.
+  // A `value` of nullopt means DEFAULT. Returns a warning, or "". Errors: those of sql::check_setting; 42501 (switching to
+  // another role); 54000.
   Result<std::string> set(std::string_view name, std::optional<std::string_view> value, Scope scope = Scope::kSession);
   void reset_all();
-  // Fixes transaction_read_only and transaction_isolation at their defaults' present values.
+  // Pins the transaction modes to the current values of their defaults.
   void begin_transaction();
-  // Forgets SET LOCAL.
+  // Discards the values of SET LOCAL.
   void end_transaction() { local_.clear(); }
 
-  // None: there is no such setting.
+  // Nullopt if the setting does not exist.
   std::optional<std::string> find(std::string_view name) const;
   Values all() const;
-  // Only those that may differ from the server's.
+  // The settings that may differ from the server defaults.
   Values overrides() const;
-  // Of statement_timeout or another timeout; max: disabled.
+  // The value of statement_timeout or another timeout; Duration::max() if it is disabled.
   Duration timeout(std::string_view name) const;
   bool is_read_only() const { return find("transaction_read_only") == "on"; }
 
-  // The settings that a client is told at the beginning and at each change, as PostgreSQL writes them.
+  // The settings sent in ParameterStatus at startup and after each change, in PostgreSQL's spelling.
   static std::span<const std::string_view> reported();
   static std::span<const std::string_view> transaction_modes();
-  // As PostgreSQL writes it: "TimeZone".
+  // PostgreSQL's spelling of `name`, such as "TimeZone".
   static std::string_view display_name(std::string_view name);
 
  private:

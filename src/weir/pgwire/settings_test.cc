@@ -33,7 +33,8 @@ TEST(PgSettings, layers) {
   EXPECT_EQ(settings.find("my.own"), std::nullopt);
 }
 
-// Property: every form of the options parameter takes effect, a parameter of its own wins over it, and a mistake is an error.
+// Property: every form of the options parameter takes effect, a separate startup parameter overrides it, and a mistake is an
+// error.
 TEST(PgSettings, startup_parameters) {
   Settings settings;
   const auto warnings = settings.start({.parameters = {{"user", "me"},
@@ -55,7 +56,7 @@ TEST(PgSettings, startup_parameters) {
     EXPECT_FALSE(Settings().start({.parameters = {{"options", options}}})) << options;
 }
 
-// Property: a value that would change results is honoured, rejected or reported. Fails when one is accepted in silence.
+// Property: a value that would change results is honored, rejected or warned about. Fails if one is silently ignored.
 TEST(PgSettings, values_are_honored_or_rejected) {
   EXPECT_EQ(outcome_of("timezone", "Etc/UTC"), "UTC");
   EXPECT_EQ(outcome_of("timezone", "+00:00"), "UTC");
@@ -76,7 +77,7 @@ TEST(PgSettings, values_are_honored_or_rejected) {
   EXPECT_EQ(outcome_of("work_mem", "64MB"), "64MB");
 }
 
-// Property: the names that drivers compare are PostgreSQL's. Fails when pgjdbc is told "datestyle", which it does not know.
+// Property: reported names have PostgreSQL's spelling. Fails if pgjdbc receives "datestyle", which it does not recognize.
 TEST(PgSettings, reports_postgresql_spellings) {
   EXPECT_EQ(Settings::display_name("datestyle"), "DateStyle");
   EXPECT_TRUE(is_among(Settings::reported(), "DateStyle"));

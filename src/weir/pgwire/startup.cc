@@ -1,4 +1,4 @@
-// A session before its first query: TLS, who comes, what he is told.
+// The startup phase of a connection: TLS, protocol negotiation and authentication.
 #include <fmt/format.h>
 
 #include "weir/auth/token_login.h"
@@ -43,7 +43,7 @@ Task<std::optional<SessionStart>> Startup::run() {
   co_return std::move(start_);
 }
 
-// False: the connection was not one for queries, or has ended.
+// Returns false if the connection was rejected, has ended, or carried a CancelRequest.
 Task<bool> Startup::negotiate() {
   for (bool may_encrypt = true, may_gss = true;;) {
     const Result<Message> startup = co_await connection_.read(false, kStartupBytesMax);
@@ -72,7 +72,7 @@ Task<bool> Startup::negotiate() {
 }
 
 Task<Result<void>> Startup::encrypt() {
-  // What came before the answer came without TLS, and may be from somebody else than what follows.
+  // Bytes received before our response were not encrypted and may have been injected by a third party.
   if (!connection_.unread().empty()) {
     const Result<void> rejected = co_await send_fatal(SqlState::kProtocolViolation, ErrorCode::kInvalidRequest,
                                                       "received unencrypted data after SSL request");
@@ -147,7 +147,7 @@ Task<Result<void>> Startup::authenticate(const auth::AccessControl* access_contr
   }
   runtime::Environment& environment = server_.environment_;
   const std::string startup_user = *user;
-  // Who hangs up and comes again waits for the rest.
+  // Reconnecting does not avoid the delay after a failed attempt.
   const MonoTime next_attempt_at = server_.login_throttle_.next_attempt_at(address, startup_user);
   if (next_attempt_at > environment.executor.now())
     (void)co_await runtime::sleep_until(environment.executor, next_attempt_at, connection_.closing());
@@ -198,8 +198,8 @@ Task<Result<bool>> Startup::authenticate_scram(const auth::AccessControl* access
   }
 }
 
-// As databases of clouds do it: PostgreSQL's clients have no other place for a token that all of them know. What a token allows
-// is over when it ends, but not the session that it began.
+// The token is sent as a cleartext password, as with cloud databases, because every PostgreSQL client supports that. The session
+// outlives the token's expiry.
 Task<Result<bool>> Startup::authenticate_token(auth::BearerTokenValidator* provider, std::string* user) {
   out_.request_cleartext_password();
   WEIR_CO_CHECK(co_await connection_.send());

@@ -1,7 +1,7 @@
-// The startup phase of a connection: TLS, protocol negotiation, authentication, or a CancelRequest. It ends before
-// AuthenticationOk, which Session sends together with whatever is left in Connection::out().
+// The startup phase of a connection: TLS, protocol negotiation and authentication, or a CancelRequest. It ends before
+// AuthenticationOk, which Session sends together with anything left in Connection::out().
 //
-// Owner    Server.
+// Owner: Server.
 #pragma once
 
 #include <optional>
@@ -16,21 +16,22 @@ namespace weir::pgwire {
 
 class Startup {
  public:
-  static constexpr size_t kStartupBytesMax = 10'000;   // as in PostgreSQL; of messages of a login, too
-  static constexpr size_t kTokenBytesMax = 64 * 1024;  // of the one with a provider's token
+  static constexpr size_t kStartupBytesMax = 10'000;   // as in PostgreSQL; also limits SASL messages
+  static constexpr size_t kTokenBytesMax = 64 * 1024;  // limits the password message that carries a token
 
-  // `is_owner_socket`: of the socket that only the owner of this process reaches.
+  // `is_owner_socket`: the connection came through the socket that only the owner of this process can reach.
   Startup(Server& server, Connection& connection, bool is_owner_socket)
       : server_(server), connection_(connection), out_(connection.out()), is_owner_socket_(is_owner_socket) {}
 
-  // Nothing: the connection is not for queries, was rejected, or has ended. Takes at most Server::kLoginMax.
+  // Returns nullopt if the connection was rejected, has ended, or carried a CancelRequest. Takes at most
+  // Server::kAuthenticationTimeout.
   Task<std::optional<SessionStart>> run();
   void close() { connection_.close(); }
-  // False: the user's password has changed since the login, or the user was deleted.
+  // False if the user was deleted or the password has changed since the login.
   bool has_valid_credentials(const auth::Credentials& credentials) const {
     return !proof_ || proof_->is_still_valid(credentials);
   }
-  // It has not logged in yet, and may be closed to make room for others.
+  // An unauthenticated connection may be closed to make room for others.
   bool is_unauthenticated() const { return is_unauthenticated_ && !connection_.closing().stop_requested(); }
 
  private:
@@ -39,9 +40,9 @@ class Startup {
   Task<Result<void>> encrypt();
   Task<Result<void>> handle_startup_message(const Message* startup);
   Task<Result<void>> identify_client(std::string* user);
-  // `user` becomes the subject of the token, where there is one.
+  // With token authentication, sets `user` to the token's subject.
   Task<Result<void>> authenticate(const auth::AccessControl* access_control, std::string* user);
-  // False: the credentials are wrong.
+  // These return false if the credentials are wrong.
   Task<Result<bool>> authenticate_scram(const auth::AccessControl* access_control, const std::string* user);
   Task<Result<bool>> authenticate_token(auth::BearerTokenValidator* provider, std::string* user);
   // Sends a FATAL error and returns it.
@@ -52,7 +53,7 @@ class Startup {
   MessageWriter& out_;
   const bool is_owner_socket_;
   bool is_unauthenticated_ = true;
-  std::optional<auth::CredentialRef> proof_;  // none: no password was required
+  std::optional<auth::CredentialRef> proof_;  // nullopt if no password was checked
   SessionStart start_;
 };
 

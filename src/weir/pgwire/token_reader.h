@@ -1,6 +1,6 @@
-// The tokens of one statement, for the statements that a session parses itself. Pure.
+// Reads the tokens of a statement that the session parses itself. Pure.
 //
-// Errors   have a position in the statement
+// Errors: each has a position in the statement.
 #pragma once
 
 #include <string>
@@ -15,19 +15,19 @@ class TokenReader {
  public:
   explicit TokenReader(std::string_view text) : text_(text), tokens_(sql::tokens_of(text)) {}
 
-  // The last token repeats for ever: kEnd, or kBad.
+  // Past the end, returns the last token: kEnd or kError.
   const sql::Token& peek(size_t ahead = 0) const { return tokens_[std::min(position_ + ahead, tokens_.size() - 1)]; }
   const sql::Token& take() { return tokens_[is_at_end() ? position_ : position_++]; }
   bool is_at_end() const { return position_ + 1 == tokens_.size(); }
-  // All of the space-separated keywords, or none.
+  // Consumes all of the space-separated keywords, or none of them.
   bool take_keywords(std::string_view words);
   bool take_symbol(std::string_view symbol);
-  // From the next token on.
+  // The text from the next token on.
   std::string_view rest() const { return text_.substr(std::min<size_t>(peek().at.begin, text_.size())); }
 
   Result<std::string> name(std::string_view expected);
   Result<void> expect_end() const;
-  // The text between the parentheses that begin here, whole or split at its commas.
+  // Consume a parenthesized group and return its contents, whole or split at top-level commas.
   Result<std::string_view> parenthesized();
   Result<std::vector<std::string_view>> parenthesized_list();
 
@@ -36,7 +36,7 @@ class TokenReader {
   std::unexpected<Error> unexpected(std::string_view expected) const;
 
  private:
-  // Up to a closing parenthesis, or with `ends_at_comma` a comma, that is not nested.
+  // Consumes tokens up to the next top-level closing parenthesis or, with `ends_at_comma`, comma.
   Result<std::string_view> balanced(bool ends_at_comma);
 
   std::string_view text_;

@@ -2,7 +2,7 @@
 // completes, and a rollback restores only settings. Outside a block, the statements of one Query message, or those before a Sync,
 // form an implicit transaction. Pure.
 //
-// Results  a string is a warning for the client, or empty
+// A returned string is a warning for the client, or empty.
 #pragma once
 
 #include <memory>
@@ -36,7 +36,7 @@ class TransactionState {
   void begin();
   // Ends the block, or the implicit transaction. A block that has failed is rolled back.
   std::string end(bool commits);
-  // Only in a block. Errors: 54000; 3B001.
+  // Valid only in a transaction block. Errors: 54000; 3B001.
   Result<void> create_savepoint(std::string name);
   Result<void> release_savepoint(std::string_view name);
   Result<std::string> roll_back_to(std::string_view name);
@@ -56,7 +56,7 @@ class TransactionState {
 
   TransactionStatus status_ = TransactionStatus::kNone;
   Snapshot current_;
-  Snapshot at_start_;  // of the transaction
+  Snapshot at_start_;  // the state when the transaction began
   std::vector<Savepoint> savepoints_;
   bool has_queried_ = false;
 };

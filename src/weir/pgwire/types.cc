@@ -14,7 +14,7 @@ namespace {
 
 using columnar::TypeKind;
 
-constexpr int64_t kEpochDays = 10957;  // from 1970-01-01 to 2000-01-01, where PostgreSQL counts from
+constexpr int64_t kEpochDays = 10957;  // from 1970-01-01 to PostgreSQL's epoch, 2000-01-01
 constexpr int64_t kEpochUs = kEpochDays * 86'400 * 1'000'000;
 
 struct TypeRow {
@@ -22,7 +22,7 @@ struct TypeRow {
   Oid oid;
   int16_t size;
   const char* name;  // for casts
-  Oid array;         // of values of this type
+  Oid array;         // the OID of its array type
 };
 constexpr TypeRow kTypes[] = {
     {TypeKind::kBoolean, 16, 1, "boolean", 1000},       {TypeKind::kSmallint, 21, 2, "smallint", 1005},
@@ -39,7 +39,7 @@ const TypeRow& row_of(TypeKind kind) {
   return found == std::end(kTypes) ? *std::ranges::find(kTypes, TypeKind::kText, &TypeRow::kind) : *found;
 }
 
-// Also of varchar[], which is text[] to us.
+// Treats varchar[] as text[].
 const TypeRow* row_of_array(Oid type) {
   constexpr Oid kVarcharArray = 1015;
   const auto found = std::ranges::find(kTypes, type == kVarcharArray ? Oid{1009} : type, &TypeRow::array);
@@ -50,8 +50,7 @@ bool is_text(Oid type) {
   return type == kTextOid || type == kBpchar || type == kVarchar || type == kName || type == kUnknown || type == kUnknownOid;
 }
 
-// --- numeric in binary: digits of base 10,000, the first `weight` + 1 of them before the point
-// -------------------------------------
+// A binary numeric consists of base-10,000 digits (groups), of which the first `weight` + 1 precede the decimal point.
 constexpr int kGroupDigits = 4;
 constexpr int kGroupBase = 10'000;
 
@@ -60,10 +59,10 @@ void add_numeric(Writer& out, const columnar::Numeric& value) {
   const bool is_negative = signed_units < 0;
   auto units = static_cast<unsigned __int128>(is_negative ? -signed_units : signed_units);
   const int scale = static_cast<int>(value.scale);
-  // The fraction fills whole groups.
+  // The fraction is padded to whole groups.
   const int missing = (kGroupDigits - scale % kGroupDigits) % kGroupDigits;
-  std::vector<int16_t> groups;  // the last first
-  // The lowest group takes fewer digits, moved up.
+  std::vector<int16_t> groups;  // least significant first
+  // The lowest group takes fewer digits and is padded on the right.
   int lowest = 1;
   for (int i = 0; i < missing; ++i) lowest *= 10;
   if (missing > 0) {
@@ -72,7 +71,7 @@ void add_numeric(Writer& out, const columnar::Numeric& value) {
     units /= static_cast<unsigned>(kGroupBase / lowest);
   }
   for (; units > 0; units /= kGroupBase) groups.push_back(static_cast<int16_t>(units % kGroupBase));
-  const int behind = (scale + kGroupDigits - 1) / kGroupDigits;  // groups behind the point
+  const int behind = (scale + kGroupDigits - 1) / kGroupDigits;  // groups after the decimal point
   while (static_cast<int>(groups.size()) < behind) groups.push_back(0);
   int weight = static_cast<int>(groups.size()) - behind - 1;
   std::ranges::reverse(groups);
@@ -121,7 +120,7 @@ void add_fixed(Writer& out, T value) {
 
 void add_binary(Writer& out, const columnar::Value& value);
 
-// Dimensions, whether there are NULLs, the type, length and first index; then the elements.
+// Writes the number of dimensions, a has-nulls flag, the element type, the length and the lower bound, then the elements.
 void add_array(Writer& out, const columnar::Value& value) {
   const columnar::ColumnPtr elements = columnar::elements_of(std::get<std::string>(value.datum), value.type.element);
   const size_t begin = out.size();
@@ -164,7 +163,7 @@ void add_binary(Writer& out, const columnar::Value& value) {
       const std::string text = columnar::text_of(value);
       const bool is_json = value.type.kind == TypeKind::kJsonb;
       out.i32(static_cast<int32_t>(text.size()) + (is_json ? 1 : 0));
-      if (is_json) out.i8(1);  // the version of the form
+      if (is_json) out.i8(1);  // the jsonb format version
       out.bytes(as_bytes(text));
     }
   }
@@ -172,7 +171,7 @@ void add_binary(Writer& out, const columnar::Value& value) {
 
 Result<std::string> binary_text(Oid type, ByteView bytes);
 
-// As '{"a",NULL}'.
+// Returns an array literal such as {"a",NULL}.
 Result<std::string> array_text(Reader& reader) {
   const int32_t dimensions = reader.i32();
   reader.i32();
@@ -289,7 +288,7 @@ Result<std::string> literal_of(Oid type, Format format, std::optional<ByteView> 
     WEIR_TRY(text, binary_text(type, *bytes));
   }
   if (text.contains('\0')) return fail(SqlState::kCharacterNotInRepertoire, "invalid byte sequence for encoding \"UTF8\": 0x00");
-  // A space before: a parameter may touch the word before it.
+  // The leading space separates the literal from a word directly before the parameter.
   return " " + quoted(text) + cast;
 }
 

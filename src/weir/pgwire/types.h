@@ -1,6 +1,6 @@
-// SQL values as PostgreSQL's clients read and send them: type numbers, text and binary forms.
+// Converts between SQL values and their wire representation: type OIDs, and the text and binary formats.
 //
-// Format   PostgreSQL's documentation, "Frontend/Backend Protocol"; binary forms are those of the types' send functions
+// Format: PostgreSQL's documentation, "Frontend/Backend Protocol". Binary formats are those of the types' send functions.
 #pragma once
 
 #include <cstdint>
@@ -15,26 +15,26 @@
 namespace weir::pgwire {
 
 using Oid = int32_t;
-inline constexpr Oid kUnknownOid = 0;  // a parameter whose use says what it is
+inline constexpr Oid kUnknownOid = 0;  // a parameter whose type is inferred from its use
 inline constexpr Oid kTextOid = 25;
 
 enum class Format : int16_t { kText = 0, kBinary = 1 };
 
 Oid oid_of(const columnar::Type& type);
-// Unknown for those that are not there.
+// Returns the unknown type for an unsupported OID.
 columnar::Type type_of(Oid oid);
-// Bytes of a value in binary; -1: they vary.
+// The size of a binary value in bytes, or -1 if it varies.
 int16_t size_of(const columnar::Type& type);
-// Precision and scale of numeric(p,s), as PostgreSQL packs them; -1 for all others.
+// The type modifier: the packed precision and scale of numeric(p,s), otherwise -1.
 int32_t modifier_of(const columnar::Type& type);
 
-// Length and bytes, as in a row: -1 for NULL.
+// Writes the length and the bytes, as in DataRow. NULL has length -1.
 void add_value(Writer& out, const columnar::Value& value, Format format);
 
-// A parameter as it stands in SQL: 'a text', '7'::bigint, NULL. What a person typed stays a text. Errors: 22P03, 22021 for
-// bytes that are not a value of the type; 0A000.
+// A parameter as a quoted SQL literal: 'a text', '7'::bigint, NULL. Errors: 22P03 or 22021 if the bytes are not a valid value of
+// the type; 0A000.
 Result<std::string> literal_of(Oid type, Format format, std::optional<ByteView> bytes);
-// "::bigint"; empty for text, and for types that Weir does not have.
+// A cast suffix such as "::bigint". Empty for text and for unsupported types.
 std::string cast_to(Oid type);
 std::string quoted(std::string_view text);
 

@@ -22,8 +22,8 @@ std::string numeric(const char* text) {
   return binary({.type = {.kind = TypeKind::kNumeric}, .datum = *columnar::parse_numeric(text)});
 }
 
-// Property: a decimal in binary is what PostgreSQL sends for it: how many groups of four digits, where the first one stands, the
-// sign, the digits behind the point. Fails when a driver reads another amount of money than the text says.
+// Property: a binary numeric has the same digit count, weight, sign and scale as PostgreSQL's. Fails if a driver would decode a
+// different amount than the text format shows.
 TEST(PgTypes, decimals_in_binary) {
   EXPECT_EQ(numeric("0"), "0000000000000000");
   EXPECT_EQ(numeric("0.00"), "0000000000000002");
@@ -38,7 +38,7 @@ TEST(PgTypes, decimals_in_binary) {
             "1388");
 }
 
-// Property: what is read back from the binary form is the same decimal.
+// Property: a numeric survives a round trip through the binary format.
 TEST(PgTypes, decimals_round_trip) {
   for (const char* const text : {"0", "0.00", "1", "12.50", "-0.0012", "0.00000001", "10000", "10000.0001", "123456789.5",
                                  "-99999999.9999", "12345678901234567890123456789012345678"}) {
@@ -48,7 +48,7 @@ TEST(PgTypes, decimals_round_trip) {
   }
 }
 
-// Property: an array in binary is what PostgreSQL sends, and what is read back is the same array.
+// Property: a binary array has PostgreSQL's layout and survives a round trip.
 TEST(PgTypes, arrays_in_binary) {
   const columnar::Value texts = *columnar::constant(**columnar::make_cast(
       columnar::make_literal({{}, std::string(R"({a,NULL,"b \"c\""})")}), columnar::array_of(TypeKind::kText)));
@@ -62,7 +62,7 @@ TEST(PgTypes, arrays_in_binary) {
   EXPECT_FALSE(literal_of(1007, Format::kBinary, as_bytes("abcd")).has_value());
 }
 
-// Property: whatever a parameter holds, it stays one value of the statement.
+// Property: a parameter stays a single value, whatever it contains. Fails if it can inject SQL.
 TEST(PgTypes, parameters_are_quoted) {
   EXPECT_EQ(literal_of(kTextOid, Format::kText, as_bytes("a'; DROP VIEW x --")), " 'a''; DROP VIEW x --'");
   EXPECT_EQ(literal_of(20, Format::kText, as_bytes("7")), " '7'::bigint");
