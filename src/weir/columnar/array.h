@@ -1,6 +1,8 @@
-// Arrays as values: elements of one type, one after the other, each as a cell of a row (row.h). One dimension, counted from 1.
+// SQL arrays: one-dimensional, with subscripts from 1.
 //
-// Holds    the bytes are made here and by append_cell: readers take them for whole
+// Format: the elements in sequence, each encoded as a cell (row.h).
+//
+// Invariants: only this file and `append_cell` produce the bytes, so readers assume that they are well-formed.
 #pragma once
 
 #include <optional>
@@ -12,14 +14,15 @@
 
 namespace weir::columnar {
 
-// The elements as rows of a column.
+// Decodes the elements into the rows of a column.
 ColumnPtr elements_of(std::string_view array, TypeKind element);
 std::string array_from(const Column& elements);
 
-// "{1,NULL,\"two words\"}", as PostgreSQL prints it; "[1, null]" as JSON.
+// The array as PostgreSQL prints it ({1,NULL,"two words"}), and as JSON ([1, null]).
 std::string array_text(std::string_view array, TypeKind element);
 std::string array_json(std::string_view array, TypeKind element);
-// The elements of such a text, as texts; nothing for NULL. None: it is no array, or one of several dimensions.
+// Splits an array literal into its elements; a NULL element is nullopt. Returns nullopt if the literal is malformed or
+// multidimensional.
 std::optional<std::vector<std::optional<std::string>>> parse_array(std::string_view text);
 
 }  // namespace weir::columnar

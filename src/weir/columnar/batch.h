@@ -1,7 +1,9 @@
-// Rows as columns, each row with a weight: +1 it came, -1 it went. What flows between operators.
+// A batch of rows in columnar form: the unit of data that flows between operators. Each row has a weight: +1 is an insertion, -1
+// a retraction.
 //
-// Holds    - every column has `rows` rows; weights is empty (every row came once) or has `rows` entries, none of them 0
-//          - at most kBatchRowsMax rows
+// Invariants:
+// - Every column has `rows` rows, at most kBatchRowsMax.
+// - `weights` is empty (all weights are 1) or has `rows` entries, none of them 0.
 #pragma once
 
 #include <memory>
@@ -16,7 +18,7 @@
 namespace weir::columnar {
 
 inline constexpr uint32_t kBatchRowsMax = 2048;
-// A batch is full, too, when the texts of one column reach this: rows of megabytes must not add up to gigabytes.
+// A batch is also full when the strings of one column reach this size, so that large rows cannot add up to gigabytes.
 inline constexpr size_t kBatchTextBytesMax = size_t{64} << 20;
 
 struct Field {
@@ -53,9 +55,9 @@ class BatchBuilder {
   ColumnBuilder& column(size_t index) { return columns_[index]; }
   void end_row(int64_t weight = 1);
   void add_row(const Batch& from, uint32_t row, int64_t weight);
-  // Forgets the values that were added since the last row ended.
+  // Discards the values added since the last end_row().
   void drop_unfinished_row();
-  // The rows so far; the builder begins anew.
+  // Returns the batch and resets the builder.
   Batch finish();
 
  private:
@@ -68,7 +70,7 @@ class BatchBuilder {
   uint32_t rows_ = 0;
 };
 
-// Those rows of `batch` whose numbers are in `rows`, in that order.
+// A batch of the rows of `batch` with the given indexes, in that order.
 Batch pick(const Batch& batch, std::span<const uint32_t> rows);
 
 }  // namespace weir::columnar

@@ -31,8 +31,8 @@ std::string shown(const Batch& batch, uint32_t row) {
   return text;
 }
 
-// Property: what was added is there, in its place, with its weight, and the builder begins anew. Fails when a NULL moves what
-// follows it, or when weights begin at the first that is not 1.
+// Property: a batch has the values and weights that were added, and the builder is reusable. Fails if a NULL shifts later values,
+// or if the weights before the first one that is not 1 are lost.
 TEST(Batch, builder_preserves_values_and_weights) {
   BatchBuilder builder(purchases());
   for (int round = 0; round < 2; ++round) {
@@ -53,7 +53,7 @@ TEST(Batch, builder_preserves_values_and_weights) {
   }
 }
 
-// Property: a row that was begun and dropped leaves no trace. Fails when its texts stay in the heap, or its NULL in the next row.
+// Property: a dropped partial row leaves no trace. Fails if its strings stay in the heap, or its NULL appears in the next row.
 TEST(Batch, drops_an_unfinished_row) {
   BatchBuilder builder(purchases());
   add_purchase(builder, 1, "Kettle", "20");
@@ -66,7 +66,7 @@ TEST(Batch, drops_an_unfinished_row) {
   EXPECT_EQ(shown(batch, 1), "2|Lamp|35|1|");
 }
 
-// Property: rows come back from their bytes; bytes cut short are refused and leave the builder as it was.
+// Property: rows survive a round trip through their encoding. Truncated bytes are rejected and leave the builder unchanged.
 TEST(Row, round_trips) {
   BatchBuilder builder(purchases());
   add_purchase(builder, 412, "Heron rain jacket", "129.90");

@@ -36,13 +36,13 @@ void ColumnBuilder::reserve(uint32_t rows) {
 
 void ColumnBuilder::grow() { column_.fixed.resize(std::max(column_.fixed.size() * 2, kFirstRows * width_)); }
 
-// The word of the next row, whose bits are all set.
+// Extends the validity bitmap to cover the next row, with all new bits set.
 void ColumnBuilder::begin_word() {
   const size_t words = column_.rows / 64 + 1;
   if (column_.valid.size() < words) column_.valid.resize(words, ~uint64_t{0});
 }
 
-// Bits above the last row are set, so that a word is whole when its first row comes.
+// Bits beyond the last row are set, so a new word starts with all bits set.
 void ColumnBuilder::mark_valid() {
   const uint32_t row = column_.rows;
   if (column_.valid.size() <= row / 64)

@@ -1,6 +1,7 @@
-// Values of one type, one a row, in Arrow's layout: validity bits, fixed-width values, or ends and a heap of bytes.
+// A column of values of one type, in Arrow's layout: a validity bitmap, and either fixed-width values or end offsets into a heap
+// of bytes.
 //
-// Owner    shared and never changed once it is in a Batch: build it with ColumnBuilder.
+// Owner: shared, and immutable once it is in a Batch. Build it with ColumnBuilder.
 #pragma once
 
 #include <cstddef>
@@ -20,9 +21,9 @@ namespace weir::columnar {
 struct Column {
   Type type;
   uint32_t rows = 0;
-  std::vector<uint64_t> valid;   // bit i of word i / 64; empty: no row is NULL
-  std::vector<std::byte> fixed;  // rows * fixed_width; what lies in the place of a NULL is zero
-  std::vector<uint32_t> ends;    // text, jsonb: where each row's bytes end in the heap
+  std::vector<uint64_t> valid;   // bit i % 64 of word i / 64; empty if no row is NULL
+  std::vector<std::byte> fixed;  // rows * fixed_width bytes; the slot of a NULL is zero
+  std::vector<uint32_t> ends;    // text, jsonb and arrays: the end offset of each row in `heap`
   std::string heap;
 
   bool is_null(uint32_t row) const { return !valid.empty() && ((valid[row / 64] >> (row % 64)) & 1) == 0; }
@@ -55,10 +56,10 @@ class ColumnBuilder {
     if (width_ == 0)
       column_.ends.push_back(static_cast<uint32_t>(column_.heap.size()));
     else if (row * width_ == column_.fixed.size())
-      grow();  // what is not filled yet is zero
+      grow();  // unused slots are zero
     ++column_.rows;
   }
-  // T is the type that a value of this column has in type.h.
+  // T must be the C++ type that type.h lists for this column's type.
   template <typename T>
   void add(T value) {
     WEIR_ASSERT(sizeof(T) == width_, sizeof(T), width_);
@@ -73,13 +74,13 @@ class ColumnBuilder {
     column_.ends.push_back(static_cast<uint32_t>(column_.heap.size()));
     finish_row();
   }
-  // Row `row` of `from`, which has this column's type.
+  // Copies a row of `from`, which must have this column's type.
   void add_from(const Column& from, uint32_t row);
-  // `value` is NULL or of this column's kind.
+  // `value` must be NULL or of this column's kind.
   void add_value(const Value& value);
-  // Forgets the rows from `rows` on.
+  // Keeps only the first `rows` rows.
   void truncate(uint32_t rows);
-  // The column so far; the builder begins anew.
+  // Returns the column and resets the builder.
   ColumnPtr finish();
 
  private:
@@ -91,8 +92,8 @@ class ColumnBuilder {
   void begin_word();
   void grow();
 
-  Column column_;  // until it is finished, `fixed` has room for more rows than there are
-  size_t width_;   // of a value in `fixed`
+  Column column_;  // until finish(), `fixed` has spare capacity
+  size_t width_;   // bytes per value in `fixed`
 };
 
 }  // namespace weir::columnar

@@ -1,4 +1,4 @@
-// From a type that is known at run time to the C++ type of its values in a Column.
+// Dispatches from a run-time type to the C++ type of its values in a Column.
 #pragma once
 
 #include <cstdint>
@@ -10,7 +10,7 @@
 
 namespace weir::columnar {
 
-// Calls `act` with a zero of the C++ type in which `kind` lies in Column::fixed; text and jsonb have none.
+// Calls `act` with a zero of the C++ type that represents `kind` in Column::fixed. `kind` must have a fixed width.
 template <typename Act>
 decltype(auto) with_fixed_type(TypeKind kind, Act&& act) {
   switch (kind) {

@@ -1,4 +1,4 @@
-// Errors of expressions that come with a hint. The message is "summary; hint"; SqlDetail has the two parts separately.
+// Builds errors that have a hint. The message is "summary; hint", and SqlDetail holds the two parts separately.
 #pragma once
 
 #include <string>

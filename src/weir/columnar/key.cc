@@ -1,19 +1,18 @@
-// Keys: bytes that compare as the values do in SQL. Each begins with a byte that is below that of NULL, and none is the beginning
-// of another, so that keys may follow one another.
+// Key encoding: bytes that compare as the values do in SQL. The first byte of a value is below that of NULL, and no key is a
+// prefix of another, so keys can be concatenated.
 //
-//   whole numbers, dates, times   0x80 + n, then n bytes, big end first; a negative number 0x7F - n and its n lowest bytes
-//   interval                      the same, of its microseconds: a month has 30 days, a day 24 hours
-//   numeric                       the whole number below or equal, then the fraction in pairs of digits, each plus 1, then 0
-//   float8                        1, then the bits: the sign turned over, those of a negative number all
-//   text, jsonb                   1, then the bytes, then 0; 0 is written 1 1 and 1 is written 1 2
-//   array                         1, then for each element 1 and its key, then 0
-//   NULL                          0xFE
+// Format:
+// - Integers, dates and timestamps: 0x80 + n, then n big-endian bytes. If negative: 0x7F - n, then the n lowest bytes.
+// - interval: its microseconds as an integer, with 30 days per month and 24 hours per day.
+// - numeric: its floor as an integer, then the fraction in pairs of digits, each plus 1, then 0.
+// - float8: 1, then the bits with the sign bit flipped, or all bits flipped if negative.
+// - text and jsonb: 1, then the bytes, then 0. The byte 0 is escaped as 1 1, and 1 as 1 2.
+// - Arrays: 1, then 1 and the key of each element, then 0.
+// - NULL: 0xFE.
 //
-// Streams store these keys, so a value's key stays as it is. That of a jsonb says which values are equal, not which comes first;
-// for ORDER BY and < there are other bytes, which nobody stores for long:
-//
-//   jsonb, ordered                a byte for what it is, then: of a string its text, of a number a numeric, of an array or of an
-//                                 object how many it has, then all of them, a name before its value
+// These keys are stored in the state of views, so the format must not change. The key of a jsonb value preserves equality but not
+// order. ORDER BY and < use an ordered key instead, which is not stored long-term: a type byte, then the text of a string, a
+// number as a numeric, or the item count and the items of an array or object, each name before its value.
 #include <algorithm>
 #include <array>
 #include <bit>
@@ -72,8 +71,8 @@ void put_key(std::string& key, const Interval& value) {
 }
 
 void put_key(std::string& key, double value) {
-  if (value == 0) value = 0;  // -0.0 too
-  // PostgreSQL holds all NaN for equal and above everything.
+  if (value == 0) value = 0;  // normalizes -0.0
+  // In PostgreSQL all NaNs are equal, and greater than any other value.
   uint64_t bits =
       std::isnan(value) ? std::bit_cast<uint64_t>(std::nan("")) & ~(uint64_t{1} << 63) : std::bit_cast<uint64_t>(value);
   bits ^= (bits >> 63) != 0 ? ~uint64_t{0} : uint64_t{1} << 63;
@@ -116,7 +115,7 @@ void put_key(std::string& key, std::string_view text) {
   key += kTextEnd;
 }
 
-// PostgreSQL's order: null, texts, numbers, booleans, arrays, objects.
+// PostgreSQL's order of JSON types.
 enum class JsonKey : char { kNull = 1, kString, kNumber, kFalse, kTrue, kArray, kObject };
 
 int64_t count_items(std::string_view json) {
@@ -133,7 +132,7 @@ void put_json_string_key(std::string& key, std::string_view json) {
 
 void put_json_number_key(std::string& key, std::string_view json) {
   if (const auto number = parse_numeric(json)) return put_key(key, *number);
-  // More digits than a numeric has: before or behind all others, or beside what it is nearly.
+  // Too many digits for a numeric: sorts before or after all other numbers, or next to its truncated value.
   const bool is_negative = json.starts_with('-');
   const size_t whole = std::min(json.find('.'), json.size()) - (is_negative ? 1 : 0);
   if (whole > kNumericDigitsMax) {
@@ -150,7 +149,7 @@ void put_json_key(std::string& key, std::string_view json) {
   put_key(key, std::string_view(json_key(json)));
 }
 
-// As deep as the value is.
+// The recursion depth is bounded by the nesting of the value.
 void put_ordered_json(std::string& key, std::string_view json) {
   const auto put = [&](JsonKey what) { key += static_cast<char>(what); };
   switch (json.front()) {
@@ -170,7 +169,7 @@ void put_ordered_json(std::string& key, std::string_view json) {
   }
 }
 
-// A value that is no list sorts as a list of one, before those that are; so an empty list comes first.
+// A top-level scalar sorts like a one-element array, before real ones. An empty array therefore sorts first.
 void put_ordered_json_root(std::string& key, std::string_view json) {
   if (!is_json_scalar(json)) {
     key += static_cast<char>(json.front() == '{' ? JsonKey::kObject : JsonKey::kArray);
@@ -198,7 +197,7 @@ void put_array_key(std::string& key, std::string_view array, TypeKind element, K
   key += kTextEnd;
 }
 
-// Of the types that are texts in memory.
+// For the types that are stored as strings.
 void put_text(std::string& key, std::string_view text, const Type& type, KeyUse use) {
   if (type.kind == TypeKind::kArray) return put_array_key(key, text, type.element, use);
   if (type.kind != TypeKind::kJsonb) return put_key(key, text);
@@ -232,12 +231,12 @@ void append_ordered_text(std::string& key, std::string_view text, const Type& ty
 }
 
 void append_ordered_key(std::string& key, const Column& column, uint32_t row, SortOrder order) {
-  // NULL comes last by itself, and first when the order is turned over.
+  // NULL sorts last by default, and first when the order is descending.
   if (order.is_descending != order.has_nulls_first) key += column.is_null(row) == order.has_nulls_first ? '\0' : '\1';
   const size_t begin = key.size();
   put_cell(key, column, row, KeyUse::kOrdered);
   if (!order.is_descending) return;
-  // No key is the beginning of another, so turning all bits over turns the order over.
+  // No key is a prefix of another, so inverting all bits reverses the order.
   for (size_t i = begin; i < key.size(); ++i) key[i] = static_cast<char>(~key[i]);
 }
 

@@ -26,7 +26,7 @@ Numeric signed_numeric(bool is_negative, Unsigned units, int scale) {
 
 int scale_of(const Numeric& value) { return static_cast<int>(value.scale); }
 
-// The same value with `scale` digits after the point, where those fit.
+// The units of `value` at a larger `scale`, or nullopt if they do not fit.
 std::optional<__int128> widened(const Numeric& value, int scale) {
   const Unsigned factor = power_of_ten(scale - scale_of(value));
   if (magnitude(value) > kUnitsMax / factor) return std::nullopt;
@@ -44,7 +44,7 @@ std::optional<Numeric> exact_sum(const Numeric& a, const Numeric& b) {
   return Numeric::of(sum, scale);
 }
 
-// 256 bits: a product of two numbers of 38 digits.
+// A 256-bit product of two 38-digit numbers.
 struct Product {
   Unsigned high = 0;
   Unsigned low = 0;
@@ -59,13 +59,14 @@ Product product(Unsigned a, Unsigned b) {
   return {(a >> 64) * (b >> 64) + (middle >> 64) + (other >> 64), (other << 64) | (low & half)};
 }
 
-// `value` / `by`, halves up; the quotient has at most 128 bits. One bit at a time: only results of over 38 digits come here.
+// `value` / `by`, rounding halves up. The quotient must fit in 128 bits. Bitwise long division is fast enough, because only
+// results of over 38 digits need it.
 Unsigned rounded_quotient(const Product& value, Unsigned by) {
   Unsigned rest = 0;
   Unsigned quotient = 0;
   for (int bit = 255; bit >= 0; --bit) {
     const Unsigned word = bit >= 128 ? value.high : value.low;
-    rest = (rest << 1) | ((word >> (bit % 128)) & 1);  // `by` is at most 10^38, so a rest has 127 bits
+    rest = (rest << 1) | ((word >> (bit % 128)) & 1);  // `by` is at most 10^38, so the remainder fits in 127 bits
     quotient <<= 1;
     if (rest >= by) {
       rest -= by;
@@ -75,7 +76,7 @@ Unsigned rounded_quotient(const Product& value, Unsigned by) {
   return quotient + (rest >= by - rest ? 1 : 0);
 }
 
-// PostgreSQL counts in groups of four digits: the place of the first group, and the group.
+// The first nonzero base-10,000 digit (group) and its weight, as PostgreSQL represents them.
 struct Leading {
   int weight = 0;
   int group = 0;
@@ -83,7 +84,7 @@ struct Leading {
 Leading leading(const Numeric& value) {
   Unsigned units = magnitude(value);
   if (units == 0) return {};
-  // Digits after the point up to a whole group, then groups from the right.
+  // Pad the fraction to whole groups, then count groups from the right.
   const int missing = (4 - scale_of(value) % 4) % 4;
   int weight = -(scale_of(value) + missing) / 4;
   if (units < 10'000) {
@@ -96,7 +97,7 @@ Leading leading(const Numeric& value) {
   return {weight, static_cast<int>(units)};
 }
 
-// At least 16 significant digits, and no fewer after the point than either operand has.
+// At least 16 significant digits, and at least the scale of either operand.
 int scale_of_quotient(const Numeric& a, const Numeric& b) {
   const Leading left = leading(a);
   const Leading right = leading(b);
@@ -104,7 +105,7 @@ int scale_of_quotient(const Numeric& a, const Numeric& b) {
   return std::clamp(std::max({16 - weight * 4, scale_of(a), scale_of(b)}), 0, kNumericScaleMax);
 }
 
-// A quotient that grows digit by digit.
+// Long division in base 10.
 struct Division {
   Unsigned quotient;
   Unsigned rest;
@@ -155,7 +156,7 @@ std::strong_ordering compare(const Numeric& a, const Numeric& b) {
 
 NumericResult add(const Numeric& a, const Numeric& b) {
   if (const auto sum = exact_sum(a, b)) return *sum;
-  // Zeros at the end may stand in the way: 1e30 + 1.000000000000.
+  // Trailing zeros may cause the overflow: 1e30 + 1.000000000000.
   if (const auto sum = exact_sum(trim_scale(a), trim_scale(b))) return *sum;
   return std::unexpected(NumericFault::kOverflow);
 }
@@ -170,13 +171,13 @@ NumericResult multiply(const Numeric& a, const Numeric& b) {
   if (left <= UINT64_MAX && right <= UINT64_MAX && scale <= kNumericScaleMax && left * right <= kUnitsMax) {
     return signed_numeric(is_negative, left * right, scale);
   }
-  // What does not fit goes from the end of the fraction.
+  // Round off the fractional digits that do not fit.
   const Product whole = product(left, right);
   int dropped = std::max(0, scale - kNumericScaleMax);
   while (dropped < kNumericDigitsMax && whole >= product(power_of_ten(kNumericDigitsMax), power_of_ten(dropped))) ++dropped;
   Unsigned units = rounded_quotient(whole, power_of_ten(dropped));
   scale -= dropped;
-  if (units > kUnitsMax) {  // 9.99 became 10.0
+  if (units > kUnitsMax) {  // rounding carried: 9.99 became 10.0
     units /= 10;
     --scale;
   }
@@ -188,7 +189,7 @@ NumericResult divide(const Numeric& a, const Numeric& b) {
   if (b.units() == 0) return std::unexpected(NumericFault::kDivisionByZero);
   const Unsigned by = magnitude(b);
   Division division{magnitude(a) / by, magnitude(a) % by, by};
-  int scale = scale_of(a) - scale_of(b);  // of the quotient so far
+  int scale = scale_of(a) - scale_of(b);  // the scale of the quotient so far
   const int wanted = scale_of_quotient(a, b);
   constexpr int kDigitsAtOnce = 19;
   while (scale < wanted && division.quotient < power_of_ten(kNumericDigitsMax - 1)) {
@@ -214,7 +215,7 @@ NumericResult remainder(const Numeric& a, const Numeric& b) {
   if (b.units() == 0) return std::unexpected(NumericFault::kDivisionByZero);
   const int scale = std::max(scale_of(a), scale_of(b));
   const auto by = widened(b, scale);
-  if (!by) return a;  // b has more whole digits than a can have
+  if (!by) return a;  // b has more integer digits than a can have
   const Unsigned divisor = magnitude(Numeric::of(*by));
   Division division{0, magnitude(a) % divisor, divisor};
   for (int i = scale_of(a); i < scale; ++i) division.add_digit();

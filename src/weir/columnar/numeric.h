@@ -1,9 +1,11 @@
-// Exact decimals: up to 38 digits, with the number of digits after the point that PostgreSQL shows.
+// Exact decimals of up to 38 digits. Results have the scale that PostgreSQL gives them.
 //
-// Holds    - 0 <= scale <= kNumericScaleMax; the value is units / 10^scale
-//          - 1.0 and 1.00 are equal and have one key, but print as they are
-// Errors   kNumericOverflow where a result has more than 38 digits, kDivisionByZero: as values (Outcome), since they belong to a
-// row.
+// Invariants:
+// - The value is units / 10^scale, with 0 <= scale <= kNumericScaleMax.
+// - 1.0 and 1.00 are equal and have the same key, but each prints with its own scale.
+//
+// Errors: a NumericFault, not an Error, because it belongs to a row: kOverflow if a result needs more than 38 digits, and
+// kDivisionByZero.
 #pragma once
 
 #include <compare>
@@ -19,7 +21,7 @@ inline constexpr int kNumericDigitsMax = 38;
 inline constexpr int kNumericScaleMax = 38;
 
 struct Numeric {
-  uint64_t low = 0;  // units as a 128-bit two's complement number, in two halves so that it lies in 8-byte aligned memory
+  uint64_t low = 0;  // the 128-bit two's complement units, in two halves so that 8-byte alignment suffices
   int64_t high = 0;
   int64_t scale = 0;
 
@@ -32,22 +34,22 @@ struct Numeric {
 enum class NumericFault : uint8_t { kOverflow, kDivisionByZero };
 using NumericResult = std::expected<Numeric, NumericFault>;
 
-// "-12.50", "1e3"; nothing when it is no decimal or has too many digits.
+// Parses "-12.50" or "1e3". Returns nullopt if the text is invalid or has too many digits.
 std::optional<Numeric> parse_numeric(std::string_view text);
 std::string text_of(const Numeric& value);
 double to_double(const Numeric& value);
-std::optional<Numeric> from_double(double value);  // 15 significant digits, as PostgreSQL; nothing for NaN and infinities
+std::optional<Numeric> from_double(double value);  // 15 significant digits, as in PostgreSQL; nullopt if not finite
 
-// By value: 1.0 equals 1.00.
+// Compares by value: 1.0 equals 1.00.
 std::strong_ordering compare(const Numeric& a, const Numeric& b);
 NumericResult add(const Numeric& a, const Numeric& b);
 NumericResult subtract(const Numeric& a, const Numeric& b);
 NumericResult multiply(const Numeric& a, const Numeric& b);
-NumericResult divide(const Numeric& a, const Numeric& b);  // PostgreSQL's choice of scale, as far as 38 digits go
+NumericResult divide(const Numeric& a, const Numeric& b);  // PostgreSQL's result scale, within 38 digits
 NumericResult remainder(const Numeric& a, const Numeric& b);
-// Halves away from zero.
+// Rounds halves away from zero.
 NumericResult round_to(const Numeric& value, int scale);
-// Without zeros at the end of the fraction: what keys are made of.
+// Removes trailing fractional zeros.
 Numeric trim_scale(const Numeric& value);
 
 }  // namespace weir::columnar

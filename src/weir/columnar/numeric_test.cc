@@ -16,7 +16,7 @@ std::string shown(const NumericResult& result) {
   return result.error() == NumericFault::kOverflow ? "overflow" : "division by zero";
 }
 
-// Property: text comes back as it was written, with its zeros; what is no decimal of 38 digits is refused.
+// Property: text survives a round trip, including trailing zeros. Invalid text and more than 38 digits are rejected.
 TEST(Numeric, text_round_trips) {
   for (const char* text : {"0", "0.00", "-12.50", "129.90", "0.05", "-0.001", "99999999999999999999999999999999999999",
                            "-0.00000000000000000000000000000000000001", "123456789012345678901234567890.12345678"}) {
@@ -34,7 +34,7 @@ TEST(Numeric, text_round_trips) {
   }
 }
 
-// Property: results have PostgreSQL's value and its digits after the point. The expected texts are those of PostgreSQL 15.
+// Property: results have the value and scale that PostgreSQL 15 returns.
 TEST(Numeric, computes_as_postgresql) {
   EXPECT_EQ(shown(add(number("1.5"), number("2.25"))), "3.75");
   EXPECT_EQ(shown(subtract(number("1.00"), number("1"))), "0.00");

@@ -1,4 +1,4 @@
-// Numeric as text and as double.
+// Converts Numeric from and to text and double.
 #include <algorithm>
 #include <charconv>
 #include <cmath>
@@ -13,14 +13,14 @@ namespace {
 using detail::power_of_ten;
 using detail::Unsigned;
 
-constexpr int kDigitsOfWord = 19;  // that surely fit into 64 bits
+constexpr int kDigitsOfWord = 19;  // digits that always fit in 64 bits
 
-// Digits as they are read; zeros in front do not count.
+// Accumulates digits. Leading zeros are not counted.
 struct Digits {
   Unsigned units = 0;
   int count = 0;
 
-  // Whether it still fits.
+  // Returns false if the number has too many digits.
   bool add(const char* from, const char* end) {
     for (; from != end && count + (end - from) > kDigitsOfWord; ++from) {
       const int digit = *from - '0';
@@ -87,7 +87,7 @@ std::optional<Numeric> parse_numeric(std::string_view text) {
 }
 
 std::string text_of(const Numeric& value) {
-  // Sign, 39 digits at most, the point, a zero before it.
+  // Enough for the sign, 39 digits, the point and a leading zero.
   char buffer[48];
   char* const end = buffer + sizeof buffer;
   char* at = end;

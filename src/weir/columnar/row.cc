@@ -29,7 +29,7 @@ bool is_valid(const Numeric& value) {
   return value.scale >= 0 && value.scale <= kNumericScaleMax && value.units() <= most && value.units() >= -most;
 }
 
-// The cells of a row, one after the other.
+// Decodes the cells of a row in sequence.
 class CellReader {
  public:
   explicit CellReader(std::string_view bytes) : rest_(bytes) {}

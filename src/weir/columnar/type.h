@@ -1,11 +1,14 @@
-// The SQL types of values in columns: PostgreSQL's names and meanings.
+// The SQL types, with PostgreSQL's names and semantics.
 //
-// How a value of each type lies in a Column (column.h):
-//   boolean           bool                    smallint, integer, bigint   int16_t, int32_t, int64_t
-//   numeric           Numeric (numeric.h)     float8                      double
-//   date              int32_t, days since 1970-01-01
-//   timestamp(tz)     int64_t, microseconds since 1970-01-01 (timestamptz: UTC)
-//   interval          Interval                text, jsonb, arrays         bytes in the heap: json_text.h, array.h
+// Representation in a Column (column.h):
+// - boolean: bool.
+// - smallint, integer, bigint: int16_t, int32_t, int64_t.
+// - numeric: Numeric (numeric.h).
+// - float8: double.
+// - date: int32_t, days since 1970-01-01.
+// - timestamp, timestamptz: int64_t, microseconds since 1970-01-01 (UTC for timestamptz).
+// - interval: Interval.
+// - text, jsonb, arrays: bytes in the heap (json/json_text.h, array.h).
 #pragma once
 
 #include <cstdint>
@@ -16,7 +19,7 @@
 namespace weir::columnar {
 
 enum class TypeKind : uint8_t {
-  kUnknown,  // a quoted literal or NULL whose use decides; never the type of a Column that is stored
+  kUnknown,  // an untyped literal or NULL; never the type of a stored Column
   kBoolean,
   kSmallint,
   kInteger,
@@ -32,17 +35,17 @@ enum class TypeKind : uint8_t {
   kArray,  // of Type::element
 };
 
-// Whose number a bigint of the system tables is: PostgreSQL's regclass, regtype and their like, which are shown by the name of
-// what they number. Only sql knows the names.
+// Marks a bigint as one of PostgreSQL's OID alias types (regclass, regtype ...), which print as the name of the object. Only the
+// sql module can resolve the names.
 //
-// kVector: an array of such numbers that is shown as int2vector and oidvector are, "1 2 3".
+// kVector marks an array that prints like int2vector and oidvector: "1 2 3".
 enum class OidAlias : uint8_t { kNone, kRelation, kType, kFunction, kSignature, kSchema, kRole, kVector };
 
 struct Type {
   TypeKind kind = TypeKind::kUnknown;
-  int16_t precision = 0;  // of numeric(precision, scale); 0: any
+  int16_t precision = 0;  // for numeric(precision, scale); 0 means unconstrained
   int16_t scale = 0;
-  TypeKind element = TypeKind::kUnknown;  // of an array
+  TypeKind element = TypeKind::kUnknown;  // for arrays
   OidAlias oid_alias = OidAlias::kNone;
 
   friend bool operator==(const Type&, const Type&) = default;
@@ -57,21 +60,21 @@ struct Interval {
   int64_t microseconds = 0;
 };
 
-// Bytes of one value in Column::fixed; 0 for those that lie in the heap.
+// The bytes per value in Column::fixed; 0 for types stored in the heap.
 size_t fixed_width(TypeKind kind);
 inline bool is_text_like(TypeKind kind) {
   return kind == TypeKind::kText || kind == TypeKind::kJsonb || kind == TypeKind::kArray;
 }
 inline Type array_of(TypeKind element) { return {.kind = TypeKind::kArray, .element = element}; }
 inline Type element_of(const Type& array) { return {.kind = array.element}; }
-// Without what only some values of the kind have: the digits of a numeric.
+// The type without its precision, scale and OID alias.
 inline Type without_modifiers(const Type& type) { return {.kind = type.kind, .element = type.element}; }
 inline bool is_integer(TypeKind kind) { return kind >= TypeKind::kSmallint && kind <= TypeKind::kBigint; }
 inline bool is_number(TypeKind kind) { return kind >= TypeKind::kSmallint && kind <= TypeKind::kFloat8; }
 
-// "numeric(10,2)", "timestamp with time zone", "text[]": as PostgreSQL prints it.
+// The name as PostgreSQL prints it: "numeric(10,2)", "timestamp with time zone", "text[]".
 std::string name_of(const Type& type);
-// By any of PostgreSQL's names, in lower case, without parameters: "int8", "bigint", "double precision". None: no such type.
+// Looks up any of PostgreSQL's lowercase type names, without modifiers: "int8", "bigint", "double precision".
 std::optional<TypeKind> type_named(std::string_view name);
 
 }  // namespace weir::columnar

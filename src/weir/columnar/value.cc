@@ -13,7 +13,7 @@ namespace weir::columnar {
 
 namespace {
 
-// The fewest digits that read back as the same number; an exponent below -4 and from 15 on, as PostgreSQL.
+// The shortest text that round-trips. As in PostgreSQL, scientific notation is used if the exponent is below -4 or at least 15.
 std::string double_text(double value) {
   if (std::isnan(value)) return "NaN";
   if (std::isinf(value)) return value < 0 ? "-Infinity" : "Infinity";

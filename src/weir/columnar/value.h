@@ -1,4 +1,4 @@
-// One value with its type: a literal of a query, a cell of a row that somebody asked for.
+// A single typed value, such as a literal or one cell of a result row.
 #pragma once
 
 #include <string>
@@ -11,16 +11,16 @@ namespace weir::columnar {
 
 struct Value {
   Type type;
-  // NULL; boolean; smallint to bigint, date, timestamps; float8; numeric; interval; text, jsonb, arrays, unknown.
+  // In order: NULL; boolean; integers, date and timestamps; float8; numeric; interval; text, jsonb, arrays and untyped literals.
   std::variant<std::monostate, bool, int64_t, double, Numeric, Interval, std::string> datum;
 
   bool is_null() const { return std::holds_alternative<std::monostate>(datum); }
 };
 
-// As PostgreSQL prints it: "t", "2026-03-29 01:00:00+00", "1 day 02:00:00". "" for NULL.
+// PostgreSQL's text format: "t", "2026-03-29 01:00:00+00", "1 day 02:00:00". Empty for NULL.
 std::string text_of(const Value& value);
-// As JSON: numbers and booleans bare, jsonb as it is, arrays as lists, everything else quoted; times in ISO 8601 with a T and,
-// with a zone, Z. A float8 that JSON cannot say (NaN, Infinity) is a string.
+// The value as JSON. Numbers, booleans, jsonb and arrays map to their JSON types; everything else is a string. Timestamps use ISO
+// 8601, with Z for timestamptz. NaN and the infinities are strings.
 std::string json_of(const Value& value);
 
 }  // namespace weir::columnar

@@ -29,7 +29,7 @@ RowError ValueLimit::too_large(uint32_t row, size_t before, size_t bytes) const 
   if (bytes > value_bytes) {
     return {row, SqlState::kProgramLimitExceeded, "value is too large for the memory limit (weir.sql.memory.max)"};
   }
-  // Twice: a column is copied when it grows. The caller fails the row whether or not the charge is denied.
+  // Charged twice, because a column is copied when it grows. The caller fails the row whether or not the charge is denied.
   if (!foldable_bytes) std::ignore = charge_memory(held_bytes + before + bytes, 2);
   return {row, SqlState::kOutOfMemory, "computed values exceed the memory limit (weir.sql.memory.max)"};
 }

@@ -1,9 +1,10 @@
-// Limits on the memory that evaluating expressions allocates for strings, jsonb values and arrays.
+// Limits the memory that expression evaluation allocates for strings, jsonb values and arrays.
 //
-// Owner    the thread. A scope is a local variable of a function that does not suspend.
-// Errors   of rows. kProgramLimitExceeded: the value is too large in any batch. kOutOfMemory: the values of this batch are too
-//          large together. That depends on how rows were batched and must not become part of a view's state, so the bytes are
-//          also charged (base/memory_charge.h): the view stops, or the query fails.
+// Owner: the thread. A scope is a local variable of a function that does not suspend.
+//
+// Errors: row errors. kProgramLimitExceeded means that one value is too large. kOutOfMemory means that the values of a batch are
+// too large in total. That depends on how rows were batched and must not become part of a view's state, so the bytes are also
+// charged (base/memory_charge.h), which stops the view or fails the query.
 #pragma once
 
 #include <cstddef>
@@ -13,7 +14,7 @@
 
 namespace weir::columnar {
 
-// Without a scope. Column::ends has 32 bits.
+// The limit outside any scope. Column::ends has 32 bits.
 inline constexpr size_t kValueBytesMax = size_t{1} << 30;
 
 struct ValueLimit {
@@ -23,7 +24,7 @@ struct ValueLimit {
   // For a view or query that may use `memory_bytes`. A value gets a quarter, since it is copied on its way to a state table or
   // a client. The lower bounds admit whatever a source can deliver in one batch.
   static ValueLimit of_memory(size_t memory_bytes);
-  // The error of a row whose value has `bytes` and follows `before` bytes of the same column.
+  // Checks a value of `bytes` that follows `before` bytes in the same column, and returns the row error if it is too large.
   std::optional<RowError> check(uint32_t row, size_t before, size_t bytes) const {
     if (bytes <= value_bytes && before + bytes <= batch_bytes) return std::nullopt;
     return too_large(row, before, bytes);
@@ -33,7 +34,7 @@ struct ValueLimit {
   RowError too_large(uint32_t row, size_t before, size_t bytes) const;
 };
 
-// The innermost scope's limit, less the held values.
+// The innermost scope's limit, minus the held values.
 ValueLimit value_limit();
 
 class ValueLimitScope {
@@ -48,7 +49,8 @@ class ValueLimitScope {
   ValueLimit outer_;
 };
 
-// Results that stay in memory while more expressions are evaluated: the arguments of a call, the columns of a SELECT.
+// Accounts for results that stay in memory while more expressions are evaluated: the arguments of a call, or the columns of a
+// SELECT.
 class HeldValues {
  public:
   HeldValues() = default;
@@ -74,7 +76,7 @@ class HeldValues {
 // Constant folding produces at most `bytes` of large values within this scope. The others are computed during execution.
 class FoldingScope {
  public:
-  explicit FoldingScope(std::optional<size_t> bytes);  // none: everything is folded
+  explicit FoldingScope(std::optional<size_t> bytes);  // nullopt means no limit
   FoldingScope(const FoldingScope&) = delete;
   FoldingScope& operator=(const FoldingScope&) = delete;
   ~FoldingScope();

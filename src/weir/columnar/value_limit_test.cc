@@ -13,7 +13,7 @@ using testing::quoted;
 
 constexpr ValueLimit kSmallLimit{.value_bytes = 10'000, .batch_bytes = 100'000};
 
-// Rows of (n, a text of n letters, at most 5000).
+// Rows of (n, a string of min(n, 5000) letters).
 Batch sized_rows(const std::vector<int32_t>& sizes) {
   ColumnBuilder numbers({TypeKind::kInteger});
   ColumnBuilder texts({TypeKind::kText});
@@ -26,7 +26,7 @@ Batch sized_rows(const std::vector<int32_t>& sizes) {
 ExpressionPtr size_column() { return make_column(0, {TypeKind::kInteger}, "n"); }
 ExpressionPtr letters_column() { return make_column(1, {TypeKind::kText}, "t"); }
 
-// What a view or query is to the evaluation.
+// Stands in for the memory limit of a view or query.
 struct SmallAccount final : MemoryLimit {
   bool allows(uint64_t bytes) override { return bytes <= ChargeScope::kCheckEveryBytes; }
 };
@@ -71,7 +71,7 @@ TEST(ValueLimit, a_large_value_fails_its_row) {
   }
 }
 
-// Property: the limit is exact, and a function that could have made a large value but does not is not rejected.
+// Property: the limit is exact, and a function is rejected only if its actual result is too large.
 TEST(ValueLimit, values_that_fit) {
   const ValueLimitScope scope(kSmallLimit);
   const Batch batch = sized_rows({10'000, 10'001});
@@ -83,8 +83,8 @@ TEST(ValueLimit, values_that_fit) {
   EXPECT_EQ(testing::results(call("repeat", {quoted(""), size_column()}), sized_rows({INT32_MAX}))[0], "");
 }
 
-// Property: values that fit one by one are bounded in sum: over the rows of a column, and over the arguments of a call. That is
-// 53200 and denies the step's memory, since it depends on the batch.
+// Property: the total size is bounded, both over the rows of a column and over the arguments of a call. Exceeding it is 53200 and
+// denies the step's memory, since it depends on the batch.
 TEST(ValueLimit, sums_are_bounded) {
   const ExpressionPtr stars = call("repeat", {quoted("*"), size_column()});
   const ExpressionPtr long_literal = make_literal({{TypeKind::kText}, std::string(5000, 'x')});
@@ -111,7 +111,7 @@ TEST(ValueLimit, sums_are_bounded) {
   }
 }
 
-// Property: a long value is compared with all elements of an array, although not with all at once.
+// Property: a long value is compared with every element of an array, in chunks.
 TEST(ValueLimit, any_of_a_long_value) {
   std::vector<ExpressionPtr> elements(1000, quoted("b"));
   elements.back() = letters_column();

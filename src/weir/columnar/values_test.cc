@@ -1,4 +1,4 @@
-// Properties that hold for values of every type, with seeded values that like the borders.
+// Properties that hold for values of every type, tested with seeded random values that favor edge cases.
 #include <cmath>
 
 #include <gtest/gtest.h>
@@ -18,7 +18,7 @@ using enum TypeKind;
 constexpr TypeKind kAllKinds[] = {kBoolean, kSmallint, kInteger,   kBigint,      kNumeric,  kFloat8,
                                   kText,    kDate,     kTimestamp, kTimestamptz, kInterval, kJsonb};
 
-// Few bits as often as many, and the ends.
+// All bit widths are equally likely, and the bounds are frequent.
 int64_t any_integer(Prng& random, int64_t least, int64_t most) {
   if (random.chance(10)) return random.chance(50) ? least : most;
   const auto value = static_cast<int64_t>(random.next()) >> random.below(64);
@@ -87,8 +87,8 @@ std::string key_of(const Column& column, uint32_t row) {
 
 int sign_of(int order) { return order < 0 ? -1 : order > 0 ? 1 : 0; }
 
-// Property: keys compare as bytes as their values do in SQL, NULL last, and no key begins another: else rows of two columns mix.
-// Fails at signs, at fractions, and where equal values look different.
+// Property: keys compare bytewise as their values do in SQL, NULL last, and no key is a prefix of another, so multi-column keys
+// are unambiguous. Fails on signs, on fractions, and on equal values with different spellings.
 TEST(Values, keys_preserve_order) {
   constexpr uint32_t kRows = 120;
   for (const TypeKind kind : kAllKinds) {
@@ -117,7 +117,7 @@ TEST(Values, keys_preserve_order) {
   }
 }
 
-// Property: every value is the same after CAST to text and back. Fails when a text says less than the value, or is not read.
+// Property: every value survives a cast to text and back. Fails if the text loses information or cannot be parsed.
 TEST(Values, text_round_trips) {
   constexpr uint32_t kRows = 1000;
   for (const TypeKind kind : kAllKinds) {
@@ -137,7 +137,7 @@ TEST(Values, text_round_trips) {
   }
 }
 
-// Property: a row of every type comes back from its bytes with every bit. Fails when a width or a NULL is misread.
+// Property: a row of every type survives a round trip bit for bit. Fails if a width or a NULL is misread.
 TEST(Values, rows_round_trip) {
   constexpr uint32_t kRows = 200;
   std::vector<ColumnPtr> columns;

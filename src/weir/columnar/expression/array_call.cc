@@ -1,4 +1,4 @@
-// Calls with arrays, casts from and to them, and x = ANY (array).
+// Calls of array functions, casts from and to arrays, and x = ANY (array).
 #include <algorithm>
 #include <array>
 
@@ -16,7 +16,7 @@
 namespace weir::columnar {
 namespace {
 
-// The arguments of a call, evaluated; literals once for all rows.
+// The evaluated arguments of a call. A literal is stored once for all rows.
 class EvaluatedArguments {
  public:
   EvaluatedArguments(std::span<const ExpressionPtr> arguments, const Batch& batch, Selection selected, RowErrors& errors) {
@@ -68,7 +68,7 @@ class ArrayCall final : public Compound {
       const auto is_null = [row](const Operand& operand) { return operand.is_null(row); };
       if (function_.is_strict && std::ranges::any_of(operands, is_null)) return result.add_null();
       const ArrayRow call{operands, row, type(), result, errors, limit};
-      // Functions of any number of arguments put them together, and one long column may be all of them.
+      // A variadic function concatenates its arguments, and each of them may be the same long column.
       if (operands.size() > kParametersMax && !call.has_room(evaluated.text_bytes(row))) return;
       const size_t before = result.heap_bytes();
       function_.run(call);
@@ -95,10 +95,10 @@ class ArrayCall final : public Compound {
   const ArrayFunction& function_;
 };
 
-// Each element through a cast, or a whole array from or to its text.
+// Casts each element of an array, or converts a whole array from or to text.
 class ArrayCast final : public Compound {
  public:
-  // `element`: the cast of column 0; null: from or to text.
+  // `element` casts column 0. It is null for a cast from an array to text or jsonb.
   ArrayCast(ExpressionPtr value, Type type, ExpressionPtr element)
       : Compound(type, {std::move(value)}, true), element_(std::move(element)) {}
 
@@ -147,10 +147,10 @@ class ArrayCast final : public Compound {
   ExpressionPtr element_;
 };
 
-// x = ANY (array), x < ALL (array): the test of each element.
+// x = ANY (array), x < ALL (array): applies a comparison to each element.
 class Quantified final : public Compound {
  public:
-  // `test` is of column 0, the value, and column 1, an element.
+  // `test` compares column 0, the value, with column 1, an element.
   Quantified(ExpressionPtr value, ExpressionPtr array, ExpressionPtr test, bool is_all)
       : Compound({TypeKind::kBoolean}, {std::move(value), std::move(array)}, true), test_(std::move(test)), is_all_(is_all) {}
 
@@ -177,7 +177,7 @@ class Quantified final : public Compound {
 
  private:
   void add(const Column& values, uint32_t row, const ColumnPtr& elements, ColumnBuilder& into, RowErrors& errors) const {
-    // The value is copied for each element, so a long one is compared with a few elements at a time.
+    // The value is copied once per element, so a long value is compared with a few elements at a time.
     constexpr size_t kCopiedBytesMax = size_t{1} << 20;
     const size_t value_bytes = values.heap.empty() ? 0 : values.text(row).size();
     const auto step = static_cast<uint32_t>(value_bytes == 0 ? elements->rows : kCopiedBytesMax / value_bytes + 1);
@@ -250,7 +250,7 @@ Result<void> convert(std::vector<ExpressionPtr>& arguments, size_t index, Type t
 
 Result<Type> convert_to_array(std::string_view name, std::vector<ExpressionPtr>& arguments, size_t index, TypeKind element) {
   ExpressionPtr& array = arguments[index];
-  if (element == TypeKind::kArray) return undefined_function(name, arguments);  // no element is an array
+  if (element == TypeKind::kArray) return undefined_function(name, arguments);  // arrays cannot be nested
   if (array->type().kind == TypeKind::kUnknown) {
     WEIR_TRY(array, make_cast(array, array_of(element == TypeKind::kUnknown ? TypeKind::kText : element)));
   }
@@ -259,7 +259,7 @@ Result<Type> convert_to_array(std::string_view name, std::vector<ExpressionPtr>&
 }
 
 const ArrayFunction* find_array_function(std::string_view name, std::span<const ExpressionPtr> arguments) {
-  // Operators have other meanings without an array; functions of these names have none.
+  // The operators are overloaded for other types; the function names are not.
   const auto is_array = [](const ExpressionPtr& argument) { return argument->type().kind == TypeKind::kArray; };
   const bool has_array = std::ranges::any_of(arguments, is_array);
   for (const ArrayFunction& function : array_functions()) {
@@ -280,8 +280,8 @@ Result<ExpressionPtr> make_array_call(const ArrayFunction& function, std::vector
   const std::vector<ExpressionPtr> given = arguments;
   const Result<Type> result = function.resolve(function.name, arguments);
   if (result) return folded_call(std::make_shared<ArrayCall>(function, std::move(arguments), *result));
-  // ARRAY[...] and subscripts are syntax with errors of their own. For a function, arguments that do not fit mean that there is
-  // none.
+  // ARRAY[...] and subscripts are syntax and have their own errors. For a function, mismatched arguments mean that the function
+  // does not exist.
   const SqlState state = result.error().sql_state();
   if (function.name == "[]" && state == SqlState::kUndefinedFunction)
     return fail(result.error().with(SqlState::kDatatypeMismatch));
@@ -315,7 +315,7 @@ Result<ExpressionPtr> make_array_cast(ExpressionPtr value, Type type) {
 
 Result<ExpressionPtr> make_quantified(std::string_view comparison, ExpressionPtr value, ExpressionPtr array, bool is_all) {
   const TypeKind wanted = value->type().kind == TypeKind::kUnknown ? TypeKind::kText : value->type().kind;
-  if (wanted == TypeKind::kArray) {  // no element is an array
+  if (wanted == TypeKind::kArray) {  // arrays cannot be nested
     if (array->type().kind != TypeKind::kUnknown) return undefined_function(comparison, {value, array});
     return fail(SqlState::kUndefinedObject, fmt::format("could not find array type for data type {}", name_of(value->type())));
   }
@@ -329,7 +329,7 @@ Result<ExpressionPtr> make_quantified(std::string_view comparison, ExpressionPtr
   if (value->type().kind == TypeKind::kUnknown) {
     WEIR_TRY(value, make_cast(std::move(value), element));
   }
-  // A list that is known is looked through by halves.
+  // A constant array becomes an IN list, which uses binary search.
   const Value* const known = array->literal();
   const bool is_list = (comparison == "=" && !is_all) || (comparison == "<>" && is_all);
   if (known != nullptr && !known->is_null() && is_list && array->parameter() == nullptr) {

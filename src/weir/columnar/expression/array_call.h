@@ -1,7 +1,7 @@
-// Functions that take or give arrays of any type: PostgreSQL's anyarray and anyelement, which the tables of functions/ cannot
-// say.
+// Polymorphic functions that take or return arrays (PostgreSQL's anyarray and anyelement), and variadic functions. The fixed
+// signatures of function.h cannot express them.
 //
-// Owner    the tables are constants in functions/*.cc
+// Owner: the tables are constants in functions/*.cc.
 #pragma once
 
 #include <span>
@@ -14,12 +14,12 @@
 
 namespace weir::columnar {
 
-// One row of a call.
+// The arguments and the output of a call, for one row.
 struct ArrayRow {
   std::span<const Operand> arguments;
   uint32_t row;
   const Type& result;
-  ColumnBuilder& out;  // takes one value
+  ColumnBuilder& out;  // the function appends exactly one value
   RowErrors& errors;
   const ValueLimit& limit;
 
@@ -28,19 +28,19 @@ struct ArrayRow {
   T get(size_t argument) const {
     return arguments[argument].get<T>(row);
   }
-  // The elements of an argument that is an array, and the number of the first: an int2vector counts from 0.
+  // The elements of an array argument, and its lower bound, which is 0 for an int2vector.
   ColumnPtr elements(size_t argument) const;
   int32_t first_subscript(size_t argument) const {
     return arguments[argument].column().type.oid_alias == OidAlias::kVector ? 0 : 1;
   }
-  // One value of an argument as a column.
+  // This row's value of an argument, as a one-row column.
   ColumnPtr value(size_t argument) const;
   void fail(SqlState state, std::string reason) const {
     out.add_null();
     errors.push_back({row, state, std::move(reason)});
   }
-  // Whether the result may have `bytes`; if not, the row fails. A function whose result can be many times longer than its
-  // arguments asks before it allocates.
+  // Whether a result of `bytes` is within the limit; if not, fails the row. A function whose result can be much larger than its
+  // arguments must call this before it allocates.
   bool has_room(size_t bytes) const {
     std::optional<RowError> error = limit.check(row, out.heap_bytes(), bytes);
     if (error) fail(error->state, std::move(error->reason));
@@ -52,14 +52,14 @@ struct ArrayFunction {
   std::string_view name;
   size_t arguments_min;
   size_t arguments_max;
-  // Casts the arguments to what the function takes and says what it gives. Errors: it does not take such ones.
+  // Casts the arguments to the parameter types and returns the result type. Fails if the argument types do not fit.
   Result<Type> (*resolve)(std::string_view name, std::vector<ExpressionPtr>& arguments);
   void (*run)(const ArrayRow& row);
-  bool is_strict = true;  // NULL when an argument is NULL
+  bool is_strict = true;  // the result is NULL if any argument is NULL
 };
 
-std::span<const ArrayFunction> array_functions();  // what is done with arrays
-// Arrays made of something else, and functions of any number of arguments:
+std::span<const ArrayFunction> array_functions();  // operations on arrays
+// Functions that build arrays from other values, and variadic functions.
 std::span<const ArrayFunction> series_functions();
 std::span<const ArrayFunction> regex_array_functions();
 std::span<const ArrayFunction> quoting_array_functions();
@@ -67,15 +67,15 @@ std::span<const ArrayFunction> json_builders();
 std::span<const ArrayFunction> time_constructors();
 std::span<const ArrayFunction> statistics_functions();
 
-// Null when arrays have nothing to do with it.
+// Null if the call is not one of these functions.
 const ArrayFunction* find_array_function(std::string_view name, std::span<const ExpressionPtr> arguments);
 Result<ExpressionPtr> make_array_call(const ArrayFunction& function, std::vector<ExpressionPtr> arguments);
 
-// Parts of resolve.
+// Helpers for `resolve`.
 std::unexpected<Error> undefined_function(std::string_view name, const std::vector<ExpressionPtr>& arguments);
-// `arguments[index]` as `type`, as PostgreSQL does it by itself.
+// Implicitly casts `arguments[index]` to `type`.
 Result<void> convert(std::vector<ExpressionPtr>& arguments, size_t index, Type type);
-// `arguments[index]` as an array; a literal becomes one of `element`, or of text.
+// Requires `arguments[index]` to be an array. An untyped literal becomes an array of `element`, or of text by default.
 Result<Type> convert_to_array(std::string_view name, std::vector<ExpressionPtr>& arguments, size_t index,
                               TypeKind element = TypeKind::kUnknown);
 

@@ -12,7 +12,7 @@
 namespace weir::columnar {
 namespace {
 
-// A row is valid where it is so in both; an empty mask means all.
+// Intersects two validity bitmaps. An empty bitmap means that all rows are valid.
 void intersect(std::vector<uint64_t>& valid, const std::vector<uint64_t>& other) {
   if (other.empty()) return;
   if (valid.empty()) {
@@ -23,7 +23,7 @@ void intersect(std::vector<uint64_t>& valid, const std::vector<uint64_t>& other)
   for (size_t i = 0; i < valid.size(); ++i) valid[i] &= other[i];
 }
 
-// What lies in the place of a NULL is zero.
+// Restores the invariant that the slot of a NULL is zero.
 void clear_nulls(Column& column) {
   const size_t width = fixed_width(column.type.kind);
   if (width == 0) return;
@@ -84,7 +84,7 @@ class Call final : public Compound {
 
  private:
   const Function& function_;
-  std::array<ColumnPtr, kParametersMax> constants_;  // of one row, where the argument is a literal
+  std::array<ColumnPtr, kParametersMax> constants_;  // a one-row column for each literal argument
 };
 
 }  // namespace

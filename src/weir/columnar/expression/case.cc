@@ -1,4 +1,4 @@
-// CASE and COALESCE: each row takes the first branch that holds for it, and no other is evaluated for it.
+// CASE and COALESCE. Each row takes the first branch that applies, and later branches are not evaluated for it.
 #include <fmt/core.h>
 
 #include "weir/base/assert.h"
@@ -56,7 +56,7 @@ class Coalesce final : public Compound {
     Selection remaining = selected;
     for (const ExpressionPtr& argument : arguments()) {
       merger.take(*argument, batch, remaining, errors);
-      // A literal is the last argument, and not NULL.
+      // A literal can only be the last argument, and is not NULL.
       if (argument->literal() == nullptr) open = merger.null_rows(remaining);
       remaining = &open;
     }
@@ -76,11 +76,11 @@ bool is_null_literal(const ExpressionPtr& value) { return value->literal() != nu
 
 Result<ExpressionPtr> make_case(std::vector<CaseBranch> branches, ExpressionPtr otherwise) {
   if (otherwise == nullptr) otherwise = make_literal({});
-  std::vector<ExpressionPtr> results{otherwise};  // PostgreSQL asks ELSE first
+  std::vector<ExpressionPtr> results{otherwise};  // PostgreSQL considers ELSE first when it resolves the type
   for (const CaseBranch& branch : branches) results.push_back(branch.result);
   WEIR_TRY(const Type type, common_type("CASE", results));
   WEIR_TRY(otherwise, make_cast(std::move(otherwise), type, true));
-  for (CaseBranch& branch : branches) {  // also those that no row can get to
+  for (CaseBranch& branch : branches) {  // including unreachable branches
     WEIR_TRY(branch.condition, as_condition("CASE/WHEN", std::move(branch.condition)));
     WEIR_TRY(branch.result, make_cast(std::move(branch.result), type, true));
   }
@@ -108,7 +108,7 @@ Result<ExpressionPtr> make_coalesce(std::string_view, std::vector<ExpressionPtr>
     WEIR_TRY(ExpressionPtr value, make_cast(std::move(argument), type, true));
     if (is_null_literal(value)) continue;
     kept.push_back(std::move(value));
-    if (kept.back()->literal() != nullptr) break;  // nothing behind it is ever asked
+    if (kept.back()->literal() != nullptr) break;  // later arguments are unreachable
   }
   if (kept.empty()) return make_literal({type, {}});
   if (kept.size() == 1) return make_cast(std::move(kept.front()), type);

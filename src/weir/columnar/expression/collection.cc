@@ -11,7 +11,7 @@
 namespace weir::columnar {
 namespace {
 
-// Arguments: the value, then what it is ordered by.
+// Arguments: the value, then the sort keys.
 class CollectedValue final : public Compound {
  public:
   CollectedValue(std::vector<ExpressionPtr> arguments, std::vector<SortOrder> orders)

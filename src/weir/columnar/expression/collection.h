@@ -1,4 +1,4 @@
-// What array_agg gathers: each row's value with the place that it takes among the others, as one value.
+// The argument of array_agg: each row's value and its sort key, packed into one value.
 #pragma once
 
 #include <span>
@@ -15,10 +15,10 @@ struct SortKey {
   SortOrder order;
 };
 
-// array_agg(value ORDER BY ...): NULLs are values too. Equal places are put in the order of their values.
+// array_agg(value ORDER BY ...). NULLs are included. Rows with equal sort keys are ordered by value.
 Result<Aggregate> make_collection(ExpressionPtr value, std::vector<SortKey> order, bool is_distinct, ExpressionPtr filter);
 
-// An argument of such an aggregate, taken apart: bytes that sort as the rows shall come, then the value as a cell (row.h).
+// An unpacked argument: bytes that sort in the requested order, and the value encoded as a cell (row.h).
 struct Collected {
   std::string_view sort_key;
   std::string_view cell;

@@ -6,7 +6,7 @@
 namespace weir::columnar {
 namespace {
 
-// Without a branch in the loop: conditions are as good as random.
+// The loop is branch-free because conditions are hard to predict.
 template <typename Test>
 std::vector<uint32_t> rows_that(const Column& condition, Selection selected, Test test) {
   const uint32_t count = selected == nullptr ? condition.rows : static_cast<uint32_t>(selected->size());
@@ -28,7 +28,7 @@ struct Bytes {
 
 }  // namespace
 
-// A NULL is zero, hence false.
+// A NULL is stored as zero, so it counts as false.
 std::vector<uint32_t> rows_where_true(const Column& condition, Selection selected) {
   const std::byte* const values = condition.fixed.data();
   return rows_that(condition, selected, [=](uint32_t row) { return values[row] != std::byte{0}; });
@@ -92,7 +92,7 @@ Column ColumnMerger::finish(RowErrors& errors) const {
       const ValueLimit limit = value_limit();
       for (uint32_t row = 0; row < from_.size(); ++row) {
         if (!result.is_null(row)) {
-          // Only the sum is checked: the values exist already, but a literal is copied for each row.
+          // Only the total is checked: each value already exists, but a literal is copied for each row.
           const auto text = sources_[from_[row] - 1].get<std::string_view>(row);
           if (std::optional<RowError> error = limit.check(row, result.heap.size() + text.size(), 0))
             frame.fail(row, error->state, std::move(error->reason));

@@ -1,4 +1,4 @@
-// A column put together row by row from several: what CASE, COALESCE and their like return.
+// Assembles one column from rows of several others, for CASE, COALESCE, GREATEST and LEAST.
 #pragma once
 
 #include <vector>
@@ -8,7 +8,7 @@
 
 namespace weir::columnar {
 
-// The selected rows where a boolean column is true; where it is not: false or NULL.
+// The selected rows in which a boolean column is true, and those in which it is false or NULL.
 std::vector<uint32_t> rows_where_true(const Column& condition, Selection selected);
 std::vector<uint32_t> rows_where_not_true(const Column& condition, Selection selected);
 
@@ -16,13 +16,14 @@ class ColumnMerger {
  public:
   ColumnMerger(Type type, uint32_t rows) : type_(type), from_(rows) {}
 
-  // `rows` take their values from `source`, whose column stays where it is until finish. A row that is taken again changes hands.
+  // Assigns `rows` to `source`, whose column must stay alive until finish(). A later assignment of a row overrides an earlier
+  // one.
   void take(const Operand& source, Selection rows);
-  // Evaluates `expression` for `rows`, which take its values.
+  // Evaluates `expression` for `rows` and assigns them to the result.
   void take(const Expression& expression, const Batch& batch, Selection rows, RowErrors& errors);
-  // Those of `rows` to which the last source gave NULL.
+  // The subset of `rows` that is NULL in the last source.
   std::vector<uint32_t> null_rows(Selection rows) const;
-  // Rows that were not taken are NULL. Errors: those of value_limit.h.
+  // Unassigned rows are NULL. Errors: those of value_limit.h.
   Column finish(RowErrors& errors) const;
 
  private:
@@ -30,7 +31,7 @@ class ColumnMerger {
   void copy(Column& result) const;
 
   Type type_;
-  std::vector<uint32_t> from_;  // 0: NULL; else the number of the source, from 1
+  std::vector<uint32_t> from_;  // for each row, the 1-based index of its source, or 0 for NULL
   std::vector<Operand> sources_;
   HeldValues held_;
   std::vector<ColumnPtr> evaluated_;

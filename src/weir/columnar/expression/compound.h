@@ -1,4 +1,4 @@
-// An expression made of others: what all such nodes do alike.
+// The base class of expressions that have subexpressions.
 #pragma once
 
 #include <algorithm>
@@ -10,7 +10,7 @@ namespace weir::columnar {
 
 class Compound : public Expression {
  public:
-  // `can_fail`: it adds errors of its own.
+  // `can_fail`: whether this node can produce row errors of its own.
   Compound(Type type, std::vector<ExpressionPtr> arguments, bool can_fail)
       : Expression(type), arguments_(std::move(arguments)), can_fail_(can_fail) {
     for (const ExpressionPtr& argument : arguments_) {

@@ -1,4 +1,4 @@
-// concat and concat_ws: they pass over NULLs, and write a boolean as t or f where || writes true or false.
+// concat and concat_ws. They skip NULLs, and write a boolean as t or f, whereas || writes true or false.
 #include <fmt/core.h>
 
 #include "weir/base/assert.h"
@@ -10,7 +10,7 @@
 namespace weir::columnar {
 namespace {
 
-// Arguments: the separator, then the texts. Without a separator there is no text.
+// Arguments: the separator, then the strings. A NULL separator makes the result NULL.
 class Concat final : public Compound {
  public:
   explicit Concat(std::vector<ExpressionPtr> arguments) : Compound({TypeKind::kText}, std::move(arguments), true) {}
@@ -54,7 +54,7 @@ class Concat final : public Compound {
   }
 };
 
-// As text_of says it, not as CAST does.
+// Converts to text like `text_of`, which differs from CAST for booleans.
 Result<ExpressionPtr> as_output(ExpressionPtr value) {
   if (value->type().kind != TypeKind::kBoolean) return make_cast(std::move(value), {TypeKind::kText});
   const auto letter = [](const char* text) { return make_literal({{TypeKind::kText}, std::string(text)}); };

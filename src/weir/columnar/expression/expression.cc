@@ -36,7 +36,7 @@ class ColumnReference final : public Expression {
   std::string name_;
 };
 
-// The one row of `from`, `rows` times.
+// Repeats the single row of `from` `rows` times.
 ColumnPtr repeated(const Column& from, uint32_t rows) {
   auto column = std::make_shared<Column>();
   column->type = from.type;
@@ -133,7 +133,7 @@ ExpressionPtr make_deferred(Type type, std::string text, std::shared_ptr<Express
 ExpressionPtr make_parameter(Type* type) { return std::make_shared<Parameter>(type); }
 
 ColumnPtr one_row(const Value& value) {
-  // A literal of unknown type that nobody converted is text.
+  // An untyped literal that was never cast is text.
   ColumnBuilder builder(value.type.kind == TypeKind::kUnknown ? Type{TypeKind::kText} : value.type);
   if (value.is_null()) {
     builder.add_null();

@@ -1,4 +1,4 @@
-// What an expression costs a row, over full batches of shop events. Items are rows.
+// The cost per row of evaluating expressions over full batches of shop events. One item is one row.
 #include <benchmark/benchmark.h>
 
 #include "weir/columnar/expression/column_merger.h"

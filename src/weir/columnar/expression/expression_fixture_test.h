@@ -1,4 +1,4 @@
-// Short ways to write expressions and batches in tests.
+// Test helpers that build expressions and batches.
 #pragma once
 
 #include <initializer_list>
@@ -12,7 +12,7 @@
 
 namespace weir::columnar::testing {
 
-// 'text' as a query has it: a literal whose use decides its type.
+// An untyped literal, like 'text' in a query.
 inline ExpressionPtr quoted(std::string text) { return make_literal({{TypeKind::kUnknown}, std::move(text)}); }
 inline ExpressionPtr null() { return make_literal({}); }
 inline ExpressionPtr integer(int64_t value) { return make_literal({{TypeKind::kInteger}, value}); }
@@ -23,7 +23,7 @@ inline ExpressionPtr typed(TypeKind kind, std::string text) {
   return made.value_or(null());
 }
 
-// The expression, or a failure that shows its error.
+// Like make_call, but an error fails the test.
 inline ExpressionPtr call(std::string_view name, std::vector<ExpressionPtr> arguments) {
   auto made = make_call(name, std::move(arguments));
   EXPECT_TRUE(made.has_value()) << name << ": " << made.error().message();
@@ -34,7 +34,7 @@ inline std::string error_of(std::string_view name, std::vector<ExpressionPtr> ar
   return made ? "no error: " + (*made)->text() : made.error().message();
 }
 
-// A column from texts as PostgreSQL prints them; null pointers are NULLs.
+// Builds a column from values in PostgreSQL's text format. A null pointer is NULL.
 inline ColumnPtr column_of(Type type, std::initializer_list<const char*> values) {
   ColumnBuilder builder(type);
   for (const char* value : values) {
@@ -53,7 +53,7 @@ inline Batch batch_of(std::vector<ColumnPtr> columns) {
   return batch;
 }
 
-// The rows as text, NULL as "-", errors as "!reason".
+// Evaluates to one string per row: "-" for NULL and "!reason" for an error.
 inline std::vector<std::string> results(const ExpressionPtr& expression, const Batch& batch, Selection selected = nullptr) {
   RowErrors errors;
   const ColumnPtr column = expression->evaluate(batch, selected, errors);
@@ -65,7 +65,7 @@ inline std::vector<std::string> results(const ExpressionPtr& expression, const B
   for (auto error = errors.rbegin(); error != errors.rend(); ++error) texts[error->row] = "!" + error->reason;
   return texts;
 }
-// Of an expression without columns.
+// The same for an expression that references no column.
 inline std::string result(const ExpressionPtr& expression) {
   const auto value = constant(*expression);
   return !value ? "!" + value.error().message() : value->is_null() ? "-" : text_of(*value);

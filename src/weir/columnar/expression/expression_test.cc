@@ -44,7 +44,8 @@ TEST(Expression, chooses_types_as_postgresql_does) {
   EXPECT_EQ(type(call("=", {small, kUser})), "boolean");
 }
 
-// Property: the same meaning has the same text. Fails when spelling or order of typing shows, or when two meanings look alike.
+// Property: equivalent expressions have the same text. Fails if spelling or order shows in it, or if different expressions share
+// a text.
 TEST(Expression, text_is_canonical) {
   const ExpressionPtr a = call("=", {kEvent, quoted("view")});
   const ExpressionPtr b = call(">", {kQuantity, integer(1)});
@@ -60,7 +61,7 @@ TEST(Expression, text_is_canonical) {
   EXPECT_EQ(typed(kText, "it's")->text(), "'it''s'");
 }
 
-// Property: a wrong query is answered in PostgreSQL's words. Fails when an error names other types than the person wrote.
+// Property: errors use PostgreSQL's wording. Fails if a message names types other than those in the query.
 TEST(Expression, errors_match_postgresql) {
   EXPECT_EQ(error_of("+", {kEvent, kQuantity}), "operator does not exist: text + integer");
   EXPECT_EQ(error_of("=", {kEvent, kQuantity}), "operator does not exist: text = integer");
@@ -77,7 +78,8 @@ TEST(Expression, errors_match_postgresql) {
   EXPECT_EQ(error_of("=", {kEvent, call("is null", {kEvent})}), "operator does not exist: text = boolean");
 }
 
-// Property: CASE, AND and COALESCE evaluate only rows that get there. Fails when another row is: its division by zero shows.
+// Property: CASE, AND and COALESCE evaluate an operand only for rows that reach it. Fails if another row reports a division by
+// zero.
 TEST(Expression, short_circuits_per_row) {
   const Batch batch = shop();
   const ExpressionPtr ratio = call("/", {integer(12), kQuantity});
@@ -95,7 +97,7 @@ TEST(Expression, short_circuits_per_row) {
   EXPECT_TRUE(errors.empty());
 }
 
-// Property: NULL is neither true nor false. Fails when it decides an AND, or when what decides yields to it.
+// Property: NULL is neither true nor false. Fails if NULL decides an AND, or overrides an operand that does.
 TEST(Expression, uses_three_valued_logic) {
   const char* const values[] = {"t", "f", nullptr};
   ColumnBuilder a({kBoolean}), b({kBoolean});
@@ -114,7 +116,7 @@ TEST(Expression, uses_three_valued_logic) {
   EXPECT_THAT(results(call("is not true", {x}), batch), ElementsAre("f", "f", "f", "t", "t", "t", "t", "t", "t"));
 }
 
-// Property: all ways to compare agree: by word, by bytes, by loops over a list, by search. Fails at the borders between them.
+// Property: the comparison paths agree: word-sized, bytewise, linear and binary search. Fails at the thresholds between them.
 TEST(Expression, comparisons_and_in_lists_agree) {
   const Batch batch = shop();
   EXPECT_THAT(results(call("=", {kEvent, quoted("view")}), batch), ElementsAre("t", "f", "f", "-", "f"));
@@ -128,14 +130,14 @@ TEST(Expression, comparisons_and_in_lists_agree) {
   EXPECT_THAT(results(call("greatest", {kQuantity, integer(2), null()}), batch), ElementsAre("2", "2", "2", "4", "2"));
 }
 
-// Property: an overflow belongs to its row. Fails when it wraps, or touches the rows beside it.
+// Property: an overflow is an error of its row. Fails if the value wraps or other rows are affected.
 TEST(Expression, reports_overflow_of_the_row) {
   EXPECT_THAT(results(call("+", {kUser, integer(1)}), shop()), ElementsAre("8", "!bigint out of range", "9", "10", "11"));
   EXPECT_EQ(result(call("/", {integer(1), integer(0)})), "!division by zero");
   EXPECT_EQ(result(call("*", {integer(2147483647), integer(2)})), "!integer out of range");
 }
 
-// Property: numeric rounds halves away from zero, float8 to the even side. Fails when one goes through the other.
+// Property: numeric rounds halves away from zero, and float8 to even. Fails if one type is converted through the other.
 TEST(Expression, casts_round_as_their_type_does) {
   const auto cast = [](const ExpressionPtr& value, TypeKind kind) { return result(make_cast(value, {kind}).value_or(null())); };
   EXPECT_EQ(cast(decimal("2.5"), kInteger), "3");
@@ -151,7 +153,7 @@ TEST(Expression, casts_round_as_their_type_does) {
   EXPECT_TRUE(make_cast(kEvent, {kInteger}).has_value());
 }
 
-// Property: every node knows its columns and can exchange them. Fails when one forgets a part, or keeps an old one.
+// Property: every node reports and substitutes its columns. Fails if a node misses an operand.
 TEST(Expression, substitutes_and_collects_in_every_node) {
   const ExpressionPtr sum = call("+", {kQuantity, kUser});
   const auto made = make_case({{call("and", {call("=", {kEvent, quoted("a")}), call("in", {kPrice, integer(1), integer(2)})}),

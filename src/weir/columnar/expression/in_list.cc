@@ -1,4 +1,4 @@
-// IN, and what is made of simpler expressions: NULLIF, GREATEST, LEAST, CONCAT.
+// IN, and the forms that are rewritten into simpler expressions: NULLIF, GREATEST and LEAST.
 #include <algorithm>
 #include <array>
 
@@ -14,7 +14,7 @@
 namespace weir::columnar {
 namespace {
 
-// Up to here a loop for each value beats a search for each row.
+// Up to this many values, one pass per value is faster than a binary search per row.
 constexpr size_t kLoopsMax = 8;
 
 int compare_constants(TypeKind kind, const ColumnPtr& a, const ColumnPtr& b) {
@@ -37,10 +37,10 @@ void sort_distinct(TypeKind kind, std::vector<Value>& list) {
   }
 }
 
-// A value in a list of literals, all of its type.
+// Tests a value against a list of literals of the same type.
 class InList final : public Compound {
  public:
-  // `list` is sorted, without doubles and without NULLs.
+  // `list` is sorted and has no duplicates or NULLs.
   InList(ExpressionPtr value, std::vector<Value> list, bool has_null)
       : Compound({TypeKind::kBoolean}, {std::move(value)}, false), list_(std::move(list)), has_null_(has_null) {
     for (const Value& one : list_) {
@@ -115,7 +115,7 @@ class InList final : public Compound {
       result.fixed[row] = std::byte{is_found};
     });
   }
-  // NULL IN (...) is NULL, and with a NULL in the list what was not found might be it.
+  // The result is NULL if the value is NULL, or if it was not found and the list contains a NULL.
   void settle_nulls(const Column& column, Column& result) const {
     if (column.valid.empty() && !has_null_) return;
     result.valid = column.valid;
@@ -171,7 +171,7 @@ Result<ExpressionPtr> make_in(std::string_view, std::vector<ExpressionPtr> argum
 // NULLIF(a, b) is CASE WHEN a = b THEN NULL ELSE a END.
 Result<ExpressionPtr> make_nullif(std::string_view, std::vector<ExpressionPtr> arguments) {
   const Result<Type> common = common_type("NULLIF", arguments);
-  if (!common) return fail(common.error().with(SqlState::kUndefinedFunction));  // there is no = for the two types
+  if (!common) return fail(common.error().with(SqlState::kUndefinedFunction));  // the two types have no = operator
   const Type type = *common;
   const Type first = arguments[0]->type();
   if (!(is_integer(first.kind) && is_integer(type.kind)) && first.kind != type.kind) {

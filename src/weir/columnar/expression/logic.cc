@@ -1,4 +1,4 @@
-// AND and OR in three-valued logic. Rows that an argument has decided do not reach those behind it.
+// AND and OR in three-valued logic. An argument that can fail is not evaluated for rows that earlier arguments have decided.
 #include <array>
 #include <cstring>
 
@@ -13,7 +13,7 @@
 namespace weir::columnar {
 namespace {
 
-// Of rows 64 * word and on: bit i says whether value i is true.
+// A bitmap of the 64 rows starting at 64 * word, in which a bit is set if the row is true.
 uint64_t true_bits(const Column& column, size_t word) {
   std::array<std::byte, 64> values{};
   std::memcpy(values.data(), column.fixed.data() + word * 64, std::min<size_t>(64, column.rows - word * 64));
@@ -28,7 +28,8 @@ uint64_t true_bits(const Column& column, size_t word) {
 
 uint64_t valid_bits(const Column& column, size_t word) { return column.valid.empty() ? ~uint64_t{0} : column.valid[word]; }
 
-// A NULL lies as false, so the values need no look at the validity, only the validity at the values: false AND NULL is false.
+// A NULL is stored as false, so the values can be combined without the validity bitmap. The validity does depend on the values:
+// false AND NULL is false.
 void combine(Column& into, const Column& other, bool is_and) {
   if (!into.valid.empty() || !other.valid.empty()) {
     std::vector<uint64_t> valid((into.rows + 63) / 64);
@@ -41,7 +42,7 @@ void combine(Column& into, const Column& other, bool is_and) {
   }
   std::byte* const out = into.fixed.data();
   const std::byte* const in = other.fixed.data();
-  const uint32_t rows = into.rows;  // bytes may lie anywhere: the compiler would read it again for each row
+  const uint32_t rows = into.rows;  // std::byte may alias it, so the compiler would reload it for each row
   if (is_and) {
     for (uint32_t row = 0; row < rows; ++row) out[row] &= in[row];
   } else {
@@ -79,7 +80,7 @@ class Junction final : public Compound {
  private:
   std::vector<uint32_t> undecided(const Column& result, Selection selected) const {
     if (!is_and_) return rows_where_not_true(result, selected);
-    // NULL lies as false, but is undecided
+    // A NULL is stored as false, but does not decide an AND.
     if (result.valid.empty()) return rows_where_true(result, selected);
     std::vector<uint32_t> rows;
     for (uint32_t i = 0; i < (selected == nullptr ? result.rows : selected->size()); ++i) {
@@ -101,8 +102,7 @@ Result<ExpressionPtr> as_condition(std::string_view place, ExpressionPtr value) 
               fmt::format("argument of {} must be type boolean, not type {}", place, name_of(value->type())));
 }
 
-// Nested ANDs become one, and what TRUE or FALSE decides is decided here: the text of a condition does not depend on how it was
-// typed.
+// Flattens nested ANDs or ORs and folds TRUE and FALSE, so that the text of a condition does not depend on how it was written.
 Result<ExpressionPtr> make_junction(std::string_view name, std::vector<ExpressionPtr> arguments) {
   const bool is_and = name == "and";
   std::vector<ExpressionPtr> flat;

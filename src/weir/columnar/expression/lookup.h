@@ -1,6 +1,6 @@
-// A function that a query brings with it: what it knows was gathered when the query was bound.
+// A function backed by data that was captured when the query was bound, such as a catalog lookup.
 //
-// Owner    the expression, together with all that are made of it
+// Owner: shared by the expression and all expressions derived from it.
 #pragma once
 
 #include <memory>
@@ -15,13 +15,14 @@ namespace weir::columnar {
 class Lookup {
  public:
   virtual ~Lookup() = default;
-  // False: the result is NULL when an argument is.
+  // If false, the result is NULL when any argument is NULL.
   virtual bool takes_nulls() const { return false; }
-  // Of one row. The result is NULL or of the expression's type; an error is the row's.
+  // Computes one row. The result is NULL or has the expression's type. An error becomes a row error.
   virtual Result<Value> find(std::span<const Value> arguments) const = 0;
 };
 
-// `name` is what its text calls it. Of literals the result is found here and now; then an error is the query's.
+// `name` appears in the expression's text. If all arguments are literals, the result is computed now, and an error fails the
+// query.
 Result<ExpressionPtr> make_lookup(std::string name, std::vector<ExpressionPtr> arguments, Type type,
                                   std::shared_ptr<const Lookup> lookup);
 

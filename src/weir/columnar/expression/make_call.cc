@@ -11,7 +11,7 @@
 namespace weir::columnar {
 namespace {
 
-constexpr size_t kArgumentsMax = 10000;      // of AND, OR and variadic functions
+constexpr size_t kArgumentsMax = 10000;      // for AND, OR and variadic functions
 constexpr size_t kInArgumentsMax = 100'001;  // the value and its list, which a driver can fill with 65,535 parameters
 
 Result<ExpressionPtr> make_extract_path(std::string_view name, std::vector<ExpressionPtr> arguments);
@@ -34,7 +34,7 @@ constexpr SpecialForm kSpecialForms[] = {
     {"json_extract_path_text", 2, kArgumentsMax, make_extract_path},
 };
 
-// What gives another value each time it is asked.
+// Volatile functions, whose result depends on when they are called.
 constexpr std::string_view kVolatile[] = {
     "now",       "current_timestamp",     "current_date",        "current_time",
     "localtime", "localtimestamp",        "clock_timestamp",     "timeofday",
@@ -45,7 +45,7 @@ bool is_text(const ExpressionPtr& value) {
   return value->type().kind == TypeKind::kText || value->type().kind == TypeKind::kUnknown;
 }
 
-// text || anything is text.
+// text || anything casts the other operand to text.
 Result<void> make_texts(std::vector<ExpressionPtr>& sides) {
   if (sides.size() != 2 || is_text(sides[0]) == is_text(sides[1])) return {};
   ExpressionPtr& other = is_text(sides[0]) ? sides[1] : sides[0];
@@ -55,7 +55,8 @@ Result<void> make_texts(std::vector<ExpressionPtr>& sides) {
   return {};
 }
 
-// Ways into jsonb are texts, '{a,0}', which arrays of texts become. What is a name alone says so by its name.
+// jsonb paths are passed as text ('{a,0}'), so a text array is cast to text. `jsonb - text[]` is renamed to distinguish it from
+// `jsonb - text`.
 Result<void> make_path(std::string_view& name, std::vector<ExpressionPtr>& arguments) {
   const auto kind_of = [&](size_t i) { return arguments[i]->type().kind; };
   if (arguments.size() < 2 || kind_of(1) != TypeKind::kArray) return {};
@@ -65,7 +66,7 @@ Result<void> make_path(std::string_view& name, std::vector<ExpressionPtr>& argum
   return {};
 }
 
-// A quoted literal beside an array is an array of the same type.
+// An untyped literal that is compared with an array takes the array's type.
 Result<void> make_array_literal(std::vector<ExpressionPtr>& sides) {
   for (size_t i = 0; sides.size() == 2 && i < 2; ++i) {
     const Type other = sides[1 - i]->type();
@@ -164,7 +165,7 @@ Result<ExpressionPtr> make_cast(ExpressionPtr value, Type type, bool implicit) {
     return fail_in_literal(array.error(), std::get<std::string>(known->datum));
   }
   if (from.kind == TypeKind::kUnknown) {
-    // Read now: an error in a literal is one of the query, not of its rows.
+    // Parse it now, so that an invalid literal fails the query instead of each row.
     const ExpressionPtr text = make_literal({{TypeKind::kText}, known->datum});
     if (type.kind == TypeKind::kText) return text;
     const Function* const read = find_cast(TypeKind::kText, type.kind);

@@ -1,4 +1,4 @@
-// A cast between numbers of different things, 'orders'::regclass::oid: only the type is another one.
+// Casts between OID alias types, as in 'orders'::regclass::oid. They change the type but not the value.
 #include "weir/columnar/expression/compound.h"
 #include "weir/columnar/expression/special_form.h"
 

@@ -1,4 +1,4 @@
-// What is no function in PostgreSQL either: it takes any number of arguments, or does not evaluate them all.
+// Special forms: constructs that are not ordinary functions, because they are variadic or do not evaluate all their arguments.
 #pragma once
 
 #include <span>
@@ -30,10 +30,11 @@ Result<ExpressionPtr> make_concat(std::string_view name, std::vector<ExpressionP
 // CAST from, to and between arrays.
 Result<ExpressionPtr> make_array_cast(ExpressionPtr value, Type type);
 
-// CAST where only Type::numbered is another one.
+// A cast that changes only Type::oid_alias.
 ExpressionPtr make_oid_cast(ExpressionPtr value, Type type);
 
-// `value` as a boolean; the error is "argument of WHERE must be type boolean, not type integer".
+// Requires `value` to be a boolean. `place` names the construct in the error: "argument of WHERE must be type boolean, not type
+// integer".
 Result<ExpressionPtr> as_condition(std::string_view place, ExpressionPtr value);
 
 }  // namespace weir::columnar

@@ -1,4 +1,4 @@
-// PostgreSQL's rules for types: what converts by itself, which function is meant, what several values have in common.
+// PostgreSQL's type resolution rules: implicit casts, overload resolution and common types.
 #include <algorithm>
 
 #include <fmt/core.h>
@@ -23,7 +23,7 @@ constexpr Pair kImplicitCasts[] = {
     {kDate, kTimestamp},   {kDate, kTimestamptz}, {kTimestamp, kTimestamptz},
 };
 
-// Types of one category can stand for one another; each has one that PostgreSQL prefers.
+// PostgreSQL's type categories. Each has a preferred type.
 enum class Category : uint8_t { kNone, kBooleans, kNumbers, kTexts, kTimes, kSpans, kOthers };
 
 Category category_of(TypeKind kind) {
@@ -71,7 +71,7 @@ void keep_best(Candidates& candidates, Score score) {
   std::erase_if(candidates, [&](const Function* function) { return score(*function) < best; });
 }
 
-// For each argument of unknown type: a text if any candidate takes one there, else the category that all agree on.
+// For each untyped argument, prefers text if any candidate accepts it there, or else the category that all candidates share.
 void settle_unknowns(Candidates& candidates, Kinds arguments) {
   for (size_t i = 0; i < arguments.size(); ++i) {
     if (arguments[i] != kUnknown) continue;
@@ -89,7 +89,7 @@ void settle_unknowns(Candidates& candidates, Kinds arguments) {
   }
 }
 
-// PostgreSQL's order of tests: "10.2 Operators" and "10.3 Functions" in its manual.
+// Follows the steps in "10.2 Operators" and "10.3 Functions" of PostgreSQL's manual.
 const Function* choose(Candidates candidates, Kinds arguments, bool is_operator) {
   if (const Function* function = exact(candidates, arguments)) return function;
   std::vector<TypeKind> alike(arguments.begin(), arguments.end());
@@ -128,20 +128,20 @@ const Function* choose(Candidates candidates, Kinds arguments, bool is_operator)
   return candidates.size() == 1 ? candidates.front() : nullptr;
 }
 
-// How many letters to change, add, leave out or swap; few enough for a typing error, else `limit`.
+// The edit distance, capped at `limit`.
 size_t distance(std::string_view a, std::string_view b, size_t limit) {
   if (a.size() > b.size() + limit || b.size() > a.size() + limit) return limit;
   return std::min(edit_distance(a, b), limit);
 }
 
-// What other databases call them.
+// Function names of other databases, with the equivalent here.
 constexpr std::pair<std::string_view, std::string_view> kFunctionAliases[] = {
     {"ifnull", "coalesce"}, {"nvl", "coalesce"}, {"isnull", "coalesce"},        {"len", "length"},    {"ucase", "upper"},
     {"lcase", "lower"},     {"instr", "strpos"}, {"charindex", "strpos"},       {"locate", "strpos"}, {"truncate", "trunc"},
     {"timediff", "age"},    {"datediff", "age"}, {"startswith", "starts_with"},
 };
 
-// What PostgreSQL has, but not this.
+// PostgreSQL functions that Weir lacks, with a hint.
 constexpr std::pair<std::string_view, std::string_view> kUnsupportedFunctions[] = {
     {"encode", "type bytea is not supported"},
     {"decode", "type bytea is not supported"},
@@ -158,10 +158,10 @@ constexpr std::pair<std::string_view, std::string_view> kUnsupportedFunctions[] 
     {"to_tsquery", "use text ILIKE '%word%'"},
 };
 
-// "nearest: length(text)", or nothing.
+// A hint that suggests the most similar function, or an empty string.
 std::string nearest(std::string_view name, Kinds arguments) {
   const size_t limit = name.size() / 3 + 1;
-  size_t best = limit * 4;  // a letter counts more than what the arguments are
+  size_t best = limit * 4;  // one edit outweighs any mismatch of the arguments
   std::string found;
   const auto look_at = [&](std::string_view other, size_t apart, auto signature) {
     if (is_operator(other) || distance(name, other, limit) * 4 + apart >= best) return;
@@ -259,7 +259,7 @@ Result<Type> common_type(std::string_view what, std::span<const ExpressionPtr> v
       return fail(SqlState::kDatatypeMismatch,
                   fmt::format("{} types {} and {} cannot be matched", what, name_of(common), name_of(type)));
     } else if (common.kind == type.kind) {
-      common = {type.kind};  // of several precisions: any
+      common = {type.kind};  // different precisions: drop the modifier
     } else if (category_of(common.kind) != category_of(type.kind)) {
       return fail(SqlState::kDatatypeMismatch,
                   fmt::format("{} types {} and {} cannot be matched", what, name_of({common.kind}), name_of({type.kind})));
@@ -271,7 +271,7 @@ Result<Type> common_type(std::string_view what, std::span<const ExpressionPtr> v
   }
   if (common.kind == kUnknown) return Type{kText};
   const bool has_unknown = std::any_of(values.begin(), values.end(), [](const auto& v) { return v->type().kind == kUnknown; });
-  return has_unknown ? without_modifiers(common) : common;  // a literal brings no precision
+  return has_unknown ? without_modifiers(common) : common;  // an untyped literal has no precision
 }
 
 }  // namespace weir::columnar

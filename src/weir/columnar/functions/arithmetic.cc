@@ -1,4 +1,5 @@
-// + - * / % of numbers. A loop computes every row and only notes whether any went wrong; then the rows are looked at one by one.
+// The numeric operators + - * / %. A first loop computes every row and records only whether any failed; if so, a second pass
+// finds the rows.
 #include <cmath>
 #include <concepts>
 #include <limits>
@@ -15,7 +16,7 @@ enum class Fault : uint8_t { kNone, kRange, kDivisionByZero, kOverflow, kUnderfl
 constexpr __int128 kUnitsLimit = [] {
   __int128 units = 1;
   for (int i = 0; i < kNumericDigitsMax; ++i) units *= 10;
-  return units;  // the first number with too many digits
+  return units;  // the smallest number with too many digits
 }();
 
 Numeric unwrap(const NumericResult& result, Fault& fault) {
@@ -26,7 +27,7 @@ Numeric unwrap(const NumericResult& result, Fault& fault) {
 
 bool is_small(const Numeric& value) { return value.high == static_cast<int64_t>(value.low) >> 63; }
 
-// PostgreSQL refuses results that became infinite or zero on the way.
+// PostgreSQL rejects results that overflow to infinity or underflow to zero.
 double checked(double result, bool was_finite, bool may_be_zero, Fault& fault) {
   if (std::isinf(result) && was_finite) fault = Fault::kOverflow;
   if (result == 0 && !may_be_zero) fault = Fault::kUnderflow;

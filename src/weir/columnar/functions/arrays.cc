@@ -1,5 +1,4 @@
-// What is done with arrays: taking them apart, putting them together, looking into them. Elements are equal as values of rows
-// are: by their keys, NULL equal to NULL.
+// Array functions and operators. Elements are compared by their keys (row.h), so NULL equals NULL.
 #include <algorithm>
 #include <cmath>
 #include <limits>
@@ -28,7 +27,7 @@ std::vector<std::string> keys_of(const Column& elements) {
   return keys;
 }
 
-// --- types
+// Type resolution.
 
 template <TypeKind result>
 Result<Type> array_to(std::string_view name, Arguments& arguments) {
@@ -74,7 +73,7 @@ Result<Type> subscript_type(std::string_view name, Arguments& arguments) {
   return arguments.size() == 2 ? element_of(array) : array;
 }
 
-// Two arrays of one type: the element type of the one that is known counts.
+// Resolves two arrays to one type. An untyped literal takes the type of the other array.
 Result<Type> both_arrays(std::string_view name, Arguments& arguments) {
   const size_t known = arguments[0]->type().kind == kUnknown ? 1 : 0;
   WEIR_TRY(const Type type, convert_to_array(name, arguments, known));
@@ -93,7 +92,7 @@ Result<Type> test_of_arrays(std::string_view name, Arguments& arguments) {
   return Type{kBoolean};
 }
 
-// The array, then one or two elements; all get the widest of their types.
+// An array followed by one or two elements. All are cast to the widest of their types.
 Result<Type> array_and_element(std::string_view name, Arguments& arguments) {
   WEIR_TRY(Type array, convert_to_array(name, arguments, 0, arguments[1]->type().kind));
   for (size_t i = 1; i < arguments.size(); ++i) {
@@ -147,7 +146,7 @@ Result<Type> numbers_and_fraction(std::string_view name, Arguments& arguments) {
   return Type{kFloat8};
 }
 
-// --- values
+// Evaluation.
 
 void make_array(const ArrayRow& row) {
   std::string array;
@@ -190,7 +189,7 @@ void dimensions(const ArrayRow& row) {
   row.out.add(int32_t{1});
 }
 
-// A NULL is left out, unless a third argument says what stands for it.
+// NULL elements are skipped unless a third argument gives their replacement.
 void joined_text(const ArrayRow& row) {
   if (row.is_null(0) || row.is_null(1)) return row.out.add_null();
   const ColumnPtr elements = row.elements(0);
@@ -307,7 +306,7 @@ void comparison(const ArrayRow& row) {
   row.out.add(order == first || order == second);
 }
 
-// What a query as a value may give.
+// The value of a scalar subquery, which may return at most one row.
 void only_element(const ArrayRow& row) {
   const ColumnPtr elements = row.elements(0);
   if (elements->rows > 1)
@@ -316,7 +315,7 @@ void only_element(const ArrayRow& row) {
   row.out.add_from(*elements, 0);
 }
 
-// Of elements in order: the first one at or above that part of them.
+// The first element at or above the given fraction of a sorted array.
 void discrete_percentile(const ArrayRow& row) {
   const ColumnPtr elements = row.elements(0);
   const auto part = row.get<double>(1);
@@ -338,7 +337,7 @@ void continuous_percentile(const ArrayRow& row) {
   const auto low = elements->get<double>(below);
   row.out.add(below == above ? low : low + (place - below) * (elements->get<double>(above) - low));
 }
-// The element that is there most often, the first of several.
+// The most frequent element of a sorted array; the first one in a tie.
 void most_frequent(const ArrayRow& row) {
   const ColumnPtr elements = row.elements(0);
   uint32_t best = 0, best_count = 0;

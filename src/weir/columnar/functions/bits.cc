@@ -1,4 +1,4 @@
-// Whole numbers as bits: & | # ~ << >>, and in hexadecimal.
+// The bitwise operators & | # ~ << >>, and to_hex.
 #include <charconv>
 #include <concepts>
 #include <type_traits>
@@ -28,7 +28,7 @@ T bitwise_not(T value) {
   return static_cast<T>(~value);
 }
 
-// As processors do it, and so PostgreSQL: only as many bits of the distance count as there are places.
+// As on the CPU, and therefore in PostgreSQL, the shift count is taken modulo 32 or 64.
 template <std::signed_integral T>
 int shift_count(int32_t distance) {
   constexpr int32_t kMask = sizeof(T) == sizeof(int64_t) ? 63 : 31;

@@ -48,7 +48,7 @@ void append_case(std::string_view character, bool to_lower, std::string& out) {
   }
 }
 
-// Most texts are all ASCII: those take one loop, which the compiler makes into vector instructions.
+// Most strings are pure ASCII and need only the first loop, which the compiler vectorizes.
 void append_case_of_all(std::string_view text, bool to_lower, std::string& out) {
   const char first = to_lower ? 'A' : 'a';
   const size_t begin = out.size();

@@ -1,4 +1,4 @@
-// Characters of UTF-8 text. Bytes that are no UTF-8 count as a character each and stay as they are.
+// Character operations on UTF-8 strings. Each invalid byte counts as one character and is left unchanged.
 #pragma once
 
 #include <cstddef>
@@ -8,22 +8,22 @@
 
 namespace weir::columnar {
 
-// Bytes of the character that begins at `at`.
+// The length in bytes of the character that starts at `at`.
 size_t character_bytes(std::string_view text, size_t at);
 size_t count_characters(std::string_view text);
-// Where character `number` (from 0) begins; the end of the text when it has fewer.
+// The byte offset of character `number`, counted from 0, or the size of `text` if it is shorter.
 size_t character_begin(std::string_view text, size_t number);
 
-// A letter never becomes two: the large ß is itself.
+// Simple case mapping: one character maps to one, so the uppercase of ß is ß.
 void append_lower(std::string_view text, std::string& out);
 void append_upper(std::string_view text, std::string& out);
-// The first letter of each word large, the others small.
+// Converts the first letter of each word to uppercase and the rest to lowercase.
 void append_initcap(std::string_view text, std::string& out);
 // The same with the word boundaries of planner version 1, which treats many symbols and punctuation marks as letters.
 void append_initcap_v1(std::string_view text, std::string& out);
 
 uint32_t decode_character(std::string_view character);
-// False when there is no such character.
+// Returns false if `code` is zero or not a valid code point.
 bool append_character(uint32_t code, std::string& out);
 
 }  // namespace weir::columnar

@@ -8,7 +8,7 @@ namespace weir::columnar {
 namespace {
 
 Value zero_of(TypeKind kind) {
-  if (kind == TypeKind::kJsonb) return {{kind}, std::string("{}")};  // every path can be set in it
+  if (kind == TypeKind::kJsonb) return {{kind}, std::string("{}")};  // any path can be set in an empty object
   ColumnBuilder builder({kind});
   with_fixed_type(kind, [&](auto zero) { builder.add(zero); });
   return builder.finish()->value(0);
@@ -20,10 +20,10 @@ Result<void> check_literals(const Function& function, std::span<const Expression
   std::vector<ExpressionPtr> tried(arguments.begin(), arguments.end());
   for (ExpressionPtr& argument : tried) {
     if (argument->literal() != nullptr) continue;
-    if (argument->type().kind == TypeKind::kText) return {};  // no string is valid as every unit or path
+    if (argument->type().kind == TypeKind::kText) return {};  // no dummy string is valid as every unit or path
     argument = make_literal(zero_of(argument->type().kind));
   }
-  // Where something is NULL the function is not called at all; a call of literals only is computed, or keeps its error.
+  // A NULL argument skips the call. Otherwise the call is evaluated now, which surfaces its error.
   const Result<std::optional<Value>> value = folded_value(*apply(function, std::move(tried)));
   if (value) return {};
   // Every text argument is a literal here. If there is only one, it caused the error.

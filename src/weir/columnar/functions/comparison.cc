@@ -1,5 +1,5 @@
-// = <> < <= > >= for every type but jsonb. Each type has two loops, equal and less; the other operators swap the sides or turn
-// the result.
+// The operators = <> < <= > >= for every type except jsonb and arrays. Each type has two loops, equal and less; the other
+// operators swap the operands or negate the result.
 #include "weir/columnar/functions/comparison.h"
 
 #include <algorithm>
@@ -37,7 +37,7 @@ struct LessThan {
   static bool test(const Interval& a, const Interval& b) { return compare_intervals(a, b) < 0; }
 };
 
-// All rows, needed or not: a loop without branches is faster than any choice.
+// Compares all rows, selected or not: a branch-free loop is faster than skipping rows.
 template <typename T, typename Test>
 void compare_values(const Operand& a, const Operand& b, bool negated, uint32_t rows, bool* out) {
   const T* const left = a.values<T>();
@@ -53,9 +53,9 @@ void compare_values(const Operand& a, const Operand& b, bool negated, uint32_t r
   }
 }
 
-// A text that all rows are compared with. Lengths and the first eight bytes decide nearly always, without a call and, for words
-// as short as names of events, without a branch. What follows a value in the heap is masked away; the last rows, behind which the
-// heap has no eight bytes, are compared byte by byte.
+// Compares every row with one string. The length and the first eight bytes almost always decide, without a call and, for strings
+// of up to eight bytes, without a branch. Heap bytes after a value are masked out. The last rows, which start less than eight
+// bytes from the end of the heap, are compared bytewise.
 void equal_to_text(const Column& column, std::string_view wanted, bool negated, bool* out) {
   const size_t first_bytes = std::min<size_t>(wanted.size(), 8);
   uint64_t first = 0;
@@ -140,7 +140,7 @@ int order(const Operand& a, uint32_t row_a, const Operand& b, uint32_t row_b) {
 
 }  // namespace
 
-// A month counts 30 days, a day 24 hours.
+// A month counts as 30 days and a day as 24 hours.
 int compare_intervals(const Interval& a, const Interval& b) {
   const auto span = [](const Interval& i) {
     return (static_cast<__int128>(i.months) * 30 + i.days) * 86'400'000'000 + i.microseconds;

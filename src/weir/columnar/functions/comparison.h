@@ -1,4 +1,4 @@
-// The order of values in SQL: numbers by value, text by bytes, NaN above all numbers.
+// The SQL ordering of values: numbers by value, text by bytes, and NaN above all other numbers.
 #pragma once
 
 #include <string_view>
@@ -7,7 +7,7 @@
 
 namespace weir::columnar {
 
-// Below 0, 0 or above 0. Both values have type `kind` and are not NULL.
+// Returns a negative, zero or positive result. Both values must have type `kind` and must not be NULL.
 int compare_at(TypeKind kind, const Operand& a, uint32_t row_a, const Operand& b, uint32_t row_b);
 
 int compare_intervals(const Interval& a, const Interval& b);

@@ -1,4 +1,4 @@
-// Whole parts of numbers: divisors, multiples, factorials, and into which of equal pieces a number falls.
+// gcd, lcm, div, factorial, the scale functions and width_bucket.
 #include <cmath>
 #include <concepts>
 #include <limits>
@@ -51,7 +51,7 @@ T integer_lcm(T a, T b, Row& row) {
   return narrowed<T>(x / common_divisor(x, y) * y, row);
 }
 
-// With as many digits after the point as the longer one has.
+// The result has the larger of the two scales.
 Numeric numeric_gcd(Numeric a, Numeric b, Row& row) {
   const auto scale = static_cast<int>(std::max(a.scale, b.scale));
   const auto x = round_to(a, scale), y = round_to(b, scale);
@@ -73,7 +73,7 @@ Numeric numeric_lcm(Numeric a, Numeric b, Row& row) {
   return Numeric::of(found.high < 0 ? -found.units() : found.units(), static_cast<int>(found.scale));
 }
 
-// The quotient without its fraction.
+// The quotient, truncated toward zero.
 Numeric integer_quotient(Numeric a, Numeric b, Row& row) {
   const auto rest = remainder(a, b);
   const auto dividend = rest ? subtract(a, *rest) : rest;
@@ -86,7 +86,7 @@ Numeric integer_quotient(Numeric a, Numeric b, Row& row) {
 }
 
 Numeric factorial(int64_t number, Row& row) {
-  constexpr int64_t kLast = 33;  // whose factorial has 38 digits at most
+  constexpr int64_t kLast = 33;  // the largest number whose factorial fits in 38 digits
   if (number < 0 || number > kLast) {
     row.fail(SqlState::kNumericValueOutOfRange, number < 0 ? "factorial of a negative number is undefined" : kTooLarge);
     return {};
@@ -100,7 +100,7 @@ int32_t scale_of_number(Numeric value) { return static_cast<int32_t>(value.scale
 int32_t least_scale(Numeric value) { return static_cast<int32_t>(trim_scale(value).scale); }
 Numeric without_zeros(Numeric value) { return trim_scale(value); }
 
-// --- width_bucket: pieces are counted from 1; 0 and count + 1 are what lies outside.
+// width_bucket numbers its buckets from 1. Values outside the range fall into buckets 0 and count + 1.
 
 int32_t overflow_bucket(int32_t count, Row& row) {
   if (count < std::numeric_limits<int32_t>::max()) return count + 1;
@@ -138,7 +138,7 @@ int32_t float_bucket(double value, double low, double high, int32_t count, Row& 
   const bool is_up = low < high;
   if (is_up ? value < low : value > low) return 0;
   if (is_up ? value >= high : value <= high) return overflow_bucket(count, row);
-  const double part = (value / 2 - low / 2) / (high / 2 - low / 2);  // halves, so that the distance is no infinity
+  const double part = (value / 2 - low / 2) / (high / 2 - low / 2);  // halved so that the difference cannot overflow
   return std::min(static_cast<int32_t>(part * count), count - 1) + 1;
 }
 

@@ -1,11 +1,12 @@
-// Makes a kernel of a plain function of one row: each<lower>.
+// Turns a scalar function into a kernel: each<lower>.
 //
-// What the function may look like:
-//   int32_t length(std::string_view text)              a value; std::optional of one where it may be NULL
-//   void lower(std::string_view text, std::string& out)   a text, added at the end of `out`; with bool, false is NULL
-//   ... , Row& row)                                    last: for errors, row.fail(state, "reason"); the result is then ignored
-// Instead of a function, a struct with operator(): one object lives for one batch, so it can remember what it made of an argument
-// that is the same in every row (a pattern, the name of a unit).
+// Supported signatures:
+// - `int32_t length(std::string_view text)` returns a fixed-width value, or a std::optional of one if it can be NULL.
+// - `void lower(std::string_view text, std::string& out)` appends its result to `out`. It may return bool; false means NULL.
+// - A last parameter `Row& row` lets the function report an error with row.fail(). The result is then ignored.
+//
+// each_with takes a struct with operator() instead. One instance lives for a whole batch, so it can cache work on an argument
+// that is the same in every row, such as a pattern or the name of a unit.
 #pragma once
 
 #include <optional>
@@ -26,8 +27,8 @@ class Row {
     failed_ = true;
   }
   bool failed() const { return failed_; }
-  // Whether this row's text may grow by `bytes`; if not, the row fails. A function whose result can be many times longer than
-  // its arguments asks before it writes.
+  // Whether this row's result may grow by `bytes`; if not, fails the row. A function whose result can be much larger than its
+  // arguments must call this before it writes.
   bool has_room(size_t bytes) {
     std::optional<RowError> error = value_limit().check(number_, begin_, frame_.result.heap.size() - begin_ + bytes);
     if (error) fail(error->state, std::move(error->reason));
@@ -37,12 +38,11 @@ class Row {
  private:
   Frame& frame_;
   uint32_t number_;
-  size_t begin_;  // of its text in the heap
+  size_t begin_;  // where this row's result starts in the heap
   bool failed_ = false;
 };
 
-// Writes the text of each row that is selected and not NULL: `write(row, out)` adds it at the end of `out`. The other rows are
-// empty.
+// Calls `write(row, out)` for each selected non-NULL row to append its result to `out`. The other rows are empty.
 template <typename Write>
 void write_texts(Frame& frame, Write write) {
   Column& result = frame.result;
@@ -76,7 +76,7 @@ struct Unwrapped<std::optional<T>> {
   using type = T;
 };
 
-// Passes parameter `index`: an argument of the call, the heap, or the row.
+// Supplies parameter `index`: an argument of the call, the output heap, or the Row.
 template <typename P>
 decltype(auto) parameter(Frame& frame, Row& row, uint32_t number, size_t index) {
   if constexpr (std::is_same_v<P, std::string&>) {

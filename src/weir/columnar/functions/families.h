@@ -1,4 +1,4 @@
-// The tables of functions, one for each file beside this one.
+// The function tables. Each is defined by one file in this directory.
 #pragma once
 
 #include <span>
@@ -35,8 +35,8 @@ std::span<const Function> json_edit_functions();
 // Not in any table: only `make_initcap_v1` calls it.
 const Function& initcap_v1_function();
 
-// The last step of every cast to numeric(precision, scale): rounds the results and refuses those with too many digits before the
-// point.
+// The last step of every cast to numeric(precision, scale): rounds the results, and fails the rows that have too many digits
+// before the decimal point.
 void fit_numerics(Frame& frame);
 
 }  // namespace weir::columnar

@@ -1,8 +1,9 @@
-// A function of SQL from the inside: a row in the table of its family, with a kernel that fills a column at a time.
+// The implementation of a SQL function: an entry in its family's table, with a kernel that computes a column at a time.
 //
-// Owner    the tables are constants in functions/*.cc; find_function chooses among them, apply makes the expression.
-// Kernels  a kernel may compute rows that nobody asked for (what lies there is then of no matter), but reports errors only for
-//          rows that are selected and not NULL.
+// Owner: the tables are constants in functions/*.cc. `find_function` resolves a call, and `apply` builds the expression.
+//
+// Invariants: a kernel may compute unselected rows, whose values are unspecified, but it reports errors only for rows that are
+// selected and not NULL.
 #pragma once
 
 #include <array>
@@ -18,8 +19,7 @@ namespace weir::columnar {
 
 inline constexpr size_t kParametersMax = 4;
 
-// An argument while its call is evaluated: a column, or one value that stands for all rows. Of the arguments of a call one at
-// least is a column.
+// An evaluated argument: a column, or one constant for all rows. At least one argument of a call is a column.
 class Operand {
  public:
   Operand() = default;
@@ -36,7 +36,7 @@ class Operand {
       return column_->get<T>(row & mask_);
     }
   }
-  // The values one after another, for loops that the compiler makes into vector instructions. Of a constant there is one.
+  // The contiguous values, for loops that the compiler vectorizes. A constant has only one.
   template <typename T>
   const T* values() const {
     return reinterpret_cast<const T*>(column_->fixed.data());
@@ -47,22 +47,22 @@ class Operand {
   uint32_t mask_ = 0;
 };
 
-// One evaluation of one call.
+// The inputs and outputs of one kernel invocation.
 struct Frame {
   std::span<const Operand> arguments;
-  // Its type and number of rows are set. For a strict function its NULLs are set too: rows where an argument is NULL. The kernel
+  // The caller sets the type and the row count, and for a strict function also the rows in which an argument is NULL. The kernel
   // fills `fixed`, or `ends` and `heap`.
   Column& result;
   Selection selected;
   RowErrors& errors;
 
-  // Room for the result of every row.
+  // Allocates the result values for all rows.
   template <typename T>
   T* fixed() {
     result.fixed.resize(size_t{result.rows} * sizeof(T));
     return reinterpret_cast<T*>(result.fixed.data());
   }
-  // Calls `visit` with each selected row whose result is not NULL by now, ascending.
+  // Calls `visit` for each selected row whose result is not NULL so far, in ascending order.
   template <typename Visit>
   void each_row(Visit visit) {
     const uint32_t count = selected == nullptr ? result.rows : static_cast<uint32_t>(selected->size());
@@ -72,26 +72,27 @@ struct Frame {
     }
   }
   void set_null(uint32_t row);
-  // The row's result becomes NULL, and the person learns why.
+  // Sets the row's result to NULL and records the error.
   void fail(uint32_t row, SqlState state, std::string reason);
 };
 using Kernel = void (*)(Frame&);
 
 struct Function {
   std::string_view name;
-  std::array<TypeKind, kParametersMax> parameters;  // those behind the last are kUnknown
+  std::array<TypeKind, kParametersMax> parameters;  // unused entries are kUnknown
   TypeKind result;
   Kernel kernel;
-  bool can_fail = true;          // false: it may run over rows that do not need it
-  bool is_strict = true;         // NULL when an argument is NULL
-  bool checks_literals = false;  // its literals can be wrong by themselves (the name of a unit): try_literals finds it
+  bool can_fail = true;          // if false, it may also be evaluated for unselected rows
+  bool is_strict = true;         // the result is NULL if any argument is NULL
+  bool checks_literals = false;  // a literal argument, such as a unit name, can be invalid; see check_literals
   // Replaces `name` in Expression::text(). Set when stored plans use `name` for an older definition with different results.
   std::string_view plan_name = {};
 
   size_t arity() const;
 };
 
-// Calls the function once with zeros for those arguments that are no literals. The error is one of the query, not of its rows.
+// Validates the literal arguments by calling the function once with zeros for the other arguments. An error fails the query
+// instead of each row.
 Result<void> check_literals(const Function& function, std::span<const ExpressionPtr> arguments);
 
 // "length(text)"; "text + integer" for operators.
@@ -100,22 +101,22 @@ bool is_operator(std::string_view name);
 
 // The tables of all families.
 std::span<const std::span<const Function>> function_families();
-// The function that PostgreSQL would choose for arguments of these types; the caller converts them to its parameters.
+// Resolves an overload as PostgreSQL does. The caller casts the arguments to the parameter types.
 Result<const Function*> find_function(std::string_view name, std::span<const TypeKind> arguments);
 
-// `function` of arguments that have its parameters' types; `result` is its result's type with a precision, if there is one. A
-// call of literals is computed here and now, unless it fails: then its error belongs to the rows that get there.
+// Builds a call. The arguments must have the parameter types; `result` can add a precision to the result type. A call with only
+// literal arguments is folded, unless it fails: then the error is reported for the rows that reach it.
 ExpressionPtr apply(const Function& function, std::vector<ExpressionPtr> arguments, Type result = {});
 
-// Casts are functions by this name: of one argument, with the type asked for as result, precision included.
+// The name of all cast functions. A cast has one argument, and its result is the target type, including the precision.
 inline constexpr std::string_view kCast = "::";
-// Null when there is none.
+// Null if the cast does not exist.
 const Function* find_cast(TypeKind from, TypeKind to);
-// Whether PostgreSQL does it without being asked.
+// Whether PostgreSQL applies the cast implicitly.
 bool is_implicitly_castable(TypeKind from, TypeKind to);
 
-// The type that CASE, COALESCE and the like give to these values; `what` begins the error: "CASE types text and integer cannot be
-// matched".
+// The result type of CASE, COALESCE and similar constructs. `what` starts the error message: "CASE types text and integer cannot
+// be matched".
 Result<Type> common_type(std::string_view what, std::span<const ExpressionPtr> values);
 
 }  // namespace weir::columnar

@@ -3,7 +3,7 @@
 #include "weir/codec/unicode.h"
 #include "weir/columnar/expression/expression_fixture_test.h"
 
-// What PostgreSQL 15 answers; tests/sql compares far more of it with a real one.
+// The expected values are PostgreSQL 15's. tests/sql compares many more with a real server.
 namespace weir::columnar::testing {
 namespace {
 
@@ -15,7 +15,7 @@ std::string of_texts(std::string_view name, std::initializer_list<const char*> t
   return result(call(name, std::move(arguments)));
 }
 
-// Property: positions count characters, whatever their bytes. Fails when a character is cut or counted twice.
+// Property: positions count characters, not bytes. Fails if a multibyte character is split or counted twice.
 TEST(TextFunctions, count_characters) {
   EXPECT_EQ(of_texts("length", {"żółw 🐢"}), "6");
   EXPECT_EQ(result(call("substr", {quoted("żółw"), integer(2), integer(2)})), "ół");
@@ -54,7 +54,7 @@ TEST(TextFunctions, case_mappings_are_stable) {
   EXPECT_EQ(checksum, 11835166350072895445U);
 }
 
-// Property: parts and ends of texts are those of PostgreSQL. Fails at empty texts and at counts beyond the ends.
+// Property: splitting, trimming and replacing match PostgreSQL. Fails on empty strings and on counts beyond the end.
 TEST(TextFunctions, split_trim_and_replace) {
   EXPECT_EQ(result(call("split_part", {quoted("a,b,c"), quoted(","), integer(-2)})), "b");
   EXPECT_EQ(result(call("split_part", {quoted("a,b,c"), quoted(","), integer(4)})), "");
@@ -70,7 +70,7 @@ TEST(TextFunctions, split_trim_and_replace) {
   EXPECT_EQ(result(call("repeat", {quoted("abc"), integer(2000000000)})), "!requested length too large");
 }
 
-// Property: LIKE takes the shortest text for each %, and nothing is special behind the escape character.
+// Property: LIKE matches the shortest text for each %, and an escaped character has no special meaning.
 TEST(Like, matches_as_postgresql) {
   const auto like = [](const char* text, const char* pattern) { return of_texts("~~", {text, pattern}); };
   EXPECT_EQ(like("/product/17", "/product/%"), "t");
@@ -87,7 +87,7 @@ TEST(Like, matches_as_postgresql) {
   EXPECT_EQ(of_texts("like_escape", {"5#%\\", "#"}), "5\\%\\\\");
 }
 
-// Property: results have PostgreSQL's type, value and digits. Fails when a numeric goes through a float8.
+// Property: results have PostgreSQL's type, value and scale. Fails if a numeric is computed through float8.
 TEST(MathFunctions, match_postgresql_precision) {
   const auto of_decimal = [](std::string_view name, std::string_view digits) { return result(call(name, {decimal(digits)})); };
   EXPECT_EQ(of_decimal("round", "2.5"), "3");

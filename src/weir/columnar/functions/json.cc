@@ -1,4 +1,4 @@
-// jsonb: its operators, and casts from and to it.
+// jsonb operators, and casts from and to jsonb.
 #include <charconv>
 #include <functional>
 #include <limits>
@@ -17,7 +17,7 @@ namespace {
 
 using enum TypeKind;
 
-// Adds what was found, as jsonb or as text; false is NULL.
+// Appends `found` as jsonb or as text. Returns false for NULL.
 template <TypeKind kind>
 bool put_json(const std::optional<std::string_view>& found, std::string& out) {
   if (!found || (kind == kText && *found == "null")) return false;
@@ -29,7 +29,7 @@ bool put_json(const std::optional<std::string_view>& found, std::string& out) {
   return true;
 }
 
-// Remembers the name of the row before in the quotes in which it stands in the text.
+// Caches the last field name in the quoted form in which it appears in jsonb text.
 struct QuotedName {
   std::string_view of(std::string_view name) {
     if (quoted_.empty() || name != name_) {
@@ -97,7 +97,7 @@ bool equal_json(std::string_view a, std::string_view b) {
   return same_json(a, b) == wanted;
 }
 
-// In the order of ORDER BY.
+// Uses the same order as ORDER BY.
 template <typename Compare>
 bool compare_json(std::string_view a, std::string_view b) {
   std::string left;

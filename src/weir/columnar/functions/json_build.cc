@@ -1,4 +1,4 @@
-// jsonb made of values.
+// Functions that build jsonb from SQL values.
 #include <fmt/core.h>
 
 #include "weir/codec/json_writer.h"
@@ -21,7 +21,7 @@ Result<Type> json_of_any(std::string_view, std::vector<ExpressionPtr>& arguments
   return Type{kJsonb};
 }
 
-// PostgreSQL writes the zone of a time as a distance: +00:00.
+// PostgreSQL writes the time zone as an offset: +00:00.
 std::string json_with_zone(const Value& value) {
   std::string json = json_of(value);
   const bool has_zone = value.type.kind == kTimestamptz || (value.type.kind == kArray && value.type.element == kTimestamptz);
@@ -33,7 +33,7 @@ std::string json_at(const ArrayRow& row, size_t argument) {
   return row.is_null(argument) ? "null" : json_with_zone(row.value(argument)->value(0));
 }
 
-// In the form that every jsonb has.
+// Appends `json` in canonical form.
 void add_json(const ArrayRow& row, std::string_view json) {
   const auto text = jsonb_text(json);
   if (!text) return row.fail(SqlState::kStatementTooComplex, "jsonb value is nested too deeply");
@@ -64,7 +64,7 @@ void json_object(const ArrayRow& row) {
   add_json(row, json.end_object().take());
 }
 
-// Names and values as two arrays of one length.
+// Builds an object from an array of keys and an array of values of the same length.
 void json_object_of_arrays(const ArrayRow& row) {
   const ColumnPtr names = row.elements(0);
   const ColumnPtr values = row.elements(1);

@@ -1,4 +1,4 @@
-// jsonb changed: parts set, taken away, put together. What is changed is written anew, the rest is copied as text.
+// Functions that modify jsonb: set, delete and concatenate. The changed parts are rewritten and the rest is copied as text.
 #include <algorithm>
 #include <charconv>
 #include <optional>
@@ -18,13 +18,13 @@ using enum TypeKind;
 
 std::string_view inside_of(std::string_view json) { return json.substr(1, json.size() - 2); }
 
-// In the form that every jsonb has: of two fields with one name the last stays.
+// Appends `json` in canonical form. Of duplicate keys, the last one wins.
 void put_canonical(const std::string& json, std::string& out, Row& row) {
   const auto text = jsonb_text(json);
   text ? static_cast<void>(out += *text) : row.fail(SqlState::kStatementTooComplex, "jsonb value is nested too deeply");
 }
 
-// Two objects become one, everything else a list.
+// Merges two objects; concatenates any other operands into an array.
 void join_json(std::string_view a, std::string_view b, std::string& out, Row& row) {
   const bool are_objects = a.front() == '{' && b.front() == '{';
   const std::string_view left = are_objects || a.front() == '[' ? inside_of(a) : a;
@@ -41,7 +41,7 @@ void join_json(std::string_view a, std::string_view b, std::string& out, Row& ro
 class JsonbBuilder {
  public:
   JsonbBuilder(std::string_view like, std::string& out) : is_object_(like.front() == '{'), out_(out) { out_ += like.front(); }
-  // `name` stands in quotes; arrays have none.
+  // `name` is quoted. It is ignored in an array.
   void add(std::string_view name, std::string_view value) {
     begin(name);
     out_ += value;
@@ -100,9 +100,9 @@ void without_json_element(std::string_view json, int32_t index, std::string& out
   builder.end();
 }
 
-// What happens at the end of a path.
+// The change to apply at the end of a path.
 struct JsonEdit {
-  std::optional<std::string_view> value;  // nothing: it goes
+  std::optional<std::string_view> value;  // nullopt deletes the item
   bool may_add = false;
 };
 
@@ -115,7 +115,7 @@ std::optional<int64_t> index_in_path(const std::string& step, size_t depth, Row&
   return std::nullopt;
 }
 
-// As deep as the path is long.
+// The recursion depth is bounded by the length of the path.
 void edit_at(std::string_view json, const std::vector<std::string>& path, size_t depth, const JsonEdit& edit, std::string& out,
              Row& row) {
   if (is_json_scalar(json)) {
@@ -162,7 +162,7 @@ void edit_json(std::string_view json, const std::vector<std::string>& path, cons
   }
   std::string changed;
   edit_at(json, path, 0, edit, changed, row);
-  if (!row.failed()) put_canonical(changed, out, row);  // a new field has its place among the others
+  if (!row.failed()) put_canonical(changed, out, row);  // sorts a new key into place
 }
 
 struct SetInJson {
@@ -187,7 +187,7 @@ struct WithoutPath {
   CachedPath path;
 };
 
-// Whether any, or each, of the names is a field or an element.
+// The operators ?| and ?&: whether any or all of the strings exist as keys or array elements.
 template <bool wants_all>
 struct HasNames {
   bool operator()(std::string_view json, std::string_view names, Row& row) {
@@ -203,7 +203,7 @@ struct HasNames {
   CachedPath path;
 };
 
-// As deep as the value is, which the parser bounds.
+// The recursion depth is bounded by the parser's nesting limit.
 void strip_nulls(std::string_view json, std::string& out) {
   if (is_json_scalar(json)) {
     out += json;

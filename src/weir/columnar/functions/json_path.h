@@ -1,4 +1,4 @@
-// Ways into a jsonb as PostgreSQL writes them: '{items,0,name}', names of fields and numbers of elements.
+// jsonb paths in PostgreSQL's array syntax, such as '{items,0,name}': object keys and array indexes.
 #pragma once
 
 #include <optional>
@@ -10,13 +10,13 @@
 
 namespace weir::columnar {
 
-// Nothing: it is none.
+// Returns nullopt if the path is malformed.
 std::optional<std::vector<std::string>> read_json_path(std::string_view text);
 
-// Remembers the path of the row before.
+// Caches the parsed path across rows.
 class CachedPath {
  public:
-  // Null, and the row fails: it is none.
+  // Returns null and fails the row if the path is malformed.
   const std::vector<std::string>* of(std::string_view text, Row& row);
 
  private:

@@ -1,4 +1,4 @@
-// What PostgreSQL 15 answers. Each expected text is its own.
+// The expected values are PostgreSQL 15's.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -13,8 +13,7 @@ using enum TypeKind;
 
 ExpressionPtr json(const char* text) { return typed(kJsonb, text); }
 
-// Property: a jsonb prints as PostgreSQL prints it, however it was written. Fails when order, spaces or digits are those of the
-// writer.
+// Property: jsonb prints as in PostgreSQL. Fails if the key order, whitespace or number format of the input is preserved.
 TEST(Json, prints_canonical_text) {
   const std::pair<const char*, const char*> rows[] = {
       {R"({"b":1,"a":[1,2.50,1e3,-0,-0.0],"aa":{},"c":1,"c":2})", R"({"a": [1, 2.50, 1000, 0, 0.0], "b": 1, "c": 2, "aa": {}})"},
@@ -29,8 +28,8 @@ TEST(Json, prints_canonical_text) {
   EXPECT_EQ(result(*make_cast(typed(kText, "{a:1}"), {kJsonb})), "!invalid input syntax for type json");
 }
 
-// Property: -> gives JSON, ->> its characters, and what is not there is NULL. Fails when JSON's null is NULL to -> or is not to
-// ->>, or when a bracket within a string counts.
+// Property: -> returns JSON, ->> returns text, and a missing item is NULL. Fails if -> maps JSON null to NULL, if ->> does not,
+// or if a bracket inside a string is counted.
 TEST(Json, extracts_fields_and_elements) {
   const ExpressionPtr event =
       json(R"({"id": 7, "tags": ["a", "]}", {"x\"y": 1.50}], "none": null, "": "empty", "name": "Zo\u00eb\n"})");
@@ -60,7 +59,7 @@ TEST(Json, extracts_fields_and_elements) {
   EXPECT_EQ(result(call("jsonb_typeof", {tags})), "array");
 }
 
-// Property: values are compared, not spellings: 1.50 is 1.5, and both have one key. Fails when a group falls apart by zeros.
+// Property: jsonb is compared by value: 1.50 equals 1.5, and both have the same key. Fails if trailing zeros split a group.
 TEST(Json, equality) {
   EXPECT_EQ(result(call("=", {json(R"({"a": 1.50, "b": "1.50"})"), json(R"({"b": "1.50", "a": 1.5})")})), "t");
   EXPECT_EQ(result(call("<>", {json("\"1.50\""), json("\"1.5\"")})), "t");
@@ -74,11 +73,11 @@ TEST(Json, equality) {
   append_key(c, {{kJsonb}, std::string("[1.5, \"0\"]")});
   EXPECT_EQ(a, b);
   EXPECT_NE(b, c);
-  // These bytes are in the state of views: they stay.
+  // These bytes are stored in the state of views and must not change.
   EXPECT_EQ(b, std::string("\1[1.5, \"0.0\"]\0", 14));
 }
 
-// Property: ORDER BY and < know the order of jsonb. Fails when 10 comes before 9.
+// Property: ORDER BY and < use the jsonb ordering. Fails if 10 sorts before 9.
 TEST(Json, order) {
   std::string before;
   for (const char* text :
@@ -90,7 +89,7 @@ TEST(Json, order) {
   }
 }
 
-// Property: a scalar becomes a number or a truth value only where it is one. Fails when "1" is 1.
+// Property: only a JSON number casts to a number, and only a JSON boolean to a boolean. Fails if "1" casts to 1.
 TEST(Json, casts) {
   const auto cast = [](const char* text, Type to) { return result(make_cast(json(text), to).value_or(null())); };
   EXPECT_EQ(cast("2.5", {kInteger}), "3");

@@ -1,4 +1,4 @@
-// LIKE and ILIKE: % is any text, _ any character, and a backslash takes the special meaning from what follows it.
+// LIKE and ILIKE: % matches any string, _ matches any character, and a backslash escapes the next character.
 #include "weir/columnar/functions/characters.h"
 #include "weir/columnar/functions/each.h"
 #include "weir/columnar/functions/families.h"
@@ -10,7 +10,7 @@ using enum TypeKind;
 
 constexpr std::string_view kEndsWithEscape = "LIKE pattern must not end with escape character";
 
-// Whether `text` begins with `pattern` up to its next %. The lengths of what was read from both come back.
+// The result of matching the start of a text against a pattern up to its next %, with the bytes consumed from each.
 struct Piece {
   bool matches = false;
   size_t text = 0;
@@ -33,8 +33,8 @@ Piece match_piece(std::string_view text, std::string_view pattern) {
   return read;
 }
 
-// After a % its piece is looked for from left to right; the first place is as good as any later one. So the work is at most the
-// product of both lengths.
+// The piece after each % is searched for from left to right. The first match is as good as any later one, so the work is bounded
+// by the product of the two lengths.
 bool is_like(std::string_view text, std::string_view pattern) {
   const Piece first = match_piece(text, pattern);
   if (!first.matches) return false;
@@ -61,7 +61,7 @@ bool ends_with_escape(std::string_view pattern) {
   return slashes % 2 == 1;
 }
 
-// '%word%' is what people write most.
+// A fast path for the most common pattern, '%word%'.
 std::string_view word_between_percents(std::string_view pattern) {
   if (pattern.size() <= 2 || !pattern.starts_with('%') || !pattern.ends_with('%')) return {};
   const std::string_view word = pattern.substr(1, pattern.size() - 2);
@@ -71,7 +71,7 @@ std::string_view word_between_percents(std::string_view pattern) {
 template <bool wanted>
 struct Like {
   bool operator()(std::string_view text, std::string_view pattern, Row& row) {
-    if (pattern.data() != pattern_.data() || pattern.size() != pattern_.size()) {  // one literal has one place
+    if (pattern.data() != pattern_.data() || pattern.size() != pattern_.size()) {  // a literal has the same address in every row
       pattern_ = pattern;
       word_ = word_between_percents(pattern);
       is_wrong_ = ends_with_escape(pattern);
@@ -97,7 +97,7 @@ struct ILike {
       pattern_ = pattern;
       lower_pattern_.clear();
       append_lower(pattern, lower_pattern_);
-      like_ = {};  // it knows patterns by their place
+      like_ = {};  // it caches patterns by address
     }
     lower_text_.clear();
     append_lower(text, lower_text_);
@@ -107,11 +107,11 @@ struct ILike {
  private:
   std::string_view pattern_;
   std::string lower_pattern_;
-  std::string lower_text_;  // kept for its memory
+  std::string lower_text_;  // a member, to reuse its buffer
   Like<wanted> like_;
 };
 
-// LIKE ... ESCAPE: the pattern as if it had been written with backslashes.
+// LIKE ... ESCAPE: rewrites the pattern to use backslash as the escape character.
 void with_escape(std::string_view pattern, std::string_view escape, std::string& out, Row& row) {
   if (count_characters(escape) > 1) return row.fail(SqlState::kInvalidEscapeSequence, "invalid escape string");
   for (size_t at = 0; at < pattern.size();) {

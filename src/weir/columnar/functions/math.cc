@@ -1,4 +1,4 @@
-// Rounding, signs and sizes of numbers. numeric rounds halves away from zero, float8 to the even neighbour.
+// Rounding, sign and absolute value. numeric rounds halves away from zero, and float8 to even.
 #include <algorithm>
 #include <cmath>
 #include <concepts>
@@ -33,7 +33,7 @@ double float_ceiling(double value) { return std::ceil(value); }
 double float_floor(double value) { return std::floor(value); }
 double float_trunc(double value) { return std::trunc(value); }
 
-// Zeros are added as far as 38 digits go.
+// Pads with zeros up to the limit of 38 digits.
 Numeric numeric_round(Numeric value, int32_t digits, Row& row) {
   const auto rounded = round_to(value, digits);
   if (!rounded && digits < value.scale) row.fail(SqlState::kNumericValueOutOfRange, "value overflows numeric format");
@@ -41,7 +41,7 @@ Numeric numeric_round(Numeric value, int32_t digits, Row& row) {
 }
 Numeric numeric_round_to_integer(Numeric value, Row& row) { return numeric_round(value, 0, row); }
 
-// Without the digits behind the place: 129 to -1 is 120.
+// Truncates to `digits` decimal places: trunc(129, -1) is 120.
 Numeric numeric_trunc(Numeric value, int32_t digits, Row& row) {
   const int64_t dropped = value.scale - std::clamp(digits, -kNumericDigitsMax, kNumericScaleMax);
   if (dropped > kNumericDigitsMax) return Numeric::of(0, std::max(digits, 0));
@@ -53,7 +53,7 @@ Numeric numeric_trunc(Numeric value, int32_t digits, Row& row) {
 }
 Numeric numeric_trunc_to_integer(Numeric value, Row& row) { return numeric_trunc(value, 0, row); }
 
-// The next whole number in the direction of `sign`.
+// Rounds to an integer in the direction of `sign`: ceil or floor.
 template <int sign>
 Numeric numeric_next(Numeric value) {
   const auto unit = static_cast<__int128>(detail::power_of_ten(static_cast<int>(value.scale)));

@@ -14,7 +14,7 @@ namespace {
 constexpr size_t kBlockBytes = 64;
 using Md5State = std::array<uint32_t, 4>;
 
-// The RFC defines its 64 constants by the sine.
+// The RFC derives its 64 constants from the sine function.
 uint32_t md5_constant(size_t step) {
   static const auto kConstants = [] {
     std::array<uint32_t, 64> made{};
@@ -55,7 +55,7 @@ void append_md5(std::string_view text, std::string& out) {
   Md5State state{0x67452301, 0xefcdab89, 0x98badcfe, 0x10325476};
   const uint64_t bits = uint64_t{text.size()} * 8;
   for (; text.size() >= kBlockBytes; text.remove_prefix(kBlockBytes)) add_block(state, text.data());
-  // The rest, one bit, zeros, and the length at the end of a block.
+  // The final blocks: the remaining bytes, a one bit, zero padding and the length.
   std::array<char, 2 * kBlockBytes> last{};
   text.copy(last.data(), text.size());
   last[text.size()] = static_cast<char>(0x80);

@@ -1,4 +1,4 @@
-// MD5 (RFC 1321): to shorten and compare texts, as PostgreSQL's md5() does. No protection of secrets.
+// MD5 (RFC 1321), for the SQL function md5(). Not for cryptographic use.
 #pragma once
 
 #include <string>
@@ -6,7 +6,7 @@
 
 namespace weir::columnar {
 
-// 32 hexadecimal digits.
+// Appends 32 hexadecimal digits.
 void append_md5(std::string_view text, std::string& out);
 
 }  // namespace weir::columnar

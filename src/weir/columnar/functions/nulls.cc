@@ -1,4 +1,4 @@
-// What looks at NULL instead of passing it on, for values of every type; and NOT with the tests of a truth value.
+// Functions that handle NULL instead of propagating it, for every type; also NOT and the boolean tests.
 #include <array>
 
 #include "weir/columnar/expression/column_merger.h"
@@ -31,7 +31,7 @@ void distinct_from(Frame& frame) {
   });
 }
 
-// Of two values the greater or the lesser one; a NULL does not count.
+// GREATEST or LEAST of two values. NULLs are ignored.
 template <int sign>
 void extreme(Frame& frame) {
   const Operand& a = frame.arguments[0];
@@ -53,7 +53,7 @@ void logical_not(Frame& frame) {
   for (uint32_t i = 0; i < frame.result.rows; ++i) out[i] = !in[i];
 }
 
-// A NULL lies as false.
+// A NULL is stored as false.
 template <bool truth, bool wanted>
 void truth_test(Frame& frame) {
   const Operand& value = frame.arguments[0];

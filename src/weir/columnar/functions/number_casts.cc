@@ -1,4 +1,4 @@
-// CAST between numbers. numeric rounds halves away from zero, float8 to the even neighbour.
+// Casts between numeric types. numeric rounds halves away from zero, and float8 to even.
 #include <algorithm>
 #include <cmath>
 #include <limits>
@@ -126,7 +126,7 @@ void fit_numerics(Frame& frame) {
   if (type.precision == 0) return;
   Numeric* const out = frame.fixed<Numeric>();
   const int scale = std::min<int>(type.scale, kNumericScaleMax);
-  // None when there may be more digits than there are.
+  // Nullopt if the precision allows more integer digits than a Numeric can hold.
   const auto limit = parse_numeric("1e" + std::to_string(type.precision - type.scale));
   frame.each_row([&](uint32_t row) {
     const auto rounded = out[row].scale == scale ? NumericResult(out[row]) : round_to(out[row], scale);

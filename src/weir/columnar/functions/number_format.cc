@@ -1,4 +1,4 @@
-// to_char of numbers.
+// to_char for numbers.
 #include <algorithm>
 #include <cmath>
 
@@ -37,10 +37,10 @@ void write_roman(const NumberPattern& pattern, double value, std::string& out) {
   out += pattern.is_padded ? fmt::format("{:>{}}", roman, kRomanWidth) : roman;
 }
 
-// Remembers the pattern of the row before.
+// Caches the parsed pattern across rows.
 class CachedNumberPattern {
  public:
-  // Null: it is none, and the row fails.
+  // Returns null and fails the row if the pattern is invalid.
   const NumberPattern* of(std::string_view text, Row& row) {
     if (!is_known_ || text != text_) {
       text_ = text;
@@ -82,7 +82,7 @@ struct NumericToChar {
   CachedNumberPattern known;
 };
 
-// A float8 shows the 15 digits that it surely has.
+// A float8 is printed with at most 15 significant digits.
 struct FloatToChar {
   void operator()(double value, std::string_view text, std::string& out, Row& row) {
     const NumberPattern* const known_pattern = known.of(text, row);

@@ -12,7 +12,7 @@ namespace {
 using Kind = NumberPattern::Kind;
 using SignPlace = NumberPattern::SignPlace;
 
-// What the beginning of a pattern can be. Longer ones stand before their beginnings.
+// The keywords of a pattern. In the table, a keyword precedes any keyword that is its prefix.
 enum class Word : uint8_t { kPiece, kNothing, kFill, kSignWord, kBracket, kRoman, kShift, kExponent };
 struct PatternWord {
   std::string_view name;
@@ -97,7 +97,7 @@ void add_word(NumberPattern& pattern, const PatternWord& word, bool is_uppercase
       return;
     case Word::kShift:
       if (pattern.has_point) pattern.error = "cannot use \"V\" and decimal point together";
-      pattern.shifted = 1;  // one more than the digits behind it
+      pattern.shifted = 1;  // one more than the digits after V
       return;
     case Word::kExponent: pattern.has_exponent = true; return;
   }
@@ -119,14 +119,14 @@ void add_text(NumberPattern& pattern, std::string_view& rest) {
   pattern.pieces.push_back({Kind::kText, std::move(text)});
 }
 
-// Writes digit by digit, and knows where the sign belongs. `digits` may have fewer places before the point than the pattern.
+// Writes a number digit by digit and places its sign. `digits` may have fewer integer digits than the pattern.
 class NumberWriter {
  public:
   NumberWriter(const NumberPattern& pattern, bool is_negative, std::string digits, std::string& out)
       : pattern_(pattern), is_negative_(is_negative), digits_(std::move(digits)), out_(out), sign_(pattern.sign) {
     const size_t point = std::min(digits_.find('.'), digits_.size());
     missing_ = std::max(0, pattern.before_point - static_cast<int>(point));
-    if (static_cast<int>(point) > pattern.before_point) {  // it does not fit
+    if (static_cast<int>(point) > pattern.before_point) {  // overflow
       digits_.assign(static_cast<size_t>(pattern.before_point + pattern.after_point) + 1, '#');
       digits_[static_cast<size_t>(pattern.before_point)] = '.';
     }
@@ -149,7 +149,7 @@ class NumberWriter {
  private:
   bool has_zero() const { return pattern_.first_zero > 0; }
   int zero_from() const { return pattern_.first_zero - 1; }
-  // The last digit that FM leaves: no zeros at the end of the fraction, but those of a 0 in the pattern.
+  // The last digit that FM keeps. Trailing fractional zeros are dropped unless the pattern has a 0 there.
   std::optional<size_t> find_last_relevant() const {
     const size_t point = digits_.find('.');
     if (point == std::string::npos) return std::nullopt;
@@ -160,7 +160,7 @@ class NumberWriter {
     return last;
   }
   bool ends_at_point() const { return last_relevant_ && digits_[*last_relevant_] == '.'; }
-  // Of 0.5 the zero before the point is a space.
+  // The leading zero of 0.5 is printed as a space.
   bool is_at_leading_zero() const { return !has_zero() && next_ == 0 && digits_[0] == '0' && pattern_.after_point != 0; }
 
   void fill(char c) {
@@ -211,7 +211,7 @@ class NumberWriter {
     if (digit == '.') {
       out_ += '.';
     } else if (last_relevant_ && next_ > *last_relevant_ && !is_zero) {
-      // a zero that says nothing
+      // FM drops this trailing zero.
     } else if (is_at_leading_zero()) {
       if (pattern_.is_padded)
         out_ += ' ';
@@ -255,10 +255,10 @@ class NumberWriter {
   bool is_bracketed_ = false;
   bool is_sign_written_ = false;
   bool is_in_number_ = false;
-  int missing_ = 0;  // places before the first digit
+  int missing_ = 0;  // unused positions before the first digit
   int places_ = 0;
   int place_ = 0;
-  size_t next_ = 0;  // digit
+  size_t next_ = 0;  // index into digits_
   std::optional<size_t> last_relevant_;
 };
 

@@ -1,4 +1,5 @@
-// The patterns of to_char for numbers: '9,999.99', 'FM0000', 'S99'. Read once, written for each row.
+// Template patterns of to_char for numbers, such as '9,999.99', 'FM0000' and 'S99'. A pattern is parsed once and applied to each
+// row.
 #pragma once
 
 #include <cstdint>
@@ -22,21 +23,21 @@ struct NumberPattern {
     kOrdinalUp,  // TH
     kText,
   };
-  enum class SignPlace : uint8_t { kNone, kBefore, kAfter };  // of S
+  enum class SignPlace : uint8_t { kNone, kBefore, kAfter };  // the position of S
 
   struct Piece {
     Kind kind = Kind::kText;
     std::string text;
   };
   std::vector<Piece> pieces;
-  int before_point = 0;  // places for digits
+  int before_point = 0;  // digit positions
   int after_point = 0;
-  int first_zero = 0;  // the place before the point from which on zeros are written, from 1; 0: nowhere
+  int first_zero = 0;  // the first zero-padded position before the point, from 1; 0 if none
   int last_zero = 0;
-  int shifted = 0;  // V: digits that the number is moved up
+  int shifted = 0;  // V: the value is multiplied by 10^shifted
   int digits_before_sign = 0;
   bool has_point = false;
-  bool is_padded = true;  // without FM
+  bool is_padded = true;  // false with FM
   bool has_minus = false;
   bool has_plus = false;
   bool is_bracketed = false;  // PR
@@ -44,11 +45,11 @@ struct NumberPattern {
   bool is_lowercase_roman = false;
   bool has_exponent = false;  // EEEE
   SignPlace sign = SignPlace::kNone;
-  std::string error;  // why it is no pattern
+  std::string error;  // empty if the pattern is valid
 };
 
 NumberPattern read_number_pattern(std::string_view text);
-// `digits` is the number without its sign, rounded to `after_point` places: "12.50".
+// `digits` is the absolute value, rounded to `after_point` places: "12.50".
 void write_number(const NumberPattern& pattern, bool is_negative, std::string_view digits, std::string& out);
 
 }  // namespace weir::columnar

@@ -1,5 +1,5 @@
-// Powers, roots and logarithms. Those of float8 are the C library's. Those of numeric have PostgreSQL's digits after the point;
-// whole powers are exact to 38 digits, the others go through long double, which holds 18.
+// Powers, roots and logarithms. The float8 versions use the C library. The numeric versions have PostgreSQL's result scale;
+// integer powers are exact to 38 digits, and the others are computed in long double, which holds 18.
 #include <algorithm>
 #include <cmath>
 
@@ -17,9 +17,9 @@ constexpr const char* kLogarithmOfZero = "cannot take logarithm of zero";
 constexpr const char* kLogarithmOfNegative = "cannot take logarithm of a negative number";
 constexpr const char* kZeroToNegative = "zero raised to a negative power is undefined";
 constexpr const char* kComplexPower = "a negative number raised to a non-integer power yields a complex result";
-constexpr int kDigitsLeast = 16;  // that a result shows
+constexpr int kDigitsLeast = 16;  // the minimum number of significant digits in a result
 
-// A result that became infinite or zero only because its type ends there is an error.
+// Overflow to infinity and underflow to zero are errors.
 double in_range(double result, bool may_be_infinite, bool may_be_zero, Row& row) {
   if (std::isinf(result) && !may_be_infinite) row.fail(SqlState::kNumericValueOutOfRange, "value out of range: overflow");
   if (result == 0 && !may_be_zero) row.fail(SqlState::kNumericValueOutOfRange, "value out of range: underflow");
@@ -45,13 +45,13 @@ double float_power(double base, double exponent, Row& row) {
   return in_range(std::pow(base, exponent), has_infinite, has_infinite || base == 0, row);
 }
 
-// Units of `value` in 1.
+// 10^scale.
 long double units_of_one(const Numeric& value) {
   return static_cast<long double>(detail::power_of_ten(static_cast<int>(value.scale)));
 }
 long double to_long_double(const Numeric& value) { return static_cast<long double>(value.units()) / units_of_one(value); }
 
-// With `scale` digits after the point, or as many as fit into 38.
+// Rounds to `scale` decimal places, or to as many as fit in 38 digits.
 Numeric from_long_double(long double value, int scale, Row& row) {
   scale = std::clamp(scale, 0, kNumericScaleMax);
   const auto limit = static_cast<long double>(detail::kUnitsMax);
@@ -65,7 +65,7 @@ Numeric from_long_double(long double value, int scale, Row& row) {
   return Numeric::of(static_cast<__int128>(units), scale);
 }
 
-// 2 for 129.95, -1 for 0.1, and 0 for 0.
+// The decimal exponent: 2 for 129.95, -1 for 0.1, and 0 for 0.
 int place_of_first_digit(const Numeric& value) {
   const __int128 size = value.high < 0 ? -value.units() : value.units();
   int digits = 0;
@@ -78,12 +78,12 @@ Numeric numeric_root(Numeric value, Row& row) {
     row.fail(SqlState::kInvalidArgumentForPowerFunction, kRootOfNegative);
     return {};
   }
-  // PostgreSQL estimates the digits before the point by groups of four.
+  // PostgreSQL estimates the number of integer digits in groups of four.
   const int place = place_of_first_digit(value);
   const int group = (place < 0 ? place - 3 : place) / 4;
   const int shown = kDigitsLeast + 1 - (group + 1) * 2;
   const Numeric root = from_long_double(std::sqrt(to_long_double(value)), std::max(shown, static_cast<int>(value.scale)), row);
-  // The last digit may be one off. What is missing in the square is exact, so it tells.
+  // The last digit may be off by one. The remainder of the square is exact, so one Newton step corrects it.
   const auto square = multiply(root, root);
   const auto missing = square ? subtract(value, *square) : square;
   if (!missing || root.units() == 0) return root;
@@ -103,7 +103,7 @@ Numeric numeric_logarithm(Numeric value, Row& row) {
     row.fail(SqlState::kInvalidArgumentForLogarithm, value.units() == 0 ? kLogarithmOfZero : kLogarithmOfNegative);
     return {};
   }
-  // Near 1 what counts is the difference from 1, which is exact only as a numeric.
+  // Near 1 the result depends on the difference from 1, which is exact only as a numeric.
   const Numeric difference = subtract(value, Numeric::of(1)).value_or(value);
   const long double apart = to_long_double(difference);
   const long double natural = std::fabs(apart) < 0.5L ? std::log1p(apart) : std::log(to_long_double(value));
@@ -129,7 +129,7 @@ Numeric logarithm_to_base(Numeric base, Numeric value, Row& row) {
   return from_long_double(result, std::max(kDigitsLeast - digits, static_cast<int>(std::max(base.scale, value.scale))), row);
 }
 
-// By squaring; nothing when it needs more than 38 digits.
+// Exponentiation by squaring. Fails if the result needs more than 38 digits.
 NumericResult integer_power(Numeric base, uint64_t exponent) {
   NumericResult result = Numeric::of(1);
   NumericResult square = base;
@@ -144,7 +144,7 @@ NumericResult signed_power(const Numeric& base, int64_t exponent) {
   if (exponent >= 0) return integer_power(base, static_cast<uint64_t>(exponent));
   const uint64_t count = -static_cast<uint64_t>(exponent);
   const Numeric one = Numeric::of(1);
-  // Digits are lost where numbers are small: so a small base is inverted first, a large one last.
+  // Small intermediate values lose digits, so a small base is inverted first and a large one last.
   if (compare(base, one) < 0 && compare(base, Numeric::of(-1)) > 0) {
     const NumericResult inverse = divide(one, base);
     return inverse ? integer_power(*inverse, count) : inverse;

@@ -1,4 +1,4 @@
-// Texts that become parts of SQL, and numbers of bytes for people.
+// The quoting functions, format, parse_ident and pg_size_pretty.
 #include <algorithm>
 #include <array>
 #include <cstdlib>
@@ -37,7 +37,7 @@ void quote_name(std::string_view name, std::string& out) {
   else
     append_doubled(out, name, '"');
 }
-// With a backslash it is an E'' string.
+// A string that contains a backslash gets the E prefix.
 void quote_text(std::string_view text, std::string& out) {
   if (!text.contains('\\')) return append_doubled(out, text, '\'');
   std::string escaped;
@@ -46,13 +46,13 @@ void quote_text(std::string_view text, std::string& out) {
   append_doubled(out, escaped, '\'');
 }
 
-// As PostgreSQL: a unit is taken from ten times the next on.
+// As in PostgreSQL, the next unit is used from 10,240 of the current one.
 constexpr int64_t kUnitFrom = int64_t{10} * 1024;
 
 void append_readable_bytes(__int128 bytes, std::string& out) {
   constexpr std::array<std::string_view, 6> kUnits = {"bytes", "kB", "MB", "GB", "TB", "PB"};
   size_t unit = 0;
-  __int128 halves = bytes;  // from the second unit on, twice the number: for rounding
+  __int128 halves = bytes;  // from the second unit on, twice the value, for rounding
   if (bytes >= kUnitFrom || bytes <= -kUnitFrom) {
     halves = bytes / 512;
     for (unit = 1; unit + 1 < kUnits.size() && (halves < 0 ? -halves : halves) >= 2 * kUnitFrom - 1; ++unit) halves /= 1024;
@@ -73,7 +73,7 @@ constexpr Function kQuoting[] = {
     {"pg_size_pretty", {kNumeric}, kText, each<readable_numeric_bytes>},
 };
 
-// --- format('%I.%I', ...) and parse_ident
+// format and parse_ident.
 
 Result<Type> format_type_of(std::string_view, std::vector<ExpressionPtr>& arguments) {
   for (ExpressionPtr& argument : arguments) {
@@ -84,7 +84,7 @@ Result<Type> format_type_of(std::string_view, std::vector<ExpressionPtr>& argume
 
 // %[position$][-][width]type
 struct FormatSpecifier {
-  size_t position = 0;  // of an argument; 0: the next
+  size_t position = 0;  // the argument number; 0 means the next one
   bool is_left = false;
   size_t width = 0;
   char type = 0;
@@ -99,7 +99,7 @@ size_t take_number_of(std::string_view pattern, size_t& at) {
   return number;
 }
 
-// `at` is behind the %.
+// `at` points after the %.
 FormatSpecifier read_specifier(std::string_view pattern, size_t& at) {
   FormatSpecifier place;
   const size_t begin = at;

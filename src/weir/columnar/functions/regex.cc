@@ -1,4 +1,4 @@
-// Regular expressions, by RE2: time goes with the length of the text, whatever the pattern.
+// Regular expression functions. They use RE2, whose matching time is linear in the length of the input for any pattern.
 #include <memory>
 #include <optional>
 #include <vector>
@@ -21,7 +21,7 @@ using enum TypeKind;
 
 constexpr int64_t kPatternMemoryMax = int64_t{8} << 20;
 
-// Of flags that contradict one another, the last one counts.
+// Of two contradictory flags, the last one wins.
 bool is_flag_set(std::string_view flags, std::string_view setting, char clearing) {
   const size_t set = flags.find_last_of(setting);
   return set != std::string_view::npos && flags.find(clearing, set) == std::string_view::npos;
@@ -34,7 +34,7 @@ std::string check_flags(std::string_view flags) {
   return fmt::format("invalid regular expression option: \"{}\"", flags.substr(unknown, character_bytes(flags, unknown)));
 }
 
-// PostgreSQL's flags: i ignores case and c does not; with n or m newlines end lines, with s they are ordinary; g finds all
+// PostgreSQL's flags: i is case-insensitive and c case-sensitive; n and m are newline-sensitive and s is not; g finds all
 // matches.
 std::unique_ptr<re2::RE2> compiled(std::string_view pattern, std::string_view flags) {
   re2::RE2::Options options;
@@ -46,7 +46,7 @@ std::unique_ptr<re2::RE2> compiled(std::string_view pattern, std::string_view fl
   return std::make_unique<re2::RE2>((has_lines ? "(?m)" : "(?s)") + pattern_for_re2(pattern), options);
 }
 
-// As PostgreSQL says it.
+// Uses PostgreSQL's wording.
 std::string error_message_of(const re2::RE2& pattern) {
   const auto reason = [&]() -> std::string {
     switch (pattern.error_code()) {
@@ -64,10 +64,10 @@ std::string error_message_of(const re2::RE2& pattern) {
   return "invalid regular expression: " + reason();
 }
 
-// The pattern of the row before: it is nearly always the same.
+// Caches the compiled pattern, which is almost always the same for all rows.
 class CachedRegex {
  public:
-  // Null, and the row fails: it is none.
+  // Returns null and fails the row if the pattern or the flags are invalid.
   const re2::RE2* of(std::string_view pattern, std::string_view flags, Row& row) {
     if (compiled_ == nullptr || pattern != pattern_ || flags != flags_) {
       pattern_ = pattern;
@@ -92,7 +92,7 @@ class CachedRegex {
 re2::StringPiece piece(std::string_view text) { return {text.data(), text.size()}; }
 std::string_view view(const re2::StringPiece& text) { return {text.data(), text.size()}; }
 
-// Where to look for the next match: one of no characters would be found again.
+// Where the next search starts. It skips one character after an empty match, which would otherwise be found again.
 size_t next_search_offset(const re2::StringPiece& match, std::string_view text) {
   const auto end = static_cast<size_t>(match.data() - text.data()) + match.size();
   return !match.empty() ? end : end < text.size() ? end + character_bytes(text, end) : text.size() + 1;
@@ -107,8 +107,8 @@ struct Matches {
   CachedRegex pattern_;
 };
 
-// \1 and \& in the replacement are parts of what was found: RE2 writes \0 for the whole. A group that the pattern lacks is
-// empty, and any other backslash stays.
+// Translates a replacement string for RE2. \1 to \9 refer to groups and \& to the whole match, which RE2 writes as \0. A group
+// that the pattern lacks is empty, and any other backslash is literal.
 std::string rewrite_of(std::string_view replacement, int groups) {
   std::string rewrite;
   for (size_t i = 0; i < replacement.size(); ++i) {
@@ -127,7 +127,7 @@ std::string rewrite_of(std::string_view replacement, int groups) {
   return rewrite;
 }
 
-// At most what RE2::Rewrite appends. `rewrite` has been checked.
+// An upper bound on the bytes that RE2::Rewrite appends. `rewrite` must be valid.
 size_t rewritten_bytes(std::string_view rewrite, const std::vector<re2::StringPiece>& parts) {
   size_t bytes = rewrite.size();
   for (size_t at = rewrite.find('\\'); at != std::string_view::npos; at = rewrite.find('\\', at + 2)) {
@@ -171,7 +171,7 @@ struct RegexpReplaceFirst {
   RegexpReplace replaced_;
 };
 
-// substring(text FROM pattern): the first part in parentheses, or all that was found.
+// substring(text FROM pattern): the first capture group, or the whole match if there is none.
 struct RegexpSubstring {
   bool operator()(std::string_view text, std::string_view pattern, std::string& out, Row& row) {
     const re2::RE2* const compiled = pattern_.of(pattern, "", row);
@@ -186,8 +186,7 @@ struct RegexpSubstring {
   CachedRegex pattern_;
 };
 
-// Calls `visit` with each place where the pattern is found, from character `start` on, until it says false. The row fails: there
-// is no such character.
+// Calls `visit` for each match from character `start` on, until it returns false. Fails the row if `start` is less than 1.
 template <typename Visit>
 void each_match(const re2::RE2* compiled, std::string_view text, int32_t start, Row& row, Visit visit) {
   if (compiled == nullptr) return;
@@ -224,7 +223,7 @@ struct RegexpCountAll {
   RegexpCount counted_;
 };
 
-// The match with that number; null: there are fewer.
+// Finds the Nth match, or nullopt if there are fewer.
 class NthMatch {
  public:
   std::optional<re2::StringPiece> find(std::string_view text, std::string_view pattern, int32_t start, int32_t number, Row& row) {
@@ -314,7 +313,7 @@ constexpr Function kPatterns[] = {
     {"substring", {kText, kText}, kText, each_with<RegexpSubstring>},
 };
 
-// --- what gives several texts
+// Functions that return arrays.
 
 Result<Type> pattern_type(std::string_view, std::vector<ExpressionPtr>& arguments) {
   for (size_t i = 0; i < arguments.size(); ++i) WEIR_CHECK(convert(arguments, i, {kText}));
@@ -355,7 +354,7 @@ void first_match(const ArrayRow& row) {
   row.out.add_text(array_from(*found.finish()));
 }
 
-// Each match as the text of an array: rows of arrays are made of them.
+// Returns each match as an array literal. The planner turns them into rows of arrays.
 void all_matches(const ArrayRow& row) {
   const std::unique_ptr<re2::RE2> pattern = pattern_of(row);
   if (pattern == nullptr) return;
@@ -387,7 +386,8 @@ void split_by_pattern(const ArrayRow& row) {
   for (size_t at = 0; at < text.size() && pattern->Match(piece(text), at, text.size(), re2::RE2::UNANCHORED, &found, 1);) {
     const auto place = static_cast<size_t>(found.data() - text.data());
     const size_t end = place + found.size();
-    if (found.empty() && (place >= text.size() || place == begin)) {  // between characters, but not at the ends
+    if (found.empty() &&
+        (place >= text.size() || place == begin)) {  // an empty match splits between characters, but not at the ends
       if (place >= text.size()) break;
       at = next_search_offset(found, text);
       continue;

@@ -11,9 +11,9 @@ namespace {
 
 struct LetterClass {
   std::string_view written;
-  std::string_view replacement;  // within []
+  std::string_view replacement;  // for use inside []
 };
-// RE2 takes these for letters of ASCII.
+// In RE2 these classes match only ASCII.
 constexpr LetterClass kLetterClasses[] = {
     {"\\w", "\\p{L}\\p{N}_"}, {"[:alpha:]", "\\p{L}"},  {"[:alnum:]", "\\p{L}\\p{N}"},
     {"[:upper:]", "\\p{Lu}"}, {"[:lower:]", "\\p{Ll}"},
@@ -46,7 +46,7 @@ std::string pattern_for_re2(std::string_view pattern) {
     } else {
       is_in_class = is_in_class ? rest[0] != ']' : rest[0] == '[';
       text += rest[0];
-      // A ] that comes first is one of the class.
+      // A ] at the start of a class is a literal.
       if (is_in_class && rest[0] == '[' && !rest.starts_with("[[")) {
         const size_t first = rest.starts_with("[^") ? 2 : 1;
         if (rest.size() > first && rest[first] == ']') {
@@ -77,7 +77,7 @@ bool is_reluctant(std::string_view pattern) {
 }
 
 void append_similar(std::string_view pattern, std::string_view escape, std::string& out) {
-  constexpr std::string_view kOthers = "\\.^$";  // they mean something in a regular expression only
+  constexpr std::string_view kOthers = "\\.^$";  // special in a regular expression, but not in SIMILAR TO
   bool is_escaped = false, is_in_class = false;
   out += "^(?:";
   for (size_t at = 0; at < pattern.size();) {

@@ -1,4 +1,4 @@
-// Patterns of PostgreSQL as RE2 writes them.
+// Translates PostgreSQL's regular expressions to RE2's syntax.
 #pragma once
 
 #include <string>
@@ -6,11 +6,13 @@
 
 namespace weir::columnar {
 
-// \y, \m and \M, the borders of words, are \b.
+// The word boundaries \y, \m and \M all become \b.
 std::string pattern_for_re2(std::string_view pattern);
-// Whether some quantifier takes as little as it can (*?): then the whole pattern does. Else it finds the longest match.
+// Whether the pattern has a non-greedy quantifier (*?), which makes the whole pattern non-greedy. Other patterns find the longest
+// match.
 bool is_reluctant(std::string_view pattern);
-// Of SIMILAR TO: % and _ as LIKE has them, and | * + ? {} () [] as regular expressions do. `escape`: one character or none.
+// Translates a SIMILAR TO pattern: % and _ as in LIKE, and | * + ? {} () [] as in regular expressions. `escape` is one character
+// or empty.
 void append_similar(std::string_view pattern, std::string_view escape, std::string& out);
 
 }  // namespace weir::columnar

@@ -1,5 +1,5 @@
-// Arrays made of something else: rows of numbers and times, the parts of a text and of a jsonb. In SELECT and FROM each element
-// becomes a row.
+// Functions that build arrays from other values: series of numbers and timestamps, and the parts of a string or a jsonb value.
+// The planner turns the result of a set-returning function into one row per element.
 #include <algorithm>
 #include <optional>
 
@@ -51,7 +51,7 @@ Result<Type> series_type(std::string_view name, Arguments& arguments) {
   return array_of(kind);
 }
 
-// Whether the way from `first` to `last` goes up, by the sign of the step; nothing for a step of 0.
+// Whether the step is positive; nullopt if it is zero.
 std::optional<bool> is_ascending(const ArrayRow& row) {
   if (row.arguments.size() < 3) return true;
   const ColumnPtr step = row.value(2);
@@ -97,12 +97,12 @@ void series(const ArrayRow& row) {
     append_cell(array, *next, 0);
     RowErrors errors;
     next = (*sum)->evaluate({.schema = nullptr, .columns = {next, step}, .weights = {}, .rows = 1}, nullptr, errors);
-    if (!errors.empty()) break;  // beyond what the type can say
+    if (!errors.empty()) break;  // the next value is out of range for the type
   }
   row.out.add_text(array);
 }
 
-// Whole numbers, which are what people count by.
+// A fast path for integers, the most common case.
 void integer_series(const ArrayRow& row) {
   if (row.result.element != kInteger && row.result.element != kBigint) return series(row);
   const bool is_wide = row.result.element == kBigint;
@@ -125,14 +125,14 @@ void integer_series(const ArrayRow& row) {
   row.out.add_text(array_from(*numbers.finish()));
 }
 
-// --- parts of texts
+// Splitting strings.
 
 Result<Type> texts_to_texts(std::string_view, Arguments& arguments) {
   for (size_t i = 0; i < arguments.size(); ++i) WEIR_CHECK(convert(arguments, i, {kText}));
   return array_of(kText);
 }
 
-// With a delimiter that is NULL every character is a part; a third argument says which part is NULL.
+// A NULL delimiter splits into characters. A part equal to the third argument becomes NULL.
 void parts_of_text(const ArrayRow& row) {
   if (row.is_null(0)) return row.out.add_null();
   std::string_view text = row.get<std::string_view>(0);
@@ -161,7 +161,7 @@ void parts_of_text(const ArrayRow& row) {
   row.out.add_text(array_from(*parts.finish()));
 }
 
-// --- parts of jsonb
+// Expanding jsonb.
 
 std::string_view kind_of_json(std::string_view json) {
   return json.front() == '{' ? "an object" : json.front() == '[' ? "an array" : "a scalar";
@@ -209,7 +209,7 @@ void names_of_json(const ArrayRow& row) {
   row.out.add_text(array_from(*names.finish()));
 }
 
-// --- information_schema._pg_expandarray: each element with its place, for which JSON stands in: {"n": 1, "x": 5}
+// information_schema._pg_expandarray: each element with its position. jsonb stands in for the record type: {"n": 1, "x": 5}.
 
 Result<Type> expandarray_type(std::string_view name, Arguments& arguments) {
   WEIR_CHECK(convert_to_array(name, arguments, 0));
@@ -225,7 +225,7 @@ void expand_array(const ArrayRow& row) {
   row.out.add_text(array_from(*pairs.finish()));
 }
 
-// The values of an object's fields: jsonb_each has them beside their names.
+// The values of an object, which jsonb_each pairs with the keys.
 template <TypeKind element>
 void values_of_json(const ArrayRow& row) {
   const auto json = row.get<std::string_view>(0);

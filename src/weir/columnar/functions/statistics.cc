@@ -1,4 +1,4 @@
-// Aggregates over arrays of all values of a group: bits, and how two columns go together. SQL's binder collects the arrays.
+// Bitwise and two-variable statistical aggregates. Each takes arrays of all values of a group, which the SQL binder collects.
 #include <cmath>
 
 #include "weir/columnar/array.h"
@@ -9,7 +9,7 @@ namespace {
 
 using enum TypeKind;
 
-// Sums of distances from the averages, by the method of Youngs and Cramer: one pass, no large squares.
+// Sums of squared deviations by the Youngs-Cramer algorithm, which needs one pass and is numerically stable.
 struct PairSums {
   double count = 0, x = 0, xx = 0, y = 0, yy = 0, xy = 0;
 
@@ -32,7 +32,7 @@ PairSums sums_of(const ArrayRow& row) {
   return sums;
 }
 
-// Nothing: too few pairs, or all in one place.
+// Returns nullopt if there are too few pairs or the variance is zero.
 using PairResult = std::optional<double> (*)(const PairSums&);
 template <PairResult result>
 void of_both(const ArrayRow& row) {

@@ -1,4 +1,4 @@
-// Texts taken apart and put together. Positions and lengths count characters, not bytes.
+// String functions. Positions and lengths count characters, not bytes.
 #include <algorithm>
 
 #include "weir/columnar/functions/characters.h"
@@ -19,7 +19,7 @@ void join_texts(std::string_view a, std::string_view b, std::string& out) {
 int32_t text_length(std::string_view text) { return static_cast<int32_t>(count_characters(text)); }
 int32_t text_bytes(std::string_view text) { return static_cast<int32_t>(text.size()); }
 
-// `count` characters from number `start`, which is 1 for the first and may lie before it.
+// Appends `count` characters from the 1-based position `start`, which may be less than 1.
 void part_of(std::string_view text, int64_t start, int64_t count, std::string& out) {
   const int64_t end = start + count;
   start = std::max<int64_t>(start, 1);
@@ -34,7 +34,7 @@ void substring_of(std::string_view text, int32_t start, int32_t count, std::stri
   part_of(text, start, count, out);
 }
 
-// A negative count: all but so many.
+// A negative count means all but that many characters.
 void left_of(std::string_view text, int32_t count, std::string& out) {
   const int64_t kept = count >= 0 ? count : static_cast<int64_t>(count_characters(text)) + count;
   part_of(text, 1, kept, out);
@@ -55,7 +55,7 @@ void replace_in(std::string_view text, std::string_view from, std::string_view t
   out += text.substr(at);
 }
 
-// The caller has asked for the room.
+// The caller has checked the size limit.
 void append_copies(std::string_view text, size_t times, std::string& out) {
   if (text.empty() || times == 0) return;
   const size_t begin = out.size();
@@ -69,7 +69,7 @@ void repeat_text(std::string_view text, int32_t times, std::string& out, Row& ro
   if (times > 0 && row.has_room(text.size() * static_cast<size_t>(times))) append_copies(text, static_cast<size_t>(times), out);
 }
 
-// Part `number` between delimiters, the first is 1, the last -1.
+// Field `number` counts from 1, or from -1 at the end.
 void split_part(std::string_view text, std::string_view delimiter, int32_t number, std::string& out, Row& row) {
   if (number == 0) return row.fail(SqlState::kInvalidParameterValue, "field position must not be zero");
   int64_t wanted = number;
@@ -106,7 +106,7 @@ bool has_character(std::string_view set, std::string_view character) {
   return false;
 }
 
-// Without those characters of `set` at the ends that are asked for.
+// Removes the characters in `set` from the chosen ends.
 template <bool left, bool right>
 void trim_set(std::string_view text, std::string_view set, std::string& out) {
   size_t begin = 0, end = 0, at = 0;
@@ -127,7 +127,7 @@ void trim_spaces(std::string_view text, std::string& out) {
   if (last != std::string_view::npos && last + 1 > begin) out += text.substr(begin, last + 1 - begin);
 }
 
-// Filled up to `length` characters on one side, or cut to them.
+// Pads one side to `length` characters, or truncates to that length.
 template <bool left>
 void pad_text(std::string_view text, int32_t length, std::string_view fill, std::string& out, Row& row) {
   const int64_t missing = length - static_cast<int64_t>(count_characters(text));

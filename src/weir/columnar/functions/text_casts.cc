@@ -1,4 +1,4 @@
-// CAST from text, with PostgreSQL's sentences for what cannot be read, and CAST to text.
+// Casts from and to text. Invalid input is reported in PostgreSQL's wording.
 #include <charconv>
 #include <cmath>
 #include <limits>
@@ -65,7 +65,7 @@ Numeric read_numeric(std::string_view text, Row& row) {
   return value.value_or(Numeric{});
 }
 
-// Any beginning of true, false, yes, no, on, off that tells them apart; 1 and 0.
+// Accepts 1, 0 and any unique prefix of true, false, yes, no, on and off.
 bool read_boolean(std::string_view text, Row& row) {
   const std::string word = ascii_lower(trim(text));
   const auto begins = [&](std::string_view whole, size_t least) { return word.size() >= least && whole.starts_with(word); };
@@ -75,7 +75,7 @@ bool read_boolean(std::string_view text, Row& row) {
   return false;
 }
 
-// Words that stand for times: PostgreSQL's 'epoch' is 1970; those that need a clock are refused.
+// Of PostgreSQL's special inputs, 'epoch' is supported. Those that need a clock and the infinities are rejected.
 template <TypeKind kind, auto parse>
 auto read_time(std::string_view text, Row& row) {
   const std::string word = ascii_lower(trim(text));

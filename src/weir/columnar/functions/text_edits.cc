@@ -1,4 +1,4 @@
-// Texts with some characters changed: translate, overlay.
+// translate, overlay and bit_length.
 #include <algorithm>
 #include <vector>
 
@@ -19,7 +19,7 @@ std::vector<std::string_view> characters_of(std::string_view text) {
   return characters;
 }
 
-// Each character of `from` becomes the one in its place of `to`, or goes where `to` is shorter.
+// Replaces each character of `from` with the one at the same position in `to`, or deletes it if `to` is shorter.
 struct Translated {
   void operator()(std::string_view text, std::string_view from, std::string_view to, std::string& out) {
     if (from != from_ || to != to_) {
@@ -44,7 +44,7 @@ struct Translated {
   std::vector<std::string_view> others_;
 };
 
-// `count` characters from number `start` on, which is 1 for the first, give place to `part`.
+// Replaces `count` characters from the 1-based position `start` with `part`.
 void overlaid(std::string_view text, std::string_view part, int32_t start, int32_t count, std::string& out, Row& row) {
   if (start <= 0) return row.fail(SqlState::kSubstringError, "negative substring length not allowed");
   const int64_t end = int64_t{start} - 1 + count;

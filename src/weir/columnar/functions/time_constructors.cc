@@ -1,4 +1,4 @@
-// Intervals and times made of numbers, and intervals brought into order: 35 days are a month and 5 days.
+// make_interval, make_timestamp and make_timestamptz, and the justify functions, which turn 35 days into a month and 5 days.
 #include <cmath>
 #include <cstdlib>
 
@@ -17,7 +17,7 @@ using detail::kDayUs;
 
 constexpr int32_t kJustifiedMonthDays = 30;
 
-// Moves whole `unit`s from `small` to `large`, then makes their signs alike.
+// Carries whole `unit`s from `small` to `large`, then gives both the same sign.
 template <typename Small>
 void carry(Small& small, int32_t& large, Small unit, Row& row) {
   const int64_t moved = int64_t{large} + small / unit;
@@ -41,7 +41,7 @@ Interval days_to_months(Interval value, Row& row) {
   carry(value.days, value.months, kJustifiedMonthDays, row);
   return value;
 }
-// All three parts have one sign in the end.
+// All three fields of the result have the same sign.
 Interval justify_interval(Interval value, Row& row) {
   carry(value.microseconds, value.days, kDayUs, row);
   carry(value.days, value.months, kJustifiedMonthDays, row);
@@ -68,11 +68,11 @@ constexpr Function kJustifyFunctions[] = {
     {"justify_interval", {kInterval}, kInterval, each<justify_interval>},
 };
 
-// --- of more numbers than a table row has place for
+// Functions with more than kParametersMax parameters.
 
 constexpr size_t kTimeNumbersMax = 7;
 
-// Whole numbers, and seconds with a fraction in the place `seconds`.
+// All arguments are integers, except a float8 at index `seconds`.
 template <TypeKind result, size_t seconds>
 Result<Type> from_numbers(std::string_view, std::vector<ExpressionPtr>& arguments) {
   for (size_t i = 0; i < arguments.size(); ++i) WEIR_CHECK(convert(arguments, i, {i == seconds ? kFloat8 : kInteger}));
@@ -103,7 +103,7 @@ void moment_of_numbers(const ArrayRow& row) {
   if (!is_date)
     return row.fail(SqlState::kDatetimeFieldOverflow,
                     fmt::format("date field value out of range: {}-{:02}-{:02}", year, month, day));
-  const bool is_midnight = number(3) == 24 && number(4) == 0 && seconds == 0;  // of the next day
+  const bool is_midnight = number(3) == 24 && number(4) == 0 && seconds == 0;  // 24:00:00, the start of the next day
   const bool is_time =
       (is_midnight || (number(3) >= 0 && number(3) < 24)) && number(4) >= 0 && number(4) < 60 && seconds >= 0 && seconds <= 60;
   if (!is_time)

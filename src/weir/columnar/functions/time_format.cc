@@ -1,4 +1,4 @@
-// to_char of times. A pattern is read once into pieces; each row writes them one after another.
+// to_char for timestamps and intervals. A pattern is parsed into pieces once and applied to each row.
 #include <algorithm>
 #include <cstdlib>
 
@@ -64,7 +64,7 @@ struct ToChar {
   std::vector<TimePiece> pieces;
 };
 
-// What an interval has; it lies in no year, week or month.
+// Whether the piece applies to an interval, which has no calendar position.
 bool has_interval(const TimePiece& piece) {
   constexpr std::string_view kParts[] = {"YYYY", "YYY", "YY", "Y",  "MM", "DD", "HH24",
                                          "HH12", "HH",  "MI", "SS", "MS", "US", "SSSS"};

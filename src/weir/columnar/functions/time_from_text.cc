@@ -1,4 +1,4 @@
-// to_date and to_timestamp with a pattern: text taken apart as the pattern says.
+// to_date and to_timestamp with a template pattern.
 #include <algorithm>
 #include <charconv>
 #include <cmath>
@@ -21,7 +21,7 @@ bool is_blank(char c) { return kBlankCharacters.contains(c); }
 bool is_digit(char c) { return c >= '0' && c <= '9'; }
 bool is_separator(char c) { return c > ' ' && c < 0x7F && !is_digit(c) && !(ascii_lower(c) >= 'a' && ascii_lower(c) <= 'z'); }
 
-// What has been read so far.
+// The fields parsed so far.
 struct ReadTime {
   int64_t year = 0, month = 1, day = 1, day_of_year = 0, julian = 0;
   int64_t iso_week = 0, iso_day = 1;
@@ -55,7 +55,7 @@ class TimeReader {
   void skip_blanks() {
     for (; !rest_.empty() && is_blank(rest_[0]); ++skipped_) rest_.remove_prefix(1);
   }
-  // One separator stands for one, or for none; a letter for any character.
+  // A separator in the pattern matches one separator or none. Any other literal matches any one character.
   void skip(char c) {
     if (rest_.empty()) return;
     if (is_blank(c) || is_separator(c)) {
@@ -70,14 +70,14 @@ class TimeReader {
     }
   }
 
-  // Whether a number may have more digits than its pattern: nothing that begins with a digit follows.
+  // Whether a number may have more digits than its pattern, because the next piece cannot start with a digit.
   bool ends_by_itself(size_t index) const {
     if (!pieces_[index].is_padded || !pieces_[index].ordinal.empty() || index + 1 == pieces_.size()) return true;
     const TimePiece& next = pieces_[index + 1];
     return next.number == nullptr && (next.word != nullptr || next.text.size() != 1 || !is_digit(next.text[0]));
   }
 
-  // The digits are counted: .5 seconds are 500 milliseconds.
+  // `count` receives the number of digits, which scales a fraction: .5 seconds is 500 milliseconds.
   int64_t take_digits(size_t index, size_t width, size_t* count = nullptr) {
     const std::string_view name = pieces_[index].number->name;
     const bool is_free = ends_by_itself(index);
@@ -150,7 +150,7 @@ class TimeReader {
     if (plain != std::end(kPlain)) {
       read_.*plain->value = take_digits(index, number.name == "J" ? 7 : number.digits);
     } else if (number.name == "D" || number.name == "Q" || number.name == "W") {
-      take_digits(index, number.digits);  // what the rest of the date says already
+      take_digits(index, number.digits);  // ignored: the rest of the date determines it
     } else {
       row_.fail(SqlState::kFeatureNotSupported, fmt::format("formatting field \"{}\" is only supported in to_char", number.name));
     }
@@ -161,7 +161,7 @@ class TimeReader {
     return year < 70 ? 2000 : year < 100 ? 1900 : year < 520 ? 2000 : year < 1000 ? 1000 : 0;
   }
 
-  // The number of the name that stands next, whole or its first three letters.
+  // Consumes a full or three-letter name and returns its 1-based index.
   template <size_t count>
   int64_t take_name(const std::string_view (&names)[count], std::string_view pattern) {
     const auto begins = [&](std::string_view name) { return equals_ignore_case(rest_.substr(0, name.size()), name); };
@@ -249,8 +249,8 @@ class TimeReader {
   std::string_view rest_;
   Row& row_;
   ReadTime read_;
-  LetterCase letters_ = LetterCase::kUpper;  // of the word that is read, for errors
-  int skipped_ = 0;                          // blanks that no character of the pattern stood for
+  LetterCase letters_ = LetterCase::kUpper;  // of the current word, for error messages
+  int skipped_ = 0;                          // skipped blanks that the pattern has not matched yet
 };
 
 struct ToTimestamp {

@@ -1,5 +1,5 @@
-// extract, date_part, date_trunc, date_bin and AT TIME ZONE. What is asked for is a text that is the same in every row: it is
-// looked up once.
+// extract, date_part, date_trunc, date_bin and AT TIME ZONE. The unit name is usually the same in every row, so its lookup is
+// cached.
 #include <fmt/core.h>
 
 #include "weir/base/text.h"
@@ -19,11 +19,11 @@ using detail::kDayUs;
 constexpr int kMicrosecondDigits = 6;
 constexpr int kMillisecondDigits = 3;
 
-// Lengths that are years: decades begin with 0, centuries and millennia with 1.
+// The length of a unit in years. Decades start at year 0; centuries and millennia start at year 1.
 constexpr int64_t years_of(TimeUnit unit) {
   return unit == TimeUnit::kMillennium ? 1000 : unit == TimeUnit::kCentury ? 100 : unit == TimeUnit::kDecade ? 10 : 1;
 }
-// Lengths that are a part of a day.
+// The length of a unit that is shorter than a day.
 constexpr int64_t microseconds_of(TimeUnit unit) {
   switch (unit) {
     case TimeUnit::kMicrosecond: return 1;
@@ -34,15 +34,15 @@ constexpr int64_t microseconds_of(TimeUnit unit) {
   }
 }
 
-// The Monday with which the week's year begins: the week that has 4 January.
+// The Monday on which an ISO year starts: that of the week that contains January 4.
 int64_t iso_year_begin(int64_t year) {
   const int64_t fourth = detail::days_of({.year = year, .month = 1, .day = 4});
   return fourth - detail::weekday_of(fourth);
 }
-// A week is in the year of its Thursday.
+// A week belongs to the year of its Thursday.
 int64_t iso_year_of(int64_t days) { return detail::civil_of(days - detail::weekday_of(days) + 3).year; }
 
-// Year 0 is 1 BC, which people call -1; centuries and the like have no number 0 either.
+// Year 0 is 1 BC, shown as -1. Centuries and millennia also have no number 0.
 constexpr int64_t shown_year(int64_t year) { return year > 0 ? year : year - 1; }
 constexpr int64_t shown_count(int64_t count) { return count >= 0 ? count + 1 : count; }
 
@@ -65,7 +65,7 @@ std::optional<int64_t> date_field(TimeUnit unit, int64_t days) {
   }
 }
 
-// Seconds and less count with their fraction, each with the digits that PostgreSQL shows.
+// Seconds and smaller units include their fraction, with PostgreSQL's scale.
 std::optional<Numeric> clock_field(TimeUnit unit, int64_t time) {
   switch (unit) {
     case TimeUnit::kMicrosecond: return Numeric::of(time % detail::kMinuteUs);
@@ -118,7 +118,7 @@ std::optional<Numeric> field_of(TimeUnit unit, const Interval& value) {
     case TimeUnit::kDecade:
     case TimeUnit::kCentury:
     case TimeUnit::kMillennium: return Numeric::of(years / years_of(unit));
-    case TimeUnit::kEpoch: {  // a year has 365 days and a quarter, a month 30
+    case TimeUnit::kEpoch: {  // a year counts as 365.25 days and a month as 30
       const int64_t hours = years * (365 * 24 + 6) + (months * 30 + value.days) * 24;
       return Numeric::of(__int128{hours} * detail::kHourUs + value.microseconds, kMicrosecondDigits);
     }
@@ -126,7 +126,7 @@ std::optional<Numeric> field_of(TimeUnit unit, const Interval& value) {
   }
 }
 
-// The beginning of the unit in which a moment lies.
+// The start of the unit that contains `moment`.
 template <TypeKind kind>
 std::optional<int64_t> truncated(TimeUnit unit, int64_t moment) {
   if (!is_length(unit)) return std::nullopt;
@@ -158,11 +158,11 @@ std::optional<Interval> truncated(TimeUnit unit, Interval value) {
   return value;
 }
 
-// Remembers the unit of the row before.
+// Caches the unit lookup across rows.
 template <TypeKind kind>
 class CachedUnit {
  public:
-  // What `act` makes of the unit; nothing where the type has no such unit.
+  // Returns `act(unit)`. Fails the row if the unit is unknown, or if `act` returns nullopt because the type does not support it.
   template <typename Act>
   auto with(std::string_view name, Row& row, Act act) {
     using Value = typename std::invoke_result_t<Act, TimeUnit>::value_type;
@@ -211,7 +211,7 @@ struct DateTrunc : CachedUnit<kind> {
   }
 };
 
-// The bin of `stride` in which a moment lies, counted from `origin`.
+// The start of the bin of width `stride` that contains `moment`, aligned with `origin`.
 int64_t date_bin(Interval stride, int64_t moment, int64_t origin, Row& row) {
   if (stride.months != 0) {
     row.fail(SqlState::kFeatureNotSupported, "timestamps cannot be binned into intervals containing months or years");
@@ -241,7 +241,7 @@ int64_t at_zone(int64_t moment, std::string_view zone, Row& row) {
   check_zone(zone, row);
   return moment;
 }
-// A clock east of Greenwich is ahead.
+// A positive offset is east of Greenwich.
 template <int sign>
 int64_t at_offset(int64_t moment, Interval east, Row& row) {
   if (east.months != 0 || east.days != 0)

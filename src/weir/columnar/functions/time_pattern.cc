@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::string_view kRoman[] = {"I", "II", "III", "IV", "V", "VI", "VII", "VIII", "IX", "X", "XI", "XII"};
 
-// Longer names stand before their beginnings.
+// A name precedes any name that is its prefix.
 constexpr TimeNumber kTimeNumbers[] = {
     {"Y,YYY", 4, [](const DateTimeFields& at) { return at.year(); }},
     {"YYYY", 4, [](const DateTimeFields& at) { return at.year(); }},
@@ -72,7 +72,7 @@ constexpr TimeWord kTimeWords[] = {
     {"OF", 0, [](const DateTimeFields&) { return std::string_view("+00"); }},
 };
 
-// How the beginning of `text` writes `name`; nothing: it is another word.
+// The letter case in which `text` starts with `name`, or nullopt if it does not.
 std::optional<LetterCase> written_as(std::string_view text, std::string_view name, bool is_word) {
   if (text.size() < name.size()) return std::nullopt;
   const auto all = [&](size_t from, char (*letter)(char)) {
@@ -103,7 +103,7 @@ bool take_prefix(std::string_view& text, std::string_view prefix) {
   return written.has_value();
 }
 
-// Text in quotes stands for itself, a backslash for the character behind it.
+// Quoted text is literal. A backslash escapes the next character.
 void take_quoted(std::string_view& rest, std::string& text) {
   for (rest.remove_prefix(1); !rest.empty() && rest[0] != '"'; rest.remove_prefix(1)) {
     if (rest[0] == '\\' && rest.size() > 1) rest.remove_prefix(1);

@@ -1,4 +1,5 @@
-// The patterns of to_char, to_date and to_timestamp for times: 'YYYY-MM-DD HH24:MI'. Read once, used for each row.
+// Template patterns of to_char, to_date and to_timestamp, such as 'YYYY-MM-DD HH24:MI'. A pattern is parsed once and applied to
+// each row.
 #pragma once
 
 #include <cstdint>
@@ -10,20 +11,20 @@
 
 namespace weir::columnar {
 
-// 0 is 1 BC.
+// The year within its era: year 0 is 1 BC.
 constexpr int64_t era_year(int64_t year) { return year > 0 ? year : 1 - year; }
 
-// What a row's pieces are taken from.
+// The fields of the value being formatted.
 struct DateTimeFields {
   detail::CivilDate date;
   int64_t days;
   int64_t time_us;
   bool has_zone = false;
-  bool is_interval = false;  // years, months and days are counts then, and hours may be more than a day has
+  bool is_interval = false;  // years, months and days are counts, and hours may exceed 23
 
   int64_t year() const { return is_interval ? date.year : era_year(date.year); }
   int64_t day_of_year() const { return days - detail::days_of({.year = date.year, .month = 1, .day = 1}) + 1; }
-  // The Thursday of the week decides the year that has it.
+  // A week belongs to the ISO year of its Thursday.
   int64_t thursday() const { return days - detail::weekday_of(days) + 3; }
   int64_t iso_year() const { return detail::civil_of(thursday()).year; }
   int64_t iso_week() const { return (thursday() - detail::days_of({.year = iso_year(), .month = 1, .day = 1})) / 7 + 1; }
@@ -37,10 +38,10 @@ struct TimeNumber {
   int64_t (*value)(const DateTimeFields&);
 };
 
-// In capitals, with a capital in front, or in small letters, as the pattern is written.
+// A textual field. Its output is uppercase, capitalized or lowercase, like the pattern.
 struct TimeWord {
   std::string_view name;
-  size_t width;  // filled up with spaces
+  size_t width;  // padded with spaces
   std::string_view (*value)(const DateTimeFields&);
 };
 
@@ -49,10 +50,10 @@ enum class LetterCase : uint8_t { kUpper, kCapitalized, kLower };
 struct TimePiece {
   const TimeNumber* number = nullptr;
   const TimeWord* word = nullptr;
-  std::string text;  // where it is neither
+  std::string text;  // literal text, if `number` and `word` are null
   LetterCase letters = LetterCase::kUpper;
   bool is_padded = true;     // with zeros or spaces
-  std::string_view ordinal;  // "TH" or "th" behind a number
+  std::string_view ordinal;  // the suffix "TH" or "th" after a number
 };
 
 std::vector<TimePiece> read_time_pattern(std::string_view text);

@@ -1,4 +1,4 @@
-// + - * / of dates, times and intervals, and what makes one of another. A day has 24 hours here: times are in UTC.
+// Arithmetic on dates, timestamps and intervals, and casts between them. A day always has 24 hours, because times are in UTC.
 #include <algorithm>
 #include <cmath>
 #include <limits>
@@ -38,7 +38,7 @@ int64_t date_to_timestamp(int32_t days, Row& row) {
   return 0;
 }
 
-// So many months later; where the month is too short, its last day.
+// If the target month is too short, the result is its last day.
 int64_t add_months(int64_t days, int64_t months) {
   CivilDate date = detail::civil_of(days);
   months += date.year * 12 + date.month - 1;
@@ -48,7 +48,7 @@ int64_t add_months(int64_t days, int64_t months) {
   return detail::days_of(date);
 }
 
-// First the months, then the days, then the rest.
+// Adds the months first, then the days, then the time.
 template <int sign>
 int64_t move_timestamp(int64_t moment, Interval by, Row& row) {
   __int128 moved = moment;
@@ -76,7 +76,7 @@ Interval time_between(int64_t later, int64_t earlier, Row& row) {
   return {.days = static_cast<int32_t>(time / kDayUs), .microseconds = time % kDayUs};
 }
 
-// In years, months and days, as people count: a day is borrowed from the month in which the earlier moment lies.
+// age(): the difference in years, months and days. Days are borrowed from the month of the earlier timestamp.
 Interval age_between(int64_t later, int64_t earlier) {
   const bool is_negative = later < earlier;
   if (is_negative) std::swap(later, earlier);
@@ -110,7 +110,7 @@ Interval negate_interval(Interval value, Row& row) { return add_intervals<-1>({}
 
 template <typename T>
 T whole_part(double value, Row& row) {
-  // The largest int64_t is no double: the bound above it is, and does not fit.
+  // INT64_MAX is not representable as a double, so the upper bound is exclusive.
   constexpr double kLeast = static_cast<double>(std::numeric_limits<T>::min());
   if (value >= kLeast && value < -kLeast) return static_cast<T>(value);
   if (!row.failed()) row.fail(SqlState::kDatetimeFieldOverflow, "interval out of range");
@@ -118,7 +118,7 @@ T whole_part(double value, Row& row) {
 }
 double to_microsecond(double seconds) { return std::rint(seconds * kSecondUsFloat) / kSecondUsFloat; }
 
-// Parts of a month become days, 30 a month, and parts of a day become time.
+// Fractional months spill into days (30 per month), and fractional days into time.
 template <bool divides>
 Interval scale_interval(Interval value, double factor, Row& row) {
   if (divides && factor == 0) {
@@ -139,7 +139,7 @@ Interval scale_interval(Interval value, double factor, Row& row) {
 }
 Interval factor_times_interval(double factor, Interval value, Row& row) { return scale_interval<false>(value, factor, row); }
 
-// Counts from 2000, as PostgreSQL does, so that fractions are rounded alike.
+// Counts from 2000, as PostgreSQL does, so that fractions round the same way.
 int64_t seconds_to_timestamp(double seconds, Row& row) {
   constexpr int64_t kYear2000 = detail::days_of({.year = 2000, .month = 1, .day = 1}) * kDayUs;
   const double since = std::rint((seconds - kYear2000 / kSecondUsFloat) * kSecondUsFloat);

@@ -1,4 +1,4 @@
-// What PostgreSQL 15 answers with TimeZone UTC. Each expected text is its own.
+// The expected values are those of PostgreSQL 15 with TimeZone UTC.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -16,8 +16,8 @@ ExpressionPtr local(const char* text) { return typed(kTimestamp, text); }
 ExpressionPtr span(const char* text) { return typed(kInterval, text); }
 std::string type_of(const ExpressionPtr& value) { return name_of(value->type()); }
 
-// Property: months are added before days and days before time, and a month that is too short ends on its last day. Fails when a
-// month counts 30 days, or when 29 February plus a year is 1 March.
+// Property: months are added before days and days before time, clamped to the end of a short month. Fails if a month counts as 30
+// days, or if February 29 plus a year is March 1.
 TEST(Times, arithmetic) {
   EXPECT_EQ(result(call("+", {local("2024-01-31 10:00"), span("1 month")})), "2024-02-29 10:00:00");
   EXPECT_EQ(result(call("+", {local("2024-02-29"), span("1 year -1 day")})), "2025-02-27 00:00:00");
@@ -35,7 +35,7 @@ TEST(Times, arithmetic) {
   EXPECT_EQ(result(call("age", {local("2024-01-31"), local("2026-03-01")})), "-2 years -1 mons -1 days");
 }
 
-// Property: what is out of range is an error of its row, in PostgreSQL's words. Fails when a time wraps around.
+// Property: an out-of-range result is a row error in PostgreSQL's wording. Fails if a value wraps around.
 TEST(Times, ranges) {
   EXPECT_EQ(result(call("/", {span("1 day"), integer(0)})), "!division by zero");
   EXPECT_EQ(result(call("*", {span("2000000000 days"), integer(2)})), "!interval out of range");
@@ -46,8 +46,7 @@ TEST(Times, ranges) {
   EXPECT_EQ(result(call("make_date", {integer(2026), integer(2), integer(30)})), "!date field value out of range: 2026-02-30");
 }
 
-// Property: times of all types compare with one another, at the moment that each means in UTC. Fails when a date is compared as a
-// number of days with microseconds.
+// Property: dates and timestamps of all types compare by their instant in UTC. Fails if days are compared with microseconds.
 TEST(Times, comparison) {
   EXPECT_EQ(result(call("<", {date("2026-12-18"), moment("2026-12-18 00:00:00.000001Z")})), "t");
   EXPECT_EQ(result(call("=", {local("2026-12-18 01:00"), moment("2026-12-18 02:00+01")})), "t");
@@ -57,8 +56,7 @@ TEST(Times, comparison) {
   EXPECT_EQ(result(call("greatest", {date("2026-12-18"), date("2026-12-19")})), "2026-12-19");
 }
 
-// Property: an operator has the type that PostgreSQL gives it, and one that it does not have does not exist here. Fails when a
-// date plus an interval stays a date.
+// Property: operators and their result types are exactly PostgreSQL's. Fails if a date plus an interval is a date.
 TEST(Times, types) {
   EXPECT_EQ(type_of(call("+", {date("2026-12-18"), span("1 day")})), "timestamp without time zone");
   EXPECT_EQ(type_of(call("date_trunc", {quoted("month"), date("2026-12-18")})), "timestamp with time zone");
@@ -67,7 +65,7 @@ TEST(Times, types) {
   EXPECT_EQ(error_of("+", {moment("2026-12-18"), integer(1)}), "operator does not exist: timestamp with time zone + integer");
 }
 
-// Property: a clock is refused wherever it hides, with what to do instead.
+// Property: every way of reading the current time is rejected, with a hint.
 TEST(Times, rejects_the_current_time) {
   EXPECT_THAT(error_of("now", {}), HasSubstr("column of the event"));
   EXPECT_THAT(error_of("age", {moment("2026-12-18")}), HasSubstr("column of the event"));
@@ -103,8 +101,8 @@ constexpr PartRow kParts[] = {
     {"timezone_hour", "0", nullptr, nullptr},
 };
 
-// Property: every part that a time has is PostgreSQL's, digits included; one that it has not is an error. Fails at the turn of
-// years, before Christ and where a week belongs to another year.
+// Property: extract returns PostgreSQL's value and scale, and rejects unsupported fields. Fails at year boundaries, for BC dates,
+// and for weeks that belong to another year.
 TEST(Times, extract) {
   const auto check = [](const char* unit, const ExpressionPtr& value, const char* expected) {
     if (expected == nullptr)
@@ -125,8 +123,7 @@ TEST(Times, extract) {
   EXPECT_EQ(result(call("date_part", {quoted("Epoch"), moment("2026-12-18 06:08:59.5Z")})), "1797574139.5");
 }
 
-// Property: a moment is cut down to the beginning of its unit, before 1970 and before Christ too. Fails when it is rounded
-// towards zero.
+// Property: a timestamp is truncated to the start of its unit, also before 1970 and BC. Fails if it is rounded toward zero.
 TEST(Times, trunc_and_bin) {
   const auto cut = [](const char* unit, const ExpressionPtr& value) { return result(call("date_trunc", {quoted(unit), value})); };
   EXPECT_EQ(cut("milliseconds", local("1969-12-31 23:59:59.999999")), "1969-12-31 23:59:59.999");
@@ -144,7 +141,7 @@ TEST(Times, trunc_and_bin) {
   EXPECT_THAT(result(call("date_bin", {span("1 mon"), local("1999-12-31"), local("2000-01-01")})), HasSubstr("months or years"));
 }
 
-// Property: to_char writes what PostgreSQL writes. Fails when a pattern is taken for the beginning of a longer one.
+// Property: to_char matches PostgreSQL. Fails if the prefix of a longer pattern is matched first.
 TEST(Times, to_char) {
   const auto written = [](const ExpressionPtr& at, const char* pattern) {
     return result(call("to_char", {at, quoted(pattern)}));
@@ -158,7 +155,7 @@ TEST(Times, to_char) {
   EXPECT_EQ(written(at, ""), "-");
 }
 
-// Property: a unit or a zone that does not exist is an error of the query, not one of each row.
+// Property: an unknown unit or time zone fails the query instead of each row.
 TEST(Times, units_and_zones_are_checked_at_bind_time) {
   const ExpressionPtr at = make_column(0, {kTimestamptz}, "at");
   EXPECT_EQ(error_of("date_trunc", {quoted("moth"), at}), "unit \"moth\" not recognized for type timestamp with time zone");

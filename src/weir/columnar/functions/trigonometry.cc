@@ -1,4 +1,4 @@
-// Angles and hyperbolas, by the C library. What has no value is an error, as in PostgreSQL.
+// Trigonometric and hyperbolic functions, from the C library. An argument outside the domain is an error, as in PostgreSQL.
 #include <cmath>
 #include <numbers>
 
@@ -17,7 +17,7 @@ double pi_value() { return std::numbers::pi; }
 double to_degrees(double radians) { return radians / kRadiansOfDegree; }
 double to_radians(double degrees) { return degrees * kRadiansOfDegree; }
 
-// Of finite numbers only: an infinite angle points nowhere.
+// For functions that are defined for finite angles only.
 template <double (*function)(double)>
 double of_angle(double angle, Row& row) {
   if (std::isinf(angle)) row.fail(SqlState::kNumericValueOutOfRange, kOutOfRange);
@@ -25,7 +25,7 @@ double of_angle(double angle, Row& row) {
 }
 double cotangent(double angle) { return 1.0 / std::tan(angle); }
 
-// Of numbers from -1 to 1.
+// For functions that are defined from -1 to 1.
 template <double (*function)(double)>
 double of_ratio(double value, Row& row) {
   if (value < -1 || value > 1) row.fail(SqlState::kNumericValueOutOfRange, kOutOfRange);

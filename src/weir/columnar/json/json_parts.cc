@@ -8,7 +8,7 @@ namespace weir::columnar {
 
 namespace {
 
-// Behind the closing quote of the string that begins at `at`.
+// The offset after the closing quote of the string that starts at `at`.
 size_t end_of_string(std::string_view json, size_t at) {
   for (++at; at < json.size() && json[at] != '"'; ++at) {
     if (json[at] == '\\') ++at;
@@ -16,7 +16,7 @@ size_t end_of_string(std::string_view json, size_t at) {
   return at + 1;
 }
 
-// Behind the value that begins the text; other values may follow.
+// The offset after the first value in `json`. Other values may follow it.
 size_t end_of_value(std::string_view json) {
   size_t depth = 0;
   for (size_t at = 0; at < json.size();) {
@@ -29,7 +29,7 @@ size_t end_of_value(std::string_view json) {
       case '[': ++depth; break;
       case '}':
       case ']':
-        if (depth == 0) return at;  // it closes what is around the value
+        if (depth == 0) return at;  // closes the enclosing container
         if (--depth == 0) return at + 1;
         break;
       case ',':
@@ -140,7 +140,7 @@ std::string json_key(std::string_view json) {
   return key;
 }
 
-// As deep as `part` is.
+// The recursion depth is bounded by the nesting of `part`.
 bool json_contains(std::string_view whole, std::string_view part) {
   if (is_json_scalar(part)) return whole.front() == '[' ? contains_element(whole, part) : same_json(whole, part);
   if (whole.front() != part.front()) return false;

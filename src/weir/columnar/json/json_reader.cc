@@ -19,17 +19,17 @@ namespace weir::columnar {
 
 namespace {
 
-// A program writes its fields in one order. For so many of them the reader remembers which came where.
+// Producers usually write fields in a fixed order, so the reader caches the column of each position, up to this many.
 constexpr size_t kSlotsMax = 256;
-// Memory for longer records is given back after them.
+// Buffers are released after a record larger than this.
 constexpr size_t kRetainedBytesMax = size_t{1} << 20;
 constexpr size_t kShownBytesMax = 60;
 
-// The field that came in this place last: its name as it was written, with the closing quote, and what it is for.
+// The field last seen at one position: its name as written, including the closing quote, and its column.
 class FieldSlot {
  public:
   std::optional<size_t> column;
-  bool is_exact = false;       // the name is the column's in its capitals too
+  bool is_exact = false;       // the name matches the column's case too
   bool is_json_nulls = false;  // kJsonNullsField
 
   void remember(std::string_view name) {
@@ -38,7 +38,7 @@ class FieldSlot {
     std::memcpy(&head_, name.data(), std::min(name.size(), kWord));
     head_mask_ = name.size() < kWord ? (uint64_t{1} << (8 * name.size())) - 1 : ~uint64_t{0};
   }
-  // Reads eight bytes wherever a name begins: there is room behind the record. Most names take two comparisons.
+  // Always reads eight bytes, which is safe because the record is padded. Most names need at most two comparisons.
   bool matches(const char* begin) const {
     uint64_t head;
     std::memcpy(&head, begin, kWord);
@@ -57,7 +57,7 @@ class FieldSlot {
   uint64_t head_mask_ = 0;
 };
 
-// A value as it stands in the record; a long one is cut, but not inside a character.
+// Truncates a long value for an error message, at a character boundary.
 std::string shortened(std::string_view value) {
   if (value.size() <= kShownBytesMax) return std::string(value);
   size_t size = kShownBytesMax;
@@ -75,11 +75,10 @@ std::unexpected<Error> expected(std::string_view what, uint32_t at) {
   return invalid_json(fmt::format("expected {} at byte {}", what, at));
 }
 
-// Finds where the brackets, colons, commas, strings and other values of a record begin.
+// Finds the offsets of a record's brackets, colons, commas, strings and other values, using simdjson's stage 1.
 class StructureFinder {
  public:
-  // The slots in `text`, which has simdjson's padding behind it, and its size after the last of them; they stay until the next
-  // record.
+  // Returns the offsets, followed by the size of `text`. They are valid until the next call. `text` must have simdjson's padding.
   Result<std::span<const uint32_t>> find(std::string_view text) {
     if (finder_ == nullptr || finder_->capacity() < text.size()) {
       const size_t capacity = std::max(text.size(), kFirstCapacityBytes);
@@ -89,7 +88,7 @@ class StructureFinder {
     const auto* const bytes = reinterpret_cast<const uint8_t*>(text.data());
     if (const auto error = finder_->stage1(bytes, text.size(), simdjson::stage1_mode::regular))
       return invalid_json(simdjson::error_message(error));
-    uint32_t* const places = finder_->structural_indexes.get();  // has room for more places than the text has bytes
+    uint32_t* const places = finder_->structural_indexes.get();  // has more entries than the text has bytes
     places[finder_->n_structural_indexes] = static_cast<uint32_t>(text.size());
     return std::span<const uint32_t>(places, finder_->n_structural_indexes + 1);
   }
@@ -101,7 +100,7 @@ class StructureFinder {
   std::unique_ptr<simdjson::internal::dom_parser_implementation> finder_;
 };
 
-// The place behind the value that begins at `at`; null: there is none. Of brackets only the number is checked.
+// Skips the value that starts at `at`; returns null if there is none. Brackets are only counted, not matched.
 const uint32_t* skip_value(const char* record, const uint32_t* at) {
   switch (record[*at]) {
     case '\0':
@@ -128,15 +127,15 @@ struct JsonReader::State {
   size_t columns;
   EpochUnit unit;
   std::vector<size_t> wanted;    // ascending
-  std::vector<size_t> unwanted;  // they are NULL
+  std::vector<size_t> unwanted;  // always NULL
   std::map<std::string, size_t, std::less<>> by_name;
   std::map<std::string, size_t, std::less<>> by_lowercase_name;
-  std::vector<FieldSlot> slots = std::vector<FieldSlot>(kSlotsMax + 1);  // the last one is for all fields beyond
+  std::vector<FieldSlot> slots = std::vector<FieldSlot>(kSlotsMax + 1);  // the last one is shared by all later fields
   StructureFinder finder;
-  std::string record;                              // with room behind it, as simdjson needs it
-  std::string unescaped;                           // of the last string that had escapes
-  std::vector<const ColumnBuilder*> null_columns;  // of type jsonb, in the record at hand
-  std::vector<FieldError>* unreadable = nullptr;   // of the current call
+  std::string record;                              // a copy with simdjson's padding
+  std::string unescaped;                           // the last string that had escapes
+  std::vector<const ColumnBuilder*> null_columns;  // the jsonb columns that are null in the current record
+  std::vector<FieldError>* unreadable = nullptr;   // set for the current call
 
   Result<void> read_fields(std::string_view text, BatchBuilder& into);
   Result<void> read_field(const FieldSlot& slot, std::string_view value, BatchBuilder& into, size_t& missing);
@@ -146,7 +145,7 @@ struct JsonReader::State {
   std::unexpected<Error> type_error(std::string_view value, size_t column) const;
 };
 
-// `name` is followed by a quote that ends it.
+// `name` is terminated by its closing quote.
 const FieldSlot& JsonReader::State::slot_of(size_t index, const char* name) {
   FieldSlot& slot = slots[std::min(index, kSlotsMax)];
   if (slot.matches(name)) return slot;
@@ -218,7 +217,7 @@ Result<void> JsonReader::State::read_fields(std::string_view text, BatchBuilder&
   if (record.size() < text.size() + simdjson::SIMDJSON_PADDING) record.resize(text.size() + simdjson::SIMDJSON_PADDING);
   char* const bytes = record.data();
   std::memcpy(bytes, text.data(), text.size());
-  bytes[text.size()] = '\0';  // fits nowhere, so no step leads past the end
+  bytes[text.size()] = '\0';  // matches no token, so parsing stops at the end
   WEIR_TRY(const std::span<const uint32_t> found, finder.find(std::string_view(bytes, text.size())));
   const uint32_t* at = found.data();
   if (bytes[*at++] != '{') return fail(SqlState::kInvalidTextRepresentation, "record is not a JSON object");

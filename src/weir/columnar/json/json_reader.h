@@ -1,14 +1,16 @@
-// JSON records into columns: each declared column is a field of the record's object.
+// Parses JSON records into columns. Each declared column is a field of the record's top-level object.
 //
-// Owner    one source of a job.
-// Rules    A field that is missing or null is NULL. Numbers fit or the record is refused: 2.0 is no integer, 40000 no smallint;
-// "12"
-//          is no number. numeric keeps the digits as written. Times are ISO 8601 strings; a bare number is refused (its unit
-//          would be a guess) unless the source declares a unit. jsonb and text take any value, text a string's characters.
-//          numeric(10,2) rounds to two digits, as PostgreSQL, since 129.9 is how many programs write 129.90.
-//          A field whose name differs from the column's in capitals only counts for it, unless the column's own is there too:
-//          SQL folds userId to userid. Of a field that comes twice the last one counts.
-//          Records are UTF-8; a byte order mark and white space around the object are passed over.
+// Owner: one source of a job.
+//
+// Input:
+// - Records are UTF-8. A byte order mark and whitespace around the object are skipped.
+// - A missing or null field is NULL. Of duplicate fields, the last one wins.
+// - A field matches a column case-insensitively, because SQL folds userId to userid. An exact match takes precedence.
+// - A number must fit its type, or the record is rejected: 2.0 is not an integer, 40000 not a smallint, and "12" not a number.
+// - numeric keeps the digits as written. numeric(10,2) rounds to its scale, as in PostgreSQL: many programs write 129.90 as
+//   129.9.
+// - Times are ISO 8601 strings. A number is rejected unless the source declares its unit.
+// - jsonb and text accept any value. A text column receives a string without its quotes and escapes.
 #pragma once
 
 #include <memory>
@@ -30,18 +32,19 @@ struct FieldError {
   std::string reason;
 };
 
-// A field that is null is NULL, also for jsonb. This field of a record lists the jsonb columns whose null is the JSON value.
+// A null field is NULL, also for jsonb. This optional field of a record lists the jsonb columns whose null is the JSON value
+// null.
 inline constexpr std::string_view kJsonNullsField = "_json_nulls";
 
 class JsonReader {
  public:
-  // Reads the fields of `schema` whose numbers are below `columns`; the caller fills the others and ends the row. With `wanted`
-  // only those columns are read, which is faster; the others are NULL, and what stands in their fields is not checked.
+  // Reads the first `columns` columns of `schema`; the caller fills the others and ends the row. If `wanted` is given, only those
+  // columns are parsed, which is faster; the others are NULL and their fields are not validated.
   JsonReader(SchemaPtr schema, size_t columns, EpochUnit unit = EpochUnit::kNone, std::optional<std::vector<size_t>> wanted = {});
   ~JsonReader();
 
-  // Adds one value to each of its columns, or none and an error: kInvalidArgument with the field and the reason.
-  // With `unreadable`, a field that does not fit is not an error: it is appended there, and its column gets NULL.
+  // Adds one value to each of the reader's columns. On error it adds nothing and returns kInvalidArgument with the field and the
+  // reason. If `unreadable` is given, a field that does not fit its type is appended there instead, and its column is NULL.
   Result<void> read(std::string_view record, BatchBuilder& into, std::vector<FieldError>* unreadable = nullptr);
 
  private:

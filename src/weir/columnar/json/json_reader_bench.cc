@@ -1,4 +1,4 @@
-// What a shop event costs on its way into columns, and a bigint on its way into a key and a row. Items are events, or values.
+// The cost of parsing a shop event into columns, and of encoding a bigint as a key and as a row. One item is one event or value.
 
 #include <benchmark/benchmark.h>
 
@@ -23,7 +23,7 @@ SchemaPtr events_schema() {
                                                 {"at", {TypeKind::kTimestamptz}}}});
 }
 
-// As the shop of the demo sends them.
+// Records like those of the shop demo.
 std::vector<std::string> shop_records() {
   constexpr std::string_view kEvents[] = {"view", "click", "view", "cart", "view", "purchase"};
   constexpr std::string_view kProducts[] = {"Heron rain jacket", "Kettle", "Reading lamp", "Merino socks, two pairs"};

@@ -1,5 +1,5 @@
-// Any lines as JSON records of one source. Property: no crash; a refused record leaves nothing in the columns; a row that was
-// taken is the same row when it is written as JSON and read again, and its parts are the same when only they are wanted.
+// Parses arbitrary lines as JSON records of one source. Property: no crash; a rejected record adds nothing to the columns; an
+// accepted row survives a round trip through JSON, and has the same values when only some columns are read.
 #include <algorithm>
 #include <cstdint>
 #include <string>
@@ -36,7 +36,7 @@ std::string as_json(const Batch& row) {
   return json.end_object().take();
 }
 
-// The rows are empty or one.
+// Returns a batch of one row, or of none if the record is rejected.
 Batch read_record(JsonReader& reader, std::string_view record) {
   BatchBuilder builder(schema_of_all_types());
   const auto read = reader.read(record, builder);

@@ -23,7 +23,7 @@ std::string row_text(const Batch& batch, uint32_t row) {
   return text;
 }
 
-// What one record becomes; of a refused one the reason. The columns must be as long as before then.
+// The row that a record becomes, or the error message. A rejected record must leave the columns unchanged.
 std::string read_one(JsonReader& reader, SchemaPtr schema, std::string_view record) {
   BatchBuilder builder(std::move(schema));
   if (const auto read = reader.read(record, builder); !read) {
@@ -40,8 +40,8 @@ std::string read_one(Type type, std::string_view value, EpochUnit unit = EpochUn
   return read_one(reader, schema, "{\"x\":" + std::string(value) + "}");
 }
 
-// Property: a record's fields come into their columns, in whatever order they stand, and what is missing is NULL. Fails when the
-// reader trusts the order of the record before.
+// Property: fields reach their columns in any order, and a missing field is NULL. Fails if the reader assumes the order of the
+// previous record.
 TEST(JsonReader, reads_shop_events) {
   const SchemaPtr schema = shop_events();
   JsonReader reader(schema, schema->fields.size());
@@ -60,8 +60,8 @@ TEST(JsonReader, reads_shop_events) {
   EXPECT_EQ(read_one(reader, schema, "{}"), "NULL|NULL|NULL|NULL|NULL|NULL|NULL|");
 }
 
-// Property: of a field that comes twice the last counts; names match whatever their capitals, but the exact one wins wherever it
-// stands; an escaped name is the name. Fails when a column gets two values for one row.
+// Property: the last duplicate field wins; names match case-insensitively, but an exact match takes precedence; escapes in names
+// are decoded. Fails if a column gets two values for one row.
 TEST(JsonReader, matches_field_names) {
   const SchemaPtr schema = schema_of({{"userid", {TypeKind::kBigint}}, {"name", {TypeKind::kText}}});
   JsonReader reader(schema, 2);
@@ -72,8 +72,8 @@ TEST(JsonReader, matches_field_names) {
   EXPECT_EQ(read_one(reader, schema, R"({"n\u0061me":"x","na\"me":"y","userid\\":3,"useri":4,"userid2":5})"), "NULL|x|");
 }
 
-// Property: every type takes what fits and refuses the rest. Fails when 2.0 is an integer, when a number is cut to 16 bits, or
-// when the unit of a time is guessed.
+// Property: each type accepts the values that fit and rejects the rest. Fails if 2.0 is read as an integer, a number is truncated
+// to 16 bits, or the unit of a time is guessed.
 TEST(JsonReader, types) {
   const std::pair<Type, std::vector<std::pair<const char*, const char*>>> rows[] = {
       {{TypeKind::kBoolean}, {{"true", "t"}, {"false", "f"}, {"1", ""}, {"\"true\"", ""}, {"truer", ""}}},
@@ -129,7 +129,7 @@ TEST(JsonReader, types) {
   }
 }
 
-// Property: a declared unit makes numbers times, with their fractions; strings stay allowed.
+// Property: with a declared unit, numbers are read as timestamps, including fractions. Strings are still accepted.
 TEST(JsonReader, epoch_units) {
   const Type type{TypeKind::kTimestamptz};
   EXPECT_EQ(read_one(type, "1765985339", EpochUnit::kSeconds), "2025-12-17 15:28:59+00|");
@@ -141,8 +141,7 @@ TEST(JsonReader, epoch_units) {
             "field x: cannot parse 1765985339000000 as timestamp with time zone");
 }
 
-// Property: who made the record can mend it from the sentence, and a refused record leaves nothing in the columns, wherever the
-// mistake stands.
+// Property: the error identifies the problem, and a rejected record adds nothing to the columns, wherever the problem is.
 TEST(JsonReader, rejects_malformed_records_with_a_reason) {
   const SchemaPtr schema = shop_events();
   JsonReader reader(schema, schema->fields.size());
@@ -181,8 +180,7 @@ TEST(JsonReader, rejects_malformed_records_with_a_reason) {
   EXPECT_EQ(read_one(reader, schema, R"({"event":"view"})").substr(0, 10), "view|NULL|");
 }
 
-// Property: columns that are not wanted are NULL whatever stands in their fields, the others as ever; columns past the reader's
-// own are left to the caller.
+// Property: unrequested columns are NULL whatever their fields contain, and columns beyond the reader's are left to the caller.
 TEST(JsonReader, reads_only_requested_columns) {
   const SchemaPtr schema = schema_of(
       {{"a", {TypeKind::kBigint}}, {"b", {TypeKind::kBigint}}, {"c", {TypeKind::kBigint}}, {"_offset", {TypeKind::kBigint}}});
@@ -194,8 +192,8 @@ TEST(JsonReader, reads_only_requested_columns) {
   EXPECT_EQ(row_text(builder.finish(), 0), "1|NULL|3|77|");
 }
 
-// Property: a JSON array is read element by element, by the rules of the element type; any other value is no array. Fails when
-// the array's JSON text is taken for its stored form.
+// Property: a JSON array is read element by element, by the rules of the element type, and any other value is rejected. Fails if
+// the JSON text is mistaken for the stored form of the array.
 TEST(JsonReader, reads_arrays) {
   EXPECT_EQ(read_one(array_of(TypeKind::kText), R"(["red", "new, \"boxed\"", null, 5, {"a":1}])"),
             R"({red,"new, \"boxed\"",NULL,5,"{\"a\": 1}"}|)");
@@ -217,8 +215,9 @@ TEST(JsonReader, distinguishes_json_null_from_sql_null) {
   EXPECT_EQ(read_one(reader, schema, R"({"a":null,"_json_nulls":"a"})"), "NULL|NULL|NULL|");
 }
 
-// Property: on request, a field that does not fit is reported and NULL while the others are read, and a field belongs to the same
-// column whichever columns are wanted. Fails when one bad field costs the record, or "userId" counts for userid only sometimes.
+// Property: on request, a field that does not fit is reported and NULL while the others are read, and a field maps to the same
+// column whichever columns are requested. Fails if one bad field rejects the record, or if "userId" matches userid only
+// sometimes.
 TEST(JsonReader, columns_do_not_depend_on_each_other) {
   const SchemaPtr schema =
       schema_of({{"a", {TypeKind::kBigint}}, {"userid", {TypeKind::kBigint}}, {"userId", {TypeKind::kBigint}}});

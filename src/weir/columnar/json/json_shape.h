@@ -1,10 +1,10 @@
-// What columns JSON records have, told from some of them: for topics whose columns nobody declared.
+// Infers columns from sample JSON records, for topics that have no declared schema. Pure.
 //
-// Owner    whoever looks at the records. Pure.
-// Rules    - a column has the narrowest type that took all values so far: bigint, numeric and double precision for numbers, text
-// for
-//            strings and for what differs from record to record, jsonb for objects and arrays
-//          - a name is written in small letters, as SQL reads one without quotes, unless another field has that name
+// A column gets the narrowest type that accepts all sampled values: bigint, numeric or double precision for numbers, jsonb for
+// objects and arrays, and text for strings and mixed values. Its name is lowercased, like an unquoted SQL identifier, unless that
+// would collide with another field.
+//
+// Owner: the caller that samples the records.
 #pragma once
 
 #include <string>
@@ -17,17 +17,17 @@ namespace weir::columnar {
 
 class JsonShape {
  public:
-  static constexpr size_t kFieldsMax = 1600;  // what comes after them is left out
+  static constexpr size_t kFieldsMax = 1600;  // further fields are ignored
 
-  // False: it is no JSON object, and changes nothing.
+  // Returns false and changes nothing if the record is not a JSON object.
   bool add(std::string_view record);
-  // In the order in which they first came.
+  // In order of first appearance.
   std::vector<Field> fields() const;
 
  private:
   struct Seen {
     std::string name;
-    TypeKind type = TypeKind::kUnknown;  // so far it was null
+    TypeKind type = TypeKind::kUnknown;  // kUnknown while only null has been seen
   };
   std::vector<Seen> seen_;
 };

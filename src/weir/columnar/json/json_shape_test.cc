@@ -13,7 +13,7 @@ std::string columns_of(std::initializer_list<std::string_view> records) {
   return text;
 }
 
-// Property: a value that was looked at is never refused by the column that it gave rise to.
+// Property: an inferred column accepts every sampled value.
 TEST(JsonShape, infers_the_narrowest_type) {
   EXPECT_EQ(columns_of({R"({"id": 7, "price": 2, "ok": true, "name": "a", "tags": [1, 2], "at": {"x": 1}})",
                         R"({"id": -1, "price": 2.50, "ok": null, "name": "b\n", "extra": null})"}),
@@ -22,13 +22,13 @@ TEST(JsonShape, infers_the_narrowest_type) {
             "n numeric, d double precision, mixed text");
 }
 
-// Property: each field has a column, though its name may differ in capitals only.
+// Property: each field gets a column, even if names differ only in case.
 TEST(JsonShape, lowercases_names_unless_they_collide) {
   EXPECT_EQ(columns_of({R"({"userId": 1, "ID": 2, "id": 3, "userid ": 4})"}),
             "userid bigint, ID bigint, id bigint, userid  bigint");
 }
 
-// Property: records of other formats give no columns.
+// Property: records in other formats yield no columns.
 TEST(JsonShape, ignores_non_objects) {
   JsonShape shape;
   for (const std::string_view record : {"", "plain text", "[1]", "7", R"({"a": 1)", R"({"a": 1} x)", R"({"a"})", "\xff\xfe"}) {

@@ -23,7 +23,7 @@ void append_fields(std::string& out, const std::vector<JsonField>& fields) {
   for (const JsonField& field : fields) sorted.push_back(&field);
   std::ranges::sort(sorted, [](const JsonField* a, const JsonField* b) {
     if (a->name.size() != b->name.size()) return a->name.size() < b->name.size();
-    return a->name != b->name ? a->name < b->name : a < b;  // as they were written
+    return a->name != b->name ? a->name < b->name : a < b;  // duplicates keep their input order
   });
   out += '{';
   for (size_t i = 0; i < sorted.size(); ++i) {
@@ -36,7 +36,7 @@ void append_fields(std::string& out, const std::vector<JsonField>& fields) {
   out += '}';
 }
 
-// As deep as the parser lets it be.
+// The recursion depth is bounded by the parser's nesting limit.
 void append_value(std::string& out, const JsonValue& value) {
   switch (value.kind) {
     case JsonValue::Kind::kNull: out += "null"; break;
@@ -59,7 +59,7 @@ void append_value(std::string& out, const JsonValue& value) {
   }
 }
 
-// Four hexadecimal digits, or nothing.
+// Parses four hexadecimal digits.
 std::optional<uint32_t> read_unit(std::string_view written) {
   constexpr size_t kDigits = 4;
   uint32_t unit = 0;
@@ -68,7 +68,7 @@ std::optional<uint32_t> read_unit(std::string_view written) {
   return error == std::errc() && end == written.data() + kDigits ? std::optional(unit) : std::nullopt;
 }
 
-// What follows \u, which is taken away. Characters beyond 16 bits are written as two units.
+// Consumes the digits after \u. A code point above U+FFFF is a surrogate pair.
 bool take_unicode(std::string& out, std::string_view& rest) {
   constexpr uint32_t kHigh = 0xD800, kLow = 0xDC00, kBehind = 0xE000;
   auto code = read_unit(rest);

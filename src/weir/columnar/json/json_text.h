@@ -1,9 +1,10 @@
-// JSON as jsonb holds it: one text for one value, the one that PostgreSQL prints: {"a": 1.50, "bb": [true, null]}.
+// The canonical text in which jsonb values are stored. It is the text that PostgreSQL prints: {"a": 1.50, "bb": [true, null]}.
+// Two values are equal if their texts are, apart from trailing fractional zeros (json_parts.h).
 //
-// Rules    - keys by length, then by bytes; each once: the last one counts
-//          - numbers without exponent, their fractions as written (beyond 38 digits: all as written)
-//          - in strings only quotes, backslashes and control characters are escaped
-// Two jsonb are equal when their texts are, but for zeros at the end of fractions: see json_parts.h.
+// Format:
+// - Keys are sorted by length, then by bytes. Of duplicate keys, the last one wins.
+// - Numbers have no exponent and keep their scale. A number of more than 38 digits stays as written.
+// - Strings escape only quotes, backslashes and control characters.
 #pragma once
 
 #include <optional>
@@ -12,11 +13,11 @@
 
 namespace weir::columnar {
 
-// Nothing when it is no JSON, or nested too deep for the parser.
+// Returns nullopt if `json` is invalid or exceeds the parser's nesting limit.
 std::optional<std::string> jsonb_text(std::string_view json);
-// A text as a JSON string, with its quotes.
+// Appends `text` as a quoted JSON string.
 void append_json_string(std::string& out, std::string_view text);
-// The characters of a JSON string, of which `written` is what stands between the quotes. False: an escape is none.
+// Decodes the escapes in `written`, the contents of a JSON string without its quotes. Returns false on an invalid escape.
 bool append_unescaped(std::string& out, std::string_view written);
 
 }  // namespace weir::columnar

@@ -42,7 +42,7 @@ bool is_json_number(std::string_view text) {
   return at == end;
 }
 
-// Digits and a sign, nothing else: 2.0 is no integer.
+// Accepts only a sign and digits: 2.0 is not an integer.
 std::optional<int64_t> parse_json_integer(std::string_view token) {
   const bool is_negative = token.starts_with('-');
   const std::string_view digits = token.substr(is_negative ? 1 : 0);
@@ -96,7 +96,7 @@ bool add_double(ColumnBuilder& into, std::string_view token) {
   return true;
 }
 
-// A count of units since 1970, with a fraction too.
+// A possibly fractional number of units since 1970.
 bool add_epoch(ColumnBuilder& into, std::string_view token, EpochUnit unit) {
   int64_t unit_us = 0;
   switch (unit) {
@@ -130,7 +130,7 @@ bool add_json_string(ColumnBuilder& into, std::string_view characters) {
     case TypeKind::kTimestamp: return add_parsed(into, parse_timestamp(characters));
     case TypeKind::kTimestamptz: return add_parsed(into, parse_timestamptz(characters));
     case TypeKind::kInterval: return add_parsed(into, parse_interval(characters));
-    case TypeKind::kFloat8: {  // what JSON cannot say, as json_of writes it
+    case TypeKind::kFloat8: {  // the non-finite values, as json_of writes them
       constexpr double kInfinity = std::numeric_limits<double>::infinity();
       if (characters == "NaN")
         into.add(std::numeric_limits<double>::quiet_NaN());

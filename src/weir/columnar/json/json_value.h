@@ -1,4 +1,4 @@
-// One value of a JSON record into a column.
+// Converts one JSON value and appends it to a column.
 #pragma once
 
 #include <string_view>
@@ -8,14 +8,16 @@
 
 namespace weir::columnar::detail {
 
-// Each adds the value and returns true, or adds nothing and returns false: it is none of the column's type.
-// `characters` are those of a string, without quotes and escapes.
+// Each function appends the value and returns true, or appends nothing and returns false if the value does not fit the column's
+// type.
+//
+// `characters` is a string without its quotes and escapes.
 bool add_json_string(ColumnBuilder& into, std::string_view characters);
-// `token` is what stands where a number, true or false belong, without spaces after it. Anything may stand there.
+// `token` is an unquoted value without trailing whitespace. It has not been validated as a number, true or false.
 bool add_json_token(ColumnBuilder& into, std::string_view token, EpochUnit unit);
-// Any value as it is written; for text and jsonb only.
+// `json` is any value as written. Only text and jsonb columns accept it.
 bool add_json_text(ColumnBuilder& into, std::string_view json);
-// A JSON array as it is written, for an array column: each element must be a value of the element type, or null.
+// `json` is an array as written, for an array column. Each element must be null or fit the element type.
 bool add_json_array(ColumnBuilder& into, std::string_view json, EpochUnit unit);
 
 }  // namespace weir::columnar::detail

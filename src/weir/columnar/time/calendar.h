@@ -1,4 +1,4 @@
-// The proleptic Gregorian calendar as arithmetic, and how long things last in microseconds.
+// Arithmetic on the proleptic Gregorian calendar, and durations in microseconds.
 #pragma once
 
 #include <cstdint>
@@ -17,12 +17,12 @@ struct CivilDate {
 };
 
 constexpr int64_t floor_divide(int64_t value, int64_t by) { return value / by - (value % by < 0 ? 1 : 0); }
-// The day, counted from 1970-01-01, in which a moment lies; before 1970 too.
+// The day, counted from 1970-01-01, that contains a timestamp. Also correct before 1970.
 constexpr int64_t floor_days(int64_t microseconds) { return floor_divide(microseconds, kDayUs); }
 // 0 is Monday.
-constexpr int weekday_of(int64_t days) { return static_cast<int>(((days + 3) % 7 + 7) % 7); }  // the first day was a Thursday
+constexpr int weekday_of(int64_t days) { return static_cast<int>(((days + 3) % 7 + 7) % 7); }  // 1970-01-01 was a Thursday
 
-// Years are counted from March on, so that the leap day is a year's last; 400 of them have 146,097 days.
+// Years start in March here, so that the leap day comes last. An era of 400 years has 146,097 days.
 inline constexpr int64_t kEraDays = 146'097;
 inline constexpr int64_t kMarchOfYear0 = -719'468;  // 0000-03-01
 
@@ -47,14 +47,14 @@ constexpr CivilDate civil_of(int64_t days) {
           .day = static_cast<int>(day_of_year - (153 * month + 2) / 5 + 1)};
 }
 
-inline constexpr int64_t kJulianOf1970 = 2'440'588;  // days are counted from 4713 BC there
+inline constexpr int64_t kJulianOf1970 = 2'440'588;  // Julian days count from 4713 BC
 
-// PostgreSQL's first day, and the last one that microseconds since 1970 hold whole.
+// PostgreSQL's first day, and the last full day that 64-bit microseconds since 1970 can represent.
 inline constexpr int64_t kDaysMin = days_of({.year = -4713, .month = 11, .day = 24});
 inline constexpr int64_t kDaysMax = INT64_MAX / kDayUs - 1;
 inline constexpr int64_t kTimestampMin = kDaysMin * kDayUs;
-inline constexpr int64_t kTimestampMax = (kDaysMax + 1) * kDayUs;  // the first moment that is too late
-// Dates alone go further.
+inline constexpr int64_t kTimestampMax = (kDaysMax + 1) * kDayUs;  // exclusive
+// Dates have a wider range than timestamps.
 inline constexpr int64_t kDateDaysMax = days_of({.year = 5'874'897, .month = 12, .day = 31});
 
 constexpr bool is_leap_year(int64_t year) { return year % 4 == 0 && (year % 100 != 0 || year % 400 == 0); }

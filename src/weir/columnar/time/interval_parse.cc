@@ -1,4 +1,4 @@
-// Intervals from text: "1 day 02:03:04", "2 months ago", "1.5 hours", "P1DT2H".
+// Parses intervals: "1 day 02:03:04", "2 months ago", "1.5 hours", "P1DT2H".
 #include <algorithm>
 #include <charconv>
 #include <cmath>
@@ -17,9 +17,9 @@ using detail::kHourUs;
 using detail::kMinuteUs;
 using detail::kSecondUs;
 
-constexpr int kMonthDays = 30;  // in which parts of a month are counted
+constexpr int kMonthDays = 30;  // for fractional months
 
-// How long each unit is: by TimeUnit, as far as it is a length.
+// The length of each unit, indexed by TimeUnit.
 constexpr Interval kLengths[] = {
     {.microseconds = 1},
     {.microseconds = 1000},
@@ -39,7 +39,7 @@ constexpr const Interval& length_of(TimeUnit unit) { return kLengths[static_cast
 
 bool is_letter(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); }
 
-// "-1.5" as a whole number and the rest, both with the sign.
+// A number split into its integer part and its fraction, both signed.
 struct Quantity {
   int64_t whole = 0;
   double fraction = 0;
@@ -132,7 +132,7 @@ class IntervalReader {
     return true;
   }
 
-  // "1Y2M3DT4H5M6.5S" behind the P
+  // The ISO 8601 form after its P: "1Y2M3DT4H5M6.5S".
   bool read_designators() {
     bool is_time = false;
     bool is_empty = true;
@@ -165,7 +165,7 @@ class IntervalReader {
     }
   }
 
-  // Parts of a year are months, parts of a month days, parts of a day time.
+  // Fractional years spill into months, fractional months into days, and fractional days into time.
   void add(const Quantity& quantity, TimeUnit named) {
     const Interval& unit = length_of(named);
     months_ += __int128{quantity.whole} * unit.months;
@@ -202,7 +202,7 @@ class IntervalReader {
                                                 [](char c) { return c >= '0' && c <= '9'; }) -
                                rest_.begin());
   }
-  // The character behind the digits that come next, with their sign.
+  // The character after the next optional sign and digits.
   char after_digits() const {
     const size_t end = end_of_digits(rest_.starts_with('-') || rest_.starts_with('+') ? 1 : 0);
     return end < rest_.size() ? rest_[end] : '\0';

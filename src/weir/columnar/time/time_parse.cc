@@ -1,4 +1,4 @@
-// Dates and times from text. Intervals are in interval_parse.cc.
+// Parses dates and timestamps. Intervals are in interval_parse.cc.
 #include <algorithm>
 #include <cstring>
 #include <iterator>
@@ -29,7 +29,7 @@ struct Moment {
   int64_t offset_us = 0;  // east of Greenwich
 };
 
-// Reads from the front of a text; `failed` stays.
+// Consumes a string from the front. The failure flag is sticky.
 class TimeScanner {
  public:
   explicit TimeScanner(std::string_view text) : at_(text.data()), end_(text.data() + text.size()) {
@@ -51,12 +51,12 @@ class TimeScanner {
     return true;
   }
   void require(bool holds) { failed_ = failed_ || !holds; }
-  // Of a number that stands where it belongs, but cannot be one of a date or a clock.
+  // Records a field that is syntactically valid but out of range.
   void require_in_range(bool holds) { is_out_of_range_ = is_out_of_range_ || !holds; }
   bool is_out_of_range() const { return is_out_of_range_; }
   size_t left() const { return static_cast<size_t>(end_ - at_); }
   void go_back_to(size_t left) { at_ = end_ - left; }
-  // Letters, made small.
+  // Consumes letters and returns them in lowercase.
   std::string word() {
     std::string word;
     for (; is_letter(next()); ++at_) word += static_cast<char>(*at_ | 0x20);
@@ -70,7 +70,7 @@ class TimeScanner {
   size_t count_digits() const {
     return static_cast<size_t>(std::find_if_not(at_, end_, [](char c) { return is_digit(c); }) - at_);
   }
-  // Of `least` to `most` digits.
+  // Consumes a number of `least` to `most` digits.
   int64_t number(size_t least, size_t most) {
     int64_t value = 0;
     size_t count = 0;
@@ -78,7 +78,7 @@ class TimeScanner {
     require(count >= least);
     return value;
   }
-  // What follows a point, in microseconds; PostgreSQL rounds halves to even.
+  // Consumes fractional seconds and returns microseconds. Halves round to even, as in PostgreSQL.
   int64_t fraction_us() {
     int64_t value = 0;
     int64_t unit = kSecondUs;
@@ -103,7 +103,7 @@ class TimeScanner {
   bool is_out_of_range_ = false;
 };
 
-// "jan", "january", "sept": 1 to 12; 0 for none.
+// Maps "jan", "january" or "sept" to 1 to 12; returns 0 for other words.
 int month_named(std::string_view word) {
   constexpr std::string_view kNames[] = {"january", "february", "march",     "april",   "may",      "june",
                                          "july",    "august",   "september", "october", "november", "december"};
@@ -138,7 +138,7 @@ int read_month_word(TimeScanner& from) {
   return month;
 }
 
-// "Jan 5, 2026", "5 Jan 2026", "1/5/2026": the month first, where both are numbers.
+// "Jan 5, 2026", "5 Jan 2026", "1/5/2026". If both are numbers, the month comes first.
 CivilDate read_textual_date(TimeScanner& from) {
   CivilDate date;
   if (from.is_at_letter()) {
@@ -186,7 +186,7 @@ int64_t read_clock(TimeScanner& from) {
   const int64_t second = has_seconds ? from.number(2, 2) : 0;
   const int64_t fraction = has_seconds && from.take('.') ? from.fraction_us() : 0;
   const int64_t time = hour * kHourUs + minute * kMinuteUs + second * kSecondUs + fraction;
-  from.require_in_range(minute < 60 && second <= 60 && time <= kDayUs);  // 24:00 and leap seconds are the moment after
+  from.require_in_range(minute < 60 && second <= 60 && time <= kDayUs);  // 24:00 and leap seconds roll over
   const size_t before = from.left();
   from.skip_spaces();
   const bool is_afternoon = from.take("PM") || from.take("pm");
@@ -198,7 +198,7 @@ int64_t read_clock(TimeScanner& from) {
   return time + ((is_afternoon ? 12 : 0) - (hour == 12 ? 12 : 0)) * kHourUs;
 }
 
-// "Z", "+02", "+02:00", "-0930", "UTC"; nothing is UTC.
+// "Z", "+02", "+02:00", "-0930", "UTC". The default is UTC.
 int64_t read_offset(TimeScanner& from) {
   constexpr int64_t kOffsetMaxUs = 16 * kHourUs;
   if (from.take('Z') || from.take('z') || from.take("UTC") || from.take("GMT")) return 0;
@@ -215,7 +215,7 @@ int64_t read_offset(TimeScanner& from) {
   return is_west ? -offset : offset;
 }
 
-// `is_out_of_range` becomes true for what looks like a time, but is none: 30 February.
+// Sets `is_out_of_range` for valid syntax with a field out of range, such as February 30.
 std::optional<Moment> parse_moment(std::string_view text, bool* is_out_of_range = nullptr) {
   TimeScanner from(text);
   if (from.is_at_letter()) {
@@ -245,10 +245,10 @@ std::optional<Moment> parse_moment(std::string_view text, bool* is_out_of_range 
   return moment;
 }
 
-// How eight characters look: "0000-00-" has digits where a 0 stands.
+// A template for eight characters: "0000-00-" requires a digit wherever it has a 0.
 struct Shape {
   uint64_t characters = 0;
-  uint64_t room = 0;  // what each byte lacks to its highest bit once it is above what it may be
+  uint64_t room = 0;  // added to each byte, sets its high bit if the byte exceeds its maximum
 
   consteval explicit Shape(const char (&text)[9]) {
     for (int i = 0; i < 8; ++i) {
@@ -258,19 +258,19 @@ struct Shape {
   }
 };
 
-// The numbers of two digits in eight characters, all at once.
+// Validates eight characters and decodes their two-digit numbers in parallel.
 class Pairs {
  public:
   Pairs(const char* at, Shape shape) {
     constexpr uint64_t kHighest = 0x8080808080808080;
     uint64_t digits;
     std::memcpy(&digits, at, sizeof digits);
-    digits ^= shape.characters;  // a digit is its value, a separator 0
+    digits ^= shape.characters;  // a digit becomes its value, and a separator 0
     fits_ = ((digits | (digits + shape.room)) & kHighest) == 0;
     pairs_ = digits * 10 + (digits >> 8);
   }
   bool fits() const { return fits_; }
-  // The one that begins with character `at`.
+  // The two-digit number that starts at character `at`.
   int operator[](int at) const { return static_cast<int>(pairs_ >> (8 * at) & 0xFF); }
 
  private:
@@ -278,7 +278,8 @@ class Pairs {
   bool fits_;
 };
 
-// What nearly every event has: "2026-12-18T06:08:59.123Z". Anything else, wrong ones too, is for parse_moment.
+// A fast path for the format of almost every event: "2026-12-18T06:08:59.123Z". parse_moment handles everything else, including
+// errors.
 std::optional<TimestampUs> parse_common_iso(std::string_view text) {
   constexpr std::string_view kShape = "0000-00-00T00:00:00";
   if (text.size() <= kShape.size() || text.back() != 'Z') return std::nullopt;
@@ -292,7 +293,8 @@ std::optional<TimestampUs> parse_common_iso(std::string_view text) {
   int64_t fraction = 0;
   const size_t digits = text.size() - kShape.size() - 1;
   if (digits != 0) {
-    constexpr int64_t kUnits[] = {0, 0, 100'000, 10'000, 1'000, 100, 10, 1};  // by the number of digits and the point
+    constexpr int64_t kUnits[] = {0,     0,   100'000, 10'000,
+                                  1'000, 100, 10,      1};  // indexed by the length of the fraction, including the point
     if (at[kShape.size()] != '.' || digits < 2 || digits > 7) return std::nullopt;
     for (size_t i = kShape.size() + 1; i + 1 < text.size(); ++i) {
       const unsigned digit = static_cast<unsigned char>(at[i]) - unsigned{'0'};

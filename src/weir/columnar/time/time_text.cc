@@ -1,4 +1,4 @@
-// Times out of columns as text. The way back is time_parse.cc.
+// Formats dates, timestamps and intervals. Parsing is in time_parse.cc.
 #include "weir/columnar/time/time_text.h"
 
 #include <cstdlib>
@@ -18,14 +18,14 @@ using detail::kHourUs;
 using detail::kMinuteUs;
 using detail::kSecondUs;
 
-// "2026-03-29", and whether it was before Christ.
+// "2026-03-29", and whether the date is BC.
 std::pair<std::string, bool> civil_text(int64_t days) {
   const CivilDate date = detail::civil_of(days);
   const bool is_bc = date.year <= 0;
   return {fmt::format("{:04}-{:02}-{:02}", is_bc ? 1 - date.year : date.year, date.month, date.day), is_bc};
 }
 
-// ".5", or nothing.
+// ".5", or an empty string for zero.
 std::string fraction_text(int64_t microseconds) {
   if (microseconds == 0) return {};
   std::string text = fmt::format(".{:06}", microseconds);

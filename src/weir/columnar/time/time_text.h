@@ -1,5 +1,5 @@
-// Dates and times as text: ISO 8601 and PostgreSQL's forms in, PostgreSQL's ISO style out. Microseconds, proleptic Gregorian
-// calendar.
+// Parses and formats dates, timestamps and intervals. Input is ISO 8601 or one of PostgreSQL's forms; output is PostgreSQL's ISO
+// style. Values have microsecond precision and use the proleptic Gregorian calendar.
 #pragma once
 
 #include <optional>
@@ -12,11 +12,11 @@ namespace weir::columnar {
 
 // "2026-03-29", also "Mar 29, 2026" and "3/29/2026".
 std::optional<int32_t> parse_date(std::string_view text);
-// "2026-03-29 01:30:00.5", with a T too; a zone is ignored, as PostgreSQL does.
+// "2026-03-29 01:30:00.5", or with a T. A time zone is ignored, as in PostgreSQL.
 std::optional<int64_t> parse_timestamp(std::string_view text);
-// With an offset (Z, +02, +02:00, +0200); without one it is UTC.
+// Accepts an offset (Z, +02, +02:00, +0200). The default is UTC.
 std::optional<TimestampUs> parse_timestamptz(std::string_view text);
-// Whether a text that none of these takes looks like a time: 30 February, 25:00.
+// Whether `text` has valid syntax but a field out of range, such as February 30 or 25:00.
 bool is_time_out_of_range(std::string_view text);
 // "20 seconds", "1 day 02:03:04", "2 months ago", "P1DT2H".
 std::optional<Interval> parse_interval(std::string_view text);

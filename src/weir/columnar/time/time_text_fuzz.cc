@@ -1,4 +1,4 @@
-// Any text as a date, a time and an interval. Property: no crash; what is taken is the same when it is written and read again.
+// Parses arbitrary text as a date, a timestamp and an interval. Property: no crash, and an accepted value survives a round trip.
 #include <cstdint>
 #include <string_view>
 

@@ -8,8 +8,8 @@ namespace {
 std::string shown(std::optional<TimestampUs> time) { return time ? iso_text(*time) : "rejected"; }
 std::string shown(const std::optional<Interval>& interval) { return interval ? interval_text(*interval) : "rejected"; }
 
-// Property: the forms that programs write mean the same moment, and what is no moment is refused. Fails when an offset is added
-// instead of taken off, or when the 30th of February becomes the 2nd of March.
+// Property: the common formats parse to the same instant, and invalid timestamps are rejected. Fails if an offset is added
+// instead of subtracted, or if February 30 becomes March 2.
 TEST(TimeText, parses_timestamps) {
   for (const char* text :
        {"2026-12-18T06:08:59.123Z", "2026-12-18 06:08:59.123+00", "2026-12-18T07:08:59.123+01:00", "2026-12-18 06:08:59.123",
@@ -29,8 +29,8 @@ TEST(TimeText, parses_timestamps) {
   }
 }
 
-// Property: every day of a thousand years, and days far away, are written and read back as they were. Fails at leap years, at the
-// turn of a century and before Christ.
+// Property: every day within 60,000 days of 1970, and a sample of distant ones, survives a round trip. Fails at leap years,
+// century boundaries and BC dates.
 TEST(TimeText, dates_round_trip) {
   for (int32_t days = -60'000; days < 60'000; ++days) ASSERT_EQ(parse_date(date_text(days)), days) << date_text(days);
   for (int32_t days = -2'400'000; days < 2'000'000'000; days += 1'000'003)
@@ -40,7 +40,7 @@ TEST(TimeText, dates_round_trip) {
   EXPECT_EQ(timestamptz_text(-1), "1969-12-31 23:59:59.999999+00");
 }
 
-// Property: intervals are read in PostgreSQL's forms and written in its style. The expected texts are those of PostgreSQL 15.
+// Property: intervals are parsed and formatted as in PostgreSQL 15.
 TEST(TimeText, intervals) {
   const std::pair<const char*, const char*> rows[] = {{"20 seconds", "00:00:20"},
                                                       {"1 day 02:03:04", "1 day 02:03:04"},

@@ -1,4 +1,4 @@
-// The units of time that SQL names, in intervals, date_trunc and extract.
+// The time units of intervals, date_trunc and extract.
 #pragma once
 
 #include <cstdint>
@@ -21,7 +21,7 @@ enum class TimeUnit : uint8_t {
   kDecade,
   kCentury,
   kMillennium,
-  // What follows is a number that a time has, but no length.
+  // The rest are fields for extract, not durations.
   kEpoch,
   kDayOfWeek,  // Sunday is 0
   kIsoDayOfWeek,
@@ -34,7 +34,7 @@ enum class TimeUnit : uint8_t {
 };
 inline constexpr bool is_length(TimeUnit unit) { return unit <= TimeUnit::kMillennium; }
 
-// By any of PostgreSQL's names, whatever the capitals: "min", "minutes", "dow".
+// Accepts any of PostgreSQL's names, case-insensitively: "min", "minutes", "dow".
 std::optional<TimeUnit> time_unit_named(std::string_view name);
 
 }  // namespace weir::columnar
