@@ -9,7 +9,7 @@ says "an authority that nobody can be asked about" 2 "$name:$port is signed by a
 says "another authority" 1 "no credentials were sent" -- "${login[@]}" --fingerprint "${fingerprint/[0-9A-F]/x}"
 echo wrong >wrong.password
 says "a wrong password" 1 "$name:$port: " -- "$weir" login "$name:$port" --user alice --password-file wrong.password --fingerprint "$fingerprint"
-says "a server without TLS" 1 "does not speak TLS" -- "$weir" login "localhost:$((port + 2))" --user alice --password-file alice.password
+says "a server without TLS" 1 "does not use TLS" -- "$weir" login "localhost:$((port + 2))" --user alice --password-file alice.password
 holds "nothing is kept of what failed" test ! -e config/weir/client.properties
 holds "a login at a terminal" timeout 60 python3 "$here/login_terminal.py" "$weir" "$name:$port" "$fingerprint" alice "$(<alice.password)"
 says "logout" 0 "logged out" -- "$weir" logout
@@ -48,9 +48,9 @@ corporate() {  # HOST: a certificate of another authority, with its key, in HOST
     cat ca.crt >>"$1.pem"
 }
 holds "a certificate of another authority" corporate elsewhere.corp
-says "one for another host" 2 "is for elsewhere.corp, and clients reach this node as $name" -- "$weir" cert import elsewhere.corp.pem "${owner[@]}"
+says "one for another host" 2 "is valid for elsewhere.corp, but clients connect to this node as $name" -- "$weir" cert import elsewhere.corp.pem "${owner[@]}"
 holds "another one" corporate "$name"
-says "a certificate without its key" 2 "holds no private key" -- "$weir" cert import ca.crt "${owner[@]}"
+says "a certificate without its key" 2 "contains no private key" -- "$weir" cert import ca.crt "${owner[@]}"
 says "an import" 0 "within 10 seconds" -- "$weir" cert import "$name.pem" "${owner[@]}"
 stop TERM  # what runs takes it within 10 seconds
 if start host.log --host "$name" --data-dir secure --override "weir.state.dir=keys"; then

@@ -80,12 +80,12 @@ def secure_secrets(cluster, is_short):
     cluster.start(first)
     cluster.invite("--for", "1s")
     time.sleep(2)
-    refused(cluster, newcomer, "the secret has ended")
+    refused(cluster, newcomer, "the join secret has expired")
     cluster.hand_over("no secret\n")
-    refused(cluster, newcomer, "the secret to join is wrong")
+    refused(cluster, newcomer, "invalid join secret: it is truncated")
     good = cluster.weir("cluster", "invite").strip()
     cluster.hand_over(good[:-3] + ("AAA" if good[-3:] != "AAA" else "BBB"))
-    refused(cluster, newcomer, "the secret is wrong")
+    refused(cluster, newcomer, "invalid join secret; run weir cluster invite")
     cluster.hand_over("")
     refused(cluster, newcomer, "its first line is empty")
     cluster.hand_over(good)
@@ -113,19 +113,19 @@ def secure_strangers(cluster, is_short):
     cluster.start(first)
     newcomer_join = cluster.nodes
     cluster.nodes = [first, newcomer]
-    refused(cluster, newcomer, "another authority than the one that was named")
+    refused(cluster, newcomer, "which is not the expected CA")
     cluster.invite()
     cluster.start(newcomer)
     cluster.stop(newcomer)
     cluster.nodes = newcomer_join
     cluster.stop(other)
     cluster.alone.clear()
-    refused(cluster, other, "is of another cluster than the one that the secret names")
+    refused(cluster, other, "belongs to a different cluster than the join secret")
     for name in ("authority.pem", "server.pem"):
         shutil.copy(cluster.access(other, name), cluster.access(newcomer, name))
     cluster.alone.add(newcomer)  # as a restart, without a secret
-    refused(cluster, newcomer, "which is not trusted here")
-    until("so says the other side", lambda: "it does not take our certificate" in words_of(first))
+    refused(cluster, newcomer, "signed by untrusted CA")
+    until("so says the other side", lambda: "the peer rejected our certificate" in words_of(first))
 
 
 @case(made=SecureCluster, smoke=False)
@@ -216,7 +216,7 @@ def secure_renewal(cluster, is_short):
     expire(cluster, node)
     cluster.start(node)
     until("it serves", lambda: [broker["fenced"] for broker in cluster.picture()["brokers"]] == [False] * 3)
-    assert "made a certificate" in words_of(node)
+    assert "created a certificate" in words_of(node)
 
 
 def expire(cluster, node):

@@ -327,7 +327,7 @@ def directories_adopt(t):
         create(owner, "plain", 1, {})
         put(owner, "plain", wire.batch([(b"k", b"v")]))
         running = adopt(t, home, "--check", code=1)
-        assert "a server runs on" in running and "stop it first" in running, running
+        assert "a server is running on" in running and "stop it first" in running, running
         home.close()
         before = listing(home)
         report = json.loads(adopt(t, home, "--check", "--json"))
@@ -339,7 +339,7 @@ def directories_adopt(t):
         owner = home.open("weir")
         assert log_of(owner, "plain", 0)[:2] == (0, 1)
         put(owner, "plain", wire.batch([(b"k", b"v")]))
-        assert "a server runs on" in adopt(t, home, "--undo", code=1)
+        assert "a server is running on" in adopt(t, home, "--undo", code=1)
         home.close(kill=True)
         assert "not stopped cleanly" in adopt(t, home, "--undo", code=1)
         assert "will be recovered at startup" in adopt(t, home, "--check")
@@ -431,7 +431,7 @@ def directories_transactional_positions(t):
         transaction.commit("open", 200)
         home.close()
         said = adopt(t, home, "--check")
-        assert 'transactions are open' in said and '"txn-open" (__consumer_offsets-' in said and "txn-deleted" not in said, said
+        assert 'open transactions will continue' in said and '"txn-open" (__consumer_offsets-' in said and "txn-deleted" not in said, said
         owner = home.open("kafka" if t.is_kafka else "weir")
         for group in groups:
             coordinator_ready(owner, group)

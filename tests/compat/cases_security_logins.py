@@ -295,7 +295,7 @@ def security_bearer_https(t):
             t.until(lambda: "is ready in" in log())
             assert not enters()
             with identity.Provider(keys, port=port + 3, certificate=other):
-                t.until(lambda: "no TLS with" in log())
+                t.until(lambda: "TLS connection with" in log())
                 assert not enters()
             with identity.Provider(keys, port=port + 3, certificate=trusted):
                 t.until(enters)

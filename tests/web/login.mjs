@@ -80,7 +80,7 @@ describe('login', { skip: program ? false : 'no weir is built' }, () => {
       'another tab is logged in, and shows a record',
     );
     await other.goto(lab.url + '/topics/salaries');
-    await until(other, () => /you may not do this/.test(document.querySelector('main').innerText), 'a hidden topic is refused');
+    await until(other, () => /does not exist or permission denied/.test(document.querySelector('main').innerText), 'a hidden topic is refused');
 
     await page.bringToFront();
     await page.$$eval('.tools button', (all) => all.find((button) => button.innerText === 'Log out').click());

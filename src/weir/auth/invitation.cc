@@ -50,7 +50,7 @@ Result<Invitation> Invitation::parse(std::string_view text) {
   for (char& c : plain) c = c == '-' ? '+' : c == '_' ? '/' : c;
   const std::optional<Bytes> bytes = base64_decode(plain);
   if (!bytes || bytes->size() != kInvitationBytes) {
-    return fail(ErrorCode::kInvalidArgument, "it is none that weir cluster invite printed, or not copied whole");
+    return fail(ErrorCode::kInvalidArgument, "it is truncated or was not printed by weir cluster invite");
   }
   const ByteView all = *bytes;
   const ByteView proof = all.subspan(kUntilBytes + kHashBytes);
@@ -68,13 +68,14 @@ Invitation invite(ByteView key, ByteView fingerprint, TimestampMs until) {
 
 Result<Bytes> Invitations::accept(std::string_view text) const {
   const Result<Invitation> shown = Invitation::parse(text);
-  if (!shown) return invitation_rejected("the secret is wrong: " + std::string(shown.error().message()));
+  if (!shown) return invitation_rejected("invalid join secret: " + std::string(shown.error().message()));
   if (!constant_time_equal(as_bytes(invite(key_, fingerprint_, shown->until).text().reveal()), as_bytes(text))) {
-    return invitation_rejected("the secret is wrong: weir cluster invite, on a node of this cluster, prints one");
+    return invitation_rejected("invalid join secret; run weir cluster invite on a node of this cluster");
   }
   if (clock_.wall_ms() >= shown->until) {
     return invitation_rejected(
-        "the secret has ended, by the clock of the node that was asked: weir cluster invite prints a new one there");
+        "the join secret has expired according to the contacted node's clock; run weir cluster invite on that node for a new "
+        "one");
   }
   return shared_;
 }

@@ -32,7 +32,7 @@ TEST(Invitation, opens_its_cluster_for_its_time) {
   EXPECT_FALSE(answered->who) << "who was invited would be logged in";
 
   clock.now = kNow + kHourMs;
-  EXPECT_THAT(ours.accept(secret.reveal()).error().message(), testing::HasSubstr("has ended"));
+  EXPECT_THAT(ours.accept(secret.reveal()).error().message(), testing::HasSubstr("has expired"));
   clock.now = kNow;
   const Invitations other(clock, to_bytes("another key"), kFingerprint, to_bytes("shared"));
   EXPECT_THAT(other.accept(secret.reveal()).error().message(), testing::HasSubstr("wrong"));

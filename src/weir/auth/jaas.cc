@@ -16,7 +16,7 @@ class Tokens {
 
   Result<std::string> next() {
     const size_t begin = rest_.find_first_not_of(" \t\r\n");
-    if (begin == std::string_view::npos) return bad_jaas("it ends before its semicolon");
+    if (begin == std::string_view::npos) return bad_jaas("missing terminating semicolon");
     rest_.remove_prefix(begin);
     const char first = rest_.front();
     if (first == '"') return quoted();
@@ -37,7 +37,7 @@ class Tokens {
       if (rest_[i] == '\\' && i + 1 < rest_.size()) ++i;
       word += rest_[i];
     }
-    return bad_jaas("a text in quotes does not end");
+    return bad_jaas("unterminated quoted string");
   }
 
   std::string_view rest_;
@@ -59,12 +59,12 @@ Result<JaasEntry> parse_jaas(std::string_view text) {
   JaasEntry entry;
   WEIR_TRY(entry.module, tokens.next());
   WEIR_TRY(const std::string flag, tokens.next());
-  if (!is_flag(flag)) return bad_jaas("behind the login module \"required\" is expected");
+  if (!is_flag(flag)) return bad_jaas("expected \"required\" after the login module");
   for (;;) {
     WEIR_TRY(std::string name, tokens.next());
     if (name == ";") return entry;
     WEIR_TRY(const std::string sign, tokens.next());
-    if (sign != "=") return bad_jaas("an option is written as NAME=\"VALUE\"");
+    if (sign != "=") return bad_jaas("expected an option of the form NAME=\"VALUE\"");
     WEIR_TRY(std::string value, tokens.next());
     entry.options.insert_or_assign(std::move(name), Secret(std::move(value)));
   }

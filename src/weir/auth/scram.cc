@@ -134,16 +134,17 @@ ScramKeys make_mock_keys(Hash hash, ByteView server_secret, std::string_view use
 // "n": the client cannot be bound to a channel; "y": it could, and thinks that we cannot; "p=...": it is.
 Result<void> ScramServer::check_flag(std::string_view flag) const {
   if (flag == "n") {
-    if (binding_.is_required) return scram_failed("the mechanism binds to the channel, and the message does not");
+    if (binding_.is_required)
+      return scram_failed("the client selected a channel binding mechanism but sent no channel binding data");
     return {};
   }
   if (flag == "y") {
     // Somebody between us took the PLUS form out of our list.
     if (binding_.end_point || binding_.is_required)
-      return scram_failed("the client was not told that the server binds to the channel");
+      return scram_failed("channel binding negotiation failed: the client assumes that the server does not support it");
     return {};
   }
-  if (!binding_.is_required || flag != joined("p", '=', kEndPoint)) return scram_failed("the channel binding is not supported");
+  if (!binding_.is_required || flag != joined("p", '=', kEndPoint)) return scram_failed("unsupported channel binding type");
   return {};
 }
 
@@ -159,7 +160,7 @@ Result<ScramServer::ClientFirst> ScramServer::begin(std::string_view client_firs
   const std::optional<std::string> user = name ? unescaped(*name) : std::nullopt;
   const std::optional<std::string> authorization_id = identity.starts_with("a=") ? unescaped(identity.substr(2)) : std::string();
   if (!user || !nonce || nonce->empty() || !authorization_id || (!identity.empty() && !identity.starts_with("a="))) {
-    return scram_failed("the first message is not SCRAM's");
+    return scram_failed("malformed SCRAM client-first-message");
   }
   ClientFirst first{.user = *user, .authorization_id = *authorization_id};
   while (!parts.rest().empty()) first.by_token |= parts.next() == "tokenauth=true";
@@ -186,18 +187,18 @@ bool ScramServer::is_bound(std::string_view channel) const {
 
 Result<std::string> ScramServer::finish(std::string_view client_final) const {
   const size_t at = client_final.rfind(",p=");
-  if (at == std::string_view::npos) return scram_failed("the last message has no proof");
+  if (at == std::string_view::npos) return scram_failed("the SCRAM client-final-message has no proof");
   const std::string_view without_proof = client_final.substr(0, at);
   const std::optional<Bytes> proof = base64_decode(client_final.substr(at + 3));
   Parts parts(without_proof);
   const std::optional<std::string_view> channel = parts.value('c');
   const std::optional<std::string_view> nonce = parts.value('r');
-  if (!channel || !is_bound(*channel)) return scram_failed("the channel is not the one that the login began on");
-  if (!nonce || *nonce != nonce_) return scram_failed("the nonce is not that of this login");
-  if (!proof || proof->size() != digest_bytes(hash_)) return scram_failed("the proof is malformed");
+  if (!channel || !is_bound(*channel)) return scram_failed("SCRAM channel binding check failed");
+  if (!nonce || *nonce != nonce_) return scram_failed("SCRAM nonce does not match");
+  if (!proof || proof->size() != digest_bytes(hash_)) return scram_failed("malformed SCRAM proof");
   const std::string message = joined(exchanged_, ',', without_proof);
   const Bytes client_key = exclusive_or(*proof, hmac(hash_, keys_.stored_key, as_bytes(message)));
-  if (!constant_time_equal(digest(hash_, client_key), keys_.stored_key)) return scram_failed("wrong user or password");
+  if (!constant_time_equal(digest(hash_, client_key), keys_.stored_key)) return scram_failed("invalid username or password");
   return "v=" + base64_encode(hmac(hash_, keys_.server_key, as_bytes(message)));
 }
 
@@ -216,7 +217,7 @@ Result<std::string> ScramClient::respond(std::string_view server_first) {
   if (count) std::from_chars(count->data(), count->data() + count->size(), iterations);
   if (!nonce || !nonce->starts_with(nonce_) || nonce->size() == nonce_.size() || !salt || iterations < 1 ||
       iterations > kClientIterationsMax) {
-    return scram_failed("the server's challenge is not SCRAM's");
+    return scram_failed("malformed SCRAM server-first-message");
   }
   const Bytes salted = salted_password(hash_, password_.reveal(), *salt, iterations);
   const Bytes client_key = client_key_of(hash_, salted);
@@ -232,7 +233,7 @@ Result<void> ScramClient::check(std::string_view server_final) const {
   const std::optional<std::string_view> verifier = parts.value('v');
   const std::optional<Bytes> signature = verifier ? base64_decode(*verifier) : std::nullopt;
   if (!signature || signature_.empty() || !constant_time_equal(*signature, signature_)) {
-    return scram_failed("the server does not know the password: it may be another one than it says");
+    return scram_failed("incorrect server signature: the server does not know the password and may be an impostor");
   }
   return {};
 }

@@ -38,7 +38,7 @@ Result<std::shared_ptr<void>> key_from(const char* type, OSSL_PARAM_BLD* numbers
   EVP_PKEY* key = nullptr;
   if (EVP_PKEY_fromdata_init(context.get()) != 1 ||
       EVP_PKEY_fromdata(context.get(), &key, EVP_PKEY_PUBLIC_KEY, parameters.get()) != 1) {
-    return no_key("these numbers are no public key");
+    return no_key("invalid public key parameters");
   }
   return std::shared_ptr<void>(key, [](void* one) { EVP_PKEY_free(static_cast<EVP_PKEY*>(one)); });
 }
@@ -65,7 +65,7 @@ Bytes as_asn1(ByteView signature) {
 
 Result<PublicKey> PublicKey::rsa(ByteView modulus, ByteView exponent) {
   if (modulus.size() < kModulusBytesMin || modulus.size() > kModulusBytesMax || exponent.size() > sizeof(uint64_t)) {
-    return no_key(fmt::format("an RSA key of {} bits is not taken", modulus.size() * 8));
+    return no_key(fmt::format("unsupported RSA key of {} bits", modulus.size() * 8));
   }
   const Number n = number_of(modulus);
   const Number e = number_of(exponent);
@@ -77,7 +77,7 @@ Result<PublicKey> PublicKey::rsa(ByteView modulus, ByteView exponent) {
 }
 
 Result<PublicKey> PublicKey::p256(ByteView x, ByteView y) {
-  if (x.size() != kCoordinateBytes || y.size() != kCoordinateBytes) return no_key("no point of the curve P-256");
+  if (x.size() != kCoordinateBytes || y.size() != kCoordinateBytes) return no_key("invalid P-256 coordinates");
   Bytes point{std::byte{4}};  // uncompressed
   point.insert(point.end(), x.begin(), x.end());
   point.insert(point.end(), y.begin(), y.end());

@@ -15,8 +15,7 @@ runtime::Task<Result<Bearer>> check_token(BearerTokenValidator& provider, std::s
     co_await provider.refresh_keys();
     found = provider.check(token);
   }
-  if (!found || found->until <= now)
-    co_return fail(ErrorCode::kSaslAuthenticationFailed, "this token is not taken here, or has ended");
+  if (!found || found->until <= now) co_return fail(ErrorCode::kSaslAuthenticationFailed, "the token is invalid or has expired");
   co_return found;
 }
 

@@ -25,8 +25,10 @@ Task<void> UserContext::close() {
 
 Task<http::Response> UserContext::NodePages::handle(http::Request request) {
   if (visitor.sees_node()) co_return co_await pages.handle(std::move(request));
-  co_return http::json_error(403, fmt::format("{} needs the right to describe the cluster: weir acl allow {} describe cluster",
-                                              request.path(), visitor.who.who.name));
+  co_return http::json_error(
+      403,
+      fmt::format("permission denied: {} requires DESCRIBE on the cluster; grant it with: weir acl allow {} describe cluster",
+                  request.path(), visitor.who.who.name));
 }
 
 }  // namespace weir::console

@@ -177,8 +177,8 @@ Task<Response> Connection::respond(Exchange& exchange) {
   is_handling_ = false;
   handled.request_stop();
   if (response.source != nullptr && exchange.wants_body && server_.streams_ >= Server::kStreamsMax) {
-    co_return json_error(503,
-                         fmt::format("{} others are watching already; close a window, or try again later", Server::kStreamsMax));
+    co_return json_error(
+        503, fmt::format("too many streaming responses (limit {}); close a browser tab or try again later", Server::kStreamsMax));
   }
   co_return response;
 }

@@ -29,12 +29,12 @@ bool CsrfGuard::is_own(std::string_view host, const runtime::Endpoint& local) co
 
 Result<void> CsrfGuard::check_host(const Request& request) const {
   const std::string* const host = request.field("Host");
-  if (host == nullptr) return fail(ErrorCode::kPermissionDenied, "a request must have a Host");
+  if (host == nullptr) return fail(ErrorCode::kPermissionDenied, "missing Host header");
   const auto named = parse_host(*host);
   if (!named || !is_own(named->host, request.local)) {
     return fail(
         ErrorCode::kPermissionDenied,
-        fmt::format("\"{}\" is no name of this node; use localhost, {}{}", *host,
+        fmt::format("host \"{}\" is not a name of this node; use localhost, {}{}", *host,
                     names_.empty() || names_.front() == "localhost" ? "" : names_.front() + " or ", request.local.text()));
   }
   return {};
@@ -45,11 +45,11 @@ Result<void> CsrfGuard::check(const Request& request) const {
   const std::string* const host = request.field("Host");
   const std::string* const origin = request.field("Origin");
   if (origin != nullptr && !equals_ignore_case(*origin, "http://" + *host) && !equals_ignore_case(*origin, "https://" + *host)) {
-    return fail(ErrorCode::kPermissionDenied, fmt::format("pages of \"{}\" may not change anything here", *origin));
+    return fail(ErrorCode::kPermissionDenied, fmt::format("cross-origin request from \"{}\" denied", *origin));
   }
   const std::string* const site = request.field("Sec-Fetch-Site");
   if (site != nullptr && !equals_ignore_case(*site, "same-origin") && !equals_ignore_case(*site, "none")) {
-    return fail(ErrorCode::kPermissionDenied, "pages of other sites may not change anything here");
+    return fail(ErrorCode::kPermissionDenied, "cross-site request denied");
   }
   return {};
 }

@@ -42,7 +42,7 @@ runtime::Task<Result<Response>> fetch(runtime::Environment& env, runtime::Endpoi
   runtime::CloseTimer timeout(*stream);
   if (deadline.when != kFarFuture) env.executor.arm(timeout, deadline.when);
   const auto because = [&](Error error) {
-    return timeout.has_fired ? fail(ErrorCode::kDeadlineExceeded, fmt::format("{} did not answer in time", to.text()))
+    return timeout.has_fired ? fail(ErrorCode::kDeadlineExceeded, fmt::format("request to {} timed out", to.text()))
                              : fail(std::move(error));
   };
   const std::string head = head_of(request, to);
@@ -62,17 +62,18 @@ runtime::Task<Result<Response>> fetch(runtime::Environment& env, runtime::Endpoi
     if (*count == 0) {
       if (parser.got_some()) parser.put_eof(error);
       if (!parser.is_done())
-        co_return fail(ErrorCode::kConnectionClosed, fmt::format("{} closed the connection before it had answered", to.text()));
+        co_return fail(ErrorCode::kConnectionClosed,
+                       fmt::format("{} closed the connection before the response was complete", to.text()));
       break;
     }
     pending.append(as_text(ByteView(buffer).first(*count)));
     pending.erase(0, parser.put(boost::asio::buffer(pending), error));
     if (error == beast::http::error::body_limit) {
       co_return fail(ErrorCode::kOutputTooLarge,
-                     fmt::format("the answer of {} is larger than {} bytes", to.text(), response_bytes_max));
+                     fmt::format("the response from {} exceeds {} bytes", to.text(), response_bytes_max));
     }
     if (error && error != beast::http::error::need_more) {
-      co_return fail(ErrorCode::kMalformedFrame, fmt::format("{} does not speak HTTP: {}", to.text(), error.message()));
+      co_return fail(ErrorCode::kMalformedFrame, fmt::format("invalid HTTP response from {}: {}", to.text(), error.message()));
     }
   }
   co_return response_of(parser.release());

@@ -12,9 +12,9 @@ std::string_view message_of(const Error& error) {
   if (!error.message().empty() && !error.message().contains(name)) return error.message();
   switch (error.code()) {
     case ErrorCode::kTopicAuthorizationFailed:
-      return "there is no such topic, or you may not do this with it: weir acl why says which right is missing";
-    case ErrorCode::kGroupAuthorizationFailed: return "there is no such group, or you may not do this with it";
-    case ErrorCode::kClusterAuthorizationFailed: return "you may not do this on the cluster";
+      return "topic does not exist or permission denied; weir acl why shows the missing permission";
+    case ErrorCode::kGroupAuthorizationFailed: return "group does not exist or permission denied";
+    case ErrorCode::kClusterAuthorizationFailed: return "permission denied for this cluster operation";
     default: return error.message().empty() ? name : std::string_view(error.message());
   }
 }

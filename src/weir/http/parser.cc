@@ -113,7 +113,7 @@ bool RequestParser::check_body() {
   if (!rule.in_pieces) rule.bytes_max = std::min<uint64_t>(rule.bytes_max, body_bytes_max_);
   const auto length = state_->parser.content_length();
   if (length && *length > rule.bytes_max) {
-    return refuse(413, fmt::format("the body has {} bytes; at most {} are taken here", *length, rule.bytes_max));
+    return refuse(413, fmt::format("request body of {} bytes exceeds the limit of {} bytes", *length, rule.bytes_max));
   }
   state_->parser.body_limit(rule.bytes_max);
   state_->rule = rule;
@@ -133,12 +133,12 @@ bool RequestParser::parse() {
     if (state_->parser.is_header_done() && !state_->body_is_checked && !check_body()) return false;
     if (error == beast::http::error::need_more) break;
     if (error == beast::http::error::header_limit) {
-      return refuse(431, fmt::format("the head of the request is too large; at most {} bytes are taken", header_bytes_max_));
+      return refuse(431, fmt::format("request headers exceed the limit of {} bytes", header_bytes_max_));
     }
     if (error == beast::http::error::body_limit) {
-      return refuse(413, fmt::format("the body is too large; at most {} bytes are taken here", state_->rule.bytes_max));
+      return refuse(413, fmt::format("request body exceeds the limit of {} bytes", state_->rule.bytes_max));
     }
-    if (error) return refuse(400, "no HTTP request: " + error.message());
+    if (error) return refuse(400, "malformed HTTP request: " + error.message());
     if (used == 0) break;
   }
   return true;

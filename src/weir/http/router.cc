@@ -122,25 +122,25 @@ Task<Response> Router::handle(Request request) {
       const auto repeated = std::ranges::unique(found.allowed);
       found.allowed.erase(repeated.begin(), repeated.end());
       const std::string allowed = joined(found.allowed);
-      Response response = json_error(405, fmt::format("{} takes {} only", request.path(), allowed));
+      Response response = json_error(405, fmt::format("method not allowed: {} supports only {}", request.path(), allowed));
       response.fields.push_back({"Allow", allowed});
       co_return response;
     }
     if (otherwise_ != nullptr) co_return co_await otherwise_->handle(std::move(request));
-    co_return json_error(404, fmt::format("there is no {}; / lists what is here", request.path()));
+    co_return json_error(404, fmt::format("{} not found; / lists the available paths", request.path()));
   }
   const Route& route = *found.route;
   if (!changes_nothing(request)) {
     const std::string* const sent = request.field("Content-Type");
     const std::string type = sent == nullptr ? "" : media_type(*sent);
     if (!takes_type(route.options, type)) {
-      co_return json_error(
-          415, fmt::format("a body of type \"{}\" is not taken here; send {}", type, joined(route.options.content_types)));
+      co_return json_error(415,
+                           fmt::format("unsupported content type \"{}\"; use {}", type, joined(route.options.content_types)));
     }
   }
   const size_t question = request.target.find('?');
   auto parameters = parse_query(question == std::string::npos ? "" : std::string_view(request.target).substr(question + 1));
-  if (!parameters) co_return json_error(400, "the query has a % without two hexadecimal digits behind it");
+  if (!parameters) co_return json_error(400, "invalid query string: % must be followed by two hexadecimal digits");
   request.parameters = std::move(*parameters);
   request.path_values = std::move(found.path_values);
   co_return co_await route.target->call(std::move(request));

@@ -116,7 +116,7 @@ TEST_F(ServerTest, garbage_behind_a_request_is_answered_at_once) {
 TEST_F(ServerTest, a_large_body_is_refused) {
   const std::string answer = answer_to(fmt::format("POST / HTTP/1.1\r\nContent-Length: {}\r\n\r\n", (1 << 20) + 1));
   EXPECT_THAT(answer, StartsWith("HTTP/1.1 413 Content Too Large\r\n"));
-  EXPECT_THAT(answer, HasSubstr("the body has 1048577 bytes; at most 1048576 are taken here"));
+  EXPECT_THAT(answer, HasSubstr("request body of 1048577 bytes exceeds the limit of 1048576 bytes"));
 }
 
 Task<std::string> say(runtime::Stream* stream, std::string text, std::string end_of_answer) {
@@ -174,7 +174,7 @@ TEST_F(ServerTest, a_refusal_reaches_who_is_still_sending) {
   const std::string chunk = fmt::format("{:x}\r\n{}\r\n", 400'000, std::string(400'000, 'x'));
   const std::string answer = answer_to(head + chunk + chunk + chunk + chunk);
   EXPECT_THAT(answer, StartsWith("HTTP/1.1 413 Content Too Large\r\n"));
-  EXPECT_THAT(answer, HasSubstr("at most 1048576 bytes are taken here"));
+  EXPECT_THAT(answer, HasSubstr("request body exceeds the limit of 1048576 bytes"));
 }
 
 // Property: a body in pieces is read as it comes, above the bound of whole ones, and the connection goes on behind it. Fails when

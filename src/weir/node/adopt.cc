@@ -69,8 +69,8 @@ Task<Result<void>> inspect_directory(runtime::Environment& environment, AdoptDir
       continue;
     }
     if (name->kind == storage::DirectoryKind::kFuture) {
-      report->problems.push_back({fmt::format("{}/{} is a replica on its way between log directories", path, entry.name),
-                                  "start the server that moves it and let it finish (kafka-log-dirs.sh shows isFuture)"});
+      report->problems.push_back({fmt::format("{}/{} is a replica that is being moved between log directories", path, entry.name),
+                                  "start Kafka and wait for the move to finish (kafka-log-dirs.sh shows isFuture)"});
     }
     if (name->kind != storage::DirectoryKind::kLog) continue;
     std::optional<Offset> recovery_point;
@@ -87,10 +87,10 @@ Task<Result<void>> inspect_directory(runtime::Environment& environment, AdoptDir
     open_transactions.insert(open_transactions.end(), found.begin(), found.end());
   }
   if (!open_transactions.empty()) {
-    report->notes.push_back(fmt::format("transactions are open, and go on or end by their timeout in Weir: {}", fmt::join(open_transactions, ", ")));
+    report->notes.push_back(fmt::format("open transactions will continue or time out in Weir: {}", fmt::join(open_transactions, ", ")));
   }
   if (!strange.empty()) {
-    report->notes.push_back(fmt::format("{} holds directories that are no logs, which are left alone: {}", path, fmt::join(strange, ", ")));
+    report->notes.push_back(fmt::format("{} contains directories that are not logs and are ignored: {}", path, fmt::join(strange, ", ")));
   }
   co_return Result<void>();
 }
@@ -108,13 +108,13 @@ Task<Result<std::vector<storage::MetaProperties>>> identify(runtime::Environment
     if (!entry) co_return fail(entry.error());
     WEIR_CO_TRY(const auto properties, co_await storage::read_meta_properties(environment.disk, dir));
     if (!properties) {
-      co_return fail(ErrorCode::kNotFound, fmt::format("{} has no meta.properties: it is not a log directory (name what log.dirs names)", dir));
+      co_return fail(ErrorCode::kNotFound, fmt::format("{} has no meta.properties: it is not a log directory; pass the directories listed in log.dirs", dir));
     }
     const std::string lock_file = fmt::format("{}/{}", dir, storage::kLockFile);
     const bool has_lock = co_await exists(environment.disk, lock_file);
     if (has_lock) {
       const auto lock = co_await environment.disk.lock(lock_file);
-      if (!lock) co_return fail(lock.error().within(fmt::format("a server runs on {}: stop it first", dir)));
+      if (!lock) co_return fail(lock.error().within(fmt::format("a server is running on {}; stop it first", dir)));
     }
     const bool has_metadata = co_await exists(environment.disk, fmt::format("{}/{}", dir, kMetadataLogName));
     const bool has_bootstrap = co_await exists(environment.disk, fmt::format("{}/{}", dir, raft::kBootstrapCheckpoint));
@@ -128,14 +128,14 @@ Task<Result<std::vector<storage::MetaProperties>>> identify(runtime::Environment
     if (properties.cluster_id == all.front().cluster_id && properties.node_id == all.front().node_id) continue;
     report->problems.push_back({fmt::format("the directories belong to different nodes: cluster {} node {}, and cluster {} node {}",
                                             all.front().cluster_id, all.front().node_id, properties.cluster_id, properties.node_id),
-                                "name the log.dirs of one node"});
+                                "pass the log.dirs of a single node"});
   }
   report->cluster_id = all.front().cluster_id;
   report->node_id = all.front().node_id;
   if (!metadata_at && !has_logs) metadata_at = bootstrap_at;  // formatted and never started
   if (!metadata_at) {
-    report->problems.push_back({fmt::format("none of the directories has the metadata log ({}): this node was a broker without a controller", kMetadataLogName),
-                                "name all of log.dirs and metadata.log.dir; a node that is a broker alone is not served yet"});
+    report->problems.push_back({fmt::format("none of the directories has the metadata log ({}): this node had only the broker role", kMetadataLogName),
+                                "pass every directory of log.dirs and metadata.log.dir; adopting a broker-only node is not supported"});
   } else {
     std::rotate(dirs->begin(), dirs->begin() + static_cast<ptrdiff_t>(*metadata_at), dirs->begin() + static_cast<ptrdiff_t>(*metadata_at) + 1);
     std::rotate(all.begin(), all.begin() + static_cast<ptrdiff_t>(*metadata_at), all.begin() + static_cast<ptrdiff_t>(*metadata_at) + 1);
@@ -166,8 +166,8 @@ Task<Result<void>> write_adoption(runtime::Environment& environment, const Adopt
   for (const AdoptDirectory& directory : report.directories) dirs += fmt::format("{}{}", dirs.empty() ? "" : ",", directory.path);
   const std::string text = fmt::format(
       "Adopted by Weir {}: cluster {}, node {}.\n"
-      "Nothing in the directory was changed for it: Weir serves Kafka's files as they are, and Kafka those that Weir writes.\n"
-      "To go back: stop Weir with SIGTERM and wait for its end, run `weir adopt --undo {}`, start Kafka.\n"
+      "No data was converted: Weir and Kafka read each other's files.\n"
+      "To go back: stop Weir with SIGTERM, wait for it to exit, run `weir adopt --undo {}` and start Kafka.\n"
       "metadata.end={}\nclean={}\n",
       kVersion, report.cluster_id, report.node_id, dirs, report.metadata_end,
       std::ranges::all_of(report.directories, &AdoptDirectory::was_clean));
@@ -179,12 +179,12 @@ Task<Result<void>> undo_adoption(runtime::Environment& environment, const AdoptR
   const std::string path = fmt::format("{}/{}", dir, kAdoptionFile);
   const bool was_adopted = co_await exists(environment.disk, path);
   if (!was_adopted) {
-    co_return fail(ErrorCode::kNotFound, fmt::format("{} was not adopted: there is nothing to undo\n"
-                                                     "a directory that Weir was stopped on cleanly can be given to Kafka at any time", dir));
+    co_return fail(ErrorCode::kNotFound, fmt::format("{} was not adopted: nothing to undo\n"
+                                                     "Kafka can use any directory after a clean shutdown of Weir", dir));
   }
   for (const AdoptDirectory& directory : report.directories) {
     if (directory.was_clean) continue;
-    co_return fail(ErrorCode::kInvalidRequest, fmt::format("{} was not stopped cleanly\nstart weir on it, stop it with SIGTERM, and undo then", directory.path));
+    co_return fail(ErrorCode::kInvalidRequest, fmt::format("{} was not stopped cleanly\nstart Weir on it, stop it with SIGTERM, then run the undo again", directory.path));
   }
   WEIR_CO_CHECK(co_await environment.disk.remove(path));
   co_return co_await environment.disk.sync_directory(dir);

@@ -112,19 +112,19 @@ void judge_topics(const metadata::MetadataImage& image, AdoptReport& report) {
     }
   }
   if (!tiered.empty()) {
-    report.problems.push_back({fmt::format("topics keep records in tiered storage, which is not served yet: {}", fmt::join(tiered, ", ")),
-                               "switch it off with the server that made them: remote.storage.enable=false and remote.log.delete.on.disable=true"});
+    report.problems.push_back({fmt::format("topics use tiered storage, which is not supported: {}", fmt::join(tiered, ", ")),
+                               "disable it in Kafka first: remote.storage.enable=false and remote.log.delete.on.disable=true"});
   }
   if (!elsewhere.empty()) {
     report.problems.push_back({fmt::format("topics have replicas on other brokers: {}", fmt::join(elsewhere, ", ")),
-                               "move them to this broker with the cluster that made them (kafka-reassign-partitions.sh)"});
+                               "reassign them to this broker in Kafka first (kafka-reassign-partitions.sh)"});
   }
 }
 
 // What the metadata holds that Kafka acted upon and Weir only keeps.
 void note_kept(const metadata::MetadataImage& image, AdoptReport& report) {
-  if (image.acls.size() > 0) report.notes.push_back(fmt::format("{} ACLs are kept: they hold where authorizer.class.name is set", image.acls.size()));
-  if (image.scram.size() > 0) report.notes.push_back(fmt::format("{} SCRAM credentials are kept: they open listeners that ask for a login", image.scram.size()));
+  if (image.acls.size() > 0) report.notes.push_back(fmt::format("{} ACLs are kept: they apply when authorizer.class.name is set", image.acls.size()));
+  if (image.scram.size() > 0) report.notes.push_back(fmt::format("{} SCRAM credentials are kept: they are valid on SASL listeners", image.scram.size()));
 }
 
 }  // namespace
@@ -132,9 +132,9 @@ void note_kept(const metadata::MetadataImage& image, AdoptReport& report) {
 Task<Result<void>> inspect_metadata(runtime::Environment& environment, std::string dir, Uuid directory_id, AdoptReport* report) {
   const Result<Replayed> replayed = co_await replay(environment.disk, dir);
   if (!replayed) {
-    if (replayed.error().code() != ErrorCode::kUnsupportedVersion) co_return fail(replayed.error().within("the metadata log cannot be read"));
-    report->problems.push_back({fmt::format("the metadata log holds records of a newer server: {}", replayed.error().message()),
-                                "keep the server that wrote it"});
+    if (replayed.error().code() != ErrorCode::kUnsupportedVersion) co_return fail(replayed.error().within("cannot read the metadata log"));
+    report->problems.push_back({fmt::format("the metadata log contains records from a newer Kafka version: {}", replayed.error().message()),
+                                "continue to use the Kafka version that wrote it"});
     co_return Result<void>();
   }
   const metadata::MetadataImage& image = *replayed->image;
@@ -153,8 +153,8 @@ Task<Result<void>> inspect_metadata(runtime::Environment& environment, std::stri
   for (const raft::Voter& voter : replayed->control.voters) others += voter.id != report->node_id || voter.directory_id != directory_id ? 1 : 0;
   for (const BrokerId voter : election.voters) others += voter != report->node_id ? 1 : 0;
   if (others > 0) {
-    report->problems.push_back({fmt::format("the metadata quorum has {} voters that are not this node; this version of Weir serves a quorum of one", others),
-                                "remove them with the server that made the quorum (kafka-metadata-quorum.sh remove-controller)"});
+    report->problems.push_back({fmt::format("the metadata quorum has {} voters besides this node; only a single-voter quorum can be adopted", others),
+                                "remove them in Kafka first (kafka-metadata-quorum.sh remove-controller)"});
   }
   judge_topics(image, *report);
   note_kept(image, *report);

@@ -223,7 +223,7 @@ protocol::BrokerRegistrationRequest Broker::registration() const {
 void Broker::cordon() {
   is_cordoned_ = true;
   context_.environment.log.info(
-      "Apache Kafka's controllers lead this cluster: broker {0} is cordoned, and gets only partitions that name it "
+      "this cluster has Apache Kafka controllers: broker {0} is cordoned and only receives explicitly assigned partitions "
       "(kafka-topics.sh --create --topic NAME --replica-assignment {0})",
       context_.options.server.node_id);
 }
@@ -286,8 +286,8 @@ Task<void> Broker::watch_directories(Broker* self) {
       co_await self->directories_.partitions().try_failed_again();
       continue;
     }
-    self->context_.fail({ErrorCode::kKafkaStorageError,
-                         fmt::format("the log directory {} has failed: {}", first.path, first.failure->describe())});
+    self->context_.fail(
+        {ErrorCode::kKafkaStorageError, fmt::format("log directory {} has failed: {}", first.path, first.failure->describe())});
     co_return;
   }
 }
@@ -301,7 +301,8 @@ Task<void> Broker::hand_over() {
   const Deadline deadline = Deadline::at(context_.environment.executor.now() + kHandOverMax);
   const Result<void> left = co_await membership_->leave({deadline, {}});
   if (!left)
-    context_.environment.log.warning("stops before the controller has moved its leaderships: {}", left.error().describe());
+    context_.environment.log.warning("controlled shutdown failed; stopping before partition leadership has moved: {}",
+                                     left.error().describe());
   co_await membership_->stop();
   // Before requests under way have ended: the others need a controller meanwhile.
   co_await controller_.metadata().quorum().hand_over();

@@ -34,7 +34,7 @@ std::vector<std::string> choose_directories(const Settings& settings, const Conf
   }
   for (size_t i = 0; i < dirs.size(); ++i) {
     if (std::find(dirs.begin(), dirs.begin() + static_cast<ptrdiff_t>(i), dirs[i]) != dirs.begin() + static_cast<ptrdiff_t>(i)) {
-      problems.push_back(problem_at(where_set(settings, option), fmt::format("{} names {} twice", option, dirs[i])));
+      problems.push_back(problem_at(where_set(settings, option), fmt::format("{} lists {} twice", option, dirs[i])));
     }
   }
   const std::string metadata_dir = text_of(settings, "metadata.log.dir");
@@ -54,7 +54,7 @@ std::vector<std::string> choose_directories(const Settings& settings, const Conf
 void warn_of_unused_directories(const Settings& settings, const ConfigInput& input, std::vector<std::string>& warnings) {
   for (const std::string_view option : {"log.dirs", "log.dir"}) {
     if (!input.data_dir || !settings.contains(option)) continue;
-    warnings.push_back(problem_at(where_set(settings, option), fmt::format("{} = \"{}\" is not used: --data-dir wins over it",
+    warnings.push_back(problem_at(where_set(settings, option), fmt::format("{} = \"{}\" is ignored: --data-dir overrides it",
                                                                            option, text_of(settings, option))));
   }
 }
@@ -86,14 +86,14 @@ void check_roles(const Settings& settings, bool has_others, Problems& problems) 
   if (is_broker_only(settings)) {
     if (has_others) return;
     problems.push_back(problem_at(where_set(settings, "process.roles"),
-                                  "process.roles = \"broker\" needs controllers elsewhere\n"
-                                  "name them with --join HOST:PORT or controller.quorum.bootstrap.servers, or set "
+                                  "process.roles = \"broker\" requires controllers on other nodes\n"
+                                  "specify them with --join HOST:PORT or controller.quorum.bootstrap.servers, or set "
                                   "process.roles=broker,controller"));
     return;
   }
   problems.push_back(problem_at(
       where_set(settings, "process.roles"),
-      fmt::format("process.roles = \"{}\" cannot be served yet: every node is a broker, and a controller if it is asked to\n"
+      fmt::format("process.roles = \"{}\" is not supported: every node is a broker, and optionally also a controller\n"
                   "set process.roles=broker,controller",
                   fmt::join(roles, ","))));
 }
@@ -109,7 +109,7 @@ void check_voters(const Settings& settings, BrokerId self, Problems& problems) {
     servers += fmt::format("{}{}", servers.empty() ? "" : ",", address);
   }
   problems.push_back(problem_at(where_set(settings, "controller.quorum.voters"),
-                                fmt::format("controller.quorum.voters = \"{}\" is not taken: the quorum itself knows its voters\n"
+                                fmt::format("controller.quorum.voters = \"{}\" is not supported: voters are stored in the metadata log (dynamic quorum)\n"
                                             "set controller.quorum.bootstrap.servers={} to join it",
                                             fmt::join(voters, ","), servers)));
 }
@@ -130,7 +130,7 @@ std::vector<runtime::Endpoint> choose_others(const Settings& settings, const Con
   std::erase_if(others, [&](const runtime::Endpoint& there) { return is_own(there, ours, input); });
   if (input.join) {
     if (others.empty()) {
-      problems.push_back(fmt::format("--join {} is this node itself\nname another node; the first of a cluster starts without --join",
+      problems.push_back(fmt::format("--join {} is the address of this node\nspecify another node; the first node of a cluster starts without --join",
                                      text));
     }
     return others;
@@ -143,7 +143,7 @@ std::vector<runtime::Endpoint> choose_others(const Settings& settings, const Con
   if (!may_be_self) return others;
   if (!others.empty()) {
     chosen.warnings.push_back(problem_at(
-        from, fmt::format("{} = \"{}\" is taken for this node itself; to join a cluster there: --join {}", kServers, text, text)));
+        from, fmt::format("{} = \"{}\" is assumed to be this node; to join a cluster at that address, use --join {}", kServers, text, text)));
   }
   return {};
 }

@@ -186,7 +186,7 @@ TEST(Config, doors_ask_as_kafkas_do) {
 
 // Property: a node that must keep each change for the audit log, and has none, does not start. Fails when it starts and keeps nothing.
 TEST(Config, audit_needs_logins) {
-  EXPECT_THAT(bad(input_of("weir.audit.required=true\n")), ElementsAre(HasSubstr("needs a listener where clients log in")));
+  EXPECT_THAT(bad(input_of("weir.audit.required=true\n")), ElementsAre(HasSubstr("requires a listener that authenticates clients")));
   (void)good(input_of("listeners=SASL_PLAINTEXT://localhost:9092\nweir.audit.required=true\n"));
 }
 
@@ -222,14 +222,14 @@ TEST(Config, host_of_a_broker_only) {
 TEST(Config, host_may_need_insecure) {
   ConfigInput input = input_of("listeners=PLAINTEXT://localhost:9092\n");
   input.host = "n1";
-  EXPECT_THAT(bad(input), ElementsAre(HasSubstr("--host n1 needs --insecure: listener PLAINTEXT asks nobody who they are")));
+  EXPECT_THAT(bad(input), ElementsAre(HasSubstr("--host n1 requires --insecure: listener PLAINTEXT does not require authentication")));
   input = input_of("");
   input.host = "127.0.0.1";
   EXPECT_EQ(good(input).options.server.listeners[0].bind, (runtime::Endpoint{"127.0.0.1", 9092}));
   input.is_insecure = true;
   for (const char* const name : {"", "0.0.0.0", "n1:9092", "http://n1", "n1,n2"}) {
     input.host = name;
-    EXPECT_THAT(bad(input), ElementsAre(HasSubstr("is not the name or address of one machine"))) << name;
+    EXPECT_THAT(bad(input), ElementsAre(HasSubstr("expected a single host name or IP address"))) << name;
   }
 }
 
@@ -251,7 +251,7 @@ TEST(Config, join_names_others) {
   EXPECT_THAT(listed.join, ElementsAre(runtime::Endpoint{"n1", 9092}, runtime::Endpoint{"n3", 9093}));
   EXPECT_TRUE(listed.has_node_id);
   input.join = "n2";
-  EXPECT_THAT(bad(input), ElementsAre(HasSubstr("--join n2 is this node itself")));
+  EXPECT_THAT(bad(input), ElementsAre(HasSubstr("--join n2 is the address of this node")));
   input.join = "n1:port";
   EXPECT_THAT(bad(input), ElementsAre("--join: \"n1:port\" is not of the form host:port"));
 }
@@ -352,7 +352,7 @@ TEST(Config, files_as_people_save_them) {
     EXPECT_EQ(options.static_config.at("num.partitions"), "7");
     EXPECT_THAT(options.logs.dirs, ElementsAre("/a"));
   }
-  EXPECT_THAT(bad("log.dirs=~/data"), ElementsAre(HasSubstr("~ is a word of the shell: write the path out")));
+  EXPECT_THAT(bad("log.dirs=~/data"), ElementsAre(HasSubstr("~ is not expanded; use the full path")));
   EXPECT_THAT(bad("log.dirs=\"/data\""), ElementsAre(HasSubstr("did you mean log.dirs = /data ?")));
   EXPECT_THAT(bad(std::string("\xFF\xFE\0", 3)), ElementsAre(HasSubstr("invalid or truncated UTF-16")));
 }
@@ -362,10 +362,10 @@ TEST(Config, directories_that_are_not_used) {
   ConfigInput input = input_of("log.dirs=/elsewhere\n");
   input.data_dir = "data";
   EXPECT_THAT(good(input).warnings,
-              ElementsAre(HasSubstr("server.properties:1: log.dirs = \"/elsewhere\" is not used: --data-dir")));
+              ElementsAre(HasSubstr("server.properties:1: log.dirs = \"/elsewhere\" is ignored: --data-dir")));
   input = input_of("");
   input.environment = {{"KAFKA_NUM_PARTITIONS", "3"}, {"KAFKA_HEAP_OPTS", "-Xmx1g"}};
-  EXPECT_THAT(good(input).warnings, ElementsAre("KAFKA_NUM_PARTITIONS is not read: weir takes WEIR_NUM_PARTITIONS"));
+  EXPECT_THAT(good(input).warnings, ElementsAre("KAFKA_NUM_PARTITIONS is ignored; use WEIR_NUM_PARTITIONS"));
 }
 
 // Property: the combined configuration that Kafka ships is taken as it is. Fails when one of its lines is refused.
@@ -380,7 +380,7 @@ TEST(Config, kafka_example_file) {
   EXPECT_EQ(chosen.options.server.listeners[1].bind, (runtime::Endpoint{"", 9093}));
   // Two listeners on every address, without authentication.
   ASSERT_EQ(chosen.warnings.size(), 2u);
-  EXPECT_THAT(chosen.warnings[0], HasSubstr("asks nobody who it is"));
+  EXPECT_THAT(chosen.warnings[0], HasSubstr("does not require authentication"));
 }
 
 // Property: a port of controllers that other machines reach is warned of, unless our own authority tells who is a node. Fails when
@@ -391,7 +391,7 @@ TEST(Config, open_controllers_are_warned_of) {
         "controller.listener.names=CONTROLLER\nlistener.security.protocol.map=CONTROLLER:SSL,SSL:SSL\n"
         "listeners=SSL://localhost:9092,CONTROLLER://:9093\nadvertised.listeners=SSL://localhost:9092\n" +
         more));
-    return std::ranges::count_if(chosen.warnings, [](const std::string& one) { return one.contains("asks nobody who it is"); });
+    return std::ranges::count_if(chosen.warnings, [](const std::string& one) { return one.contains("does not require authentication"); });
   };
   EXPECT_EQ(count(""), 0);
   EXPECT_EQ(count("ssl.client.auth=requested"), 0);
@@ -410,12 +410,12 @@ TEST(Config, bad_values_are_sentences) {
               ElementsAre(HasSubstr("expected true or false\ndid you mean auto.create.topics.enable = true ?")));
   EXPECT_THAT(bad("process.roles=broker"), ElementsAre(HasSubstr("server.properties:1: process.roles")));
   EXPECT_THAT(bad("listeners=SECURE://localhost:9092\nlistener.security.protocol.map=SECURE:TLS"),
-              ElementsAre(HasSubstr("wants TLS, and PLAINTEXT, SSL, SASL_PLAINTEXT, SASL_SSL are served")));
+              ElementsAre(HasSubstr("unsupported security protocol TLS; supported values: PLAINTEXT, SSL, SASL_PLAINTEXT, SASL_SSL")));
   EXPECT_THAT(bad("listeners=PLAINTEXT://0.0.0.0:9092"), ElementsAre(HasSubstr("advertised.listeners=PLAINTEXT://NAME:9092")));
   EXPECT_THAT(bad("listeners=PLAINTEXT:9092"), ElementsAre(HasSubstr("NAME://host:port")));
   EXPECT_THAT(bad("listeners=PLAINTEXT://localhost:9092,CONTROLLER://localhost:9092"),
-              ElementsAre(HasSubstr("both want port 9092")));
-  EXPECT_THAT(bad("controller.listener.names=OTHER"), ElementsAre(HasSubstr("not among the listeners")));
+              ElementsAre(HasSubstr("both use port 9092")));
+  EXPECT_THAT(bad("controller.listener.names=OTHER"), ElementsAre(HasSubstr("not defined in listeners")));
   EXPECT_THAT(bad("node.id=1\nbroker.id=2"), ElementsAre(HasSubstr("differ")));
   EXPECT_THAT(bad("log.dirs=/a,/a"), ElementsAre(HasSubstr("twice")));
   EXPECT_THAT(bad("log.dirs=/a\nmetadata.log.dir=/b"), ElementsAre(HasSubstr("must be one of log.dirs")));
@@ -424,7 +424,7 @@ TEST(Config, bad_values_are_sentences) {
   EXPECT_EQ(bad("log.retention.hours=x\nlog.segment.bytes=y").size(), 2u);
   ConfigInput input = input_of("");
   input.overrides = {"nonsense"};
-  EXPECT_THAT(bad(input), ElementsAre("--override: \"nonsense\" is not of the form key=value"));
+  EXPECT_THAT(bad(input), ElementsAre("--override: invalid value \"nonsense\": expected key=value"));
 }
 
 // Property: a name nobody knows is a warning with the nearest one, never an error. Fails when a typo stops or passes in silence.
@@ -433,7 +433,7 @@ TEST(Config, unknown_names_warn) {
       good(input_of("log.retentoin.hours=1")).warnings,
       ElementsAre("server.properties:1: unknown property \"log.retentoin.hours\" is ignored; nearest: log.retention.hours"));
   EXPECT_THAT(good(input_of("retention.ms=1")).warnings,
-              ElementsAre(HasSubstr("its default for all topics is log.retention.ms")));
+              ElementsAre(HasSubstr("set the default for all topics with log.retention.ms")));
 }
 
 // Property: the metadata log's directory comes first. Fails when metadata.log.dir is only checked.

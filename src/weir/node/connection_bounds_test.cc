@@ -186,7 +186,7 @@ TEST_F(ConnectionBounds, answers_nobody_takes_are_bounded) {
     deaf.back().ask(SimBroker::fetch("t", Offset(0), 500, 1, 8 << 20), 12);
     broker_->world.run_for(100ms);
   }
-  const double held = metric("weir_answer_bytes_in_memory");
+  const double held = metric("weir_response_bytes_in_memory");
   EXPECT_GE(held, 1 << 20);
   EXPECT_LE(held, 6 * (kLargeRecordBytes + 4096));
   for (Wire& wire : deaf) {
@@ -195,7 +195,7 @@ TEST_F(ConnectionBounds, answers_nobody_takes_are_bounded) {
     EXPECT_GE(answer->responses.at(0).partitions.at(0).records.size(), kLargeRecordBytes);
   }
   broker_->world.run_for(1s);
-  EXPECT_EQ(metric("weir_answer_bytes_in_memory"), 0);
+  EXPECT_EQ(metric("weir_response_bytes_in_memory"), 0);
 }
 
 // Property: a fetch for more than there is gets what is there when its wait is over. Fails when what was read first is lost.

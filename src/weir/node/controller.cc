@@ -17,9 +17,10 @@ Task<Result<void>> Controller::check_origin() const {
     return entry.name == raft::kBootstrapCheckpoint || entry.name == kMetadataLogName;
   };
   if (std::ranges::any_of(entries, is_origin)) co_return Result<void>();
-  co_return fail(ErrorCode::kInvalidConfig, fmt::format("{} was made to join the cluster {} and has not met it yet\n"
-                                                        "start it with --join HOST:PORT of any node of that cluster",
-                                                        dir, options.server.cluster_id));
+  co_return fail(ErrorCode::kInvalidConfig,
+                 fmt::format("{} was formatted to join cluster {} but has not contacted it yet\n"
+                             "start the node with --join HOST:PORT, the address of any node of that cluster",
+                             dir, options.server.cluster_id));
 }
 
 Task<Result<void>> Controller::open() {

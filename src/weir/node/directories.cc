@@ -55,7 +55,7 @@ Task<Result<bool>> Directories::is_formatted() {
     for (const runtime::DirEntry& entry : *entries) {
       if (is_format_leftover(entry.name)) continue;
       foreign_file.emplace(ErrorCode::kInvalidConfig,
-                           fmt::format("{} holds \"{}\" but no meta.properties: it is neither empty nor a log directory\n"
+                           fmt::format("{} contains \"{}\" but no meta.properties: it is neither empty nor a log directory\n"
                                        "choose an empty directory with --data-dir or log.dirs, or empty this one",
                                        dir, entry.name));
     }

@@ -98,11 +98,11 @@ class Chooser {
       const auto endpoint =
           mark == std::string::npos ? std::nullopt : runtime::Endpoint::parse(std::string_view(text).substr(mark + 3));
       if (!endpoint || name.empty()) {
-        problem(option, fmt::format("{} has \"{}\", which is not of the form NAME://host:port", option, text));
+        problem(option, fmt::format("invalid value \"{}\" in {}: expected NAME://host:port", text, option));
         continue;
       }
       const bool is_twice = std::ranges::any_of(found, [&](const NamedEndpoint& other) { return other.name == name; });
-      if (is_twice) problem(option, fmt::format("{} has the listener {} twice", option, name));
+      if (is_twice) problem(option, fmt::format("{} contains listener {} twice", option, name));
       found.push_back({name, *endpoint});
     }
     return found;
@@ -126,11 +126,11 @@ class Chooser {
     for (const std::string& name : controller_names_) {
       if (!is_listed(name) && !is_elsewhere) {
         problem("controller.listener.names",
-                fmt::format("controller.listener.names names {}, which is not among the listeners", name));
+                fmt::format("controller.listener.names contains {}, which is not defined in listeners", name));
       }
     }
     const bool has_client = std::ranges::any_of(listeners, [&](const auto& l) { return !is_controller(l.name); });
-    if (!listeners.empty() && !has_client) problem("listeners", "listeners has none for clients: every one is the controller's");
+    if (!listeners.empty() && !has_client) problem("listeners", "listeners contains only controller listeners; add a listener for clients");
   }
 
   std::vector<NamedEndpoint>::iterator first_of(std::vector<NamedEndpoint>& listeners, bool controller) const {
@@ -154,8 +154,8 @@ class Chooser {
     if (!input_.host) return;
     const std::string& name = *input_.host;
     if (is_every_address(name) || name.find_first_of("/, ") != std::string::npos || std::ranges::count(name, ':') == 1) {
-      problems_.push_back(fmt::format("--host \"{}\" is not the name or address of one machine\n"
-                                      "it is what clients and other nodes are told; --port N gives the port",
+      problems_.push_back(fmt::format("invalid value \"{}\" for --host: expected a single host name or IP address\n"
+                                      "this address is advertised to clients and other nodes; set the port with --port N",
                                       name));
       return;
     }
@@ -167,8 +167,8 @@ class Chooser {
       if (stays) continue;
       if (!controller && !is_loopback(name) && !input_.is_insecure && !asks(listener->name)) {
         problems_.push_back(
-            fmt::format("--host {} needs --insecure: listener {} asks nobody who they are, and whoever reaches it can read, change and "
-                        "delete everything\nor let it speak SASL_SSL: docs/security.md",
+            fmt::format("--host {} requires --insecure: listener {} does not require authentication, so any client can read, change and "
+                        "delete all data\nalternatively, use SASL_SSL; see docs/security.md",
                         name, listener->name));
         return;
       }
@@ -203,7 +203,7 @@ class Chooser {
         problem(option,
                 fmt::format("listener {0} has no security protocol\nadd {0}:PLAINTEXT to listener.security.protocol.map", name));
     } else if (std::ranges::find(kProtocols, *protocol) == std::end(kProtocols)) {
-      problem(option, fmt::format("listener {} wants {}, and {} are served", name, *protocol, fmt::join(kProtocols, ", ")));
+      problem(option, fmt::format("listener {} has unsupported security protocol {}; supported values: {}", name, *protocol, fmt::join(kProtocols, ", ")));
     }
   }
 
@@ -256,10 +256,10 @@ class Chooser {
       const auto known = auth::mechanisms();
       if (mechanism == auth::kOauthBearer || std::ranges::find(known, mechanism) != known.end()) served.push_back(mechanism);
       else
-        problem(set.front(), fmt::format("{} has {}, and {} and {} are served", set.front(), mechanism, fmt::join(known, ", "),
+        problem(set.front(), fmt::format("{} contains unsupported mechanism {}; supported values: {}, {}", set.front(), mechanism, fmt::join(known, ", "),
                                          auth::kOauthBearer));
     }
-    if (served.empty()) problem(set.front(), fmt::format("listener {} has no mechanism by which a client could log in", name));
+    if (served.empty()) problem(set.front(), fmt::format("listener {} has no supported SASL mechanism", name));
     return served;
   }
 
@@ -270,7 +270,7 @@ class Chooser {
         const auto& [other_name, other, other_from, other_opened] = listeners[j];
         const bool same_host = one.host == other.host || is_every_address(one.host) || is_every_address(other.host);
         if (one.port != 0 && one.port == other.port && same_host) {
-          problem("listeners", fmt::format("listeners {} and {} both want port {}", name, other_name, one.port));
+          problem("listeners", fmt::format("listeners {} and {} both use port {}", name, other_name, one.port));
         }
       }
     }
@@ -281,10 +281,10 @@ class Chooser {
       const bool known = std::ranges::any_of(listeners, [&](const auto& l) { return l.name == entry.name; });
       if (!known)
         problem("advertised.listeners",
-                fmt::format("advertised.listeners names {}, which is not among the listeners", entry.name));
+                fmt::format("advertised.listeners contains {}, which is not defined in listeners", entry.name));
       if (is_every_address(entry.endpoint.host)) {
-        problem("advertised.listeners", fmt::format("advertised.listeners has {}://{}: no client can connect to every address\n"
-                                                    "name the host that clients should use",
+        problem("advertised.listeners", fmt::format("advertised.listeners contains {}://{}: clients cannot connect to a wildcard address\n"
+                                                    "specify the host that clients should use",
                                                     entry.name, entry.endpoint.text()));
       }
     }
@@ -300,7 +300,7 @@ class Chooser {
       told.host = *input_.host;
     } else if (named == advertised.end() && is_every_address(told.host)) {
       if (!controller && !told.host.empty()) {
-        problem("listeners", fmt::format("listener {}://{} is on every address, and clients must be told one\n"
+        problem("listeners", fmt::format("listener {}://{} binds to a wildcard address, which cannot be advertised to clients\n"
                                          "set advertised.listeners={}://NAME:{}",
                                          listener.name, listener.endpoint.text(), listener.name, listener.endpoint.port));
       }
@@ -313,8 +313,8 @@ class Chooser {
       chosen_.warnings.push_back(problem_at(
           where_set(settings_, "listeners"),
           fmt::format(
-              "listener {}://{} can be reached from other machines, and asks nobody who it is: whoever reaches it can "
-              "read, change and delete everything. Keep it on a network that you trust",
+              "listener {}://{} is reachable from other machines and does not require authentication: any client can "
+              "read, change and delete all data; use it only on a trusted network",
               listener.name, listener.endpoint.text())));
     }
     const auto at =

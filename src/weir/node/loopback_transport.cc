@@ -65,7 +65,7 @@ class LoopbackConnection final : public rpc::Connection, public std::enable_shar
     const std::shared_ptr<LoopbackConnection> alive = shared_from_this();
     if (!is_open()) co_return fail(ErrorCode::kConnectionClosed, "the client is closed");
     if (patience.stop.stop_requested()) co_return fail(ErrorCode::kCancelled);
-    if (in_flight_ >= kInFlightMax) co_return fail(ErrorCode::kUnavailable, "too many requests under way");
+    if (in_flight_ >= kInFlightMax) co_return fail(ErrorCode::kUnavailable, "too many in-flight requests");
     WEIR_CO_TRY(const int16_t version, version_of(static_cast<protocol::ApiKey>(call.request_type.key), version_max));
     ++in_flight_;
     PendingCall pending(transport_.executor_, patience, closing_.token());

@@ -22,7 +22,7 @@ runtime::Task<http::Response> Pages::handle(http::Request request) {
   if (request.method != "GET" && request.method != "HEAD") {
     response.status = 405;
     response.fields.push_back({"Allow", "GET, HEAD"});
-    response.body = "only GET and HEAD are answered here\n";
+    response.body = "method not allowed; use GET or HEAD\n";
   } else if (request.path() == "/metrics") {
     response.content_type = "text/plain; version=0.0.4; charset=utf-8";
     response.body = co_await metrics_text();
@@ -37,7 +37,7 @@ runtime::Task<http::Response> Pages::handle(http::Request request) {
     co_return front_page();
   } else {
     response.status = 404;
-    response.body = "not found; / lists what is here\n";
+    response.body = "not found; / lists the available paths\n";
   }
   co_return response;
 }
@@ -47,7 +47,7 @@ http::Response Pages::rebalances(const http::Request& request) const {
   const size_t mark = std::min(target.find('?'), target.size());
   const auto query = http::parse_query(target.substr(std::min(mark + 1, target.size()))).value_or(std::vector<http::Field>());
   const std::string* const group = http::find_field(query, "group");
-  const Result<std::string> found = group == nullptr ? fail(ErrorCode::kInvalidArgument, "?group=NAME says which group")
+  const Result<std::string> found = group == nullptr ? fail(ErrorCode::kInvalidArgument, "missing query parameter ?group=NAME")
                                                      : coordinator::rebalances_json(of_.groups, *group);
   http::Response response;
   response.content_type = "application/json";
@@ -57,7 +57,7 @@ http::Response Pages::rebalances(const http::Request& request) const {
   }
   const bool is_elsewhere = found.error().code() == ErrorCode::kNotCoordinator;
   response.status = group == nullptr ? 400 : 404;
-  response.body = fmt::format("{{\"error\":{}}}\n", codec::json_string(is_elsewhere ? "another node coordinates this group: weir group describe says which" : found.error().message()));
+  response.body = fmt::format("{{\"error\":{}}}\n", codec::json_string(is_elsewhere ? "this node is not the coordinator of the group; weir group describe shows the coordinator" : found.error().message()));
   return response;
 }
 
@@ -70,7 +70,7 @@ http::Response Pages::front_page() const {
       "\n"
       "/metrics   counters and gauges for Prometheus\n"
       "/healthz   200 while the process is alive\n"
-      "/readyz    200 while it serves, else 503\n"
+      "/readyz    200 while the node is ready, otherwise 503\n"
       "/rebalances?group=NAME   why a group rebalanced (weir group why)\n",
       kVersion, built_commit(), of_.options.server.node_id, of_.options.server.cluster_id, image.topics_by_name.size(), of_.partitions.size(), kafka_addresses(of_.options));
   return response;
@@ -98,9 +98,9 @@ runtime::Task<void> Pages::add_disk_metrics(std::string& text) const {
     const Result<runtime::DiskSpace> space = co_await of_.environment.disk.space(directory);
     if (space) disks.emplace_back(fmt::format("dir=\"{}\"", escaped_label(directory)), *space);
   }
-  MetricRows total(text, "weir_disk_total_bytes", "gauge", "Size of the disk of a log directory.");
+  MetricRows total(text, "weir_disk_total_bytes", "gauge", "Size of the file system that holds the log directory.");
   for (const auto& [labels, space] : disks) total.add(labels, space.total_bytes);
-  MetricRows usable(text, "weir_disk_usable_bytes", "gauge", "Free bytes on the disk of a log directory.");
+  MetricRows usable(text, "weir_disk_usable_bytes", "gauge", "Usable bytes on the file system that holds the log directory.");
   for (const auto& [labels, space] : disks) usable.add(labels, space.usable_bytes);
 }
 
@@ -111,7 +111,7 @@ runtime::Task<http::Response> StartGate::handle(http::Request request) {
   http::Response response;
   response.status = 503;
   response.fields.push_back({"Retry-After", "1"});
-  response.body = "not serving yet; /metrics says what is left to recover\n";
+  response.body = "not serving yet; /metrics shows the progress of recovery\n";
   co_return response;
 }
 

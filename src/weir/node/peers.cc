@@ -38,7 +38,7 @@ Task<Result<void>> NodePeers::send(BrokerId broker, rpc::Call call, rpc::Patienc
   if (broker == options_.server.node_id) co_return co_await call_here(call, patience.stop);
   const std::optional<runtime::Endpoint> endpoint =
       replication::broker_endpoint(options_.static_config, *metadata_.image(), broker);
-  if (!endpoint) co_return fail(ErrorCode::kUnavailable, fmt::format("broker {} is not known here", broker));
+  if (!endpoint) co_return fail(ErrorCode::kUnavailable, fmt::format("broker {} is not registered", broker));
   WEIR_CO_TRY(const rpc::ConnectionPtr connection,
               co_await pool_.connection(*endpoint, lane_of(call.request_type, next_turn_++), patience));
   co_return co_await connection->call(call, patience);

@@ -16,8 +16,9 @@ struct Kind {
   std::string_view warning;
   bool has_tls_scheme;  // SQL clients ask for it in the middle of a connection, so that their door has no scheme
 };
-constexpr Kind kHttp{"weir.http.listener", kDefaultHttpPort, 2, "http://{} can be reached from other machines", true};
-constexpr Kind kPostgres{"weir.postgres.listener", kDefaultPostgresPort, 3, "SQL clients of other machines reach {}", false};
+constexpr Kind kHttp{"weir.http.listener", kDefaultHttpPort, 2, "http://{} is reachable from other machines", true};
+constexpr Kind kPostgres{"weir.postgres.listener", kDefaultPostgresPort, 3,
+                         "the SQL listener {} is reachable from other machines", false};
 constexpr std::string_view kAuditRequired = "weir.audit.required";
 constexpr std::string_view kPlainScheme = "http://";
 constexpr std::string_view kTlsScheme = "https://";
@@ -30,9 +31,10 @@ class ServiceListenerChooser {
   ServiceListeners run() {
     chosen_.security.asks = std::ranges::any_of(listeners_.listeners, &server::ListenerOptions::is_of_owner);
     if (!chosen_.security.asks && number_of(settings_, kAuditRequired) == 1) {
-      problems_.push_back(problem_at(
-          where_set(settings_, kAuditRequired),
-          fmt::format("{}=true needs a listener where clients log in: without one there is no audit log", kAuditRequired)));
+      problems_.push_back(
+          problem_at(where_set(settings_, kAuditRequired),
+                     fmt::format("{}=true requires a listener that authenticates clients; the audit log is disabled without one",
+                                 kAuditRequired)));
     }
     chosen_.http = choose(kHttp);
     chosen_.postgres = choose(kPostgres);
@@ -57,7 +59,7 @@ class ServiceListenerChooser {
     const auto endpoint = runtime::Endpoint::parse(address);
     if (!endpoint) {
       problems_.push_back(problem_at(where_set(settings_, kind.option),
-                                     fmt::format("{} = \"{}\" is not of the form host:port", kind.option, text)));
+                                     fmt::format("invalid value \"{}\" for {}: expected host:port", text, kind.option)));
       return std::nullopt;
     }
     HttpOptions listener{.bind = *endpoint};
@@ -81,10 +83,11 @@ class ServiceListenerChooser {
     const std::string reached = fmt::format(fmt::runtime(kind.warning), listener.bind.text());
     if (!chosen_.security.asks) {
       chosen_.warnings.push_back(
-          problem_at(where_set(settings_, kind.option), reached + ", and asks nobody who it is: docs/security.md"));
+          problem_at(where_set(settings_, kind.option), reached + " and does not require authentication; see docs/security.md"));
     } else if (kind.has_tls_scheme && !listener.is_encrypted) {
-      chosen_.warnings.push_back(problem_at(where_set(settings_, kind.option),
-                                            reached + " without TLS: it takes no passwords from them; let it be https://"));
+      chosen_.warnings.push_back(
+          problem_at(where_set(settings_, kind.option),
+                     reached + " without TLS, so passwords from those machines are rejected; use https://"));
     }
   }
 

@@ -47,10 +47,10 @@ constexpr std::string_view kListenerOptions[] = {"sasl.enabled.mechanisms", "sas
 std::string unknown_sentence(std::string_view name) {
   const auto synonyms = metadata::broker_synonyms(name);
   if (!synonyms.empty()) {
-    return fmt::format("{} is a topic option and is ignored here; its default for all topics is {}", name,
+    return fmt::format("{} is a topic option and is ignored here; set the default for all topics with {}", name,
                        synonyms.front().broker_option);
   }
-  if (name.starts_with("listener.name.")) return fmt::format("{} is ignored: of the options of one listener ssl.*, sasl.oauthbearer.*, sasl.enabled.mechanisms, sasl.jaas.config and connections.max.reauth.ms are read", name);
+  if (name.starts_with("listener.name.")) return fmt::format("{} is ignored: only ssl.*, sasl.oauthbearer.*, sasl.enabled.mechanisms, sasl.jaas.config and connections.max.reauth.ms can be set per listener", name);
   const std::string_view nearest = metadata::nearest_option(ConfigScope::kBroker, name);
   return nearest.empty() ? fmt::format("unknown property \"{}\" is ignored", name)
                          : fmt::format("unknown property \"{}\" is ignored; nearest: {}", name, nearest);
@@ -66,7 +66,7 @@ class Gatherer {
     }
     if (option->only_dynamic) {
       gathered_.warnings.push_back(
-          problem_at(from, fmt::format("{} is ignored: it can only be set while the broker runs", name)));
+          problem_at(from, fmt::format("{} is ignored: it can only be set dynamically", name)));
       return;
     }
     const std::string_view value = option->is_sensitive() ? given : stripped(given);
@@ -78,7 +78,7 @@ class Gatherer {
     }
     if (is_path(name) && value.starts_with('~')) {
       gathered_.problems.push_back(
-          problem_at(from, fmt::format("{} = \"{}\": ~ is a word of the shell: write the path out", name, value)));
+          problem_at(from, fmt::format("{} = \"{}\": ~ is not expanded; use the full path", name, value)));
       return;
     }
     const auto parsed = metadata::parse_value(*option, value);
@@ -100,7 +100,7 @@ class Gatherer {
   void take_kafka_variable(std::string_view variable) {
     const std::string_view name = variable.substr(kKafkaPrefix.size());
     if (metadata::find_option(ConfigScope::kBroker, option_of_variable(name)) == nullptr) return;  // KAFKA_HEAP_OPTS and the like
-    gathered_.warnings.push_back(fmt::format("{} is not read: weir takes WEIR_{}", variable, name));
+    gathered_.warnings.push_back(fmt::format("{} is ignored; use WEIR_{}", variable, name));
   }
   void problem(std::string_view from, std::string_view sentence) { gathered_.problems.push_back(problem_at(from, sentence)); }
   GatheredSettings finish() && { return std::move(gathered_); }
@@ -187,7 +187,7 @@ GatheredSettings gather_settings(const ConfigInput& input) {
     const size_t equals = text.find('=');
     const std::string_view name = stripped(std::string_view(text).substr(0, equals));
     if (equals == std::string::npos || name.empty()) {
-      gatherer.problem("--override", fmt::format("\"{}\" is not of the form key=value", text));
+      gatherer.problem("--override", fmt::format("invalid value \"{}\": expected key=value", text));
     } else {
       gatherer.take(name, std::string_view(text).substr(equals + 1), "--override");
     }

@@ -7,7 +7,7 @@
 namespace weir::node {
 
 std::string built_commit() {
-  if (kBuiltCommit.empty()) return "no commit known";
+  if (kBuiltCommit.empty()) return "unknown commit";
   return fmt::format("commit {}{}", kBuiltCommit, kBuiltWithChanges ? " with changes" : "");
 }
 

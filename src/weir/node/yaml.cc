@@ -21,7 +21,7 @@ std::unexpected<Error> wrong_at(const YAML::Mark& mark, std::string_view what) {
 
 Result<std::string> scalar_text(const YAML::Node& node, const std::string& name) {
   if (node.IsNull()) return std::string();
-  if (!node.IsScalar()) return wrong_at(node.Mark(), fmt::format("{} is a list of more than plain values", name));
+  if (!node.IsScalar()) return wrong_at(node.Mark(), fmt::format("{} must be a list of scalar values", name));
   return node.Scalar();
 }
 
@@ -29,14 +29,14 @@ Result<void> gather(const YAML::Node& node, const std::string& name, int depth, 
   if (depth > kDepthMax) return wrong_at(node.Mark(), fmt::format("{} is nested too deeply", name));
   if (node.IsMap()) {
     for (const auto& entry : node) {
-      if (!entry.first.IsScalar()) return wrong_at(entry.first.Mark(), "a key that is no plain text");
+      if (!entry.first.IsScalar()) return wrong_at(entry.first.Mark(), "key is not a scalar");
       const std::string& key = entry.first.Scalar();
-      if (key.empty()) return wrong_at(entry.first.Mark(), "an empty key");
+      if (key.empty()) return wrong_at(entry.first.Mark(), "empty key");
       WEIR_CHECK(gather(entry.second, name.empty() ? key : fmt::format("{}.{}", name, key), depth + 1, into));
     }
     return {};
   }
-  if (name.empty()) return wrong_at(node.Mark(), "a configuration is made of keys and values (key: value)");
+  if (name.empty()) return wrong_at(node.Mark(), "expected a mapping (key: value)");
   if (into.size() >= kPropertiesMax) return wrong_at(node.Mark(), fmt::format("more than {} settings", kPropertiesMax));
   std::string value;
   if (node.IsSequence()) {
@@ -87,7 +87,7 @@ Result<std::vector<Property>> parse_yaml_lines(std::string_view text) {
   std::vector<Property> properties;
   try {
     if (const auto mark = second_document(whole)) {
-      return wrong_at(*mark, "what begins here is outside the document: a configuration is one document of keys and values");
+      return wrong_at(*mark, "unexpected content after the document; expected a single mapping");
     }
     const YAML::Node document = YAML::Load(whole);
     if (document.IsNull()) return properties;

@@ -23,7 +23,7 @@ Task<Result<auth::Secret>> secret_in_file(runtime::Disk& disk, std::string path)
   while (!token.empty() && static_cast<unsigned char>(token.back()) <= ' ') token.remove_suffix(1);
   while (!token.empty() && static_cast<unsigned char>(token.front()) <= ' ') token.remove_prefix(1);
   const bool is_token = std::ranges::all_of(token, [](unsigned char c) { return c > ' ' && c < 0x7F; });
-  if (token.empty() || !is_token) co_return fail(ErrorCode::kNotFound, fmt::format("there is no token in {}", path));
+  if (token.empty() || !is_token) co_return fail(ErrorCode::kNotFound, fmt::format("{} does not contain a token", path));
   co_return auth::Secret(std::string(token));
 }
 
@@ -60,7 +60,8 @@ bool LoginTokens::is_unexpired() const {
 Error LoginTokens::no_token(const Error& why) const {
   const bool is_final = why.code() == ErrorCode::kSaslAuthenticationFailed || why.code() == ErrorCode::kCancelled;
   const std::string message = why.message().empty() ? why.describe() : why.message();
-  return {is_final ? why.code() : ErrorCode::kUnavailable, fmt::format("no token from {}: {}", settings_->url, message)};
+  return {is_final ? why.code() : ErrorCode::kUnavailable,
+          fmt::format("cannot obtain a token from {}: {}", settings_->url, message)};
 }
 
 Task<Result<auth::Secret>> LoginTokens::next(Deadline deadline, runtime::StopToken stop) {

@@ -114,7 +114,8 @@ TEST(LoginTokens, are_asked_for_again_in_bounds) {
   down.script.status = 503;
   const MonoTime before = down.world.now();
   const Result<auth::Secret> none = down.next();
-  EXPECT_THAT(none.error().message(), testing::HasSubstr("no token from http://id/token: it answers with status 503"));
+  EXPECT_THAT(none.error().message(),
+              testing::HasSubstr("cannot obtain a token from http://id/token: the server returned HTTP status 503"));
   EXPECT_LE(down.world.now() - before, 11s);
   EXPECT_LE(down.script.asked, 10);
 }

@@ -53,7 +53,7 @@ class IdentityReader {
 
   Result<void> read_provider(TokenSettings& settings) {
     if (!is_provider_url(settings.url)) {
-      return bad_login(fmt::format("{} = \"{}\" is no URL of https, http or file", kUrl, settings.url));
+      return bad_login(fmt::format("invalid value \"{}\" for {}: expected an https, http or file URL", settings.url, kUrl));
     }
     if (settings.url.starts_with("file:")) return {};
     WEIR_CHECK(read_client_credentials(settings));
@@ -79,14 +79,13 @@ class IdentityReader {
     const bool must_sign =
         settings.assertion_file.empty() && (client.asserts_user || !option("sasl.oauthbearer.assertion.claim.iss").empty());
     if (must_sign) {
-      return bad_login(fmt::format("assertions that the client signs itself are not served: set {} to one that is signed, or {}",
-                                   kAssertionFile, kClientSecret));
+      return bad_login(
+          fmt::format("locally signed assertions are not supported; set {} to a file with a signed assertion, or set {}",
+                      kAssertionFile, kClientSecret));
     }
     if (!settings.assertion_file.empty()) return {};
-    if (client.id.empty())
-      return bad_login(fmt::format("{} says nothing: the identity provider asks who wants a token", kClientId));
-    if (client.secret.empty())
-      return bad_login(fmt::format("{} says nothing, and neither does {}", kClientSecret, kAssertionFile));
+    if (client.id.empty()) return bad_login(fmt::format("{} is not set; the identity provider requires a client ID", kClientId));
+    if (client.secret.empty()) return bad_login(fmt::format("neither {} nor {} is set", kClientSecret, kAssertionFile));
     return {};
   }
 
@@ -107,7 +106,7 @@ class IdentityReader {
     int64_t ms = 0;
     const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), ms);
     if (error != std::errc() || end != text.data() + text.size() || ms < 1 || ms > kMost) {
-      return bad_login(fmt::format("{} = \"{}\" is no number of milliseconds (1 to {})", name, text, kMost));
+      return bad_login(fmt::format("invalid value \"{}\" for {}: expected 1 to {} milliseconds", text, name, kMost));
     }
     into = std::chrono::milliseconds(ms);
     return {};
@@ -123,13 +122,13 @@ class IdentityReader {
     };
     for (const auto& [name, value] : jaas_.options) {
       if (name.starts_with(kText)) add(std::string_view(name).substr(kText.size()), quoted(value.reveal()));
-      if (name.starts_with(kNumber)) return bad_login(fmt::format("sasl.jaas.config: {} is not served", name));
+      if (name.starts_with(kNumber)) return bad_login(fmt::format("sasl.jaas.config: {} is not supported", name));
     }
     if (!settings.claims.empty()) return {};
     const std::string handler = option("sasl.login.callback.handler.class");
     const bool is_ours = handler.empty() || handler.ends_with(".OAuthBearerLoginCallbackHandler");
-    if (!is_ours) return bad_login(fmt::format("{} is a class of Java, and Weir runs none: set {} instead", handler, kUrl));
-    return bad_login(fmt::format("{} says nothing: it names whence this client gets its tokens", kUrl));
+    if (!is_ours) return bad_login(fmt::format("Java class {} is not supported; set {} instead", handler, kUrl));
+    return bad_login(fmt::format("{} is not set; set it to the token endpoint of your identity provider", kUrl));
   }
 
   // RFC 7628 says what may stand there.
@@ -141,10 +140,11 @@ class IdentityReader {
       if (!option.starts_with(prefix)) continue;
       const std::string name = option.substr(prefix.size());
       if (name.empty() || name == "auth" || !std::ranges::all_of(name, is_letter)) {
-        return bad_login(fmt::format("sasl.jaas.config: {} names no extension: letters only, and not auth", option));
+        return bad_login(fmt::format(
+            "sasl.jaas.config: invalid extension name in {}: it must consist of letters and cannot be \"auth\"", option));
       }
       if (value.empty() || !std::ranges::all_of(value.reveal(), is_text)) {
-        return bad_login(fmt::format("sasl.jaas.config: the value of {} is no text of ASCII", option));
+        return bad_login(fmt::format("sasl.jaas.config: the value of {} must be non-empty printable ASCII", option));
       }
       all += fmt::format("{}={}\x01", name, value.reveal());
     }

@@ -42,9 +42,10 @@ TEST(BearerOptions, say_what_is_missing) {
   EXPECT_THAT(trouble_with(with_jaas("", {})), HasSubstr("sasl.oauthbearer.token.endpoint.url"));
   EXPECT_THAT(trouble_with(with_jaas("")), HasSubstr("sasl.oauthbearer.client.credentials.client.id"));
   EXPECT_THAT(trouble_with(with_jaas("clientId=job")), HasSubstr("sasl.oauthbearer.client.credentials.client.secret"));
-  EXPECT_THAT(trouble_with({{"sasl.oauthbearer.token.endpoint.url", "id.corp/token"}}), HasSubstr("no URL"));
+  EXPECT_THAT(trouble_with({{"sasl.oauthbearer.token.endpoint.url", "id.corp/token"}}),
+              HasSubstr("expected an https, http or file URL"));
   EXPECT_THAT(trouble_with(with_jaas("", {{"sasl.login.callback.handler.class", "software.amazon.msk.auth.iam.X"}})),
-              HasSubstr("software.amazon.msk.auth.iam.X is a class of Java"));
+              HasSubstr("Java class software.amazon.msk.auth.iam.X is not supported"));
   for (const char* wrong : {R"(extension_auth="x")", R"(extension_a1="x")", "extension_a=\"x\x01y\"", R"(extension_a="")"}) {
     EXPECT_THAT(trouble_with(with_jaas(std::string(R"(clientId="job" clientSecret="hush" )") + wrong)),
                 testing::AllOf(HasSubstr("extension_"), Not(HasSubstr("hush"))))
@@ -52,7 +53,7 @@ TEST(BearerOptions, say_what_is_missing) {
   }
   Options slow = with_jaas(R"(clientId="job" clientSecret="hush")");
   slow["sasl.login.read.timeout.ms"] = "soon";
-  EXPECT_THAT(trouble_with(slow), HasSubstr("sasl.login.read.timeout.ms = \"soon\""));
+  EXPECT_THAT(trouble_with(slow), HasSubstr("\"soon\" for sasl.login.read.timeout.ms"));
 }
 
 }  // namespace

@@ -34,7 +34,7 @@ Result<Provider::Location> Provider::parse_location(std::string_view url) {
     host += location.is_secure ? ":443" : ":80";
   const std::optional<runtime::Endpoint> endpoint = runtime::Endpoint::parse(host);
   if (!endpoint || endpoint->host.empty() || host.find('@') != std::string::npos) {
-    return fail(ErrorCode::kInvalidConfig, fmt::format("{} names no host", url));
+    return fail(ErrorCode::kInvalidConfig, fmt::format("URL {} has no valid host", url));
   }
   location.host = *endpoint;
   location.target = rest.substr(slash);
@@ -72,7 +72,8 @@ Task<Result<std::string>> Provider::read(Deadline deadline) {
   }
   http::Request request{.method = "GET", .target = {}, .fields = {}, .body = {}};
   WEIR_CO_TRY(http::Response response, co_await send(std::move(request), deadline));
-  if (response.status != 200) co_return fail(ErrorCode::kUnavailable, fmt::format("it answers with status {}", response.status));
+  if (response.status != 200)
+    co_return fail(ErrorCode::kUnavailable, fmt::format("the server returned HTTP status {}", response.status));
   co_return std::move(response.body);
 }
 

@@ -56,7 +56,7 @@ std::string provider_error(const http::Response& response) {
     const std::string_view more = member_text(*value, "error_description");
     if (!more.empty()) said += fmt::format("{}{}", said.empty() ? "" : ": ", more);
   }
-  if (said.empty()) return fmt::format("it answers with status {}", response.status);
+  if (said.empty()) return fmt::format("the server returned HTTP status {}", response.status);
   said = http::sanitize_utf8(said.substr(0, kProviderErrorBytesMax));
   std::ranges::replace_if(said, [](unsigned char c) { return c < ' ' || c == 0x7F; }, ' ');
   return said;
@@ -95,11 +95,11 @@ Result<Token> parse_token_response(const http::Response& response, TimestampMs n
   }
   const Result<JsonValue> value = codec::parse_json(response.body);
   if (!value || value->kind != JsonValue::Kind::kObject) {
-    return fail(ErrorCode::kSaslAuthenticationFailed, "its answer is not what a token endpoint says");
+    return fail(ErrorCode::kSaslAuthenticationFailed, "the token endpoint's response is not a JSON object");
   }
   std::string_view text = member_text(*value, "access_token");
   if (text.empty()) text = member_text(*value, "id_token");
-  if (text.empty()) return fail(ErrorCode::kSaslAuthenticationFailed, "there is no access_token in its answer");
+  if (text.empty()) return fail(ErrorCode::kSaslAuthenticationFailed, "the token endpoint's response has no access_token");
   Token token{.text = auth::Secret(std::string(text)), .until = expiry_of(text)};
   constexpr double kSecondsMax = 1e10;
   const std::optional<double> lasts = member_number(*value, "expires_in");

@@ -23,7 +23,7 @@ namespace {
 
 // What the network knows, as why there is no TLS; else only that it is so.
 Error connection_error(const Error& error, const runtime::Endpoint& to) {
-  return {error.code(), error.message().empty() ? fmt::format("the connection to {} broke", to.text()) : error.message()};
+  return {error.code(), error.message().empty() ? fmt::format("the connection to {} was lost", to.text()) : error.message()};
 }
 
 }  // namespace
@@ -66,7 +66,7 @@ Task<Result<void>> NetworkConnection::negotiate_versions(Patience patience) {
       set_served(row.api_key, {row.min_version, row.max_version});
     }
     if (!refused && answer.error_code != ErrorCode::kNone) {
-      co_return fail(answer.error_code, fmt::format("{} refused ApiVersions", to_.text()));
+      co_return fail(answer.error_code, fmt::format("{} rejected the ApiVersions request", to_.text()));
     }
     if (!refused) co_return Result<void>();
     const auto range = served(ApiKey::kApiVersions);
@@ -86,8 +86,8 @@ Task<Result<void>> NetworkConnection::log_in(const auth::Identity& configured, P
   handshake.mechanism = identity.mechanism;
   WEIR_CO_TRY(const protocol::SaslHandshakeResponse chosen, co_await Connection::call(std::move(handshake), patience));
   if (chosen.error_code != ErrorCode::kNone) {
-    co_return fail(chosen.error_code, fmt::format("{} takes no login by {}, but by {}", to_.text(), identity.mechanism,
-                                                  fmt::join(chosen.mechanisms, ", ")));
+    co_return fail(chosen.error_code, fmt::format("{} does not support SASL mechanism {}; enabled mechanisms: {}", to_.text(),
+                                                  identity.mechanism, fmt::join(chosen.mechanisms, ", ")));
   }
   Bytes nonce(auth::kNonceBytes);
   env_.random.fill(nonce);
@@ -102,9 +102,9 @@ Task<Result<void>> NetworkConnection::log_in(const auth::Identity& configured, P
     next.auth_bytes = SharedBytes::copy_of(**message);
     WEIR_CO_TRY(const protocol::SaslAuthenticateResponse answer, co_await Connection::call(std::move(next), patience));
     if (answer.error_code != ErrorCode::kNone) {
-      const std::string_view who = configured.tokens == nullptr ? "" : " takes no such token";
+      const std::string_view who = configured.tokens == nullptr ? "" : " rejected the token";
       co_return fail(answer.error_code,
-                     fmt::format("{}{}: {}", to_.text(), who, answer.error_message.value_or("wrong user or password")));
+                     fmt::format("{}{}: {}", to_.text(), who, answer.error_message.value_or("invalid username or password")));
     }
     challenge = answer.auth_bytes;
     lasts = std::chrono::milliseconds(answer.session_lifetime_ms);
@@ -156,7 +156,7 @@ Task<Result<SharedBytes>> NetworkConnection::exchange(RequestKey id, std::vector
   if (!open_) co_return fail(ErrorCode::kConnectionClosed, fmt::format("the connection to {} is closed", to_.text()));
   const bool is_login = id.key == ApiKey::kSaslHandshake || id.key == ApiKey::kSaslAuthenticate;
   if (!is_login && unsent_.size() + waiting_.size() >= kInFlightMax) {
-    co_return fail(ErrorCode::kUnavailable, "too many requests under way");
+    co_return fail(ErrorCode::kUnavailable, "too many in-flight requests");
   }
   const auto mine = std::make_shared<Exchange>(id, std::move(frame));
   (is_login ? unsent_login_ : unsent_).push_back(mine);
@@ -168,7 +168,7 @@ Task<Result<SharedBytes>> NetworkConnection::exchange(RequestKey id, std::vector
     if (woken || mine->outcome) continue;
     if (woken.error().code() == ErrorCode::kCancelled) co_return fail(ErrorCode::kCancelled);
     const std::string_view what = id.key ? protocol::name_of(*id.key) : "the request";
-    Error late(ErrorCode::kDeadlineExceeded, fmt::format("{} did not answer {} in time", to_.text(), what));
+    Error late(ErrorCode::kDeadlineExceeded, fmt::format("{} did not respond to {} in time", to_.text(), what));
     close_because(late);
     co_return fail(std::move(late));
   }
@@ -219,10 +219,10 @@ Task<Result<SharedBytes>> NetworkConnection::read_frame() {
   if (size < 4 || static_cast<size_t>(size) > options_.frame_bytes_max) {
     if (const std::string_view other = protocol::foreign_protocol(size); !other.empty()) {
       co_return fail(ErrorCode::kMalformedFrame,
-                     fmt::format("{} answers in {}: that is no port for Kafka clients in the clear", to_.text(), other));
+                     fmt::format("{} responded with {}: the port is not a plaintext Kafka listener", to_.text(), other));
     }
     co_return fail(ErrorCode::kMalformedFrame,
-                   fmt::format("{} sent a frame of {} bytes: is that a Kafka broker?", to_.text(), size));
+                   fmt::format("{} sent an invalid frame size of {} bytes; check that it is a Kafka broker", to_.text(), size));
   }
   const SharedBytes frame = SharedBytes::allocate(static_cast<size_t>(size));
   WEIR_CO_CHECK(co_await read_exactly(frame.mutable_view()));
@@ -240,14 +240,15 @@ Task<Result<void>> NetworkConnection::read_exactly(MutableBytes into) {
 }
 
 Result<void> NetworkConnection::dispatch_response(const SharedBytes& frame) {
-  if (waiting_.empty()) return fail(ErrorCode::kMalformedFrame, fmt::format("{} answered what was not asked", to_.text()));
+  if (waiting_.empty())
+    return fail(ErrorCode::kMalformedFrame, fmt::format("{} sent a response without a pending request", to_.text()));
   const std::shared_ptr<Exchange> due = std::move(waiting_.front());
   waiting_.pop_front();
   int32_t correlation = 0;
   auto body_at = protocol::read_response_head(frame, protocol::api_info(*due->id.key), due->id.version, correlation);
   if (body_at && correlation != due->id.correlation) {
-    body_at = fail(ErrorCode::kMalformedFrame,
-                   fmt::format("{} answered request {} where {} is due", to_.text(), correlation, due->id.correlation));
+    body_at = fail(ErrorCode::kMalformedFrame, fmt::format("{} sent a response with correlation ID {}; expected {}", to_.text(),
+                                                           correlation, due->id.correlation));
   }
   if (!body_at) {
     due->finish(fail(body_at.error()));

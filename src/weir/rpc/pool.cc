@@ -38,7 +38,7 @@ Task<Result<ConnectionPtr>> Pool::connection(runtime::Endpoint to, Lane lane, Pa
   place->connection.reset();
   if (place->failures > 0 && place->next_attempt > env_.executor.now()) {
     if (place->next_attempt > patience.deadline.when)
-      co_return fail(ErrorCode::kDeadlineExceeded, "no connection to " + to.text());
+      co_return fail(ErrorCode::kDeadlineExceeded, "timed out connecting to " + to.text());
     WEIR_CO_CHECK(co_await sleep_until(env_.executor, place->next_attempt, patience.stop));
     if (closed_) co_return fail(ErrorCode::kUnavailable, "the client is closed");
   }

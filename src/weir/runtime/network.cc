@@ -46,7 +46,7 @@ Task<Result<void>> Stream::write_file(const FileRange& range) {
   for (size_t done = 0; done < range.size;) {
     const MutableBytes into = MutableBytes(chunk).first(std::min(chunk.size(), range.size - done));
     WEIR_CO_TRY(const size_t count, co_await file->read_at(range.position + done, into));
-    if (count == 0) co_return fail(ErrorCode::kDiskError, fmt::format("{} ends inside what was to be sent of it", file->path()));
+    if (count == 0) co_return fail(ErrorCode::kDiskError, fmt::format("unexpected end of file while sending {}", file->path()));
     done += count;
     const ByteView part = into.first(count);
     WEIR_CO_CHECK(co_await write_all({&part, 1}, done < range.size));

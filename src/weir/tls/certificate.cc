@@ -138,13 +138,13 @@ bool is_node_certificate(ByteView certificate) {
 
 Result<std::string> subject_of(ByteView certificate) {
   const CertificatePtr parsed = parse_der(certificate);
-  if (parsed == nullptr) return fail(ErrorCode::kInvalidArgument, fmt::format("no certificate: {}", take_openssl_error()));
+  if (parsed == nullptr) return fail(ErrorCode::kInvalidArgument, fmt::format("invalid certificate: {}", take_openssl_error()));
   return name_text(X509_get_subject_name(parsed.get()));
 }
 
 Result<TimestampMs> end_of(ByteView certificate) {
   const CertificatePtr parsed = parse_der(certificate);
-  if (parsed == nullptr) return fail(ErrorCode::kInvalidArgument, fmt::format("no certificate: {}", take_openssl_error()));
+  if (parsed == nullptr) return fail(ErrorCode::kInvalidArgument, fmt::format("invalid certificate: {}", take_openssl_error()));
   return to_timestamp(X509_get0_notAfter(parsed.get()));
 }
 

@@ -97,7 +97,7 @@ runtime::Task<void> CertificateAuthority::watch(std::vector<std::string> names, 
     if (!slept) break;
     const Result<bool> renewed = co_await renew(names);
     if (!renewed)
-      env_.log.warning("the certificate in {} cannot be renewed: {}", server_file(), renewed.error().message());
+      env_.log.warning("cannot renew the certificate in {}: {}", server_file(), renewed.error().message());
     else if (*renewed)
       env_.log.info("renewed the certificate in {}", server_file());
   }

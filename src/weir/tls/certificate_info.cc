@@ -14,7 +14,8 @@ using AllNamesPtr = std::unique_ptr<GENERAL_NAMES, FreedBy<GENERAL_NAMES_free>>;
 Result<CertificatePtr> parsed_certificate(ByteView der) {
   const auto* at = reinterpret_cast<const unsigned char*>(der.data());
   CertificatePtr certificate(d2i_X509(nullptr, &at, static_cast<long>(der.size())));
-  if (certificate == nullptr) return fail(ErrorCode::kInvalidArgument, fmt::format("no certificate: {}", take_openssl_error()));
+  if (certificate == nullptr)
+    return fail(ErrorCode::kInvalidArgument, fmt::format("invalid certificate: {}", take_openssl_error()));
   return certificate;
 }
 
@@ -68,7 +69,7 @@ Result<std::string> pem_of(ByteView certificate) {
 Result<std::vector<Bytes>> certificates_in(ByteView content, const std::string& password, const std::string& file,
                                            std::string_view option) {
   WEIR_TRY(const StoreContent found, read_store(content, password, {file, option}));
-  if (found.certificates.empty()) return fail(ErrorCode::kInvalidArgument, fmt::format("{} holds no certificate", file));
+  if (found.certificates.empty()) return fail(ErrorCode::kInvalidArgument, fmt::format("{} contains no certificate", file));
   std::vector<Bytes> certificates;
   for (const CertificatePtr& one : found.certificates) certificates.push_back(to_der(one.get()));
   return certificates;

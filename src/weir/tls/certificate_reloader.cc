@@ -18,7 +18,8 @@ runtime::Task<Result<std::unique_ptr<CertificateReloader>>> CertificateReloader:
   WEIR_CO_TRY(*reloader->seen_, co_await reloader->read());
   const Result<void> taken = co_await reloader->activate(true);
   if (!taken && reloader->context_ == nullptr) co_return fail(taken.error());
-  if (!taken) reloader->env_.log.warning("{}; the node shows its own until there is a good one", taken.error().message());
+  if (!taken)
+    reloader->env_.log.warning("{}; using the node's own certificate until a valid one is provided", taken.error().message());
   co_return reloader;
 }
 
@@ -32,7 +33,7 @@ runtime::Task<Result<Material>> CertificateReloader::read() {
   } else if (override_certificate.error().code() != ErrorCode::kNotFound) {
     found.override_certificate = active_override_;
     if (std::exchange(unreadable_, override_certificate.error().message()) != override_certificate.error().message())
-      env_.log.warning("{}; what clients are shown stays as it is", unreadable_);
+      env_.log.warning("{}; the certificate presented to clients is unchanged", unreadable_);
   }
   co_return found;
 }
@@ -83,7 +84,7 @@ runtime::Task<void> CertificateReloader::check() {
     if (warned_ != found.error().message()) {
       ++rejections_;
       warned_ = found.error().message();
-      env_.log.warning("{}; the certificate of before stays in use", warned_);
+      env_.log.warning("{}; the previous certificate remains in use", warned_);
     }
     co_return;
   }
@@ -95,12 +96,12 @@ runtime::Task<void> CertificateReloader::check() {
   if (!taken) {
     if (!is_new) co_return;
     ++rejections_;
-    env_.log.warning("{}; the certificate of before stays in use", taken.error().message());
+    env_.log.warning("{}; the previous certificate remains in use", taken.error().message());
     co_return;
   }
   ++reloads_;
   const std::string& own = settings_.certificate.empty() ? settings_.trusted.file : settings_.certificate.file;
-  env_.log.info("new certificates are in use: {}", seen_->override_certificate.empty() ? own : settings_.override_certificate);
+  env_.log.info("reloaded certificates from {}", seen_->override_certificate.empty() ? own : settings_.override_certificate);
 }
 
 std::optional<int64_t> CertificateReloader::days_left() const {

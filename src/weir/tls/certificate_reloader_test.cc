@@ -44,7 +44,7 @@ TEST(TlsKeeper, takes_what_fits) {
     (void)co_await runtime::sleep_until(env.executor, env.executor.now() + 5 * CertificateReloader::kCheckInterval);
     EXPECT_EQ((*reloader)->context(), first);
     EXPECT_EQ((*reloader)->rejections(), 1u);
-    EXPECT_THAT(sink.lines, ElementsAre(HasSubstr("the private key in /node.key does not fit the certificate in /node.crt")));
+    EXPECT_THAT(sink.lines, ElementsAre(HasSubstr("the private key in /node.key does not match the certificate in /node.crt")));
 
     co_await put_file(env, "/node.crt", certificate_pem(renewed.certificate.get()));
     (void)co_await runtime::sleep_until(env.executor, env.executor.now() + 2 * CertificateReloader::kCheckInterval);

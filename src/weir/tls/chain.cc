@@ -102,18 +102,19 @@ Task<Result<Chain>> fetch_server_chain(runtime::Environment env, runtime::Endpoi
     const std::array<ByteView, 1> parts{request};
     if (!request.empty()) (void)co_await stream->write_all(parts);  // what the server says counts
     const Result<size_t> count = co_await stream->read_some(buffer);
-    if (timeout.has_fired) co_return fail(ErrorCode::kDeadlineExceeded, fmt::format("{} did not answer in time", server.text()));
+    if (timeout.has_fired)
+      co_return fail(ErrorCode::kDeadlineExceeded, fmt::format("TLS handshake with {} timed out", server.text()));
     if (!count || *count == 0) break;
     collector.take(ByteView(buffer).first(*count));
   }
   Chain chain = collector.chain();
-  if (chain.empty()) co_return fail(ErrorCode::kUnsupportedFeature, fmt::format("{} does not speak TLS", server.text()));
+  if (chain.empty()) co_return fail(ErrorCode::kUnsupportedFeature, fmt::format("{} does not use TLS", server.text()));
   co_return chain;
 }
 
 Result<VerifiedChain> verify_chain(const Chain& chain, TimestampMs now) {
   const ChainStackPtr all = stack_of(chain);
-  if (sk_X509_num(all.get()) == 0) return fail(ErrorCode::kInvalidArgument, "it is no certificate");
+  if (sk_X509_num(all.get()) == 0) return fail(ErrorCode::kInvalidArgument, "invalid certificate");
   const StorePtr here(X509_STORE_new());
   X509_STORE_set_default_paths(here.get());
   if (auto known = verified(all.get(), here.get(), now)) return VerifiedChain{std::move(*known), true};

@@ -39,7 +39,7 @@ Result<CipherLists> sort_ciphers(SSL_CTX* context, const std::string& names) {
     const std::string known = is_standard ? OPENSSL_cipher_name(name.c_str()) : name;
     const bool is_13 = is_standard && name.find("_WITH_") == std::string::npos;
     if (known == "(NONE)" || (!is_13 && !is_cipher(context, known))) {
-      return fail(ErrorCode::kInvalidArgument, fmt::format("ssl.cipher.suites: there is no cipher {}", name));
+      return fail(ErrorCode::kInvalidArgument, fmt::format("ssl.cipher.suites: unknown cipher suite {}", name));
     }
     add_cipher(is_13 ? lists.since_13 : lists.before_13, known);
   }
@@ -61,7 +61,7 @@ Result<void> set_ciphers(ssl_ctx_st* context, const std::string& names) {
                        (lists.since_13.empty() || SSL_CTX_set_ciphersuites(context, lists.since_13.c_str()) == 1);
   if (is_good) return {};
   return fail(ErrorCode::kInvalidArgument,
-              fmt::format("ssl.cipher.suites: {} leaves no cipher ({})", names, take_openssl_error()));
+              fmt::format("ssl.cipher.suites: {} matches no cipher suite ({})", names, take_openssl_error()));
 }
 
 }  // namespace weir::tls

@@ -34,7 +34,7 @@ Result<void> show(SSL_CTX* context, const Identity& identity, const std::string&
   }
   if (is_good) return {};
   return fail(ErrorCode::kInvalidArgument,
-              fmt::format("the certificate in {} is of no use ({}): make a new one", from, take_openssl_error()));
+              fmt::format("cannot use the certificate in {} ({}); create a new certificate", from, take_openssl_error()));
 }
 
 // What nodes offer as their protocol (RFC 7301), with its length before it. Servers that know nothing of it take no notice.
@@ -78,8 +78,7 @@ Result<void> trust(SSL_CTX* context, Side side, const Settings& settings, const 
   }
   if (settings.trusted.empty()) {
     if (side == Side::kServer) {
-      return fail(ErrorCode::kInvalidArgument,
-                  "ssl.client.auth asks clients for certificates: say which authorities sign them (ssl.truststore.location)");
+      return fail(ErrorCode::kInvalidArgument, "ssl.client.auth requires trusted CA certificates; set ssl.truststore.location");
     }
     SSL_CTX_set_default_verify_paths(context);
     return {};
@@ -128,7 +127,7 @@ Result<ContextRef> Context::make(Side side, const Settings& settings, const Mate
     context->expires_ms_ = to_timestamp(X509_get0_notAfter(identity.chain.front().get()));
   } else if (side == Side::kServer) {
     return fail(ErrorCode::kInvalidArgument,
-                "TLS needs a certificate and its key: set ssl.keystore.location to a PEM or PKCS12 file");
+                "TLS requires a certificate and its private key; set ssl.keystore.location to a PEM or PKCS12 file");
   }
   if (side == Side::kClient && (settings.is_node || !settings.pinned.empty())) offer_as_node(handle);
   const int mode = verify_mode(side, settings);

@@ -38,27 +38,28 @@ std::string names_of(X509* certificate) {
 std::string certificate_error(int error, X509* certificate, const std::string& host) {
   switch (error) {
     case X509_V_ERR_CERT_HAS_EXPIRED:
-      return fmt::format("its certificate ({}) expired on {}: it must be renewed there",
-                         one_line(X509_get_subject_name(certificate)), date_text(to_timestamp(X509_get0_notAfter(certificate))));
+      return fmt::format("the peer's certificate ({}) expired on {}; renew it", one_line(X509_get_subject_name(certificate)),
+                         date_text(to_timestamp(X509_get0_notAfter(certificate))));
     case X509_V_ERR_CERT_NOT_YET_VALID:
-      return fmt::format("its certificate ({}) is valid from {} on: look at the clocks of both machines",
+      return fmt::format("the peer's certificate ({}) is not valid before {}; check the clocks of both machines",
                          one_line(X509_get_subject_name(certificate)), date_text(to_timestamp(X509_get0_notBefore(certificate))));
     case X509_V_ERR_HOSTNAME_MISMATCH:
     case X509_V_ERR_IP_ADDRESS_MISMATCH:
       return fmt::format(
-          "its certificate is not for {} but for {}: connect by one of these names, or have {} put into the certificate", host,
-          names_of(certificate), host);
+          "the peer's certificate is not valid for {}, only for {}; connect using one of those names, or add {} to the "
+          "certificate",
+          host, names_of(certificate), host);
     case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
     case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
     case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
       return fmt::format(
-          "its certificate is signed by \"{}\", which is not trusted here: put the certificate of that authority into "
+          "the peer's certificate is signed by untrusted CA \"{}\"; add that CA's certificate to "
           "ssl.truststore.location",
           one_line(X509_get_issuer_name(certificate)));
-    case X509_V_ERR_APPLICATION_VERIFICATION: return "its certificate has no subject, so that it is nobody's";
-    default: return fmt::format("its certificate is refused: {}", X509_verify_cert_error_string(error));
+    case X509_V_ERR_APPLICATION_VERIFICATION: return "the peer's certificate has an empty subject";
+    default: return fmt::format("the peer's certificate was rejected: {}", X509_verify_cert_error_string(error));
   }
 }
 
@@ -69,7 +70,7 @@ bool is_unknown_ca(int error) {
 }
 
 std::string pin_mismatch_error(X509* certificate) {
-  return fmt::format("its certificate is signed by \"{}\", which is another authority than the one that was named",
+  return fmt::format("the peer's certificate is signed by \"{}\", which is not the expected CA",
                      one_line(X509_get_issuer_name(certificate)));
 }
 
@@ -79,11 +80,13 @@ std::string_view alert_message(int alert) {
     case SSL_AD_UNKNOWN_CA:
     case SSL_AD_CERTIFICATE_UNKNOWN:
     case SSL_AD_BAD_CERTIFICATE:
-      return "it does not take our certificate: it must trust the authority that signed it, and know us by a name in it";
-    case SSL_AD_CERTIFICATE_EXPIRED: return "it says that our certificate has expired: renew it, or look at the clock there";
-    case SSL_AD_CERTIFICATE_REQUIRED: return "it asks for a certificate: set ssl.keystore.location";
-    case SSL_AD_HANDSHAKE_FAILURE: return "it has no cipher in common with us, or asks for a certificate (ssl.keystore.location)";
-    case SSL_AD_PROTOCOL_VERSION: return "it has no version of TLS in common with us";
+      return "the peer rejected our certificate; it must trust the issuing CA and connect using a name in the certificate";
+    case SSL_AD_CERTIFICATE_EXPIRED:
+      return "the peer reports that our certificate has expired; renew it, or check the peer's clock";
+    case SSL_AD_CERTIFICATE_REQUIRED: return "the peer requires a client certificate; set ssl.keystore.location";
+    case SSL_AD_HANDSHAKE_FAILURE:
+      return "the peer has no cipher suite in common with us, or requires a client certificate (ssl.keystore.location)";
+    case SSL_AD_PROTOCOL_VERSION: return "no TLS version in common with the peer";
     default: return "";
   }
 }
@@ -134,24 +137,25 @@ std::string handshake_error(const Verification& verification) {
   if (!alert.empty()) return std::string(alert);
   switch (reason) {
     case SSL_R_UNSUPPORTED_PROTOCOL:
-    case SSL_R_VERSION_TOO_LOW: return "it speaks no version of TLS that is allowed here (ssl.enabled.protocols)";
-    case SSL_R_NO_SHARED_CIPHER: return "it has no cipher in common with us (ssl.cipher.suites)";
-    case SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE: return "it shows no certificate, which ssl.client.auth=required asks for";
+    case SSL_R_VERSION_TOO_LOW: return "the peer supports none of the enabled TLS versions (ssl.enabled.protocols)";
+    case SSL_R_NO_SHARED_CIPHER: return "no cipher suite in common with the peer (ssl.cipher.suites)";
+    case SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE: return "the peer sent no certificate, but ssl.client.auth=required";
     default: return fmt::format("the handshake failed: {}", text);
   }
 }
 
 std::string plaintext_peer_error(ByteView first, bool is_server) {
-  if (!is_server) return "it does not speak TLS: connect without it (security.protocol), or to the port that has it";
-  if (first.front() == std::byte{0}) return "it speaks Kafka without TLS: set security.protocol=SSL or SASL_SSL there";
-  if (is_http(first)) return "it speaks HTTP without TLS: use https:// there";
-  return "it does not speak TLS";
+  if (!is_server) return "the peer does not use TLS; connect without TLS (security.protocol), or to a TLS port";
+  if (first.front() == std::byte{0})
+    return "the peer sent a plaintext Kafka request; set security.protocol=SSL or SASL_SSL on the client";
+  if (is_http(first)) return "the peer sent a plaintext HTTP request; use https://";
+  return "the peer does not use TLS";
 }
 
 std::string_view plaintext_response(ByteView first) {
   constexpr std::string_view kUseHttps =
-      "HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain\r\nContent-Length: 44\r\nConnection: close\r\n\r\n"
-      "This port speaks TLS: use https:// for it.\r\n";
+      "HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain\r\nContent-Length: 39\r\nConnection: close\r\n\r\n"
+      "This port requires TLS; use https://.\r\n";
   return is_http(first) ? kUseHttps : "";
 }
 

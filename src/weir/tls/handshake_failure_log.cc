@@ -4,7 +4,7 @@ namespace weir::tls {
 
 void HandshakeFailureLog::add(std::string_view line, MonoTime now) {
   if (now - since_ >= kPeriod) {
-    if (suppressed_ > 0) log_.warning("{} more connections were refused since", suppressed_);
+    if (suppressed_ > 0) log_.warning("{} more TLS handshake failures were not logged", suppressed_);
     since_ = now;
     lines_ = suppressed_ = 0;
   }

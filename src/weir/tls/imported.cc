@@ -30,17 +30,17 @@ runtime::Task<Result<std::string>> prepare_import(runtime::Environment env, Sett
   X509* const own = identity.chain.front().get();
   if (!is_for_host(own, host)) {
     co_return cannot_import(
-        fmt::format("the certificate in {} is for {}, and clients reach this node as {}: have that put into it", file,
-                    fmt::join(names_in(own), ", "), host));
+        fmt::format("the certificate in {} is valid for {}, but clients connect to this node as {}; reissue it with that name",
+                    file, fmt::join(names_in(own), ", "), host));
   }
   if (X509_check_purpose(own, X509_PURPOSE_SSL_SERVER, 0) != 1)
-    co_return cannot_import(fmt::format("the certificate in {} is not for servers", file));
+    co_return cannot_import(fmt::format("the certificate in {} is not valid for server authentication", file));
   Chain chain;
   for (const CertificatePtr& one : identity.chain) chain.push_back(to_der(one.get()));
   const Result<VerifiedChain> judged = verify_chain(chain, now);
   if (!judged) {
     co_return cannot_import(
-        fmt::format("the chain in {} reaches no authority ({}): put the certificates of all that signed it there", file,
+        fmt::format("the chain in {} does not lead to a root CA ({}); add all intermediate and root certificates", file,
                     judged.error().message()));
   }
   std::string pem = key_pem(identity.key.get());

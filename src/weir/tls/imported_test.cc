@@ -42,9 +42,9 @@ TEST(TlsImported, is_checked_first) {
     const std::string keyless = co_await refusal_of_file(env, certificate + ca.pem());
     EXPECT_THAT(keyless, HasSubstr("no private key"));
     const std::string alone = co_await refusal_of_file(env, key + certificate);
-    EXPECT_THAT(alone, HasSubstr("reaches no authority"));
+    EXPECT_THAT(alone, HasSubstr("does not lead to a root CA"));
     const std::string elsewhere = co_await refusal_of_file(env, ca.identity_for({"kafka2.corp"}));
-    EXPECT_THAT(elsewhere, HasSubstr("is for kafka2.corp, and clients reach this node as kafka1.corp"));
+    EXPECT_THAT(elsewhere, HasSubstr("is valid for kafka2.corp, but clients connect to this node as kafka1.corp"));
     const std::string ended =
         co_await refusal_of_file(env, ca.identity({.common_name = "a", .names = {"kafka1.corp"}, .until = 1000}));
     EXPECT_THAT(ended, HasSubstr("expired on 1970-01-01"));

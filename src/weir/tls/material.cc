@@ -30,11 +30,11 @@ runtime::Task<Result<Bytes>> read_content(runtime::Disk& disk, Store store, Stor
   Result<Bytes> content = co_await runtime::read_file(disk, store.file, kStoreBytesMax);
   if (content) co_return content;
   const ErrorCode code = content.error().code();
-  std::string message = fmt::format("{} (from {}) cannot be read: {}", store.file, options.file, content.error().message());
-  if (code == ErrorCode::kNotFound) message = fmt::format("{} does not exist: correct {}", store.file, options.file);
+  std::string message = fmt::format("cannot read {} (from {}): {}", store.file, options.file, content.error().message());
+  if (code == ErrorCode::kNotFound) message = fmt::format("{} does not exist; check {}", store.file, options.file);
   if (code == ErrorCode::kPermissionDenied) {
     message =
-        fmt::format("{} (from {}) may not be read by this process: give it to the user that runs it", store.file, options.file);
+        fmt::format("permission denied for {} (from {}); make it readable by the user that runs Weir", store.file, options.file);
   }
   co_return fail(code, std::move(message));
 }
@@ -58,7 +58,8 @@ Result<std::vector<CertificatePtr>> chain_of(EVP_PKEY* key, std::vector<Certific
   ERR_clear_error();
   if (own == certificates.end()) {
     return bad_material(
-        fmt::format("the private key in {} does not fit the certificate in {}: they must come from one request", key_file, file));
+        fmt::format("the private key in {} does not match the certificate in {}; use the key that the certificate was issued for",
+                    key_file, file));
   }
   std::vector<CertificatePtr> chain;
   chain.push_back(std::move(*own));
@@ -70,7 +71,8 @@ Result<std::vector<CertificatePtr>> chain_of(EVP_PKEY* key, std::vector<Certific
     chain.push_back(std::move(issuer));
   }
   if (has_others && chain.size() == 1 && X509_check_issued(chain[0].get(), chain[0].get()) != X509_V_OK) {
-    return bad_material(fmt::format("none of the other certificates in {} signed the first: put the whole chain there", file));
+    return bad_material(
+        fmt::format("none of the other certificates in {} signed the leaf certificate; add the complete chain", file));
   }
   return chain;
 }
@@ -78,10 +80,10 @@ Result<std::vector<CertificatePtr>> chain_of(EVP_PKEY* key, std::vector<Certific
 Result<void> check_time(X509* certificate, const std::string& file, TimestampMs now) {
   const TimestampMs from = to_timestamp(X509_get0_notBefore(certificate));
   const TimestampMs until = to_timestamp(X509_get0_notAfter(certificate));
-  if (now >= until) return bad_material(fmt::format("the certificate in {} expired on {}: renew it", file, date_text(until)));
+  if (now >= until) return bad_material(fmt::format("the certificate in {} expired on {}; renew it", file, date_text(until)));
   if (now < from) {
     return bad_material(
-        fmt::format("the certificate in {} is valid from {} on: wait, or correct this machine's clock", file, date_text(from)));
+        fmt::format("the certificate in {} is not valid before {}; wait, or correct the system clock", file, date_text(from)));
   }
   return {};
 }
@@ -104,7 +106,7 @@ Result<Identity> identity_of(const Settings& settings, const Material& material,
   const std::string& password = is_der ? settings.certificate.password : key_password;
   WEIR_TRY(StoreContent found, read_store(material.certificate, password, {file, is_der ? name.password : kKeyOptions.password}));
   if (found.certificates.empty())
-    return bad_material(fmt::format("{} holds no certificate: put the certificate and its chain there", file));
+    return bad_material(fmt::format("{} contains no certificate; add the certificate and its chain", file));
   std::string key_file = file;
   if (!settings.key.empty()) {
     const StoreName key_name = name_of(settings.key, kKeyOptions);
@@ -113,7 +115,7 @@ Result<Identity> identity_of(const Settings& settings, const Material& material,
     found.key = std::move(apart.key);
   }
   if (found.key == nullptr)
-    return bad_material(fmt::format("{} holds no private key: put the certificate's key there", key_file));
+    return bad_material(fmt::format("{} contains no private key; add the certificate's private key", key_file));
   Identity identity;
   WEIR_TRY(identity.chain, chain_of(found.key.get(), std::move(found.certificates), file, key_file));
   identity.key = std::move(found.key);
@@ -125,8 +127,7 @@ Result<std::vector<CertificatePtr>> trusted_of(const Settings& settings, const M
   const StoreName name = name_of(settings.trusted, kTrustedOptions);
   WEIR_TRY(StoreContent found, read_store(material.trusted, settings.trusted.password, name));
   if (found.certificates.empty()) {
-    return bad_material(
-        fmt::format("{} holds no certificate: put those of the authorities there that are to be trusted", name.store));
+    return bad_material(fmt::format("{} contains no certificate; add the certificates of the trusted CAs", name.store));
   }
   return std::move(found.certificates);
 }

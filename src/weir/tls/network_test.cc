@@ -230,14 +230,15 @@ TEST(TlsNetwork, a_bad_server_is_refused) {
   const TestAuthority ca;
   const TestAuthority stranger("Somebody Else");
   const Meeting foreign = meet(stranger.server(), ca.client());
-  EXPECT_THAT(foreign.at_client, AllOf(HasSubstr("signed by \"CN = Somebody Else\""), HasSubstr("ssl.truststore.location")));
-  EXPECT_THAT(foreign.at_server, HasSubstr("does not take our certificate"));
-  EXPECT_THAT(foreign.log, ElementsAre(HasSubstr("does not take our certificate")));
+  EXPECT_THAT(foreign.at_client,
+              AllOf(HasSubstr("signed by untrusted CA \"CN = Somebody Else\""), HasSubstr("ssl.truststore.location")));
+  EXPECT_THAT(foreign.at_server, HasSubstr("rejected our certificate"));
+  EXPECT_THAT(foreign.log, ElementsAre(HasSubstr("rejected our certificate")));
 
   const Meeting misnamed = meet(ca.server({"kafka1.corp", "10.1.2.3"}), ca.client());
-  EXPECT_THAT(misnamed.at_client, HasSubstr("not for localhost but for kafka1.corp, 10.1.2.3"));
+  EXPECT_THAT(misnamed.at_client, HasSubstr("not valid for localhost, only for kafka1.corp, 10.1.2.3"));
   const Meeting misaddressed = meet(ca.server({"localhost"}), ca.client(), "127.0.0.1");
-  EXPECT_THAT(misaddressed.at_client, HasSubstr("not for 127.0.0.1 but for localhost"));
+  EXPECT_THAT(misaddressed.at_client, HasSubstr("not valid for 127.0.0.1, only for localhost"));
   Settings careless = ca.client();
   careless.verifies_name = false;
   EXPECT_EQ(meet(ca.server({"kafka1.corp"}), careless).at_client, "hello from the server");
@@ -262,7 +263,7 @@ TEST(TlsNetwork, an_expired_server_is_refused) {
     TaskGroup group(env.executor);
     group.spawn([](runtime::Stream* server) -> Task<void> { (void)co_await hear_text(server); }, ends.server.get());
     const std::string heard = co_await hear_text(ends.client.get());
-    EXPECT_THAT(heard, HasSubstr("its certificate (CN = brief) expired on 2025-12-0"));
+    EXPECT_THAT(heard, HasSubstr("the peer's certificate (CN = brief) expired on 2025-12-0"));
     (void)co_await group.join();
   };
   world.run(node, body(node.environment(), &world, &node));
@@ -281,15 +282,16 @@ TEST(TlsNetwork, clients_show_certificates) {
   const Meeting known = meet(server, client);
   EXPECT_EQ(known.at_server, "hello from the client");
   EXPECT_EQ(known.shown, to_der(identity_of(client, {.certificate = to_bytes(client.certificate.text)}, 1)->chain.front().get()));
-  EXPECT_THAT(meet(server, ca.client()).at_server, HasSubstr("shows no certificate, which ssl.client.auth=required asks for"));
-  EXPECT_THAT(meet(server, ca.client()).at_client, HasSubstr("it asks for a certificate: set ssl.keystore.location"));
+  EXPECT_THAT(meet(server, ca.client()).at_server, HasSubstr("sent no certificate, but ssl.client.auth=required"));
+  EXPECT_THAT(meet(server, ca.client()).at_client,
+              HasSubstr("the peer requires a client certificate; set ssl.keystore.location"));
 
   server.client_certificate = ClientCertificate::kRequested;
   EXPECT_EQ(meet(server, ca.client()).at_server, "hello from the client");
   client.certificate.text = stranger.identity({.common_name = "carol", .from = 0, .until = TestAuthority::kFarMs});
-  EXPECT_THAT(meet(server, client).at_server, HasSubstr("signed by \"CN = Somebody Else\""));
+  EXPECT_THAT(meet(server, client).at_server, HasSubstr("signed by untrusted CA \"CN = Somebody Else\""));
   client.certificate.text = ca.identity({.common_name = "", .from = 0, .until = TestAuthority::kFarMs});
-  EXPECT_THAT(meet(server, client).at_server, HasSubstr("has no subject"));
+  EXPECT_THAT(meet(server, client).at_server, HasSubstr("has an empty subject"));
 }
 
 // Connects to a TLS port without TLS, says `words`, and hears what comes back; the server's log, and how long its first read
@@ -328,12 +330,12 @@ Intrusion intrude(std::string_view words) {
 TEST(TlsNetwork, other_protocols_are_named) {
   using namespace std::string_view_literals;
   const Intrusion kafka = intrude("\0\0\0\x1a\0\x12\0\3\0\0\0\0\0\7console"sv);
-  EXPECT_THAT(kafka.log, ElementsAre(HasSubstr("it speaks Kafka without TLS: set security.protocol=SSL or SASL_SSL there")));
+  EXPECT_THAT(kafka.log, ElementsAre(HasSubstr("plaintext Kafka request; set security.protocol=SSL or SASL_SSL on the client")));
   EXPECT_LT(kafka.took, Duration(1s));
   EXPECT_EQ(kafka.at_client, "");
   const Intrusion http = intrude("GET / HTTP/1.1\r\n\r\n");
-  EXPECT_THAT(http.log, ElementsAre(HasSubstr("it speaks HTTP without TLS")));
-  EXPECT_THAT(http.at_client, HasSubstr("\r\n\r\nThis port speaks TLS: use https:// for it."));
+  EXPECT_THAT(http.log, ElementsAre(HasSubstr("plaintext HTTP request")));
+  EXPECT_THAT(http.at_client, HasSubstr("\r\n\r\nThis port requires TLS; use https://."));
 }
 
 // Property: a client that falls silent, before its first byte or in the middle of the handshake, is dropped after
@@ -341,7 +343,7 @@ TEST(TlsNetwork, other_protocols_are_named) {
 TEST(TlsNetwork, silent_clients_are_dropped) {
   for (const std::string_view words : {"", "\x16\x03\x01\x02"}) {
     const Intrusion silent = intrude(words);
-    EXPECT_THAT(silent.at_server, HasSubstr("did not end the handshake in time"));
+    EXPECT_THAT(silent.at_server, HasSubstr("the handshake timed out"));
     EXPECT_GE(silent.took, kHandshakeTimeout);
     EXPECT_LT(silent.took, kHandshakeTimeout + 1s);
   }
@@ -422,7 +424,7 @@ TEST(TlsNetwork, endless_new_keys_are_refused) {
       if (times == 10)
         EXPECT_EQ(heard, "hello");
       else
-        EXPECT_THAT(heard, HasSubstr("asks for new keys all the time"));
+        EXPECT_THAT(heard, HasSubstr("requested too many key updates"));
       (*server)->close();
       (void)co_await group.join();
     };

@@ -115,10 +115,10 @@ Attempt attempt(std::vector<std::string> options, std::string_view words = "") {
 TEST(TlsWithOpenssl, old_ways_are_refused) {
   const Attempt old = attempt({"-tls1_1", "-cipher", "ALL:@SECLEVEL=0"});
   EXPECT_THAT(old.said, HasSubstr("alert protocol version"));
-  EXPECT_THAT(old.log, testing::Contains(HasSubstr("it speaks no version of TLS that is allowed here")));
+  EXPECT_THAT(old.log, testing::Contains(HasSubstr("the peer supports none of the enabled TLS versions")));
   const Attempt weak = attempt({"-tls1_2", "-cipher", "AES128-GCM-SHA256:ECDHE-ECDSA-AES128-SHA256"});
   EXPECT_THAT(weak.said, HasSubstr("handshake failure"));
-  EXPECT_THAT(weak.log, testing::Contains(HasSubstr("it has no cipher in common with us")));
+  EXPECT_THAT(weak.log, testing::Contains(HasSubstr("no cipher suite in common with the peer")));
 }
 
 // Property: a client that begins the handshake anew, which has been a way to wear servers out and to slip words in, is refused

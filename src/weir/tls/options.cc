@@ -18,7 +18,8 @@ std::string option(const Options& options, std::string_view name) {
 }
 
 std::unexpected<Error> bad_option(std::string_view name, const std::string& value, std::string_view allowed) {
-  return fail(ErrorCode::kInvalidArgument, fmt::format("{} = \"{}\" is none of {}", name, value, allowed));
+  return fail(ErrorCode::kInvalidArgument,
+              fmt::format("invalid value \"{}\" for {}; supported values: {}", value, name, allowed));
 }
 
 Result<void> read_client_auth(const Options& options, Settings& settings) {
@@ -37,7 +38,7 @@ Result<void> read_name_check(const Options& options, Settings& settings) {
   constexpr std::string_view kName = "ssl.endpoint.identification.algorithm";
   if (options.find(kName) == options.end()) return {};
   const std::string value = ascii_lower(option(options, kName));
-  if (!value.empty() && value != "https") return bad_option(kName, value, "https, or nothing");
+  if (!value.empty() && value != "https") return bad_option(kName, value, "https, or an empty string");
   settings.verifies_name = !value.empty();
   return {};
 }

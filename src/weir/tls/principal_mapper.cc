@@ -128,15 +128,15 @@ Result<std::unique_ptr<const PrincipalMapper::Rule>> PrincipalMapper::parse_rule
   text.remove_prefix(kRule.size());
   const std::optional<std::string_view> pattern = take_to_slash(text);
   const std::optional<std::string_view> replacement = pattern ? take_to_slash(text) : std::nullopt;
-  if (!replacement) return bad_rule(whole, "lacks a slash: RULE:pattern/replacement/");
+  if (!replacement) return bad_rule(whole, "is missing a slash; expected RULE:pattern/replacement/");
   re2::RE2::Options quiet;
   quiet.set_log_errors(false);
   auto compiled = std::make_unique<const re2::RE2>(re2::StringPiece(pattern->data(), pattern->size()), quiet);
-  if (!compiled->ok()) return bad_rule(whole, fmt::format("has a pattern that cannot be used: {}", compiled->error()));
+  if (!compiled->ok()) return bad_rule(whole, fmt::format("has an invalid pattern: {}", compiled->error()));
   const int groups = compiled->NumberOfCapturingGroups();
   if (groups > kGroupsMax) return bad_rule(whole, fmt::format("has more than {} groups", kGroupsMax));
   std::optional<std::vector<Piece>> pieces = pieces_of(*replacement, groups);
-  if (!pieces) return bad_rule(whole, "has a $ without the number of a group: write \\$ for the character");
+  if (!pieces) return bad_rule(whole, "has a $ without a group number; write \\$ for a literal dollar sign");
   rule->pattern = std::move(compiled);
   rule->pieces = std::move(*pieces);
   if (text.starts_with('L')) rule->letters = LetterCase::kLower;
@@ -154,7 +154,7 @@ Result<PrincipalMapper> PrincipalMapper::parse(std::string_view text) {
       skip_blank(text);
     }
     if (text.empty()) break;
-    if (!text.starts_with(',')) return bad_rule(text, "stands where a comma or the end belongs");
+    if (!text.starts_with(',')) return bad_rule(text, "is unexpected; expected a comma or the end of the rules");
     text.remove_prefix(1);
   }
   return rules;

@@ -96,17 +96,17 @@ TEST(TlsSettings, passwords) {
   const std::map<std::string, std::string> pem = {
       {"/node.pem", encrypted_pem(files.node.key.get(), "secret") + files.certificate}};
   std::map<std::string, std::string, std::less<>> options = {{"ssl.keystore.location", "/node.pem"}};
-  EXPECT_EQ(start_with(options, pem), "the private key in /node.pem is encrypted: set ssl.key.password");
+  EXPECT_EQ(start_with(options, pem), "the private key in /node.pem is encrypted; set ssl.key.password");
   options["ssl.key.password"] = "wrong";
-  EXPECT_EQ(start_with(options, pem), "the password does not open the private key in /node.pem: correct ssl.key.password");
+  EXPECT_EQ(start_with(options, pem), "incorrect password for the private key in /node.pem; check ssl.key.password");
   options["ssl.key.password"] = "secret";
   EXPECT_EQ(start_with(options, pem), "");
 
   const std::map<std::string, std::string> store = {{"/node.p12", pkcs12_of(files.node, "secret")}};
   options = {{"ssl.keystore.location", "/node.p12"}};
-  EXPECT_EQ(start_with(options, store), "/node.p12 has a password: set ssl.keystore.password");
+  EXPECT_EQ(start_with(options, store), "/node.p12 requires a password; set ssl.keystore.password");
   options["ssl.keystore.password"] = "wrong";
-  EXPECT_EQ(start_with(options, store), "the password does not open /node.p12: correct ssl.keystore.password");
+  EXPECT_EQ(start_with(options, store), "incorrect password for /node.p12; check ssl.keystore.password");
   options["ssl.keystore.password"] = "secret";
   EXPECT_EQ(start_with(options, store), "");
 }
@@ -130,10 +130,10 @@ TEST(TlsSettings, stores_of_keytool) {
                                               {"/ca.p12", from_base64(kKeytoolTruststore)}};
   EXPECT_EQ(start_with(options, files), "");
   options["ssl.truststore.password"] = "wrong";
-  EXPECT_EQ(start_with(options, files), "the password does not open /ca.p12: correct ssl.truststore.password");
+  EXPECT_EQ(start_with(options, files), "incorrect password for /ca.p12; check ssl.truststore.password");
   files["/node.p12"] = from_base64(kKeytoolOldKeystore);
   EXPECT_THAT(start_with(options, files),
-              AllOf(HasSubstr("/node.p12 is encrypted in a way that is no longer safe"), HasSubstr("keytool")));
+              AllOf(HasSubstr("/node.p12 uses an obsolete encryption algorithm"), HasSubstr("keytool")));
 }
 
 // Property: each mistake in a file has a sentence that names the file and what to do. Fails when OpenSSL's words, or nothing,
@@ -141,29 +141,29 @@ TEST(TlsSettings, stores_of_keytool) {
 TEST(TlsSettings, mistakes_are_explained) {
   const TestFiles files;
   const TestFiles others;
-  EXPECT_EQ(start_with({}), "TLS needs a certificate and its key: set ssl.keystore.location to a PEM or PKCS12 file");
-  EXPECT_EQ(start_with({{"ssl.keystore.location", "/gone.pem"}}), "/gone.pem does not exist: correct ssl.keystore.location");
+  EXPECT_EQ(start_with({}), "TLS requires a certificate and its private key; set ssl.keystore.location to a PEM or PKCS12 file");
+  EXPECT_EQ(start_with({{"ssl.keystore.location", "/gone.pem"}}), "/gone.pem does not exist; check ssl.keystore.location");
   EXPECT_EQ(start_with_file(""), "/node.pem is empty");
-  EXPECT_THAT(start_with_file("certificate"), HasSubstr("/node.pem holds no whole PEM block"));
-  EXPECT_EQ(start_with_file(files.certificate), "/node.pem holds no private key: put the certificate's key there");
-  EXPECT_EQ(start_with_file(files.key), "/node.pem holds no certificate: put the certificate and its chain there");
+  EXPECT_THAT(start_with_file("certificate"), HasSubstr("/node.pem contains no complete PEM block"));
+  EXPECT_EQ(start_with_file(files.certificate), "/node.pem contains no private key; add the certificate's private key");
+  EXPECT_EQ(start_with_file(files.key), "/node.pem contains no certificate; add the certificate and its chain");
   EXPECT_THAT(start_with_file(others.key + files.certificate),
-              HasSubstr("key in /node.pem does not fit the certificate in /node.pem"));
+              HasSubstr("key in /node.pem does not match the certificate in /node.pem"));
   EXPECT_THAT(start_with_file(files.key + files.certificate + others.ca.pem()),
-              HasSubstr("none of the other certificates in /node.pem signed the first"));
+              HasSubstr("none of the other certificates in /node.pem signed the leaf certificate"));
   EXPECT_THAT(start_with_file(replaced(files.key + files.certificate, "MII", "MIJ")),
-              AllOf(HasSubstr("/node.pem"), HasSubstr("damaged")));
-  EXPECT_EQ(
-      start_with_file("\xfe\xed\xfe\xed and more"),
-      "/node.pem has Java's old format; convert it: keytool -importkeystore -srckeystore /node.pem -destkeystore /node.pem.p12 "
-      "-deststoretype PKCS12");
+              AllOf(HasSubstr("/node.pem"), HasSubstr("corrupt")));
+  EXPECT_EQ(start_with_file("\xfe\xed\xfe\xed and more"),
+            "/node.pem is a JKS or JCEKS keystore, which is not supported; convert it: keytool -importkeystore -srckeystore "
+            "/node.pem -destkeystore /node.pem.p12 "
+            "-deststoretype PKCS12");
   EXPECT_THAT(start_with_file(std::string(kStoreBytesMax + 1, 'x')),
-              HasSubstr("/node.pem (from ssl.keystore.location) cannot be read"));
+              HasSubstr("cannot read /node.pem (from ssl.keystore.location)"));
   EXPECT_EQ(start_with_file(files.ca.identity({.common_name = "old", .from = 0, .until = kNow})),
-            "the certificate in /node.pem expired on 1972-09-27: renew it");
+            "the certificate in /node.pem expired on 1972-09-27; renew it");
   EXPECT_THAT(
       start_with_file(files.ca.identity({.common_name = "new", .from = 99 * 365 * kTestDayMs, .until = TestAuthority::kFarMs})),
-      HasSubstr("the certificate in /node.pem is valid from 2068-"));
+      HasSubstr("the certificate in /node.pem is not valid before 2068-"));
 }
 
 // Property: options that would weaken or change TLS are taken as written or refused by name. Fails when a wrong word means a
@@ -180,7 +180,7 @@ TEST(TlsSettings, options_are_taken_or_refused) {
   EXPECT_EQ(settings->trusted.file, "/trusted.jks");
   EXPECT_TRUE(settings_of({})->verifies_name);
   EXPECT_EQ(settings_of({{"ssl.client.auth", "yes"}}).error().message(),
-            "ssl.client.auth = \"yes\" is none of none, requested, required");
+            "invalid value \"yes\" for ssl.client.auth; supported values: none, requested, required");
   EXPECT_FALSE(settings_of({{"ssl.enabled.protocols", "TLSv1.1"}}));
   EXPECT_FALSE(settings_of({{"ssl.endpoint.identification.algorithm", "htps"}}));
   EXPECT_FALSE(settings_of({{"ssl.keystore.type", "BCFKS"}}));
@@ -197,9 +197,9 @@ TEST(TlsSettings, cipher_names) {
   EXPECT_EQ(with("TLS_AES_256_GCM_SHA384,TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384"), "");
   EXPECT_EQ(with("TLS_AES_256_GCM_SHA384"), "");
   EXPECT_EQ(with("ECDHE-ECDSA-AES256-GCM-SHA384"), "");
-  EXPECT_THAT(with("TLS_ECDHE_ECDSA_WITH_NOTHING"), HasSubstr("there is no cipher TLS_ECDHE_ECDSA_WITH_NOTHING"));
-  EXPECT_THAT(with("ECDHE-ECDSA-AES256-GCM-SHA384,SECRET-SAUCE"), HasSubstr("there is no cipher SECRET-SAUCE"));
-  EXPECT_THAT(with("TLS_AES_257_GCM_SHA384"), HasSubstr("there is no cipher TLS_AES_257_GCM_SHA384"));
+  EXPECT_THAT(with("TLS_ECDHE_ECDSA_WITH_NOTHING"), HasSubstr("unknown cipher suite TLS_ECDHE_ECDSA_WITH_NOTHING"));
+  EXPECT_THAT(with("ECDHE-ECDSA-AES256-GCM-SHA384,SECRET-SAUCE"), HasSubstr("unknown cipher suite SECRET-SAUCE"));
+  EXPECT_THAT(with("TLS_AES_257_GCM_SHA384"), HasSubstr("unknown cipher suite TLS_AES_257_GCM_SHA384"));
 }
 
 }  // namespace

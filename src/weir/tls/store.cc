@@ -48,9 +48,9 @@ Result<KeyPtr> pem_key(const std::string& pem, const std::string& password, cons
   KeyPtr key(PEM_read_bio_PrivateKey(reading(pem).get(), nullptr, give_password, &asked));
   const std::string reason = take_openssl_error();
   if (key != nullptr) return key;
-  if (!asked.asked) return bad_store(fmt::format("the private key in {} cannot be read ({}): it is damaged", name.store, reason));
-  if (password.empty()) return bad_store(fmt::format("the private key in {} is encrypted: set {}", name.store, name.password));
-  return bad_store(fmt::format("the password does not open the private key in {}: correct {}", name.store, name.password));
+  if (!asked.asked) return bad_store(fmt::format("the private key in {} is corrupt ({})", name.store, reason));
+  if (password.empty()) return bad_store(fmt::format("the private key in {} is encrypted; set {}", name.store, name.password));
+  return bad_store(fmt::format("incorrect password for the private key in {}; check {}", name.store, name.password));
 }
 
 Result<StoreContent> read_pem(ByteView content, const std::string& password, const StoreName& name) {
@@ -59,7 +59,7 @@ Result<StoreContent> read_pem(ByteView content, const std::string& password, con
   const std::string pem = normalize_pem(*text);
   if (pem.empty()) {
     return bad_store(
-        fmt::format("{} holds no whole PEM block (-----BEGIN ... to -----END ...): give a PEM or PKCS12 file", name.store));
+        fmt::format("{} contains no complete PEM block (-----BEGIN ... to -----END ...); use a PEM or PKCS12 file", name.store));
   }
   StoreContent found;
   WEIR_TRY(found.key, pem_key(pem, password, name));
@@ -69,8 +69,7 @@ Result<StoreContent> read_pem(ByteView content, const std::string& password, con
   const bool is_end = ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE;
   const std::string reason = take_openssl_error();
   if (!is_end) {
-    return bad_store(fmt::format("certificate {} in {} cannot be read ({}): it is damaged", found.certificates.size() + 1,
-                                 name.store, reason));
+    return bad_store(fmt::format("certificate {} in {} is corrupt ({})", found.certificates.size() + 1, name.store, reason));
   }
   return found;
 }
@@ -84,13 +83,12 @@ std::unexpected<Error> pkcs12_failure(const std::string& password, const StoreNa
   const bool is_old = is_unsupported(ERR_peek_error()) || is_unsupported(ERR_peek_last_error());
   const bool is_password = ERR_GET_REASON(ERR_peek_last_error()) == PKCS12_R_MAC_VERIFY_FAILURE;
   const std::string reason = take_openssl_error();
-  if (is_password && password.empty()) return bad_store(fmt::format("{} has a password: set {}", name.store, name.password));
-  if (is_password) return bad_store(fmt::format("the password does not open {}: correct {}", name.store, name.password));
+  if (is_password && password.empty()) return bad_store(fmt::format("{} requires a password; set {}", name.store, name.password));
+  if (is_password) return bad_store(fmt::format("incorrect password for {}; check {}", name.store, name.password));
   if (is_old) {
-    return bad_store(
-        fmt::format("{} is encrypted in a way that is no longer safe; write it anew: {}", name.store, converting(name.store)));
+    return bad_store(fmt::format("{} uses an obsolete encryption algorithm; convert it: {}", name.store, converting(name.store)));
   }
-  return bad_store(fmt::format("{} cannot be read ({})", name.store, reason));
+  return bad_store(fmt::format("cannot read {} ({})", name.store, reason));
 }
 
 Result<StoreContent> read_pkcs12(PKCS12* store, const std::string& password, const StoreName& name) {
@@ -117,7 +115,8 @@ Result<StoreContent> read_pkcs12(PKCS12* store, const std::string& password, con
 Result<StoreContent> read_store(ByteView content, const std::string& password, const StoreName& name) {
   if (content.empty()) return bad_store(fmt::format("{} is empty", name.store));
   if (is_old_java(content)) {
-    return bad_store(fmt::format("{} has Java's old format; convert it: {}", name.store, converting(name.store)));
+    return bad_store(
+        fmt::format("{} is a JKS or JCEKS keystore, which is not supported; convert it: {}", name.store, converting(name.store)));
   }
   constexpr std::byte kDerSequence{0x30};
   if (content.front() != kDerSequence) return read_pem(content, password, name);
@@ -129,7 +128,7 @@ Result<StoreContent> read_store(ByteView content, const std::string& password, c
   StoreContent found;
   CertificatePtr certificate(d2i_X509(nullptr, &at, static_cast<long>(content.size())));
   ERR_clear_error();
-  if (certificate == nullptr) return bad_store(fmt::format("{} is neither PEM nor PKCS12, or it is damaged", name.store));
+  if (certificate == nullptr) return bad_store(fmt::format("{} is neither PEM nor PKCS12, or it is corrupt", name.store));
   found.certificates.push_back(std::move(certificate));
   return found;
 }

@@ -61,7 +61,7 @@ Stream::Stream(StreamContext& common, std::shared_ptr<runtime::Stream> below, Co
 std::unexpected<Error> Stream::failure(const std::string& why) const {
   if (closed_ || why.empty()) return fail(ErrorCode::kConnectionClosed);
   const ErrorCode code = session_.has_ca_mismatch() ? ErrorCode::kPermissionDenied : ErrorCode::kConnectionClosed;
-  return fail(code, fmt::format("no TLS with {}: {}", peer().text(), why));
+  return fail(code, fmt::format("TLS connection with {} failed: {}", peer().text(), why));
 }
 
 // --- the handshake ----------------------------------------------------------------------------------------------------
@@ -73,7 +73,7 @@ runtime::Task<Result<void>> Stream::open() {
     runtime::CloseTimer timer(*below_);
     common_.below.executor.arm(timer, common_.below.executor.now() + kHandshakeTimeout);
     Result<void> shaken = co_await handshake();
-    if (timer.has_fired) shaken = fail(ErrorCode::kConnectionClosed, "it did not end the handshake in time");
+    if (timer.has_fired) shaken = fail(ErrorCode::kConnectionClosed, "the handshake timed out");
     settle(shaken);
   } else if (phase_ == Phase::kHandshake) {
     const Result<void> waited = co_await settled_.wait(common_.below.executor);
@@ -89,15 +89,17 @@ void Stream::settle(const Result<void>& shaken) {
     peer_certificate_ = session_.peer_certificate();
     channel_binding_ = session_.channel_binding();
     if (session_.is_server() && !session_.untrusted_reason().empty()) {
-      common_.failure_log.add(fmt::format("{} counts as a stranger: {}", peer().text(), session_.untrusted_reason()),
-                              common_.below.executor.now());
+      common_.failure_log.add(
+          fmt::format("ignoring the client certificate of {}: {}", peer().text(), session_.untrusted_reason()),
+          common_.below.executor.now());
     }
     session_.outgoing = Bytes();
   } else {
     if (!shaken) why_failed_ = shaken.error().message();
     const bool is_news = !closed_ && !why_failed_.empty();
     if (is_news && session_.is_server()) {
-      common_.failure_log.add(fmt::format("no TLS with {}: {}", peer().text(), why_failed_), common_.below.executor.now());
+      common_.failure_log.add(fmt::format("TLS connection with {} failed: {}", peer().text(), why_failed_),
+                              common_.below.executor.now());
     }
     below_->close();
   }
@@ -118,14 +120,16 @@ runtime::Task<Result<void>> Stream::handshake() {
       continue;
     }
     WEIR_CO_TRY(const size_t count, co_await receive(kHandshakeBytes, 1));
-    if (count == 0) co_return fail(ErrorCode::kConnectionClosed, "it hung up during the handshake");
+    if (count == 0) co_return fail(ErrorCode::kConnectionClosed, "the peer closed the connection during the handshake");
   }
 }
 
 // Who connects and says nothing (a probe of a port) is not worth a word.
 runtime::Task<Result<void>> Stream::receive_first_bytes() {
   WEIR_CO_TRY(const size_t count, co_await receive(kHandshakeBytes, 1));
-  if (count == 0) co_return fail(ErrorCode::kConnectionClosed, session_.is_server() ? "" : "it hung up during the handshake");
+  if (count == 0)
+    co_return fail(ErrorCode::kConnectionClosed,
+                   session_.is_server() ? "" : "the peer closed the connection during the handshake");
   if (begins_with_tls(session_.waiting(), session_.is_server())) co_return Result<void>();
   if (session_.is_server()) {
     const ByteView answer = as_bytes(plaintext_response(session_.waiting()));
@@ -158,9 +162,9 @@ Result<void> Stream::check_reading(Step step) {
   if (step == Step::kFailed)
     why = session_.why();
   else if (session_.outgoing.size() > kUnsentBytesMax)
-    why = "it asks for new keys all the time";
+    why = "the peer requested too many key updates";
   else if (!session_.outgoing.empty() && !session_.may_write_during_read())
-    why = "it asks for a new handshake";
+    why = "the peer requested renegotiation, which is not supported";
   if (why.empty()) return {};
   flush_and_close();
   return failure(why);

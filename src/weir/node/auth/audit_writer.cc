@@ -49,12 +49,12 @@ AuditWriter::AuditWriter(NodeContext& context, const Broker& broker)
 
 Task<Result<void>> AuditWriter::serve() {
   const security::AuditTrail& trail = broker_.services().audit;
-  context_.metrics.gauge("weir_audit_lost", "Entries of the audit log that found no room, since the start.", {},
+  context_.metrics.gauge("weir_audit_lost", "Audit entries dropped since startup because the queue was full.", {},
                          [&trail] { return static_cast<double>(trail.lost()); });
-  context_.metrics.gauge("weir_audit_waiting", "Entries of the audit log that are not in its topic yet.", {},
+  context_.metrics.gauge("weir_audit_waiting", "Audit entries not yet written to the audit topic.", {},
                          [&trail] { return static_cast<double>(trail.unstored()); });
   context_.metrics.gauge("weir_audit_rejecting_changes",
-                         "1 while changes are refused, because the audit log takes no records and weir.audit.required is true.",
+                         "1 while changes are rejected because the audit log is not writable and weir.audit.required is true.",
                          {}, [&trail] { return trail.is_required() && trail.is_stuck() ? 1.0 : 0.0; });
   if (!trail.is_on()) co_return Result<void>();
   transport_.emplace(environment_.executor, broker_.services(), inter_broker_address(context_.options), "weir-audit");
@@ -103,7 +103,8 @@ Task<void> AuditWriter::write_loop() {
   while (!give_up_.stop_requested()) {
     const Result<void> prepared = co_await prepare();
     if (prepared) break;
-    if (!std::exchange(has_warned_, true)) environment_.log.warning("the audit log waits: {}", prepared.error().describe());
+    if (!std::exchange(has_warned_, true))
+      environment_.log.warning("cannot write the audit log, retrying: {}", prepared.error().describe());
     (void)co_await runtime::sleep_until(executor, executor.now() + kRetryPause, give_up_.token());
   }
   while (!give_up_.stop_requested()) {
@@ -163,7 +164,7 @@ Task<Result<security::AuditLink>> AuditWriter::find_chain_end() {
     if (!batch)
       outcome = fail(batch.error());
     else if (!*batch)
-      outcome = fail(ErrorCode::kDeadlineExceeded, "its end cannot be read");
+      outcome = fail(ErrorCode::kDeadlineExceeded, "timed out reading to the end of the audit topic");
     if (!batch || !*batch) break;
     for (const record::Record& record : (*batch)->records) {
       if (!record.value) continue;
@@ -203,7 +204,8 @@ Task<Result<void>> AuditWriter::store(const std::vector<std::string>* values) {
       co_return Result<void>();
     }
     if (give_up_.stop_requested()) co_return fail(ErrorCode::kCancelled);
-    if (!std::exchange(has_warned_, true)) environment_.log.warning("the audit log waits: {}", stored.error().describe());
+    if (!std::exchange(has_warned_, true))
+      environment_.log.warning("cannot write the audit log, retrying: {}", stored.error().describe());
     (void)co_await runtime::sleep_until(executor, executor.now() + kRetryPause, give_up_.token());
     if (stored.error().code() == ErrorCode::kUnknownTopicOrPartition) (void)co_await ensure_topic();
   }

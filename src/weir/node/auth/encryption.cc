@@ -56,8 +56,8 @@ Task<void> Encryption::prepare_owner_socket() {
   const bool fits = owner->bind.host.size() <= kSocketPathMax;
   const Result<void> made = co_await environment_.disk.create_directories(options.state_dir);
   if (fits && made) co_return;
-  environment_.log.warning("{} cannot be: commands on this machine need --command-config as on any other: {}", owner->bind.host,
-                           fits ? made.error().describe() : std::string("its name is too long for a socket"));
+  environment_.log.warning("cannot create {}, so local commands need --command-config: {}", owner->bind.host,
+                           fits ? made.error().describe() : std::string("the path is too long for a Unix socket"));
   options.advertised.erase(options.advertised.begin() + (owner - listeners.begin()));
   listeners.erase(owner);
 }
@@ -68,8 +68,8 @@ Task<Result<void>> Encryption::secure(tls::Dialer& dialer, WayToNodes& way) {
   if (uses_node_certificate(way)) {
     if (ca_ == nullptr) {
       co_return fail(ErrorCode::kInvalidConfig,
-                     "other nodes speak TLS, and this one has no certificate to show them: set ssl.keystore.location and "
-                     "ssl.truststore.location, or let its own listeners speak it");
+                     "connections to other nodes use TLS, but this node has no certificate; set ssl.keystore.location and "
+                     "ssl.truststore.location, or enable TLS on its listeners");
     }
     const tls::Settings node = ca_->node();
     way.tls->certificate = node.certificate;
@@ -93,7 +93,7 @@ Task<void> Encryption::write_node_properties(bool is_node_certificate_for_broker
       "ssl.truststore.location={}/{}\n",
       address_for_clients(context_.options).text(), ca_->node().certificate.file, context_.options.state_dir, tls::kTrustedFile);
   const Result<void> written = co_await runtime::write_file_atomically(environment_.disk, file, to_bytes(text));
-  if (!written) environment_.log.warning("{} cannot be written: {}", file, written.error().describe());
+  if (!written) environment_.log.warning("cannot write {}: {}", file, written.error().describe());
 }
 
 Task<Result<void>> Encryption::enable_node_authentication(server::ListenerOptions& listener, ListenerTls& wanted) {
@@ -163,10 +163,10 @@ Task<Result<void>> Encryption::ensure_own_certificate(const ListenerTls& wanted)
   WEIR_CO_CHECK(co_await runtime::write_file_atomically(environment_.disk, file, to_bytes(ca_->certificate())));
   WEIR_CO_CHECK(co_await tls::write_trusted(environment_.disk, dir, ca_->certificate()));
   if (is_new && is_presented_to_clients_) {
-    environment_.log.info("made a certificate for {}, which renews itself; clients trust {} (SHA-256 {})", wanted.names.front(),
-                          file, ca_->fingerprint());
+    environment_.log.info("created a certificate for {}, renewed automatically; clients must trust {} (SHA-256 {})",
+                          wanted.names.front(), file, ca_->fingerprint());
   } else if (is_new) {
-    environment_.log.info("made a certificate for {}, by which other nodes know this one; it renews itself",
+    environment_.log.info("created a certificate for {}, renewed automatically; it authenticates this node to other nodes",
                           wanted.names.front());
   }
   tasks_.spawn(&Encryption::renew, ca_.get(), wanted.names, stop_.token());
@@ -176,9 +176,9 @@ Task<Result<void>> Encryption::ensure_own_certificate(const ListenerTls& wanted)
 std::string Encryption::imported_file() const { return fmt::format("{}/{}", context_.options.state_dir, tls::kImportedFile); }
 
 void Encryption::register_metrics(const std::string& listener, const tls::CertificateReloader& reloader) {
-  context_.metrics.gauge("weir_tls_certificate_days_left", "Days until the certificate of a listener ends.",
+  context_.metrics.gauge("weir_tls_certificate_days_left", "Days until the listener's certificate expires.",
                          {{"listener", listener}}, [&reloader] { return static_cast<double>(reloader.days_left().value_or(0)); });
-  context_.metrics.gauge("weir_tls_certificates_rejected", "Changed certificate files that were of no use, since the start.",
+  context_.metrics.gauge("weir_tls_certificates_rejected", "Certificate reloads rejected since startup.",
                          {{"listener", listener}}, [&reloader] { return static_cast<double>(reloader.rejections()); });
 }
 

@@ -18,7 +18,7 @@ runtime::Task<Bytes> login_secret(NodeContext& context) {
   Result<Bytes> kept = co_await runtime::read_file(context.environment.disk, file, kSecretBytes);
   if (kept && kept->size() == kSecretBytes) co_return std::move(*kept);
   const Result<void> written = co_await runtime::write_private_file(context.environment.disk, file, secret);
-  if (!written) context.environment.log.warning("{} cannot be kept: {}", file, written.error().describe());
+  if (!written) context.environment.log.warning("cannot write {}: {}", file, written.error().describe());
   co_return secret;
 }
 

@@ -77,7 +77,8 @@ class LoginChooser {
     else
       choose_trust(rules, jaas, *entry);
     if (!rules.keys_url.empty() && !oauth::is_provider_url(rules.keys_url))
-      problem(kKeysUrl, fmt::format("{} = \"{}\" is no URL of https, http or file", kKeysUrl, rules.keys_url));
+      problem(kKeysUrl,
+              fmt::format("invalid value \"{}\" for {}: expected an https, http or file URL", rules.keys_url, kKeysUrl));
     listener_.bearer_rules = std::make_shared<const auth::BearerRules>(std::move(rules));
   }
 
@@ -96,12 +97,14 @@ class LoginChooser {
       if (!option.starts_with("unsecured")) continue;
       rules.accepts_unsecured = true;
       if (option == "unsecuredValidatorPrincipalClaimName") rules.user_claim = value.reveal();
-      if (option == "unsecuredValidatorRequiredScope") problem(name, fmt::format("{}: {} is not served", name, option));
+      if (option == "unsecuredValidatorRequiredScope") problem(name, fmt::format("{}: {} is not supported", name, option));
     }
     if (rules.accepts_unsecured) return;
-    problem("sasl.enabled.mechanisms",
-            fmt::format("listener {} takes {}, and nothing says whose tokens\nset {} to the keys of your identity provider",
-                        listener_.name, auth::kOauthBearer, kKeysUrl));
+    problem(
+        "sasl.enabled.mechanisms",
+        fmt::format(
+            "listener {} enables {}, but no identity provider is configured\nset {} to the JWKS URL of your identity provider",
+            listener_.name, auth::kOauthBearer, kKeysUrl));
   }
 
   const Settings& settings_;

@@ -53,19 +53,21 @@ Result<std::shared_ptr<const auth::Identity>> node_identity(const Settings& sett
   if (identity->mechanism == auth::kOauthBearer) return bearer_identity(settings, listener);
   const auto known = auth::mechanisms();
   if (std::ranges::find(known, identity->mechanism) == known.end()) {
-    return wrong(fmt::format("{} = \"{}\", and other nodes ask who this one is: {} and {} are served", mechanism,
-                             identity->mechanism, fmt::join(known, ", "), auth::kOauthBearer));
+    return wrong(fmt::format("{} = \"{}\" is not supported for authentication to other nodes; supported mechanisms: {}, {}",
+                             mechanism, identity->mechanism, fmt::join(known, ", "), auth::kOauthBearer));
   }
   const std::string own = fmt::format("listener.name.{}.{}.{}", ascii_lower(listener), ascii_lower(identity->mechanism), kLogin);
   std::vector<std::string> names = names_for(settings, listener, kLogin);
   if (settings.contains(own)) names = {own};
-  if (names.empty()) return wrong(fmt::format("other nodes ask who this one is: set {} with its username and password", own));
+  if (names.empty())
+    return wrong(
+        fmt::format("connections to other nodes require SASL credentials; set {} with this node's username and password", own));
   const Result<auth::JaasEntry> entry = auth::parse_jaas(text_of(settings, names.front()));
   if (!entry) return wrong(fmt::format("{}: {}", names.front(), entry.error().message()));
   identity->user = entry->option("username");
   identity->password = auth::Secret(std::string(entry->option("password")));
   if (identity->user.empty() || identity->password.empty()) {
-    return wrong(fmt::format("{} has no username or no password, by which this node could log in at others", names.front()));
+    return wrong(fmt::format("{} must contain a username and a password for authentication to other nodes", names.front()));
   }
   return identity;
 }

@@ -37,7 +37,7 @@ class ProxiedConnection final : public rpc::Connection {
   }
   // What is not answered has no place for a refusal.
   Task<Result<void>> post(rpc::Call /*call*/, rpc::Patience /*patience*/, int16_t /*version_max*/) override {
-    co_return fail(ErrorCode::kInvalidRequest, "records are acknowledged here");
+    co_return fail(ErrorCode::kInvalidRequest, "requests without a response (acks=0) are not supported on this connection");
   }
 
   void close() override {

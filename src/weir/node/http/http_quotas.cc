@@ -26,7 +26,7 @@ bool stores_records(const http::Request& request) { return request.method == "PO
 bool is_live_request(const http::Request& request) { return request.path() == "/api/live"; }
 
 int64_t whole_seconds(Duration throttle) { return (throttle + 1s - 1ns) / 1s; }
-std::string quota_message(Duration throttle) { return fmt::format("above your quota: go on in {} s", whole_seconds(throttle)); }
+std::string quota_message(Duration throttle) { return fmt::format("quota exceeded; retry in {} s", whole_seconds(throttle)); }
 http::Field retry_after(Duration throttle) { return {"Retry-After", fmt::format("{}", whole_seconds(throttle))}; }
 
 }  // namespace

@@ -8,12 +8,14 @@ void add_process_metrics(std::string& text, const ProcessStats& stats) {
   add_metric(text, "process_cpu_seconds_total", "counter", "CPU time of this process, user and system.", stats.cpu_seconds);
   add_metric(text, "process_resident_memory_bytes", "gauge", "Resident memory.", stats.resident_bytes);
   add_metric(text, "process_virtual_memory_bytes", "gauge", "Virtual memory.", stats.virtual_bytes);
-  add_metric(text, "process_open_fds", "gauge", "Open descriptors.", stats.open_descriptors);
-  add_metric(text, "process_max_fds", "gauge", "Most descriptors this process may have open.", stats.descriptors_max);
-  add_metric(text, "process_start_time_seconds", "gauge", "Start of the process, seconds since 1970.", stats.start_unix_seconds);
-  add_metric(text, "weir_loop_turns_total", "counter", "Turns of the event loop.", stats.loop_turns);
-  add_metric(text, "weir_loop_stalls_total", "counter", "Turns of the event loop longer than 10 ms.", stats.loop_stalls);
-  add_metric(text, "weir_loop_longest_turn_seconds", "gauge", "Longest turn of the event loop.", stats.longest_turn_seconds);
+  add_metric(text, "process_open_fds", "gauge", "Number of open file descriptors.", stats.open_descriptors);
+  add_metric(text, "process_max_fds", "gauge", "Maximum number of open file descriptors.", stats.descriptors_max);
+  add_metric(text, "process_start_time_seconds", "gauge", "Start time of the process in seconds since the Unix epoch.",
+             stats.start_unix_seconds);
+  add_metric(text, "weir_loop_turns_total", "counter", "Event loop iterations.", stats.loop_turns);
+  add_metric(text, "weir_loop_stalls_total", "counter", "Event loop iterations that took longer than 10 ms.", stats.loop_stalls);
+  add_metric(text, "weir_loop_longest_turn_seconds", "gauge", "Duration of the longest event loop iteration.",
+             stats.longest_turn_seconds);
 }
 
 }  // namespace weir::node

@@ -38,13 +38,13 @@ Task<Result<void>> SharedLogouts::add(std::string login, TimestampMs until) {
   if (!std::exchange(is_publishing_, true)) tasks_.spawn(&SharedLogouts::publish, this);
   if (!has_room) {
     co_return fail(ErrorCode::kUnavailable,
-                   "too many logins were ended lately: this one has ended on this node alone; a new password ends it everywhere");
+                   "too many recent logouts: the session ended on this node only; change the password to end it on all nodes");
   }
   const Deadline deadline = Deadline::at(environment_.executor.now() + kPublishTimeout);
   while (pending_.contains(login)) {
     if (co_await published_.wait(environment_.executor, deadline, stop_.token())) continue;
     co_return fail(ErrorCode::kUnavailable,
-                   "this login has ended on this node; no controller answers, so the others hear of it later");
+                   "the session ended on this node; the controller is unavailable, so the other nodes will be updated later");
   }
   co_return Result<void>();
 }

@@ -85,7 +85,7 @@ Task<void> Web::listen_for_owner() {
   Result<void> listening = co_await context_.environment.disk.create_directories(dir);
   if (listening) listening = co_await http_service_->listen_for_owner(fmt::format("{}/{}", dir, kWebSocket));
   if (!listening) {
-    context_.environment.log.warning("commands on this machine need --command-config as on any other: {}",
+    context_.environment.log.warning("cannot open the local HTTP socket, so local commands need --command-config: {}",
                                      listening.error().describe());
   }
 }

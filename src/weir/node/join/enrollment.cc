@@ -38,7 +38,7 @@ Task<Result<void>> store_shared_files(runtime::Disk& disk, std::string state_dir
   while (reader.remaining() > 0) {
     const std::string name(as_text(reader.bytes(reader.u32())));
     const ByteView content = reader.bytes(reader.u32());
-    if (reader.failed()) co_return fail(ErrorCode::kMalformedFrame, "it does not tell what nodes share");
+    if (reader.failed()) co_return fail(ErrorCode::kMalformedFrame, "malformed enrollment response");
     if (std::ranges::find(kSharedFiles, name) == std::end(kSharedFiles)) continue;
     if (name == tls::CertificateAuthority::kFile) {
       authority.emplace(content.begin(), content.end());  // last: who has it has all
@@ -47,7 +47,7 @@ Task<Result<void>> store_shared_files(runtime::Disk& disk, std::string state_dir
     WEIR_CO_CHECK(
         co_await runtime::write_private_file(disk, fmt::format("{}/{}", state_dir, name), Bytes(content.begin(), content.end())));
   }
-  if (!authority) co_return fail(ErrorCode::kMalformedFrame, "it does not tell the authority of its cluster");
+  if (!authority) co_return fail(ErrorCode::kMalformedFrame, "the enrollment response does not contain the cluster CA");
   co_return co_await runtime::write_private_file(disk, fmt::format("{}/{}", state_dir, tls::CertificateAuthority::kFile),
                                                  std::move(*authority));
 }
@@ -58,12 +58,14 @@ Task<Result<SharedBytes>> present_invitation(rpc::ConnectionPtr there, std::stri
   WEIR_CO_TRY(const protocol::SaslHandshakeResponse chosen, co_await there->call(std::move(handshake), patience));
   if (chosen.error_code != ErrorCode::kNone) {
     co_return fail(ErrorCode::kSaslAuthenticationFailed,
-                   "it takes in no new nodes by this port: name the one for its clients, and let it make its own certificate");
+                   "this listener does not enroll new nodes; use the node's client listener, which must use a certificate from "
+                   "the cluster CA");
   }
   protocol::SaslAuthenticateRequest message;
   message.auth_bytes = SharedBytes::copy_of(as_bytes(text));
   WEIR_CO_TRY(protocol::SaslAuthenticateResponse response, co_await there->call(std::move(message), patience));
-  if (response.error_code != ErrorCode::kNone) co_return fail(response.error_code, response.error_message.value_or("refused"));
+  if (response.error_code != ErrorCode::kNone)
+    co_return fail(response.error_code, response.error_message.value_or("enrollment rejected"));
   co_return std::move(response.auth_bytes);
 }
 
@@ -99,7 +101,7 @@ Task<Result<SharedBytes>> request_from_any_node(NodeContext& context, const auth
         co_return fail(
             ErrorCode::kInvalidConfig,
             fmt::format(
-                "{}\nthe secret is of another cluster: `weir cluster invite`, on a node of the one to join, prints the right one",
+                "{}\nthe join secret belongs to another cluster; run `weir cluster invite` on a node of the cluster to join",
                 response.error().message()));
       }
       if (response || is_final(response.error().code())) co_return response;
@@ -116,8 +118,8 @@ Task<Result<void>> check_ca_matches(NodeContext& context, const auth::Invitation
   WEIR_CO_TRY(const auto own, co_await tls::CertificateAuthority::open(context.environment, dir, ""));
   if (as_text(own->digest()).starts_with(invitation.ca_fingerprint)) co_return Result<void>();
   co_return fail(ErrorCode::kInvalidConfig,
-                 fmt::format("{}/{} is of another cluster than the one that the secret names\n"
-                             "choose an empty directory with --data-dir to join that one, or leave --join out",
+                 fmt::format("{}/{} belongs to a different cluster than the join secret\n"
+                             "choose an empty directory with --data-dir to join that cluster, or omit --join",
                              dir, tls::CertificateAuthority::kFile));
 }
 
@@ -144,16 +146,17 @@ Task<Result<void>> enroll(NodeContext& context) {
     if (own) co_return Result<void>();
     co_return fail(
         ErrorCode::kInvalidConfig,
-        "a new node needs a secret to join: `weir cluster invite`, on a node that is there, prints one for --secret-file\n"
-        "--insecure joins a cluster that was begun with it, and one of Apache Kafka that speaks PLAINTEXT");
+        "a new node needs a secret to join; run `weir cluster invite` on an existing node and pass the secret with "
+        "--secret-file\n"
+        "use --insecure to join a cluster that was started with --insecure, or an Apache Kafka cluster that uses PLAINTEXT");
   }
   auto invitation = auth::Invitation::parse(options.join_secret.reveal());
   if (!invitation)
-    co_return fail(ErrorCode::kInvalidConfig, fmt::format("the secret to join is wrong: {}", invitation.error().message()));
+    co_return fail(ErrorCode::kInvalidConfig, fmt::format("invalid join secret: {}", invitation.error().message()));
   if (own) co_return co_await check_ca_matches(context, *invitation);
   WEIR_CO_TRY(SharedBytes shared, co_await request_from_any_node(context, *invitation));
   WEIR_CO_CHECK(co_await store_shared_files(context.environment.disk, options.state_dir, std::move(shared)));
-  context.environment.log.info("let in by a node of the cluster: {} is its authority's", file);
+  context.environment.log.info("enrolled in the cluster; stored the cluster CA in {}", file);
   co_return Result<void>();
 }
 

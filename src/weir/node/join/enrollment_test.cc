@@ -76,7 +76,7 @@ TEST(Enrolment, by_invitation_once) {
   const auth::Secret old = two.invitation(1000);
   two.world.run_for(2s);
   two.join(old, late);
-  EXPECT_THAT(late.why(), HasSubstr("the secret has ended"));
+  EXPECT_THAT(late.why(), HasSubstr("the join secret has expired"));
   NodeRun guest;
   two.join(two.invitation(), guest);
   ASSERT_TRUE(guest.ready) << guest.why();
@@ -92,7 +92,7 @@ TEST(Enrolment, by_invitation_once) {
 // Property: a node whose clock is wrong by days is told to look at it. Fails when it only hears that a connection broke.
 TEST(Enrolment, tells_of_wrong_clocks) {
   for (const auto& [off, sentence] :
-       {std::pair(-3 * kDay, "look at the clocks of both machines"), std::pair(400 * kDay, "expired on")}) {
+       {std::pair(-3 * kDay, "check the clocks of both machines"), std::pair(400 * kDay, "expired on")}) {
     TwoMachines two;
     two.world.jump_wall_clock(two.second, off);
     NodeRun run;

@@ -96,7 +96,7 @@ class ClusterDiscovery {
     cluster.cluster_id = controllers.cluster_id;
     const auto leader = std::ranges::find(controllers.brokers, controllers.controller_id,
                                           &DescribeClusterResponse::DescribeClusterBroker::broker_id);
-    if (leader == controllers.brokers.end()) co_return fail(ErrorCode::kNotController, "its quorum has no leader yet");
+    if (leader == controllers.brokers.end()) co_return fail(ErrorCode::kNotController, "the controller quorum has no leader yet");
     leader_ = Endpoint{leader->host, static_cast<uint16_t>(leader->port)};
     co_return co_await controllers_.connection(*leader_, rpc::Lane::kQuick, patience_);
   }
@@ -107,10 +107,10 @@ class ClusterDiscovery {
     WEIR_CO_TRY(const DescribeQuorumResponse response, co_await there->call(std::move(request), patience_));
     if (response.error_code != ErrorCode::kNone) co_return discovery_error(response.error_code, response.error_message);
     if (response.topics.size() != 1 || response.topics[0].partitions.size() != 1)
-      co_return fail(ErrorCode::kMalformedFrame, "it does not describe its quorum");
+      co_return fail(ErrorCode::kMalformedFrame, "malformed DescribeQuorum response");
     const auto& quorum = response.topics[0].partitions[0];
     if (quorum.error_code != ErrorCode::kNone) co_return discovery_error(quorum.error_code, quorum.error_message);
-    if (quorum.leader_id == kNoBroker) co_return fail(ErrorCode::kNotController, "its quorum has no leader yet");
+    if (quorum.leader_id == kNoBroker) co_return fail(ErrorCode::kNotController, "the controller quorum has no leader yet");
     leader_id_ = quorum.leader_id;
     for (const auto& voter : quorum.current_voters) cluster.voters.insert(voter.replica_id);
     for (const auto& observer : quorum.observers) cluster.brokers.insert(observer.replica_id);
@@ -121,9 +121,9 @@ class ClusterDiscovery {
     }
     if (cluster.controllers.empty() && leader_) cluster.controllers.push_back(*leader_);
     if (cluster.controllers.empty()) {
-      co_return fail(
-          ErrorCode::kUnsupportedVersion,
-          "it does not say where its controllers are, which Kafka does from 3.9 on: name a controller's address instead");
+      co_return fail(ErrorCode::kUnsupportedVersion,
+                     "the broker does not report controller endpoints, which requires Kafka 3.9 or later; use a controller's "
+                     "address instead");
     }
     co_return Result<void>();
   }
@@ -201,8 +201,8 @@ BrokerId free_id(const DiscoveredCluster& cluster) {
 Result<void> check_same_cluster(const DiscoveredCluster& cluster, std::string_view cluster_id, std::string_view dir) {
   if (cluster.cluster_id == cluster_id) return {};
   return fail(ErrorCode::kInconsistentClusterId,
-              fmt::format("{} belongs to cluster {}, and --join names cluster {}\n"
-                          "choose an empty directory with --data-dir to join it, or leave --join out",
+              fmt::format("{} belongs to cluster {}, but --join points to cluster {}\n"
+                          "choose an empty directory with --data-dir to join it, or omit --join",
                           dir, cluster_id, cluster.cluster_id));
 }
 

@@ -255,7 +255,7 @@ TEST(Join, refuses_another_cluster) {
   const auto refused = check_same_cluster(found, "ours", "/d");
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code(), ErrorCode::kInconsistentClusterId);
-  EXPECT_THAT(refused.error().message(), HasSubstr("/d belongs to cluster ours, and --join names cluster theirs"));
+  EXPECT_THAT(refused.error().message(), HasSubstr("/d belongs to cluster ours, but --join points to cluster theirs"));
 }
 
 }  // namespace

@@ -17,13 +17,14 @@ alert::SenderOptions choose_sender(const Settings& settings, const ConfigInput& 
   sender.smtp_password_file = text_of(settings, "weir.smtp.password.file");
   if (!sender.smtp_password_file.empty()) sender.smtp_password_file = absolute_path(sender.smtp_password_file, input);
   if (!sender.smtp_url.empty() && !sender.smtp_url.starts_with("smtp://") && !sender.smtp_url.starts_with("smtps://")) {
-    problems.push_back(problem_at(
-        where_set(settings, "weir.smtp.url"),
-        fmt::format("weir.smtp.url = \"{}\" is not of the form smtp://user@host:587 or smtps://user@host", sender.smtp_url)));
+    problems.push_back(
+        problem_at(where_set(settings, "weir.smtp.url"),
+                   fmt::format("invalid value \"{}\" for weir.smtp.url: expected smtp://user@host:587 or smtps://user@host",
+                               sender.smtp_url)));
   }
   if (!sender.smtp_url.empty() && sender.smtp_from.empty()) {
-    problems.push_back(problem_at(where_set(settings, "weir.smtp.url"),
-                                  "weir.smtp.url needs weir.smtp.from: the address that e-mails come from"));
+    problems.push_back(
+        problem_at(where_set(settings, "weir.smtp.url"), "weir.smtp.url requires weir.smtp.from, the sender address"));
   }
   std::string allowed = text_of(settings, "weir.outbound.allow");
   if (allowed.empty()) allowed = is_loopback_only ? "public,private,loopback" : "public,private";

@@ -46,7 +46,7 @@ Task<Result<void>> EngineHost::start(engine::EngineOptions options, client::Clie
   if (opened) {
     engine_ = &running_->engine;
   } else {
-    unavailable_ = opened.error().within("views are not served");
+    unavailable_ = opened.error().within("the SQL engine is unavailable");
   }
   has_started_.set();
   co_return opened;

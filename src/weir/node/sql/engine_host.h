@@ -65,7 +65,7 @@ class EngineHost {
   std::unique_ptr<Running> running_;
   engine::Engine* engine_ = nullptr;  // while it serves
   runtime::Event has_started_;        // or will not
-  Error unavailable_{ErrorCode::kUnavailable, "the views are starting"};
+  Error unavailable_{ErrorCode::kUnavailable, "the SQL engine is starting"};
 };
 
 }  // namespace weir::node

@@ -40,7 +40,8 @@ Task<Result<std::string>> receive_frame(runtime::Stream* stream) {
   std::array<std::byte, sizeof(uint32_t)> head{};
   WEIR_CO_CHECK(co_await read_frame_part(stream, head));
   const auto size = load_be<uint32_t>(head.data());
-  if (size > kLinkFrameBytesMax) co_return fail(ErrorCode::kMalformedFrame, fmt::format("a frame of {} bytes", size));
+  if (size > kLinkFrameBytesMax)
+    co_return fail(ErrorCode::kMalformedFrame, fmt::format("frame of {} bytes exceeds the size limit", size));
   std::string payload(size, '\0');
   WEIR_CO_CHECK(co_await read_frame_part(stream, std::as_writable_bytes(std::span(payload))));
   co_return payload;

@@ -33,7 +33,9 @@ Task<void> PgService::open_to_owner() {
   co_await remove_owner_sockets();  // of a process that was killed
   const std::string path = fmt::format("{}/{}{}", owner_dir_, kSocketName, server_.local().port);
   const Result<void> opened = co_await server_.listen_on_owner_socket(path);
-  if (!opened) environment_.log.warning("SQL asks the owner of this node for a password, too: {}", opened.error().describe());
+  if (!opened)
+    environment_.log.warning("cannot open the local SQL socket, so the node's owner must also authenticate with a password: {}",
+                             opened.error().describe());
 }
 
 Task<void> PgService::remove_owner_sockets() {

@@ -55,7 +55,9 @@ class SqlChild {
     client::ClientOptions client = self->broker_.client_options();
     client.identity = self->options_.identity;
     const Result<void> started = co_await self->host_.start(std::move(options), std::move(client), self->start_.tls);
-    if (!started) self->environment_.log.error("views and alerts are not served: {}", started.error().describe());
+    if (!started)
+      self->environment_.log.error("cannot start the SQL engine; views and alerts are unavailable: {}",
+                                   started.error().describe());
     self->engine_started_.set();
   }
 

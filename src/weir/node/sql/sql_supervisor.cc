@@ -38,7 +38,7 @@ Task<void> SqlSupervisor::stop() {
 }
 
 Task<Result<std::shared_ptr<SqlInstance>>> SqlSupervisor::acquire() {
-  if (launcher_ == nullptr) co_return sql_unavailable("this node runs no views");
+  if (launcher_ == nullptr) co_return sql_unavailable("SQL is not enabled on this node");
   demand();
   const Deadline deadline = Deadline::at(environment_.executor.now() + kAcquireWaitMax);
   for (Result<void> woken; woken && current_ == nullptr;)

@@ -37,11 +37,12 @@ class SqlPages final : public http::Handler, public console::NodeFactsSource, pu
       response.status = ready_.is_set() ? 200 : 503;
       response.body = ready_.is_set() ? "ready\n" : "not serving\n";
     } else if (request.path() == "/") {
-      response.body = fmt::format("weir {} ({}), views and alerts over the Kafka cluster at {}\n\n/views   what there is\n",
-                                  kVersion, built_commit(), kafka());
+      response.body =
+          fmt::format("weir {} ({}), views and alerts over the Kafka cluster at {}\n\n/views   lists views and alerts\n",
+                      kVersion, built_commit(), kafka());
     } else {
       response.status = 404;
-      response.body = "not found; /views lists what is here\n";
+      response.body = "not found; /views lists views and alerts\n";
     }
     co_return response;
   }
@@ -109,8 +110,8 @@ Task<Result<void>> StandaloneSql::run(runtime::StopToken stop) {
     (void)co_await pg_service.serve();
     ready.set();
     const auto sql = pg_service.endpoint();
-    environment_.log.info("views of {} are at http://{}{}", options_.unit, http_service.local().text(),
-                          sql ? ", for SQL at " + sql->text() : "");
+    environment_.log.info("serving the views of {} at http://{}{}", options_.unit, http_service.local().text(),
+                          sql ? ", SQL at " + sql->text() : "");
     runtime::WaitQueue never;
     while (!stop.stop_requested()) (void)co_await never.wait(environment_.executor, Deadline::never(), stop);
     environment_.log.info("stopping");

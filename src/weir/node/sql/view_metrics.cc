@@ -25,7 +25,8 @@ void add_family(std::string& text, const Objects& objects, std::string_view name
 }
 
 void add_sql_memory_metrics(std::string& text, const streams::MemoryUsage& usage) {
-  add_metric(text, "weir_sql_memory_budget_bytes", "gauge", "weir.sql.memory.budget; 0: no limit.", usage.budget_bytes);
+  add_metric(text, "weir_sql_memory_budget_bytes", "gauge", "Value of weir.sql.memory.budget; 0 means no limit.",
+             usage.budget_bytes);
   MetricRows used(text, "weir_sql_memory_used_bytes", "gauge", "Memory counted against the budget.");
   used.add(R"(kind="objects")", usage.object_bytes);
   used.add(R"(kind="queries")", usage.query_bytes);
@@ -39,31 +40,32 @@ void add_view_metrics(std::string& text, std::vector<engine::ObjectStatus> objec
 
   using Status = engine::ObjectStatus;
   using Value = std::optional<uint64_t>;
-  add_family(text, objects, "weir_view_up", "gauge", "1 while the view, alert or sink goes on, 0 when it stands still.",
+  add_family(text, objects, "weir_view_up", "gauge", "1 while the view, alert or sink is running, 0 when it is stopped.",
              [](const Status& object) -> Value { return object.job.failure ? 0 : 1; });
-  add_family(text, objects, "weir_view_lag_records", "gauge", "Records of its topics that it has not counted yet.",
+  add_family(text, objects, "weir_view_lag_records", "gauge", "Records in the input topics that have not been processed yet.",
              [](const Status& object) -> Value {
                if (object.job.behind_records < 0) return std::nullopt;
                return static_cast<uint64_t>(object.job.behind_records);
              });
-  add_family(text, objects, "weir_view_records_total", "counter", "Records read since the start.",
+  add_family(text, objects, "weir_view_records_total", "counter", "Records read since startup.",
              [](const Status& object) -> Value { return object.job.records; });
   add_family(text, objects, "weir_view_bad_records_total", "counter", "Records skipped because they could not be read.",
              [](const Status& object) -> Value { return object.job.bad_records; });
   add_family(text, objects, "weir_view_late_rows_total", "counter", "Rows skipped because their windows were closed.",
              [](const Status& object) -> Value { return object.job.late_rows; });
-  add_family(text, objects, "weir_view_state_bytes", "gauge", "Memory of the state that it shares with the views of its file.",
+  add_family(text, objects, "weir_view_state_bytes", "gauge",
+             "Memory used by the object's state, which is shared with the other views of the same SQL file.",
              [](const Status& object) -> Value { return object.job.state_bytes; });
-  add_family(text, objects, "weir_view_rows", "gauge", "Rows of a view.", [](const Status& object) -> Value {
+  add_family(text, objects, "weir_view_rows", "gauge", "Number of rows in the view.", [](const Status& object) -> Value {
     if (object.kind == kAlert || object.kind == kSink) return std::nullopt;
     return object.rows;
   });
-  add_family(text, objects, "weir_alert_unsent", "gauge", "Firings of an alert with a message that is still to be sent.",
+  add_family(text, objects, "weir_alert_unsent", "gauge", "Firings of the alert that have an unsent notification.",
              [](const Status& object) -> Value {
                if (object.kind != kAlert) return std::nullopt;
                return object.unsent;
              });
-  add_family(text, objects, "weir_sink_unsent", "gauge", "Records of a sink that are not in its topic yet.",
+  add_family(text, objects, "weir_sink_unsent", "gauge", "Records that the sink has not yet written to its topic.",
              [](const Status& object) -> Value {
                if (object.kind != kSink) return std::nullopt;
                return object.unsent;

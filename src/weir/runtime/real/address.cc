@@ -23,7 +23,7 @@ AddressesOrError look_up(const Endpoint& endpoint, int flags) {
   addrinfo* list = nullptr;
   const int error = getaddrinfo(endpoint.host.c_str(), std::to_string(endpoint.port).c_str(), &hints, &list);
   if (error != 0) {
-    return fail(ErrorCode::kInvalidArgument, fmt::format("cannot find the host \"{}\": {}", endpoint.host, gai_strerror(error)));
+    return fail(ErrorCode::kInvalidArgument, fmt::format("cannot resolve host \"{}\": {}", endpoint.host, gai_strerror(error)));
   }
   std::vector<SocketAddress> addresses;
   for (const addrinfo* at = list; at != nullptr; at = at->ai_next) {
@@ -94,7 +94,7 @@ Task<AddressesOrError> resolve(RealLoop& loop, RealOffload& resolver, Endpoint e
   resolver.submit(loop, std::make_unique<LookUpJob>(endpoint, shared));
   const Result<void> woken = co_await shared->done.wait(loop, deadline);
   if (!woken) {
-    co_return fail(woken.error().code(), fmt::format("no answer in time to the question where the host \"{}\" is", endpoint.host));
+    co_return fail(woken.error().code(), fmt::format("timed out resolving host \"{}\"", endpoint.host));
   }
   co_return std::move(*shared->found);
 }

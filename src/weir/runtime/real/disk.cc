@@ -174,14 +174,14 @@ Task<Result<void>> RealDisk::sync_directory(std::string dir) {
 
 Task<Result<DirEntry>> RealDisk::stat(std::string path) {
   struct stat about;
-  if (::stat(path.c_str(), &about) != 0) co_return disk_failure("look at", path, errno);
+  if (::stat(path.c_str(), &about) != 0) co_return disk_failure("stat", path, errno);
   const size_t slash = path.rfind('/');
   co_return entry_of(slash == std::string::npos ? path : path.substr(slash + 1), about);
 }
 
 Task<Result<DiskSpace>> RealDisk::space(std::string path) {
   struct statvfs about;
-  if (::statvfs(path.c_str(), &about) != 0) co_return disk_failure("look at the space of", path, errno);
+  if (::statvfs(path.c_str(), &about) != 0) co_return disk_failure("get the free space of", path, errno);
   co_return DiskSpace{about.f_blocks * about.f_frsize, about.f_bavail * about.f_frsize};
 }
 

@@ -236,7 +236,7 @@ Task<Result<void>> RealFile::truncate(uint64_t size) {
 
 Result<uint64_t> RealFile::size() const {
   struct stat about;
-  if (::fstat(descriptor_->fd, &about) != 0) return disk_failure("look at", path_, errno);
+  if (::fstat(descriptor_->fd, &about) != 0) return disk_failure("stat", path_, errno);
   return static_cast<uint64_t>(about.st_size);
 }
 

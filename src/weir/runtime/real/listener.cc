@@ -86,13 +86,13 @@ std::unexpected<Error> listen_failure(const SocketAddress& address, int error) {
   if (error == EADDRINUSE) {
     const std::optional<Holder> holder = holder_of_port(address.storage);
     return fail(ErrorCode::kAddressInUse,
-                holder && holder->pid == ::getpid() ? fmt::format("cannot listen on {}: another listener of this process is there", where)
+                holder && holder->pid == ::getpid() ? fmt::format("cannot listen on {}: address in use by another listener of this process", where)
                 : holder ? fmt::format("cannot listen on {}: address in use by {}", where, holder->text())
                        : fmt::format("cannot listen on {}: address in use by another process", where));
   }
   if (error == EACCES || error == EPERM) {
     return fail(ErrorCode::kPermissionDenied,
-                fmt::format("cannot listen on {}: {}\nports below 1024 are root's: choose another one with --port N or in listeners", where, std::strerror(error)));
+                fmt::format("cannot listen on {}: {}\nports below 1024 require root; choose another port with --port N or in listeners", where, std::strerror(error)));
   }
   return fail(ErrorCode::kInvalidArgument, fmt::format("cannot listen on {}: {}", where, std::strerror(error)));
 }

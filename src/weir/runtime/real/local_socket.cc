@@ -14,7 +14,7 @@ Result<SocketAddress> local_socket_address(const std::string& path) {
   auto& local = reinterpret_cast<sockaddr_un&>(address.storage);
   if (path.size() >= sizeof local.sun_path) {
     return fail(ErrorCode::kInvalidArgument,
-                fmt::format("{} is too long for the name of a socket: {} bytes at most", path, sizeof local.sun_path - 1));
+                fmt::format("socket path {} is too long; the maximum is {} bytes", path, sizeof local.sun_path - 1));
   }
   local.sun_family = AF_UNIX;
   std::memcpy(local.sun_path, path.c_str(), path.size() + 1);

@@ -219,7 +219,7 @@ void RealLoop::note_turn(Duration length) {
   if (length <= kStall) return;
   ++counters_.stalls;
   if (length <= kStallLogged || (stall_logged_.ns != 0 && now_ - stall_logged_ < kStallLogPause)) return;
-  log_.warning("the loop was held up for {} ms by one turn ({} turns over {} ms since the last report)",
+  log_.warning("the event loop stalled for {} ms in one iteration ({} iterations over {} ms since the last report)",
                std::chrono::duration_cast<std::chrono::milliseconds>(length).count(), counters_.stalls - stalls_logged_,
                std::chrono::duration_cast<std::chrono::milliseconds>(kStall).count());
   stall_logged_ = now_;

@@ -238,7 +238,7 @@ TEST(RealLoop, reports_stalls) {
   EXPECT_GE(loop.counters().longest_turn, Duration(12ms));
   ASSERT_GE(sink.lines.size(), 1u);
   EXPECT_LE(static_cast<int64_t>(sink.lines.size()), 1 + (loop.now() - start) / Duration(1s));
-  EXPECT_THAT(sink.lines[0], HasSubstr("held up for 11"));
+  EXPECT_THAT(sink.lines[0], HasSubstr("stalled for 11"));
 }
 
 // Property: a loop that ends with messages undelivered tells each of them.

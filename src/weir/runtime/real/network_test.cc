@@ -244,7 +244,7 @@ TEST(RealNetwork, address_in_use_names_the_holder) {
                 const Result<std::unique_ptr<Listener>> second = co_await env.network.listen({host, taken.port});
                 EXPECT_FALSE(second);
                 EXPECT_EQ(second.error().code(), ErrorCode::kAddressInUse);
-                EXPECT_THAT(second.error().message(), HasSubstr(fmt::format("cannot listen on {}: another listener of this process is there", taken.text())));
+                EXPECT_THAT(second.error().message(), HasSubstr(fmt::format("cannot listen on {}: address in use by another listener of this process", taken.text())));
               }
               co_return 0;
             }),

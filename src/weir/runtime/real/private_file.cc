@@ -17,7 +17,8 @@ Task<Result<void>> make_private(Disk& disk, std::string path) {
   WEIR_CO_TRY(const std::unique_ptr<File> file, co_await disk.open(path, OpenMode::kCreate));
   const auto* const real = dynamic_cast<const RealFile*>(file.get());
   if (real != nullptr && ::fchmod(real->fd(), kOwnersOnly) != 0) {
-    co_return fail(ErrorCode::kPermissionDenied, fmt::format("cannot keep {} from others: {}", path, std::strerror(errno)));
+    co_return fail(ErrorCode::kPermissionDenied,
+                   fmt::format("cannot restrict the permissions of {}: {}", path, std::strerror(errno)));
   }
   co_return Result<void>();
 }
