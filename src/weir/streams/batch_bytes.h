@@ -1,4 +1,4 @@
-// How much memory batches take. A column that several batches share counts in each of them.
+// Estimates the memory size of batches. A column that several batches share is counted in each of them.
 #pragma once
 
 #include <cstddef>
@@ -7,7 +7,7 @@
 
 namespace weir::streams {
 
-// What an entry of a standard map or hash table takes besides its key and value.
+// The overhead of an entry in a standard map or hash table, apart from its key and value.
 inline constexpr size_t kMapEntryBytes = 48;
 
 inline size_t memory_bytes(const columnar::Column& column) {
@@ -21,7 +21,7 @@ inline size_t memory_bytes(const columnar::Batch& batch) {
   return bytes;
 }
 
-// The values alone: about what the rows take when they are encoded.
+// The size of the values alone, which approximates the encoded size of the rows.
 inline size_t value_bytes(const columnar::Batch& batch) {
   size_t bytes = 0;
   for (const columnar::ColumnPtr& column : batch.columns)
@@ -29,7 +29,7 @@ inline size_t value_bytes(const columnar::Batch& batch) {
   return bytes;
 }
 
-// The values of one row.
+// The size of the values of one row.
 inline size_t value_bytes(const columnar::Batch& batch, uint32_t row) {
   size_t bytes = 0;
   for (const columnar::ColumnPtr& column : batch.columns) {

@@ -1,6 +1,6 @@
-// Where a job stands: which records it has read and how far event time is.
+// The progress of a job: its position in each partition, and its watermark.
 //
-// An epoch is one step of a job: some records in, then every operator settles once, then the changes are published together.
+// An epoch is one step of a job: it reads some records, settles every operator once, and publishes the changes atomically.
 #pragma once
 
 #include <cstdint>
@@ -13,9 +13,9 @@
 
 namespace weir::streams {
 
-// How far one partition of a source was read.
+// The read position in one partition of a source.
 struct Position {
-  size_t source = 0;  // of the job's sources
+  size_t source = 0;  // index into the job's sources
   Uuid topic;
   PartitionIndex partition;
   Offset next = kNoOffset;
@@ -26,9 +26,9 @@ struct Position {
 struct Frontier {
   uint64_t epoch = 0;
   std::vector<Position> positions;
-  TimestampUs watermark = kNoTime;  // no record with an earlier event time is expected any more
-  TimestampUs now = 0;              // wall clock when the epoch ended; operators know no other
-  // For a part that settles: the watermark of each of its inputs. Empty: `watermark` holds for all of them.
+  TimestampUs watermark = kNoTime;  // no record with an earlier event time is expected
+  TimestampUs now = 0;              // wall clock at the end of the epoch; the only clock that operators see
+  // The watermark of each input of the dataflow that is settling. If empty, `watermark` applies to all inputs.
   std::vector<Watermark> inputs = {};
 };
 

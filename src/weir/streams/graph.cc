@@ -20,17 +20,17 @@
 namespace weir::streams {
 namespace {
 
-// One step passes on at most this many rows between operators: each of them may multiply its input.
+// The maximum number of rows that one step passes between operators. Each operator may multiply its input.
 constexpr size_t kDeliveredRowsPerStep = size_t{32} * columnar::kBatchRowsMax;
 
-// Where rows go next: an input of an operator, or out of the graph.
+// The destination of rows: an input of an operator, or the result of the graph.
 struct Edge {
   std::optional<size_t> node;
   size_t input = 0;
 };
 
 struct Leaf {
-  size_t input;  // of the graph
+  size_t input;  // index into the graph's inputs
   Edge edge;
 };
 
@@ -38,7 +38,7 @@ struct Node {
   std::unique_ptr<Operator> op;
   Edge edge;
   bool is_window = false;
-  TimestampUs watermark = kNoTime;  // of the epoch that settles
+  TimestampUs watermark = kNoTime;  // of the epoch that is settling
 };
 
 struct Delivery {
@@ -66,11 +66,11 @@ std::unique_ptr<Operator> make_operator(const PlanNode& plan, const std::string&
 struct Graph::State {
   std::vector<std::string> inputs;
   std::vector<Leaf> leaves;
-  std::vector<Node> nodes;  // each before those that it reads
+  std::vector<Node> nodes;  // each node precedes its inputs
 
-  std::vector<Delivery> deliveries;  // the next one last; an operator that has more to say keeps its own
-  size_t settled = 0;                // nodes, from the last on
-  Output result;                     // not fetched yet
+  std::vector<Delivery> deliveries;                            // a stack; a delivery stays on it while its operator returns kFull
+  size_t settled = 0;                                          // the number of settled nodes, counted from the end
+  Output result;                                               // not yet taken
   std::map<std::pair<std::string, SqlState>, int64_t> faults;  // of this epoch
   RowLosses losses;
   size_t delivery_bytes = 0;
@@ -80,7 +80,7 @@ struct Graph::State {
   size_t step_rows = 0;
   size_t step_start_bytes = 0;
 
-  // Builds what feeds `reader`.
+  // Builds the operators that feed `edge`.
   void add(const PlanNode& plan, Edge edge) {
     if (!plan.name.empty()) {
       const auto found = std::ranges::find(inputs, plan.name);
@@ -88,7 +88,7 @@ struct Graph::State {
       if (found == inputs.end()) inputs.push_back(plan.name);
       return;
     }
-    if (plan.kind == PlanNode::Kind::kUnion) {  // no operator: all feed the same reader
+    if (plan.kind == PlanNode::Kind::kUnion) {  // needs no operator: all inputs feed the same edge
       for (const PlanPtr& input : plan.inputs) add(*input, edge);
       return;
     }
@@ -111,7 +111,7 @@ struct Graph::State {
     return step_rows >= kDeliveredRowsPerStep || delivery_bytes + result_bytes >= step_start_bytes + kStepBytesMax;
   }
 
-  // `input`: what the operator was given; null when it settled.
+  // `input`: the batch that the operator processed; null for settle().
   void note_losses(const Output& output, const Batch* input) {
     const auto record_of = [input](std::optional<uint32_t> row) {
       return input != nullptr && row ? record_place_of(*input, *row) : std::nullopt;
@@ -139,7 +139,7 @@ struct Graph::State {
     }
     WEIR_ASSERT(at.inputs.size() == inputs.size(), at.inputs.size(), inputs.size());
     std::vector<Watermark> below(nodes.size());
-    // No operator is ahead of a window below it: a group would drop the state of windows that still take rows.
+    // No operator may be ahead of a window below it, or a group would drop the state of windows that still accept rows.
     std::vector<TimestampUs> limits(nodes.size(), INT64_MAX);
     for (const Leaf& leaf : leaves) {
       if (leaf.edge.node) below[*leaf.edge.node].merge(at.inputs[leaf.input]);
@@ -166,7 +166,7 @@ struct Graph::State {
 
   Step deliver() {
     while (!deliveries.empty()) {
-      // What an operator gives after a denied charge is a placeholder: no other operator may see it.
+      // After a denied charge an operator's output is a placeholder, which no other operator may see.
       if (is_step_over() || is_memory_denied()) return Step::kFull;
       Delivery next = std::move(deliveries.back());
       deliveries.pop_back();
@@ -181,7 +181,7 @@ struct Graph::State {
       Output output;
       const Step step = node.op->change(next.edge.input, next.batch, output);
       note_losses(output, &next.batch);
-      // What it has said so far goes first.
+      // The output so far is delivered before the operator continues.
       if (step == Step::kFull) {
         delivery_bytes += next.bytes;
         deliveries.push_back(std::move(next));

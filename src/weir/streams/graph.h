@@ -1,6 +1,6 @@
-// A plan that runs: its operators in order, with their tables.
+// The executable form of a plan: its operators in order, with their tables. Pure.
 //
-// Owner    a view or an alert (part.h). Pure.
+// Owner: a dataflow (job/dataflow.h) or an ad hoc query.
 #pragma once
 
 #include <memory>
@@ -19,21 +19,21 @@ class Graph {
   explicit Graph(const PlanNode& plan);
   ~Graph();
 
-  // Names of the sources and views that it reads.
+  // The names of the sources and views that the plan reads.
   const std::vector<std::string>& inputs() const;
-  // Rows of one of them. Call again with the same batch on kFull.
+  // Processes a batch of one input. On kFull, call again with the same batch.
   Step change(size_t input, const Batch& delta);
-  // What has come out before the epoch is settled: it may still be taken back, unless the plan only adds rows.
+  // Takes the rows produced before the epoch is settled. They may still be retracted, unless the plan is append-only.
   std::vector<Batch> take_result();
-  // Settles every operator; the net changes of the plan's result are added to `out`. Call again on kFull.
-  // Each operator gets the watermark of the inputs below it (Frontier::inputs).
+  // Settles every operator and adds the net changes of the result to `out`. Call again on kFull. Each operator gets the watermark
+  // of the inputs below it (Frontier::inputs).
   Step settle(const Frontier& at, Output& out);
   std::vector<Table*> tables();
-  // Since it was constructed.
+  // Totals since construction.
   const RowLosses& losses() const;
-  // Memory outside its tables: batches between operators, results that were not taken, what operators hold for the epoch.
+  // Memory outside the tables: batches between operators, results not yet taken, and the per-epoch state of operators.
   size_t pending_bytes() const;
-  // Frees all operators and their tables. It must not run afterwards.
+  // Frees all operators and their tables. The graph must not run afterwards.
   void release_state();
   size_t table_bytes() const;
 

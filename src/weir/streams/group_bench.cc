@@ -1,4 +1,4 @@
-// Rows of a shop through views that group them, with everything a job does for an epoch but reading records and writing its log.
+// Benchmarks grouping views over shop events. Includes all work of an epoch except reading records and writing the epoch log.
 #include <benchmark/benchmark.h>
 
 #include <memory>
@@ -100,7 +100,7 @@ void distinct_users(benchmark::State& state) {
 }
 BENCHMARK(distinct_users);
 
-// The first ten of a million rows, for the first time and again after each epoch, as a live page does.
+// Reads the first ten of a million rows, either for the first time or again after each epoch, as a live page does.
 void first_rows_of_many(benchmark::State& state) {
   constexpr int64_t kRows = 1'000'000;
   const PlanPtr plan = grouped({user_id()}, {*make_aggregate("sum", quantity(), false, nullptr)});
@@ -136,7 +136,7 @@ void first_rows_of_many(benchmark::State& state) {
       publish();
       state.ResumeTiming();
     } else {
-      limit += 200;  // more than are kept: all rows are looked at
+      limit += 200;  // exceeds the cached rows, which forces a full scan
     }
     read(limit);
   }

@@ -1,4 +1,4 @@
-// Rows that a running plan could not count, and where the last of them came from. Pure values.
+// Counts of the rows that a plan could not process, with the origin of the last one. Pure values.
 #pragma once
 
 #include <cstdint>
@@ -15,7 +15,7 @@ struct RecordPlace {
   Offset offset;
 };
 
-// The record that a row came from; none if the batch no longer has the columns _partition and _offset.
+// The record that a row came from, or nullopt if the batch no longer has the columns _partition and _offset.
 std::optional<RecordPlace> record_place_of(const columnar::Batch& batch, uint32_t row);
 
 // "topic \"sales\", partition 0, offset 73"
@@ -23,14 +23,14 @@ std::string location_of(std::string_view topic, RecordPlace record);
 
 struct LostRows {
   int64_t count = 0;
-  std::string reason = {};                 // of the last one
-  std::optional<RecordPlace> record = {};  // of the last one
+  std::string reason = {};                 // of the last row
+  std::optional<RecordPlace> record = {};  // of the last row
 };
 
 struct RowLosses {
   LostRows late;
-  LostRows untimed;  // in no window; reported as skipped
-  LostRows failed;   // the count falls when such a row is deleted
+  LostRows untimed;  // rows without a usable time for a window; reported as skipped
+  LostRows failed;   // the count decreases when such a row is retracted
 };
 
 }  // namespace weir::streams

@@ -10,7 +10,7 @@
 namespace weir::streams {
 namespace {
 
-// Query memory that does not count: at most this much, and at most this share of the budget.
+// Limits on the query memory that does not count: an absolute size, and a share of the budget.
 constexpr uint64_t kQueryReserveBytes = 8 << 20;
 constexpr uint64_t kQueryReserveShare = 8;
 // The share of its size that a growing object leaves free.
@@ -162,7 +162,7 @@ bool MemoryAccount::hold(uint64_t bytes) {
     return false;
   }
   const bool has_grown = bytes > counted_;
-  // What it starts with, or has held before, was admitted already.
+  // The initial size, and any size that the account has held before, was already admitted.
   const bool needs_headroom = !is_query() && peak_ > 0 && bytes > peak_;
   peak_ = std::max(peak_, bytes);
   count(bytes);

@@ -1,14 +1,18 @@
-// One memory budget for all of SQL, and an account in it for each view, sink, alert and query.
+// The memory budget for all of SQL, with one account for each view, sink, alert and query. An account that is overrun must stop.
 //
-// Owner       the engine owns the budget, which outlives its accounts. Shard    the engine's.
-// Invariants  - an account that exceeds its own limit is overrun, and stays so
-//             - an account that grows beyond the budget is overrun, unless stopping another one frees more than it holds; then
-//               that one is. All queries count as one consumer, of which the largest query is overrun
-//             - a view keeps its rows when it stops. So an object grows only while an eighth of its size stays free, and the
-//               largest one stops while there is still room for the others
-//             - an overrun account counts only with what it retains, because its owner is about to free the rest
-//             - an idle account counts but is never overrun
-//             - the first few megabytes of queries do not count, so that the catalog can be read when the budget is full
+// Owner: the engine owns the budget, which outlives its accounts.
+//
+// Shard: the engine's.
+//
+// Invariants:
+// - An account that exceeds its own limit is overrun, permanently.
+// - An account that grows beyond the budget is overrun, unless stopping another account frees more than it holds; then the other
+//   account is overrun. All queries count as one consumer, and the largest query is overrun for them.
+// - A view keeps its rows when it stops. An object therefore grows only while an eighth of its size stays free, so that the
+//   largest one stops while there is still room for the others.
+// - An overrun account counts only with the memory that it retains, because its owner is about to free the rest.
+// - An idle account counts but is never overrun.
+// - The first few megabytes of queries do not count, so that the catalog can be read when the budget is full.
 #pragma once
 
 #include <cstdint>
@@ -45,10 +49,10 @@ class MemoryBudget {
 
   uint64_t bytes_max() const { return usage_.budget_bytes; }
   MemoryUsage usage();
-  // What accounts can still grow by. UINT64_MAX without a limit.
+  // The unused part of the budget. UINT64_MAX without a limit.
   uint64_t available();
   // Counts a query result that leaves the engine until the last copy of the pointer is destroyed, on any shard. Such memory
-  // cannot be reclaimed, so it is limited: null when a large result would bring it above half of the budget.
+  // cannot be reclaimed, so it is limited: returns null if a large result would bring it above half of the budget.
   std::shared_ptr<const void> lend(uint64_t bytes);
 
  private:
@@ -61,9 +65,9 @@ class MemoryBudget {
   };
   void collect_loans();
   uint64_t counted() const;
-  // After `grown` has grown. `headroom` must stay free.
+  // Stops accounts as needed after `grown` has grown. `headroom` must stay free.
   void enforce(MemoryAccount& grown, uint64_t headroom);
-  // Null: no account needs to stop for the sake of `grown`.
+  // Returns null if no account needs to stop for `grown`.
   MemoryAccount* account_to_stop(MemoryAccount& grown) const;
 
   MemoryUsage usage_;
@@ -76,11 +80,11 @@ class MemoryBudget {
 Activity largest_memory_account();
 
 struct MemoryOverrun {
-  uint64_t bytes = 0;  // that the account held or asked for
+  uint64_t bytes = 0;  // the size that the account held or requested
   uint64_t limit = 0;
-  bool is_of_budget = false;  // false: of the account's own limit
+  bool is_of_budget = false;  // false: the account's own limit was exceeded
 
-  // "it holds 600 MB, more than the 512 MB that weir.sql.memory.max allows"
+  // A message with the size, the limit and the option that sets the limit.
   std::string describe() const;
   // The name of the option to raise.
   std::string_view option() const { return is_of_budget ? "weir.sql.memory.budget" : "weir.sql.memory.max"; }
@@ -97,15 +101,16 @@ struct MemoryLimits {
 class MemoryAccount final : public MemoryLimit {
  public:
   // The name of `owner` outlives the account. `on_overrun` is called once, possibly in the middle of this or another account's
-  // work: it may only set flags and wake tasks. `retained` returns what the owner would keep if it stopped; empty: nothing.
+  // work, so it may only set flags and wake tasks. `retained` returns the memory that the owner would keep if it stopped; if it
+  // is empty, the owner keeps nothing.
   MemoryAccount(MemoryLimits limits, Activity owner, Callback<> on_overrun = {}, Callback<uint64_t> retained = {});
   MemoryAccount(const MemoryAccount&) = delete;
   MemoryAccount& operator=(const MemoryAccount&) = delete;
   ~MemoryAccount();
 
-  // Records what the owner holds now, and enforces the limits. False: this account is overrun.
+  // Records the owner's current size and enforces the limits. Returns false if this account is overrun.
   bool update(uint64_t bytes);
-  // The owner holds `bytes` and does not run, until the next update().
+  // Records that the owner holds `bytes` and is not running, until the next update().
   void set_idle(uint64_t bytes);
   bool allows(uint64_t bytes) override;
 
@@ -129,15 +134,15 @@ class MemoryAccount final : public MemoryLimit {
   Callback<> on_overrun_;
   Callback<uint64_t> retained_;
   uint64_t peak_ = 0;
-  uint64_t measured_ = 0;  // by the last update
-  uint64_t counted_ = 0;   // in the budget: also the charges of the current step
+  uint64_t measured_ = 0;  // as of the last update
+  uint64_t counted_ = 0;   // the size in the budget, including the charges of the current step
   size_t index_ = 0;       // in the budget's list
   bool is_idle_ = false;
   std::optional<MemoryOverrun> overrun_;
 };
 
-// Covers one synchronous step of an account's owner: crash reports name the owner, charge_memory() asks its account, and single
-// values are limited by what it may hold.
+// Covers one synchronous step of an account's owner. Within it, crash reports name the owner, charge_memory() charges its
+// account, and the size of a single value is bounded by its limit.
 class StepScope {
  public:
   explicit StepScope(MemoryAccount& account)

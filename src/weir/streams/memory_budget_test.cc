@@ -30,8 +30,8 @@ TEST(MemoryBudget, stops_the_largest_consumer) {
   EXPECT_EQ(budget.usage().object_overruns, 1U);
 }
 
-// Property: a view that grows without end and keeps its rows when it stops leaves room for the others, and no view is stopped in
-// vain. Fails when one stop leads to the next, or when a query stops a view that would free nothing.
+// Property: a view that grows without bound and keeps its rows when it stops leaves room for the others, and no view is stopped
+// needlessly. Fails if one stop causes another, or if a query stops a view that would free nothing.
 TEST(MemoryBudget, a_runaway_view_leaves_room_for_others) {
   MemoryBudget budget(100 * kMiB);
   const auto keeps_everything = [] { return UINT64_MAX; };
@@ -77,7 +77,7 @@ TEST(MemoryBudget, spares_idle_accounts_and_small_queries) {
   EXPECT_FALSE(paused.overrun());
 }
 
-// Property: a result counts until its holder lets go of it, and unread results never take more than half of the budget.
+// Property: a result counts until it is released, and unread results never use more than half of the budget.
 TEST(MemoryBudget, counts_results_until_they_are_released) {
   MemoryBudget budget(100 * kMiB);
   std::shared_ptr<const void> first = budget.lend(30 * kMiB);

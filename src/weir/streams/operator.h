@@ -1,11 +1,13 @@
-// One step of a running plan. A plain object: no I/O, no clock, no co_await.
+// The interface of one step of a running plan. Operators are pure: no I/O, no clock, no co_await.
 //
-// In an epoch `change` comes any number of times, then `settle` once, inputs before those that read them. An operator that groups
-// emits only in `settle`, so nobody sees a group half changed.
-// Either may return kFull: it has more to say. The caller carries on what is in the output, lets others run, and calls again with
-// the same arguments; nothing else enters the operator meanwhile.
-// Memory is checked between two calls. So a call either produces about kStepBytesMax at most, or asks charge_memory() first
-// (base/memory_charge.h).
+// In each epoch change() is called any number of times, then settle() once, on inputs before their readers. An operator that
+// aggregates emits only in settle(), so a partially updated group is never visible.
+//
+// Either call may return kFull, which means that it has more output. The caller forwards the output so far, yields, and calls
+// again with the same arguments. Nothing else enters the operator in between.
+//
+// Memory is checked between two calls. A call therefore either produces at most about kStepBytesMax, or calls charge_memory()
+// first (base/memory_charge.h).
 #pragma once
 
 #include <optional>
@@ -29,7 +31,7 @@ struct Fault {
   std::string reason;  // "division by zero in view \"shares\""
   int64_t weight = 1;
   SqlState state = SqlState::kDataException;
-  std::optional<uint32_t> row = {};  // of the batch that was given to `change`
+  std::optional<uint32_t> row = {};  // index into the batch that was passed to change()
 };
 
 struct Output {
@@ -38,7 +40,7 @@ struct Output {
   uint64_t untimed_rows = 0;  // in no window, because their time is NULL or infinite
   std::optional<uint32_t> last_untimed_row = {};
   uint64_t late_rows = 0;
-  std::optional<uint32_t> last_late_row = {};  // of the batch that was given to `change`
+  std::optional<uint32_t> last_late_row = {};  // index into the batch that was passed to change()
 };
 
 class Operator {
@@ -47,7 +49,7 @@ class Operator {
   virtual Step change(size_t input, const Batch& delta, Output& out) = 0;
   virtual Step settle(const Frontier& at, Output& out) { return Step::kDone; }
   virtual std::vector<Table*> tables() { return {}; }
-  // Memory that it holds outside its tables until the epoch is settled.
+  // Memory outside the tables that is held until the epoch is settled.
   virtual size_t pending_bytes() const { return 0; }
 };
 

@@ -13,7 +13,8 @@ namespace {
 using columnar::Field;
 using columnar::TypeKind;
 
-// `types`: with the types of all that state is made of.
+// The functions that follow produce stored text. Do not reword it: existing state would no longer open (tests/released/sql).
+// `types`: include the types of everything that the state contains.
 std::string expression_text(const std::string& text, const columnar::Type& type, const Field* named, bool types) {
   std::string shown = types ? fmt::format("{}::{}", text, name_of(type)) : text;
   if (named != nullptr && named->name != text) shown += fmt::format(" AS {}", named->name);
@@ -133,7 +134,7 @@ void add_steps(std::string& text, const PlanNode& node, size_t depth, bool types
   for (const PlanPtr& input : node.inputs) add_steps(text, *input, depth + 1, types);
 }
 
-// The longest window that rows of `node` were put into; 0: none.
+// The size of the longest window in the subtree of `node`; 0 if it has none.
 int64_t longest_window_us(const PlanNode& node) {
   int64_t longest = node.kind == PlanNode::Kind::kWindow ? node.window_us : 0;
   for (const PlanPtr& input : node.inputs) longest = std::max(longest, longest_window_us(*input));
@@ -158,7 +159,7 @@ SchemaPtr source_schema(std::vector<Field> declared) {
   declared.push_back({"_partition", {TypeKind::kInteger}});
   declared.push_back({"_offset", {TypeKind::kBigint}});
   declared.push_back({"_timestamp", {TypeKind::kTimestamptz}});
-  // A source may have a field of this name: then its headers cannot be asked for.
+  // If a declared column has this name, the hidden column is inaccessible.
   const bool is_taken = std::ranges::find(declared, "_headers", &Field::name) != declared.end();
   declared.push_back({is_taken ? "?headers?" : "_headers", {TypeKind::kJsonb}});
   return std::make_shared<const columnar::Schema>(columnar::Schema{std::move(declared)});

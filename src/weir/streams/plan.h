@@ -1,7 +1,8 @@
-// What a view computes, as a tree of steps: sql makes it, Graph runs it. Pure values.
+// The plan of a view or a query, as a tree of steps. The sql module builds plans and Graph runs them. Pure values.
 //
-// Holds    - a node's schema is what its expressions and those of its parent speak of
-//          - text() is the same for the same meaning: plans are compared by it to tell whether stored state can be kept
+// Invariants:
+// - The expressions of a node refer to the schemas of its inputs.
+// - Equal plans have equal text (text_of, state_text_of). The text decides whether stored state can be reused.
 #pragma once
 
 #include <memory>
@@ -19,46 +20,46 @@ namespace weir::streams {
 using columnar::ExpressionPtr;
 using columnar::SchemaPtr;
 
-// The records that somebody looks at; the default is all. Others may come too.
+// The records of a topic that a query needs; by default all. The scan may return more.
 struct ScanRange {
   std::optional<int64_t> partition;
-  std::optional<int64_t> offset;    // the first one, of each partition
-  std::optional<int64_t> end;       // the offset behind the last one
-  std::optional<int64_t> since_ms;  // the first record of that time or later, and what lies behind it
-  bool stops_at_log_end = false;    // somebody waits for the present end: brokers are to say at once that there is no more
+  std::optional<int64_t> offset;    // the first offset in each partition
+  std::optional<int64_t> end;       // the end offset, exclusive
+  std::optional<int64_t> since_ms;  // start at the first record with this timestamp or a later one
+  bool stops_at_log_end = false;    // stop at the current end offsets; fetches do not wait for new records
 };
 
-// A topic read as rows. Its schema: the declared columns, then the hidden ones of kHiddenColumns.
+// A topic that is read as rows. Its schema has the declared columns, then kHiddenColumns hidden ones.
 struct SourceDefinition {
   std::string name;
   std::string topic;
   SchemaPtr schema;
-  size_t declared = 0;                  // columns that come from the record's value
-  bool is_plain = false;                // the value is no JSON: the one declared column is its text
-  columnar::EpochUnit time_unit{};      // of times that are bare numbers
-  std::optional<size_t> time_column;    // event time; none: the record's timestamp
-  int64_t delay_us = 0;                 // how much later than its successors a record of one partition may come
-  bool fails_on_missing_topic = false;  // false: waits for it
-  ScanRange range = {};                 // of queries that are asked once
-  // Columns that are read from the record's key (row_record.h), not from its value. With them a record without a value is a row
-  // of weight -1 that has these columns alone: what had this key is gone.
+  size_t declared = 0;                  // the number of columns that are decoded from the record
+  bool is_plain = false;                // the value is not JSON: it is the only declared column, a string
+  columnar::EpochUnit time_unit{};      // the unit of timestamps that are written as numbers
+  std::optional<size_t> time_column;    // the event time; nullopt: the record's timestamp
+  int64_t delay_us = 0;                 // how far out of order the records of one partition may be
+  bool fails_on_missing_topic = false;  // false: wait for the topic
+  ScanRange range = {};                 // for ad hoc queries
+  // The columns that are read from the record's key (row_record.h) instead of its value. If there are any, a tombstone becomes a
+  // row of weight -1 that has only these columns, and deletes the row with that key.
   std::vector<size_t> key = {};
-  bool skips_tombstones = false;  // also with a key: each record is a row, and no row goes
+  bool skips_tombstones = false;  // ignore tombstones even with a key, so that the source is append-only
 };
-// After the declared columns: _key text, _partition integer, _offset bigint, _timestamp timestamptz, _headers jsonb.
+// The hidden columns: _key text, _partition integer, _offset bigint, _timestamp timestamptz, _headers jsonb.
 inline constexpr size_t kHiddenColumns = 5;
 enum class HiddenColumn : uint8_t { kKey, kPartition, kOffset, kTimestamp, kHeaders };
-// `declared` and the hidden columns behind them.
+// Returns `declared` followed by the hidden columns.
 SchemaPtr source_schema(std::vector<columnar::Field> declared);
 
-// Two columns that must be equal: `left` of the first input, `right` of the second, of one type.
+// One equality of a join: `left` over the first input, `right` over the second. Both have the same type.
 struct JoinKey {
   ExpressionPtr left;
   ExpressionPtr right;
   bool is_null_a_value = false;  // NULL equals NULL
 };
 
-// What a window function says of a row, by the rows of its partition in their order.
+// A window function, which is computed over the ordered rows of a partition.
 struct RankFunction {
   enum class Kind : uint8_t {
     kRowNumber,
@@ -66,16 +67,16 @@ struct RankFunction {
     kDenseRank,
     kPercentRank,
     kCumeDist,  // cume_dist
-    kNtile,     // into `offset` pieces
-    kLagLead,   // lag, lead: `offset` rows on, else column `otherwise`
-    kNth,       // first_value, last_value, nth_value: row `offset` of the frame from 1, or from -1 backwards
+    kNtile,     // `offset` is the number of buckets
+    kLagLead,   // lag, lead: the row at distance `offset`, or column `otherwise`
+    kNth,       // first_value, last_value, nth_value: row `offset` of the frame, from 1, or backwards from -1
     kAggregate,
   };
-  // The rows that it looks at, from those before to those behind.
+  // The window frame.
   struct Frame {
-    std::optional<int64_t> begin;  // so many rows on from the row itself; none: the partition's first
-    std::optional<int64_t> end;    // none: the partition's last
-    bool counts_rows = false;      // false: begin and end are 0, and stand for all rows of equal order
+    std::optional<int64_t> begin;  // relative to the current row; nullopt: UNBOUNDED PRECEDING
+    std::optional<int64_t> end;    // nullopt: UNBOUNDED FOLLOWING
+    bool counts_rows = false;      // false (RANGE): a bound that is set is 0, and includes all peers
   };
   Kind kind = Kind::kRowNumber;
   std::optional<size_t> argument;  // a column of the input
@@ -84,7 +85,7 @@ struct RankFunction {
   std::optional<columnar::Aggregate> aggregate;  // its argument is `argument`
   Frame frame;
   columnar::Type type;
-  std::string name;  // as it was written, for texts: "row_number()"
+  std::string name;  // as written, for plan text: "row_number()"
 
   std::string text() const;
 };
@@ -94,55 +95,57 @@ using PlanPtr = std::shared_ptr<const PlanNode>;
 
 struct PlanNode {
   enum class Kind : uint8_t {
-    kSource,  // rows of a source
-    kView,    // changes of another view of the same job; without a name: one row without columns
-    kMap,     // rows for which `condition` is true, as `columns`
-    kWindow,  // the input's columns, then window_start and window_end; rows of windows long closed are late and left out
-    kGroup,   // one row a group: the keys, then the aggregates
-    kJoin,    // pairs of rows of two inputs: the left one's columns, then the right one's
+    kSource,  // the rows of a source
+    kView,    // the changes of a materialized view; without a name, one row without columns
+    kMap,     // filters by `condition` and projects to `columns`
+    kWindow,  // appends window_start and window_end; rows of closed windows are skipped as late
+    kGroup,   // one row per group: the keys, then the aggregates
+    kJoin,    // equi-join: the columns of the left input, then those of the right
     kUnion,   // the rows of all inputs
-    kUnnest,  // the input's columns, then an element of each of `columns`, which are arrays: a row for each
-    kRank,    // the input's columns, then what `ranks` say; of each partition by `columns` the rows from `skipped` on
-    kUpsert,  // of a source with a key: the row of each key's newest record
+    kUnnest,  // appends one element of each array in `columns`, with one row per element
+    kRank,    // appends the results of `ranks`; partitions by `columns` and applies `skipped` and `first`
+    kUpsert,  // the row of the newest record of each key of a keyed source
   };
   Kind kind = Kind::kMap;
   SchemaPtr schema;
   std::vector<PlanPtr> inputs;
   std::string name;                             // kSource, kView
   ExpressionPtr condition;                      // kMap; null: all rows
-  std::vector<ExpressionPtr> columns;           // kMap; kGroup: the keys; kExpand; kRank
+  std::vector<ExpressionPtr> columns;           // kMap; kGroup: the keys; kUnnest; kRank
   std::vector<columnar::Aggregate> aggregates;  // kGroup
-  std::vector<size_t> key;                      // kLatest
-  size_t time_column = 0;                       // kWindow: of the input
+  std::vector<size_t> key;                      // kUpsert
+  size_t time_column = 0;                       // kWindow: a column of the input
   int64_t window_us = 0;                        // kWindow
-  int64_t slide_us = 0;                         // kWindow: how often one begins; 0: each where the last one ends
-  std::optional<size_t> window_key;  // kGroup: the key that is a window's end or start: its state goes when the window is over
-  std::vector<JoinKey> join_keys;    // kJoin
-  bool keeps_left = false;           // kJoin: rows of that side without a partner come too; kExpand: rows without elements
-  bool keeps_right = false;          // kJoin
-  bool has_ordinal = false;          // kExpand: a last column counts the elements from 1
+  int64_t slide_us = 0;                         // kWindow: the hop size; 0: tumbling windows
+  std::optional<size_t> window_key;      // kGroup: the key that is a window's start or end; the state expires with the window
+  std::vector<JoinKey> join_keys;        // kJoin
+  bool keeps_left = false;               // kJoin: outer join that preserves this side; kUnnest: keep rows without elements
+  bool keeps_right = false;              // kJoin
+  bool has_ordinal = false;              // kUnnest: WITH ORDINALITY
   std::vector<columnar::SortKey> order;  // kRank
   std::vector<RankFunction> ranks;       // kRank
-  uint64_t skipped = 0;                  // kRank
-  std::optional<uint64_t> first;         // kRank: how many rows of a partition come; none: all
+  uint64_t skipped = 0;                  // kRank: the offset within each partition
+  std::optional<uint64_t> first;         // kRank: the limit for each partition; nullopt: no limit
 };
 
-// Indented, one step a line, the last step first: what EXPLAIN shows.
+// The identity of a plan: one indented line per step, root first. Alerts store this text with their state, so the text of an
+// existing plan must never change. EXPLAIN has its own wording (sql/planner/explain_step.h).
 std::string text_of(const PlanNode& plan);
-// The same with the types of all that state is made of: stored state is good for a plan with the same text.
+// The identity of a plan with the types of everything that its state contains. Views and sinks store this text, so it must never
+// change either.
 std::string state_text_of(const PlanNode& plan);
 
-// Whether no row of its result ever goes.
+// Whether the plan never retracts a row of its result.
 bool is_append_only(const PlanNode& plan);
 
-// How long the windows are that `group` groups by; none when its state does not go with them: it has no window_key, or the
-// windows were made in another view.
+// The size of the windows that `group` groups by. Returns nullopt if its state does not expire with them, because it has no
+// window_key or the windows were assigned in another view.
 std::optional<int64_t> window_of(const PlanNode& group);
 
 struct ViewDefinition {
   std::string name;
   PlanPtr plan;
-  std::vector<size_t> key;  // columns of the plan's schema that tell rows apart; empty: all of them
+  std::vector<size_t> key;  // the columns that identify a row; empty: all columns
 };
 
 }  // namespace weir::streams

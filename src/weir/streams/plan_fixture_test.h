@@ -1,4 +1,4 @@
-// Short ways to write plans in tests.
+// Helpers that build plans in tests.
 #pragma once
 
 #include <memory>
@@ -40,7 +40,7 @@ inline Aggregate aggregate(std::string_view name, ExpressionPtr argument, bool i
   return *made;
 }
 
-// Its columns are called c0, c1 and so on.
+// Derives the schema from the node's expressions, and names the columns c0, c1 and so on.
 inline PlanPtr with_schema(PlanNode node) {
   columnar::Schema schema;
   const auto add = [&](const columnar::Type& type) {
@@ -74,7 +74,7 @@ inline PlanPtr window(const PlanPtr& input, size_t time_column, int64_t window_u
   return std::make_shared<const PlanNode>(std::move(node));
 }
 
-// Names once each: c0, c1 and so on.
+// Sets a schema of these types, with the columns named c0, c1 and so on.
 inline PlanPtr with_fields(PlanNode node, std::vector<columnar::Type> types) {
   columnar::Schema schema;
   for (const columnar::Type& type : types) schema.fields.push_back({"c" + std::to_string(schema.fields.size()), type});

@@ -1,4 +1,4 @@
-// Random plans over one source or one view, and random rows for them.
+// Generates random plans over one source or view, and random rows for them.
 #pragma once
 
 #include <iterator>
@@ -16,7 +16,7 @@ namespace weir::streams::fixture {
 
 inline constexpr int64_t kHour = int64_t{3600} * 1'000'000;
 
-// Every kind of column; few different values, so that groups grow and vanish.
+// Has columns of many types. They get few distinct values, so that groups grow and disappear.
 inline SchemaPtr event_schema() {
   return std::make_shared<const columnar::Schema>(columnar::Schema{{{"id", {TypeKind::kBigint}},
                                                                     {"quantity", {TypeKind::kInteger}},
@@ -47,7 +47,7 @@ class RandomPlan {
  public:
   explicit RandomPlan(uint64_t seed) : random_(seed) {}
 
-  // A few steps over `input`, which is a source or a view. `has_time`: its column kTimeColumn may be put into windows.
+  // A few steps over `input`, which is a source or a view. `has_time`: its column kTimeColumn may be used for windows.
   PlanPtr over(PlanPtr input, bool has_time) {
     const PlanPtr source = input;
     PlanPtr plan = std::move(input);
@@ -86,7 +86,7 @@ class RandomPlan {
     return call(random_.chance(50) ? "=" : "is distinct from", {value, value});
   }
 
-  // `is_whole`: the input's columns stay in their places.
+  // `is_whole`: keep all columns of the input in order.
   PlanPtr any_map(const PlanPtr& input, bool is_whole) {
     if (!is_whole) window_.reset();
     std::vector<ExpressionPtr> columns;
@@ -104,7 +104,7 @@ class RandomPlan {
     return hopping;
   }
 
-  // With the source itself, or with what there is of it by a key.
+  // Joins with the source itself, or with an aggregate of it by key.
   PlanPtr any_join(const PlanPtr& left, const PlanPtr& source) {
     window_.reset();
     const PlanPtr right = random_.chance(50) ? source : group(source, {column(source, 0)}, {any_aggregate(source)});
@@ -114,7 +114,7 @@ class RandomPlan {
       if (kind != TypeKind::kBigint || (!keys.empty() && random_.chance(70))) continue;
       keys.push_back({.left = column(left, i), .right = column(right, 0), .is_null_a_value = random_.chance(20)});
     }
-    if (keys.empty()) return left;  // every pair would be too many
+    if (keys.empty()) return left;  // a cross join would be too large
     return join(left, right, std::move(keys), random_.chance(50), random_.chance(30));
   }
 
@@ -137,7 +137,7 @@ class RandomPlan {
     return input;
   }
 
-  // The order is of all columns: equal rows only are in any order.
+  // Orders by all columns, so that only equal rows tie.
   PlanPtr any_ranks(const PlanPtr& input) {
     PlanNode node{.kind = PlanNode::Kind::kRank, .inputs = {input}};
     if (random_.chance(70)) node.columns.push_back(any_column(input));
@@ -190,7 +190,7 @@ class RandomPlan {
   }
 
   Prng random_;
-  std::optional<size_t> window_;  // the column where a window starts, while it may be grouped by
+  std::optional<size_t> window_;  // the column window_start, while it is available for grouping
 };
 
 }  // namespace weir::streams::fixture

@@ -12,14 +12,14 @@
 namespace weir::streams::fixture {
 namespace {
 
-// Rows that come and go, cut into epochs and batches at random.
+// Generates insertions and retractions, split into epochs and batches at random.
 class Changes {
  public:
   Changes(uint64_t seed, bool is_append_only) : random_(seed), is_append_only_(is_append_only) {}
 
   const std::vector<PresentRow>& present() const { return present_; }
 
-  // The next epoch. Event time goes on; rows may be days late.
+  // Generates the next epoch. Event time advances, and rows may be days late.
   std::vector<Batch> next(Frontier& at) {
     const TimestampUs closed = at.watermark == kNoTime ? kNoTime : at.watermark - kWindowRetentionUs;
     time_ += static_cast<int64_t>(random_.below(3) * random_.below(10)) * kHour;
@@ -51,7 +51,7 @@ class Changes {
     rows.emplace_back(std::move(present_.back().values), -1);
     present_.pop_back();
   }
-  // In any order: a row may go before it came.
+  // Shuffles the changes, so a retraction may precede its insertion.
   std::vector<Batch> cut(std::vector<std::pair<Values, int64_t>> rows) {
     std::vector<Batch> batches;
     columnar::BatchBuilder builder(schema_);
@@ -94,7 +94,7 @@ void expect_equal(const View& view, const Recomputed& wanted) {
   EXPECT_EQ(view.missing().count == 0, wanted.faults == 0) << view.missing().count << " " << view.missing().reason;
 }
 
-// The rows that `request` asks for, by looking at all.
+// Evaluates `request` by scanning all rows.
 std::vector<Values> expected_rows(const ReadRequest& request, std::vector<size_t> key, std::vector<Values> rows) {
   std::erase_if(rows, [&](const Values& row) {
     return std::ranges::any_of(request.equals,
@@ -118,7 +118,7 @@ std::vector<Values> expected_rows(const ReadRequest& request, std::vector<size_t
   return rows;
 }
 
-// What somebody may ask of rows like these.
+// A random read request that fits these rows.
 ReadRequest any_request(Prng& random, const std::vector<size_t>& key, const std::vector<Values>& rows) {
   ReadRequest request{.limit = random.below(rows.size() + 2)};
   const Values& wanted = rows[random.below(rows.size())];
@@ -133,7 +133,7 @@ ReadRequest any_request(Prng& random, const std::vector<size_t>& key, const std:
   return request;
 }
 
-// Readers that ask the same again and again, while others come.
+// Simulates readers that repeat their requests while new readers arrive.
 class Readers {
  public:
   explicit Readers(uint64_t seed) : random_(seed) {}
@@ -152,10 +152,10 @@ class Readers {
   std::vector<ReadRequest> requests_;
 };
 
-// Property: after every epoch a view has exactly the rows that its plan gives for all rows so far, worked out anew; so has a view
-// over that view; also after a restart from what the tables told the log, every epoch or now and then. Rows come, go and come
-// late, are NULL or cannot be computed; groups vanish. Fails when an aggregate does not take a row back, when an operator changes
-// a row of a table without telling, or when a half settled epoch is seen. --gtest_random_seed=N tries other plans.
+// Property: after every epoch, a view and a second view over it equal a full recomputation of their plans. This also holds after
+// a restart from the stored changes, whether they are stored every epoch or occasionally. Rows are inserted, retracted, late,
+// NULL or impossible to compute, and groups disappear. Fails if an aggregate mishandles a retraction, if an operator changes a
+// table row without marking it, or if a partially settled epoch is visible. --gtest_random_seed=N tries other plans.
 TEST(RandomPlans, views_equal_a_recomputation) {
   const uint64_t others = static_cast<uint64_t>(GTEST_FLAG_GET(random_seed)) * 1000;
   for (uint64_t seed = others + 1; seed <= others + 60; ++seed) {
@@ -191,7 +191,7 @@ TEST(RandomPlans, views_equal_a_recomputation) {
       second.restart();
     }
     if (is_append_only) continue;
-    // What came and went again leaves nothing.
+    // Retracting all rows leaves no state behind.
     run(changes.take_all(at), at);
     RunningView fresh(plan);
     RunningView fresh_above(above);

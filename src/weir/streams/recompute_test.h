@@ -1,5 +1,5 @@
-// What a plan gives for rows that are all at hand, worked out anew in the plainest way: what views are held against in tests.
-// Only expressions are evaluated by the same code.
+// The reference implementation that tests compare views with: computes the result of a plan from all of its input in the simplest
+// way. It shares only the evaluation of expressions with the operators.
 #pragma once
 
 #include <algorithm>
@@ -22,10 +22,10 @@ using columnar::Value;
 
 using Values = std::vector<Value>;
 
-// A row that is there, once.
+// One occurrence of an input row.
 struct PresentRow {
   Values values;
-  TimestampUs closed = kNoTime;  // when it came, windows that end there or before took no rows any more
+  TimestampUs closed = kNoTime;  // when the row arrived, windows that end at or before this time were closed
 };
 struct Recomputed {
   std::vector<PresentRow> rows;
@@ -33,7 +33,7 @@ struct Recomputed {
   size_t late = 0;
 };
 
-// Equal values have equal text: for comparing rows, and for telling them apart.
+// A canonical text of the value: two values are equal exactly if their texts are.
 inline std::string identity(const Value& value) {
   if (const auto* number = std::get_if<Numeric>(&value.datum)) return "n" + text_of(columnar::trim_scale(*number));
   if (const auto* number = std::get_if<double>(&value.datum); number != nullptr && *number == 0) return "0";
@@ -54,7 +54,7 @@ inline Batch batch_of(const SchemaPtr& schema, const std::vector<PresentRow>& ro
   return builder.finish();
 }
 
-// The value for each row; nothing where there is none: an error.
+// The value for each row; nullopt where evaluation fails.
 inline std::vector<std::optional<Value>> evaluate(const ExpressionPtr& expression, const Batch& batch) {
   if (batch.rows == 0) return {};
   columnar::RowErrors errors;
@@ -69,7 +69,7 @@ inline bool is_true(const std::optional<Value>& value) {
   return truth != nullptr && *truth;
 }
 
-// As PostgreSQL sorts: NULL last.
+// Orders as PostgreSQL does, with NULL last.
 inline bool is_less(const Value& a, const Value& b) {
   if (a.is_null() || b.is_null()) return !a.is_null() && b.is_null();
   if (const auto* truth = std::get_if<bool>(&a.datum)) return *truth < std::get<bool>(b.datum);
@@ -79,12 +79,12 @@ inline bool is_less(const Value& a, const Value& b) {
   return std::get<std::string>(a.datum) < std::get<std::string>(b.datum);
 }
 
-// Sum or average of values that are there.
+// The sum or average of values that are not NULL.
 inline std::optional<Value> sum_of(const Aggregate& aggregate, const std::vector<Value>& values) {
   const auto count = static_cast<int64_t>(values.size());
   const bool is_average = aggregate.kind == AggregateKind::kAverage;
   if (aggregate.type.kind == TypeKind::kFloat8) {
-    long double exact = 0;  // of the few values here
+    long double exact = 0;  // exact for the few values here
     for (const Value& value : values) exact += std::get<double>(value.datum);
     const auto sum = static_cast<double>(exact);
     return Value{aggregate.type, is_average ? sum / static_cast<double>(count) : sum};
@@ -101,7 +101,7 @@ inline std::optional<Value> sum_of(const Aggregate& aggregate, const std::vector
   return whole == sum->units() ? std::optional(Value{aggregate.type, whole}) : std::nullopt;
 }
 
-// Nothing when it cannot be said.
+// Returns nullopt if the aggregate cannot be computed.
 inline std::optional<Value> aggregate_of(const Aggregate& aggregate, const SchemaPtr& schema, std::vector<PresentRow> rows) {
   if (aggregate.filter) {
     const auto passes = evaluate(aggregate.filter, batch_of(schema, rows));
@@ -133,7 +133,7 @@ inline std::optional<Value> aggregate_of(const Aggregate& aggregate, const Schem
   }
 }
 
-// The values of all `columns` for each of `rows`; nothing where one of them is an error.
+// The values of all `columns` for each of `rows`; nullopt for a row where one of them fails.
 inline std::vector<std::optional<Values>> evaluate_all(const std::vector<ExpressionPtr>& columns, const SchemaPtr& schema,
                                                        const std::vector<PresentRow>& rows) {
   std::vector<std::optional<Values>> result(rows.size(), Values());
@@ -222,7 +222,7 @@ inline Recomputed group_of(const PlanNode& plan, const Recomputed& input) {
   return result;
 }
 
-// Each row of one side beside each of the other with equal keys; rows that cannot be computed are left out.
+// A nested-loop join. Rows whose keys cannot be computed are skipped.
 inline Recomputed join_of(const PlanNode& plan, const Recomputed& left, const Recomputed& right) {
   Recomputed result{.rows = {}, .faults = left.faults + right.faults, .late = left.late + right.late};
   const auto keys_of = [&](const Recomputed& side, bool is_left) {
@@ -279,7 +279,7 @@ inline Recomputed union_of(std::vector<Recomputed> inputs) {
   return result;
 }
 
-// Of one array.
+// Supports a single array.
 inline Recomputed expansion_of(const PlanNode& plan, const Recomputed& input) {
   Recomputed result{.rows = {}, .faults = input.faults, .late = input.late};
   const auto arrays = evaluate_all(plan.columns, plan.inputs[0]->schema, input.rows);
@@ -301,7 +301,7 @@ inline Recomputed expansion_of(const PlanNode& plan, const Recomputed& input) {
   return result;
 }
 
-// Functions: row_number, and the sum of the rows up to this one. The order tells all rows apart.
+// Supports row_number and a running count. The order must be total.
 inline Recomputed ranks_of(const PlanNode& plan, const Recomputed& input) {
   const SchemaPtr& schema = plan.inputs[0]->schema;
   Recomputed result{.rows = {}, .faults = input.faults, .late = input.late};
@@ -344,7 +344,7 @@ inline Recomputed ranks_of(const PlanNode& plan, const Recomputed& input) {
   return result;
 }
 
-// `input`: what its only source or view has.
+// `input`: the rows of the plan's only source or view.
 inline Recomputed recompute(const PlanNode& plan, const std::vector<PresentRow>& input) {
   switch (plan.kind) {
     case PlanNode::Kind::kSource:
@@ -356,7 +356,7 @@ inline Recomputed recompute(const PlanNode& plan, const std::vector<PresentRow>&
     case PlanNode::Kind::kUnion: return union_of({recompute(*plan.inputs[0], input), recompute(*plan.inputs[1], input)});
     case PlanNode::Kind::kUnnest: return expansion_of(plan, recompute(*plan.inputs[0], input));
     case PlanNode::Kind::kRank: return ranks_of(plan, recompute(*plan.inputs[0], input));
-    case PlanNode::Kind::kUpsert: break;  // no random plan has it: ops/latest_test.cc
+    case PlanNode::Kind::kUpsert: break;  // not in random plans; see ops/upsert_test.cc
   }
   return {};
 }

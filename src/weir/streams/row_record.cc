@@ -39,7 +39,7 @@ std::string_view trimmed(std::string_view text) { return trim(text, kSpace); }
 
 bool is_object(std::string_view text) { return text.size() >= 2 && text.front() == '{' && text.back() == '}'; }
 
-// A number or a boolean, without anything that would end it.
+// Whether `text` is a boolean or looks like a number, and so cannot end the JSON value early.
 bool is_token(std::string_view text) {
   return text == "true" || text == "false" ||
          (!text.empty() && text.find_first_not_of("0123456789+-.eE") == std::string_view::npos);
@@ -61,7 +61,7 @@ bool is_reserved_key(const columnar::Field& field, std::string_view text) {
   return reserved == text;
 }
 
-// What stands between the brackets of an object with the key's columns.
+// The key's columns as the members of a JSON object, without the braces.
 Result<std::string> key_fields(const columnar::Schema& schema, std::span<const size_t> key, std::string_view text) {
   const columnar::Field& first = schema.fields[key.front()];
   const bool is_text = first.type.kind == TypeKind::kText && !is_reserved_key(first, text);
@@ -87,7 +87,7 @@ bool can_be_key(const columnar::Type& type) {
     case TypeKind::kDate:
     case TypeKind::kTimestamp:
     case TypeKind::kTimestamptz: return true;
-    case TypeKind::kNumeric: return type.precision != 0;  // rounded to one number of digits
+    case TypeKind::kNumeric: return type.precision != 0;  // has a fixed scale
     default: return false;
   }
 }
@@ -129,7 +129,7 @@ Result<std::string> record_fields(const columnar::Schema& schema, std::span<cons
   WEIR_TRY(std::string fields, key_fields(schema, key, key_text));
   if (!value) return "{" + fields + "}";
   const std::string_view object = trimmed(*value);
-  if (!is_object(object)) return std::string(*value);  // the reader says what is wrong
+  if (!is_object(object)) return std::string(*value);  // the JSON reader reports the error
   const std::string_view inside = object.substr(0, object.size() - 1);
   const bool is_empty = trimmed(inside.substr(1)).empty();
   return fmt::format("{}{}{}}}", inside, is_empty || trimmed(fields).empty() ? "" : ",", fields);

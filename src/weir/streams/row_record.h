@@ -1,10 +1,11 @@
-// Rows as records of a topic, both ways: the value is a JSON object with every column, the key tells the row from others. Pure.
+// Converts between rows and the records of a topic. Pure.
 //
-// Key      one column: its value alone, 17 or Ann or 2026-03-29, as other programs write keys. Several columns: a JSON object
-// with
-//          them, in the key's order, {"user_id":17,"product":"shoes"}. So is one column that is NULL; no column at all gives {}
-// Holds    rows with equal keys give equal bytes, or compaction would keep both: of types whose equal values look different
-//          (can_be_key) a table has no key
+// Format: the value is a JSON object with every column. A key of one column is the bare value (17, Ann, 2026-03-29), as other
+// producers write keys. A key of several columns, or of one column that is NULL, is a JSON object in key order:
+// {"user_id":17,"product":"shoes"}. A key without columns is {}.
+//
+// Invariants: rows with equal keys have identical key bytes, or compaction would keep both. Types whose equal values can print
+// differently are therefore not allowed in the key of a table (can_be_key).
 #pragma once
 
 #include <span>
@@ -18,14 +19,14 @@ namespace weir::streams {
 
 bool can_be_key(const columnar::Type& type);
 
-// Of a row's first columns, as many as `row` has.
+// Encodes the first row.size() columns of `schema`.
 std::string record_value(const columnar::Schema& schema, std::span<const columnar::Value> row);
-// The same for a table, which must read back what it was given: a JSON null is marked (columnar::kJsonNullsField).
+// Like record_value, for a table, which must read back exactly what it wrote: a JSON null is marked (columnar::kJsonNullsField).
 std::string table_record_value(const columnar::Schema& schema, std::span<const columnar::Value> row);
 std::string record_key(const columnar::Schema& schema, std::span<const columnar::Value> row, std::span<const size_t> key);
 
-// One JSON object of a record: the fields of its value, then those of its key. None: the record has no value.
-// Errors: kInvalidArgument for a key that is none of these columns.
+// Merges a record into one JSON object: the fields of its value, then those of its key. `value` is nullopt for a tombstone.
+// Errors: kInvalidArgument if the key does not match the key columns.
 Result<std::string> record_fields(const columnar::Schema& schema, std::span<const size_t> key, std::string_view key_text,
                                   std::optional<std::string_view> value);
 

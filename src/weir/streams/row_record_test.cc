@@ -43,8 +43,8 @@ std::string key_bytes(std::span<const Value> row, std::span<const size_t> key) {
   return bytes;
 }
 
-// Property: a row that is written as a record is read back as it was; rows have equal keys when their records do, and only then;
-// a record without a value says which key is gone. Fails when a value is written in a form that its type does not read.
+// Property: a row survives a round trip through a record, two rows have equal keys exactly if their records do, and a tombstone
+// identifies the deleted key. Fails if a value is written in a form that its type cannot parse.
 TEST(RowRecord, rows_round_trip) {
   std::vector<columnar::Field> fields;
   for (const Kind& kind : kKinds) fields.push_back({std::string(name_of(kind.type)), kind.type});
@@ -121,7 +121,7 @@ TEST(RowRecord, a_string_differs_from_the_null_key) {
   }
 }
 
-// Property: a key that is none of the columns' is refused with what it should be, and cannot add a column.
+// Property: a key that does not match the key columns is rejected with the expected type, and cannot inject a column.
 TEST(RowRecord, invalid_keys_are_rejected) {
   const columnar::Schema schema{{{"id", {TypeKind::kBigint}}, {"word", {TypeKind::kText}}}};
   const std::vector<size_t> id{0};

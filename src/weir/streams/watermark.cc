@@ -28,7 +28,7 @@ void Watermark::merge(const Watermark& other) {
 
 TimestampUs Watermark::for_windows() const {
   if (!streams_) return tables_.value_or(kNoTime);
-  // The rows that the table has yet to deliver join old rows of the stream.
+  // Rows that the table has yet to deliver may join with old rows of the stream.
   return has_table_catching_up_ ? kNoTime : *streams_;
 }
 

@@ -13,7 +13,7 @@ Watermark table_at(TimestampUs time, bool is_idle = true, bool is_catching_up = 
   return Watermark({.time = time, .has_time_column = false, .is_idle = is_idle, .is_catching_up = is_catching_up});
 }
 
-// For windows, then for alerts. Checks that the order of merging does not matter.
+// Returns the watermarks for windows and for alerts. Checks that the order of merging does not matter.
 std::pair<TimestampUs, TimestampUs> merged_times(std::vector<Watermark> sources) {
   Watermark forward;
   for (const Watermark& source : sources) forward.merge(source);
@@ -30,8 +30,8 @@ std::pair<TimestampUs, TimestampUs> merged_times(std::vector<Watermark> sources)
 
 using Times = std::pair<TimestampUs, TimestampUs>;
 
-// Property: streams that meet advance with the slowest; an idle one still keeps windows open but does not silence alerts.
-// Fails when one stream makes another's rows late, or a quiet or empty topic stops time.
+// Property: merged streams advance with the slowest. An idle stream keeps windows open but does not delay alerts. Fails if one
+// stream makes the rows of another late, or if an idle or empty topic stops the watermark.
 TEST(Watermark, merged_streams_use_the_minimum) {
   EXPECT_EQ(merged_times({stream_at(10), stream_at(20)}), Times(10, 10));
   EXPECT_EQ(merged_times({stream_at(10, true), stream_at(20)}), Times(10, 20));
@@ -41,8 +41,8 @@ TEST(Watermark, merged_streams_use_the_minimum) {
   EXPECT_EQ(merged_times({}), Times(kNoTime, kNoTime));
 }
 
-// Property: a table that is joined with a stream neither advances nor delays it, except while the table is being loaded.
-// Fails when the time of a table's last change is taken for the stream's.
+// Property: a table that is joined with a stream neither advances nor delays it, except while the table is being loaded. Fails if
+// the time of the table's last change is used as the stream's watermark.
 TEST(Watermark, a_table_follows_the_stream) {
   EXPECT_EQ(merged_times({table_at(5), stream_at(20)}), Times(20, 20));
   EXPECT_EQ(merged_times({table_at(99), stream_at(20)}), Times(20, 20));

@@ -1,7 +1,8 @@
-// The skipped, late and failed rows of one part, in a table that the epoch log stores with the part's state. Pure.
+// Counts the skipped, late and failed rows of one dataflow, in a table that the epoch log stores with its state. Pure.
 //
-// Owner    PartProgress.
-// Holds    - counts change only in publish(): they are of the same epoch as the part's rows and the job's offsets
+// Owner: DataflowProgress.
+//
+// Invariants: counts change only in publish(), so they belong to the same epoch as the dataflow's rows and the job's offsets.
 #pragma once
 
 #include <string>
@@ -16,19 +17,19 @@ namespace weir::streams {
 class DataflowIssues {
  public:
   Table& table() { return table_; }
-  // After recovery. `losses`: what the part reports then. Its own stored count of failed rows may be older than this table.
+  // Called after recovery with the dataflow's `losses`. The dataflow's own stored count of failed rows may predate this table.
   void restored(const RowLosses& losses);
 
-  // Of the current epoch.
+  // Adds records that were skipped in the current epoch.
   void add_skipped(const RowIssue& skipped);
-  // Whether publish() would add to a count of late or failed rows, and so needs their locations.
+  // Whether publish() would add to a count from `losses`, and therefore needs the locations.
   bool has_new(const RowLosses& losses) const {
     return losses.late.count > late_seen_ || losses.untimed.count > untimed_seen_ || losses.failed.count > failed_seen_;
   }
-  // `losses`: the part's running totals. Their increase since the last call is added.
+  // `losses`: the dataflow's running totals. Their increase since the last call is added.
   void publish(const RowLosses& losses, std::string late_location, std::string untimed_location, std::string failed_location);
 
-  // Those with a count.
+  // The issues with a nonzero count.
   std::vector<RowIssue> all() const;
 
  private:

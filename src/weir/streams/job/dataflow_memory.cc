@@ -12,7 +12,7 @@ namespace {
 
 // The share of the limit for one epoch's rows, and for each buffer of a sink. Such rows exist in several forms at once.
 constexpr uint64_t kBufferShare = 8;
-// The share of the limit that is still free when a part is near it.
+// The share of the limit that is still free when a dataflow counts as near its limit.
 constexpr uint64_t kHeadroomShare = 4;
 
 }  // namespace

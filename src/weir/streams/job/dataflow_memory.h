@@ -1,6 +1,8 @@
-// The memory of one part of a job: its account, and the thresholds below its limit at which the job gives way.
+// The memory account of one dataflow, and the thresholds below its limit at which the job starts to save memory.
 //
-// Owner    JobParts. Shard    the job's.
+// Owner: JobDataflows.
+//
+// Shard: the job's.
 #pragma once
 
 #include <optional>
@@ -18,10 +20,10 @@ class DataflowMemory {
   // A backlog without an acknowledgement for this long is stalled.
   static constexpr Duration kStalledAfter = 5s;
 
-  // `part` outlives it. `on_overrun`: as MemoryAccount has it.
+  // `dataflow` outlives this object. For `on_overrun`, see MemoryAccount.
   DataflowMemory(Dataflow& dataflow, MemoryLimits limits, Callback<> on_overrun);
 
-  // Runs one synchronous call into the part, then checks its memory.
+  // Runs one synchronous call into the dataflow, then checks its memory.
   template <typename Call>
   void step(Call call) {
     {
@@ -30,7 +32,7 @@ class DataflowMemory {
     }
     update();
   }
-  // The same for a call whose result cannot be discarded: no charge is denied.
+  // Like step(), for a call whose result cannot be discarded: no charge is denied.
   template <typename Call>
   void uninterruptible_step(Call call) {
     {
@@ -47,9 +49,9 @@ class DataflowMemory {
   bool is_epoch_full(size_t record_bytes) const;
   bool is_near_limit() const;
   bool is_half_full() const { return account_.bytes() > account_.limits().effective() / 2; }
-  // Of a part that is half full with a stalled backlog.
+  // The report for a dataflow that is half full and has a stalled backlog.
   OverLimit stalled() const;
-  // Of an account that is overrun.
+  // The report for an account that is overrun.
   OverLimit over_limit() const;
 
   enum class Backlog : uint8_t { kNone, kDraining, kStalled };

@@ -12,7 +12,7 @@ namespace {
 
 constexpr size_t kRangesNamedMax = 3;
 
-// One view may be reached on several paths.
+// Skips duplicates, because one view may be reached by several paths.
 void inherit_issues(std::vector<RowIssue> issues, const std::string& from, std::vector<RowIssue>& into) {
   for (RowIssue& issue : issues) {
     if (issue.view.empty()) issue.view = from;
@@ -25,7 +25,7 @@ void inherit_lag(const DataflowStatus& mirrored, const std::string& from, Datafl
   const bool is_known = into.behind_records >= 0 && mirrored.behind_records >= 0;
   into.behind_records = is_known ? into.behind_records + mirrored.behind_records : -1;
   into.is_catching_up = into.is_catching_up || mirrored.is_catching_up;
-  // Without the reason: the owner of this part may not be allowed to see what that view reads.
+  // Omits the reason: the owner of this dataflow may not be allowed to see the inputs of that view.
   if (mirrored.failure && !into.failure)
     into.failure = Error(ErrorCode::kUnavailable, fmt::format("it reads \"{}\", which has stopped", from));
 }
@@ -88,7 +88,7 @@ void DataflowProgress::prepare(size_t dataflow, Frontier& at) {
   at.watermark = member.watermark.for_alerts();
 }
 
-// The record itself where it is known, else what the epoch read.
+// The location of the record itself if it is known, and otherwise the offset ranges that the epoch read.
 std::string DataflowProgress::location(const Member& member, const LostRows& rows) const {
   const bool has_one_topic = member.sources_below.size() == 1 && std::ranges::none_of(member.dataflows_below, [&](size_t below) {
                                return members_[below].dataflow->mirrored() != nullptr;

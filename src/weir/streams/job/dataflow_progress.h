@@ -1,9 +1,9 @@
-// What follows for each part of a job from the sources and parts below it, and from nothing else: its watermark, and the rows
-// that its result lacks. Pure.
+// Derives the watermark and the row issues of each dataflow of a job from its own upstream sources and dataflows only. Pure.
 //
-// Owner    the job.
-// Order    note_read* and issues().add_skipped*, set_watermark for each source, prepare for each part in order, publish for each
-//          part, end_epoch. A stopped part is left out of all of them.
+// The calls of an epoch are, in order: note_read() and issues().add_skipped() any number of times, set_watermark() for each
+// source, prepare() for each dataflow in order, publish() for each dataflow, and end_epoch(). Stopped dataflows are skipped.
+//
+// Owner: JobDataflows.
 #pragma once
 
 #include <deque>
@@ -20,23 +20,23 @@ namespace weir::streams {
 
 class DataflowProgress {
  public:
-  // Both outlive it. Every input of a part is one of `sources` or an earlier part.
+  // The dataflows and `sources` outlive this object. Every input of a dataflow is one of `sources` or an earlier dataflow.
   DataflowProgress(const std::vector<const Dataflow*>& dataflows, const std::vector<SourceDefinition>& sources);
 
   DataflowIssues& issues(size_t dataflow) { return members_[dataflow].issues; }
-  // The sources that a part reads, directly or through other parts; ascending.
+  // The sources that a dataflow reads directly or indirectly, in ascending order.
   std::span<const size_t> sources_below(size_t dataflow) const { return members_[dataflow].sources_below; }
-  // After recovery and set_watermark.
+  // Called after recovery and set_watermark().
   void restored();
 
   void note_read(size_t source, PartitionIndex partition, Offset first, Offset last);
   void set_watermark(size_t source, Watermark watermark) { watermarks_[source] = watermark; }
-  // Sets the watermarks in `at` to those of the part, which settles next.
+  // Sets the watermarks in `at` to those of the dataflow, which settles next.
   void prepare(size_t dataflow, Frontier& at);
   void publish(size_t dataflow);
   void end_epoch();
 
-  // `of_sources`: the lag and failure of sources_below(part). Adds the watermark, the issues, and what mirrors report.
+  // `of_sources` has the lag and failure of sources_below(). Adds the watermark, the issues, and the status of mirrored views.
   DataflowStatus status(size_t dataflow, DataflowStatus of_sources) const;
 
  private:

@@ -1,4 +1,4 @@
-// Real views in a job, beside a server with topics: each depends only on what is below it, and knows what it lacks.
+// Runs real views in a job against a fake broker. Each view must depend only on its own inputs and report the rows it lacks.
 #include "weir/streams/job/dataflow_progress.h"
 
 #include <gmock/gmock.h>
@@ -17,7 +17,7 @@ using testing::HasSubstr;
 
 constexpr int64_t kOneHourUs = int64_t{3600} * 1'000'000;
 
-// A source named as its topic.
+// A source with the same name as its topic.
 SourceDefinition sales_source(const std::string& name, bool has_time_column = false) {
   return {.name = name,
           .topic = name,
@@ -42,12 +42,12 @@ PlanPtr hourly_counts(const PlanPtr& input) {
   return fixture::group(windows, {fixture::column(windows, "window_end")}, {fixture::aggregate("count", nullptr)}, 0);
 }
 
-// An event of a day in March 2001, long before the time of the simulation.
+// An event on a day in March 2001, long before the time of the simulation.
 std::string sale_on(int day, int hour = 0) {
   return fmt::format(R"({{"amount":1,"at":"2001-03-{:02}T{:02}:30:00Z"}})", day, hour);
 }
 
-// Stands for a view of another job.
+// A stand-in for a view of another job.
 class MirrorStandIn final : public Dataflow {
  public:
   const std::string& name() const override { return name_; }
@@ -108,7 +108,7 @@ class JobDataflowsTest : public testing::Test {
 };
 
 // Property: the windows of a source close by its own watermark, also after a restart, whether a newer source is in another view
-// of the job, in a union above the windows or in a union below them. Fails when sources share a watermark.
+// of the job, in a union above the windows or in a union below them. Fails if sources share a watermark.
 TEST_F(JobDataflowsTest, another_source_does_not_close_windows) {
   const SourceDefinition old = sales_source("old", true);
   const SourceDefinition recent = sales_source("recent", true);
@@ -133,7 +133,7 @@ TEST_F(JobDataflowsTest, another_source_does_not_close_windows) {
   EXPECT_EQ(total("above"), 4);
   EXPECT_EQ(total("below"), 4);
 
-  // Each window operator does follow its own source.
+  // Each window operator still follows its own source.
   send("recent", {sale_on(10)});
   EXPECT_THAT(issues("alone"), ElementsAre());
   EXPECT_THAT(issues("above"), ElementsAre(": late 1 at detected while reading topic \"recent\", partition 0, offset 1"));
@@ -156,8 +156,8 @@ TEST_F(JobDataflowsTest, rows_without_a_time_are_reported) {
   EXPECT_THAT(issues("revenue"), ElementsAre());
 }
 
-// Property: a record is skipped only for the views that read its unreadable field; views above them inherit the count; counts are
-// exact through a crash. Fails when a neighbour changes a sum, or counts restart or double.
+// Property: a record is skipped only for the views that read its invalid field, downstream views inherit the count, and counts
+// stay exact across a crash. Fails if another view changes a sum, or if counts restart or double.
 TEST_F(JobDataflowsTest, records_are_skipped_per_view) {
   const SourceDefinition sales = sales_source("sales");
   const PlanPtr pieces = sum_over(scan_of(sales), "quantity");
@@ -179,7 +179,8 @@ TEST_F(JobDataflowsTest, records_are_skipped_per_view) {
   EXPECT_THAT(status("pieces").issues.at(0).reason, HasSubstr("many"));
 }
 
-// Property: a part gets NULL in the columns that only its neighbours read. Fails when they show: they would decide ties.
+// Property: a dataflow gets NULL in the columns that only other dataflows read. Fails if the values are visible, because they
+// would break ties.
 TEST_F(JobDataflowsTest, columns_of_other_dataflows_are_null) {
   const SourceDefinition events = counted_source("events", "shop");
   const PlanPtr scan = scan_of(events);
@@ -211,8 +212,8 @@ TEST_F(JobDataflowsTest, failed_rows_have_an_offset) {
   EXPECT_EQ(status("prices").issues.at(0).reason, "division by zero");
 }
 
-// Property: a missing topic concerns only the views that read it, and a job that ends because of a topic names it. Fails when
-// all views of the job report the failure.
+// Property: a missing topic affects only the views that read it, and a job that ends because of a topic names it. Fails if all
+// views of the job report the failure.
 TEST_F(JobDataflowsTest, a_deleted_topic_affects_only_its_readers) {
   const SourceDefinition trial = sales_source("trial");
   const SourceDefinition sales = sales_source("sales");
@@ -252,8 +253,8 @@ TEST_F(JobDataflowsTest, only_a_backlog_is_catching_up) {
   }
 }
 
-// Property: a part that reads a view of another job takes that view's watermark, lag and issues. Fails when a part without
-// inputs counts as complete.
+// Property: a dataflow that reads a view of another job inherits that view's watermark, lag and issues. Fails if a dataflow
+// without inputs counts as complete.
 TEST_F(JobDataflowsTest, a_mirror_propagates_its_status) {
   auto dataflow = std::make_unique<MirrorStandIn>();
   MirrorStandIn& mirror = *dataflow;

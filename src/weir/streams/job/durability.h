@@ -1,7 +1,8 @@
-// How far a job's epochs are on disk, for the jobs that follow its views.
+// Tracks the last durable epoch of a job, for the jobs that follow its views.
 //
-// Owner       shared by the job and its followers, on one shard; it outlives the job
-// Invariants  - after close(), epochs beyond durable() are lost: the job's successor computes them again, possibly differently
+// Owner: shared by the job and its followers, on one shard. It may outlive the job.
+//
+// Invariants: after close(), epochs beyond durable() are lost. The job's successor computes them again, possibly differently.
 #pragma once
 
 #include <cstdint>

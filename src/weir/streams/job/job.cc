@@ -83,7 +83,7 @@ JobStatus Job::State::status() const {
   return status;
 }
 
-// The feed finds out at the end of an epoch only, and an idle job has one a second.
+// The feed updates its state only at the end of an epoch, and an idle job runs one epoch per second.
 bool Job::State::is_stale(SourceFeed::Sources of) const { return feed.is_catching_up(of) && (gathered > 0 || feed.lag(of) != 0); }
 
 std::optional<size_t> Job::State::find_dataflow(std::string_view name) const {

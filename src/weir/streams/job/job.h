@@ -1,14 +1,20 @@
-// Reads topics and keeps parts up to date, epoch by epoch, through crashes: one reader, one epoch log, one set of views that
-// agree with each other at every read.
+// A streaming job: reads topics and maintains a set of dataflows epoch by epoch, with exactly-once state. The dataflows share one
+// consumer and one epoch log, so the views of a job are consistent with each other at every read.
 //
-// Owner    engine, or a test. Shard    one, its own: a heavy query must not hold up a broker.
-// Dir      docs/formats/epoch-log.md; a lock in it makes this the only writer.
-// Holds    - state and positions are in one record: after a crash every record of the sources counts exactly once
-//          - an epoch ends at kEpochRowsMax rows, kEpochBytesMax bytes or kEpochTimeMax, or after kEpochQuiet without a record
-//          - when a part exceeds a memory limit, the current epoch is neither published nor stored and the job ends
-// Errors   open: kLocked, kDiskError, kMalformedFile (damage that is no torn end). run: kOffsetOutOfRange (retention passed our
-//          position), kUnknownTopicId (the topic was made anew), kLogTruncated... each with what the person can do.
-//          kOutputTooLarge: see JobStatus::over_limit.
+// Owner: the engine, or a test.
+//
+// Shard: the engine's, so that a heavy query cannot stall a broker.
+//
+// Format: the directory is described in docs/formats/epoch-log.md. A lock file in it ensures a single writer.
+//
+// Invariants:
+// - State and positions are stored in one record, so after a crash every source record counts exactly once.
+// - An epoch ends at kEpochRowsMax rows, kEpochBytesMax bytes or kEpochTimeMax, or after kEpochQuiet without a record.
+// - If a dataflow exceeds a memory limit, the current epoch is neither published nor stored, and the job ends.
+//
+// Errors: open() returns kLocked, kDiskError, or kMalformedFile for corruption other than a torn tail. run() returns
+// kOffsetOutOfRange if unread records were deleted or the log was truncated, and kUnknownTopicId if a topic was recreated, each
+// with the fix; for kOutputTooLarge see JobStatus::over_limit.
 #pragma once
 
 #include <memory>
@@ -35,85 +41,86 @@ class Durability;
 class JobInputs;
 
 struct JobOptions {
-  std::string dir;               // empty: nothing is kept, and every start begins anew
-  uint64_t memory_max = 0;       // of one part; 0: no limit
-  Duration idle_partition = 1s;  // a partition without news for that long does not hold event time up
-  Duration sync_interval = 1s;   // epochs without an outbox; while catching up, epochs are stored no more often either
+  std::string dir;               // empty: no state is stored, and every start begins from scratch
+  uint64_t memory_max = 0;       // per dataflow; 0: no limit
+  Duration idle_partition = 1s;  // a partition without records for this long does not hold back the watermark
+  Duration sync_interval = 1s;   // for epochs without pending output; also the minimum interval between stores while catching up
   std::string client_id = "weir-sql";
-  MemoryBudget* budget = nullptr;  // of all jobs and queries; outlives the job. Null: none
-  JobInputs* inputs = nullptr;     // the views of other jobs that it follows; outlives the job. Null: none
+  MemoryBudget* budget = nullptr;  // shared by all jobs and queries; outlives the job; may be null
+  JobInputs* inputs = nullptr;     // the followed views of other jobs; outlives the job; may be null
 
-  // Bugs that the simulator must find. No configuration can set them.
+  // Deliberate bugs that the simulator must detect. No configuration can set them.
   bool planted_position_before_state = false;
   bool planted_send_before_sync = false;
 };
 
-// A part that takes no more although the others go on.
+// A dataflow that has stopped while the rest of its job continues.
 struct StoppedDataflowStatus {
   std::string name;
-  std::string reason;  // "it holds 600 MB, more than the 512 MB it may: ..."
+  std::string reason;  // a message for the user
 };
 
-// The part that ended its job by exceeding a memory limit.
+// The dataflow that ended its job by exceeding a memory limit.
 struct OverLimit {
   std::string dataflow;
-  std::string reason;         // "it holds 600 MB, more than the 512 MB that weir.sql.memory.max allows: ..."
-  uint64_t bytes = 0;         // it needs at least this much to continue
-  bool is_of_budget = false;  // false: of JobOptions::memory_max
+  std::string reason;         // a message for the user, from MemoryOverrun::describe()
+  uint64_t bytes = 0;         // the minimum that it needs to continue
+  bool is_of_budget = false;  // false: the limit was JobOptions::memory_max
 };
 
 struct JobStatus {
   Frontier frontier;  // of the last published epoch
   uint64_t durable_epoch = 0;
   uint64_t records = 0;         // since the start
-  uint64_t late_rows = 0;       // left out: their windows were long over
-  uint64_t tombstones = 0;      // records without a value: no rows
-  uint64_t bad_records = 0;     // left out: not readable as rows
-  std::string last_bad_record;  // "shop.events 3:4181020: field quantity: \"two\" is no integer"
-  int64_t behind_records = -1;  // to the end of the topics; -1: not known yet
+  uint64_t late_rows = 0;       // skipped because their windows had closed
+  uint64_t tombstones = 0;      // records without a value
+  uint64_t bad_records = 0;     // skipped because they could not be decoded
+  std::string last_bad_record;  // "shop.events 3:4181020: " and the reason
+  int64_t behind_records = -1;  // the lag on all topics; -1 if not known yet
   uint64_t state_bytes = 0;
   std::vector<StoppedDataflowStatus> stopped;
-  std::optional<Error> failure;         // why it stands still
+  std::optional<Error> failure;         // why the job does not advance
   std::optional<OverLimit> over_limit;  // published rows stay readable; a new Job continues from the last stored epoch
-  std::string failed_topic = {};        // if run() has ended because of one topic: it was recreated, or lost unread records
-  bool is_catching_up = false;          // as in PartStatus
-  std::vector<RowIssue> issues = {};    // only in the status of one part
+  std::string failed_topic = {};        // the topic that ended run(), because it was recreated or lost unread records
+  bool is_catching_up = false;          // as in DataflowStatus
+  std::vector<RowIssue> issues = {};    // only in the status of one dataflow
 };
 
 class Job {
  public:
-  // `env` and `cluster` are of the job's shard and outlive it. Parts are in order: views before what reads them.
+  // `env` and `cluster` belong to the job's shard and outlive the job. `dataflows` is in dependency order.
   Job(runtime::Environment& env, client::Cluster& cluster, std::vector<SourceDefinition> sources,
       std::vector<std::unique_ptr<Dataflow>> dataflows, JobOptions options);
   ~Job();
 
-  // Takes the directory and brings the parts to the last whole epoch that is stored. Parts whose plan_text is another than the
-  // stored one must not be given: their state begins with a Job of their own.
+  // Locks the directory and restores the dataflows to the last complete stored epoch. The plan_text() of each dataflow must equal
+  // the stored one; a changed dataflow needs a new job.
   Task<Result<void>> open();
-  // After open() of an empty directory, instead of run(): makes what the parts' tables hold durable, as the first epoch.
+  // Stores the current content of the dataflows' tables durably as the first epoch. Call it instead of run(), after open() of an
+  // empty directory.
   Task<Result<void>> store_initial_state();
-  // Reads until `stop`, then makes everything durable. An error of a topic that can pass is waited out, and in status().
-  // An epoch that is still being computed kStopGrace after `stop` is abandoned.
+  // Reads until `stop`, then makes everything durable. Transient errors of a topic are retried and reported in status(). An epoch
+  // that is still being computed kStopGrace after `stop` is abandoned.
   Task<Result<void>> run(runtime::StopToken stop);
-  // For a job that does not run and never will: frees the state of its operators, and counts the rest against the budget.
-  // Published rows stay readable, and nothing changes on disk.
+  // For a job that will not run again: frees the state of its operators, and counts the rest against the budget. Published rows
+  // stay readable, and nothing changes on disk.
   void release_state();
 
   JobStatus status() const;
-  // The job has ended inside an epoch: its parts are in no consistent state, except for their published rows.
+  // Whether the job ended inside an epoch. Its dataflows are then inconsistent, except for their published rows.
   bool has_abandoned_epoch() const;
-  // As it is for one part: lag, failure, watermark and counts of rows are those of what the part reads, and its counts of
-  // skipped and late rows survive restarts. For an unknown name, the status of the job.
+  // The status of one dataflow: lag, failure, watermark and row counts refer to its own inputs, and its counts of skipped and
+  // late rows survive restarts. For an unknown name, returns the status of the job.
   JobStatus status(std::string_view dataflow) const;
-  // Of the last published epoch. For an unknown name, that of a part that has read nothing.
+  // The status as of the last published epoch. For an unknown name, that of a dataflow that has read nothing.
   DataflowStatus dataflow_status(std::string_view dataflow) const;
-  // About how much memory the records take that are fetched but not read, once the job has not read for a while.
+  // An estimate of the memory that prefetched records occupy once the job has not read for a while.
   uint64_t read_ahead_bytes() const;
   // Resolves when an epoch after `epoch` is published. Errors: kDeadlineExceeded, kCancelled.
   Task<Result<void>> published(uint64_t epoch, Deadline deadline, runtime::StopToken stop = {});
   // For the jobs that follow its views.
   const std::shared_ptr<Durability>& durability() const;
-  // Ends an epoch soon although no record came: a part has something to store.
+  // Requests an epoch although no record has arrived, because a dataflow has something to store.
   void wake();
 
  private:

@@ -15,7 +15,7 @@ using runtime::Task;
 
 namespace {
 
-// The plan of a view tells; other parts say it themselves.
+// For a view the columns are derived from its plan. Other dataflows report them through reads_column().
 std::vector<size_t> columns_read_by(const Dataflow& dataflow, size_t input, size_t columns) {
   if (const auto* const view = dynamic_cast<const View*>(&dataflow))
     return streams::columns_read(*view->definition().plan, dataflow.inputs()[input]);
@@ -127,7 +127,7 @@ Task<void> JobDataflows::yield_turn() {
   is_past_grace_ = env_.executor.now() >= *stop_seen_at_ + kStopGrace;
 }
 
-// All parts publish, also when one of them exceeds its limit by doing so: views of one job agree at every read.
+// All dataflows publish, even if one exceeds its limit by doing so: the views of a job must be consistent at every read.
 void JobDataflows::publish(const Frontier& at) {
   for (const Member& member : members_) {
     if (member.stopped) continue;
@@ -180,7 +180,7 @@ bool JobDataflows::waits_for_backlog() {
     if (member.stopped) continue;
     const DataflowMemory::Backlog backlog = member.memory->backlog(env_.executor.now());
     waits = waits || backlog == DataflowMemory::Backlog::kDraining;
-    // A sink that cannot send does not hold up other parts. It buffers up to half of its limit, which leaves it room to send
+    // A sink that cannot send must not stall other dataflows. It buffers up to half of its limit, which leaves it room to send
     // later. Then it waits if it is alone; otherwise the job ends, so that the sink can continue in a job of its own.
     if (backlog != DataflowMemory::Backlog::kStalled || !member.memory->is_half_full()) continue;
     const auto is_other = [&](const Member& other) {

@@ -1,9 +1,11 @@
-// The parts of a job: what each of them reads, and the way of an epoch through them.
+// The dataflows of a job: routes rows between them, and drives each epoch through them.
 //
-// Owner    the job.
-// Holds    - parts are in order: a part settles after everything that it reads
-//          - a part that stopped keeps its last epoch and takes no more; nor do those that read it
-//          - memory is checked after every step of a part; once an epoch is abandoned, no part is called again
+// Owner: the job.
+//
+// Invariants:
+// - Dataflows are in dependency order: each settles after all of its inputs.
+// - A stopped dataflow keeps its last epoch and receives no more rows. Its readers stop too.
+// - Memory is checked after every step of a dataflow. Once an epoch is abandoned, no dataflow is called again.
 #pragma once
 
 #include <memory>
@@ -24,8 +26,8 @@ namespace weir::streams {
 
 class JobDataflows {
  public:
-  // Every input of a part is one of `sources`, which outlive it, or an earlier part.
-  // `on_over_limit` wakes the job, which may be idle then.
+  // Every input of a dataflow is an earlier dataflow or one of `sources`, which outlive this object. `on_over_limit` wakes the
+  // job, which may be idle at that time.
   JobDataflows(runtime::Environment& env, std::vector<std::unique_ptr<Dataflow>> dataflows,
                const std::vector<SourceDefinition>& sources, MemoryLimits limits, Callback<> on_over_limit);
   JobDataflows(const JobDataflows&) = delete;
@@ -33,20 +35,20 @@ class JobDataflows {
 
   size_t size() const { return members_.size(); }
   Dataflow& operator[](size_t dataflow) const { return *members_[dataflow].dataflow; }
-  // What the epoch log stores for a part: its own tables, then its row issues.
+  // The tables that the epoch log stores for a dataflow: its own, then its row issues.
   std::vector<Table*> tables(size_t dataflow) const;
   DataflowProgress& progress() const { return *progress_; }
-  // Sources that some part reads, ascending.
+  // The sources that some dataflow reads, in ascending order.
   std::vector<size_t> sources_read() const;
-  // Columns of a source that some part reads, ascending.
+  // The columns of a source that some dataflow reads, in ascending order.
   std::vector<size_t> columns_read(size_t source) const;
 
-  // After the tables were filled.
+  // Called after recovery has filled the tables.
   void restored();
-  // The parts count against the budget from now on. An epoch that is not over kStopGrace after `stop` is abandoned.
+  // The dataflows count against the budget from now on. An epoch still running kStopGrace after `stop` is abandoned.
   void start(runtime::StopToken stop);
 
-  // One epoch. Each call lets the shard do other things after a while.
+  // The phases of one epoch. The coroutines yield to the shard at the end of each time slice.
   runtime::Task<void> change(size_t source, SourceRows* from, const SourceBatch* batch);
   runtime::Task<void> settle(const Frontier* at);
   void publish(const Frontier& at);
@@ -55,12 +57,12 @@ class JobDataflows {
   // The current epoch must be neither published nor stored.
   bool is_abandoned() const { return over_limit_.has_value() || is_past_grace_; }
   const std::optional<OverLimit>& over_limit() const { return over_limit_; }
-  // No more records should be added to this epoch, which has `record_bytes` of them: they, or what a part holds for it, are
-  // large for the memory limit.
+  // Whether the epoch should end, because its `record_bytes` of input or a dataflow's per-epoch state is large relative to the
+  // memory limit.
   bool is_epoch_full(size_t record_bytes) const;
-  // Storing the epoch frees memory or lets a sink send: it must not be put off.
+  // Whether the epoch must be stored now, because that frees memory or lets a sink send.
   bool needs_store() const;
-  // No records should be read until a sink has sent some. May abandon the epoch.
+  // Whether reading should pause until a sink has drained its backlog. May abandon the epoch.
   bool waits_for_backlog();
   // For a job that no longer runs.
   void release_state();
@@ -69,7 +71,7 @@ class JobDataflows {
   bool has_outbox() const;
   bool wants_epoch(TimestampUs now) const;
 
-  // Why a part takes no more; none: it does.
+  // The reason that a dataflow has stopped, or nullopt if it runs.
   const std::optional<std::string>& stopped(size_t dataflow) const { return members_[dataflow].stopped; }
   void stop(size_t dataflow, std::string reason);
   uint64_t bytes() const;
@@ -79,7 +81,7 @@ class JobDataflows {
   struct Reader {
     size_t dataflow;
     size_t input;
-    std::vector<size_t> columns = {};  // that it reads of a source; ascending
+    std::vector<size_t> columns = {};  // the source columns that it reads, in ascending order
   };
   struct Member {
     std::unique_ptr<Dataflow> dataflow;

@@ -1,4 +1,4 @@
-// A job that counts records, on a machine that may crash, beside a server with topics. For *_test.cc files only.
+// Test fixture: a job that counts records, on a simulated machine that may crash, with a fake broker. For *_test.cc files only.
 #pragma once
 
 #include <map>
@@ -27,7 +27,7 @@ inline SourceDefinition counted_source(std::string name, std::string topic) {
           .declared = 2};
 }
 
-// Counts how often it saw each record of its sources. A record's key in the table: "source partition:offset".
+// Counts how often it has seen each source record. The table is keyed by "source partition:offset".
 class CountingDataflow final : public Dataflow {
  public:
   CountingDataflow(std::string name, std::vector<std::string> inputs, std::string plan = "count")
@@ -73,7 +73,7 @@ class CountingDataflow final : public Dataflow {
   std::vector<Batch> changes_;
 };
 
-// One life of a job: from its start to its stop, or to the crash of its machine.
+// One run of a job, from its start until it stops or its machine crashes.
 struct JobInstance {
   JobInstance(runtime::Environment environment, std::vector<SourceDefinition> sources,
               std::vector<std::unique_ptr<Dataflow>> dataflows, JobOptions options)
@@ -116,7 +116,7 @@ class JobWorld {
     machine.spawn(&run, life.get());
     world.run_until_true([&] { return life->is_open || life->outcome; }, 60s);
   }
-  // How the run ended.
+  // Stops the job and returns the outcome of its run.
   Result<void> stop() {
     if (!life) return {};
     life->stop.request_stop();
@@ -125,7 +125,7 @@ class JobWorld {
     life.reset();
     return outcome;
   }
-  // What was running is gone; the disk loses some of what was not synced.
+  // Kills the job. The disk loses some of its unsynced writes.
   void crash() {
     world.crash(machine);
     life.reset();

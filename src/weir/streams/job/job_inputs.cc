@@ -29,7 +29,7 @@ class JobInputs::Input final : public Dataflow, private ViewObserver {
     upstream_ = std::move(upstream);
   }
 
-  // Ends the comparison of this epoch. True if the copy changed.
+  // Ends the comparison of this epoch. Returns true if the copy changed.
   bool take() {
     if (view() != nullptr) copy_.compare_noted(view()->row_table());
     changes_ = copy_.take_changes();
@@ -65,7 +65,7 @@ class JobInputs::Input final : public Dataflow, private ViewObserver {
     }
     status_ = job()->dataflow_status(name());
     if (!upstream_.stopped) return;
-    // The copy has all that there is.
+    // The upstream job has stopped, so the copy has no lag.
     status_.behind_records = 0;
     status_.is_catching_up = false;
     status_.failure = upstream_.stopped;

@@ -1,11 +1,13 @@
-// The views of other jobs that a job follows. Each is a part of the job: a stored copy of the view's rows, whose changes in an
-// epoch are the difference to the view.
+// The views of other jobs that a job follows. Each is mirrored by a dataflow that stores a copy of the view's rows. In each epoch
+// the mirror emits the difference between its copy and the view.
 //
-// Owner       whoever owns the job; the job owns the parts. All jobs involved are on one shard.
-// Invariants  - an epoch takes all attached views at one instant, so views of one upstream job agree with each other
-//             - a follower never slows a view: if it lags, it skips intermediate states
-//             - the job stores an epoch only after wait_until_durable(), so recovery never takes it backwards
-//             - a view is detached before it is destroyed
+// Owner: the owner of the job; the job owns the mirror dataflows. All jobs involved are on one shard.
+//
+// Invariants:
+// - An epoch reads all attached views at one instant, so the views of one upstream job are consistent with each other.
+// - A follower never slows a view down. If it lags, it skips intermediate states.
+// - The job stores an epoch only after wait_until_durable(), so recovery never moves it backwards.
+// - A view is detached before it is destroyed.
 #pragma once
 
 #include <map>
@@ -25,9 +27,9 @@ class Job;
 class View;
 
 struct UpstreamView {
-  View* view = nullptr;  // null: none
+  View* view = nullptr;  // null if there is no view to follow
   const Job* job = nullptr;
-  std::optional<Error> stopped = {};  // why its job does not run
+  std::optional<Error> stopped = {};  // why its job is not running
 };
 
 class JobInputs {
@@ -37,22 +39,22 @@ class JobInputs {
   // Longer waits fail the job. This resolves the cycles that the previous versions of replaced views can form.
   static constexpr Duration kSyncWaitMax = 60s;
 
-  // `wake` is called when the job has something to take in.
+  // `wake` is called when the job has new input.
   explicit JobInputs(Callback<> wake) : wake_(wake) {}
   JobInputs(const JobInputs&) = delete;
   JobInputs& operator=(const JobInputs&) = delete;
 
-  // The part for the next input. Give it to the job before the parts that read it; destroy it before this object.
+  // Returns the mirror for the next input. It must precede its readers in the job, and be destroyed before this object.
   std::unique_ptr<Dataflow> add(ViewLayout layout);
   bool is_empty() const { return inputs_.empty(); }
 
-  // Follows a view. One with another layout is not followed.
+  // Follows a view, unless its layout differs from that of the input.
   void attach(size_t input, UpstreamView upstream);
   // Stops following the views of `job`.
   void detach(const Job& job);
   // Stops following all views, once the job has ended.
   void close();
-  // False while an input has neither stored rows nor a view: the job would take it for an empty view.
+  // False while an input has neither stored rows nor a view, because the job would mistake it for an empty view.
   bool can_start() const;
 
   // Resolves when the changes taken so far are durable upstream. Errors: kUnavailable; the job must then be reopened.
@@ -65,13 +67,13 @@ class JobInputs {
 
   // One step of taking the inputs for this epoch.
   Step take();
-  // Before an input changes its view: a half-compared copy is a state that the view never had.
+  // Called before an input switches views, because a half-compared copy is a state that the view never had.
   void finish_comparison();
 
   Callback<> wake_;
   std::vector<Input*> inputs_;
   Stage stage_ = Stage::kIdle;
-  std::map<std::shared_ptr<Durability>, uint64_t> needed_;  // the epoch of each upstream job
+  std::map<std::shared_ptr<Durability>, uint64_t> needed_;  // the epoch that each upstream job must make durable
   bool needs_reopen_ = false;
 };
 

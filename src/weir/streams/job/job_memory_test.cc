@@ -33,7 +33,7 @@ void append_notes(JobWorld& at, size_t count, size_t note_bytes) {
   for (size_t done = 0; done < count; done += 100) at.server.append("shop", 0, std::vector<std::string>(100, record));
 }
 
-// Starts a job with this part and, if asked for, a small one beside it.
+// Starts a job with this dataflow and, optionally, a second small one.
 template <typename Kind, typename Definition>
 Kind* start_with(JobWorld& at, Definition definition, JobOptions options, bool has_second_view = false) {
   std::vector<std::unique_ptr<Dataflow>> dataflows;
@@ -48,8 +48,8 @@ Kind* start_with(JobWorld& at, Definition definition, JobOptions options, bool h
   return made;
 }
 
-// Property: a view whose rows multiply stops within a few steps of its limit, shows its last whole epoch, and continues from the
-// stored one under a higher limit. Fails when memory is checked only after the epoch, or when part of that epoch is kept.
+// Property: a view whose rows multiply stops within a few steps of its limit, serves its last complete epoch, and continues from
+// the stored epoch under a higher limit. Fails if memory is checked only after the epoch, or if part of that epoch is kept.
 TEST(JobMemory, stops_a_join_inside_the_epoch_and_continues_later) {
   JobWorld at;
   at.server.create("shop");
@@ -73,8 +73,8 @@ TEST(JobMemory, stops_a_join_inside_the_epoch_and_continues_later) {
   EXPECT_EQ(view->rows(), 160'000U);
 }
 
-// Property: no step multiplies wide rows, or expands equal ones, to far beyond the limit. Fails when steps are bounded in rows
-// only.
+// Property: no step multiplies wide rows, or expands equal rows, to far beyond the limit. Fails if steps are bounded only by
+// their number of rows.
 TEST(JobMemory, bounds_wide_and_repeated_rows) {
   const PlanPtr repeated = pairs_by_first_column(pairs_by_first_column(event_columns({"user"})));
   const PlanPtr numbered =
@@ -86,7 +86,7 @@ TEST(JobMemory, bounds_wide_and_repeated_rows) {
     start_with<View>(at, ViewDefinition{.name = "many", .plan = plan, .key = {}}, {.dir = "/job", .memory_max = kDataflowLimit});
     ASSERT_TRUE(at.wait([&] { return at.life->outcome.has_value(); }));
     ASSERT_TRUE(at.status().over_limit);
-    // Of the 100 million equal rows, the view only asks for the memory.
+    // For the 100 million equal rows, the view requests the memory but does not allocate it.
     if (plan != numbered) EXPECT_LT(at.status().over_limit->bytes, kDataflowLimit + 3 * kStepBytesMax);
   }
 }
@@ -112,7 +112,7 @@ TEST(JobMemory, stops_the_largest_dataflow_when_the_budget_is_full) {
   EXPECT_LT(budget.usage().object_bytes, other.bytes() + (1 << 20));
 }
 
-// Acknowledges what a sink may send, as a slow broker would, until all `count` records have gone or the job has ended.
+// Acknowledges a sink's output as a slow broker would, until all `count` records are sent or the job has ended.
 void drain_sink(JobWorld& at, TopicSink& sink, size_t count) {
   if (BatchOutbox* const batches = sink.batch_outbox())
     batches->open({.identity = {}, .topic = {1, 1}, .ends = {Offset(0)}, .batch_bytes = 100'000});
@@ -145,8 +145,8 @@ SinkDefinition copying_sink(bool is_transactional) {
 constexpr uint64_t kSinkLimit = 16 << 20;
 constexpr size_t kSinkRecords = 2 * kSinkLimit / kWideNoteBytes / 100 * 100;
 
-// Property: a sink copies a topic that is larger than its limit through a slow broker. Fails when the job reads on regardless, or
-// when reading and sending wait for each other.
+// Property: a sink copies a topic that is larger than its limit through a slow broker. Fails if the job ignores backpressure, or
+// if reading and sending deadlock.
 TEST(JobMemory, a_sink_slows_its_source) {
   for (const bool is_transactional : {false, true}) {
     JobWorld at;
@@ -157,8 +157,8 @@ TEST(JobMemory, a_sink_slows_its_source) {
   }
 }
 
-// Property: a sink that cannot send does not hold up other parts, and in a job of its own it waits and later sends everything.
-// Fails when it leaves the shared job too full to continue under the same limit.
+// Property: a sink that cannot send does not stall other dataflows, and in a job of its own it waits and later sends everything.
+// Fails if it leaves the shared job too full to continue under the same limit.
 TEST(JobMemory, a_stalled_sink_continues_alone) {
   JobWorld at;
   at.server.create("shop");

@@ -1,4 +1,4 @@
-// The running half of a job: records in, epoch after epoch, and what is stored of them.
+// The main loop of a job: reads records, runs epochs and stores them.
 #include <algorithm>
 #include <utility>
 
@@ -12,7 +12,7 @@ namespace weir::streams {
 
 namespace {
 
-constexpr Duration kIdleEpochInterval = 1s;  // time passes for windows and alerts though no record comes
+constexpr Duration kIdleEpochInterval = 1s;  // advances time for windows and alerts when no records arrive
 constexpr Duration kDiskRetryDelay = 1s;
 constexpr Duration kBadRecordLogInterval = 60s;
 
@@ -22,7 +22,7 @@ bool is_retriable(const Error& error) { return error.code() == ErrorCode::kNoSpa
 
 Task<Result<void>> Job::State::run(runtime::StopToken stop) {
   WEIR_ASSERT(!is_released);
-  // A query's job is never abandoned: its part ends the work itself.
+  // The job of a query is never abandoned: its dataflow ends the work itself.
   dataflows.start(options.dir.empty() ? runtime::StopToken() : stop);
   feed.start();
   if (!options.dir.empty()) tasks.spawn(&sync_loop, this);
@@ -38,7 +38,7 @@ Task<Result<void>> Job::State::run(runtime::StopToken stop) {
   co_return Result<void>();
 }
 
-// Everything that was written comes to the disk, unless the disk failed: what it would say then means nothing.
+// Syncs everything that was written, unless a sync has failed: the result of another would be meaningless.
 Task<void> Job::State::end() {
   co_await feed.close();
   is_ending = true;
@@ -62,7 +62,7 @@ void Job::State::release_state() {
 Task<Result<void>> Job::State::run_epoch(runtime::StopToken stop) {
   notify_durable();
   Result<void> gathered = co_await gather(stop);
-  // What was read before the error counts.
+  // The records that were read before the error are still processed.
   is_last_epoch = !gathered;
   WEIR_CO_CHECK(co_await end_epoch(stop));
   if (sync_failure) co_return fail(*sync_failure);
@@ -84,7 +84,7 @@ Task<Result<void>> Job::State::gather(runtime::StopToken stop) {
       if (is_woken || dataflows.wants_epoch(wall_us())) until = std::min(until, settled_at + kEpochQuiet);
       if (now() >= until || sync_failure) break;
       if (dataflows.waits_for_backlog()) {
-        // Epochs without records continue: they store what the sink may send next.
+        // Empty epochs continue, because they store the sink's next batches.
         (void)co_await interruptions.wait(env.executor, Deadline::at(until), stop);
         if (stop.stop_requested()) break;
         notify_durable();
@@ -138,8 +138,8 @@ TimestampUs Job::State::advance_watermarks() {
     const bool has_time_column = sources[source].time_column.has_value();
     SourceWatermark& own = watermarks[source];
     const TimestampUs time = own.advance(is_known);
-    // The watermark of a stream keeps running during a pause, so waiting for it costs little. That of a table is of its last
-    // change.
+    // The watermark of a stream keeps advancing while it is idle, so waiting for it costs little. The watermark of a table is the
+    // time of its last change.
     const Duration idle_after = has_time_column && time != kNoTime ? kSourceIdleAfter : options.idle_partition;
     const Watermark watermark({.time = time,
                                .has_time_column = has_time_column,
@@ -167,7 +167,7 @@ Task<Result<void>> Job::State::end_epoch(runtime::StopToken stop) {
   settled_at = now();
   publications.notify_all();
   log_bad_records();
-  // Time that passes changes nothing that must be kept.
+  // An epoch in which only time has passed is not stored.
   Result<void> stored;
   const bool has_progress = positions != stored_positions || has_changes();
   const bool is_awaited = durability->wanted() > log.written_epoch();
@@ -179,7 +179,7 @@ Task<Result<void>> Job::State::end_epoch(runtime::StopToken stop) {
 bool Job::State::can_defer_store(const runtime::StopToken& stop) const {
   if (is_last_epoch || stop.stop_requested() || dataflows.needs_store() || now() >= stored_at + options.sync_interval)
     return false;
-  // Each store of a follower costs the jobs that it follows a sync.
+  // Each store of a follower forces its upstream jobs to sync.
   return is_catching_up() || (options.inputs != nullptr && !dataflows.has_outbox());
 }
 
@@ -193,8 +193,8 @@ void Job::State::note_sync_request() {
   }
 }
 
-// Then large epochs follow each other at once and change the same rows again and again. Every sync of a file on this disk waits
-// for what they write, so one record holds the changes of many.
+// While catching up, large epochs follow each other immediately and change the same rows repeatedly. Every fsync on this disk
+// would wait for their writes, so one record stores the changes of many epochs.
 bool Job::State::is_catching_up() const { return feed.lag() >= static_cast<int64_t>(kEpochRowsMax); }
 
 bool Job::State::has_changes() const {
@@ -254,7 +254,7 @@ Task<void> Job::State::sync_loop(State* self) {
       co_return;
     }
     self->durability->advance(self->log.durable_epoch());
-    self->interrupt();  // parts wait to hear of it
+    self->interrupt();  // dataflows are waiting for durable()
   }
 }
 

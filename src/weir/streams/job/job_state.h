@@ -1,4 +1,4 @@
-// The inside of a job: what an epoch passes through. job.cc opens and answers, job_run.cc runs.
+// The private state of a Job. job.cc implements opening and status; job_run.cc implements the main loop.
 #pragma once
 
 #include <deque>
@@ -28,7 +28,7 @@ struct Job::State {
   DataflowStatus dataflow_status(size_t dataflow) const;
   bool is_stale(SourceFeed::Sources of) const;
 
-  // One epoch: records in, parts settled and published, the record written. Errors are final.
+  // Runs one epoch: reads records, settles and publishes the dataflows, and writes the epoch's record. Errors are fatal.
   Task<Result<void>> run_epoch(runtime::StopToken stop);
   Task<Result<void>> gather(runtime::StopToken stop);
   Task<void> take(const SourceFeed::Slice* slice);
@@ -36,16 +36,16 @@ struct Job::State {
   Task<void> flush_all();
   Task<Result<void>> end_epoch(runtime::StopToken stop);
   Task<Result<void>> store(std::vector<StoredPosition> positions, runtime::StopToken stop);
-  // Moves the watermark of each source, and returns the job's.
+  // Advances the watermark of each source, and returns that of the job.
   TimestampUs advance_watermarks();
   // Whether this epoch's changes may be stored together with those of later epochs.
   bool can_defer_store(const runtime::StopToken& stop) const;
   bool is_catching_up() const;
   bool has_changes() const;
   void log_bad_records();
-  // Parts hear between two epochs what is on disk, never inside of one.
+  // Calls durable() on the dataflows. This happens only between two epochs.
   void notify_durable();
-  // A follower waits for an epoch to be durable.
+  // Called when a follower waits for an epoch to become durable.
   void note_sync_request();
   static Task<void> sync_loop(State* self);
   Task<void> end();
@@ -63,14 +63,14 @@ struct Job::State {
   JobDataflows dataflows;
   SourceFeed feed;
   std::deque<SourceRows> rows;  // by source
-  std::vector<Table*> tables;   // of all parts, in order
+  std::vector<Table*> tables;   // of all dataflows, in order
 
   Frontier frontier;
   std::vector<StoredPosition> stored_positions;
   uint64_t records = 0;             // of published epochs
-  uint64_t gathered = 0;            // of this one
-  std::optional<Error> failure;     // final
-  std::optional<Error> disk_error;  // that passes
+  uint64_t gathered = 0;            // records of the current epoch
+  std::optional<Error> failure;     // fatal
+  std::optional<Error> disk_error;  // transient
   runtime::WaitQueue publications;
   runtime::WaitQueue interruptions;
 

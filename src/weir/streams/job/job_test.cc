@@ -16,8 +16,8 @@ size_t total(const std::map<std::string, int>& counts) {
   return total;
 }
 
-// Property: whatever crashes come, and whatever the disk loses then, every record counts exactly once. Fails when state and
-// positions are not of the same epoch.
+// Property: every record counts exactly once, whenever crashes happen and whatever unsynced data they lose. Fails if state and
+// positions belong to different epochs.
 TEST(Job, counts_each_record_once_across_crashes) {
   for (uint64_t seed = 1; seed <= 8; ++seed) {
     SCOPED_TRACE(fmt::format("seed {}", seed));
@@ -49,8 +49,8 @@ TEST(Job, counts_each_record_once_across_crashes) {
   }
 }
 
-// Property: an event is seen a few milliseconds after it was written when the job has caught up, and an old topic is read without
-// pauses. Fails when an epoch waits for its full time though records are there, or none.
+// Property: once the job has caught up, an event is visible a few milliseconds after it was written, and a backlog is read
+// without pauses. Fails if an epoch always waits for its maximum duration.
 TEST(Job, has_low_latency_and_backfills_without_pauses) {
   JobWorld at;
   at.server.create("shop");
@@ -73,8 +73,8 @@ TEST(Job, has_low_latency_and_backfills_without_pauses) {
   }
 }
 
-// Property: a job that is stopped or crashes in the middle of an old topic goes on from there, and counts each record once. Fails
-// when what was not stored while it caught up is taken for stored, or is not stored at a stop.
+// Property: a job that stops or crashes during a backfill resumes it and counts each record once. Fails if deferred epochs are
+// treated as stored, or are not stored at a stop.
 TEST(Job, resumes_a_backfill_after_a_stop_and_a_crash) {
   JobWorld at;
   at.server.create("shop");
@@ -108,8 +108,8 @@ std::unique_ptr<CountingDataflow> counting(std::string name, std::vector<std::st
   return std::make_unique<CountingDataflow>(std::move(name), std::move(inputs), std::move(plan));
 }
 
-// Property: a job comes back with fewer parts and sources than it had, in another order, and those that are left go on from where
-// they were. Fails when state or positions are matched by number.
+// Property: a job can reopen with fewer dataflows and sources, in a different order, and the remaining ones resume at their
+// positions. Fails if state or positions are matched by index.
 TEST(Job, reopens_with_fewer_dataflows) {
   JobWorld at;
   at.server.create("shop", 2);
@@ -133,7 +133,7 @@ TEST(Job, reopens_with_fewer_dataflows) {
   EXPECT_EQ(left->counts(), all);
   ASSERT_TRUE(at.stop());
 
-  // The state that was dropped is gone for good, and state of another plan is not taken.
+  // Dropped state is gone permanently, and the state of a different plan is rejected.
   at.start(both, dataflows_of(counting("first", {"events"}), counting("second", {"mails", "events"})));
   ASSERT_FALSE(at.life->is_open);
   EXPECT_EQ(at.stop().error().message(), "/job: \"first\" has no stored state, but its job has already read records");
@@ -142,7 +142,8 @@ TEST(Job, reopens_with_fewer_dataflows) {
   EXPECT_EQ(at.stop().error().message(), "/job: the stored state of \"second\" belongs to a different plan");
 }
 
-// Property: a topic that is not there yet is waited for, and status says so. Fails when the job ends, or never looks again.
+// Property: a job waits for a topic that does not exist yet, and reports that in its status. Fails if the job ends, or never
+// refreshes its metadata.
 TEST(Job, waits_for_its_topic) {
   JobWorld at;
   const CountingDataflow* const dataflow = at.start();
@@ -155,8 +156,8 @@ TEST(Job, waits_for_its_topic) {
   EXPECT_FALSE(at.status().failure);
 }
 
-// Property: records that are no rows are counted, the last one is explained, and the next ones are read. Fails when one of them
-// stops the job or vanishes in silence.
+// Property: invalid records are counted, the last one is reported, and reading continues. Fails if such a record stops the job or
+// is dropped silently.
 TEST(Job, counts_bad_records) {
   JobWorld at;
   at.server.create("shop");
@@ -169,7 +170,7 @@ TEST(Job, counts_bad_records) {
   EXPECT_TRUE(at.status().last_bad_record.starts_with("shop 0:3: ")) << at.status().last_bad_record;
 }
 
-// Property: a query for a few offsets reads those, and knows that it has them. Fails when it goes on to the topic's end.
+// Property: a query for a range of offsets reads that range and then reports no lag. Fails if it reads to the end of the topic.
 TEST(Job, reads_a_range_of_a_topic) {
   JobWorld at;
   at.server.create("shop", 2);
@@ -191,8 +192,8 @@ TEST(Job, reads_a_range_of_a_topic) {
   }
 }
 
-// Property: where going on would leave records out, or count others in their place, the job stops and says what can be done.
-// Fails when it goes on in silence.
+// Property: if continuing would skip records or count others in their place, the job stops and reports the fix. Fails if it
+// continues silently.
 TEST(Job, stops_when_unread_records_are_lost) {
   for (const bool is_recreated : {false, true}) {
     JobWorld at;
@@ -214,8 +215,8 @@ TEST(Job, stops_when_unread_records_are_lost) {
   }
 }
 
-// Property: a full disk stops the clock, not the job: it goes on when there is room, with every record counted once. Fails when a
-// torn record stays, or the epoch that did not fit is forgotten.
+// Property: a full disk only delays the job. It resumes when there is space, and counts every record once. Fails if a torn record
+// remains, or if the epoch that did not fit is lost.
 TEST(Job, waits_while_the_disk_is_full) {
   JobWorld at;
   at.server.create("shop");
@@ -241,8 +242,8 @@ TEST(Job, waits_while_the_disk_is_full) {
   for (const auto& [key, count] : counts) ASSERT_EQ(count, 1) << key;
 }
 
-// Property: what leaves the process leaves only once its epoch is on disk, and then without waiting for the next sync in turn.
-// Fails when parts hear of an epoch that a power cut can still take back.
+// Property: output is released only once its epoch is on disk, and without waiting for the periodic sync. Fails if dataflows are
+// notified of an epoch that a power failure can still roll back.
 TEST(Job, notifies_dataflows_of_durable_epochs) {
   JobWorld at;
   at.server.create("shop");

@@ -1,4 +1,4 @@
-// Says when a job has worked long enough for one turn: readers and timers of its shard want theirs.
+// Limits how long a job runs without yielding, so that the readers and timers of its shard are not delayed.
 #pragma once
 
 #include "weir/runtime/environment.h"
@@ -12,7 +12,7 @@ class TimeSlice {
 
   explicit TimeSlice(runtime::Environment& env) : env_(env) {}
 
-  // The monotonic time of a shard stands still within a turn: the wall clock does not.
+  // Uses the wall clock, because the monotonic time of a shard does not advance within one turn of its event loop.
   bool is_over() const {
     const int64_t worked_ms = env_.clock.wall_ms() - began_ms_;
     return worked_ms >= kWorkMaxMs || worked_ms < 0;

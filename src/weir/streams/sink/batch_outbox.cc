@@ -61,7 +61,7 @@ void BatchOutbox::note_offset(PartitionIndex partition, Offset offset) {
   if (notes_.find(note) != std::string_view(value)) notes_.put(note, value);
 }
 
-// Takes new numbers, so that the batches wait for the disk again.
+// Assigns the batches in flight to the new producer. They get new numbers, so they wait for the next durable epoch.
 void BatchOutbox::reassign_sequences() {
   std::vector<std::pair<PartitionIndex, Bytes>> batches;
   std::vector<uint64_t> numbers;
@@ -115,7 +115,7 @@ void BatchOutbox::put_into_batch(const PendingRecord& record, TimestampMs when) 
   if (const auto open = builders_.find(partition);
       open != builders_.end() && open->second.size_bytes() + bytes > writer_->batch_bytes) {
     finish(partition);
-    if (!key) return put_into_batch(record, when);  // it is another partition's turn
+    if (!key) return put_into_batch(record, when);  // round_robin_ has moved to the next partition
   }
   auto& builder = builders_.try_emplace(partition, record::BatchOptions{}).first->second;
   const size_t before = builder.empty() ? 0 : builder.size_bytes();
@@ -137,7 +137,7 @@ void BatchOutbox::finish(PartitionIndex partition) {
   if (!has_keys_) ++round_robin_;
 }
 
-// Some of those that wait, from where it stopped the last time.
+// Moves some waiting records into batches, continuing at cursor_.
 void BatchOutbox::take_waiting() {
   std::vector<std::pair<std::string, std::string>> taken;
   size_t bytes = 0;
@@ -161,7 +161,7 @@ void BatchOutbox::take_waiting() {
 
 bool BatchOutbox::work(TimestampMs now) {
   for (size_t i = 0; i < kRecordsPerStep && !fresh_.empty(); ++i) {
-    // What waits came before.
+    // Waiting records are older, so a new record must not overtake them.
     if (writer_ && waiting_.size() == 0 && has_room())
       put_into_batch(fresh_.front(), now);
     else
@@ -229,7 +229,7 @@ void BatchOutbox::each_unsent_key(FunctionRef<void(std::string_view key)> visit)
 
 std::vector<BatchOutbox::PendingBatch> BatchOutbox::next() const {
   std::vector<PendingBatch> pending_batches;
-  if (next_writer_) return pending_batches;  // they are about to be another producer's
+  if (next_writer_) return pending_batches;  // the batches are about to be reassigned to a new producer
   for (const auto& [partition, numbers] : ready_) {
     if (numbers.empty()) continue;
     const auto row = batches_.find(big_endian(numbers.front()));

@@ -1,14 +1,19 @@
-// Records that a sink owes to its topic: kept in tables until a broker has them, in finished batches from the moment they may go.
+// The outbox of a non-transactional sink. Unsent records are kept in tables until a broker acknowledges them, and are encoded as
+// final record batches as soon as they may be sent.
 //
-// Owner    TopicSink. Shard    the job's. A SinkSender carries the batches and says what became of them; what it says counts with
-// the
-//          next epoch.
-// Holds    - a batch is given out only when the epoch that made it is on disk, and never changes while a log may hold it
-//          - records of one key go in the order of their epochs; of those that wait, the newest of a key is enough
-//          - at most kUnderWayMax bytes lie in batches: what cannot go yet waits as records
-// Tables   waiting: the record's key, or its number where records have none -> time, '+' or '-', value
-//          batches: number -> partition, batch
-//          notes: "topic" -> its id; 'p' and the partition -> the offset before which nothing of ours is in doubt
+// Owner: TopicSink. An IdempotentSinkWriter sends the batches and reports the results, which take effect in the next epoch.
+//
+// Shard: the job's.
+//
+// Invariants:
+// - A batch is released only when the epoch that created it is durable, and never changes while the topic may contain it.
+// - Records of one key are sent in epoch order. Among waiting records, only the newest of each key is kept.
+// - About kInFlightBytesMax bytes at most are in batches. The rest waits as records.
+//
+// Format: three tables.
+// - waiting: the record's key, or a sequence number if records have no key -> timestamp, '+' or '-', value.
+// - batches: batch number -> partition, batch.
+// - notes: "topic" -> the topic ID; 'p' and the partition -> the offset before which no batch of this sink is in doubt.
 #pragma once
 
 #include <deque>
@@ -29,7 +34,7 @@ class BatchOutbox final : public Outbox {
  public:
   static constexpr size_t kInFlightBytesMax = 8 << 20;
 
-  // `has_keys`: a record has one, and replaces the one before it that has the same.
+  // `has_keys`: records have keys, and a record replaces an earlier one with the same key.
   explicit BatchOutbox(bool has_keys);
 
   void begin(uint64_t epoch) override;
@@ -47,12 +52,13 @@ class BatchOutbox final : public Outbox {
   size_t backlog_bytes() const override { return waiting_.size() == 0 ? 0 : waiting_.bytes(); }
   uint64_t acknowledgements() const override { return acknowledgements_; }
 
-  // --- the sender's side ---
-  // Whose batches those are that are made from now on. Any that are under way become its, too: no log holds them.
+  // The rest of the public interface is for the sink writer.
+  //
+  // The producer for new batches. Batches in flight are reassigned to it, so the topic must not contain any of them.
   struct Writer {
     client::ProducerIdentity identity;
     Uuid topic;
-    std::vector<Offset> ends;  // by partition: nothing of this producer lies before them
+    std::vector<Offset> ends;  // by partition; this producer has written nothing before these offsets
     size_t batch_bytes = 0;
   };
   void open(Writer writer);
@@ -63,22 +69,22 @@ class BatchOutbox final : public Outbox {
     PartitionIndex partition;
     SharedBytes bytes;
   };
-  // The oldest of each partition that may go, but for those that were settled.
+  // The oldest durable, unacknowledged batch of each partition.
   std::vector<PendingBatch> next() const;
-  // A log holds the batch, which next() gave; `behind` it if that is known.
+  // Records that the topic contains a batch that next() returned. `next_offset` is the offset after the batch, if known.
   void acknowledge(const PendingBatch& pending, Offset next_offset);
-  // None: nothing was ever sent.
+  // The ID of the topic; nullopt if no writer has ever opened the outbox.
   std::optional<Uuid> topic() const;
   Offset safe_offset(PartitionIndex partition) const;
-  // Of the batch that was made last.
+  // The number of the newest batch.
   uint64_t last_number() const { return next_number_ - 1; }
-  // Resolves when next() may give something else.
+  // Notified when the result of next() may have changed.
   runtime::WaitQueue& wakeups() { return wakeups_; }
 
  private:
   struct PendingRecord {
     std::string key;
-    std::optional<std::string> value;  // none: the row of this key is gone
+    std::optional<std::string> value;  // nullopt for a tombstone
   };
   struct UnsyncedBatch {
     uint64_t epoch;
@@ -107,13 +113,13 @@ class BatchOutbox final : public Outbox {
 
   std::deque<PendingRecord> fresh_;  // of this epoch
   size_t fresh_bytes_ = 0;
-  std::string cursor_;  // in `waiting`: who waits longest goes first
+  std::string cursor_;  // the next key to take from `waiting`, so that no key starves
   uint64_t next_record_ = 0;
   uint64_t next_number_ = 1;
   uint64_t epoch_ = 0;
 
   std::optional<Writer> writer_;
-  std::vector<int32_t> sequences_;  // the next one, by partition
+  std::vector<int32_t> sequences_;  // the next sequence number of each partition
   size_t round_robin_ = 0;          // the partition for records without a key
   std::map<PartitionIndex, record::BatchBuilder> builders_;
   size_t bytes_in_builders_ = 0;
@@ -123,8 +129,8 @@ class BatchOutbox final : public Outbox {
   size_t records_in_flight_ = 0;
   codec::Codecs codecs_;
 
-  std::deque<UnsyncedBatch> unsynced_;                    // batches of epochs that a crash may take back
-  std::map<PartitionIndex, std::deque<uint64_t>> ready_;  // the others, oldest first
+  std::deque<UnsyncedBatch> unsynced_;                    // batches of epochs that are not durable yet
+  std::map<PartitionIndex, std::deque<uint64_t>> ready_;  // durable batches, oldest first
   std::vector<Acknowledgement> acknowledged_;             // since the last epoch
   std::optional<Writer> next_writer_;
   bool has_writer_update_ = false;

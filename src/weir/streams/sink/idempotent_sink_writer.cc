@@ -19,7 +19,7 @@ constexpr size_t kSinkBatchBytesMax = 512 << 10;
 constexpr Duration kSinkRequestTimeout = 60s;
 constexpr int kFailuresBeforeReport = 3;
 
-// The broker does not have the batch and will not take it from this producer: it has lost count of it, or never knew it.
+// Whether the broker lacks the batch and will never accept it from this producer, because it has no matching producer state.
 bool is_producer_state_lost(ErrorCode code) {
   return code == ErrorCode::kOutOfOrderSequenceNumber || code == ErrorCode::kUnknownProducerId ||
          code == ErrorCode::kInvalidProducerEpoch || code == ErrorCode::kInvalidProducerIdMapping;
@@ -66,7 +66,7 @@ Task<Result<void>> IdempotentSinkWriter::acknowledge_stored(Patience patience) {
       const auto tail = tails.find(pending.partition);
       const std::optional<Offset> next_offset = tail == tails.end() ? std::nullopt : tail->second.offset_after(pending.bytes);
       if (!next_offset) continue;
-      // Others of the producer may lie before it, and were settled with the same place: it only ever moves on.
+      // Earlier batches of the producer may have been acknowledged with the same offset. The offset never decreases.
       outbox_.acknowledge(pending, *next_offset);
       any = true;
     }
@@ -87,7 +87,7 @@ Task<Result<void>> IdempotentSinkWriter::open(Patience patience) {
     const auto at = static_cast<size_t>(end.partition.value());
     if (at < writer.ends.size()) writer.ends[at] = end.offset;
   }
-  // Who may not see the limit has the brokers' own in mind, which is above ours.
+  // If the limit cannot be read, assume the broker's default, which is above ours.
   const std::optional<size_t> limit = co_await client::batch_bytes_max(cluster_, name, patience);
   if (limit && *limit > 0) writer.batch_bytes = std::min(writer.batch_bytes, *limit);
   outbox_.open(std::move(writer));
@@ -116,7 +116,7 @@ Result<void> IdempotentSinkWriter::take(const PendingBatches& pending_batches,
   return {};
 }
 
-// Ends with an error only.
+// Returns only with an error.
 Task<Result<void>> IdempotentSinkWriter::send_all(runtime::StopToken stop) {
   const auto patience = [&] { return Patience{Deadline::at(env_.executor.now() + kSinkRequestTimeout), stop}; };
   WEIR_CO_CHECK(co_await topic_of_sink(cluster_, sink_.definition(), outbox_.topic(), patience()));
@@ -130,7 +130,7 @@ Task<Result<void>> IdempotentSinkWriter::send_all(runtime::StopToken stop) {
       });
     }
     if (pending_batches.empty()) {
-      // What the topic does not hold begins anew: no broker takes it under its old number any more.
+      // Batches that the topic lacks need a new producer: no broker accepts their old sequence numbers any more.
       if (!lost_.empty()) WEIR_CO_CHECK(co_await acknowledge_stored(patience()));
       if (!lost_.empty() || !outbox_.is_open()) WEIR_CO_CHECK(co_await open(patience()));
       lost_.clear();

@@ -1,13 +1,16 @@
-// Carries the records of a sink to its topic, each once, whatever crashes on the way.
+// Writes the batches of a BatchOutbox to the sink's topic exactly once, across crashes.
 //
-// Owner    who owns the job. Shard    the job's.
-// Order    After a start the batches that were under way come first, still as the producer's that made them: the topic tells
-// which of
-//          them it holds, the others go. Then a new producer begins.
-// Rules    - what can pass (no broker, no leader, no permission yet) is waited out; a batch that a broker refuses holds its sink
-// up,
-//            not the job, and is tried again every kRefusedPause. trouble() says what is wrong
-//          - a topic that was made anew lacks what was sent before: nothing more is sent to it
+// After a start, the batches that were in flight are handled first, under their original producer ID. The writer reads the topic
+// to find which of them it contains, and sends the others. Then it continues with a new producer ID.
+//
+// Owner: the owner of the job.
+//
+// Shard: the job's.
+//
+// Errors: all are reported by transient_error(), and stall only this sink.
+// - Retriable errors (no broker, no leader) are retried with backoff.
+// - A batch that a broker rejects is retried every kRejectedRetryDelay.
+// - A recreated topic lacks the records that were already sent, so nothing more is sent to it.
 #pragma once
 
 #include <optional>
@@ -26,7 +29,8 @@ class IdempotentSinkWriter final : public SinkWriter {
  public:
   static constexpr Duration kRejectedRetryDelay = 60s;
 
-  // All outlive it. `planted_blind`, for tests: what was under way is sent again without a look into the topic.
+  // The arguments outlive this object. `planted_blind` is a deliberate bug for tests: in-flight batches are resent without
+  // reading the topic.
   IdempotentSinkWriter(runtime::Environment& env, client::Cluster& cluster, TopicSink& sink, Job& job,
                        bool planted_blind = false);
 
@@ -36,7 +40,7 @@ class IdempotentSinkWriter final : public SinkWriter {
  private:
   using PendingBatches = std::vector<BatchOutbox::PendingBatch>;
   runtime::Task<Result<void>> send_all(runtime::StopToken stop);
-  // Settles what the topic holds already.
+  // Acknowledges the batches that the topic already contains.
   runtime::Task<Result<void>> acknowledge_stored(client::Patience patience);
   runtime::Task<Result<void>> open(client::Patience patience);
   Result<void> take(const PendingBatches& pending_batches, const std::vector<client::ReplayProducer::BatchResult>& answers);
@@ -49,8 +53,8 @@ class IdempotentSinkWriter final : public SinkWriter {
   Job& job_;
   const bool planted_blind_;
   client::ReplayProducer producer_;
-  // Partitions that do not take the present producer's batches any more, and the last batch that may have been sent before that
-  // was known. When the others have all up to that one, a new producer takes over what is left.
+  // The partitions that no longer accept the current producer, and the last batch that may have been sent before that was known.
+  // Once the other partitions have all batches up to that one, a new producer takes over the rest.
   std::set<PartitionIndex> lost_;
   uint64_t lost_up_to_ = 0;
   int failures_ = 0;

@@ -1,7 +1,9 @@
-// Where a sink keeps the records that it owes to its topic until a broker has them, as the job sees it.
+// The interface through which a sink stores its records until a broker acknowledges them. BatchOutbox releases each record as
+// soon as possible; TxnOutbox groups whole epochs into one transaction.
 //
-// Owner    TopicSink. Shard    the job's. A sender carries the records, and what it says counts with the next epoch.
-// Kinds    SinkOutbox: each record as soon as it may go; SinkLoads: all that epochs changed in one transaction
+// Owner: TopicSink. A SinkWriter sends the records, and its results take effect in the next epoch.
+//
+// Shard: the job's.
 #pragma once
 
 #include <cstdint>
@@ -18,26 +20,27 @@ class Outbox {
  public:
   virtual ~Outbox() = default;
 
-  // Within an epoch: takes what the sender has said, then the records that the epoch owes.
+  // begin() applies the writer's results at the start of an epoch; add() then appends the records of that epoch.
   virtual void begin(uint64_t epoch) = 0;
   virtual void add(std::string key, std::optional<std::string> value) = 0;
-  // Some of the way to what can be sent. True: there is more to do before the epoch may end. `now`: of the records.
+  // Performs one step of preparing the records for sending, with `now` as their timestamp. Returns true if more steps are needed
+  // before the epoch may end.
   virtual bool work(TimestampMs now) = 0;
 
   virtual std::vector<Table*> tables() = 0;
   virtual void restored() = 0;
   virtual bool waits_for_sync() const = 0;
   virtual void durable(uint64_t epoch) = 0;
-  // The sender has said something, or there is room for what waits.
+  // Whether the writer has reported a result, or there is room for waiting records.
   virtual bool wants_epoch() const = 0;
-  // Records that no broker has yet, as far as is known.
+  // The number of records whose acknowledgement has not been applied yet.
   virtual size_t unsent() const = 0;
-  // The keys of those records, possibly more than once. Between two epochs, and only where records have keys.
+  // Visits the keys of those records, possibly more than once. Only for keyed records, and only between two epochs.
   virtual void each_unsent_key(FunctionRef<void(std::string_view key)> visit) const = 0;
 
-  // Memory outside its tables.
+  // Memory outside the tables.
   virtual size_t pending_bytes() const = 0;
-  // The most that it should hold of records that are being sent.
+  // Limits the size of the records in flight.
   virtual void limit_in_flight(size_t bytes) {}
   // Memory of the records that wait for earlier ones to be sent.
   virtual size_t backlog_bytes() const = 0;

@@ -1,4 +1,4 @@
-// How outboxes write their rows. For sink_outbox.cc and sink_loads.cc only.
+// The encoding of outbox table rows. For batch_outbox.cc and txn_outbox.cc only.
 #pragma once
 
 #include <optional>
@@ -28,10 +28,10 @@ inline size_t fresh_record_bytes(const std::string& key, const std::optional<std
   return 2 * sizeof(std::string) + key.size() + (value ? value->capacity() : 0);
 }
 
-// A record that waits: time, '+' or '-', value.
+// A waiting record, encoded as timestamp, '+' or '-', value.
 struct PendingRow {
   TimestampMs time;
-  std::optional<std::string> value;  // none: the row of this key is gone
+  std::optional<std::string> value;  // nullopt for a tombstone
 };
 inline std::string pending_row(TimestampMs time, const std::optional<std::string>& value) {
   return big_endian(time) + (value ? "+" + *value : "-");

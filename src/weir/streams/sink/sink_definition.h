@@ -1,4 +1,4 @@
-// What CREATE SINK says, as a job is given it.
+// The definition of a sink, as planned from CREATE SINK.
 #pragma once
 
 #include <optional>
@@ -12,10 +12,10 @@ namespace weir::streams {
 struct SinkDefinition {
   std::string name;
   PlanPtr plan;
-  std::optional<std::vector<size_t>> key;  // columns of the plan; none: rows only come
+  std::optional<std::vector<size_t>> key;  // columns of the plan; nullopt: the sink is append-only
   std::string topic;
-  std::optional<size_t> text = {};  // the column that is a record's value as it stands, NULL as nothing; none: all, as JSON
-  bool is_transactional = false;    // whole epochs become visible at once
+  std::optional<size_t> text = {};  // the column that is written as the raw value, NULL as empty; nullopt: all columns, as JSON
+  bool is_transactional = false;    // whole epochs become visible atomically
 };
 
 }  // namespace weir::streams

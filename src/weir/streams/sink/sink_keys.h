@@ -1,9 +1,13 @@
-// The keys that have a value in a sink's topic, so that the sink that replaces it can delete those that it does not write.
+// Tracks the keys that have a value in a sink's topic, so that a replacement sink can delete the keys that it does not write.
+// Pure.
 //
-// Owner       TopicSink. Pure.
-// Tables      keys: a record's key -> empty if this sink wrote it, "stale" if only a replaced sink did
-//             key notes: "tracked" -> empty, if every key that this sink has written is in `keys`
-// Invariants  a sink that was stored without the note never tracks its keys: it does not know the earlier ones
+// Owner: TopicSink.
+//
+// Format: two tables.
+// - keys: a record's key -> empty if this sink wrote it, "stale" if only a replaced sink did.
+// - key notes: "tracked" -> empty, present if `keys` has every key that this sink has written.
+//
+// Invariants: a sink that was stored without the note never tracks its keys, because it does not know the earlier ones.
 #pragma once
 
 #include <string_view>
@@ -20,18 +24,18 @@ class SinkKeys {
   std::vector<Table*> tables() { return {&keys_, &notes_}; }
   void restored();
 
-  // Before the sink's first record.
+  // Must be called before the sink's first record.
   void start_tracking();
   bool is_tracked() const { return is_tracked_; }
-  // The sink writes a record with this key.
+  // Records that the sink writes a record with this key.
   void note_record(std::string_view key, bool is_tombstone);
-  // Stale ones too.
+  // Visits all keys, including stale ones.
   void each_key(VisitKey visit) const;
 
-  // Before the sink's first record.
+  // Must be called before the sink's first record.
   void add_stale(std::string_view key);
   size_t stale() const { return stale_; }
-  // Forgets some of the stale keys, possibly none, and calls `visit` for them. kRanges calls cover all.
+  // Removes some of the stale keys, possibly none, and calls `visit` for them. kRanges calls cover all keys.
   void take_stale(VisitKey visit);
 
  private:

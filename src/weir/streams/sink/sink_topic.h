@@ -1,4 +1,4 @@
-// The topic that a sink writes to.
+// Looks up the topic of a sink, and detects that it was recreated.
 #pragma once
 
 #include <optional>
@@ -8,7 +8,7 @@
 
 namespace weir::streams {
 
-// `known`: its id when the sink wrote there first. Errors: kInvalidArgument when it is another one, with what the person can do.
+// `known`: the topic ID when the sink first wrote to it. Errors: kInvalidArgument, with the fix, if the ID has changed.
 runtime::Task<Result<client::TopicPtr>> topic_of_sink(client::Cluster& cluster, const SinkDefinition& sink,
                                                       std::optional<Uuid> known, client::Patience patience);
 

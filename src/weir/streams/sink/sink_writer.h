@@ -1,6 +1,8 @@
-// Who carries the records of a sink to its topic, and waits out what is in the way.
+// The interface of the background task that sends a sink's records to its topic and retries errors.
 //
-// Owner    who owns the job. Shard    the job's.
+// Owner: the owner of the job.
+//
+// Shard: the job's.
 #pragma once
 
 #include <optional>
@@ -14,9 +16,9 @@ namespace weir::streams {
 class SinkWriter {
  public:
   virtual ~SinkWriter() = default;
-  // Until `stop`.
+  // Runs until `stop`.
   virtual runtime::Task<void> run(runtime::StopToken stop) = 0;
-  // What it waits for, if that is worth telling.
+  // The error that currently stalls the writer. Brief retriable errors are not reported.
   virtual std::optional<Error> transient_error() const = 0;
 };
 

@@ -15,10 +15,10 @@ namespace {
 
 constexpr size_t kSinkKeysPerStep = 4096;
 
-// What a key or a value takes among the changes of an epoch.
+// The memory of a key or a value in changed_.
 size_t sink_change_bytes(const std::string& text) { return kMapEntryBytes + sizeof(std::string) + text.size(); }
 
-// The state of a window is dropped some time after its end, but its keys stay: a list of them would grow without bound.
+// The state of a window expires, but its keys stay in the topic, so a list of them would grow without bound.
 bool sweeps_windows(const PlanNode& plan) {
   if (plan.kind == PlanNode::Kind::kGroup && window_of(plan)) return true;
   return std::ranges::any_of(plan.inputs, [](const PlanPtr& input) { return sweeps_windows(*input); });
@@ -85,7 +85,7 @@ bool TopicSink::inherit(const TopicSink& replaced) {
     replaced.keys_.each_key(add);
     // A key whose tombstone was not sent still has a value in the topic.
     replaced.outbox_->each_unsent_key(add);
-    // In an abandoned epoch such tombstones may be in neither place.
+    // After an abandoned epoch, such tombstones may be in neither the key list nor the outbox.
     if (replaced.stage_ > Stage::kGraph) return false;
   }
   return can_inherit(replaced);
@@ -95,7 +95,7 @@ size_t TopicSink::pending_bytes() const {
   return graph_.pending_bytes() + result_bytes_ + changed_bytes_ + outbox_->pending_bytes();
 }
 
-// With a key, a later record replaces one that waits: the longer the backlog may be, the fewer records are sent.
+// With a key, a later record replaces a waiting one, so a longer backlog means fewer records to send.
 void TopicSink::limit_buffers(size_t bytes) {
   outbox_->limit_in_flight(bytes);
   backlog_max_bytes_ = definition_.key ? bytes : std::min(bytes, BatchOutbox::kInFlightBytesMax);
@@ -120,7 +120,7 @@ void TopicSink::take(const Batch& delta) {
     std::string value = definition_.text ? text_of(row[*definition_.text]) : record_value(*definition_.plan->schema, row);
     const int64_t weight = delta.weight(i);
     if (!definition_.key) {
-      if (weight <= 0) continue;  // a replaced view that it reads retracts rows, but records cannot be taken back
+      if (weight <= 0) continue;  // a replaced upstream view retracts rows, but records cannot be retracted
       if (!charge_memory(sink_change_bytes(value), static_cast<uint64_t>(weight))) return;
       for (int64_t copy = 0; copy < weight; ++copy) outbox_->add("", value);
       continue;
@@ -172,7 +172,7 @@ Step TopicSink::emit_keyed_changes() {
   return Step::kDone;
 }
 
-// An epoch takes as many as fit into the backlog.
+// Each epoch deletes as many keys as fit into the backlog.
 Step TopicSink::delete_stale_keys() {
   if (!deletes_stale_keys() || outbox_->pending_bytes() > backlog_max_bytes_) return Step::kDone;
   keys_.take_stale([&](std::string_view key) { outbox_->add(std::string(key), std::nullopt); });

@@ -1,11 +1,15 @@
-// CREATE SINK as a part of a job: what its plan changes becomes records of a topic.
+// The dataflow of CREATE SINK: turns the changes of a plan's result into records of a topic.
 //
-// Owner    the job. Shard    the job's. A SinkCourier carries its records.
-// Rules    - with a key, a row is the newest record of its key, and a row that goes leaves a record without a value
-//          - without one, rows only come, and each is a record
-//          - what an epoch changed and changed back is no record
-//          - a sink that replaces another writes tombstones for the keys that only the other has written (sink_keys.h)
-// Format   of the records: row_record.h. Their time is the wall clock's when their epoch ended.
+// - With a key, each row is the newest record of its key, and a deleted row becomes a tombstone.
+// - Without a key, the result must be append-only, and each row is one record.
+// - A change that is undone within the same epoch produces no record.
+// - A sink that replaces another writes tombstones for the keys that only the old sink has written (sink_keys.h).
+//
+// Owner: the job. A SinkWriter sends its records.
+//
+// Shard: the job's.
+//
+// Format: see streams/row_record.h. The timestamp of a record is the wall-clock time at the end of its epoch.
 #pragma once
 
 #include <deque>
@@ -30,16 +34,16 @@ class TopicSink final : public Dataflow {
 
   const SinkDefinition& definition() const { return definition_; }
   const Outbox& outbox() const { return *outbox_; }
-  // One of these: the other is null.
+  // Exactly one of these two is not null.
   BatchOutbox* batch_outbox() { return batch_outbox_; }
   TxnOutbox* txn_outbox() { return txn_outbox_; }
 
-  // Takes over the keys that `replaced` has written to the same topic, or still owed to it. Call it before the first epoch, while
-  // the job of `replaced` does not run. False: as for can_inherit().
+  // Takes over the keys that `replaced` has written, or had yet to write, to the same topic. Call it before the first epoch,
+  // while the job of `replaced` is not running. The result is that of can_inherit().
   bool inherit(const TopicSink& replaced);
-  // False: rows of `replaced` may stay in the topic although the new query does not have them.
+  // False if rows of `replaced` may stay in the topic although the new query does not return them.
   bool can_inherit(const TopicSink& replaced) const;
-  // The job has read its sources to their ends: inherited keys that it has not written by now get tombstones.
+  // Called once the job has caught up. Inherited keys that the sink has not written by now get tombstones.
   void caught_up() { has_caught_up_ = true; }
 
   const std::string& name() const override { return definition_.name; }
@@ -72,25 +76,25 @@ class TopicSink final : public Dataflow {
   bool deletes_stale_keys() const { return has_caught_up_ && keys_.stale() > 0 && !backlog_progress(); }
   // One step of kStaleKeys.
   Step delete_stale_keys();
-  // Whether it has ever owed a record or opened its topic.
+  // Whether the sink has ever produced a record or opened its topic.
   bool has_begun() const;
   void initialize();
 
   const SinkDefinition definition_;
   Graph graph_;
   std::unique_ptr<Outbox> outbox_;
-  BatchOutbox* batch_outbox_ = nullptr;  // what outbox_ is
+  BatchOutbox* batch_outbox_ = nullptr;  // one of these two aliases outbox_
   TxnOutbox* txn_outbox_ = nullptr;
   SinkKeys keys_;
   bool is_initialized_ = false;
   bool has_caught_up_ = false;
   const std::vector<Batch> no_changes_;
   Stage stage_ = Stage::kBegin;
-  std::deque<Batch> results_;  // of the graph, which are not records yet
+  std::deque<Batch> results_;  // output of the graph that is not converted to records yet
   size_t result_bytes_ = 0;
   bool is_graph_settled_ = false;
   size_t backlog_max_bytes_ = SIZE_MAX;
-  // Of this epoch: by key, how often each value came and went.
+  // The changes of this epoch: for each key, the net weight of each value.
   std::map<std::string, std::vector<std::pair<std::string, int64_t>>> changed_;
   size_t changed_bytes_ = 0;
 };

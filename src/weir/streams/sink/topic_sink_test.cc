@@ -8,10 +8,10 @@
 namespace weir::streams {
 namespace {
 
-using TopicKeys = std::map<std::string, std::string>;  // what compaction leaves
+using TopicKeys = std::map<std::string, std::string>;  // the topic after compaction
 using NumberWeights = std::vector<std::pair<int64_t, int64_t>>;
 
-// A sink of the numbers above `least`, each as its own key.
+// A sink of the numbers above `least`, each keyed by itself.
 class NumberSink {
  public:
   NumberSink(int64_t least, bool is_transactional, std::string topic = "numbers") {
@@ -134,7 +134,7 @@ TEST(TopicSink, deletes_the_keys_of_a_replaced_sink) {
   }
 }
 
-// Property: a replacement says so when the old sink does not know its keys, and leaves another topic alone.
+// Property: a replacement reports that the old sink does not know its keys, and deletes nothing in a different topic.
 TEST(TopicSink, reports_keys_that_it_cannot_delete) {
   NumberSink old(0, false);
   old.run_epoch({{1, 1}});

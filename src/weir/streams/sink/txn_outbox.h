@@ -1,12 +1,18 @@
-// Records that a transactional sink owes to its topic. They go in loads: all that epochs have changed since the last one, so that
-// a reader with read_committed finds the topic as it was at the end of some epoch, never in between.
+// The outbox of a transactional sink. Each transaction holds all changes since the previous one and ends at an epoch boundary, so
+// a read_committed consumer always sees the topic as of the end of some epoch.
 //
-// Owner    TopicSink. Shard    the job's. A SinkTransactions carries them.
-// Holds    - a load is given out only when the epoch that made it is on disk, and never changes
-//          - one load is under way at a time; of what comes meanwhile the newest record of a key is enough
-// Tables   waiting: the record's key, or its number where records have none -> time, '+' or '-', value
-//          load: the record's place in the load -> size of the key (4 bytes), key, and what `waiting` had
-//          notes: "load" -> the number of the last one; "writer" -> Writer
+// Owner: TopicSink. A TxnSinkWriter sends the transactions.
+//
+// Shard: the job's.
+//
+// Invariants:
+// - A transaction is released only when the epoch that created it is durable, and never changes.
+// - One transaction is in flight at a time. Of the records that arrive meanwhile, only the newest of each key is kept.
+//
+// Format: three tables.
+// - waiting: the record's key, or a sequence number if records have no key -> timestamp, '+' or '-', value.
+// - load (the current transaction): the record's index -> key size (4 bytes), key, and the row from `waiting`.
+// - notes: "load" -> the number of the last transaction; "writer" -> Writer.
 #pragma once
 
 #include <deque>
@@ -19,7 +25,7 @@ namespace weir::streams {
 
 class TxnOutbox final : public Outbox {
  public:
-  // `has_keys`: a record has one, and replaces the one before it that has the same.
+  // `has_keys`: records have keys, and a record replaces an earlier one with the same key.
   explicit TxnOutbox(bool has_keys) : has_keys_(has_keys) {}
 
   void begin(uint64_t epoch) override;
@@ -38,8 +44,9 @@ class TxnOutbox final : public Outbox {
   size_t backlog_bytes() const override { return waiting_.size() == 0 ? 0 : waiting_.bytes(); }
   uint64_t acknowledgements() const override { return acknowledgements_; }
 
-  // --- the sender's side ---
-  // Who writes, from the first load to the last: a name that no other sink ever has, and the topic.
+  // The rest of the public interface is for the sink writer.
+  //
+  // The permanent identity of the sink's writer: a unique ID, and the ID of the topic.
   struct Writer {
     Uuid id;
     Uuid topic;
@@ -47,18 +54,18 @@ class TxnOutbox final : public Outbox {
   std::optional<Writer> writer() const;
   void open(Writer writer);
 
-  // The number of the load that may go, counted from 1.
+  // The number of the transaction that is ready to be sent. Numbers start at 1.
   std::optional<uint64_t> ready() const { return is_ready_ ? std::optional(number_) : std::nullopt; }
   struct Record {
     std::string key;
     std::optional<std::string> value;
     TimestampMs time;
   };
-  // Some records of the load, from place `from` on; none behind the last.
+  // Some records of that transaction, starting at index `from`. Empty after the last record.
   std::vector<Record> records(uint64_t from) const;
-  // The topic has the load.
+  // Records that the transaction is committed.
   void acknowledge();
-  // Resolves when there is a load, or writer() has become what open() was told.
+  // Notified when a transaction is ready, and when open() has taken effect.
   runtime::WaitQueue& wakeups() { return wakeups_; }
 
  private:
@@ -73,12 +80,12 @@ class TxnOutbox final : public Outbox {
   size_t fresh_bytes_ = 0;
   uint64_t acknowledgements_ = 0;
   uint64_t next_record_ = 0;
-  uint64_t number_ = 0;  // of the last load
+  uint64_t number_ = 0;  // of the last transaction
   uint64_t epoch_ = 0;
-  bool is_taking_ = false;                  // this epoch makes a load
-  std::optional<uint64_t> unsynced_epoch_;  // which made a load that a crash may take back
+  bool is_taking_ = false;                  // this epoch creates a transaction
+  std::optional<uint64_t> unsynced_epoch_;  // the epoch that created the transaction, until it is durable
   bool is_ready_ = false;
-  bool is_committed_ = false;  // the load has gone, and the next epoch forgets it
+  bool is_committed_ = false;  // the next epoch removes the committed transaction
   std::optional<Writer> next_writer_;
   bool has_writer_update_ = false;
   runtime::WaitQueue wakeups_;

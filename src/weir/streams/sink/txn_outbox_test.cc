@@ -8,7 +8,7 @@ namespace {
 
 using testing::ElementsAre;
 
-// One epoch with these changes, "key=value" or "key" for a row that is gone.
+// Runs one epoch with these changes: "key=value", or "key" for a deletion.
 void run_epoch(TxnOutbox& outbox, uint64_t epoch, const std::vector<std::string>& changes, bool is_durable = true) {
   outbox.begin(epoch);
   for (const std::string& change : changes) {
@@ -26,8 +26,8 @@ std::vector<std::string> texts_of(const TxnOutbox& outbox) {
   return texts;
 }
 
-// Property: a load is all that changed since the one before, the newest of each key, and goes only when it is on disk. Fails when
-// a load under way grows, or a later epoch is split over two.
+// Property: a transaction has the newest record of each key that changed since the previous one, and is released only when it is
+// durable. Fails if a transaction in flight grows, or if an epoch is split across two transactions.
 TEST(TxnOutbox, each_transaction_ends_at_an_epoch_boundary) {
   TxnOutbox outbox(true);
   run_epoch(outbox, 1, {"a=1", "b=1"});
@@ -58,8 +58,8 @@ TEST(TxnOutbox, each_transaction_ends_at_an_epoch_boundary) {
   EXPECT_EQ(outbox.unsent(), 0);
 }
 
-// Property: after a restart the same load is there under the same number, so that its transaction can be looked up, and records
-// without keys keep their order. Fails when a number is used twice, or new records come before old ones.
+// Property: after a restart the same transaction has the same number, so that its outcome can be looked up, and records without
+// keys keep their order. Fails if a number is used twice, or if new records overtake old ones.
 TEST(TxnOutbox, continues_after_a_restart) {
   TxnOutbox before(false);
   before.open({{1, 2}, {3, 4}});

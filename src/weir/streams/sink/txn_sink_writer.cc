@@ -18,7 +18,7 @@ using runtime::Task;
 namespace {
 
 constexpr Duration kTxnRequestTimeout = 60s;
-constexpr Duration kLastAbortTimeMax = 2s;  // when the sink stops; the timeout ends what is left
+constexpr Duration kLastAbortTimeMax = 2s;  // when the sink stops; otherwise the transaction times out
 constexpr int kTxnFailuresBeforeReport = 3;
 
 PartitionIndex first_partition() { return PartitionIndex(0); }
@@ -58,7 +58,7 @@ Task<void> TxnSinkWriter::run(runtime::StopToken stop) {
   }
 }
 
-// The sink has its name and its topic, for good.
+// Checks the topic, and on first use stores the writer's permanent identity.
 Task<Result<void>> TxnSinkWriter::open(runtime::StopToken stop) {
   const Patience patience{Deadline::at(env_.executor.now() + kTxnRequestTimeout), stop};
   const std::optional<TxnOutbox::Writer> writer = outbox_.writer();
@@ -72,9 +72,9 @@ Task<Result<void>> TxnSinkWriter::open(runtime::StopToken stop) {
   co_return Result<void>();
 }
 
-// Ends with an error only.
+// Returns only with an error.
 Task<Result<void>> TxnSinkWriter::write_all(client::Transaction* transaction, runtime::StopToken stop) {
-  // Takes the id first: what a process before this one left open is over then, one way or the other.
+  // Taking over the transactional ID first completes or aborts any transaction that a previous process left open.
   WEIR_CO_CHECK(co_await transaction->begin({Deadline::at(env_.executor.now() + kTxnRequestTimeout), stop}));
   if (const std::optional<uint64_t> number = outbox_.ready()) {
     WEIR_CO_TRY(const bool was_committed, co_await is_committed(transaction->id(), *number,

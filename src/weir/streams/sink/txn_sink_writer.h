@@ -1,15 +1,21 @@
-// Carries the loads of a transactional sink to its topic, one transaction each, and each once, whatever crashes on the way.
+// Writes the transactions of a TxnOutbox to the sink's topic exactly once, across crashes.
 //
-// Owner    who owns the job. Shard    the job's.
-// Progress the number of the load is committed with its records, as the metadata of a position of a group that has the name of
-// the
-//          transactional id (weir-SINK-RANDOM), in partition 0 of the topic: its end, so that nobody sees a group that lags.
-//          After a start it says whether the load that was under way arrived
-// Rules    - what can pass is waited out; a load that a broker refuses holds its sink up, not the job, and is tried again every
-//            kRefusedPause. trouble() says what is wrong
-//          - a topic that was made anew lacks what was sent before: nothing more is sent to it
-// Limits   positions of idle groups expire (offsets.retention.minutes): a sink that crashed between a commit and its own note of
-//          it, and is started again only after that, sends this load twice. A load that takes longer than kTimeout never arrives
+// The number of each transaction is committed with its records, as the metadata of an offset commit. The group is named after the
+// transactional ID (weir-SINK-RANDOM). The committed offset is the end of partition 0, so that the group does not appear to lag.
+// After a start, this number shows whether the transaction in flight was committed.
+//
+// Two limits apply. The offsets of idle groups expire (offsets.retention.minutes), so a sink that crashes between a commit and
+// storing its acknowledgement, and restarts only after the expiry, sends that transaction twice. A transaction that takes longer
+// than kTimeout never commits.
+//
+// Owner: the owner of the job.
+//
+// Shard: the job's.
+//
+// Errors: all are reported by transient_error(), and stall only this sink.
+// - Retriable errors are retried with backoff.
+// - A transaction that a broker rejects is retried every kRejectedRetryDelay.
+// - A recreated topic lacks the records that were already sent, so nothing more is sent to it.
 #pragma once
 
 #include "weir/client/transaction.h"
@@ -23,9 +29,9 @@ class Job;
 class TxnSinkWriter final : public SinkWriter {
  public:
   static constexpr Duration kRejectedRetryDelay = 60s;
-  static constexpr Duration kTimeout = 15min;  // of a load: what brokers allow where nobody has set transaction.max.timeout.ms
+  static constexpr Duration kTimeout = 15min;  // of a transaction: the default of transaction.max.timeout.ms
 
-  // All outlive it.
+  // The arguments outlive this object.
   TxnSinkWriter(runtime::Environment& env, client::Cluster& cluster, TopicSink& sink, Job& job);
 
   runtime::Task<void> run(runtime::StopToken stop) override;

@@ -10,7 +10,7 @@ constexpr size_t kCopyChunkBytes = size_t{1} << 20;
 
 runtime::Task<Result<void>> copy_file(runtime::Disk* disk, std::string from, std::string to) {
   WEIR_CO_TRY(const std::unique_ptr<runtime::File> source, co_await disk->open(std::move(from), runtime::OpenMode::kReadWrite));
-  // After a power cut the copy must not be ahead of the original.
+  // After a power failure the copy must not be ahead of the original.
   WEIR_CO_CHECK(co_await source->sync_data());
   WEIR_CO_TRY(const std::unique_ptr<runtime::File> copy, co_await disk->open(std::move(to), runtime::OpenMode::kCreateNew));
   Bytes chunk(kCopyChunkBytes);

@@ -1,4 +1,4 @@
-// Copies an epoch log, to split a job: each of the two jobs then reads the tables of its own parts and ignores the others.
+// Copies an epoch log in order to split a job. Each of the two jobs then restores its own tables and ignores the others.
 #pragma once
 
 #include <string>

@@ -20,7 +20,7 @@ Task<Result<Recovered>> EpochLog::open(LogCatalog catalog, std::vector<Table*> t
   size_bytes_ = recovered.size_bytes;
   next_range_ = recovered.images;
   written_epoch_ = recovered.epoch;
-  // What was read may lie in memory only, after a crash that the machine survived.
+  // After a process crash, the recovered data may be in the page cache only.
   for (const auto& file : files_) file->is_clean = false;
   WEIR_CO_CHECK(co_await env_.disk.sync_directory(dir_));
   WEIR_CO_CHECK(co_await sync());
@@ -48,7 +48,7 @@ void EpochLog::prepare(EpochHead head) {
   }
   std::vector<StoredPosition> all = head.positions;
   if (!needs_catalog_) {
-    // Both are in the same order; new partitions come last in their source, so that those behind them are said once more.
+    // Both lists are in the same order. A new partition shifts the positions after it, which are then written again.
     size_t at = 0;
     std::erase_if(head.positions, [&](const StoredPosition& one) { return at < positions_.size() && positions_[at++] == one; });
     if (head.stopped.size() == stopped_) head.stopped.clear();
@@ -98,9 +98,9 @@ void EpochLog::add_images(EpochWriter& record) {
 
 Task<Result<void>> EpochLog::begin_file() {
   const uint64_t number = files_.empty() ? 1 : files_.back()->number + 1;
-  // It may be there already: what failed for want of space is tried again.
+  // The file may exist already, if this retries a write that failed for lack of space.
   WEIR_CO_TRY(auto file, co_await env_.disk.open(dir_ + "/" + epoch_file_name(number), OpenMode::kCreate));
-  // A later file must not outlive this one's name: recovery would take it for the beginning.
+  // The directory entry must be durable before that of a later file, or recovery would treat the later file as the first.
   WEIR_CO_CHECK(co_await env_.disk.sync_directory(dir_));
   files_.push_back(std::make_shared<LogFile>(LogFile{number, std::move(file), false}));
   size_bytes_ = 0;
@@ -115,7 +115,7 @@ Task<Result<void>> EpochLog::write() {
   const ByteView parts[] = {prepared_};
   const Result<void> written = co_await file->file->write_at(size_bytes_, parts);
   if (!written) {
-    // An unknown part of it is there.
+    // An unknown part of the record was written.
     WEIR_CO_CHECK(co_await file->file->truncate(size_bytes_));
     co_return written;
   }
@@ -129,14 +129,14 @@ Task<Result<void>> EpochLog::write() {
 
 Task<Result<void>> EpochLog::sync() {
   const uint64_t epoch = written_epoch_;
-  // Files behind these may begin meanwhile.
+  // Work on a copy, because new files may be added meanwhile.
   const std::vector<std::shared_ptr<LogFile>> files(files_.begin(), files_.end());
   for (const std::shared_ptr<LogFile>& file : files) {
     if (file->is_clean) continue;
     if (!file->file) {
       WEIR_CO_TRY(file->file, co_await env_.disk.open(dir_ + "/" + epoch_file_name(file->number), OpenMode::kReadWrite));
     }
-    file->is_clean = true;  // what is written from now on makes it dirty again
+    file->is_clean = true;  // a concurrent write makes it dirty again
     const Result<void> synced = co_await file->file->sync_data();
     if (!synced) {
       file->is_clean = false;
@@ -144,7 +144,7 @@ Task<Result<void>> EpochLog::sync() {
     }
   }
   durable_epoch_ = std::max(durable_epoch_, epoch);
-  // All but the last of them are whole cycles, and on disk: the newest of these is enough.
+  // All files but the last are complete checkpoints and durable, so only the newest of those is needed.
   for (size_t i = 0; i + 2 < files.size(); ++i) {
     WEIR_CO_CHECK(co_await env_.disk.remove(dir_ + "/" + epoch_file_name(files[i]->number)));
     files_.pop_front();

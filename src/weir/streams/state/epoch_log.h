@@ -1,15 +1,20 @@
-// The state of a job on disk: one record an epoch, and a log that checkpoints itself.
+// The write-ahead log of a job's state: one record per epoch, with incremental checkpoints.
 //
-// Owner    the job. Shard    the job's. prepare and write by one caller, sync by another beside it.
-// Format   docs/formats/epoch-log.md
-// Holds    - a record has the changes of every table and the positions that belong to them
-//          - each range of keys is imaged in turn, once the log has grown by as much as the range holds: what is written is at
-//          most
-//            twice what changes, whatever the size of the state
-//          - when every range has had its turn a new file begins; once the file before it is on disk, those before that go
-//          - a lock makes this the only writer
-// Errors   kNoSpace and kUnavailable of write, kUnavailable of sync: nothing was done, it may be called again. Any other is
-// final.
+// Owner: the job. One task calls prepare() and write(); another may call sync() concurrently.
+//
+// Shard: the job's.
+//
+// Format: docs/formats/epoch-log.md.
+//
+// Invariants:
+// - A record has the changes of every table together with the source positions that they correspond to.
+// - The key ranges are checkpointed in turn: the image of a range is written once the log has grown by the size of a range. The
+//   bytes written are therefore at most twice the bytes changed, whatever the size of the state.
+// - A new file begins when every range has an image. Once a complete file is durable, the files before it are deleted.
+// - A lock file ensures a single writer.
+//
+// Errors: after kNoSpace or kUnavailable from write(), or kUnavailable from sync(), nothing has changed and the call may be
+// retried. All other errors are fatal.
 #pragma once
 
 #include <deque>
@@ -23,21 +28,21 @@ namespace weir::streams {
 
 class EpochLog {
  public:
-  // An image counts for at least that much: small states need no new file every few seconds.
+  // The minimum size that an image is counted as, so that a small state does not start a new file every few seconds.
   static constexpr size_t kImageBytesMin = size_t{16} << 10;
 
   EpochLog(runtime::Environment& env, std::string dir, size_t image_bytes_min = kImageBytesMin)
       : env_(env), dir_(std::move(dir)), image_bytes_min_(image_bytes_min) {}
 
-  // Takes the directory and fills `tables`, which are those of `catalogue` in its order.
+  // Locks the directory and recovers `tables`, which are those of `catalog`, in its order.
   runtime::Task<Result<Recovered>> open(LogCatalog catalog, std::vector<Table*> tables);
 
-  // Makes the record of an epoch from what changed in the tables. `head` has all positions and every part that has stopped.
+  // Encodes the record of an epoch from the changes of the tables. `head` has all positions and all stopped dataflows.
   void prepare(EpochHead head);
-  // Writes what was prepared.
+  // Writes the prepared record.
   runtime::Task<Result<void>> write();
 
-  // Brings everything written before the call to the disk.
+  // Makes everything that was written before the call durable.
   runtime::Task<Result<void>> sync();
   uint64_t written_epoch() const { return written_epoch_; }
   uint64_t durable_epoch() const { return durable_epoch_; }
@@ -60,15 +65,15 @@ class EpochLog {
   LogCatalog catalog_;
   std::vector<Table*> tables_;
 
-  std::deque<std::shared_ptr<LogFile>> files_;  // the last one is written to
-  uint64_t size_bytes_ = 0;                     // of the last one
-  bool begins_file_ = false;                    // the prepared record is the first of a new one
+  std::deque<std::shared_ptr<LogFile>> files_;  // the last file is the active one
+  uint64_t size_bytes_ = 0;                     // of the active file
+  bool begins_file_ = false;                    // the prepared record starts a new file
 
-  bool needs_catalog_ = true;              // the next record begins with the catalogue and has every position
+  bool needs_catalog_ = true;              // the next record is preceded by the catalog and has every position
   std::vector<StoredPosition> positions_;  // as stored
-  size_t stopped_ = 0;                     // parts, as stored
+  size_t stopped_ = 0;                     // the number of stopped dataflows, as stored
   size_t next_range_ = 0;
-  int64_t credit_bytes_ = 0;  // what images may cost
+  int64_t credit_bytes_ = 0;  // the bytes that may be spent on images
 
   Bytes prepared_;
   uint64_t prepared_epoch_ = 0;

@@ -31,7 +31,7 @@ LogCatalog test_catalog(const std::string& plan = "count") {
   return {0, {{"events", "shop"}}, {{"views", plan, {"groups", "sorted"}}}};
 }
 
-// Two tables, their log, and what they held after each epoch.
+// Two tables and their log.
 struct LoggedTables {
   explicit LoggedTables(Environment environment) : env(environment), log(env, kDir, kImageBytes) {}
 
@@ -60,12 +60,12 @@ struct LoggedTables {
 };
 
 struct History {
-  std::vector<std::pair<Rows, Rows>> epochs{{}};  // by number; before the first one nothing is there
+  std::vector<std::pair<Rows, Rows>> epochs{{}};  // by epoch; the tables are empty at epoch 0
 
   void note(const LoggedTables& logged) { epochs.emplace_back(rows_of(logged.groups), rows_of(logged.sorted)); }
 };
 
-// Writes epochs up to `last`, with a sync now and then.
+// Writes epochs up to `last`, and syncs occasionally.
 Task<Result<void>> write_epochs(Environment env, History* history, uint64_t seed, uint64_t last, uint64_t* durable) {
   LoggedTables logged(env);
   WEIR_CO_TRY(const Recovered recovered, co_await logged.open());
@@ -81,7 +81,7 @@ Task<Result<void>> write_epochs(Environment env, History* history, uint64_t seed
   co_return Result<void>();
 }
 
-// What is stored; fails the test when it is not what the history says of that epoch.
+// Recovers the log, and fails the test if the tables differ from the history of the recovered epoch.
 Task<Result<Recovered>> read_back(Environment env, const History* history) {
   LoggedTables logged(env);
   WEIR_CO_TRY(Recovered recovered, co_await logged.open());
@@ -116,8 +116,8 @@ Task<Result<void>> put_byte(Environment env, std::string path, uint64_t position
   co_return co_await file->write_at(position, parts);
 }
 
-// Property: a log that ends anywhere inside its last record comes back at the epoch before it. Fails when part of a record is
-// taken for a whole one, or stops recovery.
+// Property: a log that ends anywhere inside its last record recovers to the previous epoch. Fails if a partial record is
+// accepted, or makes recovery fail.
 TEST(EpochLog, a_torn_tail_is_truncated_at_any_byte) {
   SimWorld world(1, quiet());
   SimNode& node = world.add_node("job");
@@ -138,8 +138,9 @@ TEST(EpochLog, a_torn_tail_is_truncated_at_any_byte) {
   }
 }
 
-// Property: after a power cut at any moment the tables are those of one whole epoch, not older than what was synced, and the log
-// goes on from there. Fails when a sync covers less than it says, a file goes too early, or images miss a row.
+// Property: after a power failure at any moment, the tables are those of one complete epoch that is not older than the last sync,
+// and the log continues from there. Fails if a sync covers less than it reports, a file is deleted too early, or images miss a
+// row.
 TEST(EpochLog, power_cuts_leave_whole_epochs) {
   uint64_t files_begun = 0;
   for (uint64_t seed = 1; seed <= 15; ++seed) {
@@ -163,8 +164,8 @@ TEST(EpochLog, power_cuts_leave_whole_epochs) {
   EXPECT_GT(files_begun, 3U) << "no cycle ended: the test is too short";
 }
 
-// Property: records that were on disk and cannot be read stop the job. Fails when damage is taken for a torn tail, which would
-// throw away what lies behind it.
+// Property: a durable record that cannot be read makes recovery fail. Fails if corruption is mistaken for a torn tail, which
+// would discard the later records.
 TEST(EpochLog, corruption_is_not_treated_as_a_torn_tail) {
   SimWorld world(1, quiet());
   SimNode& node = world.add_node("job");
@@ -181,7 +182,7 @@ TEST(EpochLog, corruption_is_not_treated_as_a_torn_tail) {
   }
 }
 
-// Property: state that belongs to another plan is not used. Fails when names alone decide.
+// Property: state that belongs to a different plan is rejected. Fails if only the names are compared.
 TEST(EpochLog, state_of_another_plan_is_rejected) {
   SimWorld world(1, quiet());
   SimNode& node = world.add_node("job");
@@ -194,7 +195,7 @@ TEST(EpochLog, state_of_another_plan_is_rejected) {
   EXPECT_EQ(opened.error().message(), "/state: the stored state of \"views\" belongs to a different plan");
 }
 
-// Property: a full disk costs nothing but time. Fails when a torn record stays in the file, or the changes are forgotten.
+// Property: a write that fails on a full disk can be retried. Fails if a torn record stays in the file, or the changes are lost.
 TEST(EpochLog, a_write_can_be_retried_after_a_full_disk) {
   runtime::SimOptions options = quiet();
   options.disk.capacity_bytes = 100'000;
@@ -224,8 +225,8 @@ TEST(EpochLog, a_write_can_be_retried_after_a_full_disk) {
   EXPECT_EQ(recovered->epoch, 99U);
 }
 
-// Property: with many groups and few changes an epoch, less than three bytes are written for each that changed, and old files go.
-// Fails when images go in step with epochs.
+// Property: with many groups and few changes per epoch, write amplification is below 3, and old files are deleted. Fails if
+// images are written at a fixed rate per epoch.
 TEST(EpochLog, writes_little_more_than_what_changed) {
   constexpr int64_t kGroups = 30'000;
   constexpr uint64_t kChanges = 300;

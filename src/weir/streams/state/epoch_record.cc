@@ -107,7 +107,7 @@ EpochHead get_head(Reader& in, FrameKind kind) {
   return head;
 }
 
-// Tables with rows, up to the mark that ends them.
+// Reads tables and their rows, up to the terminator.
 void read_tables(Reader& in, FrameVisitor& visitor) {
   for (uint32_t table = in.unsigned_varint(); table > 0; table = in.unsigned_varint()) {
     for (uint32_t key_size = in.unsigned_varint(); key_size > 0; key_size = in.unsigned_varint()) {
@@ -217,7 +217,7 @@ std::optional<EpochNumbers> numbers_of(ByteView body) {
 std::optional<uint64_t> epoch_before(ByteView body) {
   Reader in(body);
   if (static_cast<FrameKind>(in.integer<uint8_t>()) != FrameKind::kCatalog) return std::nullopt;
-  (void)in.integer<uint8_t>();  // the format: whoever reads the frame refuses one that it does not know
+  (void)in.integer<uint8_t>();  // the format version, which read_frame() checks
   const auto epoch = static_cast<uint64_t>(in.varlong());
   return in.failed() ? std::nullopt : std::optional(epoch);
 }

@@ -1,8 +1,10 @@
-// Frames of the epoch log: what lies in them, to and from bytes. Pure.
+// Encodes and decodes the frames of the epoch log. Pure.
 //
-// Format   docs/formats/epoch-log.md
-// Holds    - a frame is read whole or not at all: length and checksum come first
-//          - what a frame says of tables is in numbers, which the last catalogue before it explains
+// Format: docs/formats/epoch-log.md.
+//
+// Invariants:
+// - A frame is read completely or not at all: it begins with its length and checksum.
+// - A frame refers to sources, dataflows and tables by number. The last catalog before it defines the numbers.
 #pragma once
 
 #include <cstdint>
@@ -19,10 +21,10 @@
 namespace weir::streams {
 
 inline constexpr uint8_t kEpochLogFormat = 2;
-inline constexpr uint8_t kEpochLogFormatMin = 1;  // the oldest that is read
-inline constexpr size_t kFrameHeadBytes = 12;     // length of the body, its checksum
+inline constexpr uint8_t kEpochLogFormatMin = 1;  // the oldest format that can be read
+inline constexpr size_t kFrameHeadBytes = 12;     // the length and the checksum of the body
 
-// What the numbers in the frames behind it stand for.
+// Defines the numbers that the following frames use.
 struct LogCatalog {
   struct Source {
     std::string name;
@@ -33,14 +35,14 @@ struct LogCatalog {
     std::string plan_text;
     std::vector<std::string> tables;
   };
-  uint64_t epoch = 0;  // the last one before it; 0: everything begins here, with empty tables
+  uint64_t epoch = 0;  // the last epoch before the catalog; 0: the log starts here, with empty tables
   std::vector<Source> sources;
-  std::vector<DataflowState> dataflows;  // their tables are numbered through, from 0
+  std::vector<DataflowState> dataflows;  // their tables are numbered consecutively from 0
 };
 
 struct StoredPosition {
   Position position;
-  TimestampUs newest = kNoTime;  // event time of its partition
+  TimestampUs newest = kNoTime;  // the newest event time of the partition
   friend bool operator==(const StoredPosition&, const StoredPosition&) = default;
 };
 
@@ -51,26 +53,26 @@ struct StoppedDataflow {
 
 struct EpochHead {
   uint64_t epoch = 0;
-  uint64_t durable = 0;  // everything up to this epoch was on disk when the record was made
+  uint64_t durable = 0;  // the last durable epoch when the record was prepared
   TimestampUs now = 0;
   TimestampUs watermark = kNoTime;                  // of the job, and of each source that has no entry in `source_watermarks`
-  std::vector<StoredPosition> positions;            // that changed since the record before
-  std::vector<StoppedDataflow> stopped;             // with this epoch
+  std::vector<StoredPosition> positions;            // those that changed since the previous record
+  std::vector<StoppedDataflow> stopped;             // all stopped dataflows, if that set has changed
   std::vector<TimestampUs> source_watermarks = {};  // by source; format 1 has none
 };
 
 Bytes encode(const LogCatalog& catalog);
 
-// An epoch's record, piece by piece: the head, changed rows table by table, then images of key ranges.
+// Encodes the record of an epoch incrementally: the header, the changed rows table by table, then images of key ranges.
 class EpochWriter {
  public:
   explicit EpochWriter(const EpochHead& head);
 
   void begin_table(size_t number) { out_.unsigned_varint(static_cast<uint32_t>(number + 1)); }
-  // None: the key is gone.
+  // `row` is nullopt for a deleted key.
   void row(std::string_view key, std::optional<std::string_view> row);
   void end_table() { out_.unsigned_varint(0); }
-  // The rows of one range, in all tables that have some: they replace what was there.
+  // Begins the image of one range: its rows in all tables, which replace the previous content of the range.
   void begin_image(size_t range);
 
   size_t size() const { return out_.size(); }
@@ -80,31 +82,32 @@ class EpochWriter {
   Writer out_;
 };
 
-// Takes what a frame holds, in its order.
+// Receives the content of a frame, in order.
 class FrameVisitor {
  public:
   virtual Result<void> catalog(LogCatalog catalog) = 0;
   virtual Result<void> epoch(EpochHead head) = 0;
   virtual void row(size_t table, std::string_view key, std::optional<std::string_view> row) = 0;
-  // The rows that follow are all that this range has.
+  // The rows that follow are the complete content of this range.
   virtual void image(size_t range) = 0;
 
  protected:
   ~FrameVisitor() = default;
 };
 
-// Of the frame at the beginning of `bytes`; none when it is cut off, or no frame.
+// The body of the frame at the start of `bytes`, or nullopt if the frame is truncated or invalid.
 std::optional<ByteView> frame_body(ByteView bytes);
-// Errors: those of the visitor; kMalformedFile for a body that no EpochWriter made.
+// Errors: those of the visitor; kMalformedFile for a malformed body.
 Result<void> read_frame(ByteView body, FrameVisitor& visitor);
 struct EpochNumbers {
   uint64_t epoch = 0;
   uint64_t durable = 0;
 };
-// With what the body of an epoch begins: its first kNumbersBytesMax bytes are enough. None for anything else.
+// numbers_of() parses the epoch numbers from the first kNumbersBytesMax bytes of a body. It returns nullopt if the body is not an
+// epoch's.
 inline constexpr size_t kNumbersBytesMax = 21;
 std::optional<EpochNumbers> numbers_of(ByteView body);
-// The epoch before a catalogue; none for anything else.
+// LogCatalog::epoch of a catalog frame; nullopt for any other frame.
 std::optional<uint64_t> epoch_before(ByteView body);
 
 }  // namespace weir::streams

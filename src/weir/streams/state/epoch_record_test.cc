@@ -32,7 +32,7 @@ Bytes example_log() {
   return log;
 }
 
-// The bytes of the page's last example: pairs of hexadecimal digits, one space between them, before the first word of each line.
+// The bytes of the example in the format document: the hexadecimal pairs at the start of each line.
 std::string documented_example() {
   std::ifstream page(std::string(WEIR_SOURCE_DIR) + "/docs/formats/epoch-log.md");
   std::stringstream text;
@@ -48,13 +48,13 @@ std::string documented_example() {
     while (is_pair(at) && (at + 2 == line.size() || line[at + 2] == ' ')) {
       bytes += line.substr(at, 2);
       at += 3;
-      if (at == 24 && at < line.size() && line[at] == ' ' && is_pair(at + 1)) ++at;  // a wider space behind the size
+      if (at == 24 && at < line.size() && line[at] == ' ' && is_pair(at + 1)) ++at;  // two spaces follow the size
     }
   }
   return bytes;
 }
 
-// Writes down what a frame holds.
+// Lists the content of frames as text.
 struct Listing final : FrameVisitor {
   Result<void> catalog(LogCatalog catalog) override {
     text += fmt::format("catalogue {} {} {}; ", catalog.epoch, catalog.sources.size(), catalog.dataflows.at(0).tables.at(0));
@@ -71,8 +71,8 @@ struct Listing final : FrameVisitor {
   std::string text;
 };
 
-// Property: the worked example of docs/formats/epoch-log.md is what is written, byte for byte, and is read back. Its checksums
-// were worked out by a program that shares no code with this one. Fails when any field moves.
+// Property: the example in docs/formats/epoch-log.md matches the encoder byte for byte, and can be decoded. Its checksums were
+// computed by an independent program. Fails if any field moves.
 TEST(EpochRecord, documented_example) {
   const Bytes log = example_log();
   std::string written;
@@ -122,8 +122,8 @@ TEST(EpochRecord, watermarks_of_both_formats_are_restored) {
   EXPECT_EQ(replay.source_watermarks(), (std::vector<TimestampUs>{9, 7}));
 }
 
-// Property: a body that no writer made is refused, wherever it is cut: a checksum may be right by accident, or by a mistake.
-// Fails when half a frame is taken for a whole one, or a count in it is believed.
+// Property: a body that is truncated at any byte is rejected, even if its checksum happens to match. Fails if a partial frame is
+// accepted, or if a count in it is trusted.
 TEST(EpochRecord, a_truncated_body_is_rejected) {
   const Bytes log = example_log();
   const size_t catalog = frame_body(log)->size();

@@ -11,8 +11,8 @@ using runtime::Task;
 
 namespace {
 
-// Where a frame may begin that was written when epochs after `epoch` were on disk; the end when there is none. What the numbers
-// of a frame say is cheap to look at, and hardly ever right by accident.
+// The first position at which a frame may begin that was written when an epoch after `epoch` was durable, or bytes.size(). The
+// epoch numbers are cheap to check and rarely match by accident.
 size_t find_later_epoch(ByteView bytes, uint64_t epoch) {
   for (size_t at = 0; at + kFrameHeadBytes < bytes.size(); ++at) {
     if (bytes[at] != std::byte{0}) continue;  // no frame has 2^56 bytes
@@ -62,7 +62,7 @@ Task<Result<bool>> FrameReader::has_later_durable_epoch(uint64_t epoch) {
     const size_t at = find_later_epoch(some, epoch);
     position_ += at;
     if (at == some.size()) {
-      // A frame may begin at the very end of what was looked at.
+      // A frame may straddle the end of the searched bytes.
       if (position_ < file_size) position_ -= kFrameHeadBytes + kNumbersBytesMax;
       continue;
     }

@@ -1,6 +1,6 @@
-// Reads the frames of one epoch file front to back.
+// Reads the frames of one epoch file sequentially.
 //
-// Owner    recovery; borrows the file.
+// Owner: recovery. The reader borrows the file.
 #pragma once
 
 #include <optional>
@@ -15,22 +15,22 @@ class FrameReader {
 
   explicit FrameReader(runtime::File& file, uint64_t from = 0) : file_(file), position_(from), buffered_at_(from) {}
 
-  // The next body, valid until the next call; none at the end, and where something is that is no whole frame.
+  // The next body, valid until the next call. Returns nullopt at the end of the file and at an incomplete or invalid frame.
   runtime::Task<Result<std::optional<ByteView>>> next();
-  // Where the next frame begins: all before it was whole.
+  // The position of the next frame. All frames before it were valid.
   uint64_t position() const { return position_; }
 
-  // Looks for a whole frame of an epoch that was made when epochs after `epoch` were on disk, anywhere behind position().
+  // Searches the rest of the file for a valid frame that was written when an epoch after `epoch` was already durable.
   runtime::Task<Result<bool>> has_later_durable_epoch(uint64_t epoch);
 
  private:
-  // Makes `count` bytes from position() on available, or as many as there are.
+  // Buffers and returns `count` bytes from position(), or fewer at the end of the file.
   runtime::Task<Result<ByteView>> peek(uint64_t count);
 
   runtime::File& file_;
   uint64_t position_;
   Bytes buffer_;
-  uint64_t buffered_at_;  // where in the file the buffer begins
+  uint64_t buffered_at_;  // the file position of the start of the buffer
 };
 
 }  // namespace weir::streams

@@ -1,4 +1,4 @@
-// The entries of a sorted table in the order of their keys. Private to table.cc.
+// The ordered index of a sorted table. Private to table.cc.
 #pragma once
 
 #include <set>
@@ -13,7 +13,7 @@ class KeyOrder {
  public:
   void insert(Entry* entry) { entries_.insert(Node{entry}); }
   void erase(Entry* entry) { entries_.erase(Node{entry}); }
-  // `now` has the key of `old`.
+  // `now` must have the same key as `old`.
   void replace(Entry* old, Entry* now) {
     const auto at = entries_.find(Node{old});
     WEIR_ASSERT(at != entries_.end());
@@ -35,7 +35,7 @@ class KeyOrder {
  private:
   static constexpr size_t kNodeBytes = 48;
   struct Node {
-    mutable Entry* entry;  // may be exchanged for one with the same key
+    mutable Entry* entry;  // may be replaced by an entry with the same key
   };
   struct ByKey {
     using is_transparent = void;

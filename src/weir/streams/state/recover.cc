@@ -39,7 +39,7 @@ Task<Result<std::vector<uint64_t>>> epoch_files(runtime::Disk* disk, std::string
   co_return numbers;
 }
 
-// How many of the first numbers are of files that a removal has left over: the file behind them is gone.
+// The number of leading files that an interrupted deletion left behind. A gap in the numbers follows them.
 size_t count_leftovers(const std::vector<uint64_t>& numbers) {
   for (size_t i = numbers.size(); i > 1; --i) {
     if (numbers[i - 2] + 1 != numbers[i - 1]) return i - 1;
@@ -75,10 +75,10 @@ class Recovery {
  private:
   std::string path_of(uint64_t number) const { return dir_ + "/" + epoch_file_name(number); }
 
-  // Up to the first frame that cannot be read; what is behind it goes.
+  // Replays up to the first unreadable frame, and truncates the log there.
   Task<Result<void>> read_files() {
     for (size_t i = 0; i < files_.size(); ++i) {
-      // A file begins when the one before it has all images: that one has lost its end.
+      // A file begins only when the previous one has all images, so the previous file has lost its tail.
       if (i > 0 && replay_.images() < kRanges) co_return co_await truncate_tail(i - 1);
       const std::string path = path_of(files_[i]);
       WEIR_CO_TRY(const std::unique_ptr<File> file, co_await env_.disk.open(path, OpenMode::kReadWrite));
@@ -94,7 +94,7 @@ class Recovery {
 
   Task<Result<void>> read_file(FrameReader* frames, bool is_first) {
     replay_.begin_file();
-    std::optional<uint64_t> before;  // the epoch with which it goes on
+    std::optional<uint64_t> before;  // the last epoch before this file
     for (;;) {
       WEIR_CO_TRY(const std::optional<ByteView> body, co_await frames->next());
       if (!body) break;
@@ -109,7 +109,7 @@ class Recovery {
     co_return Result<void>();
   }
 
-  // Ends the log in file `index` at size_bytes_: what a crash tore off is gone, unless something behind it knows better.
+  // Truncates the log at size_bytes_ of file `index`, unless a later frame shows that the lost data was durable.
   Task<Result<void>> truncate_tail(size_t index) {
     const std::string path = path_of(files_[index]);
     for (size_t i = index; i < files_.size(); ++i) {
@@ -134,7 +134,7 @@ class Recovery {
   Replay replay_;
   TimeSlice time_slice_;
   std::vector<uint64_t> files_;
-  uint64_t size_bytes_ = 0;  // of the last file that was read, up to where it is whole
+  uint64_t size_bytes_ = 0;  // the valid length of the last file that was read
 };
 
 }  // namespace

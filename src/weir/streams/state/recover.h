@@ -1,10 +1,12 @@
-// Brings tables back to the last whole epoch that a directory of epoch files holds.
+// Recovers tables to the last complete epoch in a directory of epoch files.
 //
-// Format   docs/formats/epoch-log.md
-// Rules    - what a crash tore off the end is cut; later files go with it
-//          - a frame that cannot be read although a later one says that it was on disk is damage: nothing is changed then
-// Errors   kMalformedFile (damage, missing files), kInvalidArgument (a part whose stored state is of another plan, or has none),
-//          kUnsupportedFeature (written by a later version), and those of Disk.
+// A torn tail is truncated, and later files are deleted. An unreadable frame is corruption if a later frame shows that it was
+// durable; in that case recovery fails and changes nothing.
+//
+// Format: docs/formats/epoch-log.md.
+//
+// Errors: kMalformedFile for corruption or missing files; kInvalidArgument for a dataflow whose stored state is missing or
+// belongs to a different plan; kUnsupportedFeature for a log of a later release; those of Disk.
 #pragma once
 
 #include <string>
@@ -19,14 +21,14 @@ namespace weir::streams {
 struct Recovered {
   uint64_t epoch = 0;  // 0: nothing was stored
   TimestampUs watermark = kNoTime;
-  TimestampUs now = 0;                              // when it ended
-  std::vector<StoredPosition> positions;            // sources are numbered as in the catalogue that was asked for
-  std::vector<StoppedDataflow> stopped;             // so are parts
+  TimestampUs now = 0;                              // the wall clock at the end of the epoch
+  std::vector<StoredPosition> positions;            // sources are numbered as in the requested catalog
+  std::vector<StoppedDataflow> stopped;             // and so are dataflows
   std::vector<TimestampUs> source_watermarks = {};  // by source
-  // Where the log goes on.
-  std::vector<uint64_t> files;  // numbers, ascending, without a gap
-  uint64_t size_bytes = 0;      // of the last one
-  size_t images = 0;            // ranges in turn that the last one has an image of
+  // The point at which the log continues.
+  std::vector<uint64_t> files;  // consecutive file numbers, ascending
+  uint64_t size_bytes = 0;      // of the last file
+  size_t images = 0;            // the number of range images in the last file
 };
 
 std::string epoch_file_name(uint64_t number);

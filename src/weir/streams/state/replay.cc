@@ -8,7 +8,7 @@ namespace weir::streams {
 
 Result<void> Replay::apply(ByteView body) {
   WEIR_CHECK(read_frame(body, *this));
-  // What was stored is no change; the marks would hold every key twice.
+  // Recovered rows are not changes. Clear the change lists, which would otherwise grow to every key.
   for (Table* table : tables_) {
     if (table->changes() > 0) table->take_changes([](std::string_view, std::optional<std::string_view>) {});
   }
@@ -37,7 +37,7 @@ void Replay::use_announced() {
       numbered_.push_back(found);
     }
   }
-  // Its first epoch says all positions again, and which parts have stopped.
+  // The first epoch after a catalog repeats all positions and all stopped dataflows.
   positions_.clear();
   stopped_.clear();
 }
@@ -126,7 +126,7 @@ Result<void> Replay::check() const {
                   fmt::format("the stored state of \"{}\" belongs to a different plan", dataflow.name));
     }
   }
-  // A source that is not there was read by none of these parts.
+  // A source without stored positions was not read by any of these dataflows.
   for (const StoredPosition& stored : positions()) {
     const LogCatalog::Source& source = wanted_.sources[stored.position.source];
     const auto before = std::ranges::find(catalog_.sources, source.name, &LogCatalog::Source::name);

@@ -1,4 +1,4 @@
-// Puts what frames say into tables. Pure.
+// Applies the frames of an epoch log to tables. Pure.
 #pragma once
 
 #include <map>
@@ -17,19 +17,19 @@ class Replay final : public FrameVisitor {
   Replay(const LogCatalog& wanted, const std::vector<Table*>& tables) : wanted_(wanted), tables_(tables) {}
 
   Result<void> apply(ByteView body);
-  // A file begins.
+  // Called at the start of each file.
   void begin_file() { images_ = 0; }
 
   uint64_t epoch() const { return epoch_; }
   TimestampUs watermark() const { return watermark_; }
   TimestampUs now() const { return now_; }
   size_t images() const { return images_; }  // in this file
-  // In the numbers of `wanted`. Sources and parts that are not wanted any more are left out.
+  // Numbered as in `wanted`. Sources and dataflows that `wanted` lacks are omitted.
   std::vector<StoredPosition> positions() const;
   std::vector<StoppedDataflow> stopped() const;
   // One for each source of `wanted`; kNoTime for a source that the log does not have.
   std::vector<TimestampUs> source_watermarks() const;
-  // Errors: kInvalidArgument when the last catalogue does not fit what is wanted.
+  // Errors: kInvalidArgument if the last stored catalog is incompatible with `wanted`.
   Result<void> check() const;
 
  private:
@@ -41,15 +41,15 @@ class Replay final : public FrameVisitor {
 
   const LogCatalog& wanted_;
   const std::vector<Table*>& tables_;
-  std::optional<LogCatalog> announced_;  // holds from the next epoch on: without one it means nothing
+  std::optional<LogCatalog> announced_;  // takes effect with the next epoch, and is ignored if none follows
   LogCatalog catalog_;                   // of the last epoch
-  std::vector<Table*> numbered_;         // by its numbers; null: not wanted any more
+  std::vector<Table*> numbered_;         // by the table numbers of catalog_; null for a table that is not wanted
   uint64_t epoch_ = 0;
   TimestampUs watermark_ = kNoTime;
-  std::vector<TimestampUs> source_watermarks_;  // in the numbers of the last catalogue
+  std::vector<TimestampUs> source_watermarks_;  // numbered as in catalog_
   TimestampUs now_ = 0;
   size_t images_ = 0;
-  std::map<std::pair<size_t, PartitionIndex>, StoredPosition> positions_;  // in the numbers of the last catalogue
+  std::map<std::pair<size_t, PartitionIndex>, StoredPosition> positions_;  // numbered as in catalog_
   std::map<size_t, std::string> stopped_;
 };
 

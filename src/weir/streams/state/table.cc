@@ -15,19 +15,19 @@
 namespace weir::streams {
 namespace {
 
-// A slot is an entry's address with 16 bits of its hash above it, so that a look-up seldom reads a key that is not its own.
+// A slot holds an entry's address below 16 bits of its hash, so that a lookup rarely has to compare a different key.
 constexpr uint64_t kEmpty = 0;
-constexpr uint64_t kDeleted = 1;  // an entry was here: a look-up goes on
+constexpr uint64_t kDeleted = 1;  // an erased slot, which a lookup probes past
 constexpr int kAddressBits = 48;
 constexpr uint64_t kAddressMask = (uint64_t{1} << kAddressBits) - 1;
 constexpr uint32_t kSlotsMin = 4;
-// A walk through all rows would wait for memory at each: it asks for them before.
+// The prefetch distance of a scan, which would otherwise miss the cache on every row.
 constexpr size_t kSlotsAhead = 16;
-// The list of changes gives its memory back after an epoch that was larger.
+// The change list frees its memory after an epoch with more changes than this.
 constexpr size_t kRetainedChangesMax = 65'536;
 
 Entry* entry_of(uint64_t slot) { return reinterpret_cast<Entry*>(slot & kAddressMask); }
-// The range is by the first 8 bits of the hash, the tag by the next 16, the place in the range by the last ones.
+// The top 8 bits of the hash select the range, the next 16 are the tag, and the low bits select the slot.
 uint64_t tag_of(uint64_t hash) { return hash << 8 & ~kAddressMask; }
 uint64_t slot_of(Entry* entry, uint64_t hash) {
   const auto address = reinterpret_cast<uint64_t>(entry);
@@ -50,7 +50,7 @@ uint64_t folded(uint64_t a, uint64_t b) {
   return static_cast<uint64_t>(product) ^ static_cast<uint64_t>(product >> 64);
 }
 
-// The range of a key is by this hash, and images on disk are by range: it stays the same in every release.
+// The hash determines the range of a key, and images on disk are by range, so it must never change.
 uint64_t hash_of(std::string_view key) {
   constexpr uint64_t kFirst = 0x9e3779b97f4a7c15;
   constexpr uint64_t kSecond = 0xe7037ed1a0b428db;
@@ -74,8 +74,8 @@ uint64_t hash_of(std::string_view key) {
 }
 size_t range_of_hash(uint64_t hash) { return hash >> 56; }
 
-// The keys of one range: open addressing, linear probing. Tables grow range by range, so that no epoch waits for all of a large
-// one.
+// The hash table of one range, with open addressing and linear probing. Ranges grow independently, so no epoch has to rehash a
+// whole large table.
 class Range {
  public:
   struct Found {
@@ -117,7 +117,7 @@ class Range {
 
   void erase(uint32_t index) {
     slots_[index] = kDeleted;
-    // What is dead before an empty slot stops no look-up: it is empty too.
+    // Deleted slots directly before an empty slot are not needed for probing, and become empty.
     if (slots_[(index + 1) & mask()] == kEmpty) {
       for (uint32_t i = index; slots_[i] == kDeleted; i = (i - 1) & mask()) {
         slots_[i] = kEmpty;
@@ -156,24 +156,24 @@ class Range {
     }
   }
 
-  std::vector<uint64_t> slots_;  // a power of two of them, or none
-  uint32_t used_ = 0;            // not kEmpty
+  std::vector<uint64_t> slots_;  // the size is a power of two, or 0
+  uint32_t used_ = 0;            // slots that are not kEmpty
   uint32_t live_ = 0;
 };
 
 }  // namespace
 
-// Erased entries stay, marked as gone, until their change was taken: the log must hear of them, once.
+// An erased entry stays, marked as erased, until its change is taken, because the log must record the deletion once.
 struct Table::Rows {
   std::string name;
   std::array<Range, kRanges> ranges;
   std::vector<Entry*> changed;
-  std::unique_ptr<KeyOrder> order;  // of entries that are not gone; sorted tables only
+  std::unique_ptr<KeyOrder> order;  // the entries that are not erased; sorted tables only
   size_t size = 0;
   size_t entry_bytes = 0;
   size_t slot_bytes = 0;  // of all ranges
 
-  // Notes that `entry` was changed.
+  // Marks `entry` as changed.
   void touch(Entry* entry) {
     if (entry->change != 0) return;
     WEIR_ASSERT(changed.size() < std::numeric_limits<uint32_t>::max());
@@ -191,7 +191,7 @@ struct Table::Rows {
     Entry::free(entry);
   }
 
-  // The entry of `key` with room for `row_size` bytes of row, whose content is up to the caller. It counts as changed.
+  // Returns the entry of `key` with a row of `row_size` bytes, which the caller fills. Marks it as changed.
   Entry* place(std::string_view key, size_t row_size) {
     const uint64_t hash = hash_of(key);
     Range& range = ranges[range_of_hash(hash)];
@@ -290,7 +290,7 @@ Table::RowRef Table::edit(std::string_view key, size_t size) {
 }
 
 void Table::prefetch(std::span<const std::string_view> keys) const {
-  // Two rounds: where an entry is can only be read once its slot is here.
+  // Two passes, because the address of an entry is known only once its slot is in the cache.
   for (const std::string_view key : keys) {
     const uint64_t hash = hash_of(key);
     rows_->ranges[range_of_hash(hash)].prefetch_slot(hash);

@@ -1,10 +1,15 @@
-// Rows that must survive a restart: key -> row, both bytes (columnar/row.h). All state of a job lies in tables.
+// An in-memory key-value table of byte strings (columnar/row.h) that tracks its changes for the epoch log. All state of a job
+// that must survive a restart is stored in tables.
 //
-// Owner    an operator, a view or an alert. Shard    the job's.
-// Holds    - keys are unique; iteration is in the order of their bytes where the table is sorted
-//          - the keys changed since the last take_changes() are known: the epoch log writes them
-//          - a key belongs to one of kRanges ranges by its hash: the log writes images range by range
-//          - a row's bytes stay where they are until that row is erased or gets another size
+// Owner: an operator or a dataflow.
+//
+// Shard: the job's.
+//
+// Invariants:
+// - Keys are unique. A sorted table iterates in bytewise key order.
+// - The keys changed since the last take_changes() are tracked, so that the epoch log can write them.
+// - Each key belongs to one of kRanges ranges by its hash. The log checkpoints one range at a time.
+// - The address of a row is stable until the row is erased or resized.
 #pragma once
 
 #include <cstdint>
@@ -24,46 +29,48 @@ class Table {
  public:
   enum class Order : uint8_t { kHashed, kSorted };
 
-  // `name` is unique within its part and the same after a restart.
+  // `name` is unique within its dataflow. The epoch log stores it, so it must never change.
   Table(std::string name, Order order);
   ~Table();
 
   const std::string& name() const;
-  // The row's bytes; none when there is no such key.
+  // The row of `key`, or nullopt.
   std::optional<std::string_view> find(std::string_view key) const;
-  // `row` is not of this table.
+  // `row` must not point into this table.
   void put(std::string_view key, std::string_view row);
-  // False when there was none.
+  // Returns false if the key did not exist.
   bool erase(std::string_view key);
   void clear();
   size_t size() const;
-  size_t bytes() const;  // of memory
+  size_t bytes() const;  // memory usage
 
-  // The row of `key`, to be changed in place; made of `size` zeros when there was none. The fastest way to count something.
+  // edit() returns the row of `key` for modification in place, and first inserts `size` zero bytes if the key does not exist.
+  // This is the fastest way to update a counter.
   struct RowRef {
     std::string_view key;  // the table's own copy
     std::span<char> row;
     bool is_new = false;
   };
   RowRef edit(std::string_view key, size_t size);
-  // Brings the rows of these keys near the processor: for who is about to look at many.
+  // Prefetches the rows of these keys into the CPU cache, ahead of many lookups.
   void prefetch(std::span<const std::string_view> keys) const;
 
-  // Calls `visit` for each row from `from` on, until it returns false. Sorted tables only. The table must not change meanwhile.
+  // Calls `visit` for each row, starting at `from`, until it returns false. Sorted tables only. The table must not change
+  // meanwhile.
   using Visit = FunctionRef<bool(std::string_view key, std::string_view row)>;
   void scan(std::string_view from, Visit visit) const;
-  // The same backwards, from the last row below `before` on.
+  // Like scan(), in descending order, starting at the last key below `before`.
   void scan_back(std::string_view before, Visit visit) const;
-  // Every row, in no order (sorted tables: in theirs).
+  // Visits every row: in key order for a sorted table, otherwise in no particular order.
   void scan_all(Visit visit) const;
-  // Every row of one range, in no order.
+  // Visits every row of one range, in no particular order.
   void scan_range(size_t range, Visit visit) const;
   static size_t range_of(std::string_view key);
 
-  // Visits every key put, edited or erased since the last call, each once, with its row as it is now: none when it is gone.
+  // take_changes() visits each key that was put, edited or erased since the last call once, with its current row or nullopt.
   using VisitChange = FunctionRef<void(std::string_view key, std::optional<std::string_view> row)>;
   void take_changes(VisitChange visit);
-  size_t changes() const;  // how many it would visit
+  size_t changes() const;  // the number of keys that take_changes() would visit
 
  private:
   struct Rows;

@@ -18,7 +18,7 @@ std::string_view key_of(uint64_t group, char (&bytes)[9]) {
   return {bytes, sizeof bytes};
 }
 
-// Counts of random groups, their changes taken epoch by epoch.
+// Increments the counts of random groups, and takes the changes after each epoch.
 void count_groups(benchmark::State& state, Table::Order order) {
   Table table("t", order);
   char key[9];
@@ -42,7 +42,7 @@ void count_groups(benchmark::State& state, Table::Order order) {
 BENCHMARK_CAPTURE(count_groups, hashed, Table::Order::kHashed);
 BENCHMARK_CAPTURE(count_groups, sorted, Table::Order::kSorted);
 
-// Rows that come and go, as the values of MIN do.
+// Inserts and erases rows, as min() does with its values.
 void insert_and_erase(benchmark::State& state, Table::Order order) {
   Table table("t", order);
   char key[9];

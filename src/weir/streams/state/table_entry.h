@@ -1,6 +1,6 @@
-// One row of a Table in memory: a few numbers, then the key's bytes, then the row's.
+// The memory layout of one row of a Table: a header, then the key, then the row.
 //
-// Owner    the table that made it. Private to table.cc and key_order.cc.
+// Owner: the table that allocated it. Private to table.cc and key_order.h.
 #pragma once
 
 #include <cstdint>
@@ -14,16 +14,16 @@
 namespace weir::streams {
 
 struct Entry {
-  uint32_t change = 0;  // its place in the list of changes, from 1; 0: unchanged
+  uint32_t change = 0;  // its 1-based index in the change list; 0 if unchanged
   uint32_t key_size : 31;
-  uint32_t is_erased : 1;  // erased, and the change not yet taken
+  uint32_t is_erased : 1;  // the change has not been taken yet
   uint32_t row_size;
 
   std::string_view key() const { return {begin(), key_size}; }
   std::string_view row() const { return {begin() + key_size, row_size}; }
   char* row_begin() { return const_cast<char*>(begin()) + key_size; }
 
-  // Allocators round up anyway: so rows may grow a little where they are.
+  // Allocators round sizes up anyway, so a row can grow slightly in place.
   static size_t rounded(size_t key_size, size_t row_size) { return (sizeof(Entry) + key_size + row_size + 15) / 16 * 16; }
   size_t bytes() const { return rounded(key_size, row_size); }
   bool fits(size_t size) const { return rounded(key_size, size) == bytes(); }

@@ -43,15 +43,15 @@ std::string random_text(Prng& random, size_t size_max) {
   return text;
 }
 
-// Property: a table is a map that also tells what changed since it was last asked, each key once, with its row as it is then.
-// Fails when a row that grows loses its place, when an erased key comes back wrongly, or when the log would miss a change.
+// Property: a table is a map that also reports each changed key once, with its current row. Fails if a row that grows is lost, if
+// an erased key reappears, or if the log would miss a change.
 TEST(Table, is_a_map_that_tracks_its_changes) {
   for (const Table::Order order : {Table::Order::kHashed, Table::Order::kSorted}) {
     for (uint64_t seed = 1; seed <= 12; ++seed) {
       Prng random(seed);
       Table table("t", order);
       Model model;
-      Model stored;  // what a log would know
+      Model stored;  // the content according to the reported changes
       std::set<std::string> changed;
       std::vector<std::string> keys;
       for (size_t i = 0; i < 400; ++i) keys.push_back(random_text(random, seed % 2 == 0 ? 3 : 40));
@@ -99,8 +99,8 @@ TEST(Table, is_a_map_that_tracks_its_changes) {
   }
 }
 
-// Property: sorted tables are read in the order of their keys' bytes from any place on, and the reader may stop. Fails when bytes
-// above 127 sort as negative numbers or a prefix comes after what it begins.
+// Property: a sorted table is scanned in bytewise key order from any key, and the visitor can stop the scan. Fails if bytes above
+// 127 sort as negative, or if a prefix sorts after a longer key.
 TEST(Table, sorted_tables_scan_in_key_order) {
   Table table("t", Table::Order::kSorted);
   for (const char* key : {"b", "\xff", "a", "", "ab", "\x7f"}) table.put(key, key);
@@ -119,8 +119,8 @@ TEST(Table, sorted_tables_scan_in_key_order) {
   EXPECT_THAT(seen, ElementsAre("ab", "a", ""));
 }
 
-// Property: memory is counted, and comes back when rows go. Fails when erased rows stay for ever, which would stop a view at its
-// budget though it holds little.
+// Property: memory is counted, and is freed when rows are erased. Fails if erased rows stay forever, which would stop a small
+// view at its memory limit.
 TEST(Table, counts_its_memory) {
   for (const Table::Order order : {Table::Order::kHashed, Table::Order::kSorted}) {
     Table table("t", order);
@@ -137,7 +137,8 @@ TEST(Table, counts_its_memory) {
   }
 }
 
-// Property: a place taken by edit() stays good while other rows come, grow and go. Group relies on it for a whole epoch.
+// Property: the result of edit() stays valid while other rows are inserted, resized and erased. Group relies on this for a whole
+// epoch.
 TEST(Table, row_references_stay_valid_while_other_rows_change) {
   Table table("t", Table::Order::kHashed);
   const Table::RowRef place = table.edit("mine", 4);
@@ -147,8 +148,8 @@ TEST(Table, row_references_stay_valid_while_other_rows_change) {
   EXPECT_EQ(table.find("mine"), std::string_view("x\0\0\0", 4));
 }
 
-// Property: keys spread over the ranges. Fails when the hash is weak in its first bits: images of the log would be of one size
-// only.
+// Property: keys are spread evenly over the ranges. Fails if the top bits of the hash are weak, which would make the sizes of
+// images uneven.
 TEST(Table, ranges_are_even) {
   std::vector<size_t> counts(kRanges);
   for (uint64_t i = 0; i < 256'000; ++i) {

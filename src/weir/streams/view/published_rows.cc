@@ -20,12 +20,12 @@ using columnar::Value;
 
 namespace {
 
-// More rows than that are looked for anew each time.
+// Reads of more rows than this are not cached.
 constexpr size_t kCachedRowsMax = 10'000;
 constexpr size_t kCachedOrdersMax = 16;
-// Orders that nobody has read for so many epochs go.
+// A cached order is dropped after this many epochs without a read.
 constexpr size_t kUnreadEpochsMax = 1000;
-// Rows go from a list too: it is a little longer than what is read, so that it seldom runs short.
+// A cached order holds some extra rows, so that retractions rarely force a new scan.
 constexpr size_t kSpareRows = 100;
 
 int64_t copies_of(std::string_view row) {
@@ -41,7 +41,7 @@ bool has_several_forms(const columnar::Field& field) {
   return (kind == kNumeric && field.type.precision == 0) || kind == kFloat8 || kind == kInterval || kind == kJsonb;
 }
 
-// Each row once, with the sum of its weights in `gone` and of its positive weights in `changes`; none whose sum is 0.
+// Sums, for each distinct row, its weights in `gone` and its positive weights in `changes`. Omits rows whose sum is 0.
 std::vector<Batch> net_changes(const SchemaPtr& schema, const std::vector<Batch>& gone, const std::vector<Batch>& changes) {
   std::unordered_map<std::string, int64_t> sums;
   std::string bytes;
@@ -88,8 +88,8 @@ void PublishedRows::restored() {
   });
 }
 
-// Rows that go are applied before those that come: a changed row is one of each. Nearly always each row that goes is stored.
-// One that is not has come in this same epoch, as joins produce them, and the rest of the changes is summed up first.
+// Retractions are applied before insertions, because an update is one of each. Almost always the retracted row is stored. If it
+// is not, it was inserted in the same epoch, as happens with joins, and the remaining changes are summed first.
 void PublishedRows::apply(const std::vector<Batch>& changes) {
   std::erase_if(cached_orders_, [](CachedOrder& cached) { return ++cached.unread > kUnreadEpochsMax; });
   std::vector<Batch> unmatched;
@@ -139,7 +139,7 @@ void PublishedRows::apply(const Batch& batch, bool is_insert, std::vector<Batch>
   if (!left.empty()) unmatched->push_back(pick(batch, left));
 }
 
-// Rows that an earlier version stored are all counted under the plain key, however they print: they go from there.
+// Earlier releases counted all equal rows under the plain key, however they print, so retractions fall back to that key.
 std::string_view PublishedRows::stored_key(std::string_view key, bool is_insert) {
   const auto plain = table_.find(key);
   if (plain && plain->substr(sizeof(int64_t)) == bytes_) return key;
@@ -255,7 +255,7 @@ void PublishedRows::each_row(const ReadRequest& request, FunctionRef<bool(std::s
   if (limit <= kCachedRowsMax && !full_key(order)) {
     ranked(order, limit).each_key(give_key);
   } else if (request.equals.empty() && request.order.empty()) {
-    // In the order of the keys, which need not be copied for that.
+    // Sort by key, which needs no copy of the keys.
     if (!charge_memory(sizeof(std::string_view), table_.size())) return;
     std::vector<std::string_view> keys;
     keys.reserve(table_.size());

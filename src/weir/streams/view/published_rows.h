@@ -1,12 +1,15 @@
-// The rows of a view as its readers see them, and how they are found.
+// The published rows of a view, with lookups and ordered reads.
 //
-// Owner    view.cc.
-// Format   the key's columns as a key (columnar/row.h) -> the row. A view without a key has all columns for it, and before the
-//          row how many equal ones there are, 8 bytes. A row that equals a stored one but prints differently (1.00 beside 1.0)
-//          has its own bytes appended to that key.
-// Holds    - the result of apply() depends on the sum of the changes alone, not on their order
-//          - an order that somebody has read is kept up to date for a while: a page that shows the first ten of a million rows
-//            looks at all of them once
+// Owner: View.
+//
+// Format: the key columns, encoded as a key (columnar/row.h) -> the row. A view without a key uses all columns as the key, and
+// prefixes the row with the 8-byte count of equal rows. A row that equals a stored row but prints differently (1.00 and 1.0) has
+// its own bytes appended to that key.
+//
+// Invariants:
+// - The result of apply() depends only on the sum of the changes, not on their order.
+// - The first rows of a recently read order are cached and maintained incrementally, so a page that shows the first ten of a
+//   million rows scans them only once.
 #pragma once
 
 #include <optional>
@@ -23,29 +26,29 @@ namespace weir::streams {
 
 class PublishedRows {
  public:
-  // `key`: columns; none: equal rows may come more than once.
+  // `key`: the key columns. If it is empty, the view may have duplicate rows.
   PublishedRows(SchemaPtr schema, std::vector<size_t> key);
 
   Table& table() { return table_; }
-  // After its table was filled.
+  // Called after recovery has filled the table.
   void restored();
   void apply(const std::vector<Batch>& changes);
   std::vector<std::vector<columnar::Value>> read(const ReadRequest& request);
-  // As View::snapshot.
+  // See View::snapshot.
   std::vector<Batch> snapshot(const ReadRequest& request);
-  // Equal ones count each.
+  // The number of rows, including duplicates.
   size_t size() const { return static_cast<size_t>(size_ > 0 ? size_ : 0); }
 
  private:
-  // An order that is kept up to date.
+  // The first rows in one order, maintained incrementally.
   struct CachedOrder {
     RowOrder order;
     RankedRows rows;
-    size_t unread = 0;  // epochs since it was read
+    size_t unread = 0;  // epochs since the last read
   };
 
-  // Applies the rows of `batch` that come, or those that go. With `unmatched`, a row goes only if exactly that row is stored;
-  // the others are added there.
+  // Applies either the insertions or the retractions of `batch`. With `unmatched`, a retraction is applied only if exactly that
+  // row is stored; the others are appended to `unmatched`.
   void apply(const Batch& batch, bool is_insert, std::vector<Batch>* unmatched = nullptr);
   // The key under which the row in `bytes_` is stored, or would be. Valid until the next call.
   std::string_view stored_key(std::string_view key, bool is_insert);
@@ -63,15 +66,15 @@ class PublishedRows {
   SchemaPtr schema_;
   std::vector<size_t> key_;
   bool is_counted_;
-  bool has_variants_ = false;  // counted, and equal rows may print differently
+  bool has_variants_ = false;  // no key, and equal rows may print differently
   Table table_;
   int64_t size_ = 0;
   std::vector<CachedOrder> cached_orders_;
-  // Of the batch at hand.
+  // Scratch space for the current batch.
   std::vector<uint32_t> rows_;
   KeyList keys_;
-  std::string bytes_;    // of the row at hand
-  std::string variant_;  // its key, if that has the row appended
+  std::string bytes_;    // the current row
+  std::string variant_;  // its key with the row appended, if needed
   std::string scratch_;
 };
 

@@ -25,7 +25,7 @@ SchemaPtr price_schema() {
       columnar::Schema{{{"id", {TypeKind::kInteger}}, {"price", {TypeKind::kNumeric}}}});
 }
 
-// Three changes a batch.
+// Three changes per batch.
 std::vector<Batch> price_batches(const std::vector<PriceChange>& changes) {
   std::vector<Batch> batches;
   columnar::BatchBuilder builder(price_schema());
@@ -45,9 +45,8 @@ std::vector<std::string> prices_of(PublishedRows& rows, const ReadRequest& reque
   return texts;
 }
 
-// Property: the rows depend on the sum of an epoch's changes alone, with a key and without, also in an order that is kept up to
-// date. Fails when a row that comes and goes within one epoch stays or takes the stored row of its key with it, or when 1.0 is
-// shown for 1.00.
+// Property: the rows depend only on the sum of an epoch's changes, with or without a key, also in a cached order. Fails if a row
+// that is inserted and retracted within one epoch remains or removes the stored row of its key, or if 1.0 is shown for 1.00.
 TEST(PublishedRows, changes_apply_in_any_order) {
   const std::vector<std::string> prices = {"1.0", "1.00", "2", "3"};
   for (uint32_t seed = 0; seed < 100; ++seed) {

@@ -1,7 +1,8 @@
-// The first rows in some order, of many that come and go.
+// The first rows, in some order, of a large and changing set.
 //
-// Holds    - `room` rows at most, each as its place: bytes that sort as the rows do, the row's key last
-//          - what is here are the first rows: one that is missing comes after all of them
+// Invariants:
+// - It holds at most `capacity` rows, each as a sort key: bytes that sort like the rows and end with the row's table key.
+// - The rows are a prefix of the order: any row that is missing sorts after all of them.
 #pragma once
 
 #include <cstddef>
@@ -27,7 +28,7 @@ class RankedRows {
     if (found != sort_keys_.end()) sort_keys_.erase(found);
   }
 
-  // Whether the first `count` rows are here. When they are not, look at all rows again.
+  // Whether the first `count` rows are present. If not, the caller must rebuild the set from all rows.
   bool has_first(size_t count) const { return is_complete_ || sort_keys_.size() >= count; }
   // Calls `visit` for the keys, in order, until it returns false.
   template <typename Visit>

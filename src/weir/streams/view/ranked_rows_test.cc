@@ -9,8 +9,8 @@
 namespace weir::streams {
 namespace {
 
-// Property: what RankedRows says it has are the first rows of all that are there, whatever came and went. Fails when a row that
-// was pushed out is forgotten once others go, which would leave a gap in a live page.
+// Property: when RankedRows reports that it has the first rows, they are the first of all rows, after any insertions and
+// removals. Fails if an evicted row is overlooked after others are removed, which would leave a gap in a live page.
 TEST(RankedRows, has_the_first_rows_or_reports_a_gap) {
   size_t answered = 0;
   for (uint64_t seed = 1; seed <= 50; ++seed) {

@@ -1,8 +1,10 @@
-// A copy of the rows of a view, and the difference that brings it up to date. Pure.
+// A copy of the rows of a view, which computes the changes that bring it up to date. Pure.
 //
-// Format      that of PublishedRows, so that a view's stored rows can become a copy when a job is split
-// Invariants  - the batches that take_changes() has returned add up to the rows of the copy
-//             - every key whose row differs from the view's is in a noted batch, or in a range that is still to be compared
+// Format: that of PublishedRows, so that a view's stored rows can become a copy when a job is split.
+//
+// Invariants:
+// - The batches that take_changes() has returned add up to the rows of the copy.
+// - Every key whose row differs from the view's is in a noted batch, or in a range that is still to be compared.
 #pragma once
 
 #include <optional>
@@ -16,7 +18,7 @@ namespace weir::streams {
 
 class RowCopy {
  public:
-  // Beyond this, noted changes are dropped in favour of a full comparison.
+  // Beyond this size, noted changes are dropped in favor of a full comparison.
   static constexpr size_t kNotedBytesMax = size_t{16} << 20;
 
   explicit RowCopy(ViewLayout layout);
@@ -25,9 +27,9 @@ class RowCopy {
   Table& table() { return rows_; }
   const Table& table() const { return rows_; }
 
-  // Any row may differ.
+  // Schedules a full comparison, because any row may differ.
   void note_all();
-  // The view has applied these changes.
+  // Notes changes that the view has applied.
   void note(const std::vector<Batch>& changes);
   bool needs_comparison() const { return next_range_ < kRanges; }
   bool is_current() const { return !needs_comparison() && noted_.empty(); }

@@ -1,4 +1,4 @@
-// Which rows of a view a reader wants and in which order, as bytes that can be compared.
+// The filter and the order of a read of a view, encoded as comparable bytes.
 #pragma once
 
 #include <optional>
@@ -15,15 +15,15 @@ class RowOrder {
  public:
   explicit RowOrder(const ReadRequest& request);
 
-  // Appends bytes that sort as the rows shall come; false, and nothing, for a row that is not wanted.
+  // Appends bytes that sort in the requested order. Returns false, and appends nothing, if the filter excludes the row.
   bool append(std::string& sort_key, const Batch& batch, uint32_t row) const;
-  // The key that a wanted row has, when all of its `columns` are named.
+  // The table key of the matching row, if the filter fixes all of the key `columns`.
   std::optional<std::string> full_key(std::span<const size_t> columns) const;
 
   friend bool operator==(const RowOrder&, const RowOrder&) = default;
 
  private:
-  std::vector<std::pair<size_t, std::string>> wanted_;  // a column, and the key of the value that it must have
+  std::vector<std::pair<size_t, std::string>> wanted_;  // a column, and its required value as a key
   std::vector<ReadRequest::Order> order_;
 };
 

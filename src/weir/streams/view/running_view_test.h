@@ -1,4 +1,4 @@
-// A view as a job runs it, epoch by epoch, with what an epoch log would know of its tables.
+// Test fixture: runs a view epoch by epoch as a job does, and keeps what an epoch log would store of its tables.
 #pragma once
 
 #include <map>
@@ -18,7 +18,7 @@ namespace weir::streams::fixture {
 class RunningView {
  public:
   explicit RunningView(ViewDefinition definition) : view_(std::make_unique<View>(std::move(definition))) {}
-  // Keyed by the keys of the last GROUP BY, where that is the last step.
+  // If the last step is a GROUP BY, its keys are the view's key.
   explicit RunningView(const PlanPtr& plan) : RunningView(ViewDefinition{.name = "v", .plan = plan, .key = key_of(*plan)}) {}
 
   View& view() { return *view_; }
@@ -27,13 +27,13 @@ class RunningView {
     while (view_->change(0, delta) == Step::kFull) {
     }
   }
-  // Gives what readers of this view get.
+  // Returns the changes that downstream views receive.
   std::vector<Batch> settle(const Frontier& at) {
     while (view_->settle(at) == Step::kFull) {
     }
     return view_->changes();
   }
-  // `is_stored`: a job that catches up stores the changes of many epochs at once.
+  // `is_stored` is false to imitate a job that is catching up, which stores the changes of many epochs at once.
   void publish(const Frontier& at, bool is_stored = true) {
     view_->publish(at);
     if (is_stored) store();
@@ -56,7 +56,7 @@ class RunningView {
     publish(at);
   }
 
-  // Another one takes over from what was stored, as after a stop.
+  // Replaces the view with a new one that is restored from the stored state, as after a clean stop.
   void restart() {
     store();
     auto next = std::make_unique<View>(view_->definition());
@@ -69,7 +69,7 @@ class RunningView {
     view_ = std::move(next);
   }
 
-  // How many rows each table has.
+  // The number of rows in each table.
   std::map<std::string, size_t> state() {
     std::map<std::string, size_t> sizes;
     for (const Table* table : view_->tables()) {

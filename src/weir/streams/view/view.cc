@@ -17,10 +17,10 @@ using columnar::Value;
 
 namespace {
 
-// Raise it when stored rows of views or operators are written in another way.
+// Increment it when the stored row format of views or operators changes.
 constexpr int kStateFormat = 1;
 constexpr std::string_view kMissingKey = "missing";
-// What a published row takes besides its values: its entry, its slot and its place in the list of changes.
+// The overhead of a published row: its entry, its slot and its element of the change list.
 constexpr size_t kPublishedRowBytes = 48;
 
 int64_t read_number(std::string_view bytes) {

@@ -1,6 +1,8 @@
-// A materialized view: a plan's result as a table that readers see epoch by epoch.
+// A materialized view: maintains the result of a plan as a table, and publishes it atomically after each epoch.
 //
-// Owner    the job. Shard    the job's: readers of other shards call over.
+// Owner: the job.
+//
+// Shard: the job's. Readers on other shards must call into it.
 #pragma once
 
 #include <optional>
@@ -10,25 +12,25 @@
 
 namespace weir::streams {
 
-// What of a view somebody wants to see.
+// The filter, order and limit of a read.
 struct ReadRequest {
-  std::vector<std::pair<size_t, columnar::Value>> equals;  // column = value of its type; all of the key: one lookup
+  std::vector<std::pair<size_t, columnar::Value>> equals;  // column = value of its type; a full key is one lookup
   struct Order {
     size_t column;
     bool descending = false;
     friend bool operator==(const Order&, const Order&) = default;
   };
-  std::vector<Order> order;  // ties by key; empty: by key
+  std::vector<Order> order;  // ties are ordered by key; empty: by key
   size_t limit = 1000;
 };
 
-// Rows that are missing from a view because they, or the group that they belong to, cannot be computed.
+// Rows that are missing from a view because they, or their group, cannot be computed.
 struct MissingRows {
   int64_t count = 0;
-  std::string reason;  // of the last one: "division by zero in view \"shares\""
+  std::string reason;  // of the last row: "division by zero in view \"shares\""
 };
 
-// Is told of a view's changes, after they have been applied to its rows.
+// Receives the changes of a view after they have been applied to its rows.
 class ViewObserver {
  public:
   virtual void view_changed(const std::vector<Batch>& changes) = 0;
@@ -44,9 +46,9 @@ class View final : public Dataflow {
 
   const ViewDefinition& definition() const;
   const columnar::Schema& schema() const;
-  // Rows of the last published epoch, each as values by column.
+  // The rows of the last published epoch, each as a vector of values.
   std::vector<std::vector<columnar::Value>> read(const ReadRequest& request) const;
-  // The same rows as batches, equal ones as one row with a weight. Asks charge_memory(): after a denial, rows are missing.
+  // The same rows as batches, with duplicates as one weighted row. Calls charge_memory(); after a denial, rows are missing.
   std::vector<Batch> snapshot(const ReadRequest& request) const;
   size_t rows() const;
   // The epoch that last changed a row.
@@ -55,7 +57,7 @@ class View final : public Dataflow {
 
   // The published rows, in the format of published_rows.h.
   const Table& row_table() const;
-  // An observer is removed before either is destroyed.
+  // An observer must be removed before it or the view is destroyed.
   void add_observer(ViewObserver& observer);
   void remove_observer(ViewObserver& observer);
 

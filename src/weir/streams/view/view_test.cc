@@ -52,8 +52,8 @@ std::vector<std::string> rows_of(const View& view, const ReadRequest& request = 
   return rows;
 }
 
-// Property: a total is one row, also over no rows; then counts are 0 and all else is NULL, after deletes too. Fails when an
-// emptied sum is 0 or keeps its last value.
+// Property: an aggregate without GROUP BY returns one row even for no input, with counts of 0 and NULL otherwise, also after
+// retractions. Fails if an emptied sum is 0 or keeps its last value.
 TEST(View, global_aggregate_over_no_rows) {
   const PlanPtr input = clicks(PlanNode::Kind::kView);
   RunningView view(group(input, {},
@@ -69,7 +69,7 @@ TEST(View, global_aggregate_over_no_rows) {
   EXPECT_THAT(rows_of(view.view()), ElementsAre("0 - - -"));
 }
 
-// Property: one NULL is one group, and equal decimals are one, shown as they came first.
+// Property: all rows with a NULL key form one group.
 TEST(View, equal_keys_are_one_group) {
   const PlanPtr input = clicks();
   const ExpressionPtr amount = column(input, "amount");
@@ -78,8 +78,8 @@ TEST(View, equal_keys_are_one_group) {
   EXPECT_THAT(rows_of(nulls.view()), ElementsAre("7 1", "- 2"));
 }
 
-// Property: an epoch is seen whole or not at all, however many steps it takes, and what did not change is not said again. Fails
-// when a group's row is emitted before the epoch has settled, or readers see the table while it is written.
+// Property: an epoch becomes visible atomically, however many steps it takes, and unchanged rows are not emitted again. Fails if
+// a group's row is emitted before the epoch has settled, or if readers see the table while it is being written.
 TEST(View, epochs_are_published_atomically) {
   constexpr int64_t kUsers = 20'000;
   const PlanPtr input = clicks();
@@ -105,8 +105,8 @@ TEST(View, epochs_are_published_atomically) {
   EXPECT_THAT(rows_of(view, {.equals = {{0, {{TypeKind::kBigint}, int64_t{7}}}}, .order = {}}), ElementsAre("7 5"));
 }
 
-// Property: the state of windows goes a day after their end, their results stay, and a row that comes later is counted and
-// changes nothing. Fails when state grows for ever, or when a late row begins its window anew and wipes out the result.
+// Property: the state of a window expires a day after its end, its results stay, and a later row is counted but changes nothing.
+// Fails if the state grows without bound, or if a late row restarts its window and overwrites the result.
 TEST(View, state_of_old_windows_expires) {
   const PlanPtr input = clicks();
   const PlanPtr windows = window(input, 2, 60 * kMinute);
@@ -135,8 +135,8 @@ TEST(View, state_of_old_windows_expires) {
   EXPECT_EQ(rows_of(view.view(), first), before);
 }
 
-// Property: a row that cannot be computed is missing and said so, its group as long as it is in it; all else goes on. Fails when
-// one bad value stops a view, or when the group stays away after the value went.
+// Property: a row that cannot be computed is reported, and hides only its own group, for as long as the row exists. Fails if one
+// bad value stops a view, or if the group stays hidden after the value is retracted.
 TEST(View, reports_rows_that_cannot_be_computed) {
   const PlanPtr input = clicks(PlanNode::Kind::kView);
   const ExpressionPtr share = call("/", {integer(100), column(input, "amount")});
@@ -151,7 +151,7 @@ TEST(View, reports_rows_that_cannot_be_computed) {
   EXPECT_EQ(view.view().missing().count, 0);
 }
 
-// Property: equal rows of a view without a key are shown as often as they are there.
+// Property: a view without a key returns duplicate rows as often as they occur.
 TEST(View, equal_rows_are_counted) {
   const PlanPtr input = clicks(PlanNode::Kind::kView);
   RunningView view(map(input, nullptr, {column(input, "amount")}));
