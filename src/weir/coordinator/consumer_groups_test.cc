@@ -25,7 +25,7 @@ group::Join classic_newcomer() {
 
 // Property: a consumer group's members, epochs and offsets survive a coordinator restart; a commit with the wrong epoch is
 // rejected; and the group can be deleted once it is empty. Fails if part of the state is not in the log.
-TEST(ConsumerGroups, outlive_their_coordinator) {
+TEST(ConsumerGroups, survive_a_coordinator_restart) {
   with_coordinator([](CoordinatorKit& kit, runtime::SimNode&) -> Task<void> {
     const Uuid topic = co_await kit.create_topic("t");
     consumer::HeartbeatResponse joined = co_await kit.groups->consumer_groups().heartbeat("g", member_joins("a", "t"));
@@ -61,7 +61,7 @@ TEST(ConsumerGroups, outlive_their_coordinator) {
 
 // Property: a member can commit with its previous epoch for a partition that it still owns, even if the request identifies topics
 // by name only, as transactional commits do. Fails if a rebalance fences a producer whose commit was in flight.
-TEST(ConsumerGroups, positions_of_the_epoch_before) {
+TEST(ConsumerGroups, accept_commits_with_the_previous_epoch) {
   with_coordinator([](CoordinatorKit& kit, runtime::SimNode&) -> Task<void> {
     (void)co_await kit.create_topic("t");
     (void)co_await kit.create_topic("u");
@@ -84,7 +84,7 @@ TEST(ConsumerGroups, positions_of_the_epoch_before) {
 
 // Property: an expired member whose removal could not be written is removed once writes succeed again. Fails if the removal is
 // not retried, which would leave its partitions unconsumed.
-TEST(ConsumerGroups, a_dead_member_goes_when_that_can_be_written) {
+TEST(ConsumerGroups, retry_removing_an_expired_member) {
   with_coordinator([](CoordinatorKit& kit, runtime::SimNode& node) -> Task<void> {
     const Uuid topic = co_await kit.create_topic("t");
     EXPECT_EQ((co_await kit.groups->consumer_groups().heartbeat("g", member_joins("a", "t"))).error, ErrorCode::kNone);
@@ -103,7 +103,7 @@ TEST(ConsumerGroups, a_dead_member_goes_when_that_can_be_written) {
 // Property: a classic group is upgraded when the first member of the consumer protocol joins and downgraded when it leaves.
 // Classic members and offsets are preserved, and the history has the cause of each rebalance. Fails if a rolling upgrade of
 // clients loses a member or an offset.
-TEST(ConsumerGroups, come_from_the_classic_protocol_and_go_back) {
+TEST(ConsumerGroups, upgrade_and_downgrade_online) {
   with_coordinator([](CoordinatorKit& kit, runtime::SimNode&) -> Task<void> {
     const Uuid topic = co_await kit.create_topic("t");
     const group::JoinReply old = co_await kit.groups->join("g", classic_newcomer(), {});

@@ -10,10 +10,10 @@ namespace {
 constexpr size_t kOffsetsPerSlice = 1000;  // a few hundred microseconds of work
 
 // Records deleted by retention cannot be consumed and do not count as lag.
-int64_t lag_of(const replication::PartitionManager& partitions, const std::string& topic, PartitionIndex index, Offset position) {
+int64_t lag_of(const replication::PartitionManager& partitions, const std::string& topic, PartitionIndex index, Offset offset) {
   const replication::PartitionRef partition = partitions.find(topic, index);
   if (!partition) return 0;
-  return std::max<int64_t>(0, partition->high_watermark() - std::max(position, partition->log_start_offset()));
+  return std::max<int64_t>(0, partition->high_watermark() - std::max(offset, partition->log_start_offset()));
 }
 
 // The number of unsettled records of a share partition; 0 until it is first read.
@@ -49,9 +49,9 @@ Task<void> add_lag_metrics(std::string& text, runtime::Executor& executor, const
   for (const std::string& name : names) {
     const Result<const GroupEntry*> entry = groups.find(name);
     if (!entry || *entry == nullptr) continue;
-    for (const auto& [topic, positions] : (*entry)->offsets.topics()) {
+    for (const auto& [topic, offsets] : (*entry)->offsets.topics()) {
       int64_t lag = 0;
-      for (const auto& [index, committed] : positions) lag += lag_of(partitions, topic, index, committed.offset);
+      for (const auto& [index, committed] : offsets) lag += lag_of(partitions, topic, index, committed.offset);
       rows.add(fmt::format("group=\"{}\",topic=\"{}\"", escaped_label(name), escaped_label(topic)), lag);
     }
     looked_at += (*entry)->offsets.count();

@@ -45,7 +45,7 @@ class Draft {
     if (!modern::may_assign(state_.target_time, context_.settings.assignment_interval_ms, context_.now.wall)) return;
     modern::AssignmentSpec spec{.members = {}, .partitions = {}, .is_homogeneous = state_.is_homogeneous()};
     for (const auto& [id, member] : state_.members) {
-      modern::MemberSpec candidate{.id = id, .instance_id = {}, .topics = {}, .now = &state_.target(id)};
+      modern::MemberSpec candidate{.id = id, .instance_id = {}, .topics = {}, .current = &state_.target(id)};
       for (const std::string& name : member.topics) {
         const metadata::Topic* const topic = context_.image.topic(name);
         if (topic == nullptr) continue;
@@ -200,7 +200,7 @@ Partitions uninitialized(const GroupState& group, const std::vector<std::string>
   return missing;
 }
 
-GroupRecords initialized(const GroupState& group, const Partitions& partitions, const std::vector<Uuid>& gone,
+GroupRecords initialized(const GroupState& group, const Partitions& partitions, const std::vector<Uuid>& deleted,
                          const metadata::MetadataImage& image) {
   using Value = protocol::ShareGroupStatePartitionMetadataValue;
   Partitions all = partitions;
@@ -213,7 +213,7 @@ GroupRecords initialized(const GroupState& group, const Partitions& partitions, 
   Value value;
   for (auto& row : modern::by_topic<Value::TopicPartitionsInfo>(all)) {
     const metadata::Topic* const topic = image.topic(row.topic_id);
-    if (topic == nullptr || std::ranges::find(gone, row.topic_id) != gone.end()) continue;
+    if (topic == nullptr || std::ranges::find(deleted, row.topic_id) != deleted.end()) continue;
     row.topic_name = topic->name;
     value.initialized_topics.push_back(std::move(row));
   }

@@ -14,13 +14,13 @@ modern::AssignmentSpec spec_of(const std::vector<std::string>& ids, int32_t part
                                const std::vector<modern::Partitions>& now) {
   modern::AssignmentSpec spec{.members = {}, .partitions = {{kTopic, partitions}}, .is_homogeneous = true};
   for (size_t i = 0; i < ids.size(); ++i)
-    spec.members.push_back({.id = ids[i], .instance_id = {}, .topics = {kTopic}, .now = &now[i]});
+    spec.members.push_back({.id = ids[i], .instance_id = {}, .topics = {kTopic}, .current = &now[i]});
   return spec;
 }
 
 // Property: every partition has a member and every member a partition, the load is balanced, and a new member moves as few
 // partitions as possible. Fails if a partition is unassigned or partitions move needlessly.
-TEST(SimpleShareAssignor, deals_evenly_and_keeps_what_it_can) {
+TEST(SimpleShareAssignor, is_balanced_and_sticky) {
   std::vector<std::string> ids;
   std::vector<modern::Partitions> now;
   for (int members = 1; members <= 9; ++members) {
@@ -61,7 +61,7 @@ struct ShareFixture {
 
 // Property: heartbeats are validated by member epoch, a member can rejoin with epoch 0, and a member that leaves is removed.
 // Fails if a removed member is accepted or a rejoining member is rejected.
-TEST(ShareMembership, follows_epochs) {
+TEST(ShareMembership, validates_member_epochs) {
   ShareFixture fixture;
   EXPECT_EQ(fixture.beat("a", 1).error, ErrorCode::kUnknownMemberId);
   const HeartbeatResponse joined = fixture.beat("a", 0, {{"t"}});
@@ -80,7 +80,7 @@ TEST(ShareMembership, follows_epochs) {
 }
 
 // Property: Kafka's three reset strategies are parsed, including the duration. Fails if an invalid value is accepted.
-TEST(ShareReset, reads_its_words) {
+TEST(ShareReset, parses_strategies) {
   EXPECT_EQ(parse_offset_reset("by_duration:PT1.5S"),
             (OffsetReset{.strategy = OffsetReset::Strategy::kByDuration, .duration_ms = 1500}));
   EXPECT_EQ(parse_offset_reset("earliest")->strategy, OffsetReset::Strategy::kEarliest);

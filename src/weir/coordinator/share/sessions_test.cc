@@ -7,7 +7,7 @@ namespace {
 
 // Property: a session accepts requests only in epoch order, and a reopened session keeps the member's records. Fails if a stale
 // or duplicate request is accepted, or records are left with an orphaned holder.
-TEST(ShareSessions, follow_their_epochs) {
+TEST(ShareSessions, validate_session_epochs) {
   struct Lost final : Sessions::Owner {
     void on_lost(SessionRef session) override { members.push_back(session->key.member); }
     std::vector<std::string> members;

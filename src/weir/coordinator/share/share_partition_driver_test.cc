@@ -68,7 +68,7 @@ Task<void> produce_ten(CoordinatorKit& kit, std::string topic) {
 
 // Property: acquired records become available when their lock expires, even if saving their acknowledgement failed, whether or
 // not the coordinator applied it; and the acknowledgement returns the error. Fails if such records have no lock or two holders.
-TEST(SharePartitionDriver, a_save_that_fails_leaves_nothing_acquired_beyond_its_lock) {
+TEST(SharePartitionDriver, locks_expire_after_a_failed_save) {
   with_coordinator([](CoordinatorKit& kit, runtime::SimNode&) -> Task<void> {
     const Uuid topic = co_await kit.create_topic("t");
     co_await kit.pause(1s);
@@ -117,7 +117,7 @@ TEST(SharePartitionDriver, a_save_that_fails_leaves_nothing_acquired_beyond_its_
 
 // Property: records that exceed a lowered delivery limit are archived by the next fetch. Fails if that is not saved, which would
 // stall the partition once its whole window consists of such records.
-TEST(SharePartitionDriver, a_lowered_limit_stops_nothing) {
+TEST(SharePartitionDriver, a_lowered_delivery_limit_does_not_stall) {
   with_coordinator([](CoordinatorKit& kit, runtime::SimNode&) -> Task<void> {
     const Uuid topic = co_await kit.create_topic("t");
     co_await kit.pause(1s);
@@ -158,7 +158,7 @@ Task<std::shared_ptr<ShareStatePartition>> loaded_partition(CoordinatorKit& kit,
 // Property: the settled count is 0 for a state initialized with an offset and unknown for one without, and reloaded state counts
 // as committed. Fails if the lag is unknown after an administrator sets offsets, or if reads block after a restart until the next
 // write.
-TEST(ShareCoordinator, say_what_they_know_also_after_a_restart) {
+TEST(ShareCoordinator, state_is_readable_after_a_restart) {
   with_coordinator([](CoordinatorKit& kit, runtime::SimNode&) -> Task<void> {
     const RuntimeServices services{kit.environment, *kit.metadata, *kit.partitions, kit.codecs, kSelf};
     const ShareKey key{"g", Uuid{1, 2}, PartitionIndex(0)};

@@ -175,7 +175,7 @@ std::string run(uint64_t seed, PlantedBugs planted = {}) {
 
 // Property: each record is accepted, rejected or redelivered up to the delivery limit, whatever the consumers, the state topic
 // and the leaders do. Fails if a record is lost or stays locked.
-TEST(SharePartition, every_record_finds_its_end) {
+TEST(SharePartition, every_record_is_eventually_settled) {
   for (uint64_t seed = 1; seed <= 300; ++seed) {
     const std::string violation = run(seed);
     ASSERT_TRUE(violation.empty()) << "seed " << seed << ": " << violation;

@@ -169,11 +169,11 @@ Result<Offset> ShareStatePartition::remove(const ShareKey& key) {
 
 void ShareStatePartition::delete_topic(Uuid topic) {
   if (!is_open_) return deleted_topics_.push_back(topic);
-  std::vector<ShareKey> gone;
+  std::vector<ShareKey> deleted;
   for (const auto& [key, entry] : entries_) {
-    if (key.topic == topic) gone.push_back(key);
+    if (key.topic == topic) deleted.push_back(key);
   }
-  for (const ShareKey& key : gone) {
+  for (const ShareKey& key : deleted) {
     const Result<Offset> removed = remove(key);
     if (!removed) log_.warning("could not delete share state {} of a deleted topic: {}", key.text(), removed.error().describe());
   }

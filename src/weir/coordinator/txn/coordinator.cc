@@ -123,9 +123,9 @@ Task<Result<void>> Coordinator::add(std::string id, Add request) {
 Task<Result<Producer>> Coordinator::end(std::string id, End request) {
   const bool takes_any = options_.planted.late_end_hits_next;
   co_return co_await execute(std::move(id), [request, takes_any](const TxnState* state, const Now& now) {
-    End believed = request;
-    if (takes_any && state != nullptr) believed.who = state->producer;
-    return txn::end(state, believed, now);
+    End effective = request;
+    if (takes_any && state != nullptr) effective.who = state->producer;
+    return txn::end(state, effective, now);
   });
 }
 

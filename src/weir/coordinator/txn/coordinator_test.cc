@@ -150,13 +150,13 @@ Task<void> commit_on_a_slow_disk(TxnKit& kit) {
 }
 
 // Property: neither the client nor a partition learns of a commit that a power failure could undo.
-TEST(TxnCoordinator, no_marker_before_the_decision_lasts) {
+TEST(TxnCoordinator, no_marker_before_the_prepare_record_is_committed) {
   with_transactions(&commit_on_a_slow_disk);
   with_transactions(&commit_on_a_slow_disk, {.topic_partitions = 1, .planted = {.marker_before_prepare = true}});
 }
 
 // Property: a prepared transaction is completed after a restart. Fails if its partitions get no markers.
-TEST(TxnCoordinator, ends_what_was_decided_before_a_restart) {
+TEST(TxnCoordinator, completes_prepared_transactions_after_a_restart) {
   with_transactions([](TxnKit& kit) -> Task<void> {
     kit.leaders.is_down = true;
     const Producer producer = co_await kit.begin("a");
@@ -188,7 +188,7 @@ TEST(TxnCoordinator, deleted_topics_need_no_marker) {
 
 // Property: a timed-out transaction is aborted with a bumped epoch. An unused ID expires and stays expired after a restart; an ID
 // in use does not expire.
-TEST(TxnCoordinator, time_goes_by) {
+TEST(TxnCoordinator, aborts_timed_out_transactions_and_expires_ids) {
   const Options options{.retention_ms = 60'000, .retention_check_ms = 10'000, .topic_partitions = 1};
   with_transactions(
       [](TxnKit& kit) -> Task<void> {

@@ -45,7 +45,7 @@ ErrorCode end_result(const EndRow& row, bool commit, TxnVersion txn_version) {
 }
 
 // Property: EndTxn 5+ returns the same errors as Kafka in every state.
-TEST(TxnMachine, ends_of_version_2) {
+TEST(TxnMachine, end_txn_in_version_2) {
   constexpr auto kOk = ErrorCode::kNone;
   constexpr auto kBad = ErrorCode::kInvalidTxnState;
   constexpr auto kFenced = ErrorCode::kProducerFenced;
@@ -73,7 +73,7 @@ TEST(TxnMachine, ends_of_version_2) {
 }
 
 // Property: EndTxn 0 to 4 returns the same errors as Kafka and never changes the epoch.
-TEST(TxnMachine, ends_of_version_1) {
+TEST(TxnMachine, end_txn_in_version_1) {
   constexpr auto kOk = ErrorCode::kNone;
   constexpr auto kBad = ErrorCode::kInvalidTxnState;
   constexpr auto kFenced = ErrorCode::kProducerFenced;
@@ -102,7 +102,7 @@ TEST(TxnMachine, ends_of_version_1) {
 
 // Property: in version 2 the prepare record, the response, the markers and the complete record all have the bumped epoch. Fails
 // if a late append with the old epoch could follow the marker.
-TEST(TxnMachine, the_new_epoch_comes_with_the_decision) {
+TEST(TxnMachine, prepare_bumps_the_epoch_in_version_2) {
   const TxnState open = in(Status::kOngoing, TxnVersion::kVersion1);
   const Decision ended = end(&open, {producer(5), true, TxnVersion::kVersion2}, now());
   ASSERT_TRUE(ended.next);
@@ -119,7 +119,7 @@ TEST(TxnMachine, the_new_epoch_comes_with_the_decision) {
 }
 
 // Property: no client gets epoch 32767. Ending a transaction at 32766 returns a new ID with epoch 0, and so does a retry.
-TEST(TxnMachine, used_up_epochs_give_a_new_id) {
+TEST(TxnMachine, exhausted_epochs_allocate_a_new_id) {
   TxnState open = in(Status::kOngoing);
   open.producer = producer(INT16_MAX - 1);
   EXPECT_TRUE(end(&open, {open.producer, true, TxnVersion::kVersion2}, now()).needs_id);
@@ -146,7 +146,7 @@ TEST(TxnMachine, used_up_epochs_give_a_new_id) {
 
 // Property: each new producer fences the previous one. A recovering producer gets one epoch bump, and a retry returns the same
 // epoch.
-TEST(TxnMachine, producers_come) {
+TEST(TxnMachine, init_fences_the_previous_producer) {
   EXPECT_TRUE(init(nullptr, {.timeout_ms = 9}, now()).needs_id);
   const Decision first = init(nullptr, {.timeout_ms = 9}, now(kFresh));
   EXPECT_EQ(first.producer, producer(0, kFresh));
@@ -163,7 +163,7 @@ TEST(TxnMachine, producers_come) {
 
 // Property: a new producer aborts the open transaction, gets CONCURRENT_TRANSACTIONS, and on retry gets an epoch that is two
 // higher.
-TEST(TxnMachine, a_newcomer_ends_the_open_transaction) {
+TEST(TxnMachine, init_aborts_the_open_transaction) {
   for (const TxnVersion txn_version : {TxnVersion::kVersion1, TxnVersion::kVersion2}) {
     const TxnState open = in(Status::kOngoing);
     const Decision fenced = init(&open, {.timeout_ms = 9, .expected = {}, .fencing = txn_version}, now());
@@ -178,7 +178,7 @@ TEST(TxnMachine, a_newcomer_ends_the_open_transaction) {
 }
 
 // Property: a fenced producer cannot abort its successor's transaction.
-TEST(TxnMachine, a_fenced_producer_ends_nothing) {
+TEST(TxnMachine, a_fenced_producer_cannot_abort) {
   const TxnState open = in(Status::kOngoing);
   const Decision rejected = init(&open, {.timeout_ms = 9, .expected = producer(4)}, now());
   EXPECT_EQ(rejected.error, ErrorCode::kProducerFenced);
@@ -187,7 +187,7 @@ TEST(TxnMachine, a_fenced_producer_ends_nothing) {
 
 // Property: a transaction times out even if the wall clock is set back. Fails if only the wall clock is used: setting it back by
 // an hour would block consumers for an hour.
-TEST(TxnMachine, time_passes_while_the_clock_is_set_back) {
+TEST(TxnMachine, times_out_when_the_clock_is_set_back) {
   TxnState open = in(Status::kOngoing);
   open.started = kNow;
   TimeoutTracker tracker;
@@ -206,7 +206,7 @@ TEST(TxnMachine, time_passes_while_the_clock_is_set_back) {
 
 // Property: a timeout bumps the epoch once. In version 2 an abort then succeeds and returns the new epoch, a commit fails, and
 // the producer can continue. In version 1 the producer is fenced.
-TEST(TxnMachine, time_is_up) {
+TEST(TxnMachine, timeout_bumps_the_epoch) {
   TxnState open = in(Status::kOngoing);
   open.started = kNow - open.timeout_ms;
   EXPECT_FALSE(is_timed_out(open, kNow));
@@ -227,7 +227,7 @@ TEST(TxnMachine, time_is_up) {
 }
 
 // Property: the first partition opens the transaction and starts its timeout. Adding a partition again writes no record.
-TEST(TxnMachine, partitions_come) {
+TEST(TxnMachine, adds_partitions) {
   const TxnState before = in(Status::kCompleteCommit);
   const Decision first = add(&before, {producer(5), {kPlace}, TxnVersion::kVersion2}, now());
   ASSERT_TRUE(first.next);
@@ -252,7 +252,7 @@ TEST(TxnMachine, partitions_come) {
 
 // Property: verification returns TRANSACTION_ABORTABLE for a partition outside the transaction, and never succeeds for a fenced
 // producer.
-TEST(TxnMachine, verifies) {
+TEST(TxnMachine, verifies_partitions) {
   const TxnState open = in(Status::kOngoing);
   EXPECT_EQ(verify(&open, producer(5), kPlace), ErrorCode::kNone);
   EXPECT_EQ(verify(&open, producer(5), kOther), ErrorCode::kTransactionAbortable);
@@ -266,7 +266,7 @@ TEST(TxnMachine, verifies) {
 }
 
 // Property: an ID expires only if it has no open or ending transaction.
-TEST(TxnMachine, forgets) {
+TEST(TxnMachine, expires_only_idle_ids) {
   for (const Status status : {Status::kEmpty, Status::kCompleteCommit, Status::kCompleteAbort}) {
     EXPECT_TRUE(is_expired(in(status), kNow, 10)) << name_of(status);
     EXPECT_FALSE(is_expired(in(status), kNow, 11)) << name_of(status);

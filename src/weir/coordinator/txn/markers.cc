@@ -8,7 +8,7 @@ MarkerRound next_round(const std::set<TopicPartition>& missing, const metadata::
     const metadata::Topic* topic = image.topic(one.topic);
     const metadata::Partition* partition = topic == nullptr ? nullptr : topic->partition(one.partition);
     if (partition == nullptr) {
-      round.gone.push_back(one);
+      round.deleted.push_back(one);
     } else if (image.is_alive(partition->leader)) {
       round.by_leader[partition->leader].push_back(one);
     }

@@ -13,7 +13,7 @@ namespace weir::coordinator::txn {
 // The missing markers, grouped by the current leader.
 struct MarkerRound {
   std::map<BrokerId, std::vector<TopicPartition>> by_leader;
-  std::vector<TopicPartition> gone;  // deleted partitions, which need no marker
+  std::vector<TopicPartition> deleted;  // deleted partitions, which need no marker
   // Partitions in neither list have no leader and are retried later.
 };
 MarkerRound next_round(const std::set<TopicPartition>& missing, const metadata::MetadataImage& image);

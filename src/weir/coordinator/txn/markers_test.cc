@@ -24,21 +24,21 @@ metadata::MetadataImage image_with(BrokerId leader, bool fenced) {
 
 // Property: a deleted partition needs no marker, and a leaderless partition is retried later. Fails if deleting a topic blocks
 // the transaction, or a leaderless partition is dropped.
-TEST(Markers, rounds) {
+TEST(Markers, are_routed_to_live_leaders) {
   const TopicPartition there{"clicks", PartitionIndex(0)};
   const std::set<TopicPartition> missing{there, {"clicks", PartitionIndex(1)}, {"gone", PartitionIndex(0)}};
   const MarkerRound led = next_round(missing, image_with(BrokerId(1), false));
   EXPECT_EQ(led.by_leader.at(BrokerId(1)), std::vector{there});
-  EXPECT_EQ(led.gone.size(), 2u);
+  EXPECT_EQ(led.deleted.size(), 2u);
   for (const metadata::MetadataImage& image : {image_with(kNoBroker, false), image_with(BrokerId(1), true)}) {
     const MarkerRound leaderless = next_round(missing, image);
     EXPECT_TRUE(leaderless.by_leader.empty());
-    EXPECT_EQ(leaderless.gone.size(), 2u);
+    EXPECT_EQ(leaderless.deleted.size(), 2u);
   }
 }
 
 // Property: every transient error is retried, so that each transaction completes.
-TEST(Markers, outcomes) {
+TEST(Markers, are_retried_after_transient_errors) {
   EXPECT_EQ(outcome_of(ErrorCode::kNone), MarkerOutcome::kWritten);
   EXPECT_EQ(outcome_of(ErrorCode::kInvalidProducerEpoch), MarkerOutcome::kFenced);
   EXPECT_EQ(outcome_of(ErrorCode::kTransactionCoordinatorFenced), MarkerOutcome::kFenced);

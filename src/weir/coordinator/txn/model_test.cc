@@ -222,7 +222,7 @@ class Model {
 // Property: a transaction is committed atomically, only on request, and stays committed once acknowledged. No two producers share
 // an epoch, and no client gets the maximum epoch. Fails if a late EndTxn ends the next transaction, a marker is lost in a
 // restart, or exhausted epochs are reused.
-TEST(TxnModel, producers_crash_and_ask_twice) {
+TEST(TxnModel, producers_crash_and_retry) {
   int commits = 0;
   int ids = 0;
   for (uint64_t seed = 1; seed <= 40; ++seed) {
@@ -239,7 +239,7 @@ TEST(TxnModel, producers_crash_and_ask_twice) {
 }
 
 // Property: the model detects the known flaw of version 1: a late EndTxn ends the next transaction.
-TEST(TxnModel, finds_late_ends_of_version_1) {
+TEST(TxnModel, finds_late_end_txn_in_version_1) {
   size_t violations = 0;
   for (uint64_t seed = 1; seed <= 40; ++seed) {
     Model model(seed, TxnVersion::kVersion1, true);

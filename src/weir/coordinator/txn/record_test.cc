@@ -36,7 +36,7 @@ constexpr std::string_view kKafkasValue =
 
 // Property: a record written by Kafka is decoded correctly and round-trips with the same fields. Fails if migrating a log
 // directory would lose a transaction or commit it with another epoch.
-TEST(TxnRecord, of_kafka) {
+TEST(TxnRecord, reads_a_record_written_by_kafka) {
   const Bytes key = from_hex(kKafkasKey);
   const Bytes value = from_hex(kKafkasValue);
   record::Record record;
@@ -61,7 +61,7 @@ TEST(TxnRecord, of_kafka) {
 }
 
 // Property: below level 1 the value has version 0, which older brokers can read. The partition list is null in the Empty state.
-TEST(TxnRecord, versions) {
+TEST(TxnRecord, value_version_follows_the_feature_level) {
   TxnRecord record{.id = "a", .state = TxnState{}};
   record.state->producer = {ProducerId(4), ProducerEpoch(2)};
   Bytes value;
@@ -76,7 +76,7 @@ TEST(TxnRecord, versions) {
 }
 
 // Property: a tombstone deletes the ID, unknown types and versions are skipped, and a corrupt record is an error.
-TEST(TxnRecord, others) {
+TEST(TxnRecord, handles_tombstones_unknown_and_corrupt_records) {
   const auto gone = reload({.id = "a", .state = std::nullopt}, 2);
   ASSERT_TRUE(gone && *gone);
   EXPECT_FALSE((*gone)->state);

@@ -104,7 +104,7 @@ Task<void> TxnPartition::write_markers(TxnState ended) {
   std::set<TopicPartition> missing = std::move(ended.partitions);
   for (int failures = 1; !missing.empty(); ++failures) {
     const MarkerRound round = next_round(missing, *services_.metadata.image());
-    for (const TopicPartition& gone : round.gone) missing.erase(gone);
+    for (const TopicPartition& deleted : round.deleted) missing.erase(deleted);
     runtime::TaskGroup leaders(place_.environment.executor);
     for (const auto& [leader, partitions] : round.by_leader) {
       Marker marker{.producer = ended.producer,

@@ -6,7 +6,7 @@ namespace {
 
 void disown(State& group, const Member& member) {
   for (const auto* list : {&member.assignment.owned, &member.assignment.revoking}) {
-    for (const Held<TopicPartition>& held : *list) {
+    for (const OwnedUnit<TopicPartition>& held : *list) {
       const auto found = group.owners.find(held.unit);
       if (found != group.owners.end() && found->second == member.id) group.owners.erase(found);
     }
@@ -15,25 +15,25 @@ void disown(State& group, const Member& member) {
 
 void own(State& group, const Member& member) {
   for (const auto* list : {&member.assignment.owned, &member.assignment.revoking}) {
-    for (const Held<TopicPartition>& held : *list) group.owners.insert_or_assign(held.unit, member.id);
+    for (const OwnedUnit<TopicPartition>& held : *list) group.owners.insert_or_assign(held.unit, member.id);
   }
 }
 
-std::vector<Held<TopicPartition>> held_of(const auto& rows, int32_t epoch) {
-  std::vector<Held<TopicPartition>> held;
+std::vector<OwnedUnit<TopicPartition>> owned_units(const auto& rows, int32_t epoch) {
+  std::vector<OwnedUnit<TopicPartition>> held;
   for (const auto& row : rows) {
     const bool has_epochs = row.assignment_epochs && row.assignment_epochs->size() == row.partitions.size();
     for (size_t at = 0; at < row.partitions.size(); ++at) {
       held.push_back({{row.topic_id, row.partitions[at]}, has_epochs ? (*row.assignment_epochs)[at] : std::max(epoch, 0)});
     }
   }
-  std::ranges::sort(held, {}, &Held<TopicPartition>::unit);
+  std::ranges::sort(held, {}, &OwnedUnit<TopicPartition>::unit);
   return held;
 }
 
 template <typename Rows>
-void write_held(Rows& rows, const std::vector<Held<TopicPartition>>& held) {
-  for (const Held<TopicPartition>& one : held) {
+void write_owned(Rows& rows, const std::vector<OwnedUnit<TopicPartition>>& held) {
+  for (const OwnedUnit<TopicPartition>& one : held) {
     if (rows.empty() || rows.back().topic_id != one.unit.topic) {
       rows.emplace_back().topic_id = one.unit.topic;
       rows.back().assignment_epochs.emplace();
@@ -65,7 +65,7 @@ struct Applier {
       const modern::Change<protocol::ConsumerGroupMemberMetadataKey, protocol::ConsumerGroupMemberMetadataValue>& change) const {
     const std::string& id = change.key.member_id;
     if (!change.value) {
-      if (const Member* leaver = group.member(id)) disown(group, *leaver);
+      if (const Member* leaving = group.member(id)) disown(group, *leaving);
       return group.remove(id);
     }
     const auto& value = *change.value;
@@ -116,8 +116,8 @@ struct Applier {
     member.assignment.epoch = value.member_epoch;
     member.assignment.previous_epoch = value.previous_member_epoch;
     member.assignment.state = static_cast<MemberState>(value.state);
-    member.assignment.owned = held_of(value.assigned_partitions, value.member_epoch);
-    member.assignment.revoking = held_of(value.partitions_pending_revocation, value.member_epoch);
+    member.assignment.owned = owned_units(value.assigned_partitions, value.member_epoch);
+    member.assignment.revoking = owned_units(value.partitions_pending_revocation, value.member_epoch);
     own(group, member);
   }
   void operator()(const modern::Change<protocol::ConsumerGroupRegularExpressionKey,
@@ -185,8 +185,8 @@ Record assignment_record(const std::string& group, const std::string& member, co
   value.member_epoch = assignment.epoch;
   value.previous_member_epoch = assignment.previous_epoch;
   value.state = static_cast<int8_t>(assignment.state);
-  write_held(value.assigned_partitions, assignment.owned);
-  write_held(value.partitions_pending_revocation, assignment.revoking);
+  write_owned(value.assigned_partitions, assignment.owned);
+  write_owned(value.partitions_pending_revocation, assignment.revoking);
   return modern::Change<protocol::ConsumerGroupCurrentMemberAssignmentKey, protocol::ConsumerGroupCurrentMemberAssignmentValue>{
       {.group_id = group, .member_id = member}, std::move(value)};
 }

@@ -38,7 +38,7 @@ Scenario random_scenario(Prng& random) {
       if (owner < members) scenario.now[owner].push_back({topic, PartitionIndex(index)});
     }
   }
-  for (size_t at = 0; at < members; ++at) scenario.spec.members[at].now = &scenario.now[at];
+  for (size_t at = 0; at < members; ++at) scenario.spec.members[at].current = &scenario.now[at];
   return scenario;
 }
 
@@ -59,7 +59,7 @@ void expect_each_has_one_reader(const AssignmentSpec& scenario, const std::vecto
 
 // Property: for any subscriptions and current assignment, each partition is assigned to exactly one subscriber. With equal
 // subscriptions, the counts of `uniform` differ by at most one. Fails if a partition is unassigned or the load is unbalanced.
-TEST(Assignors, deal_each_partition_once) {
+TEST(Assignors, assign_each_partition_once) {
   for (uint64_t seed = 0; seed < 300; ++seed) {
     Prng random(seed);
     const Scenario scenario = random_scenario(random);
@@ -79,19 +79,19 @@ TEST(Assignors, uniform_is_sticky) {
     Prng random(seed);
     Scenario scenario = random_scenario(random);
     const std::vector<Partitions> first = UniformAssignor().assign(scenario.spec);
-    for (size_t at = 0; at < first.size(); ++at) scenario.spec.members[at].now = &first[at];
+    for (size_t at = 0; at < first.size(); ++at) scenario.spec.members[at].current = &first[at];
     EXPECT_EQ(UniformAssignor().assign(scenario.spec), first) << seed;
   }
 }
 
 // Property: `range` assigns contiguous ranges and the same partition numbers of each topic to the same member, with static
 // members first, by instance ID. Fails if copartitioned topics are split between members.
-TEST(Assignors, range_keeps_topics_side_by_side) {
+TEST(Assignors, range_keeps_topics_copartitioned) {
   const Partitions none;
   AssignmentSpec scenario{.partitions = {{{0, 1}, 3}, {{0, 2}, 3}}, .is_homogeneous = true};
   for (const auto& [id, instance] :
        {std::pair<std::string_view, std::optional<std::string_view>>{"a", std::nullopt}, {"b", "i"}}) {
-    scenario.members.push_back({.id = id, .instance_id = instance, .topics = {{0, 1}, {0, 2}}, .now = &none});
+    scenario.members.push_back({.id = id, .instance_id = instance, .topics = {{0, 1}, {0, 2}}, .current = &none});
   }
   const std::vector<Partitions> targets = RangeAssignor().assign(scenario);
   EXPECT_EQ(targets[0], Partitions({{{0, 1}, PartitionIndex(2)}, {{0, 2}, PartitionIndex(2)}}));

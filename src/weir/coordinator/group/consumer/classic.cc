@@ -132,8 +132,8 @@ SharedBytes assignment_for(const Partitions& partitions, const group::Protocol& 
     }
     assignment.assigned_partitions.back().partitions.push_back(one.partition);
   }
-  const int16_t theirs = protocol::leading_number(protocol.metadata.view()).value_or(0);
-  const auto version = std::clamp<int16_t>(theirs, 0, protocol::ConsumerProtocolAssignment::kVersions.last);
+  const int16_t client_version = protocol::leading_number(protocol.metadata.view()).value_or(0);
+  const auto version = std::clamp<int16_t>(client_version, 0, protocol::ConsumerProtocolAssignment::kVersions.last);
   return protocol::encode_value(assignment, version).value_or(SharedBytes());
 }
 
@@ -187,7 +187,7 @@ group::SyncReply sync(const State& group, VolatileState& volatile_state, const H
   volatile_state.deadlines.set(member.id, DeadlineKind::kHeartbeat,
                                group::after(context.now.mono, member.classic->session_timeout_ms));
   Partitions owned;
-  for (const Held<TopicPartition>& held : member.assignment.owned) owned.push_back(held.unit);
+  for (const OwnedUnit<TopicPartition>& held : member.assignment.owned) owned.push_back(held.unit);
   return {.protocol_type = event.protocol_type,
           .protocol = event.protocol,
           .assignment = assignment_for(owned, protocol, context.image)};

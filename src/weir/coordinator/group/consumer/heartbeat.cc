@@ -15,7 +15,7 @@ constexpr int32_t kMinIntervalMs = 500;
 bool owns_nothing_else(const std::optional<Partitions>& owned, const MemberAssignment& assignment) {
   if (!owned) return false;
   return std::ranges::all_of(*owned, [&](const TopicPartition& one) {
-    return std::ranges::binary_search(assignment.owned, one, {}, &Held<TopicPartition>::unit);
+    return std::ranges::binary_search(assignment.owned, one, {}, &OwnedUnit<TopicPartition>::unit);
   });
 }
 
@@ -93,7 +93,7 @@ MemberMetadata updated_metadata(const Member& before, const Heartbeat& event) {
 
 Partitions owned_by(const MemberAssignment& assignment) {
   Partitions owned;
-  for (const Held<TopicPartition>& held : assignment.owned) owned.push_back(held.unit);
+  for (const OwnedUnit<TopicPartition>& held : assignment.owned) owned.push_back(held.unit);
   return owned;
 }
 
@@ -124,7 +124,7 @@ Result<Decision> leave(const State& group, VolatileState& volatile_state, const 
   MemberAssignment kept = member->assignment;
   kept.epoch = modern::kStaticLeaveEpoch;
   kept.revoking.clear();
-  for (Held<TopicPartition>& held : kept.owned) held.since = 0;
+  for (OwnedUnit<TopicPartition>& held : kept.owned) held.since = 0;
   left.records.push_back(assignment_record(group.id, member->id, kept));
   return left;
 }
@@ -194,7 +194,7 @@ Records remove(const State& group, VolatileState& volatile_state, const Heartbea
                const std::vector<std::string>& members) {
   Records records;
   if (members.empty()) return records;
-  const std::set<std::string_view> leavers(members.begin(), members.end());
+  const std::set<std::string_view> leaving(members.begin(), members.end());
   std::map<std::string_view, int32_t> topics(group.readers.begin(), group.readers.end());
   for (const std::string& id : members) {
     add_member_tombstones(records, group.id, id);
@@ -203,7 +203,7 @@ Records remove(const State& group, VolatileState& volatile_state, const Heartbea
   }
   for (const auto& [pattern, matched] : group.patterns) {
     const bool is_used = std::ranges::any_of(
-        group.members, [&](const auto& row) { return row.second.pattern == pattern && !leavers.contains(row.first); });
+        group.members, [&](const auto& row) { return row.second.pattern == pattern && !leaving.contains(row.first); });
     if (!is_used) add_pattern_tombstone(records, group.id, pattern);
     for (const std::string& topic : matched.topics) topics[topic] += is_used ? 1 : 0;
   }
@@ -228,7 +228,7 @@ CommitCheck check_commit(const State& group, std::string_view member_id, int32_t
 }
 
 ErrorCode may_commit(const Member& member, int32_t epoch, const TopicPartition& partition) {
-  const Held<TopicPartition>* held = member.assignment.find(partition);
+  const OwnedUnit<TopicPartition>* held = member.assignment.find(partition);
   if (held != nullptr && epoch >= held->since) return ErrorCode::kNone;
   return member.classic ? ErrorCode::kIllegalGeneration : ErrorCode::kStaleMemberEpoch;
 }

@@ -28,7 +28,7 @@ std::string hex(ByteView bytes) {
 
 // Property: member metadata and assignments are encoded as by Kafka 4.3.1; the expected bytes are its output, except for the
 // topic ID. Fails if Kafka would load a different member.
-TEST(ConsumerGroup, writes_the_bytes_of_kafka) {
+TEST(ConsumerGroup, encodes_records_like_kafka) {
   GroupFixture fixture;
   fixture.add_topic("t", {0, 1}, 2);
   Heartbeat event = GroupFixture::join("m", {"t"});
@@ -46,7 +46,7 @@ TEST(ConsumerGroup, writes_the_bytes_of_kafka) {
 }
 
 // Property: a second member gets its partitions only after the first has revoked them. Fails if a partition has two owners.
-TEST(ConsumerGroup, partitions_move_by_way_of_nobody) {
+TEST(ConsumerGroup, revokes_partitions_before_reassigning_them) {
   GroupFixture fixture;
   fixture.send(GroupFixture::join("a"));
   fixture.pass(2s);
@@ -66,7 +66,7 @@ TEST(ConsumerGroup, partitions_move_by_way_of_nobody) {
 
 // Property: the heartbeat interval is short during a rebalance and normal afterwards. Fails if a rebalance takes several full
 // intervals, or a stable group keeps the broker busy.
-TEST(ConsumerGroup, members_hurry_while_the_group_moves) {
+TEST(ConsumerGroup, shortens_the_heartbeat_interval_during_a_rebalance) {
   GroupFixture fixture;
   EXPECT_EQ(fixture.send(GroupFixture::join("a")).interval_ms, 500);
   fixture.pass(6s);
@@ -76,7 +76,7 @@ TEST(ConsumerGroup, members_hurry_while_the_group_moves) {
 
 // Property: wrong epochs return the same errors as in Kafka, a lost response is tolerated, and rejoining with epoch 0 keeps the
 // assignment. Fails if a fenced member causes endless rebalances or keeps other members' partitions.
-TEST(ConsumerGroup, epochs_fence) {
+TEST(ConsumerGroup, fences_wrong_member_epochs) {
   GroupFixture fixture;
   EXPECT_EQ(fixture.send({.member_id = "x", .epoch = 3}).error, ErrorCode::kUnknownMemberId);
   fixture.send(GroupFixture::join("a"));
@@ -106,7 +106,7 @@ TEST(ConsumerGroup, epochs_fence) {
 
 // Property: a static member that leaves with epoch -2 keeps its partitions for the next member with its instance ID, which cannot
 // join before that. Fails if a restart moves partitions.
-TEST(ConsumerGroup, static_members_come_back) {
+TEST(ConsumerGroup, static_members_keep_their_assignment) {
   GroupFixture fixture;
   Heartbeat first = GroupFixture::join("a1");
   first.instance_id = "i";
@@ -127,7 +127,7 @@ TEST(ConsumerGroup, static_members_come_back) {
 
 // Property: a member is removed when its session expires or it does not revoke partitions in time. Fails if a dead member keeps
 // its partitions forever.
-TEST(ConsumerGroup, silent_members_go) {
+TEST(ConsumerGroup, removes_expired_members) {
   GroupFixture fixture;
   fixture.send(GroupFixture::join("a"));
   fixture.pass(30s);
@@ -149,7 +149,7 @@ TEST(ConsumerGroup, silent_members_go) {
 
 // Property: a pattern subscribes to all matching topics, including those created later, and an invalid pattern is rejected. Fails
 // if a new topic is not assigned.
-TEST(ConsumerGroup, patterns_follow_topics) {
+TEST(ConsumerGroup, patterns_match_new_topics) {
   GroupFixture fixture;
   Heartbeat event = GroupFixture::join("a", {});
   event.topics.reset();
@@ -174,7 +174,7 @@ struct HiddenTopic final : group::TopicVisibility {
 
 // Property: a pattern matches only topics that are visible to the member, and a refresh applies changed permissions. Fails if an
 // assignment reveals a hidden topic or keeps a topic that is no longer visible.
-TEST(ConsumerGroup, patterns_see_what_their_member_sees) {
+TEST(ConsumerGroup, patterns_match_only_visible_topics) {
   GroupFixture fixture;
   fixture.add_topic("payments", kPayments, 2);
   HiddenTopic visibility;
@@ -201,7 +201,7 @@ TEST(ConsumerGroup, patterns_see_what_their_member_sees) {
 }
 
 // Property: new partitions are assigned without a subscription change. Fails if they are not consumed.
-TEST(ConsumerGroup, topics_grow) {
+TEST(ConsumerGroup, assigns_new_partitions) {
   GroupFixture fixture;
   fixture.send(GroupFixture::join("a"));
   fixture.pass(2s);
@@ -211,7 +211,7 @@ TEST(ConsumerGroup, topics_grow) {
 
 // Property: a commit with an older epoch is valid only for partitions that the member has owned since then. Fails if the last
 // commit before a revocation is lost, or the next owner's offset is overwritten.
-TEST(ConsumerGroup, commits_need_an_epoch) {
+TEST(ConsumerGroup, validates_the_epoch_of_commits) {
   GroupFixture fixture;
   fixture.send(GroupFixture::join("a"));
   const State& group = fixture.consumer_group->group();
@@ -227,7 +227,7 @@ TEST(ConsumerGroup, commits_need_an_epoch) {
 }
 
 // Property: the group is fully restored from its log. Fails if required state exists only in memory.
-TEST(ConsumerGroup, comes_back_from_its_log) {
+TEST(ConsumerGroup, is_restored_from_its_log) {
   GroupFixture fixture;
   fixture.send(GroupFixture::join("a"));
   fixture.pass(2s);
@@ -260,7 +260,7 @@ group::Join classic_join(std::string member) {
 
 // Property: a classic member takes part in a consumer group with classic requests. Fails if migrating clients requires stopping
 // all of them.
-TEST(ConsumerGroup, takes_members_of_the_classic_protocol) {
+TEST(ConsumerGroup, accepts_classic_members) {
   GroupFixture fixture;
   fixture.send(GroupFixture::join("a"));
   fixture.pass(2s);

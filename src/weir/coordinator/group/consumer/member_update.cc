@@ -171,7 +171,7 @@ void MemberUpdate::update_target() {
   const Member* last = nullptr;
   for (const Member* member : members) {
     const std::string& known_as = member == &after_ ? current_id() : member->id;
-    modern::MemberSpec candidate{.id = member->id, .instance_id = member->instance_id, .now = &group_.target(known_as)};
+    modern::MemberSpec candidate{.id = member->id, .instance_id = member->instance_id, .current = &group_.target(known_as)};
     const bool reads_the_same = last != nullptr && last->topics == member->topics && last->pattern == member->pattern;
     candidate.topics = reads_the_same ? spec.members.back().topics : topics_of(*member);
     if (last != nullptr && !reads_the_same && candidate.topics != spec.members.back().topics) spec.is_homogeneous = false;
@@ -184,7 +184,7 @@ void MemberUpdate::update_target() {
   WEIR_ASSERT(targets.size() == members.size(), targets.size(), members.size());
   for (size_t at = 0; at < members.size(); ++at) {
     const bool is_recorded = group_.targets.contains(spec.members[at].id) || (members[at] == &after_ && !replaces_.empty());
-    if (!is_recorded || targets[at] != *spec.members[at].now) {
+    if (!is_recorded || targets[at] != *spec.members[at].current) {
       records_.push_back(target_record(group_.id, members[at]->id, targets[at]));
     }
     if (members[at] == &after_) target_ = std::move(targets[at]);

@@ -161,7 +161,7 @@ class Model {
 
 // Property: no partition has two owners, in the records or among the members that can commit, and all partitions are consumed
 // once the faults stop. Fails if a partition is assigned before its previous owner has released it.
-TEST(ConsumerGroupModel, nothing_has_two_owners) {
+TEST(ConsumerGroupModel, no_partition_has_two_owners) {
   for (uint64_t seed = 0; seed < 100; ++seed) {
     const std::string fault = Model(seed, {}).run();
     ASSERT_EQ(fault, "") << "seed " << seed;

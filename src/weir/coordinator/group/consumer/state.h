@@ -25,8 +25,8 @@
 
 namespace weir::coordinator::consumer {
 
-using modern::Held;
 using modern::MemberState;
+using modern::OwnedUnit;
 using modern::Partitions;
 using modern::TopicPartition;
 using MemberAssignment = modern::MemberAssignment<TopicPartition>;

@@ -35,7 +35,7 @@ class AssignmentBuilder {
   void keep(Most most) {
     for (size_t member = 0; member < members(); ++member) {
       const auto& topics = spec_.members[member].topics;
-      for (const TopicPartition& one : *spec_.members[member].now) {
+      for (const TopicPartition& one : *spec_.members[member].current) {
         if (loads_[member] >= most(member)) break;
         if (!std::ranges::binary_search(topics, one.topic)) continue;
         if (one.partition.value() < spec_.partitions.at(one.topic) && owner(one) == kUnassigned) assign_to(one, member);
@@ -69,7 +69,7 @@ std::vector<Partitions> assign_homogeneous(const AssignmentSpec& spec) {
   std::vector<size_t> quotas(builder.members(), share);
   for (const bool only_owners : {true, false}) {
     for (size_t member = 0; member < builder.members() && extra > 0; ++member) {
-      if (quotas[member] > share || (only_owners && spec.members[member].now->size() <= share)) continue;
+      if (quotas[member] > share || (only_owners && spec.members[member].current->size() <= share)) continue;
       ++quotas[member];
       --extra;
     }

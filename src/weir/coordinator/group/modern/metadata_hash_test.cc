@@ -17,7 +17,7 @@ metadata::TopicRef topic_of(std::string name, Uuid id, int32_t partitions) {
 
 // Property: the hash equals Kafka's for the same topics; the expected values are Kafka's output. Fails if the hash input differs,
 // which would rebalance every group whose coordinator moves between Kafka and Weir.
-TEST(MetadataHash, is_that_of_kafka) {
+TEST(MetadataHash, matches_kafka) {
   metadata::MetadataImage image;
   image.topics_by_name.set("orders", topic_of("orders", {1, 2}, 1));
   image.topics_by_name.set("payments", topic_of("payments", {0x0123456789abcdef, 0xfedcba9876543210}, 3));
@@ -28,7 +28,7 @@ TEST(MetadataHash, is_that_of_kafka) {
 }
 
 // Property: the hash covers the racks of the replicas. Fails if moving a broker to another rack does not change it.
-TEST(MetadataHash, counts_racks) {
+TEST(MetadataHash, includes_racks) {
   metadata::MetadataImage image;
   image.topics_by_name.set("orders", topic_of("orders", {1, 2}, 1));
   auto broker = std::make_shared<metadata::Broker>();

@@ -36,7 +36,7 @@ Hold stable(int32_t epoch, const Units& owned) {
   return member;
 }
 
-Units units(const std::vector<Held<int>>& held) {
+Units units(const std::vector<OwnedUnit<int>>& held) {
   Units all;
   for (const auto& one : held) all.push_back(one.unit);
   return all;
@@ -44,7 +44,7 @@ Units units(const std::vector<Held<int>>& held) {
 
 // Property: a member keeps revoked partitions and its old epoch until it confirms the revocation. Fails if it gets the new epoch
 // first, because its commits would be rejected while it is still consuming.
-TEST(Reconcile, gives_up_before_it_gets_the_next_epoch) {
+TEST(Reconcile, revokes_before_advancing_the_epoch) {
   const Hold before = stable(5, {1, 2, 3});
   const Hold asked = next(before, 6, {.target = {1, 4}});
   EXPECT_EQ(asked.state, MemberState::kUnrevoked);
@@ -62,7 +62,7 @@ TEST(Reconcile, gives_up_before_it_gets_the_next_epoch) {
 }
 
 // Property: a partition owned by another member is assigned only after it is released. Fails if a partition has two owners.
-TEST(Reconcile, waits_for_what_others_hold) {
+TEST(Reconcile, waits_for_unreleased_partitions) {
   const Hold waiting = next(stable(5, {}), 6, {.target = {1, 2}, .taken = {2}});
   EXPECT_EQ(waiting.state, MemberState::kUnreleased);
   EXPECT_EQ(waiting.epoch, 6);
@@ -74,7 +74,7 @@ TEST(Reconcile, waits_for_what_others_hold) {
 
 // Property: a member that unsubscribes from a topic revokes its partitions even if the target is unchanged. Fails if it keeps
 // them.
-TEST(Reconcile, drops_what_is_not_read_any_more) {
+TEST(Reconcile, revokes_unsubscribed_partitions) {
   const Hold before = stable(5, {1, 2});
   EXPECT_EQ(next(before, 5, {.target = {1, 2}}), before);
   const Hold asked = next(before, 5, {.target = {1, 2}, .unsubscribed = {2}, .subscription_changed = true});
@@ -88,7 +88,7 @@ TEST(Reconcile, drops_what_is_not_read_any_more) {
 
 // Property: each member with an expired deadline is reported once and never early. Fails if a heartbeat does not extend the
 // session.
-TEST(Deadlines, find_who_is_late) {
+TEST(Deadlines, report_expired_members) {
   Deadlines deadlines;
   const MonoTime start{};
   deadlines.set("a", DeadlineKind::kHeartbeat, start + 10s);
@@ -109,7 +109,7 @@ TEST(Deadlines, find_who_is_late) {
 }
 
 // Property: target assignments are at least one interval apart. Fails if each of 1,000 joining members triggers a new one.
-TEST(Target, is_not_made_too_often) {
+TEST(Target, respects_the_assignment_interval) {
   EXPECT_TRUE(may_assign(0, 1'000, 5));
   EXPECT_TRUE(may_assign(1'000, 0, 1));
   EXPECT_FALSE(may_assign(1'000, 1'000, 1'999));

@@ -17,10 +17,10 @@
 namespace weir::coordinator::modern {
 
 template <typename Unit>
-struct Held {
+struct OwnedUnit {
   Unit unit;
   int32_t since = 0;  // member epoch at assignment; commits with this or a later epoch are valid
-  friend bool operator==(const Held&, const Held&) = default;
+  friend bool operator==(const OwnedUnit&, const OwnedUnit&) = default;
 };
 
 template <typename Unit>
@@ -28,12 +28,12 @@ struct MemberAssignment {
   int32_t epoch = 0;
   int32_t previous_epoch = -1;
   MemberState state = MemberState::kStable;
-  std::vector<Held<Unit>> owned;     // both lists are sorted by unit
-  std::vector<Held<Unit>> revoking;  // still owned until the member confirms the revocation
+  std::vector<OwnedUnit<Unit>> owned;     // both lists are sorted by unit
+  std::vector<OwnedUnit<Unit>> revoking;  // still owned until the member confirms the revocation
 
-  const Held<Unit>* find(const Unit& unit) const {
+  const OwnedUnit<Unit>* find(const Unit& unit) const {
     for (const auto* list : {&owned, &revoking}) {
-      const auto found = std::ranges::lower_bound(*list, unit, {}, &Held<Unit>::unit);
+      const auto found = std::ranges::lower_bound(*list, unit, {}, &OwnedUnit<Unit>::unit);
       if (found != list->end() && found->unit == unit) return &*found;
     }
     return nullptr;
@@ -55,11 +55,11 @@ struct ReconcileInput {
 namespace detail {
 
 template <typename Unit>
-bool still_has(const ReconcileInput<Unit>& input, const std::vector<Held<Unit>>& revoking) {
+bool still_has(const ReconcileInput<Unit>& input, const std::vector<OwnedUnit<Unit>>& revoking) {
   if (revoking.empty()) return false;
   if (input.reported == nullptr) return true;
   return std::ranges::any_of(revoking,
-                             [&](const Held<Unit>& held) { return std::ranges::binary_search(*input.reported, held.unit); });
+                             [&](const OwnedUnit<Unit>& held) { return std::ranges::binary_search(*input.reported, held.unit); });
 }
 
 template <typename Unit>
@@ -74,11 +74,11 @@ MemberAssignment<Unit> enter(const MemberAssignment<Unit>& member, int32_t epoch
 // Handles a subscription change while the target is unchanged.
 template <typename Unit>
 MemberAssignment<Unit> drop_unsubscribed(const MemberAssignment<Unit>& member, const ReconcileInput<Unit>& input) {
-  std::vector<Held<Unit>> kept;
-  std::vector<Held<Unit>> revoking = member.revoking;
-  for (const Held<Unit>& held : member.owned) (input.is_subscribed(held.unit) ? kept : revoking).push_back(held);
+  std::vector<OwnedUnit<Unit>> kept;
+  std::vector<OwnedUnit<Unit>> revoking = member.revoking;
+  for (const OwnedUnit<Unit>& held : member.owned) (input.is_subscribed(held.unit) ? kept : revoking).push_back(held);
   if (kept.size() == member.owned.size()) return member;
-  std::ranges::sort(revoking, {}, &Held<Unit>::unit);
+  std::ranges::sort(revoking, {}, &OwnedUnit<Unit>::unit);
   const bool must_revoke = still_has(input, revoking);
   MemberAssignment<Unit> next = enter(member, member.epoch, must_revoke ? MemberState::kUnrevoked : member.state);
   next.owned = std::move(kept);
@@ -88,9 +88,9 @@ MemberAssignment<Unit> drop_unsubscribed(const MemberAssignment<Unit>& member, c
 
 template <typename Unit>
 MemberAssignment<Unit> approach(const MemberAssignment<Unit>& member, const ReconcileInput<Unit>& input) {
-  std::vector<Held<Unit>> owned;
-  std::vector<Held<Unit>> revoking;
-  for (const Held<Unit>& held : member.owned) {
+  std::vector<OwnedUnit<Unit>> owned;
+  std::vector<OwnedUnit<Unit>> revoking;
+  for (const OwnedUnit<Unit>& held : member.owned) {
     const bool stays = std::ranges::binary_search(input.target, held.unit) && input.is_subscribed(held.unit);
     (stays ? owned : revoking).push_back(held);
   }
@@ -104,7 +104,7 @@ MemberAssignment<Unit> approach(const MemberAssignment<Unit>& member, const Reco
   const size_t kept = owned.size();
   for (const Unit& unit : input.target) {
     const auto end = owned.begin() + static_cast<std::ptrdiff_t>(kept);
-    const auto known = std::ranges::lower_bound(owned.begin(), end, unit, {}, &Held<Unit>::unit);
+    const auto known = std::ranges::lower_bound(owned.begin(), end, unit, {}, &OwnedUnit<Unit>::unit);
     if ((known != end && known->unit == unit) || !input.is_subscribed(unit)) continue;
     if (input.is_taken(unit)) {
       next.state = MemberState::kUnreleased;
@@ -112,7 +112,7 @@ MemberAssignment<Unit> approach(const MemberAssignment<Unit>& member, const Reco
       owned.push_back({unit, input.epoch});
     }
   }
-  std::ranges::sort(owned, {}, &Held<Unit>::unit);
+  std::ranges::sort(owned, {}, &OwnedUnit<Unit>::unit);
   next.owned = std::move(owned);
   return next;
 }

@@ -18,8 +18,8 @@ namespace weir::coordinator::modern {
 struct MemberSpec {
   std::string_view id;
   std::optional<std::string_view> instance_id;
-  std::vector<Uuid> topics;         // subscribed topics that exist; sorted
-  const Partitions* now = nullptr;  // the current target; never null
+  std::vector<Uuid> topics;             // subscribed topics that exist; sorted
+  const Partitions* current = nullptr;  // the current target; never null
 };
 
 struct AssignmentSpec {

@@ -10,13 +10,13 @@ void release_tasks(State& group, const Member& member) {
 
 void claim_tasks(State& group, const Member& member) {
   for (const auto* list : {&member.assignment.owned, &member.assignment.revoking}) {
-    for (const Held<AssignedTask>& held : *list) {
+    for (const OwnedUnit<AssignedTask>& held : *list) {
       group.holders.emplace(held.unit.task, Holder{member.id, member.process_id, held.unit.role});
     }
   }
 }
 
-void read_held(std::vector<Held<AssignedTask>>& held, Role role, const auto& rows, int32_t epoch) {
+void read_owned(std::vector<OwnedUnit<AssignedTask>>& held, Role role, const auto& rows, int32_t epoch) {
   for (const auto& row : rows) {
     const bool has_epochs = row.assignment_epochs && row.assignment_epochs->size() == row.partitions.size();
     for (size_t at = 0; at < row.partitions.size(); ++at) {
@@ -28,8 +28,8 @@ void read_held(std::vector<Held<AssignedTask>>& held, Role role, const auto& row
 
 // Only active tasks have assignment epochs, because offsets are committed only for them.
 template <typename Rows>
-void write_held(Rows& rows, Role role, const std::vector<Held<AssignedTask>>& held) {
-  for (const Held<AssignedTask>& one : held) {
+void write_owned(Rows& rows, Role role, const std::vector<OwnedUnit<AssignedTask>>& held) {
+  for (const OwnedUnit<AssignedTask>& one : held) {
     if (one.unit.role != role) continue;
     if (rows.empty() || rows.back().subtopology_id != one.unit.task.subtopology) {
       rows.emplace_back().subtopology_id = one.unit.task.subtopology;
@@ -111,14 +111,14 @@ struct Applier {
     member.assignment.epoch = value.member_epoch;
     member.assignment.previous_epoch = value.previous_member_epoch;
     member.assignment.state = static_cast<MemberState>(value.state);
-    read_held(member.assignment.owned, Role::kActive, value.active_tasks, value.member_epoch);
-    read_held(member.assignment.owned, Role::kStandby, value.standby_tasks, value.member_epoch);
-    read_held(member.assignment.owned, Role::kWarmup, value.warmup_tasks, value.member_epoch);
-    read_held(member.assignment.revoking, Role::kActive, value.active_tasks_pending_revocation, value.member_epoch);
-    read_held(member.assignment.revoking, Role::kStandby, value.standby_tasks_pending_revocation, value.member_epoch);
-    read_held(member.assignment.revoking, Role::kWarmup, value.warmup_tasks_pending_revocation, value.member_epoch);
-    std::ranges::sort(member.assignment.owned, {}, &Held<AssignedTask>::unit);
-    std::ranges::sort(member.assignment.revoking, {}, &Held<AssignedTask>::unit);
+    read_owned(member.assignment.owned, Role::kActive, value.active_tasks, value.member_epoch);
+    read_owned(member.assignment.owned, Role::kStandby, value.standby_tasks, value.member_epoch);
+    read_owned(member.assignment.owned, Role::kWarmup, value.warmup_tasks, value.member_epoch);
+    read_owned(member.assignment.revoking, Role::kActive, value.active_tasks_pending_revocation, value.member_epoch);
+    read_owned(member.assignment.revoking, Role::kStandby, value.standby_tasks_pending_revocation, value.member_epoch);
+    read_owned(member.assignment.revoking, Role::kWarmup, value.warmup_tasks_pending_revocation, value.member_epoch);
+    std::ranges::sort(member.assignment.owned, {}, &OwnedUnit<AssignedTask>::unit);
+    std::ranges::sort(member.assignment.revoking, {}, &OwnedUnit<AssignedTask>::unit);
     claim_tasks(group, member);
   }
   void operator()(const Change<protocol::StreamsGroupTopologyKey, protocol::StreamsGroupTopologyValue>& change) const {
@@ -190,12 +190,12 @@ Record assignment_record(const std::string& group, const std::string& member, co
   value.member_epoch = assignment.epoch;
   value.previous_member_epoch = assignment.previous_epoch;
   value.state = static_cast<int8_t>(assignment.state);
-  write_held(value.active_tasks, Role::kActive, assignment.owned);
-  write_held(value.standby_tasks, Role::kStandby, assignment.owned);
-  write_held(value.warmup_tasks, Role::kWarmup, assignment.owned);
-  write_held(value.active_tasks_pending_revocation, Role::kActive, assignment.revoking);
-  write_held(value.standby_tasks_pending_revocation, Role::kStandby, assignment.revoking);
-  write_held(value.warmup_tasks_pending_revocation, Role::kWarmup, assignment.revoking);
+  write_owned(value.active_tasks, Role::kActive, assignment.owned);
+  write_owned(value.standby_tasks, Role::kStandby, assignment.owned);
+  write_owned(value.warmup_tasks, Role::kWarmup, assignment.owned);
+  write_owned(value.active_tasks_pending_revocation, Role::kActive, assignment.revoking);
+  write_owned(value.standby_tasks_pending_revocation, Role::kStandby, assignment.revoking);
+  write_owned(value.warmup_tasks_pending_revocation, Role::kWarmup, assignment.revoking);
   return Change<protocol::StreamsGroupCurrentMemberAssignmentKey, protocol::StreamsGroupCurrentMemberAssignmentValue>{
       {.group_id = group, .member_id = member}, std::move(value)};
 }

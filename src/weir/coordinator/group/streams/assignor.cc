@@ -35,7 +35,7 @@ class TaskAssignor {
     for (size_t at = 0; at < spec.members.size(); ++at) {
       members_[at].process = &processes_[spec.members[at].process];
       members_[at].process->members.push_back(at);
-      for (const AssignedTask& assigned : *spec.members[at].now) {
+      for (const AssignedTask& assigned : *spec.members[at].current) {
         if (assigned.role == Role::kActive) was_active_.emplace(assigned.task, at);
         if (assigned.role == Role::kStandby) was_standby_.emplace(assigned.task, at);
       }

@@ -20,7 +20,7 @@ namespace weir::coordinator::streams {
 struct MemberSpec {
   std::string_view id;
   std::string_view process;
-  const AssignedTasks* now = nullptr;  // the current target; never null
+  const AssignedTasks* current = nullptr;  // the current target; never null
 };
 
 struct AssignmentSpec {

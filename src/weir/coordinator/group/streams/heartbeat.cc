@@ -27,7 +27,7 @@ std::optional<AssignedTasks> reported(const Request& request) {
 bool owns_nothing_else(const std::optional<AssignedTasks>& owned, const MemberAssignment& assignment) {
   if (!owned) return false;
   return std::ranges::all_of(*owned, [&](const AssignedTask& assigned) {
-    return std::ranges::binary_search(assignment.owned, assigned, {}, &Held<AssignedTask>::unit);
+    return std::ranges::binary_search(assignment.owned, assigned, {}, &OwnedUnit<AssignedTask>::unit);
   });
 }
 
@@ -103,7 +103,7 @@ bool is_same(Topology a, Topology b) {
 
 AssignedTasks owned_by(const MemberAssignment& assignment) {
   AssignedTasks owned;
-  for (const Held<AssignedTask>& held : assignment.owned) owned.push_back(held.unit);
+  for (const OwnedUnit<AssignedTask>& held : assignment.owned) owned.push_back(held.unit);
   return owned;
 }
 
@@ -314,7 +314,7 @@ class MemberUpdate {
   }
   std::vector<Response::TopicPartition> read_by(const Member& member, Role role) const {
     std::map<std::string, std::vector<PartitionIndex>> read;
-    for (const Held<AssignedTask>& held : member.assignment.owned) {
+    for (const OwnedUnit<AssignedTask>& held : member.assignment.owned) {
       const auto part = volatile_state_.plan->subtopologies.find(held.unit.task.subtopology);
       if (held.unit.role != role || part == volatile_state_.plan->subtopologies.end()) continue;
       for (const std::string& name : part->second.topics) {
@@ -414,7 +414,7 @@ ErrorCode may_commit(const State& group, const Member& member, int32_t epoch, co
                      PartitionIndex partition) {
   const std::string* const reader = group.topology ? reader_of(*group.topology, topic) : nullptr;
   if (reader == nullptr) return ErrorCode::kStaleMemberEpoch;
-  const Held<AssignedTask>* const held = member.assignment.find({Role::kActive, {*reader, partition}});
+  const OwnedUnit<AssignedTask>* const held = member.assignment.find({Role::kActive, {*reader, partition}});
   return held != nullptr && epoch >= held->since ? ErrorCode::kNone : ErrorCode::kStaleMemberEpoch;
 }
 

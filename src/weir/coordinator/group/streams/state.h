@@ -23,8 +23,8 @@
 
 namespace weir::coordinator::streams {
 
-using modern::Held;
 using modern::MemberState;
+using modern::OwnedUnit;
 using MemberAssignment = modern::MemberAssignment<AssignedTask>;
 
 // The address at which an instance serves interactive queries.

@@ -35,8 +35,8 @@ modern::Rows StreamsGroup::tick(group::Now now) {
   for (const auto& due : modern::late_members(volatile_state_.deadlines, state_, now.mono)) {
     const Member* const member = state_.member(due.member);
     late.push_back(due.member);
-    const bool was_silent = due.kind == modern::DeadlineKind::kHeartbeat;
-    volatile_state_.cause = {was_silent ? "exceeded its session timeout" : "did not revoke its tasks in time",
+    const bool session_expired = due.kind == modern::DeadlineKind::kHeartbeat;
+    volatile_state_.cause = {session_expired ? "exceeded its session timeout" : "did not revoke its tasks in time",
                              group::describe_member(member->client_id, member->client_host, member->id)};
   }
   return modern::write(remove(state_, volatile_state_, late)).value_or(modern::Rows());

@@ -106,12 +106,12 @@ class Planner {
   // A repartition topic gets one partition per task of the subtopology that writes it. That number may depend on another
   // repartition topic.
   std::optional<TopologyError> resolve_repartition() {
-    for (bool is_moving = true; is_moving;) {
-      is_moving = false;
+    for (bool changed = true; changed;) {
+      changed = false;
       for (const Part& part : topology_.subtopologies) {
         const int32_t tasks = tasks_of(part);
         for (const std::string& topic : part.repartition_sink_topics) {
-          if (tasks > 0 && decided_.try_emplace(topic, tasks).second) is_moving = true;
+          if (tasks > 0 && decided_.try_emplace(topic, tasks).second) changed = true;
         }
       }
     }

@@ -31,7 +31,7 @@ Topology word_count() {
 
 // Property: an internal topic gets one partition per task that writes it. Fails if a changelog or repartition topic has another
 // count, which would leave tasks without a partition for their state.
-TEST(Topology, sizes_the_topics_that_are_to_be_made) {
+TEST(Topology, sizes_internal_topics) {
   const Plan plan = plan_with(word_count(), {{"lines", 6}, {"weights", 3}});
   ASSERT_TRUE(plan.error);
   EXPECT_EQ(plan.error->status, Status::kMissingInternalTopics);
@@ -49,7 +49,7 @@ TEST(Topology, sizes_the_topics_that_are_to_be_made) {
 
 // Property: copartitioned topics get the partition count of the topic whose count is fixed. Fails if the repartition topic keeps
 // its own count, which would send equal keys to different tasks.
-TEST(Topology, joined_topics_have_the_same_number_of_partitions) {
+TEST(Topology, copartitioned_topics_have_equal_partition_counts) {
   Topology topology = word_count();
   topology.subtopologies[1].copartition_groups = {{.source_topics = {0}, .repartition_source_topics = {0}}};
   EXPECT_EQ(plan_with(topology, {{"lines", 6}, {"weights", 3}}).partitions.at("app-words-repartition"), 3);
@@ -61,7 +61,7 @@ TEST(Topology, joined_topics_have_the_same_number_of_partitions) {
 }
 
 // Property: missing topics and conflicting partition counts are reported. Fails if the plan is ready despite them.
-TEST(Topology, names_what_does_not_fit) {
+TEST(Topology, reports_missing_and_mismatched_topics) {
   const Plan without = plan_with(word_count(), {{"weights", 3}});
   ASSERT_TRUE(without.error);
   EXPECT_EQ(without.error->status, Status::kMissingSourceTopics);
