@@ -136,7 +136,7 @@ def disk_without_a_byte(context):
         time.sleep(0.7)
         ballast = disk.fill(name=f"ballast-{number}")
         until = time.monotonic() + 10
-        while "refused in logs" not in broker.log()[-20000:] and time.monotonic() < until:
+        while "writes are stalled" not in broker.log()[-20000:] and time.monotonic() < until:
             disk.fill(name=f"ballast-{number}")
             time.sleep(0.1)
         time.sleep(1 + number)
@@ -155,7 +155,7 @@ def disk_without_a_byte(context):
     assert not wrong, wrong[:5]
     load.stop()
     assert broker.alive() and broker.process.pid == pid and "offline" not in broker.log()
-    assert "refused in logs" in broker.log(), "the disk was never full enough to stop a write"
+    assert "writes are stalled" in broker.log(), "the disk was never full enough to stop a write"
     broker.kill()
     disk.cut_power()
     disk.restart()
@@ -186,10 +186,10 @@ def one_of_two_disks_fails(context):
     struck = list(load.book.acknowledged)
     second.cut_power()      # every write and sync fails from now on; of one that is under way ext4 may say that it succeeded
     until = time.monotonic() + 20
-    while "is taken offline" not in broker.log() and time.monotonic() < until:
+    while "is now offline" not in broker.log() and time.monotonic() < until:
         time.sleep(0.02)
     took = time.monotonic() - until + 20
-    assert "is taken offline" in broker.log(), "the failed disk is not noticed"
+    assert "is now offline" in broker.log(), "the failed disk is not noticed"
     time.sleep(1)
     load.stop()
     good, bad = ([part for part, path in where.items() if path == place] for place in places)

@@ -143,7 +143,7 @@ def kill_while_compacting(context):
         goes_on(broker)
     assert sum(seen.values()) > 0, "no kill struck compaction"
     count = table.check()
-    assert broker.stop() == 0 and "cannot be compacted" not in broker.log(), broker.last_words()
+    assert broker.stop() == 0 and "cannot compact" not in broker.log(), broker.last_words()
     return (
         f"{context.rounds} kills, {seen['cleaned']} beside a segment being written, {seen['swap']} beside one being "
         f"exchanged; {table.acknowledged} written, {count} left, 0 lost"
@@ -160,7 +160,7 @@ def disk_full_while_compacting(context):
     while True:
         ballast = disk.fill()
         time.sleep(1)
-        if "cannot be compacted" in broker.log():
+        if "cannot compact" in broker.log():
             break
         assert time.monotonic() < until, "compaction was never short of space"
         os.unlink(ballast)  # it had nothing to do just then

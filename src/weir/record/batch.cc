@@ -21,14 +21,14 @@ Result<std::optional<size_t>> peek_size(ByteView bytes) {
   if (bytes.size() < kPrefixBytes) return std::nullopt;
   const auto length = load_be<int32_t>(bytes.data() + 8);
   if (length < kLengthMinV0) {
-    return fail(ErrorCode::kCorruptMessage, fmt::format("batch length {} is below the least possible {}", length, kLengthMinV0));
+    return fail(ErrorCode::kCorruptMessage, fmt::format("batch length {} is below the minimum of {}", length, kLengthMinV0));
   }
   return kPrefixBytes + static_cast<size_t>(length);
 }
 
 Result<BatchHeader> BatchHeader::parse(ByteView bytes) {
   if (bytes.size() < kHeaderBytes) {
-    return fail(ErrorCode::kCorruptMessage, fmt::format("batch header cut short: {} of {} bytes", bytes.size(), kHeaderBytes));
+    return fail(ErrorCode::kCorruptMessage, fmt::format("truncated batch header: {} of {} bytes", bytes.size(), kHeaderBytes));
   }
   const BatchHeader header(bytes.data());
   if (header.magic() != kMagicV2) {
@@ -38,16 +38,16 @@ Result<BatchHeader> BatchHeader::parse(ByteView bytes) {
     return fail(ErrorCode::kCorruptMessage, fmt::format("batch length {} is shorter than its header", header.length()));
   }
   if (header.compression_id() >= codec::kCompressionCount) {
-    return fail(ErrorCode::kCorruptMessage, fmt::format("batch names unknown codec {}", header.compression_id()));
+    return fail(ErrorCode::kCorruptMessage, fmt::format("batch has unknown compression type {}", header.compression_id()));
   }
   const int64_t base = header.base_offset().value();
   const int32_t delta = header.last_offset_delta();
   if (base < 0 || delta < 0 || base > std::numeric_limits<int64_t>::max() - delta - 1) {
-    return fail(ErrorCode::kCorruptMessage, fmt::format("batch offsets are impossible: base {}, last delta {}", base, delta));
+    return fail(ErrorCode::kCorruptMessage, fmt::format("invalid batch offsets: base offset {}, last offset delta {}", base, delta));
   }
   if (header.record_count() < 0 || header.record_count() - 1 > delta) {
     return fail(ErrorCode::kCorruptMessage,
-                fmt::format("batch says {} records but its last offset delta is {}", header.record_count(), delta));
+                fmt::format("batch has record count {} but last offset delta {}", header.record_count(), delta));
   }
   return header;
 }
@@ -65,7 +65,7 @@ int32_t BatchHeader::last_sequence() const {
 Result<BatchView> BatchView::parse(ByteView bytes) {
   WEIR_TRY(const BatchHeader header, BatchHeader::parse(bytes));
   if (bytes.size() < header.size_bytes()) {
-    return fail(ErrorCode::kCorruptMessage, fmt::format("batch cut short: {} of {} bytes", bytes.size(), header.size_bytes()));
+    return fail(ErrorCode::kCorruptMessage, fmt::format("truncated batch: {} of {} bytes", bytes.size(), header.size_bytes()));
   }
   return BatchView(bytes.first(header.size_bytes()));
 }

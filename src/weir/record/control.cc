@@ -29,7 +29,7 @@ Result<ControlType> parse_control_key(ByteView key) {
   const int16_t version = reader.i16();
   const int16_t type = reader.i16();
   if (reader.failed() || version < 0) {
-    return fail(ErrorCode::kCorruptMessage, fmt::format("control record key of {} bytes, version {}", key.size(), version));
+    return fail(ErrorCode::kCorruptMessage, fmt::format("invalid control record key: {} bytes, version {}", key.size(), version));
   }
   const bool is_known = type >= 0 && type <= static_cast<int16_t>(ControlType::kVoters);
   return is_known ? static_cast<ControlType>(type) : ControlType::kUnknown;
@@ -47,7 +47,7 @@ Result<EndTxnMarker> parse_end_txn_marker(ByteView value) {
   const int16_t version = reader.i16();
   const int32_t coordinator_epoch = reader.i32();
   if (reader.failed() || version < 0) {
-    return fail(ErrorCode::kCorruptMessage, fmt::format("transaction marker of {} bytes, version {}", value.size(), version));
+    return fail(ErrorCode::kCorruptMessage, fmt::format("invalid transaction marker: {} bytes, version {}", value.size(), version));
   }
   return EndTxnMarker{coordinator_epoch};
 }

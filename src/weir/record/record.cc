@@ -53,7 +53,7 @@ Result<Records> Records::open(const BatchView& batch, codec::Codecs& codecs, siz
 
 Result<Records> Records::in_place(const BatchView& batch) {
   if (batch.compression() != Compression::kNone) {
-    return fail(ErrorCode::kCorruptMessage, fmt::format("batch at offset {} is compressed and must not be", batch.base_offset()));
+    return fail(ErrorCode::kCorruptMessage, fmt::format("batch at offset {} must not be compressed", batch.base_offset()));
   }
   return over(batch, batch.body());
 }
@@ -61,7 +61,7 @@ Result<Records> Records::in_place(const BatchView& batch) {
 Result<Records> Records::over(const BatchView& batch, ByteView body) {
   if (static_cast<size_t>(batch.record_count()) > body.size() / kRecordBytesMin) {
     return fail(ErrorCode::kCorruptMessage,
-                fmt::format("batch says {} records but holds {} bytes of them", batch.record_count(), body.size()));
+                fmt::format("batch has record count {} but only {} bytes of records", batch.record_count(), body.size()));
   }
   return Records(batch, body);
 }
@@ -73,14 +73,14 @@ std::unexpected<Error> Records::wrong(const char* what) {
 }
 
 Result<std::optional<Record>> Records::next() {
-  if (failed_) return wrong("an earlier record was already wrong");
+  if (failed_) return wrong("an earlier record is invalid");
   if (read_ == batch_.record_count()) {
-    if (reader_.remaining() != 0) return wrong("bytes are left after the last record");
+    if (reader_.remaining() != 0) return wrong("trailing bytes after the last record");
     return std::nullopt;
   }
   const int32_t length = reader_.varint();
   if (reader_.failed() || length < 0 || static_cast<size_t>(length) > reader_.remaining())
-    return wrong("its length is impossible");
+    return wrong("invalid record length");
   Reader reader(reader_.bytes(static_cast<size_t>(length)));
 
   reader.skip(1);  // attributes: none are defined
@@ -90,15 +90,15 @@ Result<std::optional<Record>> Records::next() {
   record.key = nullable_bytes(reader);
   record.value = nullable_bytes(reader);
   const int32_t header_count = reader.varint();
-  if (reader.failed()) return wrong("its fields do not fit its length");
+  if (reader.failed()) return wrong("fields exceed the record length");
   if (header_count < 0 || static_cast<size_t>(header_count) > reader.remaining() / 2)
-    return wrong("its header count is impossible");
+    return wrong("invalid header count");
   record.headers = Headers(header_count, reader.rest());
   for (int32_t i = 0; i < header_count; ++i) read_header(reader);
-  if (reader.failed()) return wrong("its headers do not fit its length");
-  if (reader.remaining() != 0) return wrong("bytes are left after its headers");
-  if (offset_delta <= last_delta_) return wrong("its offset does not rise");
-  if (offset_delta > batch_.last_offset_delta()) return wrong("its offset is above the batch's last");
+  if (reader.failed()) return wrong("headers exceed the record length");
+  if (reader.remaining() != 0) return wrong("trailing bytes after the headers");
+  if (offset_delta <= last_delta_) return wrong("offset is not increasing");
+  if (offset_delta > batch_.last_offset_delta()) return wrong("offset exceeds the last offset of the batch");
 
   record.offset = batch_.base_offset() + offset_delta;
   record.timestamp = batch_.timestamp_type() == TimestampType::kLogAppendTime

@@ -19,12 +19,12 @@ std::unexpected<Error> invalid(fmt::format_string<T...> format, T&&... arguments
 // The size of the one batch in `records`.
 Result<size_t> size_of_only_batch(ByteView records) {
   WEIR_TRY(const std::optional<size_t> first, peek_size(records));
-  if (!first || *first > records.size()) return invalid("no whole record batch in {} bytes", records.size());
+  if (!first || *first > records.size()) return invalid("no complete record batch in {} bytes", records.size());
   const auto magic = load_be<int8_t>(records.data() + kMagicAt);
   if (magic < 0 || magic > kMagicV2)
     return fail(ErrorCode::kCorruptMessage, fmt::format("record batch has unknown magic {}", magic));
-  if (magic < kMagicV2) return invalid("messages of magic {} are no longer accepted: the producer must write magic 2", magic);
-  if (*first < kHeaderBytes) return fail(ErrorCode::kCorruptMessage, fmt::format("record batch of {} bytes", *first));
+  if (magic < kMagicV2) return invalid("messages with magic {} are no longer supported; the producer must use magic 2", magic);
+  if (*first < kHeaderBytes) return fail(ErrorCode::kCorruptMessage, fmt::format("record batch of {} bytes is shorter than its header", *first));
 
   const ByteView tail = records.subspan(*first);
   WEIR_TRY(const std::optional<size_t> second, peek_size(tail));
@@ -36,34 +36,34 @@ Result<size_t> size_of_only_batch(ByteView records) {
 Result<BatchView> check_batch(ByteView bytes, const ValidationRules& rules) {
   const BatchHeader header = BatchHeader::unchecked(bytes);
   if (header.compression_id() >= codec::kCompressionCount) {
-    return fail(ErrorCode::kUnsupportedCompressionType, fmt::format("codec {} does not exist", header.compression_id()));
+    return fail(ErrorCode::kUnsupportedCompressionType, fmt::format("unknown compression type {}", header.compression_id()));
   }
   if (header.compression() == Compression::kZstd && !rules.allows_zstd) {
-    return fail(ErrorCode::kUnsupportedCompressionType, "zstd needs Produce version 7");
+    return fail(ErrorCode::kUnsupportedCompressionType, "zstd compression requires Produce version 7 or later");
   }
-  if (header.base_offset() != Offset(0)) return invalid("base offset is {}, a producer must send 0", header.base_offset());
+  if (header.base_offset() != Offset(0)) return invalid("invalid base offset {}; producers must send 0", header.base_offset());
   if (bytes.size() > rules.batch_bytes_max) {
     return fail(ErrorCode::kMessageTooLarge,
-                fmt::format("batch of {} bytes is above max.message.bytes = {}", bytes.size(), rules.batch_bytes_max));
+                fmt::format("batch of {} bytes exceeds max.message.bytes = {}", bytes.size(), rules.batch_bytes_max));
   }
   if (compute_crc(bytes) != header.crc()) {
     return fail(ErrorCode::kCorruptMessage,
-                fmt::format("batch CRC is {:08x}, its bytes give {:08x}", header.crc(), compute_crc(bytes)));
+                fmt::format("batch is corrupt (stored CRC {:08x}, computed CRC {:08x})", header.crc(), compute_crc(bytes)));
   }
   if (header.record_count() < 1 || header.record_count() - 1 != header.last_offset_delta()) {
-    return invalid("batch says {} records with last offset delta {}", header.record_count(), header.last_offset_delta());
+    return invalid("batch has record count {} but last offset delta {}", header.record_count(), header.last_offset_delta());
   }
   if ((header.attributes() & ~kKnownAttributes) != 0) return invalid("batch has unknown attributes {:#x}", header.attributes());
-  if (header.is_control()) return invalid("control records are the broker's to write");
-  if (header.has_delete_horizon()) return invalid("a delete horizon is the broker's to set");
+  if (header.is_control()) return invalid("clients are not allowed to write control records");
+  if (header.has_delete_horizon()) return invalid("clients are not allowed to set a delete horizon");
   if (header.has_producer_id()) {
-    if (header.producer_epoch() < ProducerEpoch(0)) return invalid("producer id {} without an epoch", header.producer_id());
-    if (header.base_sequence() < 0) return invalid("producer id {} without a sequence", header.producer_id());
+    if (header.producer_epoch() < ProducerEpoch(0)) return invalid("batch has producer id {} but no producer epoch", header.producer_id());
+    if (header.base_sequence() < 0) return invalid("batch has producer id {} but no sequence number", header.producer_id());
   } else if (header.is_transactional()) {
-    return invalid("transactional batch without a producer id");
+    return invalid("transactional batch has no producer id");
   }
   if (header.timestamp_type() == TimestampType::kLogAppendTime && rules.timestamp_type == TimestampType::kLogAppendTime) {
-    return fail(ErrorCode::kInvalidTimestamp, "LogAppendTime is the broker's to set");
+    return fail(ErrorCode::kInvalidTimestamp, "clients are not allowed to set the timestamp type LogAppendTime");
   }
   return BatchView::parse(bytes);
 }
@@ -75,9 +75,9 @@ Result<void> check_lengths(const BatchView& batch) {
     const int32_t length = reader.varint();
     if (length < 0) reader.fail();
     reader.skip(static_cast<size_t>(length));
-    if (reader.failed()) return invalid("record {} does not fit the batch", i);
+    if (reader.failed()) return invalid("record {} extends beyond the end of the batch", i);
   }
-  if (reader.remaining() != 0) return invalid("{} bytes are left after the last record", reader.remaining());
+  if (reader.remaining() != 0) return invalid("{} trailing bytes after the last record", reader.remaining());
   return {};
 }
 
@@ -108,7 +108,7 @@ struct Findings {
 
 // Errors of a codec or of the record layout. The CRC was right, so sending the same bytes again is no use.
 Error as_invalid(const Error& error) {
-  if (error.code() == ErrorCode::kOutputTooLarge) return Error(ErrorCode::kMessageTooLarge, fmt::format("batch unpacks to {} (weir.batch.unpacked.bytes.max)", error.message()));
+  if (error.code() == ErrorCode::kOutputTooLarge) return Error(ErrorCode::kMessageTooLarge, fmt::format("batch decompresses to {} (weir.batch.unpacked.bytes.max)", error.message()));
   return Error(ErrorCode::kInvalidRecord, error.message());
 }
 
@@ -120,11 +120,11 @@ Result<Findings> look_at(Records& records, const ValidationRules& rules, Timesta
     if (!*next) break;
     const Record& record = **next;
     const int32_t index = records.index();
-    if (record.offset != Offset(index)) return invalid("record {} has offset {} in its batch", index, record.offset);
-    if (rules.keys_required && !record.key) findings.add(index, "a compacted topic needs a key");
+    if (record.offset != Offset(index)) return invalid("record {} has unexpected offset delta {}", index, record.offset);
+    if (rules.keys_required && !record.key) findings.add(index, "compacted topic cannot accept a record without a key");
     if (rules.timestamp_type == TimestampType::kCreateTime && !in_range(record.timestamp, rules, now)) {
       findings.has_bad_timestamp = true;
-      findings.add(index, fmt::format("timestamp {} is out of range: at most {} ms before and {} ms after the broker's {}",
+      findings.add(index, fmt::format("timestamp {} is out of range: expected at most {} ms before and {} ms after the broker time {}",
                                       record.timestamp, rules.timestamp_before_max_ms, rules.timestamp_after_max_ms, now));
     }
     findings.max_timestamp = std::max(findings.max_timestamp, record.timestamp);
@@ -136,7 +136,7 @@ Refusal refusal_of(Findings findings) {
   const ErrorCode code = findings.has_bad_timestamp ? ErrorCode::kInvalidTimestamp : ErrorCode::kInvalidRecord;
   const RecordError& first = findings.errors.front();
   std::string message =
-      fmt::format("batch refused for {} of its records; record {}: {}", findings.errors.size(), first.batch_index, first.message);
+      fmt::format("batch rejected because {} of its records failed validation; record {}: {}", findings.errors.size(), first.batch_index, first.message);
   return Refusal(Error(code, std::move(message)), std::move(findings.errors));
 }
 
@@ -164,7 +164,7 @@ std::expected<ValidatedBatch, Refusal> validate(const SharedBytes& records, cons
       validated.is_recompressed = true;
       if (validated.bytes.size() > rules.batch_bytes_max) {
         return fail(ErrorCode::kMessageTooLarge,
-                    fmt::format("batch recompressed as {} is {} bytes, above max.message.bytes = {}",
+                    fmt::format("batch recompressed as {} is {} bytes, which exceeds max.message.bytes = {}",
                                 codec::name_of(*rules.compression), validated.bytes.size(), rules.batch_bytes_max));
       }
     }

@@ -183,7 +183,7 @@ void Fetcher::drop(Round& round, const PartitionId& id, Followed& followed) {
 Task<bool> Fetcher::fetch(rpc::Connection& connection, FetchRequest request, runtime::StopToken stop) {
   const Result<int16_t> version = connection.version_of(protocol::ApiKey::kFetch);
   if (!version || *version < kFirstFetchWithReplicaState) {
-    environment_.log.error("broker {} is too old to be followed", leader_);
+    environment_.log.error("cannot replicate from broker {}: it does not support Fetch version 15 or later", leader_);
     reset_session();
     co_return false;
   }

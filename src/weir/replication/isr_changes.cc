@@ -72,7 +72,8 @@ Task<bool> IsrChanges::send(metadata::ControllerLink& controller, const std::vec
       for (const auto& row : topic.partitions) errors[{topic.topic_id, row.partition_index}] = row.error_code;
     }
   }
-  if (of_all != ErrorCode::kNone) environment_.log.warning("the controller did not change in-sync sets: {}", name_of(of_all));
+  if (of_all != ErrorCode::kNone)
+    environment_.log.warning("AlterPartition request to the controller failed: {}", name_of(of_all));
   bool is_done = true;
   for (const auto& [id, proposal] : requested) {
     const auto found = errors.find(id);

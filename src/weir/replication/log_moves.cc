@@ -37,10 +37,11 @@ bool LogMoves::should_continue(const Partition& partition, size_t directory) con
 }
 
 Result<void> LogMoves::move(const storage::TopicPartition& partition, std::string_view path) {
-  if (!fits_directory_name(partition)) return fail(ErrorCode::kInvalidTopicException, "the topic's name is too long to be moved");
+  if (!fits_directory_name(partition))
+    return fail(ErrorCode::kInvalidTopicException, "the topic name is too long for a move between log directories");
   const std::vector<storage::DirectoryInfo> directories = logs_.directories();
   const auto named = std::ranges::find(directories, path, &storage::DirectoryInfo::path);
-  if (named == directories.end()) return fail(ErrorCode::kLogDirNotFound, fmt::format("{} is not among log.dirs", path));
+  if (named == directories.end()) return fail(ErrorCode::kLogDirNotFound, fmt::format("{} is not listed in log.dirs", path));
   if (named->failure) return fail(ErrorCode::kKafkaStorageError, named->failure->message());
   const bool has_name = is_topic_name(partition.topic) && partition.partition >= PartitionIndex(0);
   if (!has_name) return fail(ErrorCode::kUnknownTopicOrPartition);
@@ -92,8 +93,8 @@ Task<void> LogMoves::run(LogMoves* self, storage::TopicPartition partition) {
     if (!self->is_requested(partition, directory) || (done && !self->has_arrived(partition, directory))) continue;
     self->targets_.erase(partition);
     if (done) continue;
-    self->environment_.log.error("{}-{} stays where it is, its move to {} has ended: {}", partition.topic, partition.partition,
-                                 self->logs_.directories()[directory].path, done.error().describe());
+    self->environment_.log.error("cannot move {}-{} to {}; it stays in its current log directory: {}", partition.topic,
+                                 partition.partition, self->logs_.directories()[directory].path, done.error().describe());
   }
   self->running_.erase(partition);
   self->start_next();
@@ -113,14 +114,14 @@ Task<Result<void>> LogMoves::execute(storage::TopicPartition partition, size_t d
     const Result<storage::Log*> copy = co_await logs_.begin_move(partition, directory);
     const std::vector<storage::DirectoryInfo> directories = logs_.directories();
     if (copy) {
-      environment_.log.info("{}-{} moves from {} to {}", partition.topic, partition.partition, directories[before].path,
+      environment_.log.info("moving {}-{} from {} to {}", partition.topic, partition.partition, directories[before].path,
                             directories[directory].path);
       done = co_await fill(*held, directory, **copy);
     } else {
       done = fail(copy.error());
     }
     if (done && logs_.directory_of(partition.topic, partition.partition) == directory) {
-      environment_.log.info("{}-{} lies in {} now", partition.topic, partition.partition, directories[directory].path);
+      environment_.log.info("moved {}-{} to {}", partition.topic, partition.partition, directories[directory].path);
       replication_.moved(held->id());
       co_return done;
     }

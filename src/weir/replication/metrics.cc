@@ -17,9 +17,9 @@ void add_traffic(std::string& text, const PartitionManager& partitions) {
     rows.add(broker.*field);
     for (const auto& [topic, traffic] : topics) rows.add(fmt::format("topic=\"{}\"", topic), traffic.*field);
   };
-  family("kafka_server_brokertopicmetrics_messagesin_total", "Records taken from producers.", &PartitionTraffic::records_in);
-  family("kafka_server_brokertopicmetrics_bytesin_total", "Bytes taken from producers.", &PartitionTraffic::bytes_in);
-  family("kafka_server_brokertopicmetrics_bytesout_total", "Bytes given to consumers.", &PartitionTraffic::bytes_out);
+  family("kafka_server_brokertopicmetrics_messagesin_total", "Records received from producers.", &PartitionTraffic::records_in);
+  family("kafka_server_brokertopicmetrics_bytesin_total", "Bytes received from producers.", &PartitionTraffic::bytes_in);
+  family("kafka_server_brokertopicmetrics_bytesout_total", "Bytes sent to consumers.", &PartitionTraffic::bytes_out);
 }
 
 void add_logs(std::string& text, const PartitionManager& partitions) {
@@ -29,9 +29,9 @@ void add_logs(std::string& text, const PartitionManager& partitions) {
       rows.add(fmt::format("topic=\"{}\",partition=\"{}\"", partition.name().topic, partition.name().partition), value(partition));
     });
   };
-  family("kafka_log_log_size", "Bytes of the partition's segments.", [](const Partition& p) { return p.log().size_bytes(); });
-  family("kafka_log_log_logstartoffset", "First offset that can be read.", [](const Partition& p) { return p.log_start_offset(); });
-  family("kafka_log_log_logendoffset", "Offset the next record gets.", [](const Partition& p) { return p.log_end_offset(); });
+  family("kafka_log_log_size", "Size of the partition's log in bytes.", [](const Partition& p) { return p.log().size_bytes(); });
+  family("kafka_log_log_logstartoffset", "Log start offset of the partition.", [](const Partition& p) { return p.log_start_offset(); });
+  family("kafka_log_log_logendoffset", "Log end offset of the partition.", [](const Partition& p) { return p.log_end_offset(); });
 }
 
 }  // namespace
@@ -47,14 +47,14 @@ void add_metrics(std::string& text, const PartitionManager& partitions) {
   });
   add_metric(text, "kafka_server_replicamanager_partitioncount", "gauge", "Partitions on this broker.", partitions.size());
   add_metric(text, "kafka_server_replicamanager_leadercount", "gauge", "Partitions this broker leads.", partitions.leaders());
-  add_metric(text, "kafka_server_replicamanager_underreplicatedpartitions", "gauge", "Partitions with replicas out of sync.",
+  add_metric(text, "kafka_server_replicamanager_underreplicatedpartitions", "gauge", "Partitions with out-of-sync replicas.",
              under_replicated);
-  add_metric(text, "kafka_server_replicamanager_underminisrpartitioncount", "gauge", "Partitions that refuse records with acks=all.",
+  add_metric(text, "kafka_server_replicamanager_underminisrpartitioncount", "gauge", "Partitions with fewer in-sync replicas than min.insync.replicas.",
              under_min_isr);
   add_metric(text, "kafka_server_replicamanager_offlinereplicacount", "gauge", "Partitions whose log failed.", offline);
   const auto [sent, fetched] = partitions.throttled_bytes_per_second();
-  add_metric(text, "kafka_server_leaderreplication_byte_rate", "gauge", "Bytes a second sent to throttled copies.", sent);
-  add_metric(text, "kafka_server_followerreplication_byte_rate", "gauge", "Bytes a second fetched for throttled copies.", fetched);
+  add_metric(text, "kafka_server_leaderreplication_byte_rate", "gauge", "Bytes per second sent to throttled replicas.", sent);
+  add_metric(text, "kafka_server_followerreplication_byte_rate", "gauge", "Bytes per second fetched for throttled replicas.", fetched);
   add_traffic(text, partitions);
   add_logs(text, partitions);
 }

@@ -36,7 +36,7 @@ void Partition::apply(const metadata::Partition& state, BrokerId self) {
   adding_ = state.adding_replicas.size();
   isr_ = state.isr.size();
   const bool has_new_role = led_before != is_leader() || epoch_before != leader_epoch_;
-  environment_.log.debug("{}-{}: led by {} in epoch {}, in sync {}, ends at {}", name_.topic, name_.partition, leader_,
+  environment_.log.debug("{}-{}: leader {}, leader epoch {}, ISR {}, log end offset {}", name_.topic, name_.partition, leader_,
                          leader_epoch_, fmt::join(state.isr, ","), log_.written_end());
   if (has_new_role) {
     leader_state_.reset();
@@ -117,8 +117,8 @@ bool Partition::meets_min_isr() const {
 Result<storage::AppendResult> Partition::append(SharedBytes batch, const storage::AppendInfo& info, int acks) {
   WEIR_CHECK(check_leader(kNoLeaderEpoch));
   if (acks == -1 && !meets_min_isr()) {
-    return fail(ErrorCode::kNotEnoughReplicas, fmt::format("{} of {} replicas in sync, min.insync.replicas asks for {}", isr_,
-                                                           replicas_, commit_rules_.min_insync_replicas));
+    return fail(ErrorCode::kNotEnoughReplicas, fmt::format("only {} of {} replicas are in sync, but min.insync.replicas is {}",
+                                                           isr_, replicas_, commit_rules_.min_insync_replicas));
   }
   storage::AppendInfo stamped = info;
   stamped.leader_epoch = leader_epoch_;
@@ -204,12 +204,13 @@ Task<Result<Offset>> Partition::delete_records(Offset target, Deadline deadline)
   // An empty policy, which keeps everything, does not forbid it: Kafka refuses where compaction alone decides what goes.
   if (!log_.options().cleanup_delete && rules().keys_required) {
     co_return fail(ErrorCode::kPolicyViolation,
-                   fmt::format("{} is compacted: its cleanup.policy has no \"delete\"", name_.topic));
+                   fmt::format("cannot delete records from compacted topic {}: its cleanup.policy does not include \"delete\"",
+                               name_.topic));
   }
   if (target == kNoOffset) target = high_watermark_;
   if (target < Offset(0) || target > high_watermark_) {
-    co_return fail(ErrorCode::kOffsetOutOfRange, fmt::format("offset {} of {}-{} is not within 0 .. {}", target, name_.topic,
-                                                             name_.partition, high_watermark_));
+    co_return fail(ErrorCode::kOffsetOutOfRange, fmt::format("offset {} of {}-{} is out of range: expected 0 to {}", target,
+                                                             name_.topic, name_.partition, high_watermark_));
   }
   const Result<void> moved = co_await log_.advance_start_offset(target, high_watermark_, deadline);
   if (!moved && moved.error().code() == ErrorCode::kDeadlineExceeded) co_return fail(ErrorCode::kRequestTimedOut);

@@ -37,7 +37,8 @@ Task<void> Partition::apply_response(FetchPosition requested, LeaderResponse res
   const LeaderEpoch epoch = leader_epoch_;
   const Result<void> done = co_await update_log(std::move(update));
   if (done || follower_state_ == nullptr || epoch != leader_epoch_) co_return;
-  environment_.log.warning("{}-{} cannot follow broker {}: {}", name_.topic, name_.partition, leader_, done.error().describe());
+  environment_.log.warning("cannot replicate {}-{} from broker {}: {}", name_.topic, name_.partition, leader_,
+                           done.error().describe());
   follower_state_->on_update_failed(requested, done.error().code(), high_watermark_);
 }
 

@@ -28,7 +28,7 @@ void Partition::consider_isr() {
 
 Result<void> Partition::check_committed_end_known() const {
   if (leader_state_ == nullptr || high_watermark_ >= leader_state_->epoch_start()) return {};
-  return fail(ErrorCode::kOffsetNotAvailable, "the leader has just begun and does not know yet what is committed");
+  return fail(ErrorCode::kOffsetNotAvailable, "the high watermark has not caught up after a recent leader election");
 }
 
 void Partition::set_eligible(EligibleBrokers eligible) {
@@ -41,7 +41,7 @@ void Partition::set_eligible(EligibleBrokers eligible) {
 Result<std::optional<storage::EpochEnd>> Partition::follower_fetched(const FollowerFetch& fetch) {
   WEIR_CHECK(check_leader(kNoLeaderEpoch));
   if (leader_state_ == nullptr) {
-    return fail(ErrorCode::kUnknownTopicOrPartition, fmt::format("broker {} is no replica", fetch.broker));
+    return fail(ErrorCode::kUnknownTopicOrPartition, fmt::format("broker {} is not a replica of this partition", fetch.broker));
   }
   WEIR_TRY(const std::optional<storage::EpochEnd> diverging, leader_state_->on_follower_fetch(fetch));
   if (diverging) return diverging;

@@ -14,7 +14,7 @@ Task<void> retain(runtime::Environment& environment, Partition& partition) {
   const Result<int> removed = co_await partition.log().apply_retention(partition.high_watermark(), environment.clock.wall_ms());
   if (removed) co_return;   // the log has said what went, and why
   const storage::TopicPartition& name = partition.name();
-  environment.log.warning("retention of {}-{}: {}", name.topic, name.partition, removed.error().describe());
+  environment.log.warning("cannot apply retention to {}-{}: {}", name.topic, name.partition, removed.error().describe());
 }
 
 }  // namespace
@@ -278,10 +278,10 @@ Task<void> PartitionManager::set_aside_strays(metadata::ImageRef image) {
 }
 
 Task<void> PartitionManager::set_aside(storage::TopicPartition found) {
-  environment_.log.warning("{}-{} is not in the metadata as this broker's; its directory is renamed to -stray and kept", found.topic,
+  environment_.log.warning("{}-{} is not assigned to this broker; renaming its directory to -stray and keeping it", found.topic,
                            found.partition);
   const Result<void> moved = co_await logs_.set_aside_stray(found.topic, found.partition);
-  if (!moved) environment_.log.error("cannot set aside {}-{}: {}", found.topic, found.partition, moved.error().describe());
+  if (!moved) environment_.log.error("cannot rename the stray log of {}-{}: {}", found.topic, found.partition, moved.error().describe());
 }
 
 // Brings a topic's partitions here up to date; those that need a log first go to `missing`. No delta: it is the first image.

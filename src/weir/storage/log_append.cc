@@ -30,7 +30,7 @@ Result<void> Log::Core::check_appendable() const {
   if (segments_.is_truncating())
     return fail(ErrorCode::kKafkaStorageError, fmt::format("log {} is being truncated", context_.path()));
   if (writer_.queue().size() >= kQueuedBatchesMax) {
-    return fail(ErrorCode::kKafkaStorageError, fmt::format("log {} has too much unwritten", context_.path()));
+    return fail(ErrorCode::kKafkaStorageError, fmt::format("log {} has too many unwritten batches", context_.path()));
   }
   return {};
 }
@@ -38,7 +38,7 @@ Result<void> Log::Core::check_appendable() const {
 Result<void> Log::Core::reserve_space(size_t bytes) {
   LogDirectory& directory = context_.services.directory;
   if (directory.take_room(bytes)) return {};
-  return fail(ErrorCode::kKafkaStorageError, fmt::format("the disk of {} is nearly full", directory.path()));
+  return fail(ErrorCode::kKafkaStorageError, fmt::format("log directory {} is nearly full", directory.path()));
 }
 
 // Cannot fail: the caller has run all checks.
@@ -75,8 +75,8 @@ Result<AppendResult> Log::Core::append(SharedBytes batch, const AppendInfo& info
   const bool from_client = info.origin == AppendOrigin::kClient;
   if (writer_.is_stalled() && info.origin != AppendOrigin::kRaftLeader) return fail(writer_.stalled_error());
   if (static_cast<int64_t>(batch.size()) > context_.options.segment_bytes) {
-    return fail(ErrorCode::kRecordListTooLarge, fmt::format("a batch of {} bytes does not fit into a segment of {}", batch.size(),
-                                                            context_.options.segment_bytes));
+    return fail(ErrorCode::kRecordListTooLarge,
+                fmt::format("batch of {} bytes exceeds segment.bytes = {}", batch.size(), context_.options.segment_bytes));
   }
 
   if (info.origin != AppendOrigin::kRaftLeader && header.has_producer_id()) {

@@ -12,7 +12,7 @@ namespace {
 Result<Offset> first_offset(const ReadResult& read) {
   record::Batches batches(read.slices.front().view());
   WEIR_TRY(const std::optional<record::AnyBatch> batch, batches.next());
-  if (!batch) return fail(ErrorCode::kCorruptMessage, "a batch is cut short");
+  if (!batch) return fail(ErrorCode::kCorruptMessage, "truncated batch");
   return batch->first_offset();
 }
 

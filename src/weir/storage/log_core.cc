@@ -41,7 +41,7 @@ Task<Result<void>> Log::Core::load(LogRecovery recovery) {
   epochs_.truncate_from_end(offsets.end);
   epochs_.truncate_from_start(offsets.start);
   if (recovery.high_watermark > offsets.end) {
-    context_.logger().error("log {} ends at {}, but before the stop consumers could read up to {}: the records between are lost",
+    context_.logger().error("log {} ends at offset {}, below its last high watermark {}: the records in between are lost",
                             context_.path(), offsets.end, recovery.high_watermark);
   }
   noted_high_watermark = std::clamp(recovery.high_watermark, offsets.start, offsets.end);
@@ -62,14 +62,14 @@ Task<Result<void>> Log::Core::resolve_end_below_start(bool clean) {
   WEIR_ASSERT(offsets.end < offsets.start, offsets.end, offsets.start);
   if (clean && offsets.end > segments_.first_base_offset()) {
     // A cleanly closed log reached its start offset, so the checkpoint is wrong. That is no reason to drop records.
-    context_.logger().error("log {} ends at {}, but the checkpoint has its start at {}: it is taken to begin at {}",
+    context_.logger().error("log {} ends at offset {}, below its checkpointed start offset {}; using start offset {}",
                             context_.path(), offsets.end, offsets.start, segments_.first_base_offset());
     offsets.start = segments_.first_base_offset();
     co_return Result<void>();
   }
   // All records are below the start offset: a snapshot replaced them, or the checkpoint is ahead of a truncated file.
-  context_.logger().warning("log {} ends at {}, before its start {}: it begins again there", context_.path(), offsets.end,
-                            offsets.start);
+  context_.logger().warning("log {} ends at offset {}, below its start offset {}; restarting the log at the start offset",
+                            context_.path(), offsets.end, offsets.start);
   co_return co_await do_truncate_fully(offsets.start);
 }
 

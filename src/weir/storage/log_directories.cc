@@ -10,10 +10,10 @@ namespace weir::storage {
 Task<Result<void>> LogDirectories::open(CheckpointSource& source) {
   WEIR_ASSERT(directories_.empty());
   const std::vector<std::string>& paths = options_.dirs;
-  if (paths.empty()) co_return fail(ErrorCode::kInvalidConfig, "log.dirs names no directory");
+  if (paths.empty()) co_return fail(ErrorCode::kInvalidConfig, "log.dirs is empty");
   for (size_t i = 0; i < paths.size(); ++i) {
     if (std::count(paths.begin(), paths.end(), paths[i]) > 1) {
-      co_return fail(ErrorCode::kInvalidConfig, fmt::format("log.dirs names {} twice", paths[i]));
+      co_return fail(ErrorCode::kInvalidConfig, fmt::format("log.dirs lists {} twice", paths[i]));
     }
     directories_.push_back(std::make_unique<ManagedDirectory>(environment_, options_, i, source));
   }
@@ -49,8 +49,8 @@ Task<Result<void>> LogDirectories::check_identity() {
     if (cluster_id_.empty()) cluster_id_ = found->cluster_id;
     if (!found->cluster_id.empty() && found->cluster_id != cluster_id_) {
       co_return fail(ErrorCode::kInconsistentClusterId,
-                     fmt::format("{} belongs to cluster {}, not to {}: give the right directory, or format an empty one", path,
-                                 found->cluster_id, cluster_id_));
+                     fmt::format("{} belongs to cluster {}, not to {}; specify the correct directory or format an empty one",
+                                 path, found->cluster_id, cluster_id_));
     }
     if (found->node_id >= BrokerId(0) && found->node_id != options_.node_id) {
       co_return fail(ErrorCode::kInvalidConfig,
@@ -66,7 +66,7 @@ Task<Result<void>> LogDirectories::check_identity() {
   }
   if (std::none_of(formatted.begin(), formatted.end(), [](bool b) { return b; })) {
     co_return fail(ErrorCode::kNotFound,
-                   fmt::format("{} has no meta.properties: it was never formatted", directories_[0]->path()));
+                   fmt::format("{} is not formatted: meta.properties does not exist", directories_[0]->path()));
   }
   for (size_t i = 0; i < directories_.size(); ++i) {
     MetaProperties properties = directories_[i]->properties();

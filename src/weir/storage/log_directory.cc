@@ -20,19 +20,19 @@ bool LogDirectory::take_room(size_t bytes) {
 
 void LogDirectory::note_stalled(const Error& cause) {
   if (stalled_++ > 0) return;
-  log_.error("{}: records are refused in logs that must write, until there is space; nothing that was acknowledged is lost: {}", path_,
+  log_.error("{}: writes are stalled and new records are rejected until disk space is available; no acknowledged record is lost: {}", path_,
              cause.describe());
 }
 
 void LogDirectory::note_going_on() {
   WEIR_ASSERT(stalled_ > 0);
-  if (--stalled_ == 0) log_.info("{}: every log writes again", path_);
+  if (--stalled_ == 0) log_.info("{}: writes have resumed in all logs", path_);
 }
 
 void LogDirectory::take_offline(const Error& cause) {
   if (failure_) return;
   failure_ = cause;
-  log_.error("log directory {} is taken offline, its partitions fail until a restart: {}", path_, cause.describe());
+  log_.error("log directory {} is now offline; its partitions are unavailable until the node restarts: {}", path_, cause.describe());
   const Error error = offline_error();
   users_.for_each([&](DirectoryUser& user) { user.on_directory_failed(error); });
 }

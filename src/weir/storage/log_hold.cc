@@ -54,7 +54,7 @@ void Log::Core::take_over_from(Core& old) {
   noted_high_watermark = old.noted_high_watermark;
   context_.observer = std::exchange(old.context_.observer, nullptr);
   old.context_.status.fail_with(
-      Error(ErrorCode::kKafkaStorageError, fmt::format("log {} lies in {} now", old.context_.path(), context_.path())));
+      Error(ErrorCode::kKafkaStorageError, fmt::format("log {} has moved to {}", old.context_.path(), context_.path())));
 }
 
 }  // namespace weir::storage

@@ -90,8 +90,7 @@ Task<Result<void>> finish_swap(const LogContext& context, std::vector<runtime::D
   // The oldest of the segments that are replaced goes first: while it is there, nothing is lost with the new ones.
   const bool has_old = std::ranges::find(files, segment_file_name(first, kLogSuffix), &runtime::DirEntry::name) != files.end();
   if (!is_complete && has_old) {
-    context.logger().warning("log {}: the segments that were to replace others from offset {} on are not whole and are removed",
-                             context.path(), first);
+    context.logger().warning("log {}: deleting incomplete .swap segments from offset {}", context.path(), first);
     co_return co_await remove_files_if(context, files, [](const runtime::DirEntry& file) { return is_swap(file.name); });
   }
   const auto is_replaced = [&](const runtime::DirEntry& file) {

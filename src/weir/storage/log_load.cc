@@ -33,7 +33,7 @@ Task<Result<void>> find_segments(const LogContext& context, LogContents contents
     if (!name || name->suffix == kLogSuffix || name->suffix == kSnapshotSuffix) continue;
     const size_t i = segments.empty() ? 0 : segments.index_of(name->base);
     if (i == segments.size() || segments[i]->base_offset() != name->base) {
-      context.logger().warning("log {}: {} belongs to no segment and is removed", context.path(), file.name);
+      context.logger().warning("log {}: deleting orphaned index file {}", context.path(), file.name);
       WEIR_CO_CHECK(co_await context.files.disk().remove(context.files.path_of(file.name)));
     } else {
       segments[i]->on_index_found(name->suffix, file.size);

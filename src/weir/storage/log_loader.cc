@@ -90,7 +90,8 @@ void LogLoader::leave_for_background(std::vector<LoadJob> jobs) {
   background_jobs_ = std::move(jobs);
   background_unfinished_ = background_jobs_.size();
   if (!background_jobs_.empty())
-    environment_.log.warning("{} logs have much to recover; they are served when they are done", background_jobs_.size());
+    environment_.log.warning("recovering {} logs in the background; each is served when its recovery completes",
+                             background_jobs_.size());
 }
 
 Task<Result<void>> LogLoader::scan_dir(size_t index, std::vector<LoadJob>& jobs) {
@@ -101,14 +102,14 @@ Task<Result<void>> LogLoader::scan_dir(size_t index, std::vector<LoadJob>& jobs)
     const std::optional<DirectoryName> name = parse_directory_name(entry.name);
     const std::string path = fmt::format("{}/{}", dir.path(), entry.name);
     if (!name) {
-      environment_.log.warning(
-          "{} is not the directory of a log (topic-partition) and is left alone; Kafka would refuse to start", path);
+      environment_.log.warning("ignoring {}: not a log directory name of the form topic-partition (Kafka would fail to start)",
+                               path);
     } else if (name->kind == DirectoryKind::kDelete) {
       logs_.delete_later(path, Duration(0));
     } else if (name->kind == DirectoryKind::kFuture && !logs_.has_copy(name->partition)) {
       logs_.add_interrupted_copy(name->partition, index, path);
     } else if (name->kind != DirectoryKind::kLog) {
-      environment_.log.info("{} is left alone", path);
+      environment_.log.info("ignoring {}", path);
     } else if (name->partition.topic != kMetadataTopic) {
       jobs.push_back({name->partition, index, kZeroUuid, {}});
     }
@@ -134,8 +135,8 @@ Task<void> LogLoader::resolve_interrupted_moves(std::vector<LoadJob>& jobs) {
     }
     is_superseded[superseded] = true;
     const LoadJob& job = jobs[superseded];
-    environment_.log.info("{}-{} was moved from {} when the node stopped", job.partition.topic, job.partition.partition,
-                          directories_[job.dir].path());
+    environment_.log.info("resolving an interrupted move of {}-{}: the directory in {} is superseded", job.partition.topic,
+                          job.partition.partition, directories_[job.dir].path());
     ManagedDirectory& dir = directories_[job.dir];
     dir.note_found(job.partition);
     Result<std::string> renamed = co_await dir.rename_away(dir.path_of(job.partition), job.partition, *kind);
@@ -242,7 +243,7 @@ Task<void> LogLoader::report_recovery(LogLoader* self) {
     for (size_t i = 0; i < self->directories_.size(); ++i) {
       const RecoveryLeft& left = self->recovery_left_[i];
       if (left.logs == 0) continue;
-      self->environment_.log.info("{}: {} logs are still to be recovered, {} segments, {} MiB", self->directories_[i].path(),
+      self->environment_.log.info("{}: {} logs remaining to recover ({} segments, {} MiB)", self->directories_[i].path(),
                                   left.logs, left.segments, left.bytes >> 20);
     }
     const MonoTime next = self->environment_.executor.now() + kReportInterval;
@@ -256,7 +257,7 @@ Task<void> LogLoader::report_recovery(LogLoader* self) {
 Result<void> LogLoader::check_not_loaded(const TopicPartition& partition) const {
   const ShardLogs::Entry* other = logs_.find(partition.topic, partition.partition);
   if (other == nullptr) return {};
-  return fail(ErrorCode::kAlreadyExists, fmt::format("the same partition lies in {} too", directories_[other->dir].path()));
+  return fail(ErrorCode::kAlreadyExists, fmt::format("the same partition also exists in {}", directories_[other->dir].path()));
 }
 
 Task<Result<void>> LogLoader::load_one(LoadJob& job) {

@@ -13,7 +13,7 @@ namespace {
 constexpr size_t kDecompressedBytesMax = size_t{1} << 30;  // of one batch that a timestamp is looked for in
 
 std::unexpected<Error> out_of_range(Offset from, Offset start, Offset end) {
-  return fail(ErrorCode::kOffsetOutOfRange, fmt::format("offset {} is not in [{}, {}]", from, start, end));
+  return fail(ErrorCode::kOffsetOutOfRange, fmt::format("offset {} is out of range [{}, {}]", from, start, end));
 }
 
 // Joins neighbours in memory, which batches of one arena or one frame are.
@@ -154,8 +154,7 @@ void LogReader::repair_index_if_corrupt(const std::shared_ptr<Segment>& segment)
   const LogStatus& status = context_.status;
   if (!segment->needs_repair() || !segments_.is_behind_writer(*segment) || status.is_closing() || status.has_failed()) return;
   segment->begin_repair();
-  context_.logger().error("log {}: an index of segment {} does not agree with the log: it is made anew", context_.path(),
-                          segment->base_offset());
+  context_.logger().error("log {}: rebuilding the corrupt indexes of segment {}", context_.path(), segment->base_offset());
   tasks_.spawn(&LogReader::rebuild_index, this, segment);
 }
 
@@ -171,7 +170,7 @@ Task<void> LogReader::rebuild_index(LogReader* self, std::shared_ptr<Segment> se
   if (done && is_finished) done = co_await segment->write_indexes();
   segment->end_repair(!done && done.error().code() == ErrorCode::kCorruptMessage);
   if (!done) {
-    context.logger().error("log {}: the index of segment {} cannot be made anew: {}", context.path(), segment->base_offset(),
+    context.logger().error("log {}: cannot rebuild the indexes of segment {}: {}", context.path(), segment->base_offset(),
                            done.error().describe());
     co_return;
   }

@@ -33,7 +33,7 @@ Checked check_batches(ByteView bytes) {
     }
     if (!*batch) return checked;
     if (!(*batch)->crc_matches()) {
-      checked.problem = "a batch has a wrong CRC";
+      checked.problem = "CRC mismatch in a batch";
       return checked;
     }
     checked.good_bytes = batches.position();
@@ -101,10 +101,10 @@ Task<Result<bool>> recover_segment(LogContext& context, LogContents contents, Se
   if (good == file_bytes) co_return true;
   const bool zeros = !buffer.empty() && std::all_of(buffer.begin(), buffer.end(), [](std::byte b) { return b == std::byte{0}; });
   if (zeros) {
-    context.logger().info("{}: {} bytes of zeros behind offset {} are cut", file->path(), file_bytes - good, end);
+    context.logger().info("{}: truncating {} zero bytes at offset {}", file->path(), file_bytes - good, end);
   } else {
-    context.logger().warning("{}: {} bytes behind offset {} are cut: {}", file->path(), file_bytes - good, end,
-                             problem.empty() ? "the last batch is cut short" : problem);
+    context.logger().warning("{}: truncating {} bytes at offset {}: {}", file->path(), file_bytes - good, end,
+                             problem.empty() ? "the last batch is incomplete" : problem);
   }
   WEIR_CO_CHECK(co_await file->truncate(good));
   co_return false;
@@ -130,7 +130,7 @@ Task<Result<LoadedLog>> recover_log(LogContext& context, LogContents contents, O
     WEIR_CO_TRY(const bool intact, co_await recover_segment(context, contents, *segment, i == first));
     if (!intact || i + 1 < segments.size()) loaded.files_changed = true;
     if (!intact && i + 1 < segments.size()) {
-      context.logger().warning("log {}: {} segments behind the cut at offset {} are removed", context.path(),
+      context.logger().warning("log {}: deleting {} segments after the truncation at offset {}", context.path(),
                                segments.size() - i - 1, end);
       WEIR_CO_CHECK(co_await segments.delete_from(i + 1));
     }

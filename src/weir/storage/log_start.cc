@@ -22,8 +22,8 @@ Task<Result<void>> Log::Core::advance_start_offset(Offset offset, Offset high_wa
   move_start(offset);
   const size_t removed = remover_.removable_count() - removable_before;
   if (removed > 0)
-    context_.logger().info("log {}: it starts at {} now (segments removed: {})", context_.path(), context_.offsets.start,
-                           removed);
+    context_.logger().info("log {}: log start offset advanced to {} (segments removed: {})", context_.path(),
+                           context_.offsets.start, removed);
   co_return Result<void>();
 }
 

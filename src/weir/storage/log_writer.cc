@@ -18,7 +18,7 @@ Result<void> fatal_if_failed(Result<void> synced) {
 }  // namespace
 
 Error LogWriter::stalled_error() const {
-  return {ErrorCode::kKafkaStorageError, fmt::format("log {} waits for space on its disk", context_.path())};
+  return {ErrorCode::kKafkaStorageError, fmt::format("log {} is waiting for disk space", context_.path())};
 }
 
 Task<void> LogWriter::write_roll(std::unique_ptr<Bytes> snapshot) {
@@ -117,7 +117,7 @@ Task<Result<void>> LogWriter::wait_for_space(Error cause) {
   runtime::Executor& executor = context_.executor();
   const Result<void> slept = co_await runtime::sleep_until(executor, executor.now() + kSpaceRetry, context_.stop.token());
   if (slept) co_return truncated;
-  context_.status.fail_with(Error(ErrorCode::kKafkaStorageError, fmt::format("log {} was closed while it waited for space: {}",
+  context_.status.fail_with(Error(ErrorCode::kKafkaStorageError, fmt::format("log {} was closed while waiting for disk space: {}",
                                                                              context_.path(), cause.describe())));
   co_return fail(*context_.status.failure());
 }

@@ -65,7 +65,7 @@ Task<Result<void>> ManagedDirectory::open() {
     if (!checkpoint) {
       if (checkpoint.error().code() != ErrorCode::kMalformedFile) co_return fail(checkpoint.error());
       // Without the file, recovery reads more and loses nothing, so the node can still start.
-      environment_.log.warning("{}; it is taken as empty", checkpoint.error().message());
+      environment_.log.warning("{}; treating the checkpoint as empty", checkpoint.error().message());
       checkpoint = Checkpoint{};
     }
     checkpoints_[file] = std::move(*checkpoint);
@@ -141,7 +141,7 @@ Task<Result<std::string>> ManagedDirectory::rename_away(std::string from, const 
     done = co_await disk.remove_all(from);  // a full disk may have no space for the new name
   }
   if (!done && done.error().code() == ErrorCode::kNotFound) {
-    environment_.log.warning("{} is gone already: somebody else removed it", from);
+    environment_.log.warning("{} has already been deleted by another process", from);
     done = Result<void>();
   }
   if (done) done = co_await disk.sync_directory(path());
@@ -164,10 +164,10 @@ Task<int64_t> ManagedDirectory::measure_space() {
   const bool below = was_below ? room < std::min(reserve / 8, kResumeMarginMax) : room < 0 || health_.refused();
   health_.set_room(below ? 0 : room);
   if (below && !was_below) {
-    environment_.log.warning("{} has {} bytes free, and {} are kept in reserve: clients' records are refused", path(),
+    environment_.log.warning("{} has {} bytes free and a reserve of {} bytes; rejecting writes from clients", path(),
                              space->usable_bytes, reserve);
   } else if (!below && was_below) {
-    environment_.log.info("{} has space again: clients' records are taken", path());
+    environment_.log.info("{} has free space again; accepting writes from clients", path());
   }
   health_.set_below_reserve(below);
   co_return static_cast<int64_t>(space->usable_bytes);

@@ -20,7 +20,7 @@ Result<Uuid> parse_partition_metadata(std::string_view text) {
   }
   const std::string_view id_text = lines[1].substr(kTopicIdField.size());
   const auto id = Uuid::parse(id_text);
-  if (!id || id->is_zero()) return fail(ErrorCode::kMalformedFile, fmt::format("\"{}\" is not a topic id", id_text));
+  if (!id || id->is_zero()) return fail(ErrorCode::kMalformedFile, fmt::format("invalid topic id \"{}\"", id_text));
   return *id;
 }
 

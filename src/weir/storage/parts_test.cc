@@ -70,7 +70,7 @@ TEST(Properties, java_rules) {
   EXPECT_EQ(parsed->at("latin"), "\xc3\xa9");
   EXPECT_FALSE(parsed->contains("no"));
   EXPECT_FALSE(parse_properties("a=\\u12\n"));
-  EXPECT_THAT(parse_meta_properties("version=3\n", "p").error().message(), HasSubstr("p: version 3"));
+  EXPECT_THAT(parse_meta_properties("version=3\n", "p").error().message(), HasSubstr("p: unsupported version 3"));
   EXPECT_THAT(parse_meta_properties("version=1\nnode.id=1\n", "p").error().message(), HasSubstr("cluster.id"));
   EXPECT_EQ(parse_meta_properties("version=0\nbroker.id=4\n", "p")->node_id, BrokerId(4));
 }
@@ -152,15 +152,15 @@ TEST(Retention, says_why) {
   const auto old = describe_removal(segments, std::vector{kTime}, options, Offset(0));
   ASSERT_EQ(old.size(), 1u);
   EXPECT_FALSE(old[0].is_warning);
-  EXPECT_EQ(old[0].text, "the records below offset 10 are removed (segments: 1, bytes: 100): the newest record is of "
+  EXPECT_EQ(old[0].text, "deleting records below offset 10 (segments: 1, bytes: 100): the newest record is from "
                          "2025-11-24 15:59:51 UTC, retention.ms = 5000");
   const auto seconds = describe_removal(std::span(segments).subspan(1), std::vector{kTime}, options, Offset(0));
   EXPECT_TRUE(seconds[0].is_warning);
   EXPECT_THAT(seconds[0].text, HasSubstr("1970-01-21"));
   const auto mixed = describe_removal(segments, std::vector{kLogStart, kSize, kSize}, options, Offset(12));
   ASSERT_EQ(mixed.size(), 2u);
-  EXPECT_THAT(mixed[0].text, ::testing::EndsWith("the log starts at 12"));
-  EXPECT_EQ(mixed[1].text, "the records below offset 30 are removed (segments: 2, bytes: 75): 10 bytes are left, retention.bytes = 20");
+  EXPECT_THAT(mixed[0].text, ::testing::EndsWith("the log start offset is 12"));
+  EXPECT_EQ(mixed[1].text, "deleting records below offset 30 (segments: 2, bytes: 75): 10 bytes remain, retention.bytes = 20");
 }
 
 // Property: a search gives the last entry that goes before, wherever it lies: in the file (over its binary search), in memory,

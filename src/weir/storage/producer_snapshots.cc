@@ -98,9 +98,9 @@ Task<Result<void>> ProducerSnapshots::restore(ProducerState& producers, Offset u
     const Result<Bytes> content = co_await runtime::read_file(files.disk(), name, kSnapshotBytesMax);
     if (!content && content.error().code() != ErrorCode::kNotFound) co_return fail(content.error());
     const Result<void> loaded =
-        content ? producers.load(*content, at) : Result<void>(fail(ErrorCode::kMalformedFile, "it is gone"));
+        content ? producers.load(*content, at) : Result<void>(fail(ErrorCode::kMalformedFile, "file does not exist"));
     if (loaded) break;
-    context_.logger().warning("{}: {}; an older one is taken", name, loaded.error().message());
+    context_.logger().warning("{}: {}; falling back to an older snapshot", name, loaded.error().message());
     WEIR_CO_CHECK(co_await files.disk().remove(name));
     offsets_.erase(offsets_.begin() + static_cast<ptrdiff_t>(i));
     producers.clear();

@@ -47,12 +47,12 @@ Result<std::optional<RememberedBatch>> ProducerState::check(const record::BatchH
                                      : batch.base_sequence() == record::sequence_after(entry.last_sequence(), 1);
   if (!in_sequence) {
     return fail(ErrorCode::kOutOfOrderSequenceNumber,
-                fmt::format("producer {} epoch {}: sequence {} does not follow {}", batch.producer_id(), batch.producer_epoch(),
+                fmt::format("out of order sequence number for producer {} epoch {}: {} does not follow {}", batch.producer_id(), batch.producer_epoch(),
                             batch.base_sequence(), new_epoch ? -1 : entry.last_sequence()));
   }
   if (entry.transaction_start != kNoOffset && !batch.is_transactional()) {
     return fail(ErrorCode::kInvalidTxnState,
-                fmt::format("producer {} has a transaction open since offset {} and sent a batch outside it", batch.producer_id(),
+                fmt::format("producer {} sent a non-transactional batch while its transaction at offset {} is open", batch.producer_id(),
                             entry.transaction_start));
   }
   return std::nullopt;
@@ -61,7 +61,7 @@ Result<std::optional<RememberedBatch>> ProducerState::check(const record::BatchH
 Result<void> ProducerState::check_epoch(const record::BatchHeader& batch) const {
   const auto found = producers_.find(batch.producer_id());
   if (found == producers_.end() || batch.producer_epoch() >= found->second.epoch) return {};
-  return fail(ErrorCode::kInvalidProducerEpoch, fmt::format("producer {} has epoch {} here, the batch comes from epoch {}",
+  return fail(ErrorCode::kInvalidProducerEpoch, fmt::format("producer {} has epoch {}, but the batch has the older epoch {}",
                                                             batch.producer_id(), found->second.epoch, batch.producer_epoch()));
 }
 
@@ -71,8 +71,8 @@ Result<void> ProducerState::check_guard(const record::BatchHeader& batch, Transa
   const auto asked = asked_.find(batch.producer_id());
   if (guard != TransactionGuard::kNone && asked != asked_.end() && asked->second.guard == guard) return {};
   return fail(ErrorCode::kInvalidTxnState,
-              fmt::format("producer {} has no transaction here, and none may begin: it ended before its first "
-                          "batch came",
+              fmt::format("producer {} has no open transaction in this partition: the transaction ended before its first "
+                          "batch arrived",
                           batch.producer_id()));
 }
 
@@ -85,7 +85,7 @@ Result<void> ProducerState::check_first_sequence(const record::BatchHeader& batc
   const int32_t latest = is_unknown && asked->second.begins_at_zero ? 0 : asked->second.lowest_sequence;
   if (batch.base_sequence() <= latest) return {};
   return fail(ErrorCode::kOutOfOrderSequenceNumber,
-              fmt::format("producer {} epoch {}: sequence {} comes before {}", batch.producer_id(), batch.producer_epoch(),
+              fmt::format("out of order sequence number for producer {} epoch {}: {} arrived before {}", batch.producer_id(), batch.producer_epoch(),
                           batch.base_sequence(), latest));
 }
 
@@ -124,13 +124,13 @@ Result<void> ProducerState::check_marker(const record::BatchHeader& batch, const
   const bool is_late = batch.producer_epoch() == found->second.epoch && found->second.transaction_start != kNoOffset;
   if (transaction_version >= kVersionWithEpochs && is_late) {
     return fail(ErrorCode::kInvalidProducerEpoch,
-                fmt::format("producer {} writes a transaction of epoch {} here, which the marker of an "
-                            "earlier one would end",
+                fmt::format("producer {} has an open transaction in epoch {}, which a marker of an "
+                            "earlier transaction cannot end",
                             batch.producer_id(), found->second.epoch));
   }
   if (marker.coordinator_epoch < found->second.coordinator_epoch) {
     return fail(ErrorCode::kTransactionCoordinatorFenced,
-                fmt::format("coordinator epoch {} has written here, the marker is of epoch {}", found->second.coordinator_epoch,
+                fmt::format("the current coordinator epoch is {}, but the marker has the older epoch {}", found->second.coordinator_epoch,
                             marker.coordinator_epoch));
   }
   return {};
@@ -244,14 +244,14 @@ Result<void> ProducerState::load(ByteView snapshot, Offset end) {
   const int16_t version = in.i16();
   const uint32_t crc = in.u32();
   const int32_t count = in.i32();
-  if (in.failed()) return fail(ErrorCode::kMalformedFile, "producer snapshot is cut short");
+  if (in.failed()) return fail(ErrorCode::kMalformedFile, "producer snapshot is truncated");
   if (version != kSnapshotVersion)
-    return fail(ErrorCode::kMalformedFile, fmt::format("producer snapshot has version {}", version));
+    return fail(ErrorCode::kMalformedFile, fmt::format("producer snapshot has unsupported version {}", version));
   if (crc32c(snapshot.subspan(kSnapshotCrcFrom)) != crc)
-    return fail(ErrorCode::kMalformedFile, "producer snapshot has a wrong CRC");
+    return fail(ErrorCode::kMalformedFile, "producer snapshot has a CRC mismatch");
   if (count < 0 || in.remaining() != static_cast<size_t>(count) * kSnapshotEntryBytes) {
     return fail(ErrorCode::kMalformedFile,
-                fmt::format("producer snapshot says {} producers and has {} bytes of them", count, in.remaining()));
+                fmt::format("producer snapshot has entry count {} but {} bytes of entries", count, in.remaining()));
   }
   clear();
   map_end_ = end;

@@ -12,9 +12,9 @@ void add_recovery_metrics(std::string& text, const LogManager& logs) {
     for (size_t i = 0; i < left.size(); ++i) rows.add(fmt::format("dir=\"{}\"", escaped_label(directories[i].path)), value(left[i]));
   };
   using Left = const RecoveryLeft&;
-  family("kafka_log_logmanager_remaininglogstorecover", "Logs still to be recovered after an unclean stop.", [](Left l) { return l.logs; });
-  family("kafka_log_logmanager_remainingsegmentstorecover", "Segments still to be recovered.", [](Left l) { return l.segments; });
-  family("weir_log_remaining_bytes_to_recover", "Bytes still to be looked through.", [](Left l) { return l.bytes; });
+  family("kafka_log_logmanager_remaininglogstorecover", "Logs remaining to be recovered after an unclean shutdown.", [](Left l) { return l.logs; });
+  family("kafka_log_logmanager_remainingsegmentstorecover", "Segments remaining to be recovered.", [](Left l) { return l.segments; });
+  family("weir_log_remaining_bytes_to_recover", "Bytes remaining to be recovered.", [](Left l) { return l.bytes; });
 }
 
 }  // namespace weir::storage

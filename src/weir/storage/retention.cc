@@ -33,15 +33,14 @@ int64_t total_bytes(std::span<const SegmentSummary> segments) {
 RemovalMessage describe_old(std::span<const SegmentSummary> gone, int64_t retention_ms) {
   const SegmentSummary& newest = *std::ranges::max_element(gone, {}, &SegmentSummary::largest_timestamp);
   RemovalMessage note{
-      fmt::format("the newest record is of {}, retention.ms = {}", date_text(newest.largest_timestamp), retention_ms)};
+      fmt::format("the newest record is from {}, retention.ms = {}", date_text(newest.largest_timestamp), retention_ms)};
   // In 128 bits: a producer's timestamp may be anything.
   const auto came_old = [&](const SegmentSummary& segment) {
     return segment.written_ms >= 0 && static_cast<__int128>(segment.written_ms) - segment.largest_timestamp > retention_ms;
   };
   note.is_warning = std::ranges::any_of(gone, came_old);
   if (note.is_warning)
-    note.text +=
-        "; records were older than that when they came: look at the timestamps that their producer sends, in milliseconds";
+    note.text += "; some records had already expired on arrival, so check that the producer sends timestamps in milliseconds";
   return note;
 }
 
@@ -87,12 +86,12 @@ std::vector<RemovalMessage> describe_removal(std::span<const SegmentSummary> seg
       case RetentionRule::kTime: why = describe_old(gone, options.retention_ms); break;
       case RetentionRule::kSize:
         why.text =
-            fmt::format("{} bytes are left, retention.bytes = {}", total_bytes(segments.subspan(end)), options.retention_bytes);
+            fmt::format("{} bytes remain, retention.bytes = {}", total_bytes(segments.subspan(end)), options.retention_bytes);
         break;
-      case RetentionRule::kLogStart: why.text = fmt::format("the log starts at {}", log_start); break;
+      case RetentionRule::kLogStart: why.text = fmt::format("the log start offset is {}", log_start); break;
     }
-    why.text = fmt::format("the records below offset {} are removed (segments: {}, bytes: {}): {}", gone.back().next_offset,
-                           gone.size(), total_bytes(gone), why.text);
+    why.text = fmt::format("deleting records below offset {} (segments: {}, bytes: {}): {}", gone.back().next_offset, gone.size(),
+                           total_bytes(gone), why.text);
     notes.push_back(std::move(why));
     begin = end;
   }

@@ -39,7 +39,7 @@ runtime::Task<Result<void>> Segment::rebuild_indexes(int64_t index_interval_byte
     if (!batch) break;
     if (batch->last_offset() < data_.base_offset || batch->last_offset() - data_.base_offset > INT32_MAX) {
       co_return fail(ErrorCode::kCorruptMessage,
-                     fmt::format("{}: offset {} does not belong here", path(kLogSuffix), batch->last_offset()));
+                     fmt::format("{}: offset {} is outside the range of the segment", path(kLogSuffix), batch->last_offset()));
     }
     fresh.account(batch->last_offset(), batch->max_timestamp(), batch->size_bytes(), index_interval_bytes);
   }

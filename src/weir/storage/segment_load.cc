@@ -80,7 +80,7 @@ runtime::Task<Result<Offset>> Segment::load_end() {
   if (from_index.timestamp >= 0) {
     WEIR_CO_TRY(const bool is_valid,
                 co_await reader_.verify({from_index.timestamp, static_cast<int32_t>(from_index.offset - data_.base_offset)}));
-    if (!is_valid) co_return fail(ErrorCode::kCorruptMessage, "the time index does not agree with the log");
+    if (!is_valid) co_return fail(ErrorCode::kCorruptMessage, "the time index does not match the log");
   }
   WEIR_CO_CHECK(co_await load_first_timestamp());
   WEIR_CO_TRY(SegmentScan scan, co_await reader_.scan_from(Offset(INT64_MAX)));
@@ -88,11 +88,11 @@ runtime::Task<Result<Offset>> Segment::load_end() {
   for (;;) {
     WEIR_CO_TRY(const std::optional<record::AnyBatch> batch, co_await scan.next());
     if (!batch) break;
-    if (batch->last_offset() < end) co_return fail(ErrorCode::kCorruptMessage, "offsets go back");
+    if (batch->last_offset() < end) co_return fail(ErrorCode::kCorruptMessage, "offsets are not increasing");
     if (batch->max_timestamp() > largest_.timestamp) largest_ = {batch->max_timestamp(), batch->last_offset(), kNoLeaderEpoch};
     end = batch->next_offset();
   }
-  if (scan.next_position() != size_bytes_) co_return fail(ErrorCode::kCorruptMessage, "the last batch is cut short");
+  if (scan.next_position() != size_bytes_) co_return fail(ErrorCode::kCorruptMessage, "the last batch is incomplete");
   close_files();
   co_return end;
 }

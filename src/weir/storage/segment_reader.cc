@@ -91,8 +91,7 @@ Task<Result<SegmentRead>> SegmentReader::read(Offset from, Offset below, size_t 
     position += static_cast<int64_t>(taken.begin);
     want = std::max(taken.bytes_needed, bytes_max + kSlackBytes);
     if (position + static_cast<int64_t>(taken.bytes_needed) > end) {
-      co_return fail(ErrorCode::kCorruptMessage,
-                     fmt::format("{}: the batch at byte {} is cut short", data_.path(kLogSuffix), position));
+      co_return fail(ErrorCode::kCorruptMessage, fmt::format("{}: truncated batch at byte {}", data_.path(kLogSuffix), position));
     }
   }
   co_return SegmentRead{std::move(result), true};

@@ -13,7 +13,7 @@ runtime::Task<Result<void>> read_fully(runtime::File& file, uint64_t position, M
   if (const Result<size_t> cached = file.read_cached(position, into)) done = *cached;
   while (done < into.size()) {
     WEIR_CO_TRY(const size_t count, co_await file.read_at(position + done, into.subspan(done)));
-    if (count == 0) co_return fail(ErrorCode::kCorruptMessage, fmt::format("{} ends inside what was written to it", file.path()));
+    if (count == 0) co_return fail(ErrorCode::kCorruptMessage, fmt::format("unexpected end of file in {}", file.path()));
     done += count;
   }
   co_return Result<void>();

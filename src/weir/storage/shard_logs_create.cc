@@ -41,7 +41,7 @@ size_t ShardLogs::choose_dir(const TopicPartition& partition, const std::vector<
 Task<Result<Log*>> ShardLogs::existing_log(const LogManager::NewLog& wanted) {
   const auto& [topic, partition, topic_id, options_wanted, existence] = wanted;
   if (!is_topic_name(topic) || partition < PartitionIndex(0)) {
-    co_return fail(ErrorCode::kInvalidTopicException, fmt::format("\"{}\" is not a topic name", topic));
+    co_return fail(ErrorCode::kInvalidTopicException, fmt::format("invalid topic name \"{}\"", topic));
   }
   if (is_closing()) co_return fail(ErrorCode::kKafkaStorageError, "the log directories are being closed");
   if (recovering_.contains(Less::View{topic, partition})) {
@@ -51,7 +51,7 @@ Task<Result<Log*>> ShardLogs::existing_log(const LogManager::NewLog& wanted) {
     Entry* const existing = &found->second;
     if (!topic_id.is_zero() && !existing->topic_id.is_zero() && existing->topic_id != topic_id) {
       co_return fail(ErrorCode::kInconsistentTopicId,
-                     fmt::format("{}-{} has the topic id {} here", topic, partition, existing->topic_id.text()));
+                     fmt::format("the existing log of {}-{} has topic id {}", topic, partition, existing->topic_id.text()));
     }
     if (!topic_id.is_zero() && existing->topic_id.is_zero()) {
       // A crash between the directory and the file in it, or a log from before topics had ids.
@@ -66,14 +66,15 @@ Task<Result<Log*>> ShardLogs::existing_log(const LogManager::NewLog& wanted) {
     if (topic_id.is_zero() || found_id.is_zero() || found_id == topic_id) {
       co_return fail(ErrorCode::kKafkaStorageError, unreadable->second.error.describe());
     }
-    environment_.log.warning("{}-{} cannot be read and was another topic's: its directory is renamed to -stray and kept", topic,
-                             partition);
+    environment_.log.warning(
+        "the unreadable log of {}-{} belongs to another topic id; renaming its directory to -stray and keeping it", topic,
+        partition);
     WEIR_CO_CHECK(co_await rename_away(unreadable->second.dir, unreadable->first, DirectoryKind::kStray));
     unreadable_.erase(unreadable);
   }
   if (existence == LogManager::Existence::kMayExist && directories_.offline_count() > 0) {
     co_return fail(ErrorCode::kKafkaStorageError,
-                   fmt::format("{}-{} may lie in a log directory that is offline", topic, partition));
+                   fmt::format("{}-{} may be stored in an offline log directory", topic, partition));
   }
   co_return nullptr;
 }
@@ -84,7 +85,7 @@ bool ShardLogs::report_if_lost(const TopicPartition& partition) const {
   for (const auto& dir : directories_.all()) {
     const Offset high_watermark = dir->missing_high_watermark(partition);
     if (high_watermark == Offset(0)) continue;
-    environment_.log.error("log {}/{} is gone, and consumers could read up to {} in it: it begins anew, empty", dir->path(),
+    environment_.log.error("log {}/{} is missing although its high watermark was {}; creating an empty log", dir->path(),
                            directory_name(partition.topic, partition.partition), high_watermark);
     is_reported = true;
   }
@@ -100,8 +101,8 @@ void ShardLogs::report_missing(const std::vector<TopicPartition>& partitions) co
     names += (i == 0 ? "" : ", ") + directory_name(partitions[i].topic, partitions[i].partition);
   }
   environment_.log.warning(
-      "{} partitions have no log in any directory and begin empty: {}{}. A disk was replaced, or a crash came while "
-      "they were made",
+      "{} partitions have no log in any directory and start empty: {}{}; a disk was replaced, or the node crashed while "
+      "creating them",
       partitions.size(), names, partitions.size() > kNamed ? ", ..." : "");
 }
 
@@ -194,7 +195,7 @@ Task<std::vector<Result<Log*>>> ShardLogs::create_logs(std::vector<LogManager::N
     if (wanted[i].existence == LogManager::Existence::kMayExist && !report_if_lost(creation.key)) unknown.push_back(creation.key);
     const size_t index = choose_dir(creation.key, counts);
     if (index == directories_.size()) {
-      creation.result = fail(ErrorCode::kKafkaStorageError, "every log directory is offline");
+      creation.result = fail(ErrorCode::kKafkaStorageError, "all log directories are offline");
       continue;
     }
     ++counts[index];

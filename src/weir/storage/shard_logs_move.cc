@@ -52,7 +52,7 @@ Task<Result<void>> ShardLogs::check_move(const TopicPartition& partition, size_t
   if (is_closing()) co_return fail(ErrorCode::kKafkaStorageError, "the log directories are being closed");
   if (target.is_offline()) co_return fail(target.offline_error());
   const std::string path = directories_[directory].path_of(partition);
-  if (co_await environment_.disk.stat(path)) co_return fail(ErrorCode::kAlreadyExists, fmt::format("{} is there already", path));
+  if (co_await environment_.disk.stat(path)) co_return fail(ErrorCode::kAlreadyExists, fmt::format("{} already exists", path));
   co_return Result<void>();
 }
 
@@ -61,7 +61,7 @@ Task<Result<Log*>> ShardLogs::begin_move(TopicPartition partition, size_t direct
   const runtime::HeldPermit lock(structure_);
   const Entry* log = find(partition.topic, partition.partition);
   if (log == nullptr)
-    co_return fail(ErrorCode::kNotFound, fmt::format("{}-{} is not here", partition.topic, partition.partition));
+    co_return fail(ErrorCode::kNotFound, fmt::format("{}-{} has no log on this broker", partition.topic, partition.partition));
   WEIR_CO_CHECK(co_await check_move(partition, directory));
   const bool is_resumable = co_await has_resumable_copy(partition, *log, directory);
   if (!is_resumable) co_await remove_copy(partition);
@@ -121,7 +121,7 @@ Task<Result<void>> ShardLogs::finish_move(TopicPartition partition) {
   const auto entry = logs_.find(partition);
   const auto moved = copies_.find(partition);
   if (entry == logs_.end() || moved == copies_.end() || is_closing())
-    co_return fail(ErrorCode::kNotFound, "the move was called off");
+    co_return fail(ErrorCode::kNotFound, "the move was canceled");
   WEIR_ASSERT(moved->second.entry.log != nullptr);
   Log& log = *entry->second.log;
   Log& copy = *moved->second.entry.log;
@@ -145,8 +145,8 @@ Task<Result<void>> ShardLogs::finish_move(TopicPartition partition) {
   if (renamed)
     delete_later(std::move(*renamed), duration_of_ms(log.options().file_delete_delay_ms));
   else
-    environment_.log.warning("the old directory of {}-{} stays until the next start: {}", partition.topic, partition.partition,
-                             renamed.error().describe());
+    environment_.log.warning("cannot delete the old directory of {}-{} until the next start: {}", partition.topic,
+                             partition.partition, renamed.error().describe());
   co_return Result<void>();
 }
 

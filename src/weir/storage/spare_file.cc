@@ -22,7 +22,7 @@ runtime::Task<void> SpareFile::open() {
   bytes_ = static_cast<int64_t>(there->size);
   const Result<runtime::DiskSpace> space = co_await environment_.disk.space(dir_);
   if (!space || space->usable_bytes >= static_cast<uint64_t>(std::max(bytes_, kSpareBytes))) co_return;
-  environment_.log.warning("{} has {} bytes free: what was spared for this is used, {} bytes", dir_, space->usable_bytes, bytes_);
+  environment_.log.warning("{} has only {} bytes free; releasing the spare file of {} bytes", dir_, space->usable_bytes, bytes_);
   const Result<void> removed = co_await environment_.disk.remove(path());
   if (removed) bytes_ = 0;
 }
@@ -34,7 +34,7 @@ runtime::Task<void> SpareFile::renew(int64_t usable_bytes, size_t logs) {
   if (wanted <= bytes_) co_return;
   const Result<void> grown = co_await grow_to(wanted);
   // Only the space counts: without it there is none, and the next look tries again.
-  if (!grown) environment_.log.warning("no space can be spared for the next start: {}", grown.error().describe());
+  if (!grown) environment_.log.warning("cannot reserve disk space for the next start: {}", grown.error().describe());
 }
 
 runtime::Task<Result<void>> SpareFile::grow_to(int64_t bytes) {

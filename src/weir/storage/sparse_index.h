@@ -134,14 +134,14 @@ runtime::Task<Result<std::optional<Entry>>> SparseIndex<Entry>::last_where(FileC
     const size_t middle = low + (high - low) / 2;
     std::byte bytes[Entry::kBytes];
     WEIR_CO_TRY(const size_t count, co_await file->read_at(middle * Entry::kBytes, bytes));
-    if (count < sizeof bytes) co_return fail(ErrorCode::kCorruptMessage, "index file is shorter than it was");
+    if (count < sizeof bytes) co_return fail(ErrorCode::kCorruptMessage, "unexpected end of index file");
     if (goes_before(Entry::decode(bytes))) low = middle + 1;
     else high = middle;
   }
   const size_t first = low == 0 ? 0 : low - 1;
   std::vector<std::byte> bytes((high - first) * Entry::kBytes);
   WEIR_CO_TRY(const size_t count, co_await file->read_at(first * Entry::kBytes, bytes));
-  if (count < bytes.size()) co_return fail(ErrorCode::kCorruptMessage, "index file is shorter than it was");
+  if (count < bytes.size()) co_return fail(ErrorCode::kCorruptMessage, "unexpected end of index file");
   std::optional<Entry> found;
   for (size_t at = 0; at < bytes.size(); at += Entry::kBytes) {
     const Entry entry = Entry::decode(bytes.data() + at);

@@ -28,13 +28,13 @@ Bytes encode_txn_entries(const std::vector<AbortedTransaction>& entries) {
 
 Result<std::vector<AbortedTransaction>> decode_txn_entries(ByteView bytes) {
   if (bytes.size() % kTxnEntryBytes != 0) {
-    return fail(ErrorCode::kCorruptMessage, fmt::format("transaction index of {} bytes is not whole entries of {}", bytes.size(), kTxnEntryBytes));
+    return fail(ErrorCode::kCorruptMessage, fmt::format("transaction index size {} is not a multiple of the entry size {}", bytes.size(), kTxnEntryBytes));
   }
   Reader in(bytes);
   std::vector<AbortedTransaction> entries;
   while (in.remaining() > 0) {
     const int16_t version = in.i16();
-    if (version != kTxnIndexVersion) return fail(ErrorCode::kCorruptMessage, fmt::format("transaction index entry has version {}", version));
+    if (version != kTxnIndexVersion) return fail(ErrorCode::kCorruptMessage, fmt::format("transaction index entry has unsupported version {}", version));
     const ProducerId producer_id(in.i64());
     const Offset first(in.i64());
     const Offset last(in.i64());

@@ -26,7 +26,7 @@ runtime::Task<Result<ByteView>> ChunkReader::read() {
     if (first && *first <= filled_) co_return ByteView(buffer_).first(filled_);
     const size_t needed = first.value_or(record::kPrefixBytes);
     if (static_cast<int64_t>(needed) > left()) {
-      co_return fail(ErrorCode::kCorruptMessage, fmt::format("{}: the batch at byte {} is cut short", file_->path(), position_));
+      co_return fail(ErrorCode::kCorruptMessage, fmt::format("{}: truncated batch at byte {}", file_->path(), position_));
     }
     buffer_.resize(std::max(needed, buffer_.size()));
   }

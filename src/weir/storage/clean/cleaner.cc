@@ -130,7 +130,7 @@ Task<Result<void>> Cleaner::clean(CompactedLog next, CleanerOptions options, run
   WEIR_CO_CHECK(pass->result);
   const Result<void> saved = co_await logs_.write_checkpoints();
   if (!saved) environment_.log.warning("checkpoint: {}", saved.error().describe());  // the next pass does a part of it again
-  if (pass->counts.bytes_read == 0) co_return fail(ErrorCode::kCancelled, "there was nothing to do");
+  if (pass->counts.bytes_read == 0) co_return fail(ErrorCode::kCancelled, "nothing to compact");
   co_return Result<void>();
 }
 
@@ -141,7 +141,7 @@ void Cleaner::record_failure(const TopicPartition& partition, const Error& error
   if (was_cancelled) return;
   ++stats_.failures;
   failures_.insert_or_assign(partition, error);
-  environment_.log.error("{}-{} cannot be compacted and is left alone for {} s: {}", partition.topic, partition.partition,
+  environment_.log.error("cannot compact {}-{}; retrying in {} s: {}", partition.topic, partition.partition,
                          std::chrono::duration_cast<std::chrono::seconds>(pause).count(), error.describe());
 }
 
@@ -156,12 +156,12 @@ void Cleaner::record_pass(const CompactedLog& cleaned, const CleaningPass& pass,
   ++stats_.passes;
   stats_.last = counts;
   stats_.last_duration = duration;
-  environment_.log.info("{}-{} is compacted: {} of {} records stay, {} of {} bytes{}", cleaned.partition.topic,
+  environment_.log.info("compacted {}-{}: retained {} of {} records, {} of {} bytes{}", cleaned.partition.topic,
                         cleaned.partition.partition, counts.records.retained, counts.records.records, counts.bytes_after,
-                        counts.bytes_before, pass.is_partial ? "; there are more keys than fit, so it goes on" : "");
+                        counts.bytes_before, pass.is_partial ? "; the key table is full, so another pass follows" : "");
   if (counts.records.without_key > 0) {
-    environment_.log.warning("{}-{}: {} records had no key and are gone: nobody can say what they replace",
-                             cleaned.partition.topic, cleaned.partition.partition, counts.records.without_key);
+    environment_.log.warning("{}-{}: compaction discarded {} records without a key", cleaned.partition.topic,
+                             cleaned.partition.partition, counts.records.without_key);
   }
 }
 

@@ -38,7 +38,7 @@ class RisingOffsets {
   RisingOffsets(Offset from, Offset below) : next_(from), below_(below) {}
   Result<void> take(const record::AnyBatch& batch) {
     if (batch.first_offset() < next_ || batch.next_offset() > below_) {
-      return fail(ErrorCode::kCorruptMessage, fmt::format("a batch with the offsets {} to {} lies where {} to {} belong",
+      return fail(ErrorCode::kCorruptMessage, fmt::format("batch with offsets {} to {} is outside the expected range {} to {}",
                                                           batch.first_offset(), batch.last_offset(), next_, below_.prev()));
     }
     next_ = batch.next_offset();

@@ -82,7 +82,7 @@ Task<Result<uint64_t>> CleanableLog::replace_segments(std::vector<std::shared_pt
   const runtime::HeldPermit held(context.maintenance);
   const bool is_unchanged =
       context.status.check_open() && generation == core_->segments().generation() && core_->segments().contains_run(old);
-  Result<void> committed = fail(ErrorCode::kCancelled, "the log is another one since");
+  Result<void> committed = fail(ErrorCode::kCancelled, "the log changed during compaction");
   if (is_unchanged) committed = co_await commit(*cleaned);
   if (!committed) {
     const bool is_harmless = committed.error().code() == ErrorCode::kCancelled || is_passing(committed.error());

@@ -185,7 +185,7 @@ Result<Bytes> RecordFilter::converted(const record::AnyBatch& batch) {
   const record::LegacyView& message = *batch.legacy();
   Bytes scratch;
   WEIR_TRY(const std::vector<record::Record> records, record::read_records(batch, codecs_, kDecompressedBatchBytesMax, scratch));
-  if (records.empty()) return fail(ErrorCode::kCorruptMessage, "a message set is empty");
+  if (records.empty()) return fail(ErrorCode::kCorruptMessage, "empty message set");
   record::BatchBuilder builder({.base_offset = records.front().offset,
                                 .compression = message.compression(),
                                 .timestamp_type = message.timestamp_type(),
